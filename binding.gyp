@@ -10,6 +10,17 @@
         "drivers/linux/line.c"
       ],
       "cflags": ["-Wall", "-Wextra", "-O2"]
+    },
+    {
+      "target_name": "baton-keeper",
+      "type": "executable",
+      "sources": [
+        "drivers/keeper/keeper.c",
+        "drivers/keeper/run.c",
+        "drivers/keeper/tree.c",
+        "drivers/keeper/news.c"
+      ],
+      "cflags": ["-Wall", "-Wextra", "-O2"]
     }
   ]
 }

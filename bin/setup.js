@@ -57,6 +57,9 @@ const TO_TEST = {
   fence_dummy: 'fence-agents',
   openssl: 'openssl',
   chromium: 'chromium',
+  haproxy: 'haproxy',
+  nginx: 'nginx-light',
+  'systemd-run': 'systemd',
 };
 
 const from = (path) => join(root, path);
@@ -142,7 +145,7 @@ function checkSystem() {
   say(`not on this system: ${missing.join(', ')}`);
   if (process.getuid() === 0 && hasTool('apt-get') && !addonsOnly && !forPackage) {
     installSystemPackages(packages);
-    if (packages.includes('etcd-server')) endService('etcd');
+    for (const service of ['etcd', 'haproxy', 'nginx']) if (missing.includes(service)) endService(service);
   } else say(`to install it: sudo apt-get install ${packages.join(' ')}`);
   const still = missingOf(all);
   const needed = still.filter((tool) => tool in TO_BUILD);
@@ -261,7 +264,9 @@ function isMadeOf(stamp, digest) {
 const SOCKET = 'build/Release/socket.node';
 const SOCKET_SOURCES = ['socket.c', 'later.c', 'syscalls.c', 'disk.c', 'line.c', 'native.h']
   .map((name) => `drivers/linux/${name}`)
+  .concat(['keeper.c', 'run.c', 'tree.c', 'news.c', 'keeper.h'].map((name) => `drivers/keeper/${name}`))
   .concat('binding.gyp');
+const KEEPER = 'build/Release/baton-keeper';
 const SOCKET_STAMP = 'build/Release/.made-of';
 
 function loads(module) {
@@ -270,7 +275,9 @@ function loads(module) {
 
 /** The package brings them along; they load where processor and C library are like those where it was packed. */
 function addonsAreBuilt() {
-  return isMadeOf(SOCKET_STAMP, digestOf(SOCKET_SOURCES.map(from))) && loads(`./${SOCKET}`);
+  // Without arguments the keeper says how it is used.
+  const keeperRuns = spawnSync(from(KEEPER), { stdio: 'ignore' }).status === 2;
+  return isMadeOf(SOCKET_STAMP, digestOf(SOCKET_SOURCES.map(from))) && keeperRuns && loads(`./${SOCKET}`);
 }
 
 function buildAddons() {

@@ -93,6 +93,8 @@ export interface Lab {
   /** The same, but nobody waits for the answer. */
   ask(node: string, command: string[]): void;
   truth(node: string): Promise<NodeTruth>;
+  /** How many programs of that package have a process on the node. On the kernel lab only `/lab/program` counts. */
+  programs(node: string, name: string): Promise<number>;
   /** Null while no daemon answers. */
   status(node: string): Promise<NodeStatus | null>;
   /** All journal entries of all nodes so far, by time; `at` is the drill's. */

@@ -3,8 +3,8 @@
  * what comes of them comes back as inputs. There are no timer actions: deadlines live in the state.
  */
 import type { Cause } from './cause.js';
-import type { CheckTarget } from './config/cluster.js';
-import type { Address, Ms, Neighbour, Route } from './input.js';
+import type { CheckTarget, Program } from './config/cluster.js';
+import type { Address, Ms, Neighbour, ProgramRun, Route } from './input.js';
 import type { ArbiterRequest } from './membership/arbiter-record.js';
 import type { JournalEntry } from './status.js';
 import type { OperatorAnswer } from './request.js';
@@ -51,6 +51,28 @@ export interface RunAgentWords {
   secrets: string[];
 }
 
+/** One command for a program of a package. It outlives the daemon. Results: `program-changed`, until the run is gone. */
+export interface RunProgram {
+  kind: 'run-program';
+  run: ProgramRun;
+  /** Null: the program has left the cluster file, and the command is that of `undo` at its start. */
+  command: string[] | null;
+  /** On top of a clean one. */
+  environment: Record<string, string>;
+  /** Then all its processes are gone; null: it may run for ever. */
+  withinMs: Ms | null;
+  /** Do the processes live on that the command leaves behind? */
+  leaves: boolean;
+  undo?: Program['commands'];
+}
+
+export type KeeperAction =
+  | RunProgram
+  /** All processes of that run get TERM, and KILL after `graceMs`; with 0 KILL alone. */
+  | { kind: 'end-program'; id: string; graceMs: Ms }
+  /** Of a run that is gone: no later daemon is told of it. */
+  | { kind: 'forget-program'; id: string };
+
 export type Action =
   /**
    * One Ethernet frame out of one NIC, without FCS. `until`: not from that moment on, for the right to say it is over then;
@@ -96,6 +118,7 @@ export type Action =
   | { kind: 'end-agent'; id: string }
   /** Looks once whether that is so; no answer within `withinMs` is a failure. Result: `check-answered`. */
   | { kind: 'run-check'; id: number; package: string; check: CheckTarget; withinMs: Ms }
+  | KeeperAction
   /** Look again at these NICs. */
   | { kind: 'observe'; nics: string[] }
   | { kind: 'journal'; entry: JournalEntry & { cause: Cause } }

@@ -22,6 +22,8 @@ export type PlacementCause =
   | 'net-down'
   /** One of its checks fails there, and passes elsewhere. */
   | 'check-failed'
+  /** One of its programs did not start, halt or keep running there. */
+  | 'program-failed'
   | 'not-started'
   /** Its node is heard, but its disk takes nothing; or it answers the coordinator no more. Either ends its lease. */
   | 'cannot-store'
@@ -212,10 +214,11 @@ type AddressAlarm =
   | 'switch-failed'
   | 'unsuitable';
 
-/** The daemon's own files and port. */
-export type DaemonAlarm = 'state-directory' | 'log' | 'recording' | 'port-taken' | 'group';
+/** The daemon's own files, port and keeper. */
+export type DaemonAlarm = 'state-directory' | 'log' | 'recording' | 'port-taken' | 'group' | 'keeper';
 
-export type AlarmName = NodeAlarm | ClusterAlarm | AddressAlarm | PlacementAlarm | 'package-down' | DaemonAlarm;
+export type AlarmName =
+  NodeAlarm | ClusterAlarm | AddressAlarm | PlacementAlarm | 'package-down' | 'program-failed' | DaemonAlarm;
 
 /** Why something that came from outside was not taken: counted by this word. */
 export type HealthDrop =

@@ -174,6 +174,37 @@ export interface AgentTraits {
   needsMs: { off: Ms; on: Ms; reboot: Ms; monitor: Ms };
 }
 
+/** One command that the keeper runs for a program of a package, and what has become of it. */
+export interface ProgramRun {
+  /** No other run on this host has it. */
+  id: string;
+  package: string;
+  /** Id, name, kind and time-out of the program: it may have left the cluster file by the time that it is halted. */
+  program: string;
+  name: string;
+  kind: 'exec' | 'systemd' | 'script' | 'service';
+  timeoutMs: Ms;
+  /** How many programs of the package were started before this one. */
+  rank: number;
+  does: 'start' | 'halt' | 'kill' | 'monitor';
+  /** The program had failed, or was killed, before this command. */
+  isCleanUp: boolean;
+  /** The command's process was started. */
+  isBegun: boolean;
+  /** Null: the command has not ended. */
+  outcome: AgentOutcome | null;
+  /** Its processes were ended: by `end-program`, or because their keeper was killed. */
+  endedBy?: 'order' | 'loss';
+  /** No process of it is left, of those that forked away neither. Nothing changes after that. */
+  isGone: boolean;
+  lastLine?: string;
+}
+
+export type KeeperInput =
+  | { kind: 'program-changed'; run: ProgramRun }
+  /** The request never reached a keeper: nothing was run, and the run is forgotten. */
+  | { kind: 'program-unsent'; id: string };
+
 export type Input =
   /**
    * First of all. `run` is what an earlier run left in the run directory (`switch.json` and `ledger.json`), null if nothing
@@ -186,6 +217,8 @@ export type Input =
       durable: unknown;
       damaged: boolean;
       hostUpMs: Ms;
+      /** What earlier runs of the daemon asked of the keeper, and have not forgotten. Absent: nothing. */
+      runs?: ProgramRun[];
     }
   /** Fresh truth about the NICs named, macvlans of floating addresses among them; NICs of the cluster file that do not exist are in `missing`. Sent at start, and within milliseconds of any change of it. */
   | { kind: 'host-observed'; nics: NicObservation[]; missing: string[] }
@@ -223,6 +256,7 @@ export type Input =
    * Outcome of `run-check`. `unknown`: whoever looked stood still itself. `text`: why it fails, in words.
    */
   | { kind: 'check-answered'; id: number; result: 'passes' | 'fails' | 'unknown'; text: string }
+  | KeeperInput
   /** Of each of `fenceAgents`, in the order of the file; null: it says nothing, as a command. Comes some time after the start. */
   | { kind: 'agents-described'; agents: (AgentTraits | null)[] }
   /**

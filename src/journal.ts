@@ -1,7 +1,7 @@
 /** What a stage says of itself: journal, alarms, and the last decisions for `why`. The stages to the right say it in this way too. */
 import type { AlarmName, Cause } from './cause.js';
 import type { Action } from './action.js';
-import type { Ms } from './input.js';
+import type { AgentOutcome, Ms } from './input.js';
 import type { Alarm, Decision, JournalEntry } from './status.js';
 
 /** As many as `why` can want. */
@@ -19,6 +19,22 @@ type About = Pick<JournalEntry, 'net' | 'nic' | 'peer' | 'package' | 'evidence'>
 
 export function journal({ now, out }: Context, entry: Omit<JournalEntry, 'at' | 'cause'> & { cause: Cause }): void {
   out.push({ kind: 'journal', entry: { at: now, ...entry } });
+}
+
+/** How a program ended, to be put behind its name. */
+export function outcomeText(outcome: AgentOutcome): string {
+  switch (outcome.how) {
+    case 'exited':
+      return `ended with exit code ${outcome.code}`;
+    case 'killed':
+      return `was killed (${outcome.signal})`;
+    case 'timed-out':
+      return 'did not end in time';
+    case 'ended':
+      return 'was ended';
+    case 'refused':
+      return `was not run: ${outcome.text}`;
+  }
 }
 
 /** What a program said last, to be put behind how it ended; empty: nothing. */

@@ -199,7 +199,10 @@ export class Node {
       paths: seen.paths,
       membership: met.membership,
       gate: moved.gate,
-      packages: run.packages,
+      packages: run.packages.map((one) => {
+        const programs = moved.programs[one.name];
+        return programs === undefined ? one : { ...one, programs };
+      }),
       roles: run.roles,
       halted: run.halted,
       decisions: stages.flatMap((stage) => stage.decisions).sort((a, b) => a.at - b.at),

@@ -2,7 +2,7 @@
 import type { HealthReason } from './cause.js';
 
 export type { DownReason, HealthReason, SuspectReason, UpNote } from './cause.js';
-import type { LagPort, Ms } from './input.js';
+import type { LagPort, Ms, ProgramRun } from './input.js';
 
 export type NicHealth = 'up' | 'suspect' | 'down';
 
@@ -97,6 +97,10 @@ export type JournalEvent =
   | 'placed'
   /** Of a package, on this node. from, to: `passes`, `fails`. */
   | 'check'
+  /** Of a package, on this node. from, to: `halted`, `starting`, `running`, `failed`, `halting`. */
+  | 'program'
+  /** A line that a program wrote; the cause is its command: `start`, `halt`, `kill`. */
+  | 'output'
   | 'announce-confirmed'
   | 'address-conflict'
   | 'rival';
@@ -183,6 +187,14 @@ export interface PeerStatus {
   nics?: Record<string, string>;
 }
 
+export interface ProgramStatus {
+  name: string;
+  kind: ProgramRun['kind'];
+  state: 'halted' | 'starting' | 'running' | 'halting' | 'failed';
+  /** Within its `restartWindow`. */
+  restarts: number;
+}
+
 export interface PackageStatus {
   name: string;
   /** As the node says that has it, else as the document places it. */
@@ -204,6 +216,10 @@ export interface PackageStatus {
    * older batond.
    */
   checks?: Record<string, { passes: boolean | null; fails?: string }>;
+  /** As they are on the node that answers, in the order in which they start. Absent: it has none. */
+  programs?: ProgramStatus[];
+  /** Nodes where its programs have failed lately: it goes there only by an operator's word, or for want of another. Absent: none. */
+  barred?: string[];
   /** Why it is where it is, the newest reason first; the last one is why it came to its node, `from` another one. Absent: an older batond. */
   reasons?: { cause: string; text: string; from?: string }[];
 }

@@ -22,8 +22,19 @@ export interface Job {
   /** Of the placement that it serves or served last; null: none since the daemon's start. */
   epoch: Version | null;
   since: Ms;
-  /** The kernel has, or may have, one of its floating addresses, or the gate may let one speak. False only once both were seen to be so (rule N5). */
+  /**
+   * The kernel has, or may have, one of its floating addresses, the gate may let one speak, or one of its programs is not halted.
+   * False only once all were seen to be gone (rules N5, R5).
+   */
   held: boolean;
+  /** It is held for the sake of its programs alone: no address of it is here. */
+  isDark?: true;
+  /** While it halts: addresses stay until the programs behind them are halted. `mute`: they never answered. */
+  draining?: 'answering' | 'mute';
+  /** One of its programs is being started or halted. */
+  isBusy?: true;
+  /** Its programs failed in `epoch`. `here`: another node may try. `everywhere`: the package is to be disabled. */
+  failure?: 'here' | 'everywhere';
 }
 
 export interface World {

@@ -11,8 +11,12 @@ import type { AgentOutcome } from '../../src/input.js';
 import type { AgentInput, RunAgent } from './agent-port.js';
 import { distrust } from './trust.js';
 
-/** The PATH that a program gets. */
-const PATH = '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin';
+/** What every program finds in its environment. */
+export const CLEAN_ENVIRONMENT = {
+  PATH: '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin',
+  HOME: '/root',
+  LC_ALL: 'C.UTF-8',
+} as const;
 /** Output that is still in the pipe when the program has ended is waited for so long: a child that lives on may keep it open. */
 const DRAIN_MS: Ms = 50;
 const MASK = '***';
@@ -84,7 +88,7 @@ async function execute(action: RunAgent, run: Run): Promise<{ outcome: AgentOutc
   try {
     child = spawn(program, words, {
       cwd: '/',
-      env: { PATH, HOME: '/root', LC_ALL: 'C.UTF-8', ...environment },
+      env: { ...CLEAN_ENVIRONMENT, ...environment },
       stdio: 'pipe',
       detached: true,
       shell: false,

@@ -290,6 +290,9 @@ export class LinuxDriver implements Driver {
         return this.#options.arbiter ? this.#options.arbiter.post(action) : this.#drop('ask-nobody');
       case 'write-gate':
         return this.#writeGate(action);
+      case 'run-program':
+      case 'end-program':
+      case 'forget-program':
       case 'run-check':
       case 'run-agent':
       case 'end-agent':

@@ -36,6 +36,7 @@ import { bootNode, loseNode } from './power.js';
 import { movingMacs, PortWatch } from './port-watch.js';
 import { Prober, compileProber, monotonicMs, type Watched } from './prober.js';
 import { refusal } from './prerequisites.js';
+import { livingPrograms, placeProgram, strikeProgram } from './programs.js';
 import { disturb, record } from './relay.js';
 import { SerialLine } from './serial-line.js';
 import { Services } from './services.js';
@@ -119,6 +120,7 @@ export class NamespacesLab implements Lab {
     await mkdir(folderOf(this.#prefix), { mode: 0o700 });
     await raiseTopology(scenario, wiring, this.namespaceOf);
     await placeCommands(scenario, this.#wire, this.#prefix);
+    await placeProgram(this.#prefix);
     await this.#raiseDisks(scenario, this.#wire);
     await this.#makeCertificates(scenario);
     await this.#placeDaemons(scenario, wiring.nodes);
@@ -364,6 +366,12 @@ export class NamespacesLab implements Lab {
         return this.#strikeArbiter(fault);
       case 'service-off':
         return this.#services!.strike(fault.node, fault.package);
+      case 'program-fail':
+      case 'program-hang':
+      case 'program-slow':
+      case 'program-die':
+      case 'keeper-kill':
+        return strikeProgram(this.#prefix, this.namespaceOf(fault.node), fault);
       case 'flush-firewall':
         await flushFirewall(this.#wire, fault.node);
         return null;
@@ -431,6 +439,10 @@ export class NamespacesLab implements Lab {
 
   truth(node: string): Promise<NodeTruth> {
     return truthOf(this.namespaceOf(node));
+  }
+
+  async programs(node: string, name: string): Promise<number> {
+    return (await livingPrograms(this.namespaceOf(node), name)).length;
   }
 
   status(node: string): Promise<NodeStatus | null> {

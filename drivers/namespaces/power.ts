@@ -8,12 +8,12 @@ import { cablesOf } from './wiring.js';
 /** Between two namespaces the NICs of a node wait here. */
 const BETWEEN = 'boot';
 
-async function processesOf(namespace: string): Promise<number[]> {
+export async function processesOf(namespace: string): Promise<number[]> {
   const text = await run('ip', ['netns', 'pids', namespace]);
   return text.split(/\s+/).filter(Boolean).map(Number);
 }
 
-function signalAll(pids: readonly number[], signal: NodeJS.Signals): void {
+export function signalAll(pids: readonly number[], signal: NodeJS.Signals): void {
   for (const pid of pids) {
     try {
       process.kill(pid, signal);

@@ -168,11 +168,14 @@ export class SimulatorDriver implements Driver {
     };
     this.#options.agents?.onInput((input) => this.#give(input));
     this.#options.line?.onInput((input) => this.#give(input));
+    host.keeper.onInput = (input) => this.#give(input);
+    const { runs } = host.keeper;
     this.#give({
       kind: 'started',
       run: run.switch === null && run.ledger === null ? null : run,
       ...disk.read(),
       hostUpMs: host.clock.now - host.bootedAt,
+      ...(runs.length > 0 && { runs }),
     });
     this.#observe(this.#watched);
     this.#look();
@@ -219,6 +222,11 @@ export class SimulatorDriver implements Driver {
           break;
         case 'ask-arbiter':
           this.#ask(action);
+          break;
+        case 'run-program':
+        case 'end-program':
+        case 'forget-program':
+          this.#options.host.keeper.post(action);
           break;
         case 'run-check':
           this.#check(action);

@@ -97,6 +97,12 @@ export function inflict(network: Network, fault: Fault): Heal | null {
     case 'remove-address':
     case 'remove-route':
       return strikeHost(network, named(network.daemons, fault.node, 'node'), fault);
+    case 'program-fail':
+    case 'program-hang':
+    case 'program-slow':
+    case 'program-die':
+    case 'keeper-kill':
+      return named(network.daemons, fault.node, 'node').host.keeper.strike(fault);
     case 'copy':
       return network.copy(fault.node);
     case 'copy-key': {

@@ -9,6 +9,7 @@ import { IFA_F, setDown, setUp } from './addresses.js';
 import { Cable, type CableEnd } from './cable.js';
 import { Gate } from './gate.js';
 import { HostClock } from './host-clock.js';
+import { SimulatedKeeper } from './keeper.js';
 import { Lag } from './lag.js';
 import { Neighbours } from './neighbours.js';
 import { Macvlan } from './macvlan.js';
@@ -29,6 +30,7 @@ export class Host {
   readonly sysctls = new Sysctls();
   readonly clock: HostClock;
   readonly gate: Gate;
+  readonly keeper: SimulatedKeeper;
   /** MACs whose frames do not reach it. */
   readonly deafTo = new Map<string, number>();
   /** UDP port that its firewall lets nothing in by. */
@@ -71,6 +73,7 @@ export class Host {
     this.neighbours = new Neighbours(this, stuck);
     this.clock = new HostClock(world.clock);
     this.gate = new Gate(world, this.clock, this.random.stream('gate'));
+    this.keeper = new SimulatedKeeper(world.clock, this.random.stream('keeper'));
   }
 
   setService(name: string, isOn: boolean): void {
@@ -82,6 +85,7 @@ export class Host {
     this.powered = false;
     this.boot++;
     this.gate.forget();
+    this.keeper.powerOff();
     for (const nic of [...this.nics.values()]) {
       if (nic instanceof Macvlan) {
         this.unplug(nic.name);

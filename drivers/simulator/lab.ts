@@ -356,6 +356,10 @@ export class SimulatorLab implements Lab {
     return seen.map((one) => ({ ...one, at: one.at - this.#zero })).sort((a, b) => a.at - b.at);
   }
 
+  async programs(node: string, name: string): Promise<number> {
+    return this.#daemon(node).host.keeper.living(name).length;
+  }
+
   holder(address: string): string | null {
     return this.#watcher?.holder(address) ?? null;
   }

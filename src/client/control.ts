@@ -25,8 +25,6 @@ type Shown = <T>(answer: T) => T;
 type Unnumbered<T> = T extends { id: number } ? Omit<T, 'id'> : never;
 
 const ANSWER_TIMEOUT_MS = 5000;
-/** What the cluster is asked is answered when it is done; the daemon gives up after 10 s. */
-const CLUSTER_TIMEOUT_MS = 15_000;
 const LOCAL_ASKS: readonly OperatorRequest['ask'][] = ['link-switch', 'link-lock', 'link-unlock', 'poll-now'];
 
 export class Control {
@@ -88,8 +86,7 @@ export class Control {
   }
 
   async ask(request: OperatorRequest): Promise<OperatorAnswer> {
-    const withinMs = LOCAL_ASKS.includes(request.ask) ? ANSWER_TIMEOUT_MS : CLUSTER_TIMEOUT_MS;
-    const answer = await this.#one({ ask: 'operator', request }, withinMs);
+    const answer = await this.#one({ ask: 'operator', request }, !LOCAL_ASKS.includes(request.ask));
     if (!('operator' in answer)) throw new Refused(`unexpected answer: ${Object.keys(answer).join(', ')}`);
     return answer.operator;
   }
@@ -121,19 +118,22 @@ export class Control {
     this.#socket.destroy();
   }
 
-  async #one(request: Unnumbered<ControlRequest>, withinMs = ANSWER_TIMEOUT_MS): Promise<ControlAnswer> {
+  /** `mayLast`: it is answered when it is done, which takes as long as programs do; it is waited for while the daemon lives. */
+  async #one(request: Unnumbered<ControlRequest>, mayLast = false): Promise<ControlAnswer> {
     const id = this.#nextId++;
     const answer = await new Promise<ControlAnswer | null>((resolve, reject) => {
-      const timer = setTimeout(() => {
+      const giveUp = (): void => {
+        clearInterval(timer);
         this.#waiting.delete(id);
         reject(
           new Unresponsive(
-            `batond did not answer within ${withinMs / 1000} s: is it stopped?\nsee its STAT, where T is stopped: ps ax -o pid,stat,args | grep baton`,
+            `batond did not answer within ${ANSWER_TIMEOUT_MS / 1000} s: is it stopped?\nsee its STAT, where T is stopped: ps ax -o pid,stat,args | grep baton`,
           ),
         );
-      }, withinMs);
+      };
+      const timer = setInterval(mayLast ? () => void this.status().catch(giveUp) : giveUp, ANSWER_TIMEOUT_MS);
       this.#waiting.set(id, (got) => {
-        clearTimeout(timer);
+        clearInterval(timer);
         this.#waiting.delete(id);
         resolve(got);
       });

@@ -1,10 +1,9 @@
 /** The form of a package's `checks`. */
 import type { z } from 'zod';
 import type { Check, CheckTarget } from './cluster.js';
-import { parseDuration } from './duration.js';
 import { oneOf } from './problem.js';
 import * as word from './words.js';
-import { byForm, mapping, read, whole } from './words.js';
+import { interval, mapping, program, read, whole } from './words.js';
 
 const LOOPBACK = '127.0.0.1';
 
@@ -18,17 +17,6 @@ const page = read('a URL that begins with http:// or https://, without user and 
   if (!/^https?:\/\//.test(text) || !URL.canParse(text)) return null;
   const { username, password } = new URL(text);
   return username === '' && password === '' ? text : null;
-});
-
-const SHORTEST_MS = 100;
-const interval = read('a duration of 100ms or more, such as 500ms or 2s', (text) => {
-  const ms = parseDuration(text);
-  return ms !== null && ms >= SHORTEST_MS ? ms : null;
-});
-
-const program = byForm('an absolute path, or a list that begins with one', {
-  text: word.absolutePath.transform((path) => [path]),
-  list: word.command,
 });
 
 const kinds = ['tcp', 'http', 'command', 'process', 'file', 'noFile'] as const;

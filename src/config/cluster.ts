@@ -1,5 +1,5 @@
 /** The cluster file as the machine sees it: every default filled in, durations in milliseconds, addresses canonical. */
-import type { Ms } from '../input.js';
+import type { Ms, ProgramRun } from '../input.js';
 
 export interface Timing {
   pollMs: Ms;
@@ -79,18 +79,26 @@ export type Resource =
       /** Name to compare with DNS. */
       name?: string;
     }
-  | {
-      kind: 'exec';
-      start: CommandLine;
-      stop: CommandLine;
-      monitor?: CommandLine;
-      everyMs: Ms;
-      timeoutMs: Ms;
-      restarts: number;
-    }
-  | { kind: 'ocf'; agent: string; parameters: Record<string, string>; everyMs: Ms; timeoutMs: Ms; restarts: number }
-  | { kind: 'systemd'; unit: string; everyMs: Ms; timeoutMs: Ms; restarts: number }
-  | { kind: 'script'; path: string; timeoutMs: Ms };
+  | Program
+  | { kind: 'ocf'; agent: string; parameters: Record<string, string>; everyMs: Ms; timeoutMs: Ms; restarts: number };
+
+/** What is started and halted with its package. */
+export interface Program {
+  kind: ProgramRun['kind'];
+  /** Stands for its kind and the command that starts it: under a cluster file that has the same, it is the same program. */
+  id: string;
+  /** For people; no other program of its package has it. */
+  name: string;
+  /** The `start` of a service is the service itself. `kill`: ends processes that are not the keeper's. */
+  commands: { start: CommandLine; halt?: CommandLine; monitor?: CommandLine; kill?: CommandLine };
+  /** It starts when the package answers, after all others. */
+  deferred: boolean;
+  everyMs: Ms;
+  /** Of each command, and from TERM to KILL. */
+  timeoutMs: Ms;
+  restarts: number;
+  restartWindowMs: Ms;
+}
 
 export type CheckTarget =
   /** It takes a connection. */
@@ -130,6 +138,12 @@ export interface Package {
   excludes: string[];
   /** Absent: none, so that such a file has the digest that it always had. */
   checks?: Check[];
+  /** Would its programs do harm on two nodes at once? Absent: it has none. */
+  exclusive?: boolean;
+  /** Each address answers as soon as it is there. Absent: when all programs run. */
+  answers?: 'in-order';
+  /** Its programs are killed when one has failed. Absent: they are halted in order. */
+  onFailure?: 'kill';
   /** Started in this order, halted in the reverse. */
   resources: Resource[];
 }

@@ -17,6 +17,7 @@ import type {
 import type { Ms } from '../input.js';
 import { composeCheck } from './check-schema.js';
 import { digestOf } from './digest.js';
+import { composeProgram } from './program-schema.js';
 import type { ClusterOfFile, NodeNetOfFile } from './schema.js';
 import { completeTiming, profiles } from './timing.js';
 
@@ -79,40 +80,34 @@ function composeQuorum(quorum: Exclude<ClusterOfFile['quorum'], undefined | stri
   return present({ arbiter, onArbiterLoss: quorum.onArbiterLoss, startWaitMs: quorum.startWait });
 }
 
-function composeResource(resource: ResourceOfFile): Resource {
-  const { address, net, mac, source, name, exec, ocf, systemd, script } = resource;
+function composeResource(resource: ResourceOfFile, before: readonly Resource[]): Resource {
+  const { address, net, mac, source, name, ocf } = resource;
   if (address && net !== undefined) {
     return present({ kind: 'address' as const, address, net, mac, source: source ?? false, name });
-  }
-  if (exec) {
-    const { every, timeout, ...rest } = exec;
-    return present({ kind: 'exec' as const, ...rest, everyMs: every, timeoutMs: timeout });
   }
   if (ocf) {
     const { every, timeout, ...rest } = ocf;
     return { kind: 'ocf', ...rest, everyMs: every, timeoutMs: timeout };
   }
-  if (systemd) {
-    return {
-      kind: 'systemd',
-      unit: systemd.unit,
-      everyMs: systemd.every,
-      timeoutMs: systemd.timeout,
-      restarts: systemd.restarts,
-    };
-  }
-  if (script) return { kind: 'script', path: script.path, timeoutMs: script.timeout };
-  throw new Error('a resource passed the schema without a kind');
+  return composeProgram(
+    resource,
+    before.filter((other) => 'commands' in other),
+  );
 }
 
 function composePackage(name: string, pack: PackageOfFile): Package {
-  const { movesWindow, resources, checks, ...rest } = pack;
+  const { movesWindow, resources: written, checks, exclusive, answers, onFailure, ...rest } = pack;
+  const resources: Resource[] = [];
+  for (const resource of written) resources.push(composeResource(resource, resources));
   return {
     name,
     ...rest,
     movesWindowMs: movesWindow,
     ...(checks.length > 0 && { checks: checks.map(composeCheck) }),
-    resources: resources.map(composeResource),
+    ...(exclusive !== undefined && { exclusive }),
+    ...(answers !== 'whole' && { answers }),
+    ...(onFailure !== 'halt' && { onFailure }),
+    resources,
   };
 }
 

@@ -7,6 +7,7 @@ import { showDuration } from './duration.js';
 import { floatingEndpoints } from './etcd-hosts.js';
 import { fenceAgents } from './fence-parameters.js';
 import { macs } from './macs.js';
+import { programFindings } from './program-rules.js';
 import { tooSlow } from './serial-line.js';
 import { show, unknownWord, type FilePath, type Finding } from './problem.js';
 
@@ -339,6 +340,7 @@ export function inconsistencies(cluster: Cluster): Finding[] {
     ...floatingEndpoints(cluster),
     ...lifetime(cluster),
     ...packages(cluster),
+    ...programFindings(cluster),
     ...serialLines(cluster),
     ...fenceAgents(cluster),
     ...switches(cluster),

@@ -5,6 +5,7 @@
 import { z } from 'zod';
 import { check } from './check-schema.js';
 import { oneOf } from './problem.js';
+import { programForms, watched } from './program-schema.js';
 import * as word from './words.js';
 import { byForm, byName, choice, mapping, oneOrMore, whole, yesNo } from './words.js';
 
@@ -93,29 +94,11 @@ const quorum = byForm(QUORUM, {
   }),
 });
 
-const watched = {
-  every: word.duration.default(10_000),
-  timeout: word.duration.default(60_000),
-  restarts: whole(0, 1000).default(0),
-};
-
-const exec = mapping({ start: word.command, stop: word.command, monitor: word.command.optional(), ...watched });
-
 const parameters = byName(word.parameterName, z.string('a text'), 'a mapping from parameters to texts').default({});
 
 const ocf = mapping({ agent: word.ocfAgent, parameters, ...watched });
 
-const systemd = byForm('a unit such as nginx.service, or { unit, every, timeout, restarts }', {
-  text: word.unit.transform((unit) => ({ unit, every: 10_000, timeout: 60_000, restarts: 0 })),
-  mapping: mapping({ unit: word.unit, ...watched }),
-});
-
-const script = byForm('an absolute path, or { path, timeout }', {
-  text: word.absolutePath.transform((path) => ({ path, timeout: 60_000 })),
-  mapping: mapping({ path: word.absolutePath, timeout: word.duration.default(60_000) }),
-});
-
-const kinds = ['address', 'exec', 'ocf', 'systemd', 'script'] as const;
+const kinds = ['address', 'exec', 'ocf', 'systemd', 'script', 'service'] as const;
 
 const resource = mapping(
   {
@@ -124,18 +107,20 @@ const resource = mapping(
     mac: word.mac.optional(),
     source: yesNo.optional(),
     name: word.hostName.optional(),
-    exec: exec.optional(),
     ocf: ocf.optional(),
-    systemd: systemd.optional(),
-    script: script.optional(),
+    ...programForms,
   },
-  'a resource: a mapping with address, exec, ocf, systemd or script',
+  'a resource: a mapping with address, exec, ocf, systemd, script or service',
 )
   .refine((it) => kinds.filter((kind) => it[kind] !== undefined).length === 1, `exactly one of ${kinds.join(', ')}`)
   .refine((it) => it.address === undefined || it.net !== undefined, 'also the net of the address, such as net: public')
   .refine(
-    (it) => it.address !== undefined || [it.net, it.mac, it.source, it.name].every((value) => value === undefined),
-    'net, mac, source and name with an address only',
+    (it) => it.address !== undefined || [it.net, it.mac, it.source].every((value) => value === undefined),
+    'net, mac and source with an address only',
+  )
+  .refine(
+    (it) => it.address === undefined || it.deferred === undefined,
+    'deferred with a program only: put the address last instead',
   );
 
 const pack = mapping({
@@ -150,6 +135,9 @@ const pack = mapping({
   weight: whole(0).default(0),
   dependsOn: oneOrMore(word.name).default([]),
   excludes: oneOrMore(word.name).default([]),
+  exclusive: yesNo.optional(),
+  answers: choice('whole', 'in-order').default('whole'),
+  onFailure: choice('halt', 'kill').default('halt'),
   checks: z.array(check, 'a list of checks such as [{ tcp: 80 }]').default([]),
   resources: z.array(resource, 'a list of resources').min(1, 'at least one resource'),
 });

@@ -2,27 +2,27 @@
  * Settings that the cluster file may have, but this version does not support. They are refused, so that none is silently
  * ignored.
  */
-import type { Cluster, Package, Resource } from './cluster.js';
+import type { Cluster, Package } from './cluster.js';
 import type { FilePath, Finding } from './problem.js';
 
 const NOT_YET = 'this version does not do that yet; remove it';
 
-function resources({ name, resources: all, onLeaseLoss }: Package): Finding[] {
-  const found = all.flatMap((resource, i): Finding[] => {
-    const path: FilePath = ['packages', name, 'resources', i];
-    if (resource.kind !== 'address') return [{ path, text: notRun(resource) }];
-    return [];
-  });
+function resources({ name, resources: all, onLeaseLoss, exclusive }: Package): Finding[] {
+  const at: FilePath = ['packages', name];
+  const found = all.flatMap(({ kind }, i): Finding[] =>
+    kind === 'ocf' ? [{ path: [...at, 'resources', i], text: `OCF agents: ${NOT_YET}` }] : [],
+  );
+  if (exclusive === true)
+    found.push({
+      path: [...at, 'exclusive'],
+      text: 'this version runs only programs that do no harm on two nodes for a moment: no shared disk, no database',
+    });
   if (onLeaseLoss !== 'halt')
     found.push({
-      path: ['packages', name, 'onLeaseLoss'],
-      text: `${onLeaseLoss} matters to resources other than addresses, which this version does not run; expected halt`,
+      path: [...at, 'onLeaseLoss'],
+      text: `${onLeaseLoss} is for exclusive packages, which this version does not run; expected halt`,
     });
   return found;
-}
-
-function notRun({ kind }: Resource): string {
-  return `${kind} resources are not run by this version, only address resources; remove it`;
 }
 
 function outside(cluster: Cluster): Finding[] {

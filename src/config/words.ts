@@ -20,6 +20,10 @@ export const secondOrMore = read('a duration of 1s or more, such as 30s or 5m', 
   const ms = parseDuration(text);
   return ms !== null && ms >= 1000 ? ms : null;
 });
+export const interval = read('a duration of 100ms or more, such as 500ms or 2s', (text) => {
+  const ms = parseDuration(text);
+  return ms !== null && ms >= 100 ? ms : null;
+});
 export const plainAddress = read('an IPv4 or IPv6 address without prefix length, such as 10.77.0.254', parseAddress);
 export const hostPrefix = read('an address with its prefix length, such as 10.77.0.1/24 or "fd77::1/64"', (text) =>
   parsePrefix(text, false),
@@ -67,6 +71,10 @@ export const someText = patterned('a text', /^[^\0]+$/);
 export const command = z
   .array(someText, 'a list: the program as an absolute path, then its arguments')
   .refine((line) => /^\//.test(line[0] ?? ''), 'a list that begins with an absolute path');
+export const program = byForm('an absolute path, or a list that begins with one', {
+  text: absolutePath.transform((path) => [path]),
+  list: command,
+});
 export const yesNo = read('true or false', (text) =>
   /^(?:true|yes|on)$/i.test(text) ? true : /^(?:false|no|off)$/i.test(text) ? false : null,
 );

@@ -2,7 +2,7 @@
  * batond: the daemon's main thread. It may stall without harm: all that must be on time is in the engine.
  *
  *   a process that ends ── cluster file, privileges, NICs: all that the start alone needs   (preflight-process.ts)
- *   main (this) ── control socket, log, journal, recording, programs that are run (drivers/agent)
+ *   main (this) ── control socket, log, journal, recording, fence agents, checks, the keeper   (runners.ts)
  *     └─ engine ── the machine, packet and heartbeat sockets, timer, sysfs counters, state store   (engine.ts)
  *          ├─ hands ── rtnetlink, sysctls, records of the run directory     (drivers/linux/hands-thread.ts)
  *          ├─ gate ── nftables; only with packages and `fence: gate`        (drivers/linux/gate/gate-thread.ts)
@@ -15,12 +15,12 @@ import { randomBytes } from 'node:crypto';
 import { readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { Worker } from 'node:worker_threads';
-import type { AgentAction, RunCheck } from '../../drivers/agent/agent-port.js';
-import { runCheck } from '../../drivers/agent/check-runner.js';
-import { AgentRunner } from '../../drivers/agent/runner.js';
+import type { AgentAction } from '../../drivers/agent/agent-port.js';
 import { raiseProcess } from '../../drivers/linux/priority.js';
 import type { DaemonStatus } from '../client/document.js';
 import { SOCKET_NAME } from '../client/protocol.js';
+import { packagesWithPrograms } from '../package/programs.js';
+import { stopLatestMs } from '../takeover/stop-limits.js';
 import { packageVersion } from '../version.js';
 import type { JournalEntry } from '../status.js';
 import type { OperatorAnswer, OperatorRequest } from '../request.js';
@@ -38,10 +38,13 @@ import { prepare, type Prepared } from './preparation.js';
 import { lockState } from './state-lock.js';
 import { Unready } from './unready.js';
 import { Recorder } from './recorder.js';
+import { Runners } from './runners.js';
 import { isService, restBeforeEnd, tellService } from './service.js';
 
-/** Orders to stop are given this long; then main ends the process, and the next start adopts what is there. */
-const STOP_TIMEOUT_MS = 10_000;
+/** So long after the engine should have stopped main ends the process, and the next start adopts what is there. */
+const STOP_SLACK_MS = 2000;
+/** Timers of Node count in 32 bits. */
+const TIMER_MAX_MS = 2 ** 31 - 1;
 
 /** Runs until a signal ends it. Resolves with the process's exit code; throws what preflight finds. */
 export async function runDaemon(options: DaemonOptions): Promise<number> {
@@ -61,6 +64,12 @@ export async function runDaemon(options: DaemonOptions): Promise<number> {
     ready.node,
     fileTrouble('state-directory', `the journal cannot be written to ${options.stateDir}, and waits in memory`),
   );
+  const runners = new Runners({
+    runDir: options.runDir,
+    take: (input) => engine.send({ ask: 'take', input }),
+    tell: (entry) => tell(entry, journal, log),
+    trouble: fileTrouble('keeper', 'no program can be started or halted'),
+  });
   const settings: EngineSettings = {
     cluster: ready.cluster,
     node: ready.node,
@@ -71,10 +80,14 @@ export async function runDaemon(options: DaemonOptions): Promise<number> {
     stateDir: options.stateDir,
     shadow: options.shadow,
     record: ready.cluster.record,
+    runs: options.shadow ? [] : runners.keeper.runs,
     version: packageVersion(),
     ...bootOf(),
   };
-  const engine = new EngineHandle(settings, journal, log);
+  const engine: EngineHandle = new EngineHandle(settings, journal, log);
+  engine.onAgent = (action) => runners.perform(action);
+  const mayRunPrograms = packagesWithPrograms(ready.cluster).some(({ nodes }) => nodes.includes(ready.node));
+  if (!options.shadow && (mayRunPrograms || settings.runs.length > 0)) runners.keeper.open();
   engine.onPortTaken = (addresses) => {
     const [found] = portFindings(ready.cluster.port, addresses, (pid) => pid === process.pid);
     const text = found ? `${found.text}; ${found.fix}` : `UDP port ${ready.cluster.port} is taken by another program`;
@@ -103,12 +116,15 @@ export async function runDaemon(options: DaemonOptions): Promise<number> {
   const endWatch = watchKeyFile(ready.cluster.key, ready.keys, (found) => engine.send({ ask: 'keys', ...found }));
   const stop = (how: 'stop' | 'restart') => (): void => {
     log.info({ how }, 'asked to end');
+    const withinMs = Math.min(stopLatestMs(ready.cluster) + STOP_SLACK_MS, TIMER_MAX_MS);
     tellService('STOPPING=1');
+    // Programs may take longer to halt than the unit's TimeoutStopSec.
+    if (mayRunPrograms) tellService(`EXTEND_TIMEOUT_USEC=${Math.ceil(withinMs + STOP_SLACK_MS) * 1000}`);
     engine.send({ ask: 'stop', how });
     setTimeout(() => {
-      log.error(`the engine did not end within ${STOP_TIMEOUT_MS} ms`);
+      log.error(`the engine did not end within ${withinMs} ms`);
       engine.end(1);
-    }, STOP_TIMEOUT_MS).unref();
+    }, withinMs).unref();
   };
   const onStop = stop('stop');
   const onRestart = stop('restart');
@@ -129,6 +145,7 @@ export async function runDaemon(options: DaemonOptions): Promise<number> {
   });
 
   const code = await engine.exited;
+  runners.close();
   process.off('SIGTERM', onStop).off('SIGINT', onStop).off('SIGHUP', onRestart);
   log.info({ code }, 'batond ends');
   endWatch();
@@ -198,14 +215,12 @@ class EngineHandle {
   wasReady = false;
   onRecording: (start: string) => void = () => {};
   onRecorded: (lines: string) => void = () => {};
+  onAgent: (action: AgentAction) => void = () => {};
   onPortTaken: (addresses: string[]) => void = () => {};
   readonly #worker: Worker;
   readonly #settings: EngineSettings;
   readonly #waiting = new Map<number, (message: FromEngine) => void>();
   readonly #startedAt = performance.now();
-  readonly #agents = new AgentRunner((input) => this.send({ ask: 'take', input }));
-  /** What ends each check that is under way. */
-  readonly #checks = new Set<AbortController>();
   #nextId = 1;
   #end: (code: number) => void = () => {};
 
@@ -214,13 +229,7 @@ class EngineHandle {
     const resourceLimits = heapLimits('engine', settings.cluster, settings.node);
     const url = new URL('./engine.js', import.meta.url);
     this.#worker = new Worker(url, { workerData: settings, name: 'engine', resourceLimits });
-    this.exited = new Promise((resolve) => {
-      this.#end = (code) => {
-        this.#agents.close();
-        for (const check of this.#checks) check.abort();
-        resolve(code);
-      };
-    });
+    this.exited = new Promise((resolve) => (this.#end = resolve));
     this.#worker.on('message', (message: FromEngine) => this.#hear(message, journal, log));
     this.#worker.on('error', (error) => {
       log.fatal({ err: error }, 'the engine failed');
@@ -264,20 +273,6 @@ class EngineHandle {
     });
   }
 
-  #run(action: AgentAction): void {
-    if (action.kind === 'run-agent') this.#agents.run(action);
-    else if (action.kind === 'end-agent') this.#agents.end(action.id);
-    else void this.#check(action);
-  }
-
-  async #check(action: RunCheck): Promise<void> {
-    const ending = new AbortController();
-    this.#checks.add(ending);
-    const input = await runCheck(action, ending);
-    this.#checks.delete(ending);
-    this.send({ ask: 'take', input });
-  }
-
   #hear(message: FromEngine, journal: Journal, log: bunyan): void {
     switch (message.say) {
       case 'journal':
@@ -306,7 +301,7 @@ class EngineHandle {
         tellService('READY=1');
         break;
       case 'agent':
-        this.#run(message.action);
+        this.onAgent(message.action);
         break;
       case 'exit':
         this.#end(message.code);

@@ -2,6 +2,7 @@
 import type { AgentAction, AgentNews } from '../../drivers/agent/agent-port.js';
 import type { Cluster } from '../config/cluster.js';
 import type { Lateness } from '../client/document.js';
+import type { ProgramRun } from '../input.js';
 import type { FoundKeys } from './key-file.js';
 import type { JournalEntry, NodeStatus } from '../status.js';
 import type { OperatorAnswer, OperatorRequest } from '../request.js';
@@ -18,6 +19,8 @@ export interface EngineSettings {
   /** Watch, and say what it would do; change and send nothing. */
   shadow: boolean;
   record: boolean;
+  /** What the keeper has of earlier runs of the daemon. */
+  runs: ProgramRun[];
   version: string;
   /** The id of the kernel's boot, for recordings. */
   boot?: string;

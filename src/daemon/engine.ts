@@ -75,7 +75,10 @@ class Engine {
 
   async run(): Promise<void> {
     if (this.#recording) this.#startRecording(false);
-    await this.#driver.open((input) => this.#take(input));
+    const { runs } = this.#settings;
+    await this.#driver.open((input) =>
+      this.#take(input.kind === 'started' && runs.length > 0 ? { ...input, runs } : input),
+    );
     this.#say({ say: 'ready' });
     // Here, where the decisions are made: the main thread may stall and no harm is done.
     feedWatchdog();

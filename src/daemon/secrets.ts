@@ -1,13 +1,17 @@
 /** Passwords in the cluster file: hides them in recordings, archives and answers, and warns if other users can read the file. */
 import { statSync } from 'node:fs';
-import type { Check, Cluster, FenceAgent, Package } from '../config/cluster.js';
+import type { Check, Cluster, FenceAgent, Package, Resource } from '../config/cluster.js';
 import { agentName, isSecret, secretsOf } from '../membership/fence-agent.js';
 
 const HIDDEN = '***';
 
 /** The machine decides the same with it: nothing that an agent is told decides anything. */
 export function withoutSecrets(cluster: Cluster): Cluster {
-  return { ...cluster, fenceAgents: cluster.fenceAgents.map(hidden), packages: cluster.packages.map(withHiddenChecks) };
+  const packages = cluster.packages.map((one) => ({
+    ...withHiddenChecks(one),
+    resources: one.resources.map(withHiddenWords),
+  }));
+  return { ...cluster, fenceAgents: cluster.fenceAgents.map(hidden), packages };
 }
 
 function hidden(agent: FenceAgent): FenceAgent {
@@ -23,6 +27,16 @@ function withHiddenChecks(one: Package): Package {
     return target.kind === 'command' ? { ...check, target: { ...target, command: programOf(target.command) } } : check;
   });
   return { ...one, checks };
+}
+
+function withHiddenWords(resource: Resource): Resource {
+  return 'commands' in resource ? { ...resource, commands: withHiddenCommands(resource.commands) } : resource;
+}
+
+/** Each list among its values is a command. */
+export function withHiddenCommands<T extends object>(mapping: T): T {
+  const entries = Object.entries(mapping) as [string, unknown][];
+  return Object.fromEntries(entries.map(([key, value]) => [key, Array.isArray(value) ? programOf(value) : value])) as T;
 }
 
 export function masked(parameters: Record<string, string>): Record<string, string> {

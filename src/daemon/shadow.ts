@@ -57,6 +57,9 @@ export function shadowed(now: Ms, actions: readonly Action[], answers: ShadowAns
         const evidence = { program: action.command[0] };
         return [{ kind: 'journal', entry: { at: now, event: 'shadow', cause: 'held-back', evidence } }];
       }
+      case 'run-program':
+      case 'end-program':
+      case 'forget-program':
       case 'end-agent':
         return [];
       case 'change-host':

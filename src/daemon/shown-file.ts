@@ -1,6 +1,6 @@
 /** The cluster file as the control socket shows it: without secrets. */
 import { readDocument, writeDocument } from '../config/document.js';
-import { masked, programOf } from './secrets.js';
+import { masked, programOf, withHiddenCommands } from './secrets.js';
 
 interface AgentOfFile {
   parameters?: Record<string, string>;
@@ -8,7 +8,8 @@ interface AgentOfFile {
 }
 
 interface PackageOfFile {
-  checks?: { command?: string | string[] }[];
+  checks?: object[];
+  resources: Record<string, unknown>[];
 }
 
 /** Hides the secrets in the text of a valid cluster file, and removes its comments. */
@@ -22,7 +23,7 @@ export function textWithoutSecrets(text: string): string {
     ...(agent.parameters && { parameters: masked(agent.parameters) }),
     ...(agent.command && { command: programOf(agent.command) }),
   }));
-  const packages = Object.entries(file.packages ?? {}).map(([name, one]) => [name, withHiddenChecks(one)] as const);
+  const packages = Object.entries(file.packages ?? {}).map(([name, one]) => [name, withHiddenWords(one)] as const);
   return writeDocument({
     ...file,
     ...(fenceAgents && { fenceAgents }),
@@ -30,10 +31,12 @@ export function textWithoutSecrets(text: string): string {
   });
 }
 
-function withHiddenChecks(one: PackageOfFile): PackageOfFile {
-  if (!Array.isArray(one.checks)) return one;
-  const checks = one.checks.map((check) =>
-    Array.isArray(check.command) ? { ...check, command: programOf(check.command) } : check,
-  );
-  return { ...one, checks };
+function withHiddenWords(one: PackageOfFile): PackageOfFile {
+  const resources = one.resources.map((written) => {
+    const resource = withHiddenCommands(written);
+    for (const [kind, form] of Object.entries(resource))
+      if (typeof form === 'object' && form !== null && !Array.isArray(form)) resource[kind] = withHiddenCommands(form);
+    return resource;
+  });
+  return { ...one, ...(Array.isArray(one.checks) && { checks: one.checks.map(withHiddenCommands) }), resources };
 }

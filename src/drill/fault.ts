@@ -23,6 +23,8 @@ const address = given('address', named('the address'));
 const bridge = given('switch', named('the switch'));
 const trunk = given('trunk', named('the trunk (left-right)'));
 const device = given('device', named('the fence device'));
+const pack = given('package', named('the package'));
+const command = given('command', oneOf('start', 'halt', 'monitor'));
 
 const FAULTS = {
   /** The cable is out: carrier lost at the node. */
@@ -148,7 +150,16 @@ const FAULTS = {
   /** The process stands still for so long before its n-th effect (from 1, counted from now), or between two effects of its gate's hand. Simulator only. */
   pause: [node, given('before', oneOf('effect', 'gate')), given('nth', counted('which one')), given('forMs', span)],
   /** What stands behind that package does not run on the node: its checks fail there. */
-  'service-off': [node, given('package', named('the package'))],
+  'service-off': [node, pack],
+  /** That command of each program of the package ends so on the node; a service ends so when it is started. */
+  'program-fail': [node, pack, command, given('code', oneOf('0', '1', '2', 'killed'))],
+  /** It never ends, and ignores TERM. */
+  'program-hang': [node, pack, command],
+  'program-slow': [node, pack, command, given('byMs', span)],
+  /** The process of a program is killed: of those that run there the n-th to have started. */
+  'program-die': [node, pack, given('nth', counted('which program'))],
+  /** SIGKILL to the process that runs the node's programs. */
+  'keeper-kill': [node],
   /** Its cluster file is replaced by the later one; the daemon reads that when it next starts. */
   'new-file': [node],
   /** The key file of one node is copied to another. */
@@ -199,6 +210,9 @@ export function isDiskOnly(fault: ArbiterFault): fault is DiskOnlyFault {
 
 /** Blows at a fence device. */
 export type FenceFault = Extract<Fault, { fault: `fence-${string}` }>;
+
+/** Blows at the programs of packages. */
+export type ProgramFault = Extract<Fault, { fault: `program-${string}` | 'keeper-kill' }>;
 
 /** Blows at the serial line. */
 export type SerialFault = Extract<Fault, { fault: `serial-${string}` }>;

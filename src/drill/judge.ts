@@ -151,6 +151,11 @@ async function clusterWrong(lab: Lab, scenario: Scenario, expected: Expectation)
   const wrong: string[] = [];
   for (const [name, node] of Object.entries(expected.holder ?? {}))
     wrong.push(...holderWrong(lab, scenario, name, node));
+  for (const [where, wanted] of Object.entries(expected.programs ?? {})) {
+    const [node, name] = where.split('.') as [string, string];
+    const found = await lab.programs(node, name);
+    if (found !== wanted) wrong.push(`${found} programs of ${name} run on ${node}, not ${wanted}`);
+  }
   if (expected.coordinator !== undefined) wrong.push(...(await coordinatorWrong(lab, scenario, expected.coordinator)));
   for (const [where, wanted] of Object.entries(expected.peers ?? {})) {
     const [node, peer] = where.split('.');

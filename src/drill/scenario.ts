@@ -114,6 +114,10 @@ const expectation = z.strictObject({
   dark: z.array(z.string()).optional(),
   /** Package → node that answers for all its addresses, seen on the wire; null: nobody does. */
   holder: z.record(z.string(), z.string().nullable()).optional(),
+  /** `alpha.web` → how many programs of that package have a process on that node. */
+  programs: z
+    .record(z.string().regex(/^[^.]+\.[^.]+$/, 'a node and a package, such as alpha.web'), z.number().int())
+    .optional(),
   /** All daemons that answer name this coordinator; null: there is none; `any`: the same one. */
   coordinator: z.string().nullable().optional(),
   /** `alpha.beta` → what alpha says of beta. */

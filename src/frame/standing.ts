@@ -2,9 +2,10 @@
  * The standing words of every heartbeat: who speaks, as what, and how its packages are.
  *
  *   storageId 16 · term 6 · role 1 · version: term + 1 (6), revision (6) · 1 if it is leaving
- *   packages: count 2, each state and held in one byte · epochs: count 2, each package's index 2, term 6, revision 6
+ *   packages: count 2, each state and flags in one byte · epochs: count 2, each package's index 2, term 6, revision 6
  *
- * Epochs that do not fit are left out.
+ * Epochs that do not fit are left out. The flags beside HELD are for packages with programs: a version that does not know them
+ * refuses such a cluster file, and reads no beat that was sent under another file than its own.
  */
 import { hexAt, numberAt, putHex, putNumber } from './octet.js';
 import { PART, PART_MAX, type Part } from './part.js';
@@ -13,6 +14,9 @@ import type { WireVersion } from './dialogue.js';
 const ROLES = ['follower', 'pre-candidate', 'candidate', 'coordinator'] as const;
 const STATES = ['halted', 'starting', 'running', 'halting', 'suspended'] as const;
 const HELD = 0x80;
+const FAILURES = { here: 0x40, everywhere: 0x20 } as const;
+const BUSY = 0x10;
+const STATE = 0x0f;
 const FIXED_LENGTH = 38;
 const EPOCH_LENGTH = 14;
 
@@ -23,6 +27,8 @@ export interface StandingJob {
   state: (typeof STATES)[number];
   epoch: WireVersion | null;
   held: boolean;
+  isBusy?: true;
+  failure?: keyof typeof FAILURES;
 }
 
 export interface Standing {
@@ -52,8 +58,10 @@ export function encodeStanding(standing: Standing, packages: readonly string[]):
   for (let i = 0; i < count; i++) {
     const job = standing.jobs[packages[i]!];
     const state = STATES.indexOf(job?.state ?? 'halted');
-    at = putNumber(bytes, at, (job?.held ?? true) ? state | HELD : state, 1);
-    if (job?.epoch && job.state !== 'halted') epochs.push([i, job.epoch]);
+    const flags =
+      ((job?.held ?? true) ? HELD : 0) | (job?.isBusy ? BUSY : 0) | (job?.failure ? FAILURES[job.failure] : 0);
+    at = putNumber(bytes, at, state | flags, 1);
+    if (job?.epoch && (job.state !== 'halted' || job.failure)) epochs.push([i, job.epoch]);
   }
   const said = epochs.slice(0, Math.floor((PART_MAX - at - 2) / EPOCH_LENGTH));
   at = putNumber(bytes, at, said.length, 2);
@@ -89,9 +97,13 @@ function jobsAt(bytes: Uint8Array, count: number, packages: readonly string[]): 
   const jobs: Standing['jobs'] = {};
   for (let i = 0; i < count; i++) {
     const byte = bytes[FIXED_LENGTH + i]!;
-    const state = STATES[byte & ~HELD];
+    const state = STATES[byte & STATE];
     if (state === undefined) return null;
-    jobs[packages[i]!] = { state, epoch: null, held: (byte & HELD) !== 0 };
+    const job: StandingJob = { state, epoch: null, held: (byte & HELD) !== 0 };
+    if (byte & BUSY) job.isBusy = true;
+    if (byte & FAILURES.here) job.failure = 'here';
+    if (byte & FAILURES.everywhere) job.failure = 'everywhere';
+    jobs[packages[i]!] = job;
   }
   const epochs = numberAt(bytes, at, 2);
   at += 2;

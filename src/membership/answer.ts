@@ -137,8 +137,8 @@ export function answer(context: Moment): void {
   if (append === null || append.term !== state.record.term || state.post.role !== 'follower') return;
   const isNew = state.answerOwed || isLetGo(context);
   if (!isSynced(state) || !(isNew || now >= repeatsAt(context))) return;
-  // Of two that were coordinators at once the one that yields answers with nothing left.
-  if (state.yields && heldPackages(world).length > 0) return;
+  // Of two that were coordinators at once the one that yields answers with no address left.
+  if (state.yields && heldPackages(world).some((name) => !world.jobs[name]?.isDark)) return;
   state.yields = false;
   state.answerOwed = false;
   state.ungrantedSince = now;

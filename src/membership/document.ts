@@ -57,6 +57,8 @@ export interface PackageOrder {
   halted?: boolean;
   /** Node to which an operator moved it: it does not go home by itself while it runs there. */
   at?: string;
+  /** Epoch in which a program ended with exit code 1, for which the package was disabled. */
+  failedIn?: string;
 }
 
 export interface FenceMark {

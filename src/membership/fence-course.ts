@@ -1,6 +1,6 @@
 /** The course of one fencing or opening of a node: its agents in the order of the file, one at a time (rule C6c). */
 import type { Action } from '../action.js';
-import { journal, lastLine, record } from '../journal.js';
+import { journal, lastLine, outcomeText, record } from '../journal.js';
 import type { AgentOutcome, Ms } from '../input.js';
 import type { World } from '../world.js';
 import { agentName, canOpen, reachOf, runOf, shutsBy } from './fence-agent.js';
@@ -136,21 +136,6 @@ function rest(fence: Fence, now: Ms): void {
   fence.at = 0;
   fence.phase = 'failed';
   fence.dueAt = now + Math.min(RETRY_MAX_MS, RETRY_MS * 2 ** (fence.failures - 1));
-}
-
-function outcomeText(outcome: AgentOutcome): string {
-  switch (outcome.how) {
-    case 'exited':
-      return `ended with exit code ${outcome.code}`;
-    case 'killed':
-      return `was killed (${outcome.signal})`;
-    case 'timed-out':
-      return 'did not end in time';
-    case 'ended':
-      return 'was ended';
-    case 'refused':
-      return `was not run: ${outcome.text}`;
-  }
 }
 
 /** One line of the journal, and one for `why` of the node and of the packages that wait for it. */

@@ -58,9 +58,9 @@ export function isFenced({ world, state, now }: Moment, post: Coordinatorship, n
   return isOff || now >= post.oldLeasesEnd;
 }
 
-/** Does the gate keep all of that package from answering on a node without a lease? With quorum none each node leases to itself. */
-function isGated({ cluster }: World, { kind }: MembershipState, { resources }: Package): boolean {
-  return kind === 'voting' && cluster.fence === 'gate' && resources.every((one) => one.kind === 'address');
+/** R2: is the gate enough to keep that package from doing harm on a node without a lease? With quorum none each node leases to itself. */
+function isGated({ cluster }: World, { kind }: MembershipState, { exclusive }: Package): boolean {
+  return kind === 'voting' && cluster.fence === 'gate' && exclusive !== true;
 }
 
 /** A MAC in two places confuses switches though no address answers: the gate does not hold it back. */
@@ -76,6 +76,8 @@ export function needsFence(world: World, state: MembershipState, candidate: Pack
 /** Must that package wait until the node is shut? Where the gate protects it, one round of failures is enough. */
 export function waitsForFence(world: World, state: MembershipState, name: string, node: string): boolean {
   const candidate = world.cluster.packages.find((one) => one.name === name);
+  // R1: neither a goodbye nor the end of a lease says anything of a disk.
+  if (candidate?.exclusive === true) return true;
   if (candidate === undefined || state.peers[node]?.health === 'left') return false;
   if (agentsOf(world.cluster, node).length === 0 || !needsFence(world, state, candidate)) return false;
   const fence = state.fencing.nodes[node];

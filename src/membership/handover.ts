@@ -48,6 +48,7 @@ function handovers({ state }: Moment): readonly Handover[] {
 export function mayPrepare({ world, state }: Moment, name: string): boolean {
   const candidate = world.cluster.packages.find((one) => one.name === name);
   if (state.kind !== 'voting' || candidate === undefined || needsFence(world, state, candidate)) return false;
+  if (candidate.resources.some(({ kind }) => kind !== 'address')) return false;
   return others(world).every((node) => {
     const { standing = null, abilities } = state.peers[node] ?? {};
     return standing === null || abilities?.handsOver === true;

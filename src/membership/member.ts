@@ -217,6 +217,11 @@ function isLetGo(world: World, state: MembershipState): boolean {
   return false;
 }
 
+function hasFailure({ jobs }: World): boolean {
+  for (const name in jobs) if (jobs[name]!.failure !== undefined) return true;
+  return false;
+}
+
 /** What C6b frees is to go on at once when its node is lost: its lease may have ended before. */
 function awaitsPeers(context: Moment, health: HealthState): boolean {
   const { state } = context;
@@ -245,6 +250,8 @@ function settle(context: Context, health: HealthState, input: Input): void {
   consultArbiter(context);
   answer(context);
   const speaks = state.outbox.length > 0;
+  // The coordinator must not hear that a package is gone from here before it hears that no other node is to start it.
+  if (speaks && hasFailure(context.world)) speakWords(context, health);
   flush(context, health);
   speakWords(context, health);
   report(context);

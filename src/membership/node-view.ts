@@ -1,10 +1,11 @@
 /** What the stages after this one may know of the other nodes. */
 import type { Package } from '../config/cluster.js';
 import { WELL } from '../frame/ailments.js';
+import type { StandingJob } from '../frame/standing.js';
 import type { HealthState } from '../health/state.js';
 import type { Ms } from '../input.js';
 import type { PeerHealth } from '../status.js';
-import type { Job, World } from '../world.js';
+import type { World } from '../world.js';
 import { isFenced, mayGrant, waitsForFence } from './fence.js';
 import { agentName, agentsOf } from './fence-agent.js';
 import { ailmentsOf } from './fitness.js';
@@ -29,7 +30,7 @@ export interface NodeView {
   /** Nor does anybody else know whether it has stored what is committed. */
   hasStored: boolean;
   /** Package → what it says of it. */
-  jobs: Record<string, Pick<Job, 'state' | 'epoch' | 'held'>>;
+  jobs: Record<string, StandingJob>;
 }
 
 export function view(world: World, state: MembershipState, _health: HealthState, now: Ms, node: string): NodeView {

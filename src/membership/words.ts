@@ -27,14 +27,12 @@ export function speakWords(context: Moment, health: HealthState): void {
   const { cannotStore, losesLease } = ailments;
   const facts: Facts = [storageId, term, role, version, state.leaving, cannotStore, losesLease];
   for (const name in world.jobs) {
-    const { state: as, epoch, held } = world.jobs[name]!;
-    facts.push(name, as, epoch, held);
+    const { state: as, epoch, held, isBusy, failure } = world.jobs[name]!;
+    facts.push(name, as, epoch, held, isBusy, failure);
   }
   if (isSame(facts, state.words)) return;
   state.words = facts;
-  const jobs: Standing['jobs'] = {};
-  for (const [name, { state: as, epoch, held }] of Object.entries(world.jobs)) jobs[name] = { state: as, epoch, held };
-  const standing: Standing = { storageId, term, role, version, leaving: state.leaving, jobs };
+  const standing: Standing = { storageId, term, role, version, leaving: state.leaving, jobs: world.jobs };
   setWords(health, [encodeStanding(standing, packageNames(world)), ABILITIES, ...encodeAilments(ailments)]);
 }
 

@@ -8,10 +8,10 @@ import { livesApart } from '../health/stranger.js';
 import type { Ms } from '../input.js';
 import * as membership from '../membership/member.js';
 import type { OperatorAnswer, ClusterRequest, OperatorRequest } from '../request.js';
-import { openTask, taskKey, tellOutcome } from './task.js';
+import { openTask, taskKey, taskMs, tellOutcome } from './task.js';
 import type { Asked, Context as Context } from './state.js';
 
-const ASKED_MS: Ms = 10_000;
+const askedMs = (context: Context): Ms => taskMs(context) + 1000;
 const ASKED_MAX = 32;
 
 function reply({ out }: Context, id: number, answer: OperatorAnswer): void {
@@ -169,7 +169,7 @@ export function pursue(context: Context): void {
     asked.aloneSince = coordinator === null ? (asked.aloneSince ?? now) : null;
     if (asked.aloneSince !== null && now - asked.aloneSince >= aloneMs(context))
       answer(context, asked, noQuorum(context));
-    else if (now - asked.since >= ASKED_MS) answer(context, asked, late(coordinator));
+    else if (now - asked.since >= askedMs(context)) answer(context, asked, late(context, coordinator));
     else if (coordinator !== null && coordinator !== world.self.name) send(context, asked, coordinator);
   }
 }
@@ -195,8 +195,8 @@ function noQuorum(context: Context): OperatorAnswer {
   };
 }
 
-function late(coordinator: string | null): OperatorAnswer {
-  return { ok: false, text: `no answer from the coordinator ${coordinator ?? ''} within ${ASKED_MS / 1000} s` };
+function late(context: Context, coordinator: string | null): OperatorAnswer {
+  return { ok: false, text: `no answer from the coordinator ${coordinator ?? ''} within ${askedMs(context) / 1000} s` };
 }
 
 function send(context: Context, asked: Asked, coordinator: string): void {

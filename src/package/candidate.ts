@@ -3,6 +3,7 @@ import type { Package } from '../config/cluster.js';
 import { computedOnce } from '../computed-once.js';
 import type { Orders, Placement } from '../membership/document.js';
 import { checkFailure } from './checked.js';
+import { barredText, isBarred } from './failed-programs.js';
 import type { Picture } from './state.js';
 
 export type Placements = Record<string, Placed>;
@@ -81,6 +82,8 @@ export function hindrance(
   const failing = checkFailure(picture, candidate, node);
   // An operator may send it there from a place that is no better.
   if (failing !== null && !(byOperator && isFailing(picture, candidate))) return failing;
+  if (!byOperator && !there.isPardoned && isBarred(picture, candidate.name, node))
+    return barredText(candidate.name, node);
   if (!byOperator && (picture.memory.failed[`${candidate.name}@${node}`] ?? 0) > picture.now)
     return `${candidate.name} did not start on ${node}`;
   return obstruction(picture, placements, candidate, node);

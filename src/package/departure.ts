@@ -4,6 +4,7 @@ import type { Ms } from '../input.js';
 import * as membership from '../membership/member.js';
 import { choose } from './choice.js';
 import { gather } from './picture.js';
+import { allProgramsMs } from './programs.js';
 import type { Context } from './state.js';
 
 const LEAVE_LATEST_MS: Ms = 5000;
@@ -25,7 +26,7 @@ export function depart(context: Context): void {
   const { state, now } = context;
   const { leaving } = state;
   if (leaving === null || leaving.mayGo) return;
-  const late = now - leaving.since >= LEAVE_LATEST_MS;
+  const late = now - leaving.since >= LEAVE_LATEST_MS + allProgramsMs(context.world.cluster);
   const open = leaving.packages.filter((name) => isOnItsWay(context, name));
   if (open.length > 0 && !late) return;
   leaving.mayGo = true;
@@ -50,8 +51,8 @@ function isOnItsWay(context: Context, name: string): boolean {
     const there = membership.view(world, met, context.health, now, node);
     if (world.jobs[name]?.held === true) return true;
     const isComing = (there.health === 'alive' || there.health === 'suspect') && there.stores && there.answers;
-    if (isComing) return there.jobs[name]?.state !== 'running';
-    // It died with the package on its way there: the next one is chosen yet.
+    if (isComing && there.jobs[name]?.failure === undefined) return there.jobs[name]?.state !== 'running';
+    // It died with the package on its way there, or its programs failed: the next one is chosen yet.
   }
   if (orders.clusterHalted || orders.packages[name]?.halted === true) return world.jobs[name]?.held === true;
   if (!(orders.packages[name]?.enabled ?? candidate.enabled)) return false;

@@ -22,8 +22,10 @@ import {
 } from './candidate.js';
 import { checkFailure, passesSince } from './checked.js';
 import { choose } from './choice.js';
+import { barredText, disabledText, failureWherePlaced, mustBeDisabled } from './failed-programs.js';
 import * as group from './group.js';
 import { goHome, goTogether, wayOut } from './better-place.js';
+import { programsMs } from './programs.js';
 import type { Picture } from './state.js';
 import {
   countsAsMove,
@@ -84,6 +86,7 @@ function judge(asked: Omit<Case, 'allowed'>, verdicts: Record<string, Verdict>):
   if (orders.clusterHalted) return { to: 'rest', cause: 'cluster-halted', why: ['the cluster is halted'] };
   if (orders.packages[name]?.halted === true)
     return { to: 'rest', cause: 'package-halted', why: ['an operator halted it'] };
+  if (mustBeDisabled(picture, name)) return { to: 'rest', cause: 'program-failed', why: [disabledText(picture, name)] };
   const bound = boundTo(picture, placements, verdicts, candidate);
   if (bound !== null && bound.node === null) return { to: 'rest', cause: 'depends-on', why: [bound.why] };
   const allowed = bound === null ? candidate.nodes : candidate.nodes.filter((node) => node === bound.node);
@@ -172,6 +175,10 @@ function judgePlaced(one: Case, node: string): Verdict {
   if (unable !== null) return leave(one, node, holder.stores ? 'no-answer' : 'cannot-store', [unable]);
   const unprepared = unpreparedText(picture, name, node);
   if (unprepared !== null) return leave(one, node, 'no-answer', [unprepared]);
+  const failed = failureWherePlaced(picture, name);
+  if (failed === 'here') return leave(one, node, 'program-failed', [barredText(name, node)]);
+  if (failed === 'everywhere' && !isEnabled(one))
+    return { to: 'rest', cause: 'disabled', why: [disabledText(picture, name)] };
   if (didNotStart(picture, name, node)) return leave(one, node, 'not-started', [`it did not start on ${node}`]);
   const down = netsWithout(picture, candidate, node, false);
   if (down.length > 0) {
@@ -200,6 +207,7 @@ export function failure(picture: Picture, name: string, node: string): string | 
   if (unable !== null) return unable;
   // What is started again where it did not start before has its time again.
   const isPut = picture.document.placements[name]?.state === 'run';
+  if (isPut && failureWherePlaced(picture, name) !== undefined) return barredText(name, node);
   return isPut && didNotStart(picture, name, node) ? `it did not start on ${node}` : null;
 }
 
@@ -234,13 +242,21 @@ function didNotStart(picture: Picture, name: string, node: string): boolean {
   if (placement?.node !== node || picture.nodes[node]?.jobs[name]?.state === 'running') return false;
   // Put there again since, it has its time again.
   if (placement.state === 'halt') return (picture.memory.failed[`${name}@${node}`] ?? 0) > picture.now;
+  // While a program starts or halts it has its own time-out.
+  if (picture.nodes[node]?.jobs[name]?.isBusy) {
+    const candidate = picture.packages.find((one) => one.name === name)!;
+    return picture.lasts(`busy ${name}@${node}`, startLatestMs(picture) + programsMs(candidate));
+  }
   return picture.lasts(`not-running ${name}@${node}`, startLatestMs(picture));
 }
+
+const CANNOT_STAY: readonly Cause[] = ['node-halted', 'node-removed', 'follows', 'gives-way', 'program-failed'];
+const NO_BETTER_HERE: readonly Cause[] = ['not-started', 'loses-lease', 'check-failed', 'program-failed'];
 
 /** It should not stay where it is: to another node if one can receive it and it may go by itself. */
 function leave(one: Case, node: string, cause: Cause, why: string[]): Verdict {
   const { picture, orders, placements, candidate, allowed } = one;
-  const must = cause === 'node-halted' || cause === 'node-removed' || cause === 'follows' || cause === 'gives-way';
+  const must = CANNOT_STAY.includes(cause);
   const stayOr = (more: string[], alarm?: PlacementAlarm): Verdict => ({
     ...(must ? { to: 'rest' } : back(one, node, cause)),
     cause,
@@ -254,7 +270,7 @@ function leave(one: Case, node: string, cause: Cause, why: string[]): Verdict {
   const steady = others.filter((it) => isSteadyFor(one, cause, node, it));
   const fit = choose(picture, orders, placements, candidate, steady);
   // Where it did not start before, or is served in fragments, is better than nowhere, unless it is no better here.
-  const isChoosy = cause === 'not-started' || cause === 'loses-lease' || cause === 'check-failed';
+  const isChoosy = NO_BETTER_HERE.includes(cause);
   const anew = fit.node === null && !isChoosy ? undemanding(picture) : null;
   const chosen = anew === null ? fit : choose(anew, orders, placements, candidate, steady);
   if (chosen.node !== null) return { to: 'node', node: chosen.node, cause, why: [...why, ...chosen.why] };
@@ -271,7 +287,7 @@ function isSteadyFor({ picture, candidate }: Case, cause: Cause, from: string, t
 
 /** As if every node had started it before, passed its checks, and kept its lease and pace. */
 function undemanding(picture: Picture): Picture {
-  const able = { keepsLease: true, isBehind: false, checks: {} };
+  const able = { keepsLease: true, isBehind: false, checks: {}, isPardoned: true };
   const nodes = Object.entries(picture.nodes).map(([name, node]) => [name, { ...node, ...able }]);
   return {
     ...picture,

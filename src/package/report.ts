@@ -7,6 +7,7 @@ import type { NodeStatus, PackageStatus } from '../status.js';
 import type { Job } from '../world.js';
 import { placedOn } from './candidate.js';
 import { checksStatus } from './checked.js';
+import { failureWherePlaced, isBarred } from './failed-programs.js';
 import { secondPlaces } from './second-place.js';
 import type { Decided } from './placement.js';
 import type { Picture, Seen, Context } from './state.js';
@@ -32,6 +33,7 @@ export function seenOf({ nodes, document }: Picture, name: string): Omit<Seen, '
   const answers = there?.health === 'alive' || there?.health === 'suspect';
   if (node === null || !answers) return { state: 'halted', node, epoch };
   const job = there.jobs[name];
+  if (job?.held === false && failureWherePlaced({ nodes, document }, name)) return { state: 'failed', node, epoch };
   if (placement!.state === 'halt') return { state: job?.held === true ? 'halting' : 'halted', node, epoch };
   if (job === undefined || job.state === 'halted') return { state: 'starting', node, epoch };
   return { state: stateOf(job.state), node, epoch };
@@ -90,8 +92,10 @@ function dueAlarms(picture: Picture, { verdicts }: Decided): DueAlarm[] {
     if (alarm !== undefined)
       due.push({ what: alarm, package: name, text: `${name} stays on ${node}: ${why.join(', ')}` });
     const isEnabled = orders.packages[name]?.enabled ?? enabled;
-    const isDown = seenOf(picture, name).state !== 'running';
-    if (isEnabled && isDown && picture.lasts(`down ${name}`, 2 * picture.nodeTimeoutMs)) {
+    const { state } = seenOf(picture, name);
+    const isOnItsWay = state !== 'halted' && picture.nodes[node ?? '']?.jobs[name]?.isBusy === true;
+    const isDown = state !== 'running' && !isOnItsWay;
+    if ((isEnabled || state === 'failed') && isDown && picture.lasts(`down ${name}`, 2 * picture.nodeTimeoutMs)) {
       const awaited = picture.awaited?.[name] ?? null;
       const reasons = awaited === null ? why : [...why, awaited];
       const reason = reasons.length > 0 ? reasons.join(', ') : `it does not run on ${node ?? 'any node'} yet`;
@@ -122,6 +126,7 @@ export function packageStatus(context: Context, picture: Picture): PackageStatus
     const { name, enabled, resources } = one;
     const checks = checksStatus(picture, one);
     const { state, node, epoch } = seenOf(picture, name);
+    const barred = one.nodes.filter((other) => isBarred(picture, name, other));
     const addresses = resources.flatMap((it) => (it.kind === 'address' ? [it.address.address] : []));
     return {
       name,
@@ -134,6 +139,7 @@ export function packageStatus(context: Context, picture: Picture): PackageStatus
       addresses,
       ...(elsewhere[name] !== undefined && { ready: elsewhere[name] }),
       ...(checks !== undefined && { checks }),
+      ...(barred.length > 0 && { barred }),
       reasons: membership.reasonsOf(picture.document, name),
     };
   });

@@ -55,8 +55,8 @@ export function restFrom(context: Context): Rest | null {
 
 function noteJobs(facts: Facts, jobs: membership.NodeView['jobs']): void {
   for (const name in jobs) {
-    const { state, epoch, held } = jobs[name]!;
-    facts.push(name, state, epoch, held);
+    const { state, epoch, held, isBusy, failure } = jobs[name]!;
+    facts.push(name, state, epoch, held, isBusy, failure);
   }
 }
 

@@ -96,6 +96,8 @@ export interface NodePicture extends NodeView {
   checks: Record<string, CheckVerdict>;
   /** Nets that are up for so long that one may go there for their sake. */
   steady: string[];
+  /** Programs that failed there count for nothing, for there is no better node. */
+  isPardoned?: true;
 }
 
 /** All that placement is decided from, as the coordinator knows it at one moment. */

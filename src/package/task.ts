@@ -9,16 +9,21 @@ import type { Orders } from '../membership/document.js';
 import type { OperatorAnswer } from '../request.js';
 import { hindrance } from './candidate.js';
 import * as membership from '../membership/member.js';
+import { disabledText, mustBeDisabled } from './failed-programs.js';
 import { missing } from './missing.js';
 import { planOf, type Plan } from './order.js';
 import { failure } from './placement.js';
+import { allProgramsMs } from './programs.js';
 import type { Picture, Task, Context } from './state.js';
 
-/** The asking node gives up a little later. */
-const TASK_MS: Ms = 9000;
 /** So long an answered request is answered the same again. */
 const KEPT_MS: Ms = 30_000;
 const TASKS_MAX = 256;
+
+/** How long a request may take. The asking node gives up a little later. */
+export function taskMs({ world }: Context): Ms {
+  return 9000 + allProgramsMs(world.cluster);
+}
 
 export function taskKey(node: string, incarnation: string, id: number): string {
   return `${node}/${incarnation}/${id}`;
@@ -101,8 +106,8 @@ export function followTasks(context: Context, picture: Picture): void {
     const open = missing(picture, task);
     if (open.length === 0) finish(context, task, { ok: true, text: doneText(task), data: { targets: task.targets } });
     else if (lost !== null) finish(context, task, { ok: false, text: lost });
-    else if (context.now - task.since >= TASK_MS)
-      finish(context, task, { ok: false, text: `not done after ${TASK_MS / 1000} s: ${open.join(', ')}` });
+    else if (context.now - task.since >= taskMs(context))
+      finish(context, task, { ok: false, text: `not done after ${taskMs(context) / 1000} s: ${open.join(', ')}` });
   }
 }
 
@@ -116,6 +121,7 @@ function lostTarget(picture: Picture, { targets }: Task): string | null {
   for (const [name, { to }] of Object.entries(targets)) {
     const candidate = picture.packages.find((one) => one.name === name);
     if (candidate === undefined) continue;
+    if (mustBeDisabled(picture, name)) return disabledText(picture, name);
     if (placements[name]?.node === to) {
       const failed = failure(picture, name, to);
       if (failed !== null) return `${name} does not run on ${to}: by now ${failed}`;
@@ -139,7 +145,7 @@ export function expireTasks(context: Context): void {
   const { state, now } = context;
   for (const [key, task] of Object.entries(state.tasks)) {
     if (task.answer !== null && now - task.answeredAt >= KEPT_MS) delete state.tasks[key];
-    else if (task.answer === null && now - task.since >= TASK_MS + 500)
+    else if (task.answer === null && now - task.since >= taskMs(context) + 500)
       finish(context, task, { ok: false, text: 'the document could not be changed in time', why: 'no-quorum' });
   }
 }

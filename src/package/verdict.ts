@@ -22,6 +22,7 @@ const BY_ITSELF: readonly Cause[] = [
   'node-left',
   'net-down',
   'check-failed',
+  'program-failed',
   'not-started',
   'cannot-store',
   'no-answer',

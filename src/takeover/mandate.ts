@@ -14,7 +14,7 @@ export function isSurrendering({ state }: Context): boolean {
 
 /** Epoch under which the package may be served now; null: it may not. */
 export function allowed(context: Context, name: string): Version | null {
-  if (!hasLease(context) || isSurrendering(context)) return null;
+  if (!hasLease(context) || isSurrendering(context) || context.world.jobs[name]?.failure) return null;
   return context.mandate.may[name] ?? null;
 }
 

@@ -2,12 +2,14 @@
 import type { TakeoverDrop } from '../cause.js';
 import type { Step } from '../action.js';
 import type { Ms } from '../input.js';
+import { packagesWithPrograms } from '../package/programs.js';
 import type { Alarm, Decision } from '../status.js';
 import type { World } from '../world.js';
 import { type AnnouncerState, startAnnouncer } from './announce/state.js';
 import type { FloatingRecord, RunSwitch } from './earlier-run.js';
 import { type FloatingState, startFloating } from './floating/state.js';
 import { emptyLedger, type Ledger } from './ledger.js';
+import { courseIn, type Courses } from './program/state.js';
 import type { SettingRecord } from './settings.js';
 import { type NetState, startNet } from './switch/state.js';
 
@@ -42,6 +44,7 @@ export interface TakeoverState {
   remade: string[];
   stopping: Stopping | null;
   floating: FloatingState;
+  programs: Courses;
   /** When this daemon stalled; null: its NICs were all looked at since. */
   stalledAt: Ms | null;
   /** The earliest `lookAt` of all nets; null: none. */
@@ -88,6 +91,8 @@ export interface Cleaning {
 export function startState(world: World, now: Ms): TakeoverState {
   const nets: Record<string, NetState> = {};
   for (const { net, primary } of world.self.nets) nets[net] = startNet(net, primary, now);
+  const programs: Courses = {};
+  for (const { name } of packagesWithPrograms(world.cluster)) courseIn(programs, name);
   return {
     startedAt: now,
     run: null,
@@ -103,6 +108,7 @@ export function startState(world: World, now: Ms): TakeoverState {
     remade: [],
     stopping: null,
     floating: startFloating(now),
+    programs,
     stalledAt: null,
     lookAt: null,
     dueAt: null,

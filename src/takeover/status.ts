@@ -1,12 +1,13 @@
 /** What `status` says of this stage: which NIC has the addresses of each net, what lies on each NIC, and the gate. */
 import { nicNames } from '../health/place.js';
 import type { Ms } from '../input.js';
-import type { Alarm, Decision, NetStatus, NicStatus, NodeStatus } from '../status.js';
+import type { Alarm, Decision, NetStatus, NicStatus, NodeStatus, ProgramStatus } from '../status.js';
 import type { World } from '../world.js';
 import { carriedOn } from './floating/floating.js';
 import { gateStatus } from './floating/gate-order.js';
 import { addressKey } from './identity.js';
 import { nicsOf } from './own-nets.js';
+import { programsStatus } from './program/status.js';
 import type { TakeoverState } from './state.js';
 
 type MovedNic = Pick<NicStatus, 'carrying' | 'locked' | 'macs'>;
@@ -18,6 +19,7 @@ export interface TakeoverStatus {
   nets: Record<string, Pick<NetStatus, 'carrier' | 'switching' | 'switches'>>;
   dropped: Record<string, number>;
   gate: NodeStatus['gate'];
+  programs: Record<string, ProgramStatus[]>;
 }
 
 export function status(world: World, state: TakeoverState, now: Ms): TakeoverStatus {
@@ -32,6 +34,7 @@ export function status(world: World, state: TakeoverState, now: Ms): TakeoverSta
       ]),
     ),
     dropped: { ...state.dropped, ...state.announcer.dropped },
+    programs: programsStatus(world, state.programs, now),
     gate: gateStatus({ world, state }, now),
   };
 }

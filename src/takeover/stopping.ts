@@ -10,6 +10,7 @@ import type { Step } from '../action.js';
 import type { NodeNet } from '../config/cluster.js';
 import { nicNames } from '../health/place.js';
 import type { Ms } from '../input.js';
+import { leaveLatestMs, stopLatestMs } from './stop-limits.js';
 import { journal } from './account.js';
 import type { Context } from './context.js';
 import { hasSurrendered } from './floating/floating.js';
@@ -28,10 +29,6 @@ import type { NetState } from './switch/state.js';
 
 /** Two rounds of announcements, the second after 200 ms. */
 const LAST_WORDS: Ms = 250;
-/** Longest wait for other nodes to take the packages over. */
-const LEAVE_LATEST: Ms = 6000;
-/** A kernel that does not answer must not keep the daemon. */
-const STOP_LATEST: Ms = 8000;
 
 export function askStop(context: Context, how: 'stop' | 'restart'): void {
   const { state, now } = context;
@@ -42,10 +39,10 @@ export function askStop(context: Context, how: 'stop' | 'restart'): void {
 }
 
 /** Before floating addresses are looked at: from here on nothing of any package is served. */
-export function beginSurrender({ state, now, mandate }: Context): void {
+export function beginSurrender({ world, state, now, mandate }: Context): void {
   const { stopping } = state;
   if (stopping?.phase !== 'leaving') return;
-  if (mandate.mayGo || now - stopping.since >= LEAVE_LATEST) stopping.phase = 'surrendering';
+  if (mandate.mayGo || now - stopping.since >= leaveLatestMs(world.cluster)) stopping.phase = 'surrendering';
 }
 
 /** One look at how far the stop is. */
@@ -53,7 +50,7 @@ export function goOn(context: Context): void {
   const { state, now } = context;
   const { stopping } = state;
   if (stopping === null || stopping.phase === 'done') return;
-  if (now - stopping.since >= STOP_LATEST) return leave(context, stopping, 1);
+  if (now - stopping.since >= stopLatestMs(context.world.cluster)) return leave(context, stopping, 1);
   if (stopping.phase === 'surrendering' && hasSurrendered(context)) stopping.phase = 'homeward';
   if (stopping.phase === 'homeward') homeward(context, stopping);
   if (stopping.phase === 'announcing' && now >= stopping.exitAt) leave(context, stopping, 0);
@@ -152,9 +149,9 @@ function leave(context: Context, stopping: Stopping, code: number): void {
 }
 
 /** When the stop wants another look; Infinity: it waits for the kernel, or there is no stop. */
-export function stopDeadline(stopping: Stopping | null): Ms {
+export function stopDeadline({ cluster }: Context['world'], stopping: Stopping | null): Ms {
   if (stopping === null || stopping.phase === 'done') return Infinity;
-  const latest = stopping.since + STOP_LATEST;
-  if (stopping.phase === 'leaving') return stopping.since + LEAVE_LATEST;
+  const latest = stopping.since + stopLatestMs(cluster);
+  if (stopping.phase === 'leaving') return stopping.since + leaveLatestMs(cluster);
   return stopping.phase === 'announcing' ? Math.min(stopping.exitAt, latest) : latest;
 }

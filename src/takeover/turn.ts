@@ -27,6 +27,7 @@ import { rightPlaceOf } from './mac/right-place.js';
 import { absorbMacTests } from './mac/mac-test.js';
 import { netsOfNic, nicsOf } from './own-nets.js';
 import { answered } from './pending-changes.js';
+import { absorbPrograms } from './program/commands.js';
 import { persist } from './run-record.js';
 import { settingsSet, setUp } from './setting-up.js';
 import { drop, type TakeoverState } from './state.js';
@@ -41,6 +42,7 @@ import { noteLoss } from './switch/set-down.js';
 export function takeTurn(context: Context, input: Input): void {
   const { world, state, now, out } = context;
   if (hasLeft(context)) return;
+  absorbPrograms(context, input);
   guardLease(context);
   absorb(context, input);
   if (hasLeft(context)) return;
@@ -71,7 +73,7 @@ export function nextTurnAt(world: World, state: TakeoverState): Ms {
   return Math.min(
     state.lookAt ?? Infinity,
     unlockAt,
-    stopDeadline(state.stopping),
+    stopDeadline(world, state.stopping),
     announceDeadline(world, state.announcer),
     floatingDeadline(world, state.floating),
   );
@@ -131,6 +133,8 @@ function absorb(context: Context, input: Input): void {
     case 'agent-exited':
     case 'agents-described':
     case 'check-answered':
+    case 'program-changed':
+    case 'program-unsent':
     case 'keys-read':
     case 'serial-changed':
     case 'serial-received':

@@ -289,6 +289,9 @@ export class Stand {
       case 'store':
       case 'ask-arbiter':
       case 'run-agent':
+      case 'run-program':
+      case 'end-program':
+      case 'forget-program':
       case 'run-check':
       case 'end-agent':
       case 'write-gate':

@@ -1,11 +1,19 @@
 /** What `baton status`, `links` and `why` show of the cluster: nodes, paths, packages. */
 import type { DaemonStatus } from '../../client/document.js';
-import type { Alarm, MembershipStatus, NodeStatus, PackageStatus, PathStatus, PeerStatus } from '../../status.js';
+import type {
+  Alarm,
+  MembershipStatus,
+  NodeStatus,
+  PackageStatus,
+  PathStatus,
+  PeerStatus,
+  ProgramStatus,
+} from '../../status.js';
 import type { Paint } from './paint.js';
 import { nodeStates, strandedText, type NodeDocument } from './status-document.js';
 import { isAbout } from './subject.js';
 import { table } from './table.js';
-import { span } from './words.js';
+import { plural, span } from './words.js';
 
 /** Empty for a node that stands alone. */
 export function clusterText(daemon: DaemonStatus, paint: Paint): string[] {
@@ -130,7 +138,12 @@ function packageTable({ now, packages }: NodeStatus, paint: Paint): string[] {
     one.addresses.join(' '),
   ]);
   const stranded = packages.filter(({ ready }) => ready?.ok === false);
-  return [...table(columns, rows, paint.dim), ...stranded.map((one) => paint.warn(strandedText(one)))];
+  const here = packages.flatMap(({ name, programs = [] }) =>
+    programs.some(({ state }) => state !== 'halted')
+      ? `programs of ${name} here: ${programsText(programs, paint)}`
+      : [],
+  );
+  return [...table(columns, rows, paint.dim), ...here, ...stranded.map((one) => paint.warn(strandedText(one)))];
 }
 
 /** Another node, for `why`, with all that is wrong about it as this one sees it. */
@@ -142,19 +155,39 @@ export function peerText({ node, health, since }: PeerStatus, { alarms, now }: N
 }
 
 /** One package, for `why`. */
-export function packageText(one: PackageStatus, { now, membership }: NodeStatus, paint: Paint): string[] {
+export function packageText(one: PackageStatus, { now, membership, node }: NodeStatus, paint: Paint): string[] {
   const where = one.node === null ? '' : ` on ${one.node}`;
   return [
     `${paint.bold(one.name)}  ${paintPackage(one, paint)}${where} for ${span(now - one.since)}`,
     `  epoch     ${one.epoch ?? 'none yet'}`,
     `  addresses ${one.addresses.join(' ')}`,
     ...(one.checks === undefined ? [] : [`  checks    ${checksText(one.checks, paint)}`]),
+    ...(one.programs === undefined ? [] : [`  programs  on ${node}: ${programsText(one.programs, paint)}`]),
+    ...(one.barred === undefined
+      ? []
+      : [`  barred    ${paint.warn(one.barred.join(', '))}; baton why ${one.name} there tells what failed`]),
     ...(one.reasons ?? []).map((reason, i) => `  ${i === 0 ? 'because  ' : 'came there'} ${reasonText(reason)}`),
     ...(one.ready?.ok === false ? [`  ${paint.warn(strandedText(one))}`] : []),
     ...(membership?.quorum === false
       ? [`  ${paint.bad(`no quorum: ${membership.waiting ?? 'this node waits'}`)}`]
       : []),
   ];
+}
+
+function programsText(programs: readonly ProgramStatus[], paint: Paint): string {
+  const painted = {
+    running: paint.good,
+    halted: paint.dim,
+    starting: paint.warn,
+    halting: paint.warn,
+    failed: paint.bad,
+  };
+  return programs
+    .map(
+      ({ name, state, restarts }) =>
+        `${name} ${painted[state](state)}${restarts > 0 ? ` (${plural(restarts, 'restart')})` : ''}`,
+    )
+    .join(', ');
 }
 
 function checksText(checks: NonNullable<PackageStatus['checks']>, paint: Paint): string {

@@ -9,6 +9,7 @@ import type { Aim, Aimed } from './aim/ground.js';
 import { HOUSEWORK } from './aim/housework.js';
 import { LINKS } from './aim/links.js';
 import { OFFICE } from './aim/office.js';
+import { PROGRAMS } from './aim/programs.js';
 import { SERVICES } from './aim/services.js';
 import { pick } from './dice.js';
 
@@ -19,6 +20,7 @@ export const AIMS: Readonly<Record<string, Aim>> = {
   ...HOUSEWORK,
   ...LINKS,
   ...SERVICES,
+  ...PROGRAMS,
 };
 
 const SHARE = 0.2;

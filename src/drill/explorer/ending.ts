@@ -44,6 +44,11 @@ export function tidying(schedule: Schedule, drawn: Drawn, core: readonly string[
     if (request.ask === 'package-halt' || request.ask === 'package-disable')
       commands.add(`package enable ${request.package}`).add(`package start ${request.package}`);
   }
+  // Exit code 1 disables a package.
+  for (const blow of schedule.blows) {
+    const [, name] = (blow.do === 'inflict' && /^program-(?:fail|die) \S+ (\S+)/.exec(blow.fault)) || [];
+    if (name !== undefined) commands.add(`package enable ${name}`);
+  }
   const written = drawn.scenario.cluster['packages'] as Record<string, { failover?: string }>;
   for (const [name, { failover }] of Object.entries(written))
     if (failover === 'manual' || failover === 'never') commands.add(`package start ${name}`);

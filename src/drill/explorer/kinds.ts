@@ -2,6 +2,7 @@
 import type { Random } from '../../../drivers/simulator/random.js';
 import type { Ms } from '../../input.js';
 import { chance, pick, shuffled, spanOf } from './dice.js';
+import { drawTrouble } from './programs.js';
 import type { Drawn } from './topology.js';
 
 /** Words that stand for a node until the blow falls. */
@@ -136,12 +137,21 @@ const FENCES: Record<string, Kind> = {
 };
 
 const CHECKS: Record<string, Kind> = {
-  'service-off': healed((r, d) => `service-off ${node(r, d)} ${pick(r, checkedIn(d))}`),
+  'service-off': healed((r, d) => `service-off ${node(r, d)} ${pick(r, packagesWith('checks', d))}`),
 };
 
-function checkedIn({ scenario }: Drawn): string[] {
-  const packages = scenario.cluster['packages'] as Record<string, { checks?: unknown }>;
-  return Object.keys(packages).filter((name) => packages[name]!.checks !== undefined);
+const place: Text = (r, d) => `${node(r, d)} ${pick(r, packagesWith('exclusive', d))}`;
+
+const PROGRAMS: Record<string, Kind> = {
+  'program-trouble': healed((r, d) => drawTrouble(r, place(r, d)), [2000, 12_000], 0.8),
+  'program-die': once((r, d) => `program-die ${place(r, d)} ${pick(r, [1, 1, 2])}`, 0.5),
+  'keeper-kill': once((r, d) => `keeper-kill ${node(r, d)}`),
+};
+
+/** Every package with programs has the key `exclusive`. */
+function packagesWith(key: 'checks' | 'exclusive', { scenario }: Drawn): string[] {
+  const packages = scenario.cluster['packages'] as Record<string, object>;
+  return Object.keys(packages).filter((name) => key in packages[name]!);
 }
 
 export function kindsFor(drawn: Drawn): Record<string, Kind> {
@@ -155,7 +165,8 @@ export function kindsFor(drawn: Drawn): Record<string, Kind> {
     ...(hasArbiter && ARBITER),
     ...(hasDisk && DISK),
     ...(hasLine && LINE),
-    ...(checkedIn(drawn).length > 0 && CHECKS),
+    ...(packagesWith('checks', drawn).length > 0 && CHECKS),
+    ...(packagesWith('exclusive', drawn).length > 0 && PROGRAMS),
     ...(Object.keys(scenario.topology.fences).length > 0 && FENCES),
   };
 }

@@ -1,6 +1,7 @@
-/** Draws packages: who may run them, and their addresses. */
+/** Draws packages: who may run them, their addresses, checks and programs. */
 import type { Random } from '../../../drivers/simulator/random.js';
 import { chance, pick, shuffled, spanOf, weighted } from './dice.js';
+import { drawPrograms } from './programs.js';
 import type { Wired } from './wiring.js';
 
 export type Families = readonly ('four' | 'six')[];
@@ -42,6 +43,7 @@ export function drawPackages(
     const mac = chance(dice.stream('mac'), 0.12) ? { mac: `02:00:5e:00:01:${(i + 16).toString(16)}` } : {};
     const failover = drawFailover(dice.stream('failover'));
     const eligible = shuffled(dice, nodes).slice(0, Math.max(2, Math.ceil(dice.unit() * nodes.length)));
+    const resources = mine.map((address) => ({ address, net: onLan ? 'lan' : 'public', ...mac }));
     packages[name] = {
       nodes: eligible,
       failback: chance(dice, 0.2) ? 'automatic' : 'manual',
@@ -49,7 +51,8 @@ export function drawPackages(
       ...drawBond(dice.stream('bond'), packages, nodes.length > 1, failover['failover']),
       movesMax: MANY,
       ...(chance(dice.stream('checks'), 0.1) && { checks: drawChecks(dice.stream('which checks')) }),
-      resources: mine.map((address) => ({ address, net: onLan ? 'lan' : 'public', ...mac })),
+      resources,
+      ...(chance(dice.stream('programs'), 0.15) && drawPrograms(dice.stream('which programs'), name, resources)),
     };
   }
   return { packages, addresses };

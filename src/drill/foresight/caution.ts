@@ -1,6 +1,7 @@
 /** What an audit notes beside single points of failure: plans and numbers that do not go together. */
-import type { Cluster } from '../../config/cluster.js';
+import type { Cluster, Package } from '../../config/cluster.js';
 import { showDuration } from '../../config/duration.js';
+import { packagesWithPrograms, programsOf } from '../../package/programs.js';
 import { cardOf } from './part.js';
 import type { Situation } from './situation.js';
 import type { Trial } from './trial.js';
@@ -10,6 +11,7 @@ export function cautionsOf(situation: Situation, singles: readonly Trial[]): str
   return [
     ...downNow(situation),
     ...checksOf(situation),
+    ...packagesWithPrograms(cluster).flatMap(unwatched),
     ...cyclicPlans(cluster),
     ...sharedByHeartbeats(situation),
     ...timeouts(cluster),
@@ -26,6 +28,12 @@ function checksOf({ cluster, standing }: Situation): string[] {
     if (off.length > 0) return [`checks of ${name} fail on ${off.join(', ')}: it is of no use there now`];
     return nodes.length > 1 ? [] : [`${name} has checks and one node: what they find out moves it nowhere`];
   });
+}
+
+function unwatched(one: Package): string[] {
+  return programsOf(one).some(({ kind, commands }) => kind === 'service' || commands.monitor !== undefined)
+    ? []
+    : [`no program of ${one.name} has a monitor: if one dies, nothing is restarted and nothing moves`];
 }
 
 /** First backup of each node's packages, followed from node to node: a circle means that each death burdens the next one. */

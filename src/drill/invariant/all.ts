@@ -1,5 +1,6 @@
 /** The one list of what must hold: explorer, drills on the simulator, and replays take it from here. */
 import type { SimulatorLab } from '../../../drivers/simulator/lab.js';
+import { packagesWithPrograms } from '../../package/programs.js';
 import { CheckedMove } from './checked-move.js';
 import { ConfigGuard } from './config-guard.js';
 import { EpochsRise } from './epochs-rise.js';
@@ -15,6 +16,7 @@ import { NoFlapping } from './no-flapping.js';
 import { OneHolder } from './one-holder.js';
 import { OnePort } from './one-port.js';
 import { PlannedMove } from './planned-move.js';
+import { ProgramsInOrder } from './programs-in-order.js';
 import { RoutesAtRest } from './routes-at-rest.js';
 import { RoutesKept } from './routes-kept.js';
 import { ScriptsExclusive } from './scripts-exclusive.js';
@@ -57,6 +59,7 @@ function inMemory(facts: Facts, lab: SimulatorLab): Invariant[] {
     new SwitchInTime(facts, lab),
     new PlannedMove(facts),
     new CheckedMove(facts, lab),
+    ...(packagesWithPrograms(facts.cluster).length > 0 ? [new ProgramsInOrder(facts, lab)] : []),
     new StrangerAnswered(facts, lab),
     new Served(facts, lab),
     new RoutesAtRest(facts, lab),

@@ -6,7 +6,7 @@ import { floatingAddresses } from '../floating.js';
 import type { Scenario } from '../scenario.js';
 
 export interface Unsettled {
-  name: 'L1' | 'L3' | 'L5';
+  name: 'L1' | 'L3' | 'L5' | 'L8';
   text: string;
 }
 
@@ -44,6 +44,7 @@ export async function unsettled(lab: Lab, scenario: Scenario, core: readonly str
   }
   for (const text of disagreements(said, core)) found.push({ name: 'L3', text });
   for (const text of stuck(said)) found.push({ name: 'L5', text });
+  found.push(...(await programsAmiss(lab, said)));
   if (!isWhole) return found;
   for (const text of doubtfulNics(said)) found.push({ name: 'L3', text });
   for (const { node, alarms } of said)
@@ -65,6 +66,21 @@ function packagesDown(lab: Lab, scenario: Scenario, core: readonly string[], isW
     const nodes = new Set(holders.filter((holder) => holder !== null));
     return nodes.size > 1 ? [...dark, `${name} is on ${[...nodes].join(' and ')}`] : dark;
   });
+}
+
+/** L1: a package that runs has its programs, but for scripts, which nobody watches. L8: it has no process anywhere else. */
+async function programsAmiss(lab: Lab, said: readonly NodeStatus[]): Promise<Unsettled[]> {
+  const found: Unsettled[] = [];
+  for (const { node, packages } of said)
+    for (const { name, state, node: holder, programs } of packages) {
+      if (programs === undefined) continue;
+      const living = await lab.programs(node, name);
+      const isHere = holder === node && state === 'running';
+      if (!isHere && living > 0) found.push({ name: 'L8', text: `${name} has left processes on ${node}` });
+      if (isHere && living < programs.filter(({ kind }) => kind !== 'script').length)
+        found.push({ name: 'L1', text: `only ${living} programs of ${name} run on ${node}` });
+    }
+  return found;
 }
 
 /** What runs is there for those behind a node, too, whoever holds it. */

@@ -1,9 +1,10 @@
-import type { Step } from '../../action.js';
+import type { Action, Step } from '../../action.js';
 import { macvlanName } from '../../frame/macvlan.js';
-import type { Address, Input, Ms } from '../../input.js';
+import type { Address, Input, Ms, ProgramRun } from '../../input.js';
 import type { Node } from '../../node.js';
-import { type FloatingAddress, floatingOf } from '../../takeover/floating-address.js';
+import { addressesOf, type FloatingAddress, floatingOf } from '../../takeover/floating-address.js';
 import { ADDRESS_PROTOCOL } from '../../takeover/identity.js';
+import { isBroken, isUnderWay, programsIn } from '../../takeover/program/stack.js';
 import type { Facts, Invariant, Told } from './invariant.js';
 
 /** Time-outs of the kernel end on a whole jiffy, and a clock may run wrong. */
@@ -38,6 +39,7 @@ export class HitlessRestart implements Invariant {
   }
 
   stepping(node: string, input: Input, machine: Node): void {
+    if (input.kind === 'program-changed') this.#excuse(node, input.run);
     if (input.kind !== 'started') return;
     const host = this.#facts.host(node);
     for (const address of this.#facts.floating) {
@@ -48,11 +50,27 @@ export class HitlessRestart implements Invariant {
       if (!this.#facts.answering(address).includes(node)) continue;
       // What somebody else put there while no daemon ran is taken off, and put anew if it belongs there.
       if (!this.#owns(node, address, ({ protocol }) => protocol === ADDRESS_PROTOCOL)) continue;
+      if (!areAllRunning(machine, floating.package, input.runs ?? [])) continue;
       const { nodeTimeoutMs, marginMs } = machine.options.cluster.timing;
       const knownMs = Math.min(host.leaseLeftMs, nodeTimeoutMs - marginMs);
       const endsAt = this.#facts.now() + knownMs - ROUNDING_MS;
       this.#kept.set(key, { floating, endsAt, powerLosses: host.powerLosses, machine });
     }
+  }
+
+  stepped(node: string, _input: Input, actions: readonly Action[]): void {
+    if (this.#kept.size === 0) return;
+    for (const action of actions) {
+      if (action.kind !== 'run-program' || action.run.does === 'monitor') continue;
+      for (const { prefix } of addressesOf(this.#facts.cluster, action.run.package))
+        this.#end(node, prefix.address, `runs the ${action.run.does} of ${action.run.name}`, () => true);
+    }
+  }
+
+  /** Something has become of a program, which is not the restart's doing. */
+  #excuse(node: string, run: ProgramRun): void {
+    for (const [key, { floating }] of this.#kept)
+      if (floating.package === run.package && key.startsWith(`${node} `)) this.#kept.delete(key);
   }
 
   made(node: string, step: Step): void {
@@ -128,4 +146,15 @@ export class HitlessRestart implements Invariant {
     const placement = membership.record.document?.placements[floating.package];
     return takeover.stopping !== null || placement?.node !== node || placement.state !== 'run';
   }
+}
+
+/** Do the programs of that package run, with no command under way or waiting to be judged? */
+function areAllRunning({ options }: Node, name: string, runs: readonly ProgramRun[]): boolean {
+  const own = runs.filter((run) => run.package === name);
+  const programs = programsIn(options.cluster, name);
+  const isRunning = (run: ProgramRun): boolean =>
+    run.does === 'start' &&
+    run.program === programs[run.rank]?.id &&
+    !(isUnderWay(run) || isBroken(run) || run.endedBy);
+  return own.length === programs.length && own.every(isRunning);
 }

@@ -1,4 +1,5 @@
 import type { Ms } from '../../input.js';
+import { packagesWithPrograms } from '../../package/programs.js';
 import { addressesOf } from '../../takeover/floating-address.js';
 import type { Facts, Invariant, Told } from './invariant.js';
 
@@ -13,7 +14,7 @@ interface Move {
 }
 
 /**
- * L4: a planned move of addresses is dark for a second at most: from the last moment at which the old holder answers to the first of
+ * L4: a planned move of addresses alone is dark for a second at most: from the last moment at which the old holder answers to the first of
  * the new one. Planned: an operator asked for it, and nothing is wrong with the world meanwhile, which only the simulator knows;
  * in recordings it is not judged.
  */
@@ -31,6 +32,7 @@ export class PlannedMove implements Invariant {
     if (event !== 'placed') return;
     for (const { prefix } of addressesOf(this.#facts.cluster, name)) this.#moves.delete(prefix.address);
     if (cause !== 'operator' || to === undefined || from === to || this.#facts.calmSince() === Infinity) return;
+    if (packagesWithPrograms(this.#facts.cluster).some((one) => one.name === name)) return;
     const since = this.#facts.now();
     for (const { prefix } of addressesOf(this.#facts.cluster, name))
       this.#moves.set(prefix.address, { to, package: name, since, darkSince: null });

@@ -17,8 +17,8 @@ const NEXT: Readonly<Record<JobState, readonly JobState[]>> = {
 };
 
 /**
- * S11: one script of a package at a time; start only after halt, or lease end, and after the fence where one is configured. Packages have addresses
- * only as yet, so it is their jobs that are looked at: each goes through its states in order, and none begins to start while
+ * S11: one script of a package at a time; start only after halt, or lease end, and after the fence where one is configured. The commands of
+ * programs are judged in `programs-in-order.ts`; here it is the jobs: each goes through its states in order, and none begins to start while
  * another node still answers for one of its addresses under a gate, or says that it has it and holds a lease. Of the programs
  * that are run, the fence agents: no node is shut and opened at one time, nor by two agents of one daemon. A lease of a node
  * that an agent has shut since the job began there is worth nothing (rule C6c); that it answers no more is still looked at, and

@@ -2,6 +2,7 @@ import type { SimulatorLab } from '../../../drivers/simulator/lab.js';
 import type { Package } from '../../config/cluster.js';
 import type { Ms } from '../../input.js';
 import type { Orders } from '../../membership/document.js';
+import { allProgramsMs } from '../../package/programs.js';
 import { canServe } from '../explorer/losses.js';
 import type { Fault } from '../fault.js';
 import type { NicRef } from '../fault-argument.js';
@@ -46,7 +47,7 @@ export class Served implements Invariant {
     this.#lab = lab;
     const { quorum, timing } = facts.cluster;
     const startWaitMs = typeof quorum === 'object' ? quorum.startWaitMs : 0;
-    this.#withinMs = WITHIN_TIMEOUTS * timing.nodeTimeoutMs + startWaitMs;
+    this.#withinMs = WITHIN_TIMEOUTS * timing.nodeTimeoutMs + startWaitMs + allProgramsMs(facts.cluster);
   }
 
   changed(): void {

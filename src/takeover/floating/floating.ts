@@ -20,7 +20,14 @@ import { seekStrangers } from '../announce/stranger.js';
 import { sighted, takeVerification, verificationDeadline } from '../announce/verification.js';
 import { claimIn } from '../claim.js';
 import type { Context } from '../context.js';
-import { addressesOf, floatingAddresses, floatingOf, isRaisedByUs, placeKey } from '../floating-address.js';
+import {
+  addressesOf,
+  type FloatingAddress,
+  floatingAddresses,
+  floatingOf,
+  isRaisedByUs,
+  placeKey,
+} from '../floating-address.js';
 import { forgetMacvlan, macvlansDeadline, tendMacvlans } from '../mac/macvlan.js';
 import { rightPlaceOf } from '../mac/right-place.js';
 import { followMacTests, takeMacTests, macTestsDeadline } from '../mac/mac-test.js';
@@ -28,11 +35,33 @@ import { allowed, hasLease, isPlacedHere } from '../mandate.js';
 import { nicFor } from '../net-nic.js';
 import { isAwaited } from '../pending-changes.js';
 import { macvlansOf, placesOf } from '../places.js';
+import { advancePrograms, programMoments } from '../program/course.js';
+import { reviewPrograms } from '../program/review.js';
+import { mayAnswer, withheldAddresses } from '../program/turns.js';
 import { drop } from '../state.js';
 import { CLOSED, endGateAlarm, gateDeadline, gateLost, gateWritten, hasGate, lets, orderGate } from './gate-order.js';
-import { awaitsStart, followKernel, followMandate, hasJob, isServed, isShutOut } from './job.js';
+import {
+  areReady,
+  awaitsStart,
+  followKernel,
+  followMandate,
+  hasAddresses,
+  hasJob,
+  isServed,
+  isShutOut,
+} from './job.js';
 import { endAsSeen, lifetimeDeadline } from './lifetime.js';
-import { isThere, type Place, placeAddresses, placed, placesDeadline, placesSeen, watchPlaces } from './placing.js';
+import {
+  areThere,
+  isThere,
+  mayBeThere,
+  type Place,
+  placeAddresses,
+  placed,
+  placesDeadline,
+  placesSeen,
+  watchPlaces,
+} from './placing.js';
 import { lastMandateOf } from './last-mandate.js';
 import type { FloatingState } from './state.js';
 import { forgetTampering, noteUnlit, tamperingDeadline } from './tampering.js';
@@ -41,7 +70,7 @@ import { forgetTampering, noteUnlit, tamperingDeadline } from './tampering.js';
 export function guardLease(context: Context): void {
   if (context.world.cluster.packages.length === 0) return;
   context.state.floating.leaseEnd = context.mandate.leaseEnd;
-  if (!hasLease(context) && context.state.ready && hasJob(context.world, isServed)) lookAtAll(context);
+  if (!hasLease(context) && context.state.ready && hasJob(context.world, hasAddresses)) lookAtAll(context);
 }
 
 /** What an input says of it. */
@@ -117,13 +146,20 @@ export function forgetNic(context: Context, nic: string): void {
 /** After the local switch, whose active NICs the addresses follow. */
 export function lookAtFloating(context: Context, input: Input): void {
   const { state, now } = context;
-  if (context.world.cluster.packages.length === 0 || !state.ready) return;
+  if (!state.ready) return;
+  if (context.world.cluster.packages.length === 0) {
+    // A former cluster file may have left programs.
+    reviewPrograms(context);
+    return takeProgramsOn(context);
+  }
   const { floating } = state;
   const facts = factsOf(context);
   const isDue = floating.lookAt !== null && floating.lookAt <= now;
   if (isDue || TELLING.has(input.kind) || !isSame(facts, floating.facts)) lookAtAll(context);
   else if (input.kind === 'gate-written' || floating.lastMandate?.leaseEnd !== context.mandate.leaseEnd)
     prolong(context);
+  // The stages before this one learn with the next input that a halt is done, and nothing else may come for a while.
+  if (input.kind === 'program-changed' && context.world.jobs[input.run.package]?.held === false) floating.lookAt = now;
   floating.facts = facts;
   floating.lastMandate = lastMandateOf(context.mandate);
   takeRefresh(context);
@@ -132,7 +168,14 @@ export function lookAtFloating(context: Context, input: Input): void {
   endInquests(context);
 }
 
-const TELLING: ReadonlySet<Input['kind']> = new Set(['host-observed', 'host-changed', 'gate-lost', 'stop-asked']);
+const TELLING: ReadonlySet<Input['kind']> = new Set([
+  'host-observed',
+  'host-changed',
+  'gate-lost',
+  'stop-asked',
+  'program-changed',
+  'program-unsent',
+]);
 
 /**
  * Every value that decides where floating addresses belong, but for what the inputs in `TELLING` tell. To look at them at every input takes
@@ -164,7 +207,7 @@ function prolong(context: Context): void {
   if (lifetimeDeadline(context) <= context.now || context.state.floating.adopting.length > 0) return lookAtAll(context);
   tellGate(
     context,
-    Object.keys(jobs).filter((name) => isServed(jobs[name]!)),
+    Object.keys(jobs).filter((name) => hasAddresses(jobs[name]!)),
   );
   outlastHolders(context);
   context.state.floating.lookAt = nextLook(context);
@@ -200,24 +243,40 @@ function lookAtAll(context: Context): void {
   floating.adopting = floating.adopting.filter((name) =>
     hasLease(context) ? allowed(context, name) !== null || (mayWait && isPlacedHere(context, name)) : mayWait,
   );
+  reviewPrograms(context);
   followMandate(context);
-  const served = Object.keys(world.jobs).filter((name) => isServed(world.jobs[name]!));
+  const served = Object.keys(world.jobs).filter((name) => hasAddresses(world.jobs[name]!));
   const spared = floating.adopting.filter((name) => !served.includes(name));
   const waits = floating.gate.known === null && floating.gate.pending.length === 0;
   if (!waits) tellGate(context, served);
   followMacTests(context, new Set(served));
   takeMacTests(context);
-  placeAddresses(context, new Set(served), new Set(spared));
+  placeAddresses(context, new Set(served.flatMap((name) => addressesDue(context, name))), new Set(spared));
   // N7: what is not allowed is gone before the gate that an earlier run left is written.
   if (waits && !isLeaving(context) && spared.length === 0) tellGate(context, served);
   tendMacvlans(context, wantedPlaces(context, served));
   followKernel(context);
+  takeProgramsOn(context);
   watchPlaces(context);
   forgetTampering(context);
   outlastRivals(context);
   outlastHolders(context);
   endGateAlarm(context);
   floating.lookAt = awaitsStart(context) ? context.now : nextLook(context);
+}
+
+function takeProgramsOn(context: Context): void {
+  advancePrograms(context, {
+    areReady: (name, addresses) => areReady(context, name, addresses),
+    mayBeThere: (addresses) => mayBeThere(context, addresses),
+  });
+}
+
+/** Those of the package that belong on this node now. */
+function addressesDue(context: Context, name: string): readonly FloatingAddress[] {
+  const all = addressesOf(context.world.cluster, name);
+  const withheld = new Set(withheldAddresses(context, name));
+  return withheld.size === 0 ? all : all.filter((floating) => !withheld.has(floating));
 }
 
 function isLeaving({ state }: Context): boolean {
@@ -232,7 +291,8 @@ function wantedPlaces(context: Context, served: readonly string[]): Set<string> 
 
 function tellGate(context: Context, served: readonly string[]): void {
   if (!hasGate(context.world.cluster)) return;
-  const held = served.flatMap((name) => addressesOf(context.world.cluster, name).map(({ prefix }) => prefix.address));
+  const answering = served.filter((name) => mayAnswer(context, name));
+  const held = answering.flatMap((name) => addressesDue(context, name).map(({ prefix }) => prefix.address));
   const { leaseEnd } = context.mandate;
   orderGate(context, held.length === 0 || leaseEnd === null ? CLOSED : { held: held.sort(), leaseEnd });
 }
@@ -244,8 +304,9 @@ function nextLook(context: Context): Ms | null {
   const wait = (at: Ms): void => {
     if (at > now && at < next) next = at;
   };
-  if (mandate.leaseEnd !== null && hasJob(world, isServed)) wait(mandate.leaseEnd);
+  if (mandate.leaseEnd !== null && hasJob(world, hasAddresses)) wait(mandate.leaseEnd);
   if (adopting.length > 0) wait(adoptionEnd(context));
+  for (const at of programMoments(context)) wait(at);
   wait(placesDeadline(context));
   wait(macvlansDeadline(context));
   wait(lifetimeDeadline(context));
@@ -279,6 +340,7 @@ export function mayAnnounce(context: Context, nic: string, address: string): boo
 /** Nothing of any package is here any more, and the gate is closed. */
 export function hasSurrendered({ world, state }: Context): boolean {
   if (hasJob(world, (job) => job.held || isServed(job))) return false;
+  if (Object.values(state.programs).some(({ runs }) => runs.length > 0)) return false;
   return !hasGate(world.cluster) || state.floating.gate.known?.leaseEnd === null;
 }
 

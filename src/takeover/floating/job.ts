@@ -8,6 +8,8 @@
  *     │ neither address        │ └──────────┐ lease over (N6) ◀─┘ │ not placed here any more (N5)
  *     │ nor gate               └──allowed── suspended             ▼
  *     └───────────────────────────────────────────────────── halting
+ *
+ * Programs take their turns while it starts and halts (../program/).
  */
 import type { Cause } from '../../cause.js';
 import { compareVersions, showVersion, type Version } from '../../membership/document.js';
@@ -16,12 +18,12 @@ import { journal, record } from '../account.js';
 import { announce, withdraw } from '../announce/announce.js';
 import { verifyPackage } from '../announce/verification.js';
 import type { Context } from '../context.js';
-import { addressesOf } from '../floating-address.js';
-import { rightPlaceOf } from '../mac/right-place.js';
+import { addressesOf, type FloatingAddress } from '../floating-address.js';
 import { allowed, hasLease, isPlacedHere, isSurrendering } from '../mandate.js';
 import { nicFor } from '../net-nic.js';
+import { areProgramsUp, haltsInOrder, holdsPrograms, mayAnswer } from '../program/turns.js';
 import { hasGate, isOpenFor, mayPass } from './gate-order.js';
-import { isThere, mayBeThere } from './placing.js';
+import { areThere, mayBeThere } from './placing.js';
 
 export function startJobs({ cluster, jobs }: Context['world'], now: number): void {
   for (const { name } of cluster.packages) jobs[name] ??= { state: 'halted', epoch: null, since: now, held: true };
@@ -37,6 +39,11 @@ export function isServed({ state }: Job): boolean {
   return state === 'starting' || state === 'running';
 }
 
+/** Do addresses of it belong on this node? */
+export function hasAddresses(job: Job): boolean {
+  return isServed(job) || job.draining !== undefined;
+}
+
 /** What each job should do now. */
 export function followMandate(context: Context): void {
   for (const [name, job] of Object.entries(context.world.jobs)) {
@@ -44,14 +51,22 @@ export function followMandate(context: Context): void {
     // S11: what was begun to be halted is halted first.
     if (epoch !== null && job.state !== 'halting') serve(context, name, job, epoch);
     else if (isServed(job)) {
-      const waits = isPlacedHere(context, name) && !isSurrendering(context);
+      const waits = isPlacedHere(context, name) && !isSurrendering(context) && job.failure === undefined;
+      if (!waits && mayDrain(context, name, job)) job.draining = mayAnswer(context, name) ? 'answering' : 'mute';
       for (const { net, prefix } of addressesOf(context.world.cluster, name))
         withdraw(context.state.announcer, net, prefix.address);
       become(context, name, waits ? 'suspended' : 'halting', causeOfEnd(context, name));
-    } else if (job.state === 'suspended' && (isSurrendering(context) || !isPlacedHere(context, name))) {
+    } else if (job.state === 'suspended' && (isSurrendering(context) || !isPlacedHere(context, name) || job.failure)) {
       become(context, name, 'halting', causeOfEnd(context, name));
-    }
+    } else if (job.draining !== undefined && !mayDrain(context, name, job)) delete job.draining;
   }
+}
+
+/** R3: addresses wait for their turn in a halt only while no other node can have them. */
+function mayDrain(context: Context, name: string, { epoch }: Job): boolean {
+  const placement = context.mandate.document?.placements[name];
+  const isOurs = placement?.node === context.world.self.name && compareVersions(placement.epoch, epoch!) === 0;
+  return isOurs && hasLease(context) && haltsInOrder(context, name);
 }
 
 /** It was allowed again while it was being halted. */
@@ -79,10 +94,14 @@ function serve(context: Context, name: string, job: Job, epoch: Version): void {
 
 function causeOfEnd(context: Context, name: string): Cause {
   if (isSurrendering(context)) return 'stop';
+  if (context.world.jobs[name]?.failure) return 'program-failed';
   if (isPlacedHere(context, name)) return hasLease(context) ? 'not-allowed' : 'lease-over';
   const placement = context.mandate.document?.placements[name];
   return placement?.node === context.world.self.name ? 'halt' : 'placed-elsewhere';
 }
+
+/** What programs are told as their reason. For all else the coordinator's reason says more. */
+const OWN_CAUSES: readonly Cause[] = ['stop', 'program-failed', 'lease-over', 'lease-back'];
 
 function become(context: Context, name: string, state: Job['state'], cause: Cause): void {
   const { world, now } = context;
@@ -94,6 +113,9 @@ function become(context: Context, name: string, state: Job['state'], cause: Caus
   record(context, name, `${job.state} → ${state}`, cause, evidence);
   job.state = state;
   job.since = now;
+  const course = context.state.programs[name];
+  if (course !== undefined && state !== 'running' && state !== 'halted')
+    course.cause = OWN_CAUSES.includes(cause) ? cause : null;
 }
 
 /** What kernel and gate say by now. */
@@ -101,7 +123,10 @@ export function followKernel(context: Context): void {
   const { world, state } = context;
   for (const [name, job] of Object.entries(world.jobs)) {
     // What is served comes back by itself, with its NIC if with nothing else.
-    job.held = isServed(job) || isHeld(context, name);
+    const hasAny = isServed(job) || isHeld(context, name);
+    job.held = hasAny || holdsPrograms(context, name);
+    if (job.held && !hasAny) job.isDark = true;
+    else if (job.isDark) delete job.isDark;
     if (job.state === 'halting' && !job.held) become(context, name, 'halted', 'done');
     else if (job.state === 'starting' && isReady(context, name)) {
       const cause = state.floating.adopting.includes(name) ? 'adopted' : 'takeover';
@@ -127,7 +152,7 @@ export function isShutOut({ world, state, now, mandate }: Context, job: Job): bo
 /** Rule N5: by what the kernel shows and the gate was told, not by what was meant. */
 function isHeld(context: Context, name: string): boolean {
   const { world, state } = context;
-  if (!state.ready || mayBeThere(context, name)) return true;
+  if (!state.ready || mayBeThere(context, addressesOf(world.cluster, name))) return true;
   return (
     hasGate(world.cluster) &&
     addressesOf(world.cluster, name).some(({ prefix }) => mayPass(state.floating.gate, prefix.address))
@@ -135,21 +160,18 @@ function isHeld(context: Context, name: string): boolean {
 }
 
 function isReady(context: Context, name: string): boolean {
+  const mine = addressesOf(context.world.cluster, name);
+  return hasLease(context) && areProgramsUp(context, name) && areReady(context, name, mine);
+}
+
+/** Do these addresses of the package lie where they belong, with the gate open if its start is to open it by now? */
+export function areReady(context: Context, name: string, addresses: readonly FloatingAddress[]): boolean {
   const { world, state, now } = context;
-  const mine = addressesOf(world.cluster, name);
-  const lie = mine.every((floating) => {
-    const place = rightPlaceOf(context, floating);
-    return place !== null && isThere(context, place, floating);
-  });
-  if (!lie || !hasLease(context)) return false;
-  return (
-    !hasGate(world.cluster) ||
-    isOpenFor(
-      state.floating.gate,
-      now,
-      mine.map(({ prefix }) => prefix.address),
-    )
-  );
+  if (!areThere(context, addresses)) return false;
+  const opens = world.jobs[name]!.state === 'starting' && mayAnswer(context, name);
+  if (!opens || !hasGate(world.cluster) || addresses.length === 0) return true;
+  const texts = addresses.map(({ prefix }) => prefix.address);
+  return isOpenFor(state.floating.gate, now, texts);
 }
 
 /** Announces all addresses of the package where they lie. */

@@ -15,14 +15,7 @@ import type { Address, Ms, NicObservation, SwitchFailure } from '../../input.js'
 import { clear, journal, raise } from '../account.js';
 import { pauseAfter } from '../back-off.js';
 import type { Context } from '../context.js';
-import {
-  addressesOf,
-  type FloatingAddress,
-  floatingAddresses,
-  floatingOf,
-  placeKey,
-  raisedFloating,
-} from '../floating-address.js';
+import { type FloatingAddress, floatingAddresses, floatingOf, placeKey, raisedFloating } from '../floating-address.js';
 import { keepRoutes, keepSecondaries, mayHaveTakenAlong } from '../heirs.js';
 import { isDead } from '../identity.js';
 import { rightPlaceOf } from '../mac/right-place.js';
@@ -66,8 +59,12 @@ function places({ world, state }: Context): Map<string, Place[]> {
   return found;
 }
 
-/** Puts each address of `served` packages where it belongs, and takes all others off, but for those in `spared`. */
-export function placeAddresses(context: Context, served: ReadonlySet<string>, spared: ReadonlySet<string>): void {
+/** Puts each of the `served` addresses where it belongs, and takes all others off, but for those of `spared` packages. */
+export function placeAddresses(
+  context: Context,
+  served: ReadonlySet<FloatingAddress>,
+  spared: ReadonlySet<string>,
+): void {
   const there = places(context);
   const adds: Step[] = [];
   const first: Step[] = [];
@@ -77,7 +74,7 @@ export function placeAddresses(context: Context, served: ReadonlySet<string>, sp
   for (const floating of floatingAddresses(context.world.cluster)) {
     if (spared.has(floating.package)) continue;
     const found = there.get(floating.prefix.address) ?? [];
-    const isServed = served.has(floating.package);
+    const isServed = served.has(floating);
     const nic = isServed ? rightPlaceOf(context, floating) : null;
     const home = isServed ? rightPlaceOf(context, floating, true) : null;
     const kept = found.find((place) => home !== null && isAt(place, home, floating));
@@ -270,14 +267,22 @@ export function watchPlaces({ state, now, out }: Context): void {
  * next one of that NIC are older. Whoever puts the address back after that is found as at any other time, and meets a gate
  * that does not know it.
  */
-export function mayBeThere({ world, state }: Context, name: string): boolean {
-  const mine = new Set(addressesOf(world.cluster, name).map(({ prefix }) => prefix.address));
+export function mayBeThere({ world, state }: Context, addresses: readonly FloatingAddress[]): boolean {
+  const mine = new Set(addresses.map(({ prefix }) => prefix.address));
   const { ordered } = state.floating;
   const isGone = (known: Ordered | undefined): boolean => known?.does === 'delete' && known.outcome === 'done';
   if (Object.values(ordered).some((known) => mine.has(known.address.local) && !isGone(known))) return true;
   return placesOf(world).some((nic) =>
     world.host[nic]?.addresses.some((address) => mine.has(address.local) && !isGone(ordered[placeKey(nic, address)])),
   );
+}
+
+/** Does each lie where it belongs? */
+export function areThere(context: Context, addresses: readonly FloatingAddress[]): boolean {
+  return addresses.every((floating) => {
+    const place = rightPlaceOf(context, floating);
+    return place !== null && isThere(context, place, floating);
+  });
 }
 
 /** Is the address on that NIC, by the newest truth there is? Until a NIC was looked at again that is the outcome of the change. */

@@ -1,0 +1,153 @@
+/*
+ * One run of one command, watched by a process of its own (baton-run) that stays as long as anything lives which the command
+ * started. It keeps the time-out, relays the output, and reports how the command ended, whether a batond runs or not.
+ */
+#include "keeper.h"
+#include <errno.h>
+#include <fcntl.h>
+#include <limits.h>
+#include <poll.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/prctl.h>
+#include <sys/resource.h>
+#include <sys/signalfd.h>
+#include <sys/stat.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#define NEVER LLONG_MAX
+/* TERM comes a tenth of the time-out before its end, and at most so long before; KILL comes at the end. */
+#define GRACE_MAX_MS 2000
+
+typedef struct {
+  const Order *order;
+  /* Of the command; 0: it has ended. */
+  pid_t pid;
+  /* Why the processes are being ended, reported once they are gone; NULL: they are left alone. */
+  const char *ending;
+  long long term_at, kill_at;
+  int output_fd;
+  Output output;
+} Run;
+
+static long long earlier(long long a, long long b) { return a < b ? a : b; }
+
+/* Returns only if it fails. The command inherits neither the priority of baton nor its shelter from the OOM killer. */
+static void become_command(const Order *order, int output) {
+  sigset_t none;
+  sigemptyset(&none);
+  for (int number = 1; number < NSIG; number++) signal(number, SIG_DFL);
+  sigprocmask(SIG_SETMASK, &none, NULL);
+  prctl(PR_SET_PDEATHSIG, SIGKILL);
+  setsid();
+  umask(022);
+  setpriority(PRIO_PROCESS, 0, 0);
+  dprintf(open("/proc/self/oom_score_adj", O_WRONLY | O_CLOEXEC), "0");
+  if (dup2(output, STDOUT_FILENO) < 0 || dup2(output, STDERR_FILENO) < 0 || chdir("/")) return;
+  execve(order->command[0], order->command, order->environment);
+}
+
+/* Returns 0, or the errno that kept the command from running. */
+static int begin(Run *run) {
+  int output[2], failure[2], error = 0;
+  if (pipe2(output, O_CLOEXEC) || pipe2(failure, O_CLOEXEC) || (run->pid = fork()) < 0) return errno;
+  if (run->pid == 0) {
+    become_command(run->order, output[1]);
+    _exit(write(failure[1], &errno, sizeof errno) < 0 ? 126 : 127);
+  }
+  close(output[1]);
+  close(failure[1]);
+  run->output_fd = output[0];
+  fcntl(run->output_fd, F_SETFL, O_NONBLOCK);
+  /* A successful execve closes the pipe with nothing in it. */
+  if (read(failure[0], &error, sizeof error) < 0) error = errno;
+  close(failure[0]);
+  return error;
+}
+
+static void end_within(Run *run, const char *why, long long grace_ms) {
+  if (!run->ending) {
+    run->ending = why;
+    if (grace_ms > 0) {
+      signal_descendants(SIGTERM, NULL);
+      /* A stopped process takes no TERM before it goes on. */
+      signal_descendants(SIGCONT, NULL);
+    }
+  }
+  run->term_at = NEVER;
+  run->kill_at = earlier(run->kill_at, now_ms() + grace_ms);
+}
+
+/* What the command said last comes before the report of its end. One read empties the pipe. */
+static void last_words(Run *run) {
+  relay_output(&run->output, run->output_fd);
+  flush_output(&run->output);
+}
+
+static void command_ended(Run *run, int status) {
+  run->pid = 0;
+  if (run->ending) return;
+  last_words(run);
+  if (WIFEXITED(status)) report(run->order->id, "exited %d", WEXITSTATUS(status));
+  else report(run->order->id, "killed %d", WTERMSIG(status));
+  run->term_at = NEVER;
+  run->kill_at = run->order->leaves ? NEVER : 0;
+}
+
+/* Returns whether any process is left. */
+static bool reap(Run *run) {
+  int status;
+  pid_t pid;
+  while ((pid = waitpid(-1, &status, WNOHANG)) > 0)
+    if (pid == run->pid) command_ended(run, status);
+  return pid == 0;
+}
+
+static void await_event(Run *run, int signals) {
+  struct pollfd fds[] = {{.fd = signals, .events = POLLIN}, {.fd = run->output_fd, .events = POLLIN}};
+  long long left = earlier(earlier(run->term_at, run->kill_at) - now_ms(), INT_MAX);
+  poll(fds, 2, left < 0 ? 0 : left);
+  if (fds[1].revents && relay_output(&run->output, run->output_fd) == 0) run->output_fd = -1;
+  struct signalfd_siginfo got;
+  if (!fds[0].revents || read(signals, &got, sizeof got) != sizeof got) return;
+  if ((int)got.ssi_signo == SIGNAL_END) end_within(run, "ended", got.ssi_int);
+  else if (got.ssi_signo == SIGTERM) end_within(run, "lost", GRACE_MAX_MS);
+}
+
+void watch_over(const Order *order, pid_t keeper) {
+  Run run = {.order = order, .term_at = NEVER, .kill_at = NEVER, .output = {.id = order->id}};
+  sigset_t heard;
+  sigemptyset(&heard);
+  sigaddset(&heard, SIGCHLD);
+  sigaddset(&heard, SIGTERM);
+  sigaddset(&heard, SIGNAL_END);
+  sigprocmask(SIG_BLOCK, &heard, NULL);
+  prctl(PR_SET_NAME, "baton-run");
+  prctl(PR_SET_CHILD_SUBREAPER, 1);
+  /* Without its keeper nobody could end this run any more, so it ends with it. */
+  prctl(PR_SET_PDEATHSIG, SIGTERM);
+  if (getppid() != keeper) return;
+  if (order->within_ms > 0) {
+    run.kill_at = now_ms() + order->within_ms;
+    run.term_at = run.kill_at - earlier(order->within_ms / 10, GRACE_MAX_MS);
+  }
+  int signals = signalfd(-1, &heard, SFD_CLOEXEC);
+  int error = signals < 0 ? errno : begin(&run);
+  if (error) {
+    report(order->id, "refused %s", strerror(error));
+    return;
+  }
+  report(order->id, "begun");
+  while (reap(&run)) {
+    if (now_ms() >= run.term_at) end_within(&run, "timed-out", GRACE_MAX_MS);
+    if (now_ms() >= run.kill_at) {
+      kill_descendants(NULL);
+      reap(&run);
+      break;
+    }
+    await_event(&run, signals);
+  }
+  last_words(&run);
+  if (run.ending) report(order->id, "%s", run.ending);
+}

@@ -1,0 +1,70 @@
+/**
+ * `/lab/program` of a scenario on this lab: a script that serves as any program of a package, and does what faults tell it. Its
+ * start leaves a process in a session of its own, as a daemon does; with the word `serve` it stays in the foreground.
+ */
+import { mkdir, readFile, rm, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import type { ProgramFault } from '../../src/drill/fault.js';
+import { fenceFolderOf } from './names.js';
+import { processesOf, signalAll } from './power.js';
+import type { Undo } from './wire-faults.js';
+
+const script = (folder: string): string => `#!/bin/sh
+here="${folder}/$BATON_NODE.$BATON_PACKAGE"
+pid="$here.$BATON_PROGRAM.pid"
+troubles() { for trouble in "$here.$1".program-*; do [ -e "$trouble" ] && . "$trouble"; done; }
+if [ "$1" = serve ]; then
+  trap 'troubles halt; exit' TERM
+  LAB_PROGRAM=$BATON_PACKAGE sleep 86400 &
+  troubles start
+  wait $!
+  exit
+fi
+if [ "$BATON_ACTION" = start ]; then
+  LAB_PROGRAM=$BATON_PACKAGE setsid sleep 86400 &
+  echo $! > "$pid"
+fi
+troubles "$BATON_ACTION"
+[ "$BATON_ACTION" = start ] && exit 0
+grep -qs LAB_PROGRAM "/proc/$(cat "$pid")/environ" || exit 1
+[ "$BATON_ACTION" = monitor ] || kill "$(cat "$pid")"
+`;
+
+export async function placeProgram(prefix: string): Promise<void> {
+  const folder = fenceFolderOf(prefix);
+  await mkdir(folder, { mode: 0o755, recursive: true });
+  await writeFile(join(folder, 'program'), script(folder), { mode: 0o755 });
+}
+
+/** Processes in the namespace of which that file in /proc has this word, the oldest first. */
+async function processesWith(namespace: string, file: 'environ' | 'comm', word: string): Promise<number[]> {
+  const read = (pid: number, name: string): Promise<string> =>
+    readFile(`/proc/${pid}/${name}`, 'latin1').catch(() => '');
+  const found: { pid: number; startedAt: number }[] = [];
+  for (const pid of await processesOf(namespace))
+    if ((await read(pid, file)).split(/[\0\n]/).includes(word))
+      found.push({ pid, startedAt: Number((await read(pid, 'stat')).split(' ')[21]) });
+  return found.sort((a, b) => a.startedAt - b.startedAt || a.pid - b.pid).map(({ pid }) => pid);
+}
+
+export function livingPrograms(namespace: string, name: string): Promise<number[]> {
+  return processesWith(namespace, 'environ', `LAB_PROGRAM=${name}`);
+}
+
+export async function strikeProgram(prefix: string, namespace: string, fault: ProgramFault): Promise<Undo | null> {
+  if (fault.fault === 'keeper-kill') signalAll(await processesWith(namespace, 'comm', 'baton-keeper'), 'SIGKILL');
+  else if (fault.fault === 'program-die')
+    signalAll((await livingPrograms(namespace, fault.package)).slice(fault.nth - 1, fault.nth), 'SIGKILL');
+  else {
+    const path = join(fenceFolderOf(prefix), [fault.node, fault.package, fault.command, fault.fault].join('.'));
+    await writeFile(path, `${troubleOf(fault)}\n`);
+    return () => rm(path, { force: true });
+  }
+  return null;
+}
+
+function troubleOf(fault: Extract<ProgramFault, { command: string }>): string {
+  if (fault.fault === 'program-hang') return `trap '' TERM; sleep 86400`;
+  if (fault.fault === 'program-slow') return `sleep ${fault.byMs / 1000}`;
+  return fault.code === 'killed' ? 'kill -KILL $$' : `exit ${fault.code}`;
+}

@@ -1,0 +1,61 @@
+/** All that the main thread runs for the engine: fence agents, checks, and by way of the keeper the programs of packages. */
+import type { AgentAction, AgentNews, RunCheck } from '../../drivers/agent/agent-port.js';
+import { runCheck } from '../../drivers/agent/check-runner.js';
+import { AgentRunner } from '../../drivers/agent/runner.js';
+import { Keeper, type KeeperOptions } from '../../drivers/keeper/keeper.js';
+import { monotonicMs } from '../../drivers/linux/wake.js';
+import type { JournalEntry } from '../status.js';
+import { isService } from './service.js';
+
+interface RunnersOptions extends Pick<KeeperOptions, 'runDir' | 'trouble'> {
+  take: (input: AgentNews) => void;
+  /** For journal and log. */
+  tell: (entry: JournalEntry) => void;
+}
+
+export class Runners {
+  readonly keeper: Keeper;
+  readonly #agents: AgentRunner;
+  /** What ends each check that is under way. */
+  readonly #checks = new Set<AbortController>();
+  readonly #take: RunnersOptions['take'];
+
+  constructor({ tell, ...options }: RunnersOptions) {
+    this.#take = options.take;
+    this.#agents = new AgentRunner(options.take);
+    this.keeper = new Keeper({
+      ...options,
+      asUnit: isService(),
+      said: (run, text) =>
+        tell({
+          at: monotonicMs(),
+          event: 'output',
+          package: run.package,
+          cause: run.does,
+          evidence: { program: run.name, text },
+        }),
+    });
+  }
+
+  perform(action: AgentAction): void {
+    if (action.kind === 'run-agent') this.#agents.run(action);
+    else if (action.kind === 'end-agent') this.#agents.end(action.id);
+    else if (action.kind === 'run-check') void this.#check(action);
+    else this.keeper.post(action);
+  }
+
+  /** Agents and checks end with the daemon; the programs of packages run on. */
+  close(): void {
+    this.#agents.close();
+    for (const check of this.#checks) check.abort();
+    this.keeper.close();
+  }
+
+  async #check(action: RunCheck): Promise<void> {
+    const ending = new AbortController();
+    this.#checks.add(ending);
+    const input = await runCheck(action, ending);
+    this.#checks.delete(ending);
+    this.#take(input);
+  }
+}

@@ -1,0 +1,109 @@
+/** Judges the commands that have ended: a program that fails is restarted here, or its package is given up (rule R6). */
+import type { Ms } from '../../input.js';
+import { compareVersions } from '../../membership/document.js';
+import type { Job } from '../../world.js';
+import { clear, raise, record } from '../account.js';
+import { pauseAfter } from '../back-off.js';
+import type { Context } from '../context.js';
+import { allowed } from '../mandate.js';
+import { forget, tell } from './commands.js';
+import { endText, findingOf, resultOf } from './result.js';
+import { isBroken, isHalted, isHalting, packageNamed, programOf, runBeside, stackOf } from './stack.js';
+import type { Course, Run } from './state.js';
+
+/** One monitor that hangs may be a busy host. */
+const SILENCES_UNTIL_FAILED = 2;
+/** The first restart comes at once, each further one within the window later. */
+const PAUSE_FIRST: Ms = 100;
+const PAUSE_LONGEST: Ms = 5000;
+
+export function reviewPrograms(context: Context): void {
+  for (const [name, course] of Object.entries(context.state.programs)) {
+    endFailure(context, name, course);
+    for (const start of stackOf(course)) reviewProgram(context, course, start);
+    takeOffHalted(context, course);
+  }
+}
+
+function reviewProgram(context: Context, course: Course, start: Run): void {
+  const monitor = runBeside(course, start, 'monitor');
+  if (monitor?.isGone) forget(context, course, monitor);
+  // What fails while the package may not run here is judged when it may again, if it is still there by then.
+  if (start.hasFailed || isHalting(course, start) || allowed(context, start.package) === null) return;
+  if (isBroken(start)) {
+    const hasRun = start.kind === 'service' ? start.isBegun : resultOf(start) === 'done';
+    if (hasRun) return restartOrGiveUp(context, course, start, endText(start));
+    start.hasFailed = true;
+    return giveUp(context, course, start, resultOf(start) === 'everywhere' ? 'everywhere' : 'here', endText(start));
+  }
+  if (!monitor?.isGone || monitor.endedBy === 'order') return;
+  const finding = findingOf(monitor);
+  start.silences = finding === 'silent' ? (start.silences ?? 0) + 1 : 0;
+  if (finding === 'ill' || start.silences >= SILENCES_UNTIL_FAILED)
+    restartOrGiveUp(context, course, start, endText(monitor));
+}
+
+function restartOrGiveUp(context: Context, course: Course, start: Run, text: string): void {
+  const { world, now } = context;
+  start.hasFailed = true;
+  tell(context, start, 'failed', 'failed', text);
+  const program = programOf(world.cluster, start);
+  if (program === undefined) return;
+  const lately = (course.restarts[program.id] ?? []).filter((at) => now - at < program.restartWindowMs);
+  if (lately.length >= program.restarts) {
+    if (packageNamed(world.cluster, start.package)?.onFailure === 'kill')
+      for (const each of stackOf(course)) each.isDoomed = true;
+    return giveUp(context, course, start, 'here', text);
+  }
+  course.restarts[program.id] = [...lately, now];
+  course.startAt = lately.length === 0 ? now : now + pauseAfter(lately.length - 1, PAUSE_FIRST, PAUSE_LONGEST);
+  course.cause = 'restart';
+  course.lastFailure = text;
+  const evidence = { restart: `${lately.length + 1} of ${program.restarts}` };
+  record(context, start.package, `${text}; it is started again here`, 'restart', evidence);
+}
+
+/** From now on this node does not serve the package in its present epoch, and says so with every beat. */
+function giveUp(context: Context, course: Course, run: Run, failure: NonNullable<Job['failure']>, text: string): void {
+  const { world, mandate, now } = context;
+  const name = run.package;
+  const job = world.jobs[name];
+  const placement = mandate.document?.placements[name];
+  if (job === undefined || placement?.node !== world.self.name) return;
+  job.epoch = placement.epoch;
+  job.failure = failure;
+  course.cause = 'program-failed';
+  course.lastFailure = text;
+  course.barredUntil = now + packageNamed(world.cluster, name)!.movesWindowMs;
+  record(context, name, text, 'program-failed', {});
+  raise(context, `program ${name}`, 'program-failed', `${name} has failed on ${world.self.name}: ${text}`);
+}
+
+/** A failure is over when the package is placed here anew, and a bar when its time is up. */
+function endFailure(context: Context, name: string, course: Course): void {
+  const { world, mandate, now } = context;
+  const job = world.jobs[name];
+  if (job?.failure === undefined) return;
+  const placement = mandate.document?.placements[name];
+  const isPlacedAnew = placement !== undefined && compareVersions(placement.epoch, job.epoch!) !== 0;
+  const isBackHere = isPlacedAnew && placement.node === world.self.name;
+  if (job.failure === 'here' ? !isBackHere && now < course.barredUntil : !isPlacedAnew) return;
+  delete job.failure;
+  course.restarts = {};
+  clear(context, `program ${name}`);
+}
+
+function takeOffHalted(context: Context, course: Course): void {
+  for (const start of stackOf(course).reverse()) {
+    if (!isHalted(course, start)) break;
+    const halt = runBeside(course, start, 'halt');
+    if (halt === undefined || resultOf(halt) === 'done') tell(context, start, 'halted', 'done');
+    else tell(context, start, 'halted', 'failed', endText(halt));
+    // Many commands end with 1 when what they are to stop is dead already: that must not turn a crash into a disabled package.
+    if (halt !== undefined && !halt.isCleanUp && resultOf(halt) === 'everywhere')
+      giveUp(context, course, halt, 'everywhere', endText(halt));
+    forget(context, course, start);
+  }
+  // The start is forgotten first: a daemon that dies in between must not take the program for running.
+  for (const run of course.runs) if (run.isGone && !runBeside(course, run, 'start')) forget(context, course, run);
+}
