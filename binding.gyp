@@ -7,7 +7,8 @@
         "drivers/linux/later.c",
         "drivers/linux/syscalls.c",
         "drivers/linux/disk.c",
-        "drivers/linux/line.c"
+        "drivers/linux/line.c",
+        "drivers/linux/spawn.c"
       ],
       "cflags": ["-Wall", "-Wextra", "-O2"]
     },

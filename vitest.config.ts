@@ -30,7 +30,14 @@ export default defineConfig({
       // Sockets, namespaces and daemons with clocks of milliseconds: one file at a time, and no computation beside it.
       {
         extends: true,
-        test: { name: 'machine', include: ON_THE_MACHINE, maxWorkers: 1, sequence: { groupOrder: 1 } },
+        test: {
+          name: 'machine',
+          include: ON_THE_MACHINE,
+          maxWorkers: 1,
+          sequence: { groupOrder: 1 },
+          // Where it is set, each daemon and command reads all certificates first, and starts much later than on a server.
+          env: { NODE_EXTRA_CA_CERTS: '' },
+        },
       },
     ],
   },

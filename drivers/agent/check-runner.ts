@@ -1,8 +1,8 @@
 /** Looks for the machine whether a service on this host is well, once for each `run-check`. Every look ends with one `check-answered`. */
-import { readdir, readFile, stat } from 'node:fs/promises';
+import { readFileSync } from 'node:fs';
+import { readdir, stat } from 'node:fs/promises';
 import { connect } from 'node:net';
 import { basename } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
 import type { CheckTarget } from '../../src/config/cluster.js';
 import type { AgentOutcome, Ms } from '../../src/input.js';
 import { lastLine } from '../../src/journal.js';
@@ -21,10 +21,14 @@ export async function runCheck(
   ending = new AbortController(),
 ): Promise<CheckAnswered> {
   const begunAt = performance.now();
-  const late = sleep(withinMs, `no answer within ${withinMs} ms`, { ref: false, signal: ending.signal });
-  const text = await Promise.race([look(check, withinMs, ending.signal), late])
-    .catch(textOf)
-    .finally(() => ending.abort());
+  let timer: NodeJS.Timeout | undefined;
+  const late = new Promise<Result>(
+    (resolve) => (timer = setTimeout(resolve, withinMs, `no answer within ${withinMs} ms`).unref()),
+  );
+  const text = await Promise.race([look(check, withinMs, ending.signal), late]).catch(textOf);
+  clearTimeout(timer);
+  // A look that passed is over, and to abort it costs more than the look did.
+  if (text !== null) ending.abort();
   const isOurs = performance.now() - begunAt > withinMs + OWN_STALL_MS;
   const result = text === null ? 'passes' : isOurs ? 'unknown' : 'fails';
   return { kind: 'check-answered', id, result, text: text ?? '' };
@@ -91,18 +95,26 @@ function endOf(outcome: AgentOutcome, withinMs: Ms): string {
   }
 }
 
-/** By the name of the program's file, as it was started, or as the process calls itself. */
+/** Name → the process that had it last: mostly it still does, and no other has to be looked at. */
+const lastSeen = new Map<string, string>();
+
 async function runs(name: string): Promise<Result> {
-  const pids = (await readdir('/proc')).filter((entry) => /^\d+$/.test(entry));
-  const isIt = async (pid: string): Promise<boolean> => {
-    const [comm, words] = await Promise.all([
-      readFile(`/proc/${pid}/comm`, 'utf8'),
-      readFile(`/proc/${pid}/cmdline`, 'utf8'),
-    ]);
-    return comm.trimEnd() === name || basename(words.split('\0')[0]!) === name;
-  };
-  for (const pid of pids) if (await isIt(pid).catch(() => false)) return null;
-  return 'no such process';
+  const known = lastSeen.get(name);
+  if (known !== undefined && isCalled(known, name)) return null;
+  const found = (await readdir('/proc')).find((entry) => /^\d+$/.test(entry) && isCalled(entry, name));
+  if (found === undefined) return 'no such process';
+  lastSeen.set(name, found);
+  return null;
+}
+
+/** As the process calls itself, or by the name of the program's file as it was started. */
+function isCalled(pid: string, name: string): boolean {
+  const read = (file: string): string => readFileSync(`/proc/${pid}/${file}`, 'utf8');
+  try {
+    return read('comm').trimEnd() === name || basename(read('cmdline').split('\0')[0]!) === name;
+  } catch {
+    return false;
+  }
 }
 
 async function isAsWanted(path: string, isThere: boolean): Promise<Result> {

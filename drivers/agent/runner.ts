@@ -3,26 +3,22 @@
  * environment of this process. Each gets a process group of its own, which is killed when its time is over, and its output is
  * cut to a limit. Whatever happens, each run ends with exactly one `agent-exited`.
  */
-import { spawn, type ChildProcess } from 'node:child_process';
-import { writeFileSync } from 'node:fs';
-import { setPriority } from 'node:os';
 import type { Ms } from '../../src/input.js';
 import type { AgentOutcome } from '../../src/input.js';
 import type { AgentInput, RunAgent } from './agent-port.js';
+import { Child } from './child.js';
 import { distrust } from './trust.js';
 
 /** What every program finds in its environment. */
-export const CLEAN_ENVIRONMENT = {
+const CLEAN_ENVIRONMENT = {
   PATH: '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin',
   HOME: '/root',
   LC_ALL: 'C.UTF-8',
 } as const;
-/** Output that is still in the pipe when the program has ended is waited for so long: a child that lives on may keep it open. */
-const DRAIN_MS: Ms = 50;
 const MASK = '***';
 
 interface Run {
-  child: ChildProcess | null;
+  child: Child | null;
   /** Why the runner killed the program; null: it did not. */
   cut: AgentOutcome | null;
 }
@@ -58,8 +54,10 @@ export class AgentRunner {
   async #perform(action: RunAgent, run: Run): Promise<Omit<AgentInput, 'kind' | 'id'>> {
     const begunAt = performance.now();
     const took = (): Ms => Math.round((performance.now() - begunAt) * 1000) / 1000;
-    const reason = await distrust(action.command[0] ?? '');
+    const reason = distrust(action.command[0] ?? '');
     if (reason !== null) return { outcome: { how: 'refused', text: reason }, output: '', tookMs: took() };
+    // One that is ended in the same breath is not started.
+    await Promise.resolve();
     if (run.cut !== null) return { outcome: run.cut, output: '', tookMs: took() };
     const { outcome, output } = await execute(action, run);
     return { outcome: run.cut ?? outcome, output: masked(output, action.secrets), tookMs: took() };
@@ -68,73 +66,27 @@ export class AgentRunner {
 
 function cut(run: Run, why: AgentOutcome): void {
   run.cut ??= why;
-  killGroup(run.child);
-}
-
-/** The leader is a child that was not reaped yet, so its number stands for no other group. */
-function killGroup(child: ChildProcess | null): void {
-  if (child?.pid === undefined || child.exitCode !== null || child.signalCode !== null) return;
-  try {
-    process.kill(-child.pid, 'SIGKILL');
-  } catch {
-    // The program ended meanwhile.
-  }
+  run.child?.killGroup();
 }
 
 async function execute(action: RunAgent, run: Run): Promise<{ outcome: AgentOutcome; output: string }> {
   const { command, stdin, environment, withinMs, outputMax } = action;
-  const [program, ...words] = command as [string, ...string[]];
-  let child: ChildProcess;
+  const tail = new Tail(outputMax);
   try {
-    child = spawn(program, words, {
-      cwd: '/',
-      env: { ...CLEAN_ENVIRONMENT, ...environment },
-      stdio: 'pipe',
-      detached: true,
-      shell: false,
-    });
+    run.child = new Child(command, cleanEnvironment(environment), stdin, (bytes) => tail.add(bytes));
   } catch (error) {
     return { outcome: { how: 'refused', text: (error as Error).message }, output: '' };
   }
-  run.child = child;
-  ordinary(child.pid);
-  const timer = setTimeout(() => cut(run, { how: 'timed-out' }), withinMs);
-  const tail = new Tail(outputMax);
-  for (const stream of [child.stdout, child.stderr]) {
-    stream?.on('data', (chunk: Buffer) => tail.add(chunk));
-    stream?.on('error', () => undefined);
-  }
-  // A program may end without reading its standard input.
-  child.stdin?.on('error', () => undefined);
-  child.stdin?.end(stdin);
-  const outcome = await new Promise<AgentOutcome>((resolve) => {
-    child.once('error', (error) => resolve({ how: 'refused', text: error.message }));
-    child.once('exit', (code, signal) =>
-      resolve(code === null ? { how: 'killed', signal: signal ?? 'unknown' } : { how: 'exited', code }),
-    );
-  });
-  clearTimeout(timer);
-  await drained(child);
+  // It repeats, so that this process stays until the end of a killed program is heard.
+  const timer = setInterval(() => cut(run, { how: 'timed-out' }), withinMs);
+  const outcome = await run.child.ended;
+  clearInterval(timer);
   return { outcome, output: tail.text() };
 }
 
-/** The daemon's own niceness and its shelter from the OOM killer are not for programs that it starts. */
-function ordinary(pid: number | undefined): void {
-  if (pid === undefined) return;
-  try {
-    setPriority(pid, 0);
-    writeFileSync(`/proc/${pid}/oom_score_adj`, '0');
-  } catch {
-    // The program has ended, or this process lacks the right.
-  }
-}
-
-async function drained(child: ChildProcess): Promise<void> {
-  // If this process has run out of descriptors, the child has no streams, whatever the types say.
-  const open = [child.stdout, child.stderr].filter((stream) => stream?.closed === false);
-  const closed = Promise.all(open.map((stream) => new Promise((resolve) => stream!.once('close', resolve))));
-  await Promise.race([closed, new Promise((resolve) => setTimeout(resolve, DRAIN_MS))]);
-  for (const stream of [child.stdin, child.stdout, child.stderr]) stream?.destroy();
+/** As `NAME=value`, with these on top. */
+export function cleanEnvironment(more: Record<string, string>): string[] {
+  return Object.entries({ ...CLEAN_ENVIRONMENT, ...more }).map((pair) => pair.join('='));
 }
 
 /** The last bytes of an output: the end says what went wrong. */

@@ -2,7 +2,7 @@
  * Checks that only root can change a program: anybody else who can write it, or a folder above it, would become root when we
  * run it.
  */
-import { lstat, readlink } from 'node:fs/promises';
+import { lstatSync, readlinkSync } from 'node:fs';
 import { dirname, isAbsolute, resolve } from 'node:path';
 
 const WRITABLE_BY_OTHERS = 0o002;
@@ -12,26 +12,26 @@ const EXECUTABLE = 0o111;
 const LINKS_MAX = 40;
 
 /** Returns why the program must not be run; null: it may. Looks at every folder, link and file on the way to it. */
-export async function distrust(program: string): Promise<string | null> {
+export function distrust(program: string): string | null {
   if (!isAbsolute(program)) return `${program} is not an absolute path`;
   try {
-    return await walk(resolve(program), 0);
+    return walk(resolve(program), 0);
   } catch (error) {
     const { code, path } = error as NodeJS.ErrnoException;
     return `${path ?? program} cannot be looked at: ${code ?? String(error)}`;
   }
 }
 
-async function walk(path: string, links: number): Promise<string | null> {
+function walk(path: string, links: number): string | null {
   if (links > LINKS_MAX) return `${path} is behind too many links`;
   const names = path.split('/').slice(1);
   let at = '';
   for (const [i, name] of ['', ...names].entries()) {
     at = i === 0 ? '/' : `${at === '/' ? '' : at}/${name}`;
-    const { uid, gid, mode, isLink, isDirectory, isFile } = await look(at);
+    const { uid, gid, mode, isLink, isDirectory, isFile } = look(at);
     if (uid !== 0) return `${at} belongs to user ${uid}, not to root`;
     if (isLink) {
-      const target = resolve(dirname(at), await readlink(at));
+      const target = resolve(dirname(at), readlinkSync(at));
       return walk(resolve(target, ...names.slice(i)), links + 1);
     }
     if ((mode & WRITABLE_BY_OTHERS) !== 0) return `${at} may be written by everybody`;
@@ -44,8 +44,8 @@ async function walk(path: string, links: number): Promise<string | null> {
   return null;
 }
 
-async function look(path: string) {
-  const found = await lstat(path);
+function look(path: string) {
+  const found = lstatSync(path);
   return {
     uid: found.uid,
     gid: found.gid,

@@ -47,7 +47,7 @@ export async function connectKeeper(folder: string, asUnit: boolean): Promise<Co
   return connection;
 }
 
-export function keeperProgram(): string {
+function keeperProgram(): string {
   return fileURLToPath(new URL('build/Release/baton-keeper', packageRoot()));
 }
 

@@ -5,7 +5,7 @@
 import { resolve } from 'node:path';
 import type { KeeperAction, RunProgram } from '../../src/action.js';
 import type { KeeperInput, Ms, ProgramRun } from '../../src/input.js';
-import { CLEAN_ENVIRONMENT } from '../agent/runner.js';
+import { cleanEnvironment } from '../agent/runner.js';
 import { distrust } from '../agent/trust.js';
 import { connectKeeper, type Connection } from './connection.js';
 import { readRecord, readRecords, removeRecord, takeReport, writeRecord, type ProgramRecord } from './records.js';
@@ -67,11 +67,11 @@ export class Keeper {
     this.#connection?.close();
   }
 
-  #inTurn(work: () => unknown): void {
+  #inTurn(work: () => void): void {
     this.#queue = this.#queue.then(async () => {
       if (!this.#isClosed && this.#connection === null) await this.#connect();
       if (this.#isClosed) this.close();
-      else await work();
+      else work();
     });
   }
 
@@ -112,17 +112,15 @@ export class Keeper {
     }
   }
 
-  async #run(action: RunProgram): Promise<void> {
+  #run(action: RunProgram): void {
     const { run, undo, withinMs, leaves } = action;
     const command = action.command ?? this.#storedCommand(run);
     const record: ProgramRecord = { run: { ...run }, ...(undo && { undo }), isTaken: false };
     this.#records.set(run.id, record);
     const refusal =
-      this.#connection === null
-        ? 'there is no baton-keeper'
-        : ((await distrust(command[0] ?? '')) ?? this.#write(record));
+      this.#connection === null ? 'there is no baton-keeper' : (distrust(command[0] ?? '') ?? this.#write(record));
     if (refusal !== null) return this.#tell(record, `refused ${refusal}`, 'gone');
-    const environment = Object.entries({ ...CLEAN_ENVIRONMENT, ...action.environment }).map((pair) => pair.join('='));
+    const environment = cleanEnvironment(action.environment);
     const limits = [String(Math.ceil(withinMs ?? 0)), leaves ? '1' : '0'];
     this.#connection?.send(['run', run.id, ...limits, ...environment, '--', ...command]);
   }

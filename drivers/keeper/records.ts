@@ -3,10 +3,10 @@
  * writes the first line before it asks for the run; the keeper appends what becomes of it (docs/keeper.md).
  */
 import { existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { constants } from 'node:os';
 import { join } from 'node:path';
 import type { RunProgram } from '../../src/action.js';
 import type { AgentOutcome, ProgramRun } from '../../src/input.js';
+import { signalName } from '../agent/signal.js';
 
 const FORMAT = 1;
 const ID = /^[0-9a-f]+-\d+$/;
@@ -64,10 +64,8 @@ function outcomeOf(word: string, rest: string): AgentOutcome | null {
   switch (word) {
     case 'exited':
       return { how: 'exited', code: Number(rest) };
-    case 'killed': {
-      const [signal] = Object.entries(constants.signals).find(([, number]) => number === Number(rest)) ?? [];
-      return { how: 'killed', signal: signal ?? `signal ${rest}` };
-    }
+    case 'killed':
+      return { how: 'killed', signal: signalName(Number(rest)) };
     case 'refused':
       return { how: 'refused', text: rest };
     case 'timed-out':

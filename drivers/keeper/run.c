@@ -45,7 +45,7 @@ static void become_command(const Order *order, int output) {
   setpriority(PRIO_PROCESS, 0, 0);
   dprintf(open("/proc/self/oom_score_adj", O_WRONLY | O_CLOEXEC), "0");
   if (dup2(output, STDOUT_FILENO) < 0 || dup2(output, STDERR_FILENO) < 0 || chdir("/")) return;
-  execve(order->command[0], order->command, order->environment);
+  execvpe(order->command[0], order->command, order->environment);
 }
 
 /* Returns 0, or the errno that kept the command from running. */
@@ -60,7 +60,7 @@ static int begin(Run *run) {
   close(failure[1]);
   run->output_fd = output[0];
   fcntl(run->output_fd, F_SETFL, O_NONBLOCK);
-  /* A successful execve closes the pipe with nothing in it. */
+  /* A successful exec closes the pipe with nothing in it. */
   if (read(failure[0], &error, sizeof error) < 0) error = errno;
   close(failure[0]);
   return error;

@@ -88,6 +88,8 @@ interface Addon {
   flushLine(fd: number): void;
   watchLine(fd: number, callback: () => void): LineWatch;
   unwatchLine(watch: LineWatch): void;
+  spawn(command: Uint8Array, environment: Uint8Array, stdin: Uint8Array, result: Int32Array): void;
+  reap(pid: number): number | undefined;
 }
 
 /** Made and understood by the addon only. */
@@ -206,6 +208,16 @@ export const flushLine = (fd: number): void => addon.flushLine(fd);
 export const watchLine = (fd: number, callback: () => void): LineWatch => addon.watchLine(fd, callback);
 /** Before the descriptor is closed; a second call does nothing. */
 export const unwatchLine = (watch: LineWatch): void => addon.unwatchLine(watch);
+
+/** Starts a program in a session of its own. `environment`: `NAME=value`. `output`: a descriptor of its stdout and stderr. */
+export function spawn(command: string[], environment: string[], stdin: string): { pid: number; output: number } {
+  const packed = (words: string[]): Buffer => Buffer.from(`${words.join('\0')}\0`);
+  const result = new Int32Array(2);
+  addon.spawn(packed(command), packed(environment), Buffer.from(stdin), result);
+  return { pid: result[0]!, output: result[1]! };
+}
+/** The exit code of what `spawn` started, or minus the signal that killed it; undefined: it runs. */
+export const reap = (pid: number): number | undefined => addon.reap(pid);
 
 /** Sockaddrs are in the byte order of the host. */
 export const LITTLE = endianness() === 'LE';

@@ -15,6 +15,7 @@ import type { NicFinding } from '../daemon/nic-finding.js';
 import { rootPrivilegeFindings, type PrivilegeFinding } from '../daemon/privileges.js';
 import { observeHost } from '../daemon/host.js';
 import { selfOf } from '../daemon/preflight.js';
+import { programReadiness, type ProgramFinding } from '../daemon/program-readiness.js';
 
 /** Findings by what they are about; each list is empty where all is well. */
 export interface HostChecked {
@@ -38,6 +39,8 @@ export interface HostChecked {
   macs: MacFinding[];
   /** Whether the names of floating addresses in DNS lead to them. */
   names: NameFinding[];
+  /** Commands and units of packages. */
+  programs: ProgramFinding[];
   fencing: FenceReadiness;
 }
 
@@ -57,6 +60,7 @@ export async function checkHost(cluster: Cluster, node: string | undefined): Pro
     networkFiles: networkFileFindings(cluster, nics),
     macs: await macFindings(cluster, self, nics),
     names: await nameFindings(cluster),
+    programs: await programReadiness(cluster, self),
     fencing: await fenceReadiness(cluster),
   };
 }

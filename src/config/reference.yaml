@@ -150,7 +150,7 @@ packages:
     failback: manual
     # Started by itself? Default: true.
     enabled: true
-    # Other resources when the lease is over: halt (default); (not yet) kill, reboot.
+    # Programs when the lease is over: halt (default); (not yet) kill, reboot.
     onLeaseLoss: halt
     # More moves than movesMax within movesWindow: it stays, with an alarm. Defaults: 3, 10m.
     movesMax: 3
@@ -170,6 +170,12 @@ packages:
     checks:
       - { http: 'http://127.0.0.1/health', every: 2s, timeout: 1s, fall: 3, rise: 2 }
       - command: [/usr/local/bin/check-web, --quick]
+    # A package with programs must say whether they do harm on two nodes at once (docs/programs.md). (not yet) true.
+    exclusive: false
+    # When addresses answer: whole (default), once all programs run; in-order, each as soon as it is there.
+    answers: whole
+    # When a program has failed for good: halt (default) the others in order; kill them, for a shorter outage.
+    onFailure: halt
     # Started in this order, halted in the reverse.
     resources:
       # A floating address: /32 or /128 unless a prefix is given. In a subnet where the nodes have no address it needs
@@ -178,7 +184,8 @@ packages:
       # chosen for new connections (default false). `name`: compared with DNS by `check --host`.
       - { address: 10.77.0.100, net: public, mac: '02:00:5e:00:01:64', source: false, name: www.example.com }
       - { address: 'fd77::100', net: public }
-      # (not yet) A program: absolute paths, no shell. Defaults: no monitor, every 10s, timeout 60s, restarts 0.
+      # A program: absolute paths, no shell. It is restarted `restarts` times within `restartWindow`, then the package
+      # moves. Defaults: no monitor, every 10s, timeout 60s, restarts 0, restartWindow 10m.
       - exec:
           start: [/usr/local/sbin/web, start]
           stop: [/usr/local/sbin/web, stop]
@@ -186,12 +193,19 @@ packages:
           every: 2s
           timeout: 30s
           restarts: 2
-      # (not yet) A systemd unit; short: `- systemd: nginx.service`.
+          restartWindow: 10m
+      # A systemd unit; short: `- systemd: nginx.service`.
       - systemd: { unit: nginx.service, every: 10s, timeout: 60s, restarts: 0 }
-      # (not yet) Called with `start` or `halt`; exit code 0 done, 1 failed, 2 failed here. Short: `- script: PATH`.
+      # Called with `start` or `halt`; exit code 0 done, 1 failed, 2 failed here. Short: `- script: PATH`.
       - script: { path: /etc/baton/web.sh, timeout: 60s }
+      # A program that stays in the foreground; short: `- service: COMMAND`. Every kind of program may have a `name` for
+      # status and journal, and may be `deferred` (default false): it starts last, when the package answers.
+      - service: { command: [/usr/local/sbin/indexer, --foreground], timeout: 60s, restarts: 3, restartWindow: 10m }
+        name: search
+        deferred: true
   store:
     nodes: [alpha, beta]
+    exclusive: true
     resources:
       # (not yet) Any OCF resource agent.
       - ocf:

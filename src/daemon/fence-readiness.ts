@@ -39,7 +39,7 @@ export async function fenceReadiness(cluster: Cluster): Promise<FenceReadiness> 
   };
   const all = await Promise.all(
     cluster.fenceAgents.map(async (agent) => {
-      const reason = await distrust(agentPath(agent));
+      const reason = distrust(agentPath(agent));
       if (reason !== null) return { findings: [unfit(agent, reason)], setup: setupOf(agent, null, null), traits: null };
       const metadata = 'agent' in agent.run ? await read(agentPath(agent)) : null;
       if (typeof metadata === 'string')

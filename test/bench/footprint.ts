@@ -71,7 +71,7 @@ function read(words: readonly string[]) {
   }
 }
 
-function memoryMb(pid: number): number {
+export function memoryMb(pid: number): number {
   return Number(/^Pss:\s+(\d+) kB/m.exec(readFileSync(`/proc/${pid}/smaps_rollup`, 'utf8'))?.[1] ?? NaN) / 1024;
 }
 

@@ -149,3 +149,21 @@ export function scaleNetwork(nodes: number): Scenario {
     },
   );
 }
+
+/** Nodes with one NIC each, and a client that pings these addresses. `file`: more of the cluster file. */
+export function plainNetwork(nodes: readonly string[], probes: string[], file: object): Scenario {
+  const each = (of: (n: number) => object): object => Object.fromEntries(nodes.map((name, i) => [name, of(i + 1)]));
+  return scenario(
+    'plain',
+    {
+      switches: ['left'],
+      nodes: each(() => ({ eth0: 'left' })),
+      clients: { client: { switch: 'left', addresses: ['10.77.0.254/24'], probes } },
+    },
+    {
+      nets: { public: { heartbeat: 'public', targets: ['10.77.0.254'], upDelay: '200ms' } },
+      nodes: each((n) => ({ public: { primary: 'eth0', address: `10.77.0.${n}/24` } })),
+      ...file,
+    },
+  );
+}

@@ -13,6 +13,7 @@ import { gate } from './gate-bench.js';
 import { localSwitch } from './local-switch.js';
 import { mac } from './mac.js';
 import { standing } from './outage.js';
+import { programs } from './programs.js';
 import { scale } from './scale.js';
 import { simulator } from './simulator.js';
 import { takeover } from './takeover-bench.js';
@@ -21,6 +22,7 @@ const BENCHES: Record<string, Bench> = {
   'local-switch': localSwitch,
   takeover,
   footprint,
+  programs,
   mac,
   gate,
   scale,
@@ -44,6 +46,9 @@ for (const signal of ['SIGINT', 'SIGTERM'] as const)
   process.once(signal, () => {
     void Promise.allSettled([...standing].map((lab) => lab.destroy())).then(() => process.exit(130));
   });
+
+// With this variable Node reads all certificates at each start, which takes longer than the rest of it. No service has it.
+delete process.env['NODE_EXTRA_CA_CERTS'];
 
 const loadBefore = loadavg()[0]!;
 try {

@@ -41,6 +41,7 @@ export const healthy: Evidence = {
   line: [],
   fencing: [],
   group: [],
+  programs: [],
   privileges: [],
   port: [],
   directories: [],

@@ -113,7 +113,7 @@ describe('a good file', () => {
     expect(cluster.record).toBe(short.record);
     expect(cluster.nets[0]).toMatchObject({ ...short.nets[0], targets: expect.any(Array) as unknown });
     expect(cluster.packages.map(({ resources }) => resources.map(({ kind }) => kind))).toEqual([
-      ['address', 'address', 'exec', 'systemd', 'script'],
+      ['address', 'address', 'exec', 'systemd', 'script', 'service'],
       ['ocf'],
       ['address'],
     ]);
@@ -152,6 +152,7 @@ describe('a good file', () => {
 packages:
   web:
     nodes: [alpha, beta]
+    exclusive: false
     resources:
       - { address: 10.77.0.100, net: public }
       - exec: { start: [/usr/local/sbin/web, start], stop: [/usr/local/sbin/web, stop], every: 2s }
@@ -166,11 +167,14 @@ notify: [{ webhook: "http://127.0.0.1:9000/alert" }]
       },
       {
         kind: 'exec',
-        start: ['/usr/local/sbin/web', 'start'],
-        stop: ['/usr/local/sbin/web', 'stop'],
+        id: expect.stringMatching(/^[0-9a-f]{8}$/) as string,
+        name: 'web',
+        commands: { start: ['/usr/local/sbin/web', 'start'], halt: ['/usr/local/sbin/web', 'stop'] },
+        deferred: false,
         everyMs: 2000,
         timeoutMs: 60_000,
         restarts: 0,
+        restartWindowMs: 600_000,
       },
     ]);
   });
@@ -381,7 +385,7 @@ describe('a bad file: place, what was found, what would be right', () => {
       'two kinds in a resource',
       `${TWO}quorum: none\n${PACKAGE.replace('net: public', 'net: public, script: /s')}`,
       [
-        'c.yaml:9:54: packages.web.resources[0]: found a mapping; expected exactly one of address, exec, ocf, systemd, script',
+        'c.yaml:9:54: packages.web.resources[0]: found a mapping; expected exactly one of address, exec, ocf, systemd, script, service',
       ],
     ],
     [
@@ -407,7 +411,7 @@ describe('a bad file: place, what was found, what would be right', () => {
 
   test('packages that depend on each other in a circle are told once', () => {
     const one = (name: string, on: string) =>
-      `  ${name}: { nodes: [alpha], dependsOn: [${on}], resources: [{ script: /s }] }\n`;
+      `  ${name}: { nodes: [alpha], dependsOn: [${on}], exclusive: false, resources: [{ script: /s }] }\n`;
     const text = `${LONE}packages:\n${one('a', 'b')}${one('b', 'c')}${one('c', 'a')}`;
     expect(problemsOf(text)).toEqual([
       'c.yaml:6:24: packages.a.dependsOn: packages depend on each other in a circle: a → b → c → a',
@@ -415,7 +419,8 @@ describe('a bad file: place, what was found, what would be right', () => {
   });
 
   test('packages that must run on one node need one on which they can', () => {
-    const one = (name: string, more: string) => `  ${name}: { ${more}, resources: [{ script: /s }] }\n`;
+    const one = (name: string, more: string) =>
+      `  ${name}: { ${more}, exclusive: false, resources: [{ script: /s }] }\n`;
     const two = `${TWO}quorum: none\n`;
     const told = (...packages: string[]) =>
       problemsOf(`${two}packages:\n${packages.join('')}`).map((problem) => problem.replace(/^c\.yaml:[\d:]+ /, ''));

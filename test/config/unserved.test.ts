@@ -44,14 +44,16 @@ function problems(parts: Parts): string[] {
 describe('what this version does not do is refused, not ignored', () => {
   test.each<[string, Parts, RegExp]>([
     [
-      'exec',
-      { resource: ', { exec: { start: [/s], stop: [/s] } }' },
-      /^packages\.web\.resources\[1\]: exec resources are not run/,
+      'ocf',
+      { web: 'exclusive: false', resource: ', { ocf: { agent: "ocf:heartbeat:Dummy" } }' },
+      /resources\[1\]: OCF agents: this version/,
     ],
-    ['ocf', { resource: ', { ocf: { agent: "ocf:heartbeat:Dummy" } }' }, /resources\[1\]: ocf resources are not run/],
-    ['systemd', { resource: ', { systemd: nginx.service }' }, /resources\[1\]: systemd resources are not run/],
-    ['script', { resource: ', { script: /s }' }, /resources\[1\]: script resources are not run/],
-    ['onLeaseLoss', { web: 'onLeaseLoss: reboot' }, /^packages\.web\.onLeaseLoss: reboot matters to resources/],
+    [
+      'exclusive',
+      { web: 'exclusive: true', resource: ', { script: /s }' },
+      /^packages\.web\.exclusive: this version runs only/,
+    ],
+    ['onLeaseLoss', { web: 'onLeaseLoss: reboot' }, /^packages\.web\.onLeaseLoss: reboot is for exclusive packages/],
     ['web page', { top: 'console: { listen: "127.0.0.1:7780" }' }, /^console: the web page/],
     ['notifications', { top: 'notify: [{ webhook: "http://127.0.0.1:9000/a" }]' }, /^notify: notifications/],
   ])('%s', (_what, parts, expected) => {
@@ -104,4 +106,17 @@ test('quorum: none is for two nodes', () => {
   );
   expect(() => parseClusterFile(three, 'c.yaml')).toThrow(/quorum: none is for two nodes; 3 have a majority/);
   expect(refusal({ quorum: 'none' })).toBe('');
+});
+
+describe('programs', () => {
+  test.each<[string, string, RegExp]>([
+    ['', ', { script: /s }', /web has programs, so it must say .* exclusive: false/],
+    ['onFailure: kill', '', /onFailure is about programs, and web has none/],
+    ['exclusive: false', ', { systemd: a }, { systemd: a.service }', /the unit a belongs to web already/],
+    ['exclusive: false', ', { service: nginx }', /service: .*an absolute path/],
+    ['exclusive: false', ', { service: { command: /s, restart: 1 } }', /restarts/],
+    ['exclusive: false', ', { script: { path: /s, timeout: 0s } }', /100ms or more/],
+    ['', ', { address: 10.77.0.101, net: public, deferred: true }', /deferred with a program only/],
+    ['exclusive: false', ', { script: /s }, { script: /s, deferred: true }, { service: [/s, -f], name: s }', /^$/],
+  ])('%s%s', (web, resource, expected) => expect(refusal({ web, resource })).toMatch(expected));
 });

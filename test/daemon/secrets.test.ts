@@ -68,3 +68,16 @@ test('of the command of a check only the program is told', () => {
   expect(told).toContain('/bin/check');
   expect(parseCluster(textWithoutSecrets(text)).packages[0]!.checks).toHaveLength(2);
 });
+
+test('of the commands of programs only the program is told', () => {
+  const command = '[/bin/web, --password=Hunter2]';
+  const programs = `{ exec: { start: ${command}, stop: ${command}, monitor: ${command} } }, { service: ${command} }, { service: { command: ${command} } }`;
+  const text = TWO_NODES.replace('resources: [', `exclusive: false, resources: [${programs}, `);
+  const told = JSON.stringify(withoutSecrets(parseCluster(text))) + textWithoutSecrets(text);
+  expect(told).not.toContain('Hunter2');
+  expect(parseCluster(textWithoutSecrets(text)).packages[0]!.resources.slice(0, 3)).toMatchObject([
+    { name: 'web' },
+    { name: 'web#2' },
+    { name: 'web#3' },
+  ]);
+});

@@ -37,17 +37,24 @@ interface Options extends StandOptions {
   agents?: FenceAgent[];
   fence?: Cluster['fence'];
   resources?: Resources;
+  exclusive?: true;
 }
 
 /** alpha is coordinator in term 1, web is on beta as 1.2, whose last answer is of now. */
-function stand({ agents = [FIRST], fence = 'gate', resources = [ADDRESS], ...options }: Options = {}): Stand {
+function stand({
+  agents = [FIRST],
+  fence = 'gate',
+  resources = [ADDRESS],
+  exclusive,
+  ...options
+}: Options = {}): Stand {
   const made = Stand.coordinator({
     ...options,
     change: (cluster) => ({
       ...cluster,
       fence,
       fenceAgents: agents,
-      packages: cluster.packages.map((each) => ({ ...each, resources })),
+      packages: cluster.packages.map((each) => ({ ...each, resources, ...(exclusive && { exclusive }) })),
     }),
   });
   const out: Action[] = [];
@@ -302,10 +309,7 @@ describe('what it frees', () => {
     ['fence: lifetime', { fence: 'lifetime' }],
     ['fence: none', { fence: 'none' }],
     ['a MAC of its own', { resources: [{ ...ADDRESS, mac: '02:00:5e:00:01:64' }] }],
-    [
-      'another resource',
-      { resources: [ADDRESS, { kind: 'systemd', unit: 'nginx.service', everyMs: 1, timeoutMs: 1, restarts: 0 }] },
-    ],
+    ['exclusive', { exclusive: true }],
   ])('%s: the package waits for the fence', (_, options) => {
     const one = silence(stand(options), 3000);
     expect(released(one)).toBe(false);
@@ -313,6 +317,10 @@ describe('what it frees', () => {
       'it waits until beta is shut by /sbin/first',
     );
     expect(released(exit(one, OK))).toBe(true);
+  });
+
+  test('R1: an exclusive package does not go by the end of a lease, where there are no agents either', () => {
+    expect(released(silence(stand({ agents: [], exclusive: true }), 5000))).toBe(false);
   });
 
   test('failure: where the gate protects the package it goes by the end of the lease, elsewhere an operator vouches', () => {

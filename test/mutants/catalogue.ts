@@ -4,6 +4,7 @@ import { LEASE } from './lease.js';
 import { MEMBERSHIP } from './membership.js';
 import type { Mutant } from './mutant.js';
 import { PACKAGE } from './package.js';
+import { PROGRAMS } from './programs.js';
 import { TAKEOVER } from './takeover.js';
 
-export const MUTANTS: readonly Mutant[] = [...MEMBERSHIP, ...LEASE, ...HEALTH, ...PACKAGE, ...TAKEOVER];
+export const MUTANTS: readonly Mutant[] = [...MEMBERSHIP, ...LEASE, ...HEALTH, ...PACKAGE, ...TAKEOVER, ...PROGRAMS];

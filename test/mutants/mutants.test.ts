@@ -19,7 +19,7 @@ const WITHIN_MS = 240_000;
 /** All that docs/invariants.md lists. */
 const INVARIANTS = [
   ...Array.from({ length: 13 }, (_, i) => `S${i + 1}`),
-  ...Array.from({ length: 6 }, (_, i) => `L${i + 1}`),
+  ...Array.from({ length: 7 }, (_, i) => `L${i + 1}`),
 ];
 
 describe('the catalogue', () => {

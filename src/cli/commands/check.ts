@@ -25,7 +25,7 @@ export default class Check extends BatonCommand {
   static override args = { file: Args.string({ description: 'cluster file (default: --config)' }) };
   static override flags = {
     host: Flags.boolean({
-      description: "also against this host's NICs, key and serial line, the arbiter, fence agents and DNS",
+      description: "also against this host's NICs, key and serial line, the arbiter, programs, fence agents and DNS",
       default: false,
     }),
     node: Flags.string({ description: "this host's node in the file (default: the host's name)", dependsOn: ['host'] }),
@@ -54,6 +54,7 @@ export default class Check extends BatonCommand {
       networkFiles: [],
       macs: [],
       names: [],
+      programs: [],
       fencing: { findings: [], setups: [], traits: [] },
     };
     // Loaded when it is asked for: half of the time that a short file takes.
@@ -72,6 +73,7 @@ export default class Check extends BatonCommand {
       ...networkFiles,
       ...macs,
       ...names,
+      ...result.programs,
       ...fencing.findings,
     ];
     for (const { severity, text, fix } of findings) {

@@ -8,6 +8,7 @@ import { arbiterAsked, type ArbiterFinding } from '../../daemon/arbiter-readines
 import { disksAsked, type DiskFinding } from '../../daemon/disk-readiness.js';
 import { lineFindings, type LineFinding } from '../../daemon/line-readiness.js';
 import { fenceReadiness, type FenceFinding } from '../../daemon/fence-readiness.js';
+import { programReadiness, type ProgramFinding } from '../../daemon/program-readiness.js';
 import { groupFindings, type GroupFinding } from '../../daemon/group.js';
 import { heartbeatPortFindings, type PortFinding } from '../../daemon/port-holder.js';
 import { rootPrivilegeFindings, type PrivilegeFinding } from '../../daemon/privileges.js';
@@ -61,6 +62,8 @@ export interface Evidence {
   fencing: FenceFinding[];
   /** What is wrong with the group of the control socket. */
   group: GroupFinding[];
+  /** What is wrong with commands and units of packages. */
+  programs: ProgramFinding[];
   /** What the kernel refuses batond. */
   privileges: PrivilegeFinding[];
   /** Other programs that hold the UDP port of heartbeats. */
@@ -267,6 +270,7 @@ export async function gather(
     disks: await diskProblems(cluster),
     line: lineFindings(self),
     fencing: (await fenceReadiness(cluster)).findings,
+    programs: await programReadiness(cluster, self),
     group: await groupFindings(cluster),
     privileges: rootPrivilegeFindings(self),
     port: heartbeatPortFindings(cluster, self),

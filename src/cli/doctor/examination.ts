@@ -54,6 +54,10 @@ function disks({ disks: found }: Evidence): Diagnosis[] {
   return found.map(({ what, severity, text, fix }) => ({ what: `disk-${what}`, severity, text, fix }));
 }
 
+function programs({ programs: found }: Evidence): Diagnosis[] {
+  return found.map((finding) => ({ what: 'program', ...finding }));
+}
+
 function group({ group: found }: Evidence): Diagnosis[] {
   return found.map((finding) => ({ what: 'group', ...finding }));
 }
@@ -240,6 +244,7 @@ export function diagnose(evidence: Evidence): Diagnosis[] {
     disks,
     serialLine,
     fencing,
+    programs,
     group,
     port,
     privileges,

@@ -44,9 +44,9 @@ export function tidying(schedule: Schedule, drawn: Drawn, core: readonly string[
     if (request.ask === 'package-halt' || request.ask === 'package-disable')
       commands.add(`package enable ${request.package}`).add(`package start ${request.package}`);
   }
-  // Exit code 1 disables a package.
+  // Exit code 1 disables a package, and the halt of a program whose death nobody noticed ends so.
   for (const blow of schedule.blows) {
-    const [, name] = (blow.do === 'inflict' && /^program-(?:fail|die) \S+ (\S+)/.exec(blow.fault)) || [];
+    const [, name] = (blow.do === 'inflict' && /^program-(?:fail|die) \S+ (\S+)(?: \d| \w+ 1)$/.exec(blow.fault)) || [];
     if (name !== undefined) commands.add(`package enable ${name}`);
   }
   const written = drawn.scenario.cluster['packages'] as Record<string, { failover?: string }>;

@@ -9,6 +9,7 @@ import { FaultError } from './fault-error.js';
 import type { Situation } from './situation.js';
 import { reachOf } from '../../membership/fence-agent.js';
 import type { Segment } from './wiring.js';
+import { packagesWithPrograms } from '../../package/programs.js';
 
 type Topology = Scenario['topology'];
 type FileOfFence = Record<string, unknown>;
@@ -29,6 +30,11 @@ const ARBITER = 'arbiter';
 export function modelOf(situation: Situation): Model {
   const { cluster, wiring, file } = situation;
   const assumed = [...wiring.assumed];
+  const programmed = packagesWithPrograms(cluster).map(({ name }) => name);
+  if (programmed.length > 0)
+    assumed.push(
+      `the programs of ${programmed.join(', ')} work on every node, and start and halt within 20 ms: add their own time`,
+    );
   const used = usedAddresses(cluster);
   const targets: Record<string, string> = {};
   const clients: Topology['clients'] = {};

@@ -6,7 +6,7 @@ import { floatingAddresses } from '../floating.js';
 import type { Scenario } from '../scenario.js';
 
 export interface Unsettled {
-  name: 'L1' | 'L3' | 'L5' | 'L8';
+  name: 'L1' | 'L3' | 'L5' | 'L7';
   text: string;
 }
 
@@ -68,7 +68,7 @@ function packagesDown(lab: Lab, scenario: Scenario, core: readonly string[], isW
   });
 }
 
-/** L1: a package that runs has its programs, but for scripts, which nobody watches. L8: it has no process anywhere else. */
+/** L1: a package that runs has its programs, but for scripts, which nobody watches. L7: it has no process anywhere else. */
 async function programsAmiss(lab: Lab, said: readonly NodeStatus[]): Promise<Unsettled[]> {
   const found: Unsettled[] = [];
   for (const { node, packages } of said)
@@ -76,7 +76,7 @@ async function programsAmiss(lab: Lab, said: readonly NodeStatus[]): Promise<Uns
       if (programs === undefined) continue;
       const living = await lab.programs(node, name);
       const isHere = holder === node && state === 'running';
-      if (!isHere && living > 0) found.push({ name: 'L8', text: `${name} has left processes on ${node}` });
+      if (!isHere && living > 0) found.push({ name: 'L7', text: `${name} has left processes on ${node}` });
       if (isHere && living < programs.filter(({ kind }) => kind !== 'script').length)
         found.push({ name: 'L1', text: `only ${living} programs of ${name} run on ${node}` });
     }

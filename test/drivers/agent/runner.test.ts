@@ -87,25 +87,25 @@ describe.skipIf(process.getuid?.() !== 0)('programs (needs root: only what root 
 
   test('only what is root’s alone, all the way, is run', async () => {
     const good = made.write('good', 'exit 0');
-    expect(await distrust(good)).toBeNull();
-    expect(await distrust('good')).toBe('good is not an absolute path');
-    expect(await distrust(join(made.folder, 'absent'))).toMatch(/absent cannot be looked at: ENOENT$/);
-    expect(await distrust(made.folder)).toMatch(/is not a file$/);
+    expect(distrust(good)).toBeNull();
+    expect(distrust('good')).toBe('good is not an absolute path');
+    expect(distrust(join(made.folder, 'absent'))).toMatch(/absent cannot be looked at: ENOENT$/);
+    expect(distrust(made.folder)).toMatch(/is not a file$/);
     const open = made.write('open', 'exit 0');
     chmodSync(open, 0o757);
-    expect(await distrust(open)).toMatch(/open may be written by everybody$/);
+    expect(distrust(open)).toMatch(/open may be written by everybody$/);
     const plain = made.write('plain', 'exit 0');
     chmodSync(plain, 0o644);
-    expect(await distrust(plain)).toMatch(/plain is not executable$/);
+    expect(distrust(plain)).toMatch(/plain is not executable$/);
     const folder = join(made.folder, 'anybody');
     mkdirSync(folder);
     chmodSync(folder, 0o777);
     symlinkSync(good, join(folder, 'link'));
-    expect(await distrust(join(folder, 'link'))).toMatch(/anybody may be written by everybody$/);
+    expect(distrust(join(folder, 'link'))).toMatch(/anybody may be written by everybody$/);
     symlinkSync(open, join(made.folder, 'to-open'));
-    expect(await distrust(join(made.folder, 'to-open'))).toMatch(/open may be written by everybody$/);
+    expect(distrust(join(made.folder, 'to-open'))).toMatch(/open may be written by everybody$/);
     symlinkSync(join(made.folder, 'round'), join(made.folder, 'round'));
-    expect(await distrust(join(made.folder, 'round'))).toMatch(/too many links$/);
+    expect(distrust(join(made.folder, 'round'))).toMatch(/too many links$/);
     const { outcome } = await run([open]);
     expect(outcome).toMatchObject({ how: 'refused' });
   });

@@ -31,6 +31,16 @@ function inAMove(random: Random): Aimed {
   return { drawn, schedule: schedule(blows) };
 }
 
+function calledOff(random: Random): Aimed {
+  const drawn = groundOf('start-called-off', random);
+  const blows = [strike(BLOW_MS, 'program-slow beta web start 170ms', 3000), move(BLOW_MS)];
+  const at = BLOW_MS + spanOf(random, [60, 500]);
+  blows.push(
+    strike(at, pick(random, ['stop beta', 'stop beta', 'isolate beta', 'kill beta']), spanOf(random, [10, 3000])),
+  );
+  return { drawn, schedule: schedule(blows) };
+}
+
 function dying(random: Random): Aimed {
   const drawn = groundOf('programs-die', random);
   const apartMs = spanOf(random, [100, 1000]);
@@ -58,6 +68,11 @@ export const PROGRAMS: Record<string, Aim> = {
     tries: 'commands fail, hang or are slow in a move, and a daemon, keeper or node goes in the middle of it',
     isLater: true,
     draw: inAMove,
+  },
+  'start-called-off': {
+    tries: 'a node has to give a package up while its programs start',
+    isLater: true,
+    draw: calledOff,
   },
   'programs-die': { tries: 'programs die again and again, wherever they run', isLater: true, draw: dying },
   'halt-hangs': { tries: 'a holder whose halt hangs is cut off, and comes back', isLater: true, draw: cutOff },

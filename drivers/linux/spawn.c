@@ -1,0 +1,95 @@
+/* Starts programs by vfork. Node forks, which copies the page tables of the whole daemon, and makes every thread fault afterwards. */
+#define _GNU_SOURCE
+#include "native.h"
+#include <fcntl.h>
+#include <pthread.h>
+#include <signal.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/mman.h>
+#include <sys/resource.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+/* Words that each end with a zero byte, as a list for exec; to be freed. NULL: no memory, or no such words. */
+static char **to_words(napi_env env, napi_value value) {
+  char *bytes;
+  size_t length, count = 0;
+  if (!to_bytes(env, value, &bytes, &length) || length == 0 || bytes[length - 1] != 0) return NULL;
+  char **words = calloc(length + 1, sizeof *words);
+  for (char *word = bytes; words && word < bytes + length; word += strlen(word) + 1) words[count++] = word;
+  return words;
+}
+
+/* In the child, which shares the daemon's memory until exec: system calls only. Returns if it fails. */
+static void become(char **command, char **environment, int input, int output) {
+  sigset_t none;
+  sigemptyset(&none);
+  for (int number = 1; number < 32; number++) signal(number, SIG_DFL);
+  setsid();
+  /* The daemon's own niceness and its shelter from the OOM killer are not for programs that it starts. */
+  setpriority(PRIO_PROCESS, 0, 0);
+  int score = open("/proc/self/oom_score_adj", O_WRONLY | O_CLOEXEC);
+  if (score >= 0 && write(score, "0", 1) < 0) close(score);
+  if (dup2(input, STDIN_FILENO) < 0 || dup2(output, STDOUT_FILENO) < 0 || dup2(output, STDERR_FILENO) < 0 || chdir("/")) return;
+  sigprocmask(SIG_SETMASK, &none, NULL);
+  execvpe(command[0], command, environment);
+}
+
+/* The pid, or -errno. */
+static int start(char **command, char **environment, int input, int output) {
+  volatile int error = 0;
+  sigset_t all, before;
+  sigfillset(&all);
+  /* No handler of the daemon may run in the child. */
+  pthread_sigmask(SIG_SETMASK, &all, &before);
+  pid_t pid = vfork();
+  if (pid == 0) {
+    become(command, environment, input, output);
+    error = errno;
+    _exit(127);
+  }
+  if (pid < 0) error = errno;
+  else if (error) waitpid(pid, NULL, 0);
+  pthread_sigmask(SIG_SETMASK, &before, NULL);
+  return error ? -error : pid;
+}
+
+/* spawn(command, environment, stdin, result): result gets the pid, and a descriptor of its stdout and stderr */
+static napi_value spawn(napi_env env, napi_callback_info info) {
+  ARGUMENTS(4);
+  char *text;
+  int32_t *result;
+  size_t length, count;
+  if (!to_bytes(env, argv[2], &text, &length) || !to_ints(env, argv[3], &result, &count) || count < 2)
+    return throw_errno(env, "spawn", EINVAL);
+  char **command = to_words(env, argv[0]), **environment = to_words(env, argv[1]);
+  int input = memfd_create("stdin", MFD_CLOEXEC), output[2] = {-1, -1}, pid;
+  if (!command || !environment) pid = -EINVAL;
+  else if (input < 0 || pwrite(input, text, length, 0) < 0 || pipe2(output, O_CLOEXEC)) pid = -errno;
+  else pid = start(command, environment, input, output[1]);
+  free(command);
+  free(environment);
+  close(input);
+  close(output[1]);
+  if (pid < 0) {
+    close(output[0]);
+    return throw_errno(env, "spawn", -pid);
+  }
+  result[0] = pid;
+  result[1] = output[0];
+  return NULL;
+}
+
+/* reap(pid) -> its exit code, or minus the signal that killed it; undefined while it runs */
+static napi_value reap(napi_env env, napi_callback_info info) {
+  ARGUMENTS(1);
+  int status;
+  if (waitpid(to_int(env, argv[0]), &status, WNOHANG) <= 0) return NULL;
+  return from_int(env, WIFEXITED(status) ? WEXITSTATUS(status) : -WTERMSIG(status));
+}
+
+void define_spawn(napi_env env, napi_value exports) {
+  napi_property_descriptor functions[] = {ENTRY("spawn", spawn), ENTRY("reap", reap)};
+  napi_define_properties(env, exports, sizeof functions / sizeof *functions, functions);
+}

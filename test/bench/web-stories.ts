@@ -1,0 +1,104 @@
+/** What befalls HAProxy and nginx behind a floating address. The bench times these stories, and tests look at how they end. */
+import { once } from 'node:events';
+import { readFileSync } from 'node:fs';
+import { fileURLToPath } from 'node:url';
+import { signalAll } from '../../drivers/namespaces/power.js';
+import { packageRoot } from '../../src/version.js';
+import { nameOf, until } from '../daemon/systemd.js';
+import { SITE, type Parts, type WebSite } from './web-site.js';
+
+const BACK_END = fileURLToPath(new URL('dist/drivers/namespaces/service-process.js', packageRoot()));
+
+const HAPROXY = `
+defaults
+  mode http
+  timeout connect 1s
+  timeout client 5s
+  timeout server 5s
+frontend web
+  bind :80
+  default_backend pages
+frontend health
+  bind 127.0.0.2:8404
+  monitor-uri /health
+  monitor fail if { nbsrv(pages) lt 1 }
+backend pages
+  server one 127.0.0.1:9000 check inter 200ms fall 1 rise 1
+  timeout check 5s
+`;
+
+/** It runs on both nodes, and a check decides where the address is. */
+export async function haproxyStory(site: WebSite): Promise<Record<string, Parts>> {
+  // At 127.0.0.2 no server of the lab stands behind the check.
+  const checks = [{ http: 'http://127.0.0.2:8404/health', every: '200ms', timeout: '500ms', fall: 2, rise: 1 }];
+  await site.build({ checks, resources: [SITE] });
+  const config = site.write('haproxy.cfg', HAPROXY);
+  const backEnds = ['alpha', 'beta'].map((node) => site.spawn(node, process.execPath, BACK_END, '9000'));
+  await Promise.all(backEnds.map(({ stdout }) => once(stdout!, 'data')));
+  const run = (node: string) => site.spawn(node, 'haproxy', '-db', '-f', config);
+  const passes = (node: string) =>
+    until(`${node} passes`, async () => (await site.lab.status('gamma'))?.packages[0]?.checks?.[node]?.passes);
+  const [alpha, beta] = [run('alpha'), run('beta')];
+  await site.start();
+  const killed = await site.measure('beta', () => alpha.kill('SIGKILL'));
+  run('alpha');
+  await passes('alpha');
+  const hung = await site.measure('alpha', () => beta.kill('SIGSTOP'));
+  beta.kill('SIGCONT');
+  await passes('beta');
+  return { killed, hung, 'back end gone': await site.measure('beta', () => backEnds[0]!.kill('SIGKILL')) };
+}
+
+/** It binds the floating address, and its workers become another user, which batond itself may not. */
+const NGINX = `
+error_log stderr;
+events {}
+http { access_log off; server { listen ${SITE.address}:80; return 200 well; } }
+`;
+
+/** As keepalived calls it: TYPE NAME STATE. The nodes of the lab share their files, so the node's name is in that of the pid file. */
+const notifyScript = (nginx: string): string => `
+case "$3" in
+  MASTER) ${nginx} ;;
+  BACKUP|FAULT) ${nginx} -s stop ;;
+esac`;
+
+export const NGINX_KINDS = ['systemd', 'exec', 'service', 'notify script'] as const;
+
+/** The resource of that kind, and the shell commands that give a node its unit. */
+export function nginxAs({ folder }: WebSite, config: string, kind: (typeof NGINX_KINDS)[number]) {
+  const nginx = `/usr/sbin/nginx -c ${config} -g "pid ${folder}/$BATON_NODE.pid;"`;
+  const sh = (script: string, ...words: string[]): string[] => ['/bin/sh', '-c', script, 'sh', ...words];
+  const watched = { monitor: sh(`kill -0 $(cat ${folder}/$BATON_NODE.pid)`), every: '200ms' };
+  const notify = (state: string): string[] => sh(notifyScript(nginx), 'INSTANCE', 'web', state);
+  const unit = `[Unit]\nDefaultDependencies=no\n[Service]\nType=forking\nPIDFile=/run/nginx.pid\nExecStart=/usr/sbin/nginx -c ${config}\nStandardOutput=null\nKillMode=mixed`;
+  const resources = {
+    systemd: { systemd: { unit: 'site.service', every: '200ms' } },
+    exec: { exec: { start: sh(nginx), stop: sh(`${nginx} -s quit`), ...watched } },
+    service: { service: ['/usr/sbin/nginx', '-c', config, '-g', `daemon off; pid ${folder}/pid;`] },
+    'notify script': { exec: { start: notify('MASTER'), stop: notify('BACKUP'), ...watched } },
+  };
+  return { resource: resources[kind], prepare: `echo '${unit}' > /run/systemd/system/site.service` };
+}
+
+export const nginxConfig = (site: WebSite): string => site.write('nginx.conf', NGINX);
+
+/** It moves with the address. Throws an Error if a process of it stays behind. */
+export async function nginxStory(site: WebSite, kind: (typeof NGINX_KINDS)[number]): Promise<Record<string, Parts>> {
+  const { resource, prepare } = nginxAs(site, nginxConfig(site), kind);
+  await site.build({ exclusive: false, resources: [SITE, resource] });
+  await site.start(kind === 'systemd' ? prepare : undefined);
+  const leaves = async (node: string, parts: Parts): Promise<Parts> => {
+    if ((await site.processes(node, 'nginx')).length > 0) throw new Error(`nginx runs on on ${node}`);
+    return parts;
+  };
+  // Workers outlive a master that is killed, and keep the port.
+  const isMaster = (pid: number): boolean =>
+    nameOf(readFileSync(`/proc/${pid}/stat`, 'latin1').split(' ')[3]!) !== 'nginx';
+  const master = (await site.processes('alpha', 'nginx')).filter(isMaster);
+  return {
+    killed: await leaves('alpha', await site.measure('beta', () => signalAll(master, 'SIGKILL'))),
+    moved: await leaves('beta', await site.measure('alpha', () => site.move('alpha'))),
+    'power off': await site.measure('beta', () => site.lab.inflict({ fault: 'power-off', node: 'alpha' })),
+  };
+}

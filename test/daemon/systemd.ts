@@ -1,0 +1,100 @@
+/** A systemd of its own, which is process 1 of namespaces of its own and starts docs/batond.service. */
+import { spawn, spawnSync, type ChildProcess } from 'node:child_process';
+import { once } from 'node:events';
+import { existsSync, readFileSync } from 'node:fs';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { fileURLToPath } from 'node:url';
+import { packageRoot } from '../../src/version.js';
+
+const SYSTEMD = '/lib/systemd/systemd';
+export const hasSystemd = existsSync(SYSTEMD);
+
+/** The hierarchy of systemd alone, and no controller of this host's: what is left of it is removed at the end. */
+const GROUPS = 'mount -t cgroup -o none,name=systemd none /sys/fs/cgroup';
+const CMDLINE = 'systemd.unified_cgroup_hierarchy=0 systemd.legacy_systemd_cgroup_controller=1';
+
+export interface Machine {
+  /** The command of batond, and the file for its output. */
+  daemon: string;
+  log: string;
+  /** Its network namespace; absent: a new one. */
+  namespace?: string;
+  /** Shell commands before systemd begins. */
+  prepare: string;
+}
+
+const bootScript = ({ daemon, log, prepare }: Machine): string => `
+mount -t tmpfs none /run; mkdir -p /run/systemd/system/batond.service.d
+mount -t tmpfs none /sys/fs/cgroup; mkdir /sys/fs/cgroup/systemd; ${GROUPS}/systemd
+mount --bind /dev/null /proc/cgroups
+cp '${fileURLToPath(new URL('docs/batond.service', packageRoot()))}' /run/systemd/system/
+cat > /run/systemd/system/batond.service.d/test.conf <<END
+[Unit]
+DefaultDependencies=no
+[Service]
+ExecStart=
+ExecStart=${daemon}
+StandardOutput=append:${log}
+StandardError=append:${log}
+StateDirectory=
+END
+${prepare}
+exec ${SYSTEMD} --system --unit=batond.service`;
+
+/** Throws an Error if it is not so within a minute. */
+export async function until(what: string, isSo: () => unknown): Promise<void> {
+  const deadline = performance.now() + 60_000;
+  while (!(await isSo())) {
+    if (performance.now() > deadline) throw new Error(`not within a minute: ${what}`);
+    await sleep(50);
+  }
+}
+
+let count = 0;
+
+export class Systemd {
+  readonly #group = `/sys/fs/cgroup/baton-unit-${process.pid}-${++count}`;
+  readonly #outer: ChildProcess;
+  readonly #ended: Promise<unknown>;
+  #init = '';
+
+  constructor(machine: Machine) {
+    const { namespace } = machine;
+    const isolated = `--pid --mount ${namespace ? '' : '--net'} --uts --ipc --cgroup --fork --kill-child --mount-proc`;
+    const enter = `${GROUPS} && mkdir ${this.#group} && echo $$ > ${this.#group}/cgroup.procs`;
+    const env = { ...process.env, container: 'lxc', SYSTEMD_PROC_CMDLINE: CMDLINE, BOOT: bootScript(machine) };
+    const words = ['unshare', '--mount', 'sh', '-c', `${enter} && exec unshare ${isolated} sh -c "$BOOT"`];
+    if (namespace) words.unshift('ip', 'netns', 'exec', namespace);
+    this.#outer = spawn(words[0]!, words.slice(1), { env, stdio: 'ignore' });
+    this.#ended = once(this.#outer, 'exit');
+  }
+
+  booted(): Promise<void> {
+    const { pid } = this.#outer;
+    return until('systemd boots', () => {
+      this.#init = readFileSync(`/proc/${pid}/task/${pid}/children`, 'latin1').trim();
+      return nameOf(this.#init) === 'systemd';
+    });
+  }
+
+  /** What that command prints there. */
+  run(...words: string[]): string {
+    return spawnSync('nsenter', ['-t', this.#init, '-a', ...words], { encoding: 'utf8' }).stdout.trim();
+  }
+
+  async end(): Promise<void> {
+    this.#outer.kill('SIGKILL');
+    await this.#ended;
+    const remove = `${GROUPS} && find ${this.#group} -depth -type d -exec rmdir {} +`;
+    await until('its control groups go', () => spawnSync('unshare', ['--mount', 'sh', '-c', remove]).status === 0);
+  }
+}
+
+/** Empty: there is no such process. */
+export function nameOf(pid: number | string): string {
+  try {
+    return readFileSync(`/proc/${pid}/comm`, 'latin1').trim();
+  } catch {
+    return '';
+  }
+}
