@@ -189,6 +189,8 @@ export interface ProgramRun {
   does: 'start' | 'halt' | 'kill' | 'monitor';
   /** The program had failed, or was killed, before this command. */
   isCleanUp: boolean;
+  /** Of the halt of a package that was well: its exit code 1 disables the package, if that is still placed in this epoch. */
+  decidesIn?: string;
   /** The command's process was started. */
   isBegun: boolean;
   /** Null: the command has not ended. */

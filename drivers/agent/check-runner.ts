@@ -1,6 +1,6 @@
 /** Looks for the machine whether a service on this host is well, once for each `run-check`. Every look ends with one `check-answered`. */
 import { readFileSync } from 'node:fs';
-import { readdir, stat } from 'node:fs/promises';
+import { readdir, readFile, stat } from 'node:fs/promises';
 import { connect } from 'node:net';
 import { basename } from 'node:path';
 import type { CheckTarget } from '../../src/config/cluster.js';
@@ -100,18 +100,21 @@ const lastSeen = new Map<string, string>();
 
 async function runs(name: string): Promise<Result> {
   const known = lastSeen.get(name);
-  if (known !== undefined && isCalled(known, name)) return null;
-  const found = (await readdir('/proc')).find((entry) => /^\d+$/.test(entry) && isCalled(entry, name));
-  if (found === undefined) return 'no such process';
-  lastSeen.set(name, found);
-  return null;
+  if (known !== undefined && (await isCalled(known, name))) return null;
+  for (const pid of await readdir('/proc')) {
+    if (!/^\d+$/.test(pid) || !(await isCalled(pid, name))) continue;
+    lastSeen.set(name, pid);
+    return null;
+  }
+  return 'no such process';
 }
 
 /** As the process calls itself, or by the name of the program's file as it was started. */
-function isCalled(pid: string, name: string): boolean {
-  const read = (file: string): string => readFileSync(`/proc/${pid}/${file}`, 'utf8');
+async function isCalled(pid: string, name: string): Promise<boolean> {
   try {
-    return read('comm').trimEnd() === name || basename(read('cmdline').split('\0')[0]!) === name;
+    if (readFileSync(`/proc/${pid}/comm`, 'utf8').trimEnd() === name) return true;
+    // This file is read from the process's memory, and so hangs when that does.
+    return basename((await readFile(`/proc/${pid}/cmdline`, 'utf8')).split('\0')[0]!) === name;
   } catch {
     return false;
   }

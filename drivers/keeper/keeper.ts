@@ -99,6 +99,8 @@ export class Keeper {
 
   /** Tells what happened while nobody listened. A run that the keeper does not know has ended with a former keeper. */
   #catchUp(alive: readonly string[]): void {
+    // These were given up while their keeper was out of reach, and nobody else will end them.
+    for (const id of alive) if (this.#records.get(id)?.run.isGone !== false) this.#connection?.send(['end', id, '0']);
     for (const [id, known] of [...this.#records]) {
       if (known.run.isGone) continue;
       const record = readRecord(this.#folder, id) ?? known;

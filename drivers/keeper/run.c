@@ -19,6 +19,7 @@
 #define NEVER LLONG_MAX
 /* TERM comes a tenth of the time-out before its end, and at most so long before; KILL comes at the end. */
 #define GRACE_MAX_MS 2000
+#define EXEC_WITHIN_MS 5000
 
 typedef struct {
   const Order *order;
@@ -60,8 +61,10 @@ static int begin(Run *run) {
   close(failure[1]);
   run->output_fd = output[0];
   fcntl(run->output_fd, F_SETFL, O_NONBLOCK);
-  /* A successful exec closes the pipe with nothing in it. */
-  if (read(failure[0], &error, sizeof error) < 0) error = errno;
+  /* A successful exec closes the pipe with nothing in it. One that hangs, as on a dead mount, is left to the time-out. */
+  long long left = earlier(run->term_at - now_ms(), EXEC_WITHIN_MS);
+  bool is_over = poll(&(struct pollfd){.fd = failure[0], .events = POLLIN}, 1, left < 0 ? 0 : left) > 0;
+  if (is_over && read(failure[0], &error, sizeof error) < 0) error = errno;
   close(failure[0]);
   return error;
 }

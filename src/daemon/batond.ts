@@ -119,7 +119,8 @@ export async function runDaemon(options: DaemonOptions): Promise<number> {
     const withinMs = Math.min(stopLatestMs(ready.cluster) + STOP_SLACK_MS, TIMER_MAX_MS);
     tellService('STOPPING=1');
     // Programs may take longer to halt than the unit's TimeoutStopSec.
-    if (mayRunPrograms) tellService(`EXTEND_TIMEOUT_USEC=${Math.ceil(withinMs + STOP_SLACK_MS) * 1000}`);
+    if (packagesWithPrograms(ready.cluster).length > 0)
+      tellService(`EXTEND_TIMEOUT_USEC=${Math.ceil(withinMs + STOP_SLACK_MS) * 1000}`);
     engine.send({ ask: 'stop', how });
     setTimeout(() => {
       log.error(`the engine did not end within ${withinMs} ms`);

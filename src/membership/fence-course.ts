@@ -1,7 +1,7 @@
 /** The course of one fencing or opening of a node: its agents in the order of the file, one at a time (rule C6c). */
 import type { Action } from '../action.js';
 import { journal, lastLine, outcomeText, record } from '../journal.js';
-import type { Ms } from '../input.js';
+import type { AgentOutcome, Ms } from '../input.js';
 import type { World } from '../world.js';
 import { agentName, canOpen, reachOf, runOf, shutsBy } from './fence-agent.js';
 import type { Fence } from './fence-state.js';

@@ -11,7 +11,7 @@ import type { OperatorAnswer, ClusterRequest, OperatorRequest } from '../request
 import { openTask, taskKey, taskMs, tellOutcome } from './task.js';
 import type { Asked, Context as Context } from './state.js';
 
-const askedMs = (context: Context): Ms => taskMs(context) + 1000;
+const askedMs = (context: Context, asked: Asked): Ms => taskMs(context, asked) + 1000;
 const ASKED_MAX = 32;
 
 function reply({ out }: Context, id: number, answer: OperatorAnswer): void {
@@ -169,7 +169,8 @@ export function pursue(context: Context): void {
     asked.aloneSince = coordinator === null ? (asked.aloneSince ?? now) : null;
     if (asked.aloneSince !== null && now - asked.aloneSince >= aloneMs(context))
       answer(context, asked, noQuorum(context));
-    else if (now - asked.since >= askedMs(context)) answer(context, asked, late(context, coordinator));
+    else if (now - asked.since >= askedMs(context, asked))
+      answer(context, asked, late(askedMs(context, asked), coordinator));
     else if (coordinator !== null && coordinator !== world.self.name) send(context, asked, coordinator);
   }
 }
@@ -195,8 +196,8 @@ function noQuorum(context: Context): OperatorAnswer {
   };
 }
 
-function late(context: Context, coordinator: string | null): OperatorAnswer {
-  return { ok: false, text: `no answer from the coordinator ${coordinator ?? ''} within ${askedMs(context) / 1000} s` };
+function late(withinMs: Ms, coordinator: string | null): OperatorAnswer {
+  return { ok: false, text: `no answer from the coordinator ${coordinator ?? ''} within ${withinMs / 1000} s` };
 }
 
 function send(context: Context, asked: Asked, coordinator: string): void {

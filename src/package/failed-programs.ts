@@ -44,3 +44,12 @@ export function barredText(name: string, node: string): string {
 export function disabledText({ document }: Known, name: string): string {
   return `a program of ${name} ended with exit code 1 on ${document.placements[name]!.node!}, so it is disabled; when that is mended: baton package enable ${name}`;
 }
+
+/** By the document, which outlives the daemon that told of the failure. */
+export function isDisabledByFailure(
+  { document: { orders, placements } }: Pick<Known, 'document'>,
+  name: string,
+): boolean {
+  const { enabled, failedIn } = orders.packages[name] ?? {};
+  return enabled === false && placements[name] !== undefined && failedIn === showVersion(placements[name].epoch);
+}

@@ -22,7 +22,13 @@ import {
 } from './candidate.js';
 import { checkFailure, passesSince } from './checked.js';
 import { choose } from './choice.js';
-import { barredText, disabledText, failureWherePlaced, mustBeDisabled } from './failed-programs.js';
+import {
+  barredText,
+  disabledText,
+  failureWherePlaced,
+  isDisabledByFailure,
+  mustBeDisabled,
+} from './failed-programs.js';
 import * as group from './group.js';
 import { goHome, goTogether, wayOut } from './better-place.js';
 import { programsMs } from './programs.js';
@@ -175,9 +181,8 @@ function judgePlaced(one: Case, node: string): Verdict {
   if (unable !== null) return leave(one, node, holder.stores ? 'no-answer' : 'cannot-store', [unable]);
   const unprepared = unpreparedText(picture, name, node);
   if (unprepared !== null) return leave(one, node, 'no-answer', [unprepared]);
-  const failed = failureWherePlaced(picture, name);
-  if (failed === 'here') return leave(one, node, 'program-failed', [barredText(name, node)]);
-  if (failed === 'everywhere' && !isEnabled(one))
+  if (failureWherePlaced(picture, name) === 'here') return leave(one, node, 'program-failed', [barredText(name, node)]);
+  if (!isEnabled(one) && isDisabledByFailure(picture, name))
     return { to: 'rest', cause: 'disabled', why: [disabledText(picture, name)] };
   if (didNotStart(picture, name, node)) return leave(one, node, 'not-started', [`it did not start on ${node}`]);
   const down = netsWithout(picture, candidate, node, false);

@@ -7,7 +7,8 @@ import type { NodeStatus, PackageStatus } from '../status.js';
 import type { Job } from '../world.js';
 import { placedOn } from './candidate.js';
 import { checksStatus } from './checked.js';
-import { failureWherePlaced, isBarred } from './failed-programs.js';
+import { failureWherePlaced, isBarred, isDisabledByFailure } from './failed-programs.js';
+import { programsMs } from './programs.js';
 import { secondPlaces } from './second-place.js';
 import type { Decided } from './placement.js';
 import type { Picture, Seen, Context } from './state.js';
@@ -29,6 +30,7 @@ export function seenOf({ nodes, document }: Picture, name: string): Omit<Seen, '
     nodes[giver.node]!.jobs[name]?.state === 'running'
   )
     return { state: 'running', node: giver.node, epoch: showVersion(giver.epoch) };
+  if (isDisabledByFailure({ document }, name)) return { state: 'failed', node, epoch };
   const there = node === null ? undefined : nodes[node];
   const answers = there?.health === 'alive' || there?.health === 'suspect';
   if (node === null || !answers) return { state: 'halted', node, epoch };
@@ -83,7 +85,8 @@ export function reviewAlarms(context: Context, picture: Picture, decided: Decide
 /** Alarms that hold now. A planned move is none. */
 function dueAlarms(picture: Picture, { verdicts }: Decided): DueAlarm[] {
   const { orders } = picture.document;
-  return picture.packages.flatMap(({ name, enabled }): DueAlarm[] => {
+  return picture.packages.flatMap((one): DueAlarm[] => {
+    const { name, enabled } = one;
     const verdict = verdicts[name];
     if (verdict === undefined || orders.clusterHalted || orders.packages[name]?.halted === true) return [];
     const due: DueAlarm[] = [];
@@ -93,8 +96,8 @@ function dueAlarms(picture: Picture, { verdicts }: Decided): DueAlarm[] {
       due.push({ what: alarm, package: name, text: `${name} stays on ${node}: ${why.join(', ')}` });
     const isEnabled = orders.packages[name]?.enabled ?? enabled;
     const { state } = seenOf(picture, name);
-    const isOnItsWay = state !== 'halted' && picture.nodes[node ?? '']?.jobs[name]?.isBusy === true;
-    const isDown = state !== 'running' && !isOnItsWay;
+    const isBusy = state !== 'halted' && picture.nodes[node ?? '']?.jobs[name]?.isBusy === true;
+    const isDown = state !== 'running' && (!isBusy || picture.lasts(`busy ${name}`, programsMs(one)));
     if ((isEnabled || state === 'failed') && isDown && picture.lasts(`down ${name}`, 2 * picture.nodeTimeoutMs)) {
       const awaited = picture.awaited?.[name] ?? null;
       const reasons = awaited === null ? why : [...why, awaited];

@@ -10,10 +10,11 @@ import type { OperatorAnswer } from '../request.js';
 import { hindrance } from './candidate.js';
 import * as membership from '../membership/member.js';
 import { disabledText, mustBeDisabled } from './failed-programs.js';
+import { groupOf } from './group.js';
 import { missing } from './missing.js';
 import { planOf, type Plan } from './order.js';
 import { failure } from './placement.js';
-import { allProgramsMs } from './programs.js';
+import { programsMs } from './programs.js';
 import type { Picture, Task, Context } from './state.js';
 
 /** So long an answered request is answered the same again. */
@@ -21,8 +22,10 @@ const KEPT_MS: Ms = 30_000;
 const TASKS_MAX = 256;
 
 /** How long a request may take. The asking node gives up a little later. */
-export function taskMs({ world }: Context): Ms {
-  return 9000 + allProgramsMs(world.cluster);
+export function taskMs({ world }: Context, { request }: Pick<Task, 'request'>): Ms {
+  const { packages } = world.cluster;
+  const named = 'package' in request ? packages.find(({ name }) => name === request.package) : undefined;
+  return (named ? groupOf(packages, named) : packages).reduce((sum, one) => sum + programsMs(one), 9000);
 }
 
 export function taskKey(node: string, incarnation: string, id: number): string {
@@ -106,8 +109,11 @@ export function followTasks(context: Context, picture: Picture): void {
     const open = missing(picture, task);
     if (open.length === 0) finish(context, task, { ok: true, text: doneText(task), data: { targets: task.targets } });
     else if (lost !== null) finish(context, task, { ok: false, text: lost });
-    else if (context.now - task.since >= taskMs(context))
-      finish(context, task, { ok: false, text: `not done after ${taskMs(context) / 1000} s: ${open.join(', ')}` });
+    else if (context.now - task.since >= taskMs(context, task))
+      finish(context, task, {
+        ok: false,
+        text: `not done after ${taskMs(context, task) / 1000} s: ${open.join(', ')}`,
+      });
   }
 }
 
@@ -145,7 +151,7 @@ export function expireTasks(context: Context): void {
   const { state, now } = context;
   for (const [key, task] of Object.entries(state.tasks)) {
     if (task.answer !== null && now - task.answeredAt >= KEPT_MS) delete state.tasks[key];
-    else if (task.answer === null && now - task.since >= taskMs(context) + 500)
+    else if (task.answer === null && now - task.since >= taskMs(context, task) + 500)
       finish(context, task, { ok: false, text: 'the document could not be changed in time', why: 'no-quorum' });
   }
 }

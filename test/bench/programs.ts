@@ -42,9 +42,9 @@ async function outages(runs: number, say: Say): Promise<BenchResult> {
 
 /** Of the threads that run checks, and of their commands. The engine's share is lost in what its heartbeats take. */
 function checkingMs(pid: number): number {
-  const threads = readdirSync(`/proc/${pid}/task`).filter(
-    (task) => task === `${pid}` || nameOf(task) === 'libuv-worker',
-  );
+  const tasks = readdirSync(`/proc/${pid}/task`).filter((task) => !nameOf(task).startsWith('baton-'));
+  // The main thread, and the four of libuv's pool, which are made after those of V8.
+  const threads = [pid, ...tasks.slice(-4)];
   const nanoseconds = threads.map((task) =>
     Number(readFileSync(`/proc/${pid}/task/${task}/schedstat`, 'latin1').split(' ')[0]),
   );

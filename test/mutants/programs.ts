@@ -16,7 +16,7 @@ export const PROGRAMS: readonly Mutant[] = [
     ),
     caughtBy: ['S11', 'L7'],
     aim: 'halt-hangs',
-    seed: 1,
+    seed: 2,
   },
   {
     name: 'halt-beside-start',
@@ -24,7 +24,7 @@ export const PROGRAMS: readonly Mutant[] = [
     edits: edit('program/course', '  if (course.runs.some(isUnderWay)) return false;\n', ''),
     caughtBy: ['S11'],
     aim: 'start-called-off',
-    seed: 1,
+    seed: 16,
   },
   {
     name: 'starts-side-by-side',
@@ -32,7 +32,7 @@ export const PROGRAMS: readonly Mutant[] = [
     edits: edit('program/course', '  if (course.runs.some(isUnderWay)) return;\n', ''),
     caughtBy: ['S11'],
     aim: 'halt-hangs',
-    seed: 1,
+    seed: 2,
   },
   {
     name: 'gate-before-program',
@@ -40,7 +40,7 @@ export const PROGRAMS: readonly Mutant[] = [
     edits: edit('program/turns', ".answers === 'in-order'", ".name !== ''"),
     caughtBy: ['S11'],
     aim: 'programs-in-peace',
-    seed: 1,
+    seed: 3,
   },
   {
     name: 'let-go-before-halt',
@@ -64,7 +64,7 @@ export const PROGRAMS: readonly Mutant[] = [
     edits: edit('program/course', 'return isUndecided ?', 'return false ?'),
     caughtBy: ['S13'],
     aim: 'programs-in-peace',
-    seed: 1,
+    seed: 2,
   },
   {
     name: 'processes-left',
@@ -84,7 +84,7 @@ export const PROGRAMS: readonly Mutant[] = [
     edits: edit('program/review', '  course.restarts[program.id] = [...lately, now];\n', ''),
     caughtBy: ['L6'],
     aim: 'programs-die',
-    seed: 1,
+    seed: 3,
   },
   {
     name: 'monitor-ignored',
@@ -100,6 +100,6 @@ export const PROGRAMS: readonly Mutant[] = [
     edits: edit('floating/job', 'return isOurs && hasLease(context) && haltsInOrder', 'return haltsInOrder'),
     caughtBy: ['S1'],
     aim: 'halt-hangs',
-    seed: 1,
+    seed: 2,
   },
 ];

@@ -230,3 +230,63 @@ test('R2: programs that do no harm twice do not wait for a fence agent', async (
   await it.wait(2000);
   expect(it.holder()).toBe('beta');
 });
+
+describe('a halt that ends with 1 disables nothing', () => {
+  test.each([
+    ['after a failed check', 'service-off alpha web'],
+    ['after the death of another program', 'program-die alpha web 1'],
+    ['after a time without quorum', 'split alpha|beta|gamma'],
+  ])('%s', async (_, blow) => {
+    const it = await programLab({
+      checks: [{ tcp: 80, every: '200ms' }],
+      resources: [ADDRESS, service('a'), exec('b')],
+    });
+    await it.strike('program-fail alpha web halt 1');
+    await it.strike(blow);
+    await it.wait(5000);
+    if (blow.startsWith('split')) await it.heal(blow);
+    await it.wait(4000);
+    expect(it.commands()).toContain('alpha halt b');
+    expect(await it.web()).toMatchObject({ state: 'running', enabled: true });
+  });
+});
+
+test.each(['restart', 'power-off'])('a disabled package keeps its alarm after a %s of its node', async (blow) => {
+  const it = await programLab({ resources: [ADDRESS, exec('a')] });
+  await it.strike('program-fail beta web start 1');
+  await it.operate('package move web');
+  await it.wait(1000);
+  await it.strike(`${blow} beta`);
+  await it.wait(6000);
+  expect((await it.web()).state).toBe('failed');
+  expect((await it.lab.status('gamma'))!.alarms.map(({ what }) => what)).toContain('package-down');
+});
+
+test('a service that dies while no daemon runs has failed', async () => {
+  const it = await programLab({ resources: [ADDRESS, service('a')] });
+  await it.strike('kill alpha');
+  await it.strike('program-die alpha web 1');
+  await it.heal('kill alpha');
+  await it.wait(3000);
+  expect(await it.web()).toMatchObject({ node: 'beta', barred: ['alpha'] });
+});
+
+test('a halt that ends with its keeper is run again', async () => {
+  const it = await programLab({ resources: [ADDRESS, exec('a')] });
+  await it.strike('program-slow alpha web halt 700ms');
+  it.lab.ask('gamma', ['package', 'move', 'web']);
+  await it.wait(400);
+  await it.strike('keeper-kill alpha');
+  await it.wait(2000);
+  expect(it.commands()).toEqual(['alpha start a', 'alpha halt a', 'alpha halt a', 'beta start a']);
+});
+
+test('a package that was renamed starts after it was halted under its former name', async () => {
+  const web = { nodes: ['alpha'], exclusive: false, resources: [ADDRESS, exec('a'), exec('b', { timeout: '9s' })] };
+  const it = await programLab(web, { story: { later: { packages: { www: web } } } });
+  it.commands();
+  await it.strike('program-slow alpha web halt 6s');
+  for (const node of NODES) for (const blow of ['new-file', 'restart']) await it.strike(`${blow} ${node}`);
+  await it.wait(12_000);
+  expect(it.commands()).toEqual(['alpha halt b', 'alpha halt a', 'alpha start a', 'alpha start b']);
+});

@@ -36,7 +36,7 @@ import { nicFor } from '../net-nic.js';
 import { isAwaited } from '../pending-changes.js';
 import { macvlansOf, placesOf } from '../places.js';
 import { advancePrograms, programMoments } from '../program/course.js';
-import { reviewPrograms } from '../program/review.js';
+import { reviewPrograms, takeOffHalted } from '../program/review.js';
 import { mayAnswer, withheldAddresses } from '../program/turns.js';
 import { drop } from '../state.js';
 import { CLOSED, endGateAlarm, gateDeadline, gateLost, gateWritten, hasGate, lets, orderGate } from './gate-order.js';
@@ -52,7 +52,6 @@ import {
 } from './job.js';
 import { endAsSeen, lifetimeDeadline } from './lifetime.js';
 import {
-  areThere,
   isThere,
   mayBeThere,
   type Place,
@@ -150,6 +149,7 @@ export function lookAtFloating(context: Context, input: Input): void {
   if (context.world.cluster.packages.length === 0) {
     // A former cluster file may have left programs.
     reviewPrograms(context);
+    takeOffHalted(context);
     return takeProgramsOn(context);
   }
   const { floating } = state;
@@ -245,6 +245,7 @@ function lookAtAll(context: Context): void {
   );
   reviewPrograms(context);
   followMandate(context);
+  takeOffHalted(context);
   const served = Object.keys(world.jobs).filter((name) => hasAddresses(world.jobs[name]!));
   const spared = floating.adopting.filter((name) => !served.includes(name));
   const waits = floating.gate.known === null && floating.gate.pending.length === 0;

@@ -113,6 +113,7 @@ function become(context: Context, name: string, state: Job['state'], cause: Caus
   record(context, name, `${job.state} → ${state}`, cause, evidence);
   job.state = state;
   job.since = now;
+  if (state === 'halted' && job.draining) delete job.draining;
   const course = context.state.programs[name];
   if (course !== undefined && state !== 'running' && state !== 'halted')
     course.cause = OWN_CAUSES.includes(cause) ? cause : null;

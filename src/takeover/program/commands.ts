@@ -5,7 +5,7 @@ import type { Input, Ms, ProgramRun } from '../../input.js';
 import { showVersion } from '../../membership/document.js';
 import { reasonsOf } from '../../membership/reasons.js';
 import type { ProgramStatus } from '../../status.js';
-import { journal } from '../account.js';
+import { clear, journal } from '../account.js';
 import type { Context } from '../context.js';
 import { addressesOf } from '../floating-address.js';
 import { endText } from './result.js';
@@ -17,6 +17,7 @@ type Subject = Pick<ProgramRun, 'package' | 'program' | 'name' | 'kind' | 'rank'
 export function startProgram(context: Context, name: string, course: Course, program: Program): void {
   const { id, kind, timeoutMs } = program;
   const rank = stackOf(course).length;
+  clear(context, `halt ${name}`);
   ask(context, course, { package: name, program: id, name: program.name, kind, rank, timeoutMs }, 'start', false);
 }
 
@@ -31,6 +32,8 @@ function ask(context: Context, course: Course, subject: Subject, does: Run['does
   const { world, state, out } = context;
   const id = `${world.incarnation}-${state.nextId++}`;
   const run: ProgramRun = { id, ...subject, does, isCleanUp, isBegun: false, outcome: null, isGone: false };
+  if (does === 'halt' && !isCleanUp && isHaltedWell(context, course, run.package))
+    run.decidesIn = showVersion(world.jobs[run.package]!.epoch!);
   const commands = programOf(world.cluster, run)?.commands;
   const isService = run.kind === 'service';
   course.runs.push({ ...run });
@@ -46,6 +49,12 @@ function ask(context: Context, course: Course, subject: Subject, does: Run['does
   const start = runBeside(course, run, 'start')!;
   if (does !== 'monitor')
     tell(context, start, does === 'start' ? 'starting' : 'halting', causeOf(context, course, run.package));
+}
+
+/** Many halts end with 1 when what they are to stop is dead, or its address is gone: that must not disable the package. */
+function isHaltedWell(context: Context, course: Course, name: string): boolean {
+  const job = context.world.jobs[name];
+  return job?.draining !== undefined && job.failure === undefined && causeOf(context, course, name) !== 'check-failed';
 }
 
 function timeoutOf({ world }: Context, run: Run): Ms {

@@ -13,7 +13,7 @@ import type { FloatingAddress } from '../floating-address.js';
 import { allowed, hasLease, isPlacedHere, isSurrendering } from '../mandate.js';
 import { endRun, runCommand, startProgram } from './commands.js';
 import { resultOf } from './result.js';
-import { isDead, isUnderWay, needsKill, programsIn, runBeside, soundCount, stackOf } from './stack.js';
+import { isDead, isUnderWay, needsKill, programOf, programsIn, runBeside, soundCount, stackOf } from './stack.js';
 import type { Course, Run } from './state.js';
 import { addressesByTurn } from './turns.js';
 
@@ -36,7 +36,8 @@ export function advancePrograms(context: Context, addresses: Addresses): void {
     if (job?.state === 'starting' || job?.state === 'running') bringUp(context, name, course, addresses);
     else if (now >= sparedUntil(context, name)) bringDown(context, name, course, addresses);
     if (job === undefined) continue;
-    if (course.runs.some(isAtWork) || now < course.startAt) job.isBusy = true;
+    if (course.runs.some(isAtWork) || now < course.startAt || (job.state === 'starting' && hasFormerPrograms(context)))
+      job.isBusy = true;
     else delete job.isBusy;
   }
 }
@@ -46,7 +47,7 @@ function isAtWork(run: Run): boolean {
 }
 
 /** R7: until then programs stay as they are though the package is not served, for it may be again in a moment. */
-function sparedUntil(context: Context, name: string): Ms {
+export function sparedUntil(context: Context, name: string): Ms {
   const { world, state } = context;
   const job = world.jobs[name];
   if (job === undefined || job.failure !== undefined || isSurrendering(context)) return -Infinity;
@@ -68,6 +69,7 @@ function bringUp(context: Context, name: string, course: Course, addresses: Addr
   const next = programs[stack.length];
   if (next === undefined) return monitor(context, course, programs);
   if (now < course.startAt || allowed(context, name) === null) return;
+  if (hasFormerPrograms(context)) return;
   if (next.deferred && world.jobs[name]!.state !== 'running') return;
   if (
     addresses.areReady(
@@ -76,6 +78,13 @@ function bringUp(context: Context, name: string, course: Course, addresses: Addr
     )
   )
     startProgram(context, name, course, next);
+}
+
+/** What a former cluster file left may be the same program under another package's name: its halt must not come after this start. */
+function hasFormerPrograms({ world, state }: Context): boolean {
+  return Object.values(state.programs).some(({ runs }) =>
+    runs.some((run) => programOf(world.cluster, run) === undefined),
+  );
 }
 
 function bringDown(context: Context, name: string, course: Course, addresses: Addresses): void {

@@ -1,12 +1,13 @@
 /** Judges the commands that have ended: a program that fails is restarted here, or its package is given up (rule R6). */
 import type { Ms } from '../../input.js';
-import { compareVersions } from '../../membership/document.js';
+import { compareVersions, showVersion } from '../../membership/document.js';
 import type { Job } from '../../world.js';
 import { clear, raise, record } from '../account.js';
 import { pauseAfter } from '../back-off.js';
 import type { Context } from '../context.js';
 import { allowed } from '../mandate.js';
 import { forget, tell } from './commands.js';
+import { sparedUntil } from './course.js';
 import { endText, findingOf, resultOf } from './result.js';
 import { isBroken, isHalted, isHalting, packageNamed, programOf, runBeside, stackOf } from './stack.js';
 import type { Course, Run } from './state.js';
@@ -21,7 +22,6 @@ export function reviewPrograms(context: Context): void {
   for (const [name, course] of Object.entries(context.state.programs)) {
     endFailure(context, name, course);
     for (const start of stackOf(course)) reviewProgram(context, course, start);
-    takeOffHalted(context, course);
   }
 }
 
@@ -93,17 +93,31 @@ function endFailure(context: Context, name: string, course: Course): void {
   clear(context, `program ${name}`);
 }
 
-function takeOffHalted(context: Context, course: Course): void {
-  for (const start of stackOf(course).reverse()) {
-    if (!isHalted(course, start)) break;
-    const halt = runBeside(course, start, 'halt');
-    if (halt === undefined || resultOf(halt) === 'done') tell(context, start, 'halted', 'done');
-    else tell(context, start, 'halted', 'failed', endText(halt));
-    // Many commands end with 1 when what they are to stop is dead already: that must not turn a crash into a disabled package.
-    if (halt !== undefined && !halt.isCleanUp && resultOf(halt) === 'everywhere')
-      giveUp(context, course, halt, 'everywhere', endText(halt));
-    forget(context, course, start);
+/** Forgets the programs that are halted. */
+export function takeOffHalted(context: Context): void {
+  for (const [name, course] of Object.entries(context.state.programs)) {
+    // A halt that was cut short by the death of its keeper is run again.
+    for (const run of course.runs)
+      if (run.does !== 'start' && run.isGone && run.endedBy === 'loss') forget(context, course, run);
+    for (const start of stackOf(course).reverse()) {
+      const awaitsVerdict = !isHalting(course, start) && context.now < sparedUntil(context, name);
+      if (awaitsVerdict || !isHalted(course, start)) break;
+      reviewHalt(context, course, start);
+      forget(context, course, start);
+    }
+    // The start is forgotten first: a daemon that dies in between must not take the program for running.
+    for (const run of course.runs) if (run.isGone && !runBeside(course, run, 'start')) forget(context, course, run);
   }
-  // The start is forgotten first: a daemon that dies in between must not take the program for running.
-  for (const run of course.runs) if (run.isGone && !runBeside(course, run, 'start')) forget(context, course, run);
+}
+
+function reviewHalt(context: Context, course: Course, start: Run): void {
+  const halt = runBeside(course, start, 'halt');
+  if (halt === undefined || resultOf(halt) === 'done') return tell(context, start, 'halted', 'done');
+  const text = endText(halt);
+  tell(context, start, 'halted', 'failed', text);
+  if (start.isBegun && !halt.isBegun)
+    raise(context, `halt ${start.package}`, 'program-failed', `${start.package} may have left something here: ${text}`);
+  const placement = context.mandate.document?.placements[start.package];
+  if (resultOf(halt) === 'everywhere' && placement !== undefined && halt.decidesIn === showVersion(placement.epoch))
+    giveUp(context, course, halt, 'everywhere', text);
 }

@@ -145,6 +145,15 @@ describe('a run', () => {
     expect(processes('environ')).toHaveLength(1);
   });
 
+  test('whose record is lost is ended by the next daemon', async () => {
+    const id = run('sleep 60');
+    await told(id, ({ isBegun }) => isBegun);
+    keeper.close();
+    rmSync(join(runDir, 'programs', id));
+    connect();
+    await vi.waitFor(() => expect(processes('environ')).toEqual([]), { timeout: 10_000 });
+  });
+
   test.each(['baton-keeper', 'baton-run'])('ends with its %s, and the next one runs', async (name) => {
     const id = run('(setsid sleep 60 &)', { leaves: true });
     await told(id, ({ outcome }) => outcome);
