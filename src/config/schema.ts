@@ -2,7 +2,7 @@
  * The form of the cluster file: every key with its type and default. Rules that span several keys are in `consistency.ts`. The
  * message of a single value says what would be right; it is shown after the word "expected".
  */
-import { z } from 'zod';
+import * as z from 'zod';
 import { check } from './check-schema.js';
 import { oneOf } from './problem.js';
 import { programForms, watched } from './program-schema.js';

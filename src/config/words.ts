@@ -1,5 +1,5 @@
 /** Schemas of single values in the cluster file. Each message says what would be right; it is shown after "expected". */
-import { z } from 'zod';
+import * as z from 'zod';
 import { parseAddress, parsePrefix } from './address.js';
 import { parseDuration } from './duration.js';
 import { oneOf } from './problem.js';

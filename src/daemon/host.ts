@@ -1,7 +1,7 @@
 /** Asks the program `ip` for this host's NICs. That is slow, and only for commands and the start of the daemon. */
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
-import { z } from 'zod';
+import * as z from 'zod';
 
 export interface HostAddress {
   family: 4 | 6;

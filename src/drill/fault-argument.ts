@@ -1,5 +1,5 @@
 /** The words that follow the verb of a fault: which field each of them fills, and how it is read. */
-import { z } from 'zod';
+import * as z from 'zod';
 import type { Ms } from '../input.js';
 
 /** `250ms`, `2s`, `1m` → milliseconds. */

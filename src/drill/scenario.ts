@@ -2,7 +2,7 @@
  * The scenario language: topology, cluster file, timed steps, expectations. One YAML file, two labs.
  * This file is the schema, `fault.ts` the grammar of faults; `drill.ts` runs it and judges.
  */
-import { z } from 'zod';
+import * as z from 'zod';
 import { duration } from './fault-argument.js';
 
 export * from './fault.js';
