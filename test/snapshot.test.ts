@@ -69,7 +69,7 @@ function walk(value: unknown, path: string): void {
   for (const [key, each] of Object.entries(value)) walk(each, `${path}.${key}`);
 }
 
-const NAMES = ['package-moved', 'node-off-three', 'holder-killed', 'node-disk-full'];
+const NAMES = ['package-moved', 'program-dies', 'node-off-three', 'holder-killed', 'node-disk-full'];
 const scenarios = listScenarios()
   .map(loadScenario)
   .filter(({ name }) => NAMES.includes(name));

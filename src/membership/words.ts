@@ -27,7 +27,7 @@ export function speakWords(context: Moment, health: HealthState): void {
   const { cannotStore, losesLease } = ailments;
   const facts: Facts = [storageId, term, role, version, state.leaving, cannotStore, losesLease];
   for (const name in world.jobs) {
-    const { state: as, epoch, held, isBusy, failure } = world.jobs[name]!;
+    const { state: as, epoch, held, isBusy = false, failure = null } = world.jobs[name]!;
     facts.push(name, as, epoch, held, isBusy, failure);
   }
   if (isSame(facts, state.words)) return;

@@ -55,7 +55,7 @@ export function restFrom(context: Context): Rest | null {
 
 function noteJobs(facts: Facts, jobs: membership.NodeView['jobs']): void {
   for (const name in jobs) {
-    const { state, epoch, held, isBusy, failure } = jobs[name]!;
+    const { state, epoch, held, isBusy = false, failure = null } = jobs[name]!;
     facts.push(name, state, epoch, held, isBusy, failure);
   }
 }

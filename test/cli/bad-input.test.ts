@@ -209,10 +209,9 @@ const plainCases: Case[] = [
   {
     what: 'resources that are not run',
     args: ['check'],
-    file: `${cluster()}packages: { web: { nodes: [alpha], resources: [{ systemd: nginx.service }] } }\n`,
+    file: `${cluster()}packages: { web: { nodes: [alpha], exclusive: true, resources: [{ systemd: postgresql.service }] } }\n`,
     code: 2,
-    stderr:
-      /^baton: \S+cluster\.yaml:5:\d+: packages\.web\.resources\[0\]: systemd resources are not run by this version/,
+    stderr: /^baton: \S+cluster\.yaml:5:\d+: packages\.web\.exclusive: this version runs only programs that do no harm/,
   },
   {
     what: 'a lock without sense',

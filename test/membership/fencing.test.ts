@@ -1,102 +1,30 @@
 /** Fencing (rules C6c, C4): who is shut when, what that frees, and how it is opened again. */
 import { describe, expect, test, vi } from 'vitest';
 import type { Action } from '../../src/action.js';
-import type { Cluster, FenceAgent, Package } from '../../src/config/cluster.js';
+import type { FenceAgent } from '../../src/config/cluster.js';
 import type { AgentOutcome } from '../../src/input.js';
 import type { Document } from '../../src/membership/document.js';
 import * as member from '../../src/membership/member.js';
-import { documentOf, on, Stand, v, type StandOptions } from './stand.js';
+import { documentOf, on, Stand, v } from './stand.js';
+import {
+  agent,
+  ADDRESS,
+  FIRST,
+  SECOND,
+  OK,
+  FAILED,
+  type Options,
+  stand,
+  type Run,
+  runs,
+  released,
+  grants,
+  told,
+  silence,
+  exit,
+} from './fencing-stand.js';
 
 vi.mock('../../src/health/monitor.js', () => import('./fake-health.js'));
-
-function agent(command: string, change: Partial<FenceAgent> = {}): FenceAgent {
-  return {
-    nodes: ['beta', 'gamma'],
-    run: { command: [command] },
-    action: 'off',
-    unfence: 'heard',
-    timeoutMs: 10_000,
-    ...change,
-  };
-}
-
-const FIRST = agent('/sbin/first');
-const SECOND = agent('/sbin/second');
-const OK: AgentOutcome = { how: 'exited', code: 0 };
-const FAILED: AgentOutcome = { how: 'exited', code: 1 };
-
-const ADDRESS = {
-  kind: 'address',
-  address: { family: 4, address: '10.77.0.100', prefixLength: 32 },
-  net: 'public',
-  source: false,
-} as const;
-type Resources = Package['resources'];
-
-interface Options extends StandOptions {
-  agents?: FenceAgent[];
-  fence?: Cluster['fence'];
-  resources?: Resources;
-  exclusive?: true;
-}
-
-/** alpha is coordinator in term 1, web is on beta as 1.2, whose last answer is of now. */
-function stand({
-  agents = [FIRST],
-  fence = 'gate',
-  resources = [ADDRESS],
-  exclusive,
-  ...options
-}: Options = {}): Stand {
-  const made = Stand.coordinator({
-    ...options,
-    change: (cluster) => ({
-      ...cluster,
-      fence,
-      fenceAgents: agents,
-      packages: cluster.packages.map((each) => ({ ...each, resources, ...(exclusive && { exclusive }) })),
-    }),
-  });
-  const out: Action[] = [];
-  member.propose(
-    made.world,
-    made.state,
-    made.now,
-    { placements: { web: { node: 'beta', state: 'run' } } },
-    'operator',
-    out,
-  );
-  made.actions.push(...out);
-  made.sync();
-  made.hearAnswer('gamma', 2, v(1, 2));
-  made.hearAnswer('beta', 2, v(1, 2));
-  return made;
-}
-
-type Run = Extract<Action, { kind: 'run-agent' }>;
-const runs = (one: Stand): Run[] => one.actions.filter((action) => action.kind === 'run-agent');
-const released = (one: Stand): boolean => member.isReleased(one.world, one.state, one.now, 'web');
-const grants = (one: Stand): number => one.messages('beta', 'grant').length;
-const told = (one: Stand): string[] =>
-  one.journal.filter(({ event }) => /fencing$/.test(event)).map(({ event, to }) => `${event} ${to}`);
-
-/** gamma answers each round, beta is silent, and `lost` once that is so. */
-function silence(one: Stand, forMs: number, node = 'beta'): Stand {
-  const until = one.now + forMs;
-  const since = one.now;
-  for (let sequence = 100; one.now < until; sequence++) {
-    one.wakeUntil(Math.min(until, one.now + 100));
-    one.hearAnswer('gamma', sequence + since, one.state.durable!.document!.version);
-    if (one.now - since >= 1000) one.health.peers[node]!.health = 'lost';
-    else if (one.now - since >= 500) one.health.peers[node]!.health = 'suspect';
-  }
-  return one.wakeUntil(until);
-}
-
-function exit(one: Stand, outcome: AgentOutcome, output = ''): Stand {
-  one.take({ kind: 'agent-exited', id: runs(one).at(-1)!.id, outcome, output, tookMs: 5 });
-  return one;
-}
 
 describe('when a node is shut', () => {
   test('C6c: not before it is lost, and not one without packages', () => {
