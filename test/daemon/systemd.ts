@@ -7,11 +7,9 @@ import { fileURLToPath } from 'node:url';
 import { packageRoot } from '../../src/version.js';
 
 const SYSTEMD = '/lib/systemd/systemd';
-export const hasSystemd = existsSync(SYSTEMD);
-
-/** The hierarchy of systemd alone, and no controller of this host's: what is left of it is removed at the end. */
-const GROUPS = 'mount -t cgroup -o none,name=systemd none /sys/fs/cgroup';
-const CMDLINE = 'systemd.unified_cgroup_hierarchy=0 systemd.legacy_systemd_cgroup_controller=1';
+/** With the older hierarchy a systemd in a container is not told that a unit's last process has ended, and waits for its time-out. */
+const UNIFIED = /^\S+ (\S+) cgroup2 rw/m.exec(readFileSync('/proc/mounts', 'utf8'))?.[1];
+export const hasSystemd = existsSync(SYSTEMD) && UNIFIED !== undefined;
 
 export interface Machine {
   /** The command of batond, and the file for its output. */
@@ -25,8 +23,7 @@ export interface Machine {
 
 const bootScript = ({ daemon, log, prepare }: Machine): string => `
 mount -t tmpfs none /run; mkdir -p /run/systemd/system/batond.service.d
-mount -t tmpfs none /sys/fs/cgroup; mkdir /sys/fs/cgroup/systemd; ${GROUPS}/systemd
-mount --bind /dev/null /proc/cgroups
+mount -t tmpfs none /sys/fs/cgroup; mount -t cgroup2 none /sys/fs/cgroup
 cp '${fileURLToPath(new URL('docs/batond.service', packageRoot()))}' /run/systemd/system/
 cat > /run/systemd/system/batond.service.d/test.conf <<END
 [Unit]
@@ -53,7 +50,7 @@ export async function until(what: string, isSo: () => unknown): Promise<void> {
 let count = 0;
 
 export class Systemd {
-  readonly #group = `/sys/fs/cgroup/baton-unit-${process.pid}-${++count}`;
+  readonly #group = `${UNIFIED}/baton-unit-${process.pid}-${++count}`;
   readonly #outer: ChildProcess;
   readonly #ended: Promise<unknown>;
   #init = '';
@@ -61,11 +58,13 @@ export class Systemd {
   constructor(machine: Machine) {
     const { namespace } = machine;
     const isolated = `--pid --mount ${namespace ? '' : '--net'} --uts --ipc --cgroup --fork --kill-child --mount-proc`;
-    const enter = `${GROUPS} && mkdir ${this.#group} && echo $$ > ${this.#group}/cgroup.procs`;
-    const env = { ...process.env, container: 'lxc', SYSTEMD_PROC_CMDLINE: CMDLINE, BOOT: bootScript(machine) };
-    const words = ['unshare', '--mount', 'sh', '-c', `${enter} && exec unshare ${isolated} sh -c "$BOOT"`];
-    if (namespace) words.unshift('ip', 'netns', 'exec', namespace);
-    this.#outer = spawn(words[0]!, words.slice(1), { env, stdio: 'ignore' });
+    const enter = `mkdir ${this.#group} && echo $$ > ${this.#group}/cgroup.procs`;
+    const env = { ...process.env, container: 'lxc', BOOT: bootScript(machine) };
+    const words = [
+      '-c',
+      `${enter} && exec ${namespace ? `ip netns exec ${namespace}` : ''} unshare ${isolated} sh -c "$BOOT"`,
+    ];
+    this.#outer = spawn('sh', words, { env, stdio: 'ignore' });
     this.#ended = once(this.#outer, 'exit');
   }
 
@@ -85,8 +84,8 @@ export class Systemd {
   async end(): Promise<void> {
     this.#outer.kill('SIGKILL');
     await this.#ended;
-    const remove = `${GROUPS} && find ${this.#group} -depth -type d -exec rmdir {} +`;
-    await until('its control groups go', () => spawnSync('unshare', ['--mount', 'sh', '-c', remove]).status === 0);
+    const remove = `find ${this.#group} -depth -type d -exec rmdir {} +`;
+    await until('its control groups go', () => spawnSync('sh', ['-c', remove]).status === 0);
   }
 }
 

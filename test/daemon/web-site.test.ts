@@ -5,12 +5,12 @@ import { expect, test } from 'vitest';
 import { refusal } from '../../drivers/namespaces/lab.js';
 import { lacking, SITE, withSite } from '../bench/web-site.js';
 import { haproxyStory, NGINX_KINDS, nginxAs, nginxConfig, nginxStory } from '../bench/web-stories.js';
-import { until } from './systemd.js';
+import { hasSystemd, until } from './systemd.js';
 
 const RESTARTS = Number(process.env['BATON_RESTARTS'] ?? 1);
 const noHaproxy = refusal() ?? lacking('haproxy', 'haproxy');
 const noNginx = refusal() ?? lacking('nginx', 'nginx-light');
-const noSystemd = noNginx ?? lacking('systemd-run', 'systemd');
+const noSystemd = noNginx ?? (hasSystemd ? null : 'needs control groups v2, and systemd: apt-get install systemd');
 
 test.skipIf(noHaproxy)(`HAProxy killed, hung, and without its back end: the other node serves ${noHaproxy ?? ''}`, () =>
   withSite(async (site) => {
