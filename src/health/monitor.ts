@@ -174,6 +174,8 @@ export function take(world: World, state: HealthState, now: Ms, input: Input, ou
     case 'persisted':
     case 'arbiter-answered':
     case 'agent-exited':
+    case 'program-changed':
+    case 'program-unsent':
     case 'agents-described':
     case 'gate-written':
     case 'gate-lost':
