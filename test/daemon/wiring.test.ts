@@ -77,13 +77,14 @@ describe.skipIf(reason !== null)(`daemons with a package and an arbiter on the k
             durable: { document: { placements: { web: { node: 'alpha', state: 'run' } } } },
           });
         }
+        // Two nodes are a majority, so the arbiter may get the document after both.
+        const key = inside('arbiter', 'etcdctl', '--endpoints', 'http://10.77.0.9:2379', 'get', '--prefix', '/baton/');
+        expect(parseRecord(key.split('\n')[1] ?? '')).toMatchObject({
+          document: { placements: { web: { node: 'alpha' } } },
+        });
       },
       { timeout: 20_000 },
     );
-    const key = inside('arbiter', 'etcdctl', '--endpoints', 'http://10.77.0.9:2379', 'get', '--prefix', '/baton/');
-    expect(parseRecord(key.split('\n')[1] ?? '')).toMatchObject({
-      document: { placements: { web: { node: 'alpha' } } },
-    });
   });
 
   it('serve the address through an open gate', async () => {
