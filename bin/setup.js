@@ -60,6 +60,24 @@ const TO_TEST = {
   haproxy: 'haproxy',
   nginx: 'nginx-light',
   'systemd-run': 'systemd',
+  'ocf-tester': 'resource-agents',
+  modprobe: 'kmod',
+  fuser: 'psmisc',
+  'mkfs.ext4': 'e2fsprogs',
+  pg_ctlcluster: 'postgresql',
+  'ganesha.nfsd': 'nfs-ganesha-vfs',
+  'nfs-cat': 'libnfs-utils',
+  rpcbind: 'rpcbind',
+};
+
+/** Tool → the units that Debian starts when it installs it. */
+const SERVICES = {
+  etcd: ['etcd'],
+  haproxy: ['haproxy'],
+  nginx: ['nginx'],
+  pg_ctlcluster: ['postgresql'],
+  'ganesha.nfsd': ['nfs-ganesha'],
+  rpcbind: ['rpcbind.socket', 'rpcbind'],
 };
 
 const from = (path) => join(root, path);
@@ -145,7 +163,7 @@ function checkSystem() {
   say(`not on this system: ${missing.join(', ')}`);
   if (process.getuid() === 0 && hasTool('apt-get') && !addonsOnly && !forPackage) {
     installSystemPackages(packages);
-    for (const service of ['etcd', 'haproxy', 'nginx']) if (missing.includes(service)) endService(service);
+    for (const service of missing.flatMap((tool) => SERVICES[tool] ?? [])) endService(service);
   } else say(`to install it: sudo apt-get install ${packages.join(' ')}`);
   const still = missingOf(all);
   const needed = still.filter((tool) => tool in TO_BUILD);

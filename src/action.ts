@@ -55,7 +55,7 @@ export interface RunAgentWords {
 export interface RunProgram {
   kind: 'run-program';
   run: ProgramRun;
-  /** Null: the program has left the cluster file, and the command is that of `undo` at its start. */
+  /** Null: the program has left the cluster file, and the command is that of `undo` at its start, with the OCF variables of then. */
   command: string[] | null;
   /** On top of a clean one. */
   environment: Record<string, string>;
@@ -63,8 +63,16 @@ export interface RunProgram {
   withinMs: Ms | null;
   /** Do the processes live on that the command leaves behind? */
   leaves: boolean;
+  /** It is not gone while one of its processes hangs in the kernel, for that may still write. */
+  awaitsStuck?: true;
+  /** The end of the lease: a request that has waited longer is not run (`program-unsent`). */
+  until?: Ms;
   undo?: Program['commands'];
 }
+
+export type WatchdogAction =
+  /** Arms it first, if need be. One that has waited beyond `until` does nothing. */
+  { kind: 'feed-watchdog'; until: Ms | null } | { kind: 'disarm-watchdog' };
 
 export type KeeperAction =
   | RunProgram
@@ -119,6 +127,7 @@ export type Action =
   /** Looks once whether that is so; no answer within `withinMs` is a failure. Result: `check-answered`. */
   | { kind: 'run-check'; id: number; package: string; check: CheckTarget; withinMs: Ms }
   | KeeperAction
+  | WatchdogAction
   /** Look again at these NICs. */
   | { kind: 'observe'; nics: string[] }
   | { kind: 'journal'; entry: JournalEntry & { cause: Cause } }

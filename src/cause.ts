@@ -24,6 +24,12 @@ export type PlacementCause =
   | 'check-failed'
   /** One of its programs did not start, halt or keep running there. */
   | 'program-failed'
+  /** Something of it is not seen gone on its node. */
+  | 'unclean'
+  /** An operator has locked it, or its node. */
+  | 'locked'
+  /** `baton cluster halt --keep-packages`. */
+  | 'kept'
   | 'not-started'
   /** Its node is heard, but its disk takes nothing; or it answers the coordinator no more. Either ends its lease. */
   | 'cannot-store'
@@ -214,11 +220,20 @@ type AddressAlarm =
   | 'switch-failed'
   | 'unsuitable';
 
+export type ProgramAlarm =
+  | 'program-failed'
+  | 'program-degraded'
+  | 'unclean'
+  /** This node has storage of a package that was given to another one. */
+  | 'stale-storage'
+  | 'watchdog'
+  | 'adoptive-not-ready';
+
 /** The daemon's own files, port and keeper. */
 export type DaemonAlarm = 'state-directory' | 'log' | 'recording' | 'port-taken' | 'group' | 'keeper';
 
 export type AlarmName =
-  NodeAlarm | ClusterAlarm | AddressAlarm | PlacementAlarm | 'package-down' | 'program-failed' | DaemonAlarm;
+  NodeAlarm | ClusterAlarm | AddressAlarm | PlacementAlarm | 'package-down' | ProgramAlarm | DaemonAlarm;
 
 /** Why something that came from outside was not taken: counted by this word. */
 export type HealthDrop =
@@ -282,6 +297,7 @@ export type MembershipDrop =
   | 'standing-malformed';
 
 export type PackageDrop =
+  | 'equipment-damaged'
   | 'errand-damaged'
   | 'errand-not-coordinator'
   | 'errand-too-many'

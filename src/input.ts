@@ -182,11 +182,14 @@ export interface ProgramRun {
   /** Id, name, kind and time-out of the program: it may have left the cluster file by the time that it is halted. */
   program: string;
   name: string;
-  kind: 'exec' | 'systemd' | 'script' | 'service';
+  kind: 'exec' | 'systemd' | 'script' | 'service' | 'ocf';
   timeoutMs: Ms;
   /** How many programs of the package were started before this one. */
   rank: number;
-  does: 'start' | 'halt' | 'kill' | 'monitor';
+  /** `look`: the monitor, run to see whether the program is gone. */
+  does: 'start' | 'halt' | 'kill' | 'force' | 'monitor' | 'look';
+  /** Of the start of a program that no two nodes may run: the placement's epoch, and whether a monitor can look at it. */
+  exclusive?: { epoch: { term: number; revision: number }; hasMonitor: boolean };
   /** The program had failed, or was killed, before this command. */
   isCleanUp: boolean;
   /** Of the halt of a package that was well: its exit code 1 disables the package, if that is still placed in this epoch. */
@@ -199,8 +202,13 @@ export interface ProgramRun {
   endedBy?: 'order' | 'loss';
   /** No process of it is left, of those that forked away neither. Nothing changes after that. */
   isGone: boolean;
+  /** A process has outlived KILL: it hangs in the kernel. Told of runs with `awaitsStuck` only. */
+  isStuck?: true;
   lastLine?: string;
 }
+
+/** A script, unit, agent, user or mount point, in words → a digest of it; null: it is missing. */
+export type Equipment = Record<string, string | null>;
 
 export type KeeperInput =
   | { kind: 'program-changed'; run: ProgramRun }
@@ -259,6 +267,10 @@ export type Input =
    */
   | { kind: 'check-answered'; id: number; result: 'passes' | 'fails' | 'unknown'; text: string }
   | KeeperInput
+  /** After the first `feed-watchdog`, and whenever a later one ends otherwise. `trouble`: why it is not armed; null: it is. */
+  | { kind: 'watchdog-changed'; trouble: string | null }
+  /** Package → what this host has of all that its programs need. At the start, and when that changes. */
+  | { kind: 'equipment-seen'; packages: Record<string, Equipment> }
   /** Of each of `fenceAgents`, in the order of the file; null: it says nothing, as a command. Comes some time after the start. */
   | { kind: 'agents-described'; agents: (AgentTraits | null)[] }
   /**

@@ -205,6 +205,7 @@ export class Node {
       }),
       roles: run.roles,
       halted: run.halted,
+      ...run.ordered,
       decisions: stages.flatMap((stage) => stage.decisions).sort((a, b) => a.at - b.at),
       dropped: Object.assign({}, ...stages.map((stage) => stage.dropped)) as Record<string, number>,
       keys: seen.keys,

@@ -1,20 +1,40 @@
 /** What an operator can ask of a node, and what is answered. */
 
+export interface LockWords {
+  owner: string;
+  reason: string;
+  /** Absent: until it is unlocked. */
+  forMs?: number;
+  dryRun?: boolean;
+}
+
 export type OperatorRequest =
   /** Move the addresses of a net on this node; `to` absent: the best other NIC. */
   | { ask: 'link-switch'; net: string; to?: string; dryRun?: boolean }
   /** No switch to or from this NIC by itself. */
-  | { ask: 'link-lock'; nic: string; owner: string; reason: string; forMs?: number; dryRun?: boolean }
+  | ({ ask: 'link-lock'; nic: string } & LockWords)
   | { ask: 'link-unlock'; nic: string; dryRun?: boolean }
   /** Full polling of one net or all, for one window: for `baton test`. */
   | { ask: 'poll-now'; net?: string }
+  /** The operator vouches that what makes the package unclean on this node is gone. `force`: though its monitor sees it. */
+  | { ask: 'package-clear'; package: string; force?: boolean; dryRun?: boolean }
+  /** A program on this node tells how it is. `program` absent: the only one of the package that reports. */
+  | { ask: 'agent-report'; package: string; state: ReportedState; program?: string; text?: string; dryRun?: boolean }
   | ClusterRequest;
+
+export const REPORTED_STATES = ['ok', 'degraded', 'failed'] as const;
+export type ReportedState = (typeof REPORTED_STATES)[number];
 
 /** What the coordinator does, whichever node is asked. */
 export type ClusterRequest =
   /** `force`: with the nodes reachable now; the operator vouches that the others are off (rule P3). */
   | { ask: 'cluster-run'; force?: boolean; dryRun?: boolean }
-  | { ask: 'cluster-halt'; dryRun?: boolean }
+  /** `cluster-keep`: packages stay as they are, with or without daemons, until `cluster-run`. */
+  | { ask: 'cluster-halt' | 'cluster-keep'; dryRun?: boolean }
+  | ({ ask: 'package-lock'; package: string } & LockWords)
+  | ({ ask: 'node-lock'; node: string } & LockWords)
+  | { ask: 'package-unlock'; package: string; dryRun?: boolean }
+  | { ask: 'node-unlock'; node: string; dryRun?: boolean }
   | { ask: 'node-run' | 'node-halt' | 'node-remove'; node: string; dryRun?: boolean }
   /** The operator vouches that the node is off; fence agents are to open it again. */
   | { ask: 'node-fenced' | 'node-unfence'; node: string; dryRun?: boolean }

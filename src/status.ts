@@ -190,7 +190,7 @@ export interface PeerStatus {
 export interface ProgramStatus {
   name: string;
   kind: ProgramRun['kind'];
-  state: 'halted' | 'starting' | 'running' | 'halting' | 'failed';
+  state: 'halted' | 'starting' | 'running' | 'degraded' | 'halting' | 'failed' | 'unclean';
   /** Within its `restartWindow`. */
   restarts: number;
 }
@@ -220,6 +220,8 @@ export interface PackageStatus {
   programs?: ProgramStatus[];
   /** Nodes where its programs have failed lately: it goes there only by an operator's word, or for want of another. Absent: none. */
   barred?: string[];
+  /** Node → what it lacks for the programs, or has otherwise than the holder; null: it has not told. Absent: no node has. */
+  lacks?: Record<string, string[] | null>;
   /** Why it is where it is, the newest reason first; the last one is why it came to its node, `from` another one. Absent: an older batond. */
   reasons?: { cause: string; text: string; from?: string }[];
 }
@@ -269,10 +271,23 @@ export interface NodeStatus {
   roles: Record<string, 'idle' | 'primary' | 'takeover' | 'dual'>;
   /** Nodes that an operator halted or removed. */
   halted: string[];
+  /** Absent: none. */
+  locks?: LockStatus[];
+  /** Packages are kept as they are, with or without daemons. */
+  maintenance?: boolean;
   decisions: Decision[];
   /** Drop reason → count, over all stages. */
   dropped: Record<string, number>;
   keys: KeysStatus;
+}
+
+export interface LockStatus {
+  what: 'package' | 'node';
+  name: string;
+  owner: string;
+  reason: string;
+  /** Absent: until it is unlocked. */
+  until?: Ms;
 }
 
 /** Cluster keys by their ids, 8 hex digits each. Two are in the file while one replaces the other. */

@@ -33,6 +33,10 @@ export interface Job {
   draining?: 'answering' | 'mute';
   /** One of its programs is being started or halted. */
   isBusy?: true;
+  /** Something of an exclusive package is not seen gone, and baton has nothing left to try (rule X5). */
+  isUnclean?: true;
+  /** While the document speaks of maintenance: gate and watchdog go by the lease (rule K3). */
+  isLeased?: true;
   /** Its programs failed in `epoch`. `here`: another node may try. `everywhere`: the package is to be disabled. */
   failure?: 'here' | 'everywhere';
 }

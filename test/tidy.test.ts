@@ -272,7 +272,7 @@ describe('names and words', () => {
     const told = ['docs/membership.md', 'docs/invariants.md'].map(textOf).join('');
     const rules = new Set([...told.matchAll(/\*\*([A-Z]\d+)\*\*/g)].map((match) => match[1]!));
     expect(rules.size).toBeGreaterThan(50);
-    const cited = /\b(?:[PQECNGSLR]\d{1,2}|V[1-3]|A[1-9])(?=[a-c]?\b)/g;
+    const cited = /\b(?:[PQECNGSLRXK]\d{1,2}|V[1-3]|A[1-9])(?=[a-c]?\b)/g;
     const bare = /^[/*\s]*(?:[A-Z]\d{1,2}[a-c]?(?:,| and| to|[.:])?\s*)+[/*\s]*$/;
     const comments = product.flatMap((path) => commentsOf(path).map((comment) => ({ path, ...comment })));
     const wrong = comments.filter(

@@ -10,6 +10,8 @@ export interface AgentParameter {
   required: boolean;
   /** Used where nothing is given. */
   preset?: string;
+  /** `string`, `integer`, `boolean`, … */
+  type?: string;
   deprecated: boolean;
   /** The older name of the same. */
   obsoletes?: string;
@@ -79,6 +81,7 @@ function parameterOf(value: Fields): AgentParameter[] {
       name,
       required: value['@required'] === '1',
       ...(preset !== undefined && { preset }),
+      ...(isRecord(content) && { type: textOf(content['@type']) }),
       deprecated: value['@deprecated'] === '1',
       ...(obsoletes !== '' && { obsoletes }),
       description: textOf(value['shortdesc']).split('\n')[0]!,

@@ -10,6 +10,7 @@ export function runOnce(
   withinMs: number,
   secrets: string[] = [],
   signal?: AbortSignal,
+  environment: Record<string, string> = {},
 ) {
   return new Promise<Parameters<ConstructorParameters<typeof AgentRunner>[0]>[0]>((resolve) => {
     const runner = new AgentRunner(resolve);
@@ -19,7 +20,7 @@ export function runOnce(
       id: 'once',
       command,
       stdin,
-      environment: {},
+      environment,
       withinMs,
       outputMax: OUTPUT_MAX,
       secrets,

@@ -8,6 +8,7 @@ import type { AgentOutcome } from '../../src/input.js';
 import type { AgentInput, RunAgent } from './agent-port.js';
 import { Child } from './child.js';
 import { distrust } from './trust.js';
+import { withoutValues } from '../../src/secret.js';
 
 /** What every program finds in its environment. */
 const CLEAN_ENVIRONMENT = {
@@ -15,7 +16,6 @@ const CLEAN_ENVIRONMENT = {
   HOME: '/root',
   LC_ALL: 'C.UTF-8',
 } as const;
-const MASK = '***';
 
 interface Run {
   child: Child | null;
@@ -60,7 +60,7 @@ export class AgentRunner {
     await Promise.resolve();
     if (run.cut !== null) return { outcome: run.cut, output: '', tookMs: took() };
     const { outcome, output } = await execute(action, run);
-    return { outcome: run.cut ?? outcome, output: masked(output, action.secrets), tookMs: took() };
+    return { outcome: run.cut ?? outcome, output: withoutValues(output, action.secrets), tookMs: took() };
   }
 }
 
@@ -116,9 +116,4 @@ class Tail {
     const kept = all.subarray(Math.max(0, all.length - this.#max)).toString('utf8');
     return `${isCut ? '…' : ''}${kept}`.trim();
   }
-}
-
-function masked(text: string, secrets: readonly string[]): string {
-  const long = secrets.filter((secret) => secret.length > 0).sort((a, b) => b.length - a.length);
-  return long.reduce((left, secret) => left.replaceAll(secret, MASK), text);
 }

@@ -109,6 +109,7 @@ static bool obey(char **words, size_t count) {
   start_run(&(Order){.id = words[1],
                      .within_ms = atoll(words[2]),
                      .leaves = words[3][0] == '1',
+                     .awaits_stuck = strchr(words[3], 'w') != NULL,
                      .environment = words + 4,
                      .command = words + dashes + 1});
   return true;

@@ -17,6 +17,8 @@ typedef struct {
   long long within_ms;
   /* May the processes that the command leaves behind live on? */
   bool leaves;
+  /* Does the run last as long as a process hangs in the kernel after KILL? */
+  bool awaits_stuck;
   char **command;
   char **environment;
 } Order;

@@ -5,8 +5,10 @@
 import { resolve } from 'node:path';
 import type { KeeperAction, RunProgram } from '../../src/action.js';
 import type { KeeperInput, Ms, ProgramRun } from '../../src/input.js';
+import { secretValues, withoutValues } from '../../src/secret.js';
 import { cleanEnvironment } from '../agent/runner.js';
 import { distrust } from '../agent/trust.js';
+import { monotonicMs } from '../linux/wake.js';
 import { connectKeeper, type Connection } from './connection.js';
 import { readRecord, readRecords, removeRecord, takeReport, writeRecord, type ProgramRecord } from './records.js';
 
@@ -115,15 +117,20 @@ export class Keeper {
   }
 
   #run(action: RunProgram): void {
-    const { run, undo, withinMs, leaves } = action;
-    const command = action.command ?? this.#storedCommand(run);
-    const record: ProgramRecord = { run: { ...run }, ...(undo && { undo }), isTaken: false };
+    const { run, undo, withinMs, leaves, awaitsStuck, until = Infinity } = action;
+    if (monotonicMs() >= until) return this.#options.take({ kind: 'program-unsent', id: run.id });
+    const start = action.command === null ? this.#startOf(run) : undefined;
+    const command = action.command ?? start?.undo?.[run.does === 'look' ? 'monitor' : run.does] ?? [];
+    const variables = { ...action.environment, ...start?.ocf };
+    const ocf =
+      run.kind === 'ocf' && Object.fromEntries(Object.entries(variables).filter(([name]) => /^OCF_/.test(name)));
+    const record: ProgramRecord = { run: { ...run }, ...(undo && { undo }), ...(ocf && { ocf }), isTaken: false };
     this.#records.set(run.id, record);
     const refusal =
       this.#connection === null ? 'there is no baton-keeper' : (distrust(command[0] ?? '') ?? this.#write(record));
     if (refusal !== null) return this.#tell(record, `refused ${refusal}`, 'gone');
-    const environment = cleanEnvironment(action.environment);
-    const limits = [String(Math.ceil(withinMs ?? 0)), leaves ? '1' : '0'];
+    const environment = cleanEnvironment(variables);
+    const limits = [String(Math.ceil(withinMs ?? 0)), `${leaves ? 1 : 0}${awaitsStuck ? 'w' : ''}`];
     this.#connection?.send(['run', run.id, ...limits, ...environment, '--', ...command]);
   }
 
@@ -137,11 +144,8 @@ export class Keeper {
     }
   }
 
-  #storedCommand({ package: name, program, does }: ProgramRun): string[] {
-    for (const { run, undo } of this.#records.values())
-      if (undo && run.package === name && run.program === program)
-        return (does === 'kill' ? undo.kill : undo.halt) ?? [];
-    return [];
+  #startOf({ package: name, program }: ProgramRun): ProgramRecord | undefined {
+    return [...this.#records.values()].find(({ run, undo }) => undo && run.package === name && run.program === program);
   }
 
   #forget(id: string): void {
@@ -155,10 +159,11 @@ export class Keeper {
     if (record === undefined) return;
     const { run } = record;
     if (said !== undefined) {
-      run.lastLine = said;
+      run.lastLine = withoutValues(said, secretValues(record.ocf ?? {}));
       // A monitor says the same every few seconds: only its last line is told, and only if it fails.
-      if (run.does !== 'monitor') this.#options.said(run, said);
-    } else if (report === 'gone' || (run.does === 'start' && report !== 'taken')) this.#tell(record, report);
+      if (run.does !== 'monitor' && run.does !== 'look') this.#options.said(run, run.lastLine);
+    } else if (report === 'gone' || report === 'stuck' || (run.does === 'start' && report !== 'taken'))
+      this.#tell(record, report);
     else takeReport(record, report);
   }
 

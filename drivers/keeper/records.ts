@@ -13,13 +13,15 @@ const ID = /^[0-9a-f]+-\d+$/;
 
 export interface ProgramRecord extends Pick<RunProgram, 'undo'> {
   run: ProgramRun;
+  /** The variables of an OCF agent: its halt needs them when it has left the cluster file, and they tell what is secret. */
+  ocf?: Record<string, string>;
   /** The keeper has got the request. */
   isTaken: boolean;
 }
 
 /** Throws if the folder takes nothing. */
-export function writeRecord(folder: string, { run, undo }: ProgramRecord): void {
-  writeFileSync(join(folder, run.id), `${JSON.stringify({ format: FORMAT, run, undo })}\n`, { mode: 0o600 });
+export function writeRecord(folder: string, { run, undo, ocf }: ProgramRecord): void {
+  writeFileSync(join(folder, run.id), `${JSON.stringify({ format: FORMAT, run, undo, ocf })}\n`, { mode: 0o600 });
 }
 
 export function removeRecord(folder: string, id: string): void {
@@ -54,6 +56,7 @@ export function takeReport(record: ProgramRecord, report: string): void {
   record.isTaken = true;
   run.outcome ??= outcomeOf(word, rest.join(' '));
   if (word === 'begun') run.isBegun = true;
+  if (word === 'stuck') run.isStuck = true;
   if (word === 'ended' || word === 'lost') run.endedBy ??= word === 'ended' ? 'order' : 'loss';
   if (word !== 'gone') return;
   run.isGone = true;

@@ -153,4 +153,8 @@ void watch_over(const Order *order, pid_t keeper) {
   }
   last_words(&run);
   if (run.ending) report(order->id, "%s", run.ending);
+  if (!order->awaits_stuck || !reap(&run)) return;
+  /* An umount that hangs has left the table of mounts already, and still writes. */
+  report(order->id, "stuck");
+  while (wait(NULL) > 0 || errno == EINTR) continue;
 }

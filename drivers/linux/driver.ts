@@ -293,6 +293,8 @@ export class LinuxDriver implements Driver {
       case 'run-program':
       case 'end-program':
       case 'forget-program':
+      case 'feed-watchdog':
+      case 'disarm-watchdog':
       case 'run-check':
       case 'run-agent':
       case 'end-agent':

@@ -80,6 +80,7 @@ interface Addon {
   ifindex(name: string): number;
   setThreadName(name: string): void;
   setScheduler(policy: number, priority: number): void;
+  setWatchdog(fd: number, seconds: number): number;
   alignedBytes(length: number, alignment: number): ArrayBuffer;
   blockDevice(fd: number, blocks: Int32Array): number;
   lockRange(fd: number, start: number, length: number): void;
@@ -208,6 +209,9 @@ export const flushLine = (fd: number): void => addon.flushLine(fd);
 export const watchLine = (fd: number, callback: () => void): LineWatch => addon.watchLine(fd, callback);
 /** Before the descriptor is closed; a second call does nothing. */
 export const unwatchLine = (watch: LineWatch): void => addon.unwatchLine(watch);
+
+/** Feeds it, too. Returns the time-out that the device has now, in seconds; throws ENOTTY for what is no watchdog. */
+export const setWatchdog = (fd: number, seconds: number): number => addon.setWatchdog(fd, seconds);
 
 /** Starts a program in a session of its own. `environment`: `NAME=value`. `output`: a descriptor of its stdout and stderr. */
 export function spawn(command: string[], environment: string[], stdin: string): { pid: number; output: number } {

@@ -1,6 +1,7 @@
 /* System calls that need no socket of their own: many files read at once, names and numbers of NICs, the thread's own manners. */
 #define _GNU_SOURCE
 #include "native.h"
+#include <linux/watchdog.h>
 #include <net/if.h>
 #include <sched.h>
 #include <string.h>
@@ -76,6 +77,17 @@ static napi_value set_scheduler(napi_env env, napi_callback_info info) {
   return NULL;
 }
 
+/* setWatchdog(fd, seconds) -> the time-out that the device has taken */
+static napi_value set_watchdog(napi_env env, napi_callback_info info) {
+  ARGUMENTS(2);
+  napi_value result;
+  int fd = to_int(env, argv[0]), seconds = to_int(env, argv[1]);
+  /* Some devices have one time-out only. */
+  if (ioctl(fd, WDIOC_SETTIMEOUT, &seconds) && ioctl(fd, WDIOC_GETTIMEOUT, &seconds)) return throw_errno(env, "ioctl", errno);
+  napi_create_int32(env, seconds, &result);
+  return result;
+}
+
 void define_syscalls(napi_env env, napi_value exports) {
   napi_property_descriptor functions[] = {
       ENTRY("readBatch", read_batch),
@@ -83,6 +95,7 @@ void define_syscalls(napi_env env, napi_value exports) {
       ENTRY("ifindex", ifindex),
       ENTRY("setThreadName", set_thread_name),
       ENTRY("setScheduler", set_scheduler),
+      ENTRY("setWatchdog", set_watchdog),
   };
   napi_define_properties(env, exports, sizeof functions / sizeof *functions, functions);
 }

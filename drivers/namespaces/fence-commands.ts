@@ -26,6 +26,7 @@ export async function placeCommands(scenario: Scenario, wire: Wire, prefix: stri
   const folder = fenceFolderOf(prefix);
   await mkdir(folder, { mode: 0o755 });
   for (const [name, plan] of Object.entries(fences)) {
+    if (plan.shuts === 'storage') throw new Error('a device that cuts storage exists in the simulator only');
     const path = join(folder, name);
     await writeFile(path, script(path, wire, plan, Object.keys(nodes)));
     await chmod(path, 0o755);

@@ -392,6 +392,7 @@ export class NamespacesLab implements Lab {
       case 'disk-torn':
       case 'disk-slow':
       case 'kernel-slow':
+      case 'keeper-forget':
       case 'pause':
       case 'start':
         throw new Error(`${fault.fault} exists in the simulator only`);

@@ -26,7 +26,7 @@ if [ "$BATON_ACTION" = start ]; then
 fi
 troubles "$BATON_ACTION"
 [ "$BATON_ACTION" = start ] && exit 0
-grep -qs LAB_PROGRAM "/proc/$(cat "$pid")/environ" || exit 1
+grep -qs LAB_PROGRAM "/proc/$(cat "$pid")/environ" || { [ "$BATON_ACTION" = monitor ] && exit 7; exit 1; }
 [ "$BATON_ACTION" = monitor ] || kill "$(cat "$pid")"
 `;
 
@@ -51,7 +51,11 @@ export function livingPrograms(namespace: string, name: string): Promise<number[
   return processesWith(namespace, 'environ', `LAB_PROGRAM=${name}`);
 }
 
-export async function strikeProgram(prefix: string, namespace: string, fault: ProgramFault): Promise<Undo | null> {
+export async function strikeProgram(
+  prefix: string,
+  namespace: string,
+  fault: Exclude<ProgramFault, { fault: 'keeper-forget' }>,
+): Promise<Undo | null> {
   if (fault.fault === 'keeper-kill') signalAll(await processesWith(namespace, 'comm', 'baton-keeper'), 'SIGKILL');
   else if (fault.fault === 'program-die')
     signalAll((await livingPrograms(namespace, fault.package)).slice(fault.nth - 1, fault.nth), 'SIGKILL');

@@ -144,6 +144,7 @@ export class Daemon {
     if (this.#run || !host.powered) return;
     if (this.#diskLost) this.disk.lose();
     this.#diskLost = false;
+    host.watchdog.timeoutMs = cluster.watchdog?.timeoutMs ?? Infinity;
     const random = host.world.random.stream(`daemon ${this.#options.dice ?? host.name} ${this.#runs++}`);
     const self = cluster.nodes.find((node) => node.name === host.name);
     const arbiter = this.#arbiter();
@@ -193,6 +194,7 @@ export class Daemon {
     if (this.#run) {
       this.#run.driver.end();
       this.disk.crash();
+      this.host.watchdog.abandon();
       this.#options.host.world.changed();
     }
     this.#run = null;

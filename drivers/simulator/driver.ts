@@ -169,7 +169,7 @@ export class SimulatorDriver implements Driver {
     this.#options.agents?.onInput((input) => this.#give(input));
     this.#options.line?.onInput((input) => this.#give(input));
     host.keeper.onInput = (input) => this.#give(input);
-    const { runs } = host.keeper;
+    const runs = host.keeper.open();
     this.#give({
       kind: 'started',
       run: run.switch === null && run.ledger === null ? null : run,
@@ -223,7 +223,16 @@ export class SimulatorDriver implements Driver {
         case 'ask-arbiter':
           this.#ask(action);
           break;
+        case 'feed-watchdog':
+          if (this.now() < (action.until ?? Infinity)) this.#feedWatchdog();
+          break;
+        case 'disarm-watchdog':
+          this.#options.host.watchdog.disarm();
+          break;
         case 'run-program':
+          if (this.now() < (action.until ?? Infinity)) this.#options.host.keeper.post(action);
+          else this.#giveSoon({ kind: 'program-unsent', id: action.run.id });
+          break;
         case 'end-program':
         case 'forget-program':
           this.#options.host.keeper.post(action);
@@ -241,6 +250,16 @@ export class SimulatorDriver implements Driver {
           break;
       }
     }
+  }
+
+  #feedWatchdog(): void {
+    const { watchdog } = this.#options.host;
+    if (!watchdog.isOpen) this.#giveSoon({ kind: 'watchdog-changed', trouble: null });
+    watchdog.feed();
+  }
+
+  #giveSoon(input: Input): void {
+    this.#options.host.world.clock.after(0, () => this.#give(input));
   }
 
   wakeAt(deadline: Ms): void {

@@ -102,6 +102,7 @@ export function inflict(network: Network, fault: Fault): Heal | null {
     case 'program-slow':
     case 'program-die':
     case 'keeper-kill':
+    case 'keeper-forget':
       return named(network.daemons, fault.node, 'node').host.keeper.strike(fault);
     case 'copy':
       return network.copy(fault.node);

@@ -1,10 +1,11 @@
-/** A device that shuts nodes from outside: a power switch, or the ports of bridges. */
+/** A device that shuts nodes from outside: a power switch, the ports of bridges, or the way to the shared disks. */
 import type { Scenario } from '../../src/drill/scenario.js';
 import type { Ms } from '../../src/input.js';
 import type { Cable } from './cable.js';
 import type { Bridge, Port } from './bridge.js';
 import type { Daemon } from './daemon.js';
 import { powerOff, type Heal } from './power.js';
+import type { World } from './wire.js';
 
 type Plan = Scenario['topology']['fences'][string];
 
@@ -13,6 +14,7 @@ export type FenceTrouble = { how: 'hang' | 'fail' | 'lie' } | { how: 'slow'; for
 
 /** What it can reach, by name; a port as `alpha.eth0`. */
 interface Reach {
+  world: World;
   hosts: ReadonlyMap<string, unknown>;
   daemons: ReadonlyMap<string, Daemon>;
   bridges: ReadonlyMap<string, Bridge>;
@@ -55,6 +57,7 @@ export class FenceDevice {
       return;
     }
     if (this.#shut.has(node)) return;
+    if (this.#plan.shuts === 'storage') return void this.#shut.set(node, this.#reach.world.storage.cut(node));
     const cables = this.#cables(node);
     for (const cable of cables) cable.closed = true;
     this.#shut.set(node, () => {

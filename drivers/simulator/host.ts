@@ -19,6 +19,7 @@ import type { Random } from './random.js';
 import { Routes } from './routes.js';
 import { Sysctls } from './sysctls.js';
 import type { Datagram, Frame, Packet, World } from './wire.js';
+import { SimulatedWatchdog } from './watchdog.js';
 
 export class Host {
   readonly world: World;
@@ -31,6 +32,7 @@ export class Host {
   readonly clock: HostClock;
   readonly gate: Gate;
   readonly keeper: SimulatedKeeper;
+  readonly watchdog: SimulatedWatchdog;
   /** MACs whose frames do not reach it. */
   readonly deafTo = new Map<string, number>();
   /** UDP port that its firewall lets nothing in by. */
@@ -73,7 +75,8 @@ export class Host {
     this.neighbours = new Neighbours(this, stuck);
     this.clock = new HostClock(world.clock);
     this.gate = new Gate(world, this.clock, this.random.stream('gate'));
-    this.keeper = new SimulatedKeeper(world.clock, this.random.stream('keeper'));
+    this.keeper = new SimulatedKeeper(world, name, this.random.stream('keeper'));
+    this.watchdog = new SimulatedWatchdog(world.clock);
   }
 
   setService(name: string, isOn: boolean): void {
@@ -86,6 +89,7 @@ export class Host {
     this.boot++;
     this.gate.forget();
     this.keeper.powerOff();
+    this.watchdog.disarm();
     for (const nic of [...this.nics.values()]) {
       if (nic instanceof Macvlan) {
         this.unplug(nic.name);

@@ -32,7 +32,7 @@ import { Daemon, type DaemonOptions } from './daemon.js';
 import { inflict } from './faults.js';
 import { FencePrograms } from './fence-programs.js';
 import type { Host } from './host.js';
-import { BOOT_MS } from './power.js';
+import { BOOT_MS, powerOff } from './power.js';
 import { buildNetwork, hasDiskArbiter, raiseCopy, type Network } from './network.js';
 import { PortWatch } from './port-watch.js';
 import { SimulatedKeys } from './key-file.js';
@@ -155,6 +155,7 @@ export class SimulatorLab implements Lab {
   #raiseDaemon(name: string, host: Host, cluster: Cluster): void {
     const { stepped, pauseMs } = this.#options;
     host.onDatagram = () => this.#datagrams.push(this.#network.world.clock.now);
+    host.watchdog.onExpired = () => powerOff(this.#network.boots, daemon)();
     const key = this.#scenario!.differs[name]?.['key'] === undefined ? KEY : OTHER_KEY;
     const daemon = new Daemon({
       host,

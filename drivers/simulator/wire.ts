@@ -11,6 +11,7 @@ import type { decodeNdp } from '../../src/frame/ndp.js';
 import type { Ms } from '../../src/input.js';
 import { Clock } from './clock.js';
 import { Random } from './random.js';
+import { Storage } from './storage.js';
 
 export interface Packet {
   family: 4 | 6;
@@ -61,6 +62,7 @@ export const HOPS_MAX = 16;
 
 export class World {
   readonly clock = new Clock();
+  readonly storage = new Storage();
   readonly random: Random;
   /** ARP and neighbour discovery that leave a host, past its gate. */
   onSpoken: ((host: string, bytes: Uint8Array) => void) | null = null;

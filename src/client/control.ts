@@ -25,7 +25,14 @@ type Shown = <T>(answer: T) => T;
 type Unnumbered<T> = T extends { id: number } ? Omit<T, 'id'> : never;
 
 const ANSWER_TIMEOUT_MS = 5000;
-const LOCAL_ASKS: readonly OperatorRequest['ask'][] = ['link-switch', 'link-lock', 'link-unlock', 'poll-now'];
+const LOCAL_ASKS: readonly OperatorRequest['ask'][] = [
+  'link-switch',
+  'link-lock',
+  'link-unlock',
+  'poll-now',
+  'package-clear',
+  'agent-report',
+];
 
 export class Control {
   readonly #socket: Socket;

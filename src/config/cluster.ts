@@ -79,8 +79,7 @@ export type Resource =
       /** Name to compare with DNS. */
       name?: string;
     }
-  | Program
-  | { kind: 'ocf'; agent: string; parameters: Record<string, string>; everyMs: Ms; timeoutMs: Ms; restarts: number };
+  | Program;
 
 /** What is started and halted with its package. */
 export interface Program {
@@ -89,8 +88,18 @@ export interface Program {
   id: string;
   /** For people; no other program of its package has it. */
   name: string;
-  /** The `start` of a service is the service itself. `kill`: ends processes that are not the keeper's. */
-  commands: { start: CommandLine; halt?: CommandLine; monitor?: CommandLine; kill?: CommandLine };
+  /** The `start` of a service is the service itself. `kill` ends the processes of a unit, `force` the users of a file system. */
+  commands: { start: CommandLine; halt?: CommandLine; monitor?: CommandLine; kill?: CommandLine; force?: CommandLine };
+  /** Of an OCF agent. `depths`: check level → how often its monitor goes so deep. */
+  ocf?: { provider: string; type: string; parameters: Record<string, string>; depths: Record<string, Ms> };
+  /** Where it mounts a file system. */
+  mountPoint?: string;
+  /** The name that it gives the host. */
+  hostname?: string;
+  /** It runs on every node of its package, so that it is ready when the package comes. */
+  warm?: true;
+  /** It tells how it is by `baton agent report`, and has failed when it is silent for so long. */
+  reportsWithinMs?: Ms;
   /** It starts when the package answers, after all others. */
   deferred: boolean;
   everyMs: Ms;
@@ -144,6 +153,8 @@ export interface Package {
   answers?: 'in-order';
   /** Its programs are killed when one has failed. Absent: they are halted in order. */
   onFailure?: 'kill';
+  /** It is halted for a package of higher priority even if no other node can take it. */
+  givesWay?: true;
   /** Started in this order, halted in the reverse. */
   resources: Resource[];
 }
@@ -160,6 +171,8 @@ export interface FenceAgent {
   action: 'off' | 'reboot';
   /** When what was shut by `off` is opened again: as soon as the node is heard and has let go of all, or by an operator only. */
   unfence: 'heard' | 'manual';
+  /** What it takes from the node. Absent: the file has no exclusive package, and need not say. */
+  cuts?: 'power' | 'storage' | 'ports';
   timeoutMs: Ms;
   /** The file names no time: an agent whose own parameters need longer gets longer. */
   mayTakeLonger?: true;
@@ -184,6 +197,8 @@ export interface Cluster {
   /** How a node without a lease is kept from serving. */
   fence: 'gate' | 'lifetime' | 'none';
   fenceAgents: FenceAgent[];
+  /** Resets a node that holds storage without a lease. Absent: no package has `onLeaseLoss: reboot`. */
+  watchdog?: { device: string; timeoutMs: Ms };
   packages: Package[];
   /** The web page. Absent: off. */
   console?: { listen: string; control: boolean };

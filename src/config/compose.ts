@@ -17,7 +17,7 @@ import type {
 import type { Ms } from '../input.js';
 import { composeCheck } from './check-schema.js';
 import { digestOf } from './digest.js';
-import { composeProgram } from './program-schema.js';
+import { composeProgram, isStorage } from './program-schema.js';
 import type { ClusterOfFile, NodeNetOfFile } from './schema.js';
 import { completeTiming, profiles } from './timing.js';
 
@@ -80,25 +80,33 @@ function composeQuorum(quorum: Exclude<ClusterOfFile['quorum'], undefined | stri
   return present({ arbiter, onArbiterLoss: quorum.onArbiterLoss, startWaitMs: quorum.startWait });
 }
 
-function composeResource(resource: ResourceOfFile, before: readonly Resource[]): Resource {
-  const { address, net, mac, source, name, ocf } = resource;
+function composeResource(resource: ResourceOfFile, before: readonly Resource[], forceHalt: boolean): Resource {
+  const { address, net, mac, source, name } = resource;
   if (address && net !== undefined) {
     return present({ kind: 'address' as const, address, net, mac, source: source ?? false, name });
-  }
-  if (ocf) {
-    const { every, timeout, ...rest } = ocf;
-    return { kind: 'ocf', ...rest, everyMs: every, timeoutMs: timeout };
   }
   return composeProgram(
     resource,
     before.filter((other) => 'commands' in other),
+    forceHalt,
   );
 }
 
 function composePackage(name: string, pack: PackageOfFile): Package {
-  const { movesWindow, resources: written, checks, exclusive, answers, onFailure, ...rest } = pack;
+  const {
+    movesWindow,
+    resources: written,
+    checks,
+    exclusive: said,
+    answers,
+    onFailure,
+    forceHalt,
+    givesWay,
+    ...rest
+  } = pack;
   const resources: Resource[] = [];
-  for (const resource of written) resources.push(composeResource(resource, resources));
+  for (const resource of written) resources.push(composeResource(resource, resources, forceHalt));
+  const exclusive = said ?? (resources.some(isStorage) || undefined);
   return {
     name,
     ...rest,
@@ -107,6 +115,7 @@ function composePackage(name: string, pack: PackageOfFile): Package {
     ...(exclusive !== undefined && { exclusive }),
     ...(answers !== 'whole' && { answers }),
     ...(onFailure !== 'halt' && { onFailure }),
+    ...(givesWay && { givesWay }),
     resources,
   };
 }
@@ -115,10 +124,10 @@ function composePackage(name: string, pack: PackageOfFile): Package {
 const FENCES_WITHIN_MS: Ms = 20_000;
 
 function composeFenceAgent(agent: ClusterOfFile['fenceAgents'][number], nodes: readonly string[]): FenceAgent {
-  const { parameters, plugs = {}, action, unfence, timeout = FENCES_WITHIN_MS } = agent;
+  const { parameters, plugs = {}, action, unfence, cuts, timeout = FENCES_WITHIN_MS } = agent;
   const run = agent.command ? { command: agent.command } : { agent: agent.agent ?? '', parameters, plugs };
   const named = agent.nodes ?? (agent.plugs === undefined ? [...nodes] : Object.keys(agent.plugs));
-  return { nodes: named, run, action, unfence, timeoutMs: timeout };
+  return { nodes: named, run, action, unfence, ...(cuts && { cuts }), timeoutMs: timeout };
 }
 
 function composeNotification(notification: ClusterOfFile['notify'][number]): Notification {
@@ -142,6 +151,7 @@ export function compose(file: ClusterOfFile): Cluster {
     fence: file.fence,
     fenceAgents: file.fenceAgents.map((agent) => composeFenceAgent(agent, nodes)),
     packages: Object.entries(file.packages).map(([name, pack]) => composePackage(name, pack)),
+    watchdog: file.watchdog && { device: file.watchdog.device, timeoutMs: file.watchdog.timeout },
     port: file.port,
     log: present(file.log),
     group: file.group,

@@ -10,6 +10,7 @@ import { macs } from './macs.js';
 import { programFindings } from './program-rules.js';
 import { tooSlow } from './serial-line.js';
 import { show, unknownWord, type FilePath, type Finding } from './problem.js';
+import { storageFindings } from './storage-rules.js';
 
 const showPrefix = ({ address, prefixLength }: Prefix): string => `${address}/${prefixLength}`;
 
@@ -341,6 +342,7 @@ export function inconsistencies(cluster: Cluster): Finding[] {
     ...lifetime(cluster),
     ...packages(cluster),
     ...programFindings(cluster),
+    ...storageFindings(cluster),
     ...serialLines(cluster),
     ...fenceAgents(cluster),
     ...switches(cluster),

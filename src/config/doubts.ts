@@ -4,6 +4,7 @@ import type { Cluster, Net, Prefix } from './cluster.js';
 import { mortalArbiter } from './etcd-hosts.js';
 import { followingMacs, silentMacs } from './macs.js';
 import type { Finding } from './problem.js';
+import { storageDoubts } from './storage-rules.js';
 
 function nicsOf(cluster: Cluster, net: Net): string[] {
   return cluster.nodes.flatMap((node) =>
@@ -176,5 +177,6 @@ export function doubts(cluster: Cluster): Finding[] {
     ...announcements(cluster),
     ...silentMacs(cluster),
     ...followingMacs(cluster),
+    ...storageDoubts(cluster),
   ];
 }

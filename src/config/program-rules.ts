@@ -1,9 +1,15 @@
 /** What a package with programs must say, and what one without must not. */
 import type { Cluster, Package } from './cluster.js';
 import type { Finding } from './problem.js';
+import { isStorage } from './program-schema.js';
 
 export function programFindings({ packages }: Cluster): Finding[] {
-  return [...packages.flatMap(keysOf), ...sharedUnits(packages)];
+  return [
+    ...packages.flatMap(keysOf),
+    ...packages.flatMap(warmPrograms),
+    ...sharedUnits(packages),
+    ...hostnames(packages),
+  ];
 }
 
 function keysOf(one: Package): Finding[] {
@@ -32,4 +38,26 @@ function sharedUnits(packages: readonly Package[]): Finding[] {
       ];
     }),
   );
+}
+
+function warmPrograms({ name, resources }: Package): Finding[] {
+  return resources.flatMap((resource, i): Finding[] => {
+    if (resource.kind === 'address' || !resource.warm) return [];
+    const path = ['packages', name, 'resources', i, 'warm'];
+    if (isStorage(resource)) return [{ path, text: 'storage cannot be warm: that would use it on all nodes at once' }];
+    const isFirst = !resource.deferred && resources.slice(0, i).every((it) => it.kind !== 'address' && it.warm);
+    return isFirst ? [] : [{ path, text: 'a warm program runs before all else: put it first, and do not defer it' }];
+  });
+}
+
+/** A host has one name. */
+function hostnames(packages: readonly Package[]): Finding[] {
+  const naming = packages.filter(({ resources }) => resources.some((it) => 'hostname' in it));
+  const mayMeet = (a: Package, b: Package): boolean =>
+    a.nodes.some((node) => b.nodes.includes(node)) && !a.excludes.includes(b.name) && !b.excludes.includes(a.name);
+  return naming.flatMap((one, i): Finding[] => {
+    const other = naming.slice(0, i).find((it) => mayMeet(one, it))?.name;
+    const text = `${other} sets the host name, too; expected excludes: [${other}]`;
+    return other === undefined ? [] : [{ path: ['packages', one.name], atKey: true, text }];
+  });
 }

@@ -124,6 +124,8 @@ fenceAgents:
     nodes: [alpha]
     # off (default): the node stays shut. reboot: it comes back by itself.
     action: reboot
+    # What it takes from the node: power, storage, ports. Required where a package is exclusive; ports do not free one.
+    cuts: power
     # An agent that has not ended by then is killed, and counts as failed. Default: 20s, or longer where its own
     # parameters need more.
     timeout: 20s
@@ -131,13 +133,18 @@ fenceAgents:
   - agent: fence_apc_snmp
     parameters: { ip: 10.79.0.20, snmp_priv_passwd_script: /etc/baton/pdu-password }
     plugs: { alpha: 3, beta: 4 }
+    cuts: power
   # Or a command: it gets the action (off, on, reboot) and the node's name as last arguments, and exits with 0 once
   # that is done.
   - command: [/usr/local/sbin/close-switch-port, --now]
     nodes: beta
+    cuts: ports
     # What `off` has shut is opened again, by `on`: heard (default), once the node is heard and has let go of all;
     # manual, by `baton node unfence NODE`.
     unfence: heard
+
+# For packages with onLeaseLoss: reboot. Default: none; of its keys: /dev/watchdog, 30s.
+watchdog: { device: /dev/watchdog, timeout: 30s }
 
 # What runs on one node at a time.
 packages:
@@ -150,8 +157,6 @@ packages:
     failback: manual
     # Started by itself? Default: true.
     enabled: true
-    # Programs when the lease is over: halt (default); (not yet) kill, reboot.
-    onLeaseLoss: halt
     # More moves than movesMax within movesWindow: it stays, with an alarm. Defaults: 3, 10m.
     movesMax: 3
     movesWindow: 10m
@@ -170,7 +175,7 @@ packages:
     checks:
       - { http: 'http://127.0.0.1/health', every: 2s, timeout: 1s, fall: 3, rise: 2 }
       - command: [/usr/local/bin/check-web, --quick]
-    # A package with programs must say whether they do harm on two nodes at once (docs/programs.md). (not yet) true.
+    # A package with programs must say whether they do harm on two nodes at once (docs/programs.md).
     exclusive: false
     # When addresses answer: whole (default), once all programs run; in-order, each as soon as it is there.
     answers: whole
@@ -205,17 +210,34 @@ packages:
         deferred: true
   store:
     nodes: [alpha, beta]
+    # Never on two nodes (docs/storage.md). Default: true with an agent for storage, or a mountPoint.
     exclusive: true
+    # When the lease is over: halt (default) in order; kill first; reboot, by the watchdog, unless the halt succeeds.
+    onLeaseLoss: reboot
+    # Kill the users of a file system that does not unmount, and try once more. Default: false.
+    forceHalt: true
     resources:
-      # (not yet) Any OCF resource agent.
+      # `warm`: it runs on every node of the package, ready for it. Such programs come first. Default: false.
+      # `reportsWithin`: it says `baton agent report` so often, or has failed. Default: it need not.
+      - { service: /usr/local/sbin/store-cache, warm: true, reportsWithin: 30s }
+      # Any OCF resource agent. `depths`: how often its monitor runs at which deeper check level. Default: none.
       - ocf:
           agent: ocf:heartbeat:Filesystem
           parameters: { device: /dev/vg0/store, directory: /srv/store, fstype: xfs }
+          depths: { 10: 1m }
           every: 20s
           timeout: 60s
           restarts: 0
+      # `mountPoint`: where a program mounts, for forceHalt and check. Default: the directory of a Filesystem.
+      - { systemd: srv-logs.mount, mountPoint: /srv/logs }
+      # The holder's name, and routes and rules in the words of ip(8).
+      - hostname: store
+      - route: 10.88.0.0/16 via 10.77.0.254 table 100
+      - rule: to 10.88.0.0/16 table 100
   batch:
     nodes: [beta, alpha]
+    # It is halted for a package of higher priority that needs its place, if it cannot move. Default: false.
+    givesWay: true
     resources:
       - { address: 10.77.0.101/24, net: public }
 

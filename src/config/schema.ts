@@ -5,7 +5,7 @@
 import * as z from 'zod';
 import { check } from './check-schema.js';
 import { oneOf } from './problem.js';
-import { programForms, watched } from './program-schema.js';
+import { PROGRAM_KINDS, programForms } from './program-schema.js';
 import * as word from './words.js';
 import { byForm, byName, choice, mapping, oneOrMore, whole, yesNo } from './words.js';
 
@@ -94,11 +94,7 @@ const quorum = byForm(QUORUM, {
   }),
 });
 
-const parameters = byName(word.parameterName, z.string('a text'), 'a mapping from parameters to texts').default({});
-
-const ocf = mapping({ agent: word.ocfAgent, parameters, ...watched });
-
-const kinds = ['address', 'exec', 'ocf', 'systemd', 'script', 'service'] as const;
+const kinds = ['address', ...PROGRAM_KINDS] as const;
 
 const resource = mapping(
   {
@@ -107,10 +103,9 @@ const resource = mapping(
     mac: word.mac.optional(),
     source: yesNo.optional(),
     name: word.hostName.optional(),
-    ocf: ocf.optional(),
     ...programForms,
   },
-  'a resource: a mapping with address, exec, ocf, systemd, script or service',
+  `a resource: a mapping with ${oneOf(kinds)}`,
 )
   .refine((it) => kinds.filter((kind) => it[kind] !== undefined).length === 1, `exactly one of ${kinds.join(', ')}`)
   .refine((it) => it.address === undefined || it.net !== undefined, 'also the net of the address, such as net: public')
@@ -121,6 +116,10 @@ const resource = mapping(
   .refine(
     (it) => it.address === undefined || it.deferred === undefined,
     'deferred with a program only: put the address last instead',
+  )
+  .refine(
+    (it) => it.address === undefined || [it.warm, it.mountPoint, it.reportsWithin].every((key) => key === undefined),
+    'warm, mountPoint and reportsWithin with a program only',
   );
 
 const pack = mapping({
@@ -138,13 +137,15 @@ const pack = mapping({
   exclusive: yesNo.optional(),
   answers: choice('whole', 'in-order').default('whole'),
   onFailure: choice('halt', 'kill').default('halt'),
+  forceHalt: yesNo.default(false),
+  givesWay: yesNo.default(false),
   checks: z.array(check, 'a list of checks such as [{ tcp: 80 }]').default([]),
   resources: z.array(resource, 'a list of resources').min(1, 'at least one resource'),
 });
 
 const fenceAgent = mapping({
   agent: word.fenceAgentName.optional(),
-  parameters,
+  parameters: word.parameters,
   plugs: byName(
     word.name,
     z.string('a plug: a text or a number'),
@@ -154,6 +155,7 @@ const fenceAgent = mapping({
   nodes: oneOrMore(word.name).optional(),
   action: choice('off', 'reboot').default('off'),
   unfence: choice('heard', 'manual').default('heard'),
+  cuts: choice('power', 'storage', 'ports').optional(),
   timeout: word.secondOrMore.optional(),
 })
   .refine((it) => (it.agent === undefined) !== (it.command === undefined), 'exactly one of agent and command')
@@ -161,6 +163,11 @@ const fenceAgent = mapping({
     (it) => it.agent !== undefined || (it.plugs === undefined && Object.keys(it.parameters).length === 0),
     'parameters and plugs with an agent only: a command gets the action and the node as its last arguments',
   );
+
+const watchdog = mapping({
+  device: word.absolutePath.default('/dev/watchdog'),
+  timeout: word.secondOrMore.refine((ms) => ms % 1000 === 0, 'whole seconds').default(30_000),
+});
 
 const notification = mapping({
   webhook: word.url.optional(),
@@ -199,6 +206,7 @@ export function clusterSchema(nets: readonly string[]) {
       quorum: quorum.optional(),
       fence: choice('gate', 'lifetime', 'none').default('gate'),
       fenceAgents: z.array(fenceAgent, 'a list of fence agents').default([]),
+      watchdog: watchdog.optional(),
       packages: byName(word.name, pack, 'a mapping from names to packages').default({}),
       port: whole(1, 65_535).default(7789),
       log: log.prefault({}),

@@ -60,12 +60,12 @@ export const listen = patterned(
   /^(?:\[[0-9A-Fa-f:]+\]|[^:\s]+):\d{1,5}$/,
 );
 export const unit = patterned('a systemd unit such as nginx.service', /^[A-Za-z0-9@:_.\\-]{1,255}$/);
-export const ocfAgent = patterned('an OCF agent such as ocf:heartbeat:Filesystem', /^ocf:[\w.-]+:[\w.-]+$/);
+export const ocfAgent = patterned('an OCF agent such as ocf:heartbeat:Filesystem', /^ocf:\w[\w.-]*:\w[\w.-]*$/);
 export const fenceAgentName = patterned(
   'an agent of the fence-agents package, such as fence_ipmilan',
   /^fence_[\w-]+$/,
 );
-export const parameterName = patterned('the name of a parameter', /^[\w.-]{1,64}$/);
+const parameterName = patterned('the name of a parameter', /^[\w.-]{1,64}$/);
 export const someText = patterned('a text', /^[^\0]+$/);
 /** Without a shell. */
 export const command = z
@@ -134,3 +134,5 @@ export function mapping<Shape extends z.ZodRawShape>(shape: Shape, what = 'a map
 export function byName<Value extends z.ZodType>(key: typeof name, value: Value, what: string) {
   return z.record(key, value, what);
 }
+
+export const parameters = byName(parameterName, z.string('a text'), 'a mapping from parameters to texts').default({});

@@ -27,6 +27,7 @@ import type { OperatorAnswer, OperatorRequest } from '../request.js';
 import { Alarms } from './alarms.js';
 import { ControlServer } from './control-server.js';
 import type { EngineSettings, FromEngine, ToEngine } from './engine-port.js';
+import { watchEquipment } from './equipment.js';
 import { heapLimits } from './heap.js';
 import { awaitGroup } from './group.js';
 import { Journal } from './journal.js';
@@ -66,6 +67,7 @@ export async function runDaemon(options: DaemonOptions): Promise<number> {
   );
   const runners = new Runners({
     runDir: options.runDir,
+    watchdog: ready.cluster.watchdog,
     take: (input) => engine.send({ ask: 'take', input }),
     tell: (entry) => tell(entry, journal, log),
     trouble: fileTrouble('keeper', 'no program can be started or halted'),
@@ -114,6 +116,7 @@ export async function runDaemon(options: DaemonOptions): Promise<number> {
   });
   const endGroup = shareWith(ready.cluster.group, server, alarms);
   const endWatch = watchKeyFile(ready.cluster.key, ready.keys, (found) => engine.send({ ask: 'keys', ...found }));
+  const endEquipment = watchEquipment(ready.cluster, ready.node, (input) => engine.send({ ask: 'take', input }));
   const stop = (how: 'stop' | 'restart') => (): void => {
     log.info({ how }, 'asked to end');
     const withinMs = Math.min(stopLatestMs(ready.cluster) + STOP_SLACK_MS, TIMER_MAX_MS);
@@ -150,6 +153,7 @@ export async function runDaemon(options: DaemonOptions): Promise<number> {
   process.off('SIGTERM', onStop).off('SIGINT', onStop).off('SIGHUP', onRestart);
   log.info({ code }, 'batond ends');
   endWatch();
+  endEquipment();
   endGroup();
   await server.close();
   rmSync(join(options.runDir, SOCKET_NAME), { force: true });

@@ -3,9 +3,9 @@
  * library, which would take more memory than everything else in this thread.
  */
 import type { ControlRequest } from '../client/protocol.js';
-import type { OperatorRequest } from '../request.js';
+import { REPORTED_STATES, type OperatorRequest } from '../request.js';
 
-type Kind = 'text' | 'switch' | 'duration' | 'count';
+type Kind = 'text' | 'switch' | 'duration' | 'count' | 'state';
 /** Field → its kind; one that ends with `?` may be left out. */
 type Shape = Readonly<Record<string, Kind>>;
 
@@ -13,20 +13,25 @@ const IS: Readonly<Record<Kind, { what: string; fits: (value: unknown) => boolea
   text: { what: 'a text', fits: (value) => typeof value === 'string' },
   switch: { what: 'true or false', fits: (value) => typeof value === 'boolean' },
   duration: { what: 'a number above 0', fits: (value) => typeof value === 'number' && value > 0 && value < Infinity },
+  state: { what: REPORTED_STATES.join(' or '), fits: (value) => REPORTED_STATES.some((one) => one === value) },
   count: { what: 'a whole number from 0', fits: (value) => Number.isSafeInteger(value) && (value as number) >= 0 },
 };
 
 const NODE: Shape = { node: 'text' };
+const LOCK: Shape = { owner: 'text', reason: 'text', 'forMs?': 'duration' };
 const PACKAGE: Shape = { package: 'text' };
 
 /** Each may be a dry run, too; `poll-now` changes nothing. */
 const ORDERS: Readonly<Record<OperatorRequest['ask'], Shape>> = {
   'link-switch': { net: 'text', 'to?': 'text' },
-  'link-lock': { nic: 'text', owner: 'text', reason: 'text', 'forMs?': 'duration' },
+  'link-lock': { nic: 'text', ...LOCK },
   'link-unlock': { nic: 'text' },
   'poll-now': { 'net?': 'text' },
   'cluster-run': { 'force?': 'switch' },
   'cluster-halt': {},
+  'cluster-keep': {},
+  'node-lock': { ...NODE, ...LOCK },
+  'node-unlock': NODE,
   'node-run': NODE,
   'node-halt': NODE,
   'node-remove': NODE,
@@ -39,6 +44,10 @@ const ORDERS: Readonly<Record<OperatorRequest['ask'], Shape>> = {
   'package-halt': PACKAGE,
   'package-enable': PACKAGE,
   'package-disable': PACKAGE,
+  'package-lock': { ...PACKAGE, ...LOCK },
+  'package-unlock': PACKAGE,
+  'package-clear': { ...PACKAGE, 'force?': 'switch' },
+  'agent-report': { ...PACKAGE, state: 'state', 'program?': 'text', 'text?': 'text' },
 };
 
 const QUESTIONS: Readonly<Record<ControlRequest['ask'], Shape>> = {

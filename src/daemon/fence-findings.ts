@@ -3,7 +3,8 @@ import type { AgentMetadata, AgentParameter } from '../../drivers/agent/metadata
 import type { Cluster, FenceAgent } from '../config/cluster.js';
 import { unknownWord } from '../config/problem.js';
 import type { AgentTraits } from '../input.js';
-import { agentName, agentsOf, canOpen, isSecret, reachOf, shutsBy } from '../membership/fence-agent.js';
+import { agentName, agentsOf, canOpen, reachOf, shutsBy } from '../membership/fence-agent.js';
+import { isSecret } from '../secret.js';
 
 export interface FenceFinding {
   agent: string;
@@ -159,7 +160,8 @@ function secrets(agent: FenceAgent): FenceFinding[] {
 export function reaches(cluster: Cluster): FenceFinding[] {
   return cluster.fenceAgents.flatMap((agent) => {
     const reach = reachOf(agent);
-    if (reach === 'node') return [];
+    // The gate does for addresses what such an agent does for disks.
+    if (reach === 'node' || (agent.cuts === 'storage' && cluster.fence === 'gate')) return [];
     const bare = agent.nodes.filter((node) => {
       const all = agentsOf(cluster, node);
       return !all.slice(all.indexOf(agent)).some((other) => reachOf(other) === 'node');

@@ -15,6 +15,7 @@ import { ClusterFileError, unknownWord } from '../config/problem.js';
 import { arbiterFindings } from './arbiter-readiness.js';
 import { makeFolder } from './folder.js';
 import { observeHost } from './host.js';
+import { readIfAny } from './host-files.js';
 import { hostFindings } from './host-findings.js';
 import type { NicFinding } from './nic-finding.js';
 import { openSecrets } from './secrets.js';
@@ -66,7 +67,7 @@ function readFiles(config: string): Pick<Ready, 'cluster' | 'file' | 'keys'> {
 }
 
 /** Which node of the file this host is: the one named, else the one called like the host (its first label will do). */
-export function selfOf(cluster: Cluster, named: string | undefined, host: string = hostname()): ClusterNode {
+export function selfOf(cluster: Cluster, named: string | undefined, host: string = ownName(cluster)): ClusterNode {
   const names = cluster.nodes.map(({ name }) => name);
   const wanted = named === undefined ? [host, host.split('.')[0] ?? host] : [named];
   const self = cluster.nodes.find(({ name }) => wanted.includes(name));
@@ -78,6 +79,14 @@ export function selfOf(cluster: Cluster, named: string | undefined, host: string
     // The host may get its name late in the boot.
     true,
   );
+}
+
+/** A package may have given the host another name. */
+function ownName({ packages }: Cluster): string {
+  const isLent = packages.some(({ resources }) =>
+    resources.some((it) => 'hostname' in it && it.hostname === hostname()),
+  );
+  return (isLent && readIfAny('/etc/hostname')?.trim()) || hostname();
 }
 
 /** Returns warnings. */

@@ -1,9 +1,9 @@
 /** Passwords in the cluster file: hides them in recordings, archives and answers, and warns if other users can read the file. */
 import { statSync } from 'node:fs';
 import type { Check, Cluster, FenceAgent, Package, Resource } from '../config/cluster.js';
-import { agentName, isSecret, secretsOf } from '../membership/fence-agent.js';
-
-const HIDDEN = '***';
+import { agentName, secretsOf } from '../membership/fence-agent.js';
+import { programsOf } from '../package/programs.js';
+import { HIDDEN, isSecret, secretValues } from '../secret.js';
 
 /** The machine decides the same with it: nothing that an agent is told decides anything. */
 export function withoutSecrets(cluster: Cluster): Cluster {
@@ -30,7 +30,10 @@ function withHiddenChecks(one: Package): Package {
 }
 
 function withHiddenWords(resource: Resource): Resource {
-  return 'commands' in resource ? { ...resource, commands: withHiddenCommands(resource.commands) } : resource;
+  if (resource.kind === 'address') return resource;
+  const { commands, ocf } = resource;
+  if (ocf) return { ...resource, ocf: { ...ocf, parameters: masked(ocf.parameters) } };
+  return { ...resource, commands: withHiddenCommands(commands) };
 }
 
 /** Each list among its values is a command. */
@@ -59,6 +62,8 @@ export interface SecretFinding {
 /** Is there a password in the file, and may everybody on this host read it? */
 export function openSecrets(path: string, cluster: Cluster): SecretFinding[] {
   const agents = cluster.fenceAgents.filter((agent) => secretsOf(agent).length > 0).map(agentName);
+  for (const { name, ocf } of cluster.packages.flatMap((one) => programsOf(one)))
+    if (secretValues(ocf?.parameters ?? {}).length > 0) agents.push(name);
   if (agents.length === 0 || ((statSync(path, { throwIfNoEntry: false })?.mode ?? 0) & 0o004) === 0) return [];
   const text = `every user of this host may read ${path}, and in it the password for ${[...new Set(agents)].join(', ')}`;
   return [{ severity: 'warning', text, fix: `do: chmod o= ${path}` }];

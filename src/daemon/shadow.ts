@@ -60,6 +60,8 @@ export function shadowed(now: Ms, actions: readonly Action[], answers: ShadowAns
       case 'run-program':
       case 'end-program':
       case 'forget-program':
+      case 'feed-watchdog':
+      case 'disarm-watchdog':
       case 'end-agent':
         return [];
       case 'change-host':

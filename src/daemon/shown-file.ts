@@ -36,6 +36,8 @@ function withHiddenWords(one: PackageOfFile): PackageOfFile {
     const resource = withHiddenCommands(written);
     for (const [kind, form] of Object.entries(resource))
       if (typeof form === 'object' && form !== null && !Array.isArray(form)) resource[kind] = withHiddenCommands(form);
+    const ocf = resource['ocf'] as AgentOfFile | undefined;
+    if (ocf?.parameters) ocf.parameters = masked(ocf.parameters);
     return resource;
   });
   return { ...one, ...(Array.isArray(one.checks) && { checks: one.checks.map(withHiddenCommands) }), resources };

@@ -160,6 +160,8 @@ const FAULTS = {
   'program-die': [node, pack, given('nth', counted('which program'))],
   /** SIGKILL to the process that runs the node's programs. */
   'keeper-kill': [node],
+  /** When the daemon next starts the keeper is dead and its records are gone; mounts and units stay. Simulator only. */
+  'keeper-forget': [node],
   /** Its cluster file is replaced by the later one; the daemon reads that when it next starts. */
   'new-file': [node],
   /** The key file of one node is copied to another. */
@@ -212,7 +214,7 @@ export function isDiskOnly(fault: ArbiterFault): fault is DiskOnlyFault {
 export type FenceFault = Extract<Fault, { fault: `fence-${string}` }>;
 
 /** Blows at the programs of packages. */
-export type ProgramFault = Extract<Fault, { fault: `program-${string}` | 'keeper-kill' }>;
+export type ProgramFault = Extract<Fault, { fault: `${'program' | 'keeper'}-${string}` }>;
 
 /** Blows at the serial line. */
 export type SerialFault = Extract<Fault, { fault: `serial-${string}` }>;

@@ -1,6 +1,6 @@
 /** Operator commands of a scenario's `do`, as the command line takes them, for a lab that has no command line. */
 import { parseArgs } from 'node:util';
-import type { ClusterRequest, OperatorRequest } from '../request.js';
+import { REPORTED_STATES, type LockWords, type OperatorRequest } from '../request.js';
 import { duration } from './scenario.js';
 
 const OPTIONS = {
@@ -9,16 +9,25 @@ const OPTIONS = {
   owner: { type: 'string' },
   reason: { type: 'string' },
   for: { type: 'string' },
+  program: { type: 'string' },
+  text: { type: 'string' },
   force: { type: 'boolean' },
+  'keep-packages': { type: 'boolean' },
   'dry-run': { type: 'boolean' },
 } as const;
 
+/** Where the request is called otherwise than its command. */
+const COMMANDS: Partial<Record<OperatorRequest['ask'], string>> = {
+  'poll-now': 'test',
+  'cluster-keep': 'cluster halt --keep-packages',
+};
+
 /** The command that asks for it. */
 export function commandOf(request: OperatorRequest): string {
-  const words = request.ask === 'poll-now' ? ['test'] : request.ask.split('-');
-  for (const key of ['node', 'package', 'nic'] as const)
+  const words = (COMMANDS[request.ask] ?? request.ask.replace('-', ' ')).split(' ');
+  for (const key of ['node', 'package', 'nic', 'state'] as const)
     if (key in request) words.push((request as unknown as Record<typeof key, string>)[key]);
-  for (const key of ['net', 'to', 'owner', 'reason'] as const) {
+  for (const key of ['net', 'to', 'owner', 'reason', 'program', 'text'] as const) {
     const value = (request as { [option in typeof key]?: string })[key];
     if (value !== undefined && value !== '') words.push(`--${key}`, value);
   }
@@ -51,6 +60,8 @@ function parse(command: readonly string[]): OperatorRequest {
       return { ask: 'poll-now', ...(values.net === undefined ? {} : { net: values.net }) };
     case 'link':
       return linkRequest(verb, names, values);
+    case 'agent':
+      return reportOf(names, values);
     case 'cluster':
     case 'node':
     case 'package':
@@ -61,7 +72,7 @@ function parse(command: readonly string[]): OperatorRequest {
       return { ask: 'surrender', ...toOf(values), ...dryRunOf(values) };
     default:
       throw new Error(
-        `"${command.join(' ')}" is no command of this lab; known: cluster, node, package, takeover, surrender, link, test`,
+        `"${command.join(' ')}" is no command of this lab; known: cluster, node, package, takeover, surrender, link, test, agent`,
       );
   }
 }
@@ -74,7 +85,7 @@ function toOf({ to }: Values): { to?: string } {
   return to === undefined ? {} : { to };
 }
 
-function clusterRequest(words: string, [name]: string[], values: Values): ClusterRequest {
+function clusterRequest(words: string, [name]: string[], values: Values): OperatorRequest {
   const dryRun = dryRunOf(values);
   const node = (): string => needed(name, `${words} needs a node`);
   const one = (): string => needed(name, `${words} needs a package`);
@@ -82,7 +93,17 @@ function clusterRequest(words: string, [name]: string[], values: Values): Cluste
     case 'cluster run':
       return { ask: 'cluster-run', ...(values.force === true ? { force: true } : {}), ...dryRun };
     case 'cluster halt':
-      return { ask: 'cluster-halt', ...dryRun };
+      return { ask: values['keep-packages'] ? 'cluster-keep' : 'cluster-halt', ...dryRun };
+    case 'node lock':
+      return { ask: 'node-lock', node: node(), ...lockOf(values) };
+    case 'node unlock':
+      return { ask: 'node-unlock', node: node(), ...dryRun };
+    case 'package lock':
+      return { ask: 'package-lock', package: one(), ...lockOf(values) };
+    case 'package unlock':
+      return { ask: 'package-unlock', package: one(), ...dryRun };
+    case 'package clear':
+      return { ask: 'package-clear', package: one(), ...(values.force && { force: true }), ...dryRun };
     case 'node run':
       return { ask: 'node-run', node: node(), ...dryRun };
     case 'node halt':
@@ -105,7 +126,7 @@ function clusterRequest(words: string, [name]: string[], values: Values): Cluste
       return { ask: 'package-move', package: one(), ...toOf(values), ...dryRun };
     default:
       throw new Error(
-        `"${words}" is no command; known: cluster run, halt; node run, halt, remove, fenced, unfence; package start, move, halt, enable, disable`,
+        `"${words}" is no command; known: cluster run, halt; node run, halt, remove, fenced, unfence, lock, unlock; package start, move, halt, enable, disable, lock, unlock, clear`,
       );
   }
 }
@@ -117,17 +138,24 @@ function linkRequest(verb: string | undefined, names: string[], values: Values):
       const net = needed(values.net, 'link switch needs --net');
       return { ask: 'link-switch', net, ...toOf(values), ...dryRun };
     }
-    case 'lock': {
-      const nic = needed(names.at(-1), 'link lock needs a NIC');
-      const forMs = values.for === undefined ? {} : { forMs: duration.parse(values.for) };
-      const owner = values.owner ?? 'drill';
-      return { ask: 'link-lock', nic, owner, reason: values.reason ?? '', ...forMs, ...dryRun };
-    }
+    case 'lock':
+      return { ask: 'link-lock', nic: needed(names.at(-1), 'link lock needs a NIC'), ...lockOf(values) };
     case 'unlock':
       return { ask: 'link-unlock', nic: needed(names.at(-1), 'link unlock needs a NIC'), ...dryRun };
     default:
       throw new Error(`"link ${verb ?? ''}" is no command; known: switch, lock, unlock`);
   }
+}
+
+function lockOf(values: Values): LockWords {
+  const forMs = values.for === undefined ? {} : { forMs: duration.parse(values.for) };
+  return { owner: values.owner ?? 'drill', reason: values.reason ?? '', ...forMs, ...dryRunOf(values) };
+}
+
+function reportOf([name, said]: string[], { program, text }: Values): OperatorRequest {
+  const state = REPORTED_STATES.find((one) => one === said);
+  if (state === undefined) throw new Error(`agent report needs a package, and one of ${REPORTED_STATES.join(', ')}`);
+  return { ask: 'agent-report', package: name!, state, ...(program && { program }), ...(text && { text }) };
 }
 
 function needed(value: string | undefined, text: string): string {

@@ -27,8 +27,8 @@ const client = z.strictObject({
 
 /** A device that shuts nodes from outside. Its command is `/lab/NAME` of that topology, for `fenceAgents`. */
 const fenceDevice = z.strictObject({
-  /** `ports`: it closes the node's ports at switches, and opens them again. */
-  shuts: z.enum(['power', 'ports']).default('ports'),
+  /** `ports`: it closes the node's ports at switches, and opens them again. `storage`: simulator only. */
+  shuts: z.enum(['power', 'ports', 'storage']).default('ports'),
   /** Of `ports`: at these switches only; none named: at all. */
   switches: z.array(name).default([]),
   /** From the command to its end. */

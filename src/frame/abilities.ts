@@ -5,19 +5,21 @@
 import { PART, type Part } from './part.js';
 
 const HANDS_OVER = 1;
+const OBEYS_LOCKS = 2;
 
 export interface Abilities {
   /** It obeys a document that prepares a move (rule C7). */
   handsOver: boolean;
+  /** It obeys locks of packages and nodes, and maintenance (rule K1). */
+  obeysLocks: boolean;
 }
 
-export const NO_ABILITIES: Abilities = { handsOver: false };
-const ALL: Abilities = { handsOver: true };
+export const NO_ABILITIES: Abilities = { handsOver: false, obeysLocks: false };
 
 /** Of this version. */
-export const ABILITIES: Part = { kind: PART.abilities, bytes: Uint8Array.of(HANDS_OVER) };
+export const ABILITIES: Part = { kind: PART.abilities, bytes: Uint8Array.of(HANDS_OVER | OBEYS_LOCKS) };
 
 export function abilitiesIn(parts: readonly Part[]): Abilities {
   const flags = parts.find(({ kind }) => kind === PART.abilities)?.bytes[0] ?? 0;
-  return (flags & HANDS_OVER) !== 0 ? ALL : NO_ABILITIES;
+  return { handsOver: (flags & HANDS_OVER) !== 0, obeysLocks: (flags & OBEYS_LOCKS) !== 0 };
 }

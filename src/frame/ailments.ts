@@ -6,24 +6,32 @@ import { PART, type Part } from './part.js';
 
 const CANNOT_STORE = 1;
 const LOSES_LEASE = 2;
+const OUTLASTS_LEASE = 4;
 
 export interface Ailments {
   /** Its disk takes no document: it can follow no order, and its lease ends with the next change. */
   cannotStore: boolean;
   /** Its lease ended again and again lately. */
   losesLease: boolean;
+  /** Since a maintenance its gate may stay open when its lease ends. */
+  outlastsLease?: true;
 }
 
 export const WELL: Ailments = { cannotStore: false, losesLease: false };
 
 /** None where nothing ails it. */
-export function encodeAilments({ cannotStore, losesLease }: Ailments): Part[] {
-  const flags = (cannotStore ? CANNOT_STORE : 0) | (losesLease ? LOSES_LEASE : 0);
+export function encodeAilments({ cannotStore, losesLease, outlastsLease }: Ailments): Part[] {
+  const flags =
+    (cannotStore ? CANNOT_STORE : 0) | (losesLease ? LOSES_LEASE : 0) | (outlastsLease ? OUTLASTS_LEASE : 0);
   return flags === 0 ? [] : [{ kind: PART.ailments, bytes: Uint8Array.of(flags) }];
 }
 
 export function ailmentsIn(parts: readonly Part[]): Ailments {
   const flags = parts.find(({ kind }) => kind === PART.ailments)?.bytes[0] ?? 0;
   if (flags === 0) return WELL;
-  return { cannotStore: (flags & CANNOT_STORE) !== 0, losesLease: (flags & LOSES_LEASE) !== 0 };
+  return {
+    cannotStore: (flags & CANNOT_STORE) !== 0,
+    losesLease: (flags & LOSES_LEASE) !== 0,
+    ...((flags & OUTLASTS_LEASE) !== 0 && { outlastsLease: true }),
+  };
 }

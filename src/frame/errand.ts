@@ -1,9 +1,6 @@
-/**
- * An operator's request on its way to the coordinator, and what came of it (parts `request` and `outcome`): JSON, all
- * characters above 0x7e escaped, so that a byte is a character.
- */
-import type { OperatorAnswer, ClusterRequest } from '../request.js';
-import { PART_MAX } from './part.js';
+/** An operator's request on its way to the coordinator, and what came of it (parts `request` and `outcome`), as JSON. */
+import type { OperatorAnswer, ClusterRequest, LockWords } from '../request.js';
+import { bytesOf, isRecord, valueOf } from './json-part.js';
 
 export interface Errand {
   /** Of the asking daemon's run: with its node and incarnation it names the request. */
@@ -69,24 +66,32 @@ export function requestOf(value: unknown): ClusterRequest | null {
   if (dry === null) return null;
   const to = value['to'] === undefined ? {} : typeof value['to'] === 'string' ? { to: value['to'] } : null;
   if (to === null) return null;
+  const lock = lockOf(value);
   switch (ask) {
     case 'cluster-run':
     case 'cluster-halt':
+    case 'cluster-keep':
       return { ask, ...dry };
     case 'node-run':
     case 'node-halt':
     case 'node-remove':
     case 'node-fenced':
     case 'node-unfence':
+    case 'node-unlock':
     case 'takeover':
       return typeof value['node'] === 'string' ? { ask, node: value['node'], ...dry } : null;
     case 'package-halt':
     case 'package-enable':
     case 'package-disable':
+    case 'package-unlock':
       return typeof value['package'] === 'string' ? { ask, package: value['package'], ...dry } : null;
     case 'package-start':
     case 'package-move':
       return typeof value['package'] === 'string' ? { ask, package: value['package'], ...to, ...dry } : null;
+    case 'package-lock':
+      return lock && typeof value['package'] === 'string' ? { ask, package: value['package'], ...lock, ...dry } : null;
+    case 'node-lock':
+      return lock && typeof value['node'] === 'string' ? { ask, node: value['node'], ...lock, ...dry } : null;
     case 'surrender':
       return { ask, ...to, ...dry };
     default:
@@ -94,26 +99,12 @@ export function requestOf(value: unknown): ClusterRequest | null {
   }
 }
 
-function isRecord(value: unknown): value is Record<string, unknown> {
-  return typeof value === 'object' && value !== null && !Array.isArray(value);
+function lockOf({ owner, reason, forMs }: Record<string, unknown>): LockWords | null {
+  if (typeof owner !== 'string' || typeof reason !== 'string') return null;
+  if (forMs === undefined) return { owner, reason };
+  return typeof forMs === 'number' && forMs > 0 ? { owner, reason, forMs } : null;
 }
 
 function isId(value: unknown): value is number {
   return typeof value === 'number' && Number.isSafeInteger(value) && value >= 0;
-}
-
-function bytesOf(value: unknown): Uint8Array | null {
-  const escape = (character: string): string => `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`;
-  const text = JSON.stringify(value).replace(/[\u007f-\uffff]/g, escape);
-  if (text.length > PART_MAX) return null;
-  return Uint8Array.from(text, (character) => character.charCodeAt(0));
-}
-
-function valueOf(bytes: Uint8Array): unknown {
-  if (bytes.length > PART_MAX || bytes.some((byte) => byte > 0x7e)) return undefined;
-  try {
-    return JSON.parse(String.fromCharCode(...bytes)) as unknown;
-  } catch {
-    return undefined;
-  }
 }

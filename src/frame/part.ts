@@ -27,6 +27,8 @@ export const PART = {
   /** Package: an operator's request on its way to the coordinator, and what came of it. */
   request: 32,
   outcome: 33,
+  /** Package: what the speaker's host has of all that one package needs. */
+  equipment: 34,
   /** Takeover: who has that address? and what the net said. */
   inquiry: 40,
   sighting: 41,

@@ -16,7 +16,8 @@ const STATES = ['halted', 'starting', 'running', 'halting', 'suspended'] as cons
 const HELD = 0x80;
 const FAILURES = { here: 0x40, everywhere: 0x20 } as const;
 const BUSY = 0x10;
-const STATE = 0x0f;
+const UNCLEAN = 0x08;
+const STATE = 0x07;
 const FIXED_LENGTH = 38;
 const EPOCH_LENGTH = 14;
 
@@ -28,6 +29,7 @@ export interface StandingJob {
   epoch: WireVersion | null;
   held: boolean;
   isBusy?: true;
+  isUnclean?: true;
   failure?: keyof typeof FAILURES;
 }
 
@@ -59,7 +61,10 @@ export function encodeStanding(standing: Standing, packages: readonly string[]):
     const job = standing.jobs[packages[i]!];
     const state = STATES.indexOf(job?.state ?? 'halted');
     const flags =
-      ((job?.held ?? true) ? HELD : 0) | (job?.isBusy ? BUSY : 0) | (job?.failure ? FAILURES[job.failure] : 0);
+      ((job?.held ?? true) ? HELD : 0) |
+      (job?.isBusy ? BUSY : 0) |
+      (job?.isUnclean ? UNCLEAN : 0) |
+      (job?.failure ? FAILURES[job.failure] : 0);
     at = putNumber(bytes, at, state | flags, 1);
     if (job?.epoch && (job.state !== 'halted' || job.failure)) epochs.push([i, job.epoch]);
   }
@@ -101,6 +106,7 @@ function jobsAt(bytes: Uint8Array, count: number, packages: readonly string[]): 
     if (state === undefined) return null;
     const job: StandingJob = { state, epoch: null, held: (byte & HELD) !== 0 };
     if (byte & BUSY) job.isBusy = true;
+    if (byte & UNCLEAN) job.isUnclean = true;
     if (byte & FAILURES.here) job.failure = 'here';
     if (byte & FAILURES.everywhere) job.failure = 'everywhere';
     jobs[packages[i]!] = job;

@@ -176,6 +176,8 @@ export function take(world: World, state: HealthState, now: Ms, input: Input, ou
     case 'agent-exited':
     case 'program-changed':
     case 'program-unsent':
+    case 'watchdog-changed':
+    case 'equipment-seen':
     case 'agents-described':
     case 'gate-written':
     case 'gate-lost':

@@ -9,6 +9,7 @@ import type { Timing } from '../config/cluster.js';
 import type { Ms } from '../input.js';
 import type { World } from '../world.js';
 import { compareVersions, type Document, type Version } from './document.js';
+import { watchdogOf } from './exclusive.js';
 import { leaseMs, surelyOverMs } from './span.js';
 
 /** T(L) of this node's file. */
@@ -27,14 +28,28 @@ export function underOwnFile(world: World, document: Document): Document {
   const ofNamed = <T>(all: Record<string, T>): Record<string, T> =>
     Object.fromEntries(Object.entries(all).filter(([name]) => named.has(name)));
   const orders = { ...document.orders, packages: ofNamed(document.orders.packages) };
+  delete orders.kept;
+  if (orders.locks) {
+    const keys = [
+      ...packages.map(({ name }) => `package ${name}`),
+      ...world.cluster.nodes.map(({ name }) => `node ${name}`),
+    ];
+    orders.locks = Object.fromEntries(Object.entries(orders.locks).filter(([key]) => keys.includes(key)));
+  }
   const placements = ofNamed(document.placements);
   // With its lease over, a node that may not run it any more is silent, but where nothing closes the gate: there it has to say so.
   if (fence !== 'none')
-    for (const { name, nodes } of packages) {
+    for (const { name, nodes, exclusive } of packages) {
       const placement = placements[name];
-      if (placement?.node != null && placement.state === 'run' && !nodes.includes(placement.node))
+      if (!exclusive && placement?.node != null && placement.state === 'run' && !nodes.includes(placement.node))
         placements[name] = { ...placement, node: null };
     }
+  // The holder may run under either file, so only a watchdog that both have counts, with the longer time-out.
+  for (const [name, { watchdogMs: before, ...placement }] of Object.entries(placements)) {
+    if (before === undefined) continue;
+    const { watchdogMs } = watchdogOf(world.cluster, name);
+    placements[name] = watchdogMs ? { ...placement, watchdogMs: Math.max(before, watchdogMs) } : placement;
+  }
   return { ...document, ...ownFile(world), placements, orders };
 }
 

@@ -9,8 +9,9 @@ import { BLANK, compareVersions, type Document, type Version } from './document.
 import { isSynced, mayLead } from './durable.js';
 import { mayGrant, noteGrant } from './fence.js';
 import { committedFor, followHandovers, withoutGivers } from './handover.js';
+import { nextKept, stillKept } from './maintenance.js';
 import { becomeFollower, followTerm, leaseBound, majorityLeaseEnd } from './post.js';
-import { changeableDocument, isFreeAt } from './proposal.js';
+import { changeableDocument, isFreeAt, noteLetGo } from './proposal.js';
 import { leaseMs, surelyOverMs } from './span.js';
 import { enclose, encloseAgain, lead } from './speech.js';
 import {
@@ -194,6 +195,8 @@ export function coordinate(context: Context, post: Coordinatorship): void {
   advance(context, post);
   followHandovers(context, post, (name, giver) => isFreeAt(context, post, name, giver, 'halt'));
   endHandovers(context, post);
+  noteLetGo(context, post);
+  followMaintenance(context, post);
   takeOwnFile(context, post);
   finishVoters(context, post);
   if (post.roundWanted) sendRound(context, post);
@@ -217,6 +220,7 @@ function takeOwnFile(context: Context, post: Coordinatorship): void {
   const { document } = state.record;
   if (document === null || isOfOwnFile(world, document) || now < post.oldLeasesEnd || !isSynced(state)) return;
   if (compareVersions(post.committed, document.version) !== 0) return;
+  if (stillKept(world, state, document).length > 0) return;
   putForward(context, post, underOwnFile(world, document), 'cluster-file');
 }
 
@@ -232,4 +236,11 @@ export function coordinatorMoments(context: Moment, post: Coordinatorship): Ms[]
   const isOwed = others(world).some((node) => owesAnswer(state, post, node));
   const beatAt = post.roundAt + world.cluster.timing.heartbeatMs;
   return [beatAt, isOwed ? post.repeatAt : FAR, resignsAt(context, post), post.oldLeasesEnd];
+}
+
+function followMaintenance(context: Context, post: Coordinatorship): void {
+  const { world, state } = context;
+  const document = state.record.document?.orders.kept ? changeableDocument(context) : null;
+  const orders = document && nextKept(world, state, document);
+  if (orders) putForward(context, post, { ...document, orders }, 'kept');
 }

@@ -27,6 +27,10 @@ export interface Placement {
   why?: string[];
   /** A prepared move (C7): who has served it so far, and in which epoch. Absent: nobody else can have it. */
   giver?: { node: string; epoch: Version };
+  /** Of a halted exclusive package: its node has said that all is gone, so nobody has to ask or shut that node again. */
+  isLetGo?: true;
+  /** It was placed under a cluster file by which it starts only beside a watchdog of this time-out. */
+  watchdogMs?: number;
 }
 
 /** Why a package was placed, or halted. */
@@ -49,6 +53,17 @@ export interface Orders {
   removedNodes: string[];
   /** Package → what was ordered. Absent: as the cluster file says. */
   packages: Record<string, PackageOrder>;
+  /** By `package db` or `node alpha`. Absent: none. */
+  locks?: Record<string, Lock>;
+  /** `baton cluster halt --keep-packages`. `nodes`: those whose gate may be open without a lease. */
+  kept?: { phase: 'beginning' | 'on' | 'ending'; nodes: string[] };
+}
+
+export interface Lock {
+  owner: string;
+  reason: string;
+  /** How long it lasts from the document of that version on; absent: until it is unlocked. */
+  left?: { ms: number; from: string };
 }
 
 export interface PackageOrder {
@@ -66,6 +81,8 @@ export interface FenceMark {
   state: 'due' | 'done';
   /** Which agent did it: index in the cluster file; absent: none yet, or an operator vouches. */
   by?: number;
+  /** How the node was kept from shared storage; an operator's word counts as `power`. Absent: it was not. */
+  cut?: 'power' | 'storage';
 }
 
 export interface Document {
@@ -140,12 +157,20 @@ function readVoters(value: unknown): Voter[] | null {
 
 function readPlacement(value: unknown): Placement | null {
   if (!isRecord(value)) return null;
-  const { node, state, why } = value;
+  const { node, state, why, isLetGo, watchdogMs } = value;
   const giver = value['giver'] === undefined ? undefined : readGiver(value['giver']);
   const epoch = readVersion(value['epoch']);
   if ((node !== null && !isText(node)) || epoch === null || (state !== 'run' && state !== 'halt')) return null;
   if (giver === null) return null;
-  return { node, epoch, state, ...(Array.isArray(why) && why.every(isText) && { why }), ...(giver && { giver }) };
+  return {
+    node,
+    epoch,
+    state,
+    ...(Array.isArray(why) && why.every(isText) && { why }),
+    ...(giver && { giver }),
+    ...(isSpan(watchdogMs) && { watchdogMs }),
+    ...(isLetGo === true && { isLetGo }),
+  };
 }
 
 function readGiver(value: unknown): Placement['giver'] | null {
@@ -181,9 +206,13 @@ function readFences(value: unknown): Record<string, FenceMark> | null {
   const fences: Record<string, FenceMark> = {};
   for (const [node, found] of Object.entries(value)) {
     if (!isRecord(found)) return null;
-    const { state, by } = found;
+    const { state, by, cut } = found;
     if ((state !== 'due' && state !== 'done') || (by !== undefined && !Number.isSafeInteger(by))) return null;
-    fences[node] = by === undefined ? { state } : { state, by: by as number };
+    fences[node] = {
+      state,
+      ...(by !== undefined && { by: by as number }),
+      ...((cut === 'power' || cut === 'storage') && { cut }),
+    };
   }
   return fences;
 }

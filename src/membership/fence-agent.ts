@@ -2,6 +2,7 @@
 import type { RunAgentWords } from '../action.js';
 import type { Cluster, FenceAgent } from '../config/cluster.js';
 import type { AgentTraits, Ms } from '../input.js';
+import { secretValues, secretWords } from '../secret.js';
 
 export type FenceAction = FenceAgent['action'] | 'on' | 'monitor';
 
@@ -9,12 +10,6 @@ export type FenceAction = FenceAgent['action'] | 'on' | 'monitor';
 const AGENTS = '/usr/sbin';
 /** What an agent says beyond that is of no use to anybody. */
 const OUTPUT_MAX = 2048;
-/** Names of parameters whose values nobody is to read: `hexadecimal_kg` is the key of a BMC. */
-const SECRET = /pass|secret|token|community|cookie|(?:api|access)[-_]?key|private|credential|_kg$/i;
-/** `https://user:password@host` */
-const IN_URL = /\/\/[^/@\s]*:([^/@\s]+)@/;
-/** Options of one letter before a password: those of ipmitool, sshpass, snmpset and curl. */
-const SHORT_SECRET = /^-[pPkcAXu]$/;
 
 /** Those that can shut that node, in the order of the file. */
 export function agentsOf({ fenceAgents }: Cluster, node: string): FenceAgent[] {
@@ -37,10 +32,16 @@ export function agentPath({ run }: FenceAgent): string {
  *   beside  something else was taken from the node, its disks or its virtual machines; it answers on
  *   gate    nothing was done: the agent looked around, and the next one may act, or may not
  */
-export function reachOf({ run }: FenceAgent): 'node' | 'beside' | 'gate' {
+export function reachOf({ run, cuts }: FenceAgent): 'node' | 'beside' | 'gate' {
+  if (cuts === 'storage') return 'beside';
   if (!('agent' in run)) return 'node';
   if (GATES.test(run.agent)) return 'gate';
   return BESIDE.has(run.agent) ? 'beside' : 'node';
+}
+
+/** How its success keeps the node from shared storage; undefined: it does not. */
+export function storageCutBy({ cuts }: FenceAgent): 'power' | 'storage' | undefined {
+  return cuts === 'ports' ? undefined : cuts;
 }
 
 /** They look whether others answer, by which nobody is shut. */
@@ -79,24 +80,7 @@ export function withinMsOf(
 
 /** What it is told and nobody else must be. */
 export function secretsOf({ run }: FenceAgent): string[] {
-  if (!('agent' in run)) return run.command.slice(1).flatMap(secretWords);
-  const hidden = Object.entries(run.parameters).filter(([name, value]) => isSecret(name, value));
-  return hidden.map(([, value]) => value).filter((value) => value !== '');
-}
-
-/** Of `--password=word`, `--password word`, `-P word` and an URL with one in it. */
-function secretWords(word: string, i: number, all: readonly string[]): string[] {
-  const [, name, value] = /^([\w-]+)[=:](.+)$/.exec(word) ?? [];
-  if (name !== undefined && isSecret(name)) return [value!];
-  const before = all[i - 1] ?? '';
-  const isText = !/^(?:-|\/|\w+:\/\/|\d+$)/.test(word);
-  if (isText && before.startsWith('-') && (isSecret(before) || SHORT_SECRET.test(before))) return [word];
-  return IN_URL.exec(word)?.slice(1) ?? [];
-}
-
-/** A file's name is no secret, whatever is in the file. */
-export function isSecret(parameter: string, value = ''): boolean {
-  return (SECRET.test(parameter) && !/[-_](?:script|file)$/.test(parameter)) || IN_URL.test(value);
+  return 'agent' in run ? secretValues(run.parameters) : run.command.slice(1).flatMap(secretWords);
 }
 
 export function parametersFor({ run }: FenceAgent, node: string): Record<string, string> {

@@ -1,9 +1,11 @@
 /** The course of one fencing or opening of a node: its agents in the order of the file, one at a time (rule C6c). */
 import type { Action } from '../action.js';
+import type { FenceAgent } from '../config/cluster.js';
 import { journal, lastLine, outcomeText, record } from '../journal.js';
 import type { AgentOutcome, Ms } from '../input.js';
 import type { World } from '../world.js';
-import { agentName, canOpen, reachOf, runOf, shutsBy } from './fence-agent.js';
+import { holdsStorage, storageAgents } from './exclusive.js';
+import { agentName, canOpen, reachOf, runOf, shutsBy, storageCutBy } from './fence-agent.js';
 import type { Fence } from './fence-state.js';
 import type { Coordinatorship, MembershipState } from './state.js';
 
@@ -81,6 +83,7 @@ export function run({ world, state, now, out }: Case, node: string, fence: Fence
   fence.run = id;
   fence.begunAt = now;
   fence.changedAt = now;
+  if (fence.isGranted) delete fence.cut;
   fence.isGranted = false;
   const action = shutsBy(agent, traits);
   if (fence.does === 'fence') fence.action = action;
@@ -104,17 +107,24 @@ export function ended(one: Case, node: string, fence: Fence, outcome: AgentOutco
   fence.changedAt = now;
   if (!isDone) fence.text = `${agentName(agent)} ${outcomeText(outcome)}${lastLine(output)}`;
   const reach = fence.does === 'fence' ? reachOf(agent) : 'node';
-  if (isDone && reach !== 'node') {
-    fence.text = `${agentName(agent)} succeeded, which shuts nobody`;
+  const hasShut = isDone && fence.does === 'fence';
+  const cut = storageCutBy(agent);
+  if (hasShut && cut) fence.cut ??= cut;
+  const lack = hasShut ? lackAfter(one, node, fence, agent) : null;
+  if (lack !== null) {
+    fence.text = `${agentName(agent)} succeeded, which ${lack}`;
     tell(one, node, fence, 'went-on', `${node}: ${fence.text}: the next agent's turn`, evidence);
-  } else if (isDone && fence.does === 'fence') {
+  } else if (hasShut) {
     fence.phase = 'done';
     fence.by = index;
     return tell(one, node, fence, 'done', `${node} is shut by ${agentName(agent)}`, evidence);
   }
   if (!isDone) tell(one, node, fence, 'failed', `${node}: ${fence.text}`, evidence);
-  // Opening: each agent has its turn, and the one that shut the node must succeed.
-  const isFatal = fence.does === 'fence' || index === fence.by;
+  // Opening: each agent has its turn, and those that shut the node or cut its storage must succeed.
+  const isFatal =
+    fence.does === 'fence' ||
+    index === fence.by ||
+    (cut === 'storage' && one.state.record.document?.fences?.[node]?.cut === cut);
   if (!isDone && fence.does === 'unfence' && isFatal) return rest(fence, now);
   fence.at = isDone || reach !== 'gate' ? fence.at + 1 : pastGated(world, fence);
   fence.phase = 'waiting';
@@ -123,6 +133,14 @@ export function ended(one: Case, node: string, fence: Fence, outcome: AgentOutco
   if (fence.does === 'fence') return rest(fence, now);
   fence.phase = 'done';
   tell(one, node, fence, 'done', `${node} is open again`, evidence);
+}
+
+/** Why the success of that agent does not end the fencing; null: it does. */
+function lackAfter({ world, state }: Case, node: string, fence: Fence, agent: FenceAgent): string | null {
+  if (agent.cuts === 'storage') return fence.at === fence.agents.length - 1 ? null : 'leaves it on the net';
+  if (reachOf(agent) !== 'node') return 'shuts nobody';
+  const awaitsCut = fence.cut === undefined && holdsStorage(world, state, node);
+  return awaitsCut && storageAgents(world.cluster, node).length > 0 ? 'leaves it its storage' : null;
 }
 
 /** What a gate does not let through is the next agent that does something. */

@@ -29,6 +29,8 @@ export interface Fence {
   by: number | null;
   /** How that agent was told to. */
   action?: FenceAgent['action'];
+  /** As in `FenceMark`; an agent may have done that before the last one succeeds. */
+  cut?: 'power' | 'storage';
   /** A lease was granted to the node after that: C6c holds no more. */
   isGranted: boolean;
 }

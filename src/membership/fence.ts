@@ -49,18 +49,19 @@ export function noteGrant({ fencing }: MembershipState, node: string): void {
   if (fence?.does === 'fence') fence.isGranted = true;
 }
 
-/** C6c: shut with success, begun after the last grant, and none since. */
+/** C6c: shut with success, begun after the last grant, and none since. A node that has lost only its disks still answers. */
 export function isFenced({ world, state, now }: Moment, post: Coordinatorship, node: string): boolean {
   const fence = state.fencing.nodes[node];
   if (fence?.does !== 'fence' || fence.phase !== 'done' || fence.isGranted) return false;
+  if (fence.by !== null && world.cluster.fenceAgents[fence.by]?.cuts === 'storage') return false;
   // One that is off can take no lease from an older coordinator; one that was rebooted could, until that has no majority any more.
   const isOff = fence.by === null || (fence.action ?? world.cluster.fenceAgents[fence.by]?.action) !== 'reboot';
   return isOff || now >= post.oldLeasesEnd;
 }
 
-/** R2: is the gate enough to keep that package from doing harm on a node without a lease? With quorum none each node leases to itself. */
-function isGated({ cluster }: World, { kind }: MembershipState, { exclusive }: Package): boolean {
-  return kind === 'voting' && cluster.fence === 'gate' && exclusive !== true;
+/** Does the gate silence the addresses of a node without a lease? With quorum none each node leases to itself. */
+function isGated({ cluster }: World, { kind }: MembershipState): boolean {
+  return kind === 'voting' && cluster.fence === 'gate';
 }
 
 /** A MAC in two places confuses switches though no address answers: the gate does not hold it back. */
@@ -70,18 +71,18 @@ function hasMac({ resources }: Package): boolean {
 
 /** Packages that do not leave a lost node before it is shut, where there are agents for it. */
 export function needsFence(world: World, state: MembershipState, candidate: Package): boolean {
-  return hasMac(candidate) || !isGated(world, state, candidate);
+  return hasMac(candidate) || !isGated(world, state);
 }
 
-/** Must that package wait until the node is shut? Where the gate protects it, one round of failures is enough. */
+/** Must the addresses of that package wait until the node is shut? Where the gate protects them, one round of agents is enough. */
 export function waitsForFence(world: World, state: MembershipState, name: string, node: string): boolean {
   const candidate = world.cluster.packages.find((one) => one.name === name);
-  // R1: neither a goodbye nor the end of a lease says anything of a disk.
-  if (candidate?.exclusive === true) return true;
   if (candidate === undefined || state.peers[node]?.health === 'left') return false;
   if (agentsOf(world.cluster, node).length === 0 || !needsFence(world, state, candidate)) return false;
   const fence = state.fencing.nodes[node];
-  return !(isGated(world, state, candidate) && fence?.does === 'fence' && fence.failures > 0);
+  const hadRound =
+    fence?.does === 'fence' && (fence.failures > 0 || (fence.phase === 'done' && fence.cut === 'storage'));
+  return !(isGated(world, state) && hadRound);
 }
 
 /** For the status: what the coordinator does, else what the document says. */
@@ -158,12 +159,15 @@ function marks({ world, state }: Moment, { fences: present, placements, orders }
   const removed = orders.removedNodes.filter((name) => Object.values(placements).every(({ node }) => node !== name));
   const marked: Record<string, FenceMark> = { ...present };
   // A former coordinator had begun; nobody shuts the one that coordinates, nor what was taken out of the cluster.
-  for (const node of [self.name, ...removed]) if (marked[node]?.state === 'due') delete marked[node];
+  for (const node of [self.name, ...removed])
+    if (marked[node]?.state === 'due' && !marked[node].cut) delete marked[node];
   for (const [node, fence] of Object.entries(fencing.nodes)) {
     if (fence.does === 'fence') {
       if (!wasTried(fence)) continue;
       const by = fence.by === null ? {} : { by: fence.by };
-      marked[node] = fence.phase === 'done' ? { state: 'done', ...by } : { state: 'due' };
+      // Power may have come back by hand; disks stay cut until the node is opened.
+      const cut = present?.[node]?.cut === 'storage' ? 'storage' : fence.cut;
+      marked[node] = { ...(fence.phase === 'done' ? { state: 'done', ...by } : { state: 'due' }), ...(cut && { cut }) };
     } else if (isOpen(fence)) delete marked[node];
   }
   return Object.keys(marked).length > 0 ? marked : undefined;

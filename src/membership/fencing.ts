@@ -8,10 +8,12 @@
 import type { Input, Ms } from '../input.js';
 import { clearAlarm, raiseAlarm } from './alarm.js';
 import { putForward } from './commit.js';
+import { exclusivePackages, holdsStorage, vouchText } from './exclusive.js';
 import { agentsOf, canOpen } from './fence-agent.js';
 import { begin, ended, indexesOf, overdueAt, placedOn, run, tell, type Case } from './fence-course.js';
 import { bootsUntil, heardBeforeUntil, needsFence, turnMs, waitsForFence, wasTried, withMarks } from './fence.js';
 import type { Fence } from './fence-state.js';
+import { isFrozen } from './maintenance.js';
 import { majorityLeaseEnd } from './post.js';
 import { changeableDocument, silentAt } from './proposal.js';
 import {
@@ -42,6 +44,8 @@ export function fence(context: Context, judges: boolean): void {
   fencing.dueSince = null;
   const one: Case = { world, state, post, now, out };
   for (const node of others(world)) attend(one, node, judges);
+  // A node without its disks can be elected.
+  if (record.document?.fences?.[world.self.name]?.cut === 'storage') attend(one, world.self.name, judges);
   const document = changeableDocument(context);
   if (document !== null && now >= markAt(one)) {
     const marked = withMarks(context, document);
@@ -111,9 +115,11 @@ function isNew({ state, now }: Case, node: string, known: Fence | undefined): bo
   return now >= bootsUntil(state, node, known);
 }
 
-/** C6b's word of lost: silent for nodeTimeout, or to a new coordinator since its election. */
+/** C6b's word of lost: silent for nodeTimeout, or to a new coordinator since its election. A goodbye with storage in use counts, too. */
 function isSilent({ world, state, post, now }: Case, node: string): boolean {
-  return state.peers[node]?.health !== 'left' && now >= silentAt(world, state, post, node);
+  if (node === world.self.name) return false;
+  const hasLeft = state.peers[node]?.health === 'left' && !holdsStorage(world, state, node);
+  return !hasLeft && now >= silentAt(world, state, post, node);
 }
 
 function isToBeFenced(one: Case, node: string): boolean {
@@ -121,6 +127,7 @@ function isToBeFenced(one: Case, node: string): boolean {
   if (agentsOf(world.cluster, node).length === 0 || !isSilent(one, node)) return false;
   if (now >= majorityLeaseEnd(world, state, post)) return false;
   if (isGone(one, node) || hasOtherFile(one, node)) return false;
+  if (state.record.document !== null && isFrozen(state.record.document.orders)) return false;
   const placed = placedOn(one, node);
   const isDue = state.record.document?.fences?.[node]?.state === 'due';
   const health = state.peers[node]?.health ?? 'unheard';
@@ -128,7 +135,8 @@ function isToBeFenced(one: Case, node: string): boolean {
   // A suspect is lost to a new coordinator alone, which it never answered (C6b).
   const isThere = health === 'alive' || (health === 'suspect' && post.answered[node] !== undefined);
   // One that beats but does not answer, or was never heard, is shut only where nothing else lets its packages go.
-  if (isThere || (health === 'unheard' && !isDue)) return placed.some((each) => needsFence(world, state, each));
+  if (isThere || (health === 'unheard' && !isDue))
+    return holdsStorage(world, state, node) || placed.some((each) => needsFence(world, state, each));
   return placed.length > 0 || state.kind === 'solo' || isDue;
 }
 
@@ -152,7 +160,9 @@ function isGone(one: Case, node: string): boolean {
 }
 
 /** One that made itself coordinator has waited for its turn already. */
-function turnAt({ world, state, now }: Case, node: string): Ms {
+function turnAt({ world, state, post, now }: Case, node: string): Ms {
+  // A node that is rebooted sooner could get a lease from the former coordinator, and mount again.
+  if (holdsStorage(world, state, node)) return Math.max(now, post.oldLeasesEnd);
   const context = turnMs(world, state, node);
   const silentSince = (state.peers[node]?.heardAt ?? now) + world.cluster.timing.nodeTimeoutMs;
   return context === 0 ? now : Math.max(now, silentSince + context);
@@ -161,7 +171,8 @@ function turnAt({ world, state, now }: Case, node: string): Ms {
 /** It is heard again, answers, and has let go of all that is not placed on it. */
 function isBack(one: Case, node: string): boolean {
   const { world, state, now } = one;
-  const { health, standing } = state.peers[node] ?? {};
+  const { health, standing } =
+    node === world.self.name ? { health: 'alive', standing: world } : (state.peers[node] ?? {});
   const fence = state.fencing.nodes[node];
   if (fence !== undefined && now < heardBeforeUntil(world, fence)) return false;
   if (health !== 'alive' || !standing || isSilent(one, node)) return false;
@@ -206,10 +217,11 @@ function reviewAlarms({ world, state, now, out }: Case): void {
   const shut = failing('fence').map(([node, { text }]) => {
     const placements = state.record.document?.placements ?? {};
     const waiting = packageNames(world).filter(
-      (name) => placements[name]?.node === node && waitsForFence(world, state, name, node),
+      (name) =>
+        placements[name]?.node === node &&
+        (exclusivePackages(world.cluster).has(name) || waitsForFence(world, state, name, node)),
     );
-    const hint = `only if ${node} is surely off: baton node fenced ${node}`;
-    return `${node} is not shut: ${text}${waiting.length > 0 ? `; ${waiting.join(', ')} waits; ${hint}` : ''}`;
+    return `${node} is not shut: ${text}${waiting.length > 0 ? `; ${waiting.join(', ')} waits; ${vouchText(node)}` : ''}`;
   });
   if (shut.length > 0) raiseAlarm(state, 'fencing-failed', shut.join('; '), now, out);
   else clearAlarm(state, 'fencing-failed', now, out);
@@ -256,8 +268,17 @@ export function vouch({ world, state, now, out }: Context, node: string): string
   begin(one, node, 'fence', 'operator', now + 1);
   const fence = state.fencing.nodes[node]!;
   fence.phase = 'done';
+  if (exclusivePackages(world.cluster).size > 0) fence.cut = 'power';
   tell(one, node, fence, 'done', `${node} is off, as an operator says`, {});
   return null;
+}
+
+/** Of a node that was cut from the storage. One that is off has none. */
+function mayHaveOldMounts(one: Case, node: string): boolean {
+  const mark = one.state.record.document?.fences?.[node];
+  if (mark?.cut !== 'storage' || isBack(one, node)) return false;
+  const wasTurnedOff = mark.by === undefined || one.world.cluster.fenceAgents[mark.by]?.cuts === 'power';
+  return !(mark.state === 'done' && wasTurnedOff && isSilent(one, node));
 }
 
 /** An operator wants it open again, heard or not. A text says why not. */
@@ -267,6 +288,9 @@ export function open({ world, state, now, out }: Context, node: string): string 
   if (indexesOf(world, state, node, 'unfence', true).length === 0)
     return `no fence agent of ${node} can open it from here`;
   if (state.fencing.nodes[node]?.phase === 'running') return `an agent is at work on ${node}; try again in a moment`;
-  begin({ world, state, post, now, out }, node, 'unfence', 'operator', now);
+  const one: Case = { world, state, post, now, out };
+  if (mayHaveOldMounts(one, node))
+    return `${node} may still have its old mounts, so it stays cut from the storage; reboot it first`;
+  begin(one, node, 'unfence', 'operator', now);
   return null;
 }

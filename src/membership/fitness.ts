@@ -7,6 +7,7 @@ import type { Ailments } from '../frame/ailments.js';
 import type { Ms } from '../input.js';
 import type { World } from '../world.js';
 import { clearAlarm, raiseAlarm } from './alarm.js';
+import { outlastsLease } from './maintenance.js';
 import type { MembershipState, Context, Moment } from './state.js';
 
 /** Once may be an election, twice a bad moment. */
@@ -36,7 +37,8 @@ function cannotStore({ cluster }: World, { alarms, storing, now }: MembershipSta
 }
 
 export function ailmentsOf(world: World, state: MembershipState): Ailments {
-  return { cannotStore: cannotStore(world, state), losesLease: losesLease(world, state) };
+  const ailments = { cannotStore: cannotStore(world, state), losesLease: losesLease(world, state) };
+  return outlastsLease(world, state) ? { ...ailments, outlastsLease: true } : ailments;
 }
 
 export function reviewFitness({ world, state, now, out }: Context): void {

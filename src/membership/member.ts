@@ -29,6 +29,7 @@ import { coordinate, coordinatorMoments, hearAnswer } from './coordinator.js';
 import { BLANK, type Document, type Version } from './document.js';
 import { persisted, restore, retry } from './durable.js';
 import { farewell, hearAsk, hearReply, standIfDue, tally } from './election.js';
+import { exclusivePackages } from './exclusive.js';
 import { noFencing } from './fence-state.js';
 import { agentExited, awaitsJudgement, fence, fencingMoments, open, vouch } from './fencing.js';
 import { fitnessMoments } from './fitness.js';
@@ -45,7 +46,7 @@ import { arePeersKnown, hearWords, refreshPeers, speakWords } from './words.js';
 
 export type { MembershipState } from './state.js';
 export { isIndispensable } from './account.js';
-export { fenceAwaited, mayBeShared, view } from './node-view.js';
+export { fenceAwaited, mayBeShared, olderNodes, view } from './node-view.js';
 export type { NodeView } from './node-view.js';
 export type { DocumentChange } from './proposal.js';
 export { reasonsOf } from './reasons.js';
@@ -251,7 +252,9 @@ function settle(context: Context, health: HealthState, input: Input): void {
   answer(context);
   const speaks = state.outbox.length > 0;
   // The coordinator must not hear that a package is gone from here before it hears that no other node is to start it.
-  if (speaks && hasFailure(context.world)) speakWords(context, health);
+  // Nor may the beat that says so still call an exclusive package held (X2).
+  if (speaks && (hasFailure(context.world) || exclusivePackages(context.world.cluster).size > 0))
+    speakWords(context, health);
   flush(context, health);
   speakWords(context, health);
   report(context);

@@ -6,9 +6,11 @@ import type { HealthState } from '../health/state.js';
 import type { Ms } from '../input.js';
 import type { PeerHealth } from '../status.js';
 import type { World } from '../world.js';
+import { awaitedText, exclusivePackages, vouchText } from './exclusive.js';
 import { isFenced, mayGrant, waitsForFence } from './fence.js';
 import { agentName, agentsOf } from './fence-agent.js';
 import { ailmentsOf } from './fitness.js';
+import { mayOutlastLease } from './maintenance.js';
 import { hasCommitted, isFree, silentAt } from './proposal.js';
 import { others, type MembershipState } from './state.js';
 
@@ -60,13 +62,23 @@ export function view(world: World, state: MembershipState, _health: HealthState,
   return { health: isOff ? 'lost' : health, incarnation, leaving, isBeingShut, ...said, ...known, jobs };
 }
 
+/** The nodes that were heard with a version of baton that knows neither locks nor maintenance. */
+export function olderNodes(world: World, { peers }: MembershipState): string[] {
+  return others(world).filter((node) => peers[node]?.standing && !peers[node].abilities.obeysLocks);
+}
+
 /** For which node that is not shut yet that package waits, in words; null: for none. */
 export function fenceAwaited(world: World, state: MembershipState, now: Ms, name: string): string | null {
-  const node = state.record.document?.placements[name]?.node ?? null;
+  const placement = state.record.document?.placements[name];
+  const node = placement?.node ?? null;
   const context = { world, state, now };
   if (node === null || node === world.self.name || isFree(context, name)) return null;
   const health = state.peers[node]?.health;
-  if (health === 'alive' || !waitsForFence(world, state, name, node)) return null;
+  if (health === 'alive' || placement!.isLetGo) return null;
+  if (mayOutlastLease(state, node))
+    return `${node} may serve it without a lease since the maintenance; ${vouchText(node)}`;
+  if (exclusivePackages(world.cluster).has(name)) return awaitedText(world, placement!, node);
+  if (!waitsForFence(world, state, name, node)) return null;
   if (health === 'unheard' && state.kind === 'solo')
     return `${node} was not heard since this node started; if it is surely off: baton node fenced ${node}`;
   return `it waits until ${node} is shut by ${agentsOf(world.cluster, node).map(agentName).join(' or ')}`;

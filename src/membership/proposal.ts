@@ -7,8 +7,10 @@ import { leaseBound, majorityLeaseEnd } from './post.js';
 import { putForward } from './commit.js';
 import { compareVersions, type Document, type Orders, type Placement, type Reason, type Version } from './document.js';
 import { isSynced } from './durable.js';
+import { exclusivePackages, isCutOff, otherUser, resetAt, watchdogOf } from './exclusive.js';
 import { isFenced, waitsForFence, withMarks } from './fence.js';
 import { giveUp, mayHaveStarted, takenBack } from './handover.js';
+import { mayOutlastLease } from './maintenance.js';
 import { withReasons } from './reasons.js';
 import {
   drop,
@@ -46,7 +48,8 @@ export function isFree(context: Moment, name: string): boolean {
   const { post, record } = context.state;
   if (post.role !== 'coordinator' || record.document === null) return false;
   const placement = record.document.placements[name];
-  if (!placement || placement.node === null) return true;
+  if (otherUser(context.world, context.state, name) !== null) return false;
+  if (!placement || placement.node === null || placement.isLetGo) return true;
   const { node, state: ordered, giver } = placement;
   if (giver !== undefined && !isFreeAt(context, post, name, giver.node, 'halt')) return false;
   return !mayHaveStarted(post, record.document, name) || isFreeAt(context, post, name, node, ordered);
@@ -61,14 +64,40 @@ export function isFreeAt(
   ordered: Placement['state'],
 ): boolean {
   const { world, state } = context;
-  if (node === world.self.name) return ordered === 'halt' && isSynced(state) && world.jobs[name]?.held === false;
-  if ((ordered === 'halt' && hasLetGo(post, node, name)) || isFenced(context, post, node)) return true;
+  if (ordered === 'halt' && hasLetGo(context, post, node, name)) return true;
+  if (node === world.self.name || mayUseStorage(context, post, node, name)) return false;
+  if (isFenced(context, post, node)) return true;
+  if (mayOutlastLease(state, node)) return false;
   return !waitsForFence(world, state, name, node) && isOver(context, post, node);
 }
 
-/** C6a: its newest answer shows the committed order on its disk, and the addresses gone. */
-function hasLetGo(post: Coordinatorship, node: string, name: string): boolean {
+/** C6a: its newest answer shows the committed order on its disk, and all of the package gone. */
+function hasLetGo({ world, state }: Moment, post: Coordinatorship, node: string, name: string): boolean {
+  if (node === world.self.name) return isSynced(state) && world.jobs[name]?.held === false;
   return hasCommitted(post, node) && !post.answered[node]!.held.includes(name);
+}
+
+/** X1: of a node that has not let go. */
+function mayUseStorage({ world, state, now }: Moment, post: Coordinatorship, node: string, name: string): boolean {
+  if (!exclusivePackages(world.cluster).has(name) || isCutOff(state, node)) return false;
+  // A daemon that stops in maintenance disarms its watchdog.
+  if (mayOutlastLease(state, node)) return true;
+  return now < resetAt(world, state.record.document!.placements[name]!, leaseBound(post, node));
+}
+
+/** X3: writes into the document which exclusive packages were let go, for that node may be off when they are wanted again. */
+export function noteLetGo(context: Context, post: Coordinatorship): void {
+  const exclusive = exclusivePackages(context.world.cluster);
+  const document = exclusive.size === 0 ? null : changeableDocument(context);
+  if (document === null) return;
+  const gone = Object.entries(document.placements).filter(
+    ([name, { node, state, isLetGo }]) =>
+      exclusive.has(name) && node !== null && state === 'halt' && !isLetGo && hasLetGo(context, post, node, name),
+  );
+  if (gone.length === 0) return;
+  const placements = { ...document.placements };
+  for (const [name, placement] of gone) placements[name] = { ...placement, isLetGo: true };
+  putForward(context, post, { ...document, placements }, 'halt');
 }
 
 /** Has that node said that what is committed is on its disk? */
@@ -101,6 +130,10 @@ export function freeAt({ world, state, now }: Moment): Ms {
     .flatMap(({ node, giver }) => [node, giver?.node ?? null])
     .filter((node) => node !== null && node !== world.self.name)
     .map((node) => Math.max(leaseBound(post, node!), silentAt(world, state, post, node!)));
+  for (const name of exclusivePackages(world.cluster).keys()) {
+    const placement = record.document.placements[name];
+    if (placement?.node != null) moments.push(resetAt(world, placement, leaseBound(post, placement.node)));
+  }
   return soonest(now, moments);
 }
 
@@ -132,6 +165,12 @@ export function proposeChange(
   return putForward(context, state.post, content, cause);
 }
 
+/** What may still run from the placement before has the watchdog of that one, or none. */
+function watchdogFor(context: Moment, name: string, present: Placement | undefined): Pick<Placement, 'watchdogMs'> {
+  if (isFree(context, name)) return watchdogOf(context.world.cluster, name);
+  return present?.watchdogMs === undefined ? {} : { watchdogMs: present.watchdogMs };
+}
+
 /** Null: not allowed. */
 function replaced(
   context: Moment,
@@ -148,7 +187,8 @@ function replaced(
   if (present?.node === node && present.state === ordered) return present;
   // C7: the halt keeps the epoch, so that the holder knows what it is to let go of.
   if (present !== undefined && present.node === node && ordered === 'halt') return { ...present, state: 'halt' };
-  if (present?.node === node || isFree(context, name)) return { node, epoch, state: ordered };
+  if (present?.node === node || isFree(context, name))
+    return { node, epoch, state: ordered, ...watchdogFor(context, name, present) };
   if (present?.node == null || ordered === 'halt') return null;
   if (giver?.node === present.node && present.state === 'run' && present.giver === undefined)
     return { node, epoch, state: ordered, giver: { node: present.node, epoch: present.epoch } };

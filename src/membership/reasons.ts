@@ -78,7 +78,8 @@ function without(placements: Document['placements'], isLeftOut: (name: string) =
   );
 }
 
-/** What stores a document in a fixed place was made for so much. */
+/** What stores a document in a fixed place was made for so much, with a reserve in which locks have their room. */
 function fits(cluster: Cluster, document: Document): boolean {
-  return JSON.stringify(document).length <= roomFor(cluster);
+  const orders = { ...document.orders, locks: undefined };
+  return JSON.stringify({ ...document, orders }).length <= roomFor(cluster);
 }

@@ -24,11 +24,11 @@ export function speakWords(context: Moment, health: HealthState): void {
   const { storageId, term } = state.durable;
   const role = mayLead(context) ? state.post.role : 'follower';
   const version = versionOf(state.durable);
-  const { cannotStore, losesLease } = ailments;
-  const facts: Facts = [storageId, term, role, version, state.leaving, cannotStore, losesLease];
+  const { cannotStore, losesLease, outlastsLease = false } = ailments;
+  const facts: Facts = [storageId, term, role, version, state.leaving, cannotStore, losesLease, outlastsLease];
   for (const name in world.jobs) {
-    const { state: as, epoch, held, isBusy = false, failure = null } = world.jobs[name]!;
-    facts.push(name, as, epoch, held, isBusy, failure);
+    const { state: as, epoch, held, isBusy = false, isUnclean = false, failure = null } = world.jobs[name]!;
+    facts.push(name, as, epoch, held, isBusy, isUnclean, failure);
   }
   if (isSame(facts, state.words)) return;
   state.words = facts;

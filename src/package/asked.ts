@@ -8,6 +8,7 @@ import { livesApart } from '../health/stranger.js';
 import type { Ms } from '../input.js';
 import * as membership from '../membership/member.js';
 import type { OperatorAnswer, ClusterRequest, OperatorRequest } from '../request.js';
+import { withSteps } from './dry-run.js';
 import { openTask, taskKey, taskMs, tellOutcome } from './task.js';
 import type { Asked, Context as Context } from './state.js';
 
@@ -25,6 +26,8 @@ export function clusterRequestOf(request: OperatorRequest): ClusterRequest | nul
     case 'link-lock':
     case 'link-unlock':
     case 'poll-now':
+    case 'package-clear':
+    case 'agent-report':
       return null;
     default:
       return request;
@@ -83,11 +86,15 @@ function placesOf({ membership: met }: Context, request: ClusterRequest): Record
 }
 
 /** What is wrong with it whoever is coordinator; null: nothing. */
-function refusal({ world, state }: Context, request: ClusterRequest): string | null {
+function refusal({ world, state, membership: met }: Context, request: ClusterRequest): string | null {
   const packages = world.cluster.packages.map(({ name }) => name);
   const nodes = world.cluster.nodes.map(({ name }) => name);
   if (packages.length === 0) return 'the cluster file has no packages, so there is nothing to steer';
   if (state.asked.length >= ASKED_MAX) return 'too many requests wait for an answer; try again in a moment';
+  const older = /lock$|keep$/.test(request.ask) ? membership.olderNodes(world, met) : [];
+  if (older.length > 0) return `${older.join(', ')} has a version of baton that does not obey that; upgrade it first`;
+  if (request.ask === 'cluster-keep' && (world.cluster.fence !== 'gate' || world.cluster.quorum === 'none'))
+    return '--keep-packages needs fence: gate, and a quorum';
   const unknown = (what: string, name: string | undefined, names: string[]): string | null =>
     name === undefined || names.includes(name) ? null : `there is no ${what} ${name}; there is ${names.join(', ')}`;
   const name = 'package' in request ? request.package : undefined;
@@ -153,7 +160,7 @@ function takeOutcome(context: Context, bytes: Uint8Array): void {
 
 function answer(context: Context, asked: Asked, said: OperatorAnswer): void {
   context.state.asked = context.state.asked.filter((one) => one !== asked);
-  reply(context, asked.id, said);
+  reply(context, asked.id, withSteps(context.world.cluster, said));
 }
 
 /** Sends what is due, answers what is done here, gives up what took too long. */

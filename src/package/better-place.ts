@@ -35,8 +35,10 @@ export function wayOut(one: Case, node: string): Verdict | null {
   const way = yields[name];
   if (way?.from === node) {
     if (!picture.lasts(`in the way of ${way.for}`, GIVES_WAY_TIMEOUTS * picture.nodeTimeoutMs)) return null;
+    const why = [`${way.for} can run on ${node} without it only`];
+    if (way.to === null) return { to: 'rest', cause: 'gives-way', why };
     if (group.groupHindrance(picture, orders, placements, candidate, way.to) !== null) return null;
-    return { to: 'node', node: way.to, cause: 'gives-way', why: [`${way.for} can run on ${node} without it only`] };
+    return { to: 'node', node: way.to, cause: 'gives-way', why };
   }
   const members = group.groupOf(picture.packages, candidate).map((member) => member.name);
   const isHelped = Object.values(yields).some((other) => members.includes(other.for));

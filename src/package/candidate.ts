@@ -4,6 +4,7 @@ import { computedOnce } from '../computed-once.js';
 import type { Orders, Placement } from '../membership/document.js';
 import { checkFailure } from './checked.js';
 import { barredText, isBarred } from './failed-programs.js';
+import { lockText } from './locks.js';
 import type { Picture } from './state.js';
 
 export type Placements = Record<string, Placed>;
@@ -71,6 +72,8 @@ export function hindrance(
   const unable = inability(picture, node);
   if (unable !== null) return unable;
   if (there.health !== 'alive') return `${node} is ${there.health}`;
+  const barrier = lockText(orders, `node ${node}`) ?? storageHindrance(picture, candidate, node);
+  if (barrier !== null) return barrier;
   if (there.isBehind) return `${node} has not stored the last order yet`;
   // An operator may send it there from a place that is no better.
   if (!there.keepsLease && (!byOperator || isServedSteadily(picture, candidate)))
@@ -87,6 +90,13 @@ export function hindrance(
   if (!byOperator && (picture.memory.failed[`${candidate.name}@${node}`] ?? 0) > picture.now)
     return `${candidate.name} did not start on ${node}`;
   return obstruction(picture, placements, candidate, node);
+}
+
+/** X2: why an exclusive package must not start on that node now; null: it may, once its holder has let go. */
+export function storageHindrance({ otherUsers, document }: Picture, one: Package, node: string): string | null {
+  if (!one.exclusive) return null;
+  const isCut = document.fences?.[node]?.cut === 'storage';
+  return otherUsers?.[one.name] ?? (isCut ? `${node} is cut from the storage` : null);
 }
 
 /** Placed there, still served or halting there, or on its way there. */

@@ -47,6 +47,8 @@ function isOnItsWay(context: Context, name: string): boolean {
   if (document === null || candidate === undefined || membership.coordinator(met) === null) return false;
   const { orders, placements } = document;
   const node = placements[name]?.node ?? null;
+  if (world.jobs[name]?.isUnclean) return false;
+  if (candidate.exclusive && node === world.self.name && !isLetGo(context, name)) return true;
   if (node !== null && node !== world.self.name) {
     const there = membership.view(world, met, context.health, now, node);
     if (world.jobs[name]?.held === true) return true;
@@ -60,4 +62,11 @@ function isOnItsWay(context: Context, name: string): boolean {
   const others = candidate.nodes.filter((other) => other !== world.self.name);
   const picture = gather(context, document, { since: {}, dueAt: Infinity });
   return choose(picture, orders, placements, candidate, others).node !== null;
+}
+
+/** X3: a coordinator waits until the others have that, too. */
+function isLetGo({ world, membership: met, now }: Context, name: string): boolean {
+  const isCoordinator = membership.coordinator(met) === world.self.name;
+  const document = isCoordinator ? membership.changeable(world, met, now) : membership.document(met);
+  return document?.placements[name]?.isLetGo === true;
 }

@@ -1,5 +1,6 @@
 /** What follows for the cluster when a node says that the programs of a package have failed there (rule R6). */
 import { compareVersions, showVersion, type Orders } from '../membership/document.js';
+import { uncleanText } from '../membership/exclusive.js';
 import type { Job } from '../world.js';
 import type { Picture } from './state.js';
 
@@ -52,4 +53,11 @@ export function isDisabledByFailure(
 ): boolean {
   const { enabled, failedIn } = orders.packages[name] ?? {};
   return enabled === false && placements[name] !== undefined && failedIn === showVersion(placements[name].epoch);
+}
+
+/** In words; null: its node is not heard, or does not say so. */
+export function uncleanWherePlaced({ document, nodes }: Known, name: string): string | null {
+  const node = document.placements[name]?.node ?? '';
+  const { health, jobs } = nodes[node] ?? {};
+  return (health === 'alive' || health === 'suspect') && jobs![name]?.isUnclean ? uncleanText(name, node) : null;
 }

@@ -12,7 +12,8 @@ import type { Picture } from './state.js';
 /** Who goes from where to where, so that which other can run there. */
 export interface Yield {
   from: string;
-  to: string;
+  /** Null: nowhere, it is halted. */
+  to: string | null;
   for: string;
 }
 
@@ -163,10 +164,11 @@ function wayAt(picture: Picture, orders: Orders, one: Package, node: string): Re
     const group = groupOf(picture.packages, rival);
     if (group.includes(one) || isTied(picture, orders, rival)) return null;
     const roots = group.filter(({ dependsOn }) => dependsOn.length === 0);
-    const to = roots[0]!.nodes.find(
-      (other) => other !== node && groupHindrance(picture, orders, trial, roots[0]!, other) === null,
-    );
-    if (to === undefined) return null;
+    const to =
+      roots[0]!.nodes.find(
+        (other) => other !== node && groupHindrance(picture, orders, trial, roots[0]!, other) === null,
+      ) ?? null;
+    if (to === null && !group.every(({ givesWay, priority }) => givesWay && priority < one.priority)) return null;
     for (const { name } of group)
       if (trial[name]?.node === node || rival.name === name) trial[name] = { node: to, state: 'run' };
     for (const { name } of roots) way[name] = { from: node, to, for: one.name };

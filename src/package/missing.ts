@@ -6,12 +6,21 @@ import type { Picture, Task } from './state.js';
 /** What is not yet as the request wants it; empty: it is done. */
 export function missing(picture: Picture, task: Pick<Task, 'request' | 'targets' | 'awaits'>): string[] {
   const { request, targets, awaits } = task;
+  const { kept } = picture.document.orders;
   switch (request.ask) {
     case 'cluster-halt':
       return picture.packages.flatMap(({ name }) => held(picture, name, Object.keys(picture.nodes)));
+    case 'cluster-keep':
+      if (kept?.phase !== 'on') return ['the maintenance has not begun'];
+      return kept.nodes.flatMap((node) => (picture.nodes[node]!.hasStored ? [] : `${node} has not stored the order`));
     case 'cluster-run':
-    case 'node-run':
+      return [...(kept?.nodes ?? []).map((node) => `${node} is in maintenance`), ...starting(picture, awaits)];
     case 'node-fenced':
+      // The end of a maintenance goes by the mark.
+      if (kept && picture.document.fences?.[request.node]?.state !== 'done')
+        return [`${request.node} is not marked yet`];
+      return starting(picture, awaits);
+    case 'node-run':
     case 'package-enable':
       return starting(picture, awaits);
     case 'node-halt':
@@ -27,6 +36,10 @@ export function missing(picture: Picture, task: Pick<Task, 'request' | 'targets'
     case 'node-unfence':
       return picture.document.fences?.[request.node] === undefined ? [] : [`${request.node} is not open again yet`];
     case 'package-disable':
+    case 'package-lock':
+    case 'package-unlock':
+    case 'node-lock':
+    case 'node-unlock':
       return [];
     case 'package-halt':
       return held(picture, request.package, Object.keys(picture.nodes));

@@ -4,34 +4,27 @@ import { compareVersions, type Orders, type PackageOrder } from '../membership/d
 import { placedOn, type Placements } from './candidate.js';
 import { choose } from './choice.js';
 import { goesByItself, inOrder, loss, wayFor } from './group.js';
+import { keep, lock, stillnessRefusal, unlock } from './holding-still.js';
 import { decide } from './placement.js';
-import type { Picture, Task } from './state.js';
-
-/** As in `Task`. */
-export interface Plan {
-  orders: Orders;
-  targets: Task['targets'];
-  /** Absent: none. */
-  awaits?: Task['awaits'];
-  /** What is done, for `--dry-run`. */
-  text: string;
-  /** What the membership is to do as it begins. */
-  fence?: { does: 'vouch' | 'open'; node: string };
-}
-
-export type Planned = { plan: Plan } | { refused: string } | { done: string };
+import type { Picture, Planned, Task } from './state.js';
 
 /** What comes of the request now. */
 export function planOf(picture: Picture, task: Pick<Task, 'node' | 'request' | 'at'>): Planned {
   const { request } = task;
   const { orders } = picture.document;
   const none = { orders, targets: {} };
+  const refused = stillnessRefusal(picture, task);
+  if (refused !== null) return { refused };
   switch (request.ask) {
     case 'cluster-run':
       return {
         plan: {
           ...none,
-          orders: { ...orders, clusterHalted: false },
+          orders: {
+            ...orders,
+            clusterHalted: false,
+            ...(orders.kept && { kept: { ...orders.kept, phase: 'ending' } }),
+          },
           awaits: picture.packages.map(({ name }) => name),
           text: 'the cluster runs',
         },
@@ -40,6 +33,16 @@ export function planOf(picture: Picture, task: Pick<Task, 'node' | 'request' | '
       return {
         plan: { ...none, orders: { ...orders, clusterHalted: true }, text: `halted: ${halting(picture)}` },
       };
+    case 'cluster-keep':
+      return keep(picture);
+    case 'package-lock':
+      return lock(picture, `package ${request.package}`, request);
+    case 'node-lock':
+      return lock(picture, `node ${request.node}`, request);
+    case 'package-unlock':
+      return unlock(picture, `package ${request.package}`);
+    case 'node-unlock':
+      return unlock(picture, `node ${request.node}`);
     case 'node-run':
       return runNode(picture, request.node);
     case 'node-halt':
@@ -147,7 +150,9 @@ function vouchFor(picture: Picture, node: string): Planned {
   const { orders, fences } = picture.document;
   const { health } = picture.nodes[node]!;
   if (isThere(picture, node)) return { refused: `${node} is ${health}: it is not off` };
-  if (fences?.[node]?.state === 'done') return { done: `${node} is shut already` };
+  // Closed ports are not enough for storage, and neither is what a former coordinator was told.
+  const mayMatter = orders.kept !== undefined || picture.packages.some(({ exclusive }) => exclusive);
+  if (fences?.[node]?.state === 'done' && !mayMatter) return { done: `${node} is shut already` };
   const awaits = placedOn(picture.document.placements, node);
   const text = `${node} is off: its packages need not wait for it (${awaits.join(', ') || 'none'})`;
   return { plan: { orders, targets: {}, awaits, text, fence: { does: 'vouch', node } } };
@@ -231,7 +236,9 @@ function start(picture: Picture, name: string, to: string | undefined): Planned 
   if (chosen.node === null) {
     const way = to === undefined ? wayFor(picture, next, candidate) : null;
     if (way === null) return { refused: `no node can start ${name}: ${chosen.why.join(', ')}` };
-    const gone = Object.entries(way).map(([other, one]) => `${other} has gone from ${one.from} to ${one.to}`);
+    const gone = Object.entries(way).map(([other, one]) =>
+      one.to === null ? `${other} is halted` : `${other} has gone from ${one.from} to ${one.to}`,
+    );
     return { plan: { orders: next, targets: {}, text: `${name} starts once ${gone.join(', ')}` } };
   }
   return {

@@ -17,6 +17,8 @@ import type { Alarm, Decision, NodeStatus, PackageStatus } from '../status.js';
 import type { World } from '../world.js';
 import { ask, askedDeadline, clusterRequestOf, isCoordinator, pursue, takeErrands } from './asked.js';
 import { depart, leave } from './departure.js';
+import { takeEquipment } from './equipment.js';
+import { locksStatus, withLocksAged } from './locks.js';
 import { gather, type Holding } from './picture.js';
 import { decide } from './placement.js';
 import { observe, packageStatus, reviewAlarms, rolesOf } from './report.js';
@@ -31,6 +33,7 @@ export interface PackagesReport {
   packages: PackageStatus[];
   roles: NodeStatus['roles'];
   halted: string[];
+  ordered?: Pick<NodeStatus, 'locks' | 'maintenance'>;
   alarms: Alarm[];
   decisions: Decision[];
   dropped: Record<string, number>;
@@ -77,6 +80,7 @@ export function take(
     if (input.how === 'stop') leave(context);
   }
   if (world.cluster.packages.length === 0) return;
+  takeEquipment(context, input);
   if (rests(context, looked)) return;
   takeErrands(context);
   if (mayRest(context, input)) return;
@@ -117,6 +121,8 @@ function look(context: Context, holding: Holding): void {
   if (document?.digest !== context.world.cluster.digest) return void (state.since = {});
   const picture = steered?.picture ?? gather(context, document, holding);
   observe(context, picture);
+  // Every node counts the time of locks, for its status and for the day that it coordinates.
+  if (steered === null) withLocksAged(picture, document.orders);
   reviewAlarms(context, picture, steered?.decided ?? decide(picture, picture.document.orders));
   state.since = holding.since;
 }
@@ -153,7 +159,19 @@ export function status(
   const halted = names.filter(
     (name) => orders.clusterHalted || orders.haltedNodes.includes(name) || orders.removedNodes.includes(name),
   );
-  return { packages: packageStatus(context, picture), roles: rolesOf(picture), halted, alarms, decisions, dropped };
+  const ordered = {
+    ...(orders.locks && { locks: locksStatus(context, orders) }),
+    ...(orders.kept && { maintenance: true }),
+  };
+  return {
+    packages: packageStatus(context, picture),
+    roles: rolesOf(picture),
+    halted,
+    ordered,
+    alarms,
+    decisions,
+    dropped,
+  };
 }
 
 /** After `stop-asked`: nothing is held here any more, or nobody can receive it, or it took too long. True where there are no packages. */

@@ -4,6 +4,7 @@ import * as health from '../health/monitor.js';
 import { computedOnce } from '../computed-once.js';
 import type { Ms } from '../input.js';
 import type { Document } from '../membership/document.js';
+import { exclusivePackages, otherUser } from '../membership/exclusive.js';
 import * as membership from '../membership/member.js';
 import { netsOf } from './candidate.js';
 import type { NodePicture, Picture, Context } from './state.js';
@@ -43,6 +44,9 @@ export function gather(context: Context, document: Document, holding: Holding): 
     givers: Object.fromEntries(packages.map(({ name }) => [name, membership.giverOf(context.membership, name)])),
     awaited: Object.fromEntries(
       packages.map(({ name }) => [name, membership.fenceAwaited(world, context.membership, now, name)]),
+    ),
+    otherUsers: Object.fromEntries(
+      [...exclusivePackages(cluster).keys()].map((name) => [name, otherUser(world, context.membership, name)]),
     ),
     memory: state,
     lasts,

@@ -10,6 +10,7 @@
 import type { PlacementAlarm } from '../cause.js';
 import type { Package } from '../config/cluster.js';
 import type { Orders } from '../membership/document.js';
+import { isFrozen } from '../membership/maintenance.js';
 import {
   hindrance,
   inability,
@@ -18,6 +19,7 @@ import {
   netsWithout,
   obstruction,
   occupies,
+  storageHindrance,
   type Placements,
 } from './candidate.js';
 import { checkFailure, passesSince } from './checked.js';
@@ -28,9 +30,11 @@ import {
   failureWherePlaced,
   isDisabledByFailure,
   mustBeDisabled,
+  uncleanWherePlaced,
 } from './failed-programs.js';
 import * as group from './group.js';
 import { goHome, goTogether, wayOut } from './better-place.js';
+import { lockText } from './locks.js';
 import { programsMs } from './programs.js';
 import type { Picture } from './state.js';
 import {
@@ -89,9 +93,12 @@ function isOnItsWay(
 function judge(asked: Omit<Case, 'allowed'>, verdicts: Record<string, Verdict>): Verdict {
   const { picture, orders, placements, candidate } = asked;
   const { name } = candidate;
+  if (isFrozen(orders)) return { to: 'as-is', cause: 'kept', why: ['the cluster is in maintenance'] };
   if (orders.clusterHalted) return { to: 'rest', cause: 'cluster-halted', why: ['the cluster is halted'] };
   if (orders.packages[name]?.halted === true)
     return { to: 'rest', cause: 'package-halted', why: ['an operator halted it'] };
+  const unclean = uncleanWherePlaced(picture, name);
+  if (unclean !== null) return { to: 'rest', cause: 'unclean', why: [unclean] };
   if (mustBeDisabled(picture, name)) return { to: 'rest', cause: 'program-failed', why: [disabledText(picture, name)] };
   const bound = boundTo(picture, placements, verdicts, candidate);
   if (bound !== null && bound.node === null) return { to: 'rest', cause: 'depends-on', why: [bound.why] };
@@ -190,15 +197,26 @@ function judgePlaced(one: Case, node: string): Verdict {
     if (!picture.lasts(`net-down ${name}@${node}`, picture.netDownMs)) return stay;
     return leave(one, node, 'net-down', [`${node} has its net ${down.join(', ')} down`]);
   }
+  const locked = placements[name]!.state === 'run' ? lockAround(one, node) : null;
+  if (locked !== null) return { ...stay, cause: 'locked', why: [locked] };
   const failing = checkFailure(picture, candidate, node);
   if (failing !== null) return leaveFailing(one, node, failing);
   const together = goTogether(one, node) ?? leaveFragments(one, node);
   if (together !== null) return together;
   if (placements[name]!.state === 'run') return wayOut(one, node) ?? goHome(one, node) ?? stay;
   if (!isEnabled(one)) return { to: 'rest', cause: 'disabled', why: ['it is disabled'] };
-  const taken = obstruction(picture, placements, candidate, node);
+  const taken = obstruction(picture, placements, candidate, node) ?? storageHindrance(picture, candidate, node);
   if (taken !== null) return leave(one, node, 'gives-way', [taken]);
   return wayOut(one, node) ?? goHome(one, node) ?? stay;
+}
+
+/** A lock of its node, of itself, or of a package that has to go along with it. */
+function lockAround({ picture, orders, candidate }: Case, node: string): string | null {
+  if (orders.locks === undefined) return null;
+  const ofGroup = group
+    .groupOf(picture.packages, candidate)
+    .flatMap(({ name }) => lockText(orders, `package ${name}`) ?? []);
+  return ofGroup[0] ?? lockText(orders, `node ${node}`);
 }
 
 /** How long a node may take to start a package of addresses. */
@@ -261,7 +279,8 @@ const NO_BETTER_HERE: readonly Cause[] = ['not-started', 'loses-lease', 'check-f
 /** It should not stay where it is: to another node if one can receive it and it may go by itself. */
 function leave(one: Case, node: string, cause: Cause, why: string[]): Verdict {
   const { picture, orders, placements, candidate, allowed } = one;
-  const must = CANNOT_STAY.includes(cause);
+  // X3: storage is given back while its node can still say so.
+  const must = CANNOT_STAY.includes(cause) || (cause === 'node-leaving' && candidate.exclusive === true);
   const stayOr = (more: string[], alarm?: PlacementAlarm): Verdict => ({
     ...(must ? { to: 'rest' } : back(one, node, cause)),
     cause,
@@ -329,7 +348,8 @@ function nextOf(
   const { node, state } = placements[name] ?? { node: null, state: 'halt' };
   const goes = verdict.to === 'node' ? verdict.node : null;
   if (node === null) return goes === null ? null : { node: goes, state: 'run' };
-  if (goes === node) return state === 'run' ? null : { node, state: 'run' };
+  if (goes === node)
+    return state === 'run' || storageHindrance(picture, candidate, node) !== null ? null : { node, state: 'run' };
   // From a move that has not come to its node yet, the way elsewhere is the way back.
   const back = picture.givers[name] ?? null;
   if (back !== null && picture.nodes[back]?.health === 'alive') return { node: back, state: 'run' };

@@ -5,6 +5,8 @@ import type { Ms } from '../input.js';
 
 /** A start that is under way, the halt, the end of what the halt left, and the start on the next node: each has the time-out. */
 const STEPS_OF_A_MOVE = 4;
+/** And a look after the halt; with `forceHalt` the end of its users, a second halt, and a second look. */
+const STEPS_IF_EXCLUSIVE = 8;
 
 export function isProgram(resource: Resource): resource is Program {
   return 'commands' in resource;
@@ -22,7 +24,8 @@ export const packagesWithPrograms = computedOnce(({ packages }: Cluster): readon
 
 /** What its programs add to a move at most. */
 export function programsMs(one: Package): Ms {
-  return programsOf(one).reduce((sum, { timeoutMs }) => sum + STEPS_OF_A_MOVE * timeoutMs, 0);
+  const steps = one.exclusive ? STEPS_IF_EXCLUSIVE : STEPS_OF_A_MOVE;
+  return programsOf(one).reduce((sum, { timeoutMs }) => sum + steps * timeoutMs, 0);
 }
 
 /** The same for all packages, which go one after the other where they depend on each other. */

@@ -7,8 +7,10 @@ import type { NodeStatus, PackageStatus } from '../status.js';
 import type { Job } from '../world.js';
 import { placedOn } from './candidate.js';
 import { checksStatus } from './checked.js';
-import { failureWherePlaced, isBarred, isDisabledByFailure } from './failed-programs.js';
-import { programsMs } from './programs.js';
+import { unreadiness } from './equipment.js';
+import { failureWherePlaced, isBarred, isDisabledByFailure, uncleanWherePlaced } from './failed-programs.js';
+import { lockText } from './locks.js';
+import { packagesWithPrograms, programsMs } from './programs.js';
 import { secondPlaces } from './second-place.js';
 import type { Decided } from './placement.js';
 import type { Picture, Seen, Context } from './state.js';
@@ -30,6 +32,7 @@ export function seenOf({ nodes, document }: Picture, name: string): Omit<Seen, '
     nodes[giver.node]!.jobs[name]?.state === 'running'
   )
     return { state: 'running', node: giver.node, epoch: showVersion(giver.epoch) };
+  if (uncleanWherePlaced({ nodes, document }, name) !== null) return { state: 'unclean', node, epoch };
   if (isDisabledByFailure({ document }, name)) return { state: 'failed', node, epoch };
   const there = node === null ? undefined : nodes[node];
   const answers = there?.health === 'alive' || there?.health === 'suspect';
@@ -73,7 +76,7 @@ interface DueAlarm {
 /** Raises those that are new, clears those that are over. */
 export function reviewAlarms(context: Context, picture: Picture, decided: Decided): void {
   const keys = new Set<string>();
-  for (const { what, package: name, text } of dueAlarms(picture, decided)) {
+  for (const { what, package: name, text } of [...dueAlarms(picture, decided), ...unreadyAlarms(context, picture)]) {
     const key = `${what} ${name}`;
     keys.add(key);
     raise(context, key, what, text, { package: name });
@@ -88,7 +91,13 @@ function dueAlarms(picture: Picture, { verdicts }: Decided): DueAlarm[] {
   return picture.packages.flatMap((one): DueAlarm[] => {
     const { name, enabled } = one;
     const verdict = verdicts[name];
-    if (verdict === undefined || orders.clusterHalted || orders.packages[name]?.halted === true) return [];
+    if (
+      verdict === undefined ||
+      verdict.cause === 'kept' ||
+      orders.clusterHalted ||
+      orders.packages[name]?.halted === true
+    )
+      return [];
     const due: DueAlarm[] = [];
     const { why, alarm } = verdict;
     const node = picture.document.placements[name]?.node ?? null;
@@ -96,7 +105,7 @@ function dueAlarms(picture: Picture, { verdicts }: Decided): DueAlarm[] {
       due.push({ what: alarm, package: name, text: `${name} stays on ${node}: ${why.join(', ')}` });
     const isEnabled = orders.packages[name]?.enabled ?? enabled;
     const { state } = seenOf(picture, name);
-    const isBusy = state !== 'halted' && picture.nodes[node ?? '']?.jobs[name]?.isBusy === true;
+    const isBusy = state !== 'halted' && state !== 'unclean' && picture.nodes[node ?? '']?.jobs[name]?.isBusy === true;
     const isDown = state !== 'running' && (!isBusy || picture.lasts(`busy ${name}`, programsMs(one)));
     if ((isEnabled || state === 'failed') && isDown && picture.lasts(`down ${name}`, 2 * picture.nodeTimeoutMs)) {
       const awaited = picture.awaited?.[name] ?? null;
@@ -105,6 +114,14 @@ function dueAlarms(picture: Picture, { verdicts }: Decided): DueAlarm[] {
       due.push({ what: 'package-down', package: name, text: `${name} is down: ${reason}` });
     }
     return due;
+  });
+}
+
+function unreadyAlarms(context: Context, picture: Picture): DueAlarm[] {
+  return packagesWithPrograms(context.world.cluster).flatMap((one): DueAlarm[] => {
+    const lacks = Object.values(unreadiness(context, picture, one) ?? {}).flatMap((texts) => texts ?? []);
+    const text = `not every node is ready for ${one.name}: ${lacks.join('; ')}`;
+    return lacks.length === 0 ? [] : [{ what: 'adoptive-not-ready', package: one.name, text }];
   });
 }
 
@@ -129,6 +146,7 @@ export function packageStatus(context: Context, picture: Picture): PackageStatus
     const { name, enabled, resources } = one;
     const checks = checksStatus(picture, one);
     const { state, node, epoch } = seenOf(picture, name);
+    const lacks = unreadiness(context, picture, one);
     const barred = one.nodes.filter((other) => isBarred(picture, name, other));
     const addresses = resources.flatMap((it) => (it.kind === 'address' ? [it.address.address] : []));
     return {
@@ -138,11 +156,12 @@ export function packageStatus(context: Context, picture: Picture): PackageStatus
       node,
       epoch,
       enabled: orders.packages[name]?.enabled ?? enabled,
-      locked: false,
+      locked: lockText(orders, `package ${name}`) !== null,
       addresses,
       ...(elsewhere[name] !== undefined && { ready: elsewhere[name] }),
       ...(checks !== undefined && { checks }),
       ...(barred.length > 0 && { barred }),
+      ...(lacks && { lacks }),
       reasons: membership.reasonsOf(picture.document, name),
     };
   });

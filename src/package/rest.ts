@@ -55,8 +55,8 @@ export function restFrom(context: Context): Rest | null {
 
 function noteJobs(facts: Facts, jobs: membership.NodeView['jobs']): void {
   for (const name in jobs) {
-    const { state, epoch, held, isBusy = false, failure = null } = jobs[name]!;
-    facts.push(name, state, epoch, held, isBusy, failure);
+    const { state, epoch, held, isBusy = false, isUnclean = false, failure = null } = jobs[name]!;
+    facts.push(name, state, epoch, held, isBusy, isUnclean, failure);
   }
 }
 

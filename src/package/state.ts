@@ -4,8 +4,8 @@ import type { Package } from '../config/cluster.js';
 import type { Facts } from '../equality.js';
 import type { CheckVerdict } from '../health/monitor.js';
 import type { HealthState } from '../health/state.js';
-import type { Ms } from '../input.js';
-import type { Document } from '../membership/document.js';
+import type { Equipment, Ms } from '../input.js';
+import type { Document, Orders } from '../membership/document.js';
 import type { MembershipState, NodeView } from '../membership/member.js';
 import type { Alarm, Decision, PackageStatus } from '../status.js';
 import type { OperatorAnswer, ClusterRequest } from '../request.js';
@@ -43,6 +43,20 @@ export interface Task {
   answeredAt: Ms;
 }
 
+/** As in `Task`. */
+export interface Plan {
+  orders: Orders;
+  targets: Task['targets'];
+  /** Absent: none. */
+  awaits?: Task['awaits'];
+  /** What is done, for `--dry-run`. */
+  text: string;
+  /** What the membership is to do as it begins. */
+  fence?: { does: 'vouch' | 'open'; node: string };
+}
+
+export type Planned = { plan: Plan } | { refused: string } | { done: string };
+
 export interface PackagesState {
   startedAt: Ms;
   dropped: Record<string, number>;
@@ -61,6 +75,8 @@ export interface PackagesState {
   seen: Record<string, Seen>;
   /** The orderly stop, with the packages that were here then; `mayGo`: nothing more is to be waited for. */
   leaving: { since: Ms; packages: string[]; mayGo: boolean } | null;
+  /** Package → node → what that host has of all that the package needs; and when this node tells its own again. */
+  equipment?: { of: Record<string, Record<string, Equipment>>; sayAt: Ms };
   alarms: Record<string, Alarm>;
   decisions: Decision[];
   /** A node that does not coordinate looks once a heartbeat: for alarms, that is soon enough. */
@@ -118,6 +134,8 @@ export interface Picture {
   givers: Record<string, string | null>;
   /** Package → the node that is to be shut first, in words; null: none. */
   awaited?: Record<string, string | null>;
+  /** Exclusive package → which node may have it though it is not placed there, in words; null: none. */
+  otherUsers?: Record<string, string | null>;
   memory: Pick<PackagesState, 'wishes' | 'moves' | 'failed'>;
   /** Holds the condition, which is so now, for that long without a break? */
   lasts: (condition: string, forMs: Ms) => boolean;

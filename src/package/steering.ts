@@ -5,6 +5,7 @@ import { showVersion, type Orders } from '../membership/document.js';
 import * as membership from '../membership/member.js';
 import type { Placements } from './candidate.js';
 import { withFailedDisabled } from './failed-programs.js';
+import { withLocksAged } from './locks.js';
 import { gather, type Holding } from './picture.js';
 import { withoutStale } from './order.js';
 import { decide, type Decided } from './placement.js';
@@ -21,7 +22,7 @@ export function steer(context: Context, holding: Holding): { picture: Picture; d
   followTasks(context, picture);
   const beginning = planTasks(context, picture);
   const decided = decide(picture, beginning.orders);
-  const wanted = withoutStale(withFailedDisabled(picture, beginning.orders), decided.change);
+  const wanted = withoutStale(withFailedDisabled(picture, withLocksAged(picture, beginning.orders)), decided.change);
   const orders = sameOrders(wanted, document.orders) ? null : wanted;
   if (orders === null && Object.keys(decided.change).length === 0) {
     for (const task of beginning.tasks) task.begun = true;

@@ -9,13 +9,14 @@ import type { Orders } from '../membership/document.js';
 import type { OperatorAnswer } from '../request.js';
 import { hindrance } from './candidate.js';
 import * as membership from '../membership/member.js';
-import { disabledText, mustBeDisabled } from './failed-programs.js';
+import { waysOf } from './dry-run.js';
+import { disabledText, mustBeDisabled, uncleanWherePlaced } from './failed-programs.js';
 import { groupOf } from './group.js';
 import { missing } from './missing.js';
-import { planOf, type Plan } from './order.js';
+import { planOf } from './order.js';
 import { failure } from './placement.js';
 import { programsMs } from './programs.js';
-import type { Picture, Task, Context } from './state.js';
+import type { Picture, Plan, Task, Context } from './state.js';
 
 /** So long an answered request is answered the same again. */
 const KEPT_MS: Ms = 30_000;
@@ -74,7 +75,11 @@ export function planTasks(context: Context, picture: Picture): Beginning {
     else if ('done' in planned) finish(context, task, { ok: true, text: planned.done });
     else if (task.request.dryRun === true) {
       const { text, targets } = planned.plan;
-      finish(context, task, { ok: true, text: `would be done: ${text}`, data: { dryRun: true, targets } });
+      finish(context, task, {
+        ok: true,
+        text: `would be done: ${text}`,
+        data: { dryRun: true, targets, ...waysOf(picture, planned.plan) },
+      });
     } else if (planned.plan.fence !== undefined && refusedFence(context, planned.plan.fence, task)) {
       continue;
     } else {
@@ -105,7 +110,7 @@ export function postpone({ state }: Context, { tasks }: Beginning): void {
 export function followTasks(context: Context, picture: Picture): void {
   for (const task of Object.values(context.state.tasks)) {
     if (task.answer !== null || !task.begun) continue;
-    const lost = lostTarget(picture, task);
+    const lost = uncleanAmong(picture, task) ?? lostTarget(picture, task);
     const open = missing(picture, task);
     if (open.length === 0) finish(context, task, { ok: true, text: doneText(task), data: { targets: task.targets } });
     else if (lost !== null) finish(context, task, { ok: false, text: lost });
@@ -120,6 +125,13 @@ export function followTasks(context: Context, picture: Picture): void {
 function doneText({ targets, text }: Task): string {
   const moved = Object.entries(targets).map(([name, { to }]) => `${name} runs on ${to}`);
   return moved.length === 0 ? text : moved.join(', ');
+}
+
+/** Nobody is kept waiting for a halt that has failed. */
+function uncleanAmong(picture: Picture, { request, targets, awaits }: Task): string | null {
+  const all = request.ask === 'cluster-halt' ? picture.packages.map(({ name }) => name) : [];
+  const names = [...all, ...Object.keys(targets), ...awaits, ...('package' in request ? [request.package] : [])];
+  return names.flatMap((name) => uncleanWherePlaced(picture, name) ?? [])[0] ?? null;
 }
 
 function lostTarget(picture: Picture, { targets }: Task): string | null {

@@ -15,6 +15,8 @@ export interface Mandate {
   /** On this node's clock; null: no lease. */
   leaseEnd: Ms | null;
   document: Document | null;
+  /** Rule K2: what is here stays without a lease, and `leaseEnd` is far away. */
+  isKept?: boolean;
   /** After `stop-asked`: nobody will take anything from here any more. */
   mayGo: boolean;
 }

@@ -15,11 +15,14 @@ import type { Portfolio } from './portfolio.js';
  */
 export function isOfFormerFile({ world, state }: Context, address: Address): boolean {
   const { local, prefixLength, flags, validS, protocol } = address;
-  if (validS === undefined || validS > LIFETIME_S || !isRaisedByUs(address)) return false;
+  if (validS === undefined || !isRaisedByUs(address)) return false;
+  const isRecorded = state.former.addresses.includes(`${local}/${prefixLength}`);
+  // A maintenance gives a long lifetime.
+  if (validS > LIFETIME_S && !(isRecorded && (flags & NODAD) !== 0)) return false;
   if (floatingOf(world.cluster, local) !== undefined) return false;
   // What a local switch moved has the tag, too.
   if (state.ledger.addresses.some((moved) => addressKey(moved.address) === addressKey(address))) return false;
-  return protocol !== undefined || (flags & NODAD) !== 0 || state.former.addresses.includes(`${local}/${prefixLength}`);
+  return protocol !== undefined || (flags & NODAD) !== 0 || isRecorded;
 }
 
 /** The portfolio without what belongs to packages, or did: that does not stay with the node. */

@@ -9,7 +9,7 @@ import { type AnnouncerState, startAnnouncer } from './announce/state.js';
 import type { FloatingRecord, RunSwitch } from './earlier-run.js';
 import { type FloatingState, startFloating } from './floating/state.js';
 import { emptyLedger, type Ledger } from './ledger.js';
-import { courseIn, type Courses } from './program/state.js';
+import { courseIn, type Courses, type WatchdogState } from './program/state.js';
 import type { SettingRecord } from './settings.js';
 import { type NetState, startNet } from './switch/state.js';
 
@@ -45,6 +45,7 @@ export interface TakeoverState {
   stopping: Stopping | null;
   floating: FloatingState;
   programs: Courses;
+  watchdog: WatchdogState;
   /** When this daemon stalled; null: its NICs were all looked at since. */
   stalledAt: Ms | null;
   /** The earliest `lookAt` of all nets; null: none. */
@@ -109,6 +110,7 @@ export function startState(world: World, now: Ms): TakeoverState {
     stopping: null,
     floating: startFloating(now),
     programs,
+    watchdog: { isArmed: false, feedAt: now },
     stalledAt: null,
     lookAt: null,
     dueAt: null,

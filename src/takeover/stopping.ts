@@ -1,5 +1,5 @@
 /**
- * The two orderly ends of the daemon. At a restart everything stays, and the next start adopts it. At a stop the addresses go
+ * The two orderly ends of the daemon. At a restart, and in maintenance, everything stays, and the next start adopts it. At a stop the addresses go
  * home to a healthy primary, what baton added elsewhere is removed, and settings are put back. A net without a healthy primary
  * stays on its standby, with the settings that it needs. Stationary addresses of the cluster file are never taken off a server.
  *
@@ -19,6 +19,7 @@ import { booked } from './ledger.js';
 import { superfluous } from './mac/macvlan.js';
 import { homesOf, nicsOf } from './own-nets.js';
 import { askKernel, isAwaited } from './pending-changes.js';
+import { leaveWatchdog } from './program/watchdog.js';
 import { persist } from './run-record.js';
 import { settingsToPutBack } from './setting-up.js';
 import { type SettingRecord, settingStep } from './settings.js';
@@ -35,7 +36,7 @@ export function askStop(context: Context, how: 'stop' | 'restart'): void {
   if (state.stopping) return;
   state.stopping = { since: now, phase: 'leaving', asked: [], exitAt: now };
   journal(context, { event: 'node-stopping', cause: how });
-  if (how === 'restart') leave(context, state.stopping, 0);
+  if (how === 'restart' || context.mandate.isKept) leave(context, state.stopping, 0);
 }
 
 /** Before floating addresses are looked at: from here on nothing of any package is served. */
@@ -145,6 +146,7 @@ function told(settings: readonly SettingRecord[]): Record<string, string> {
 function leave(context: Context, stopping: Stopping, code: number): void {
   stopping.phase = 'done';
   persist(context);
+  leaveWatchdog(context);
   context.out.push({ kind: 'exit', code });
 }
 

@@ -9,6 +9,7 @@ import { PART } from '../frame/part.js';
 import { netUp, nodeOfMac, peer, speak, verdict } from '../health/monitor.js';
 import type { HealthState } from '../health/state.js';
 import { type Input, type Ms, tellsOfNics } from '../input.js';
+import { isKept, keptHere, keptUntil } from '../membership/maintenance.js';
 import { mayGo, type PackagesState } from '../package/packages.js';
 import type { World } from '../world.js';
 import { concerns } from './concern.js';
@@ -127,14 +128,16 @@ class PresentMandate implements Mandate {
   readonly leaseEnd: Mandate['leaseEnd'];
   readonly document: Mandate['document'];
   readonly mayGo: boolean;
+  readonly isKept: boolean;
   readonly #reckon: () => Mandate['may'];
   #may: Mandate['may'] | null = null;
 
   constructor(world: World, now: Ms, membership: member.MembershipState, mayGo: boolean) {
-    this.leaseEnd = member.leaseEnd(world, membership, now);
+    this.isKept = isKept(world, membership);
+    this.leaseEnd = this.isKept ? keptUntil(now) : member.leaseEnd(world, membership, now);
     this.document = member.document(membership);
     this.mayGo = mayGo;
-    this.#reckon = () => member.mayServe(world, membership, now);
+    this.#reckon = () => (this.isKept ? keptHere(world, membership) : member.mayServe(world, membership, now));
   }
 
   /** Reckoned when asked for: most inputs do not. */

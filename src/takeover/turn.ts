@@ -27,7 +27,7 @@ import { rightPlaceOf } from './mac/right-place.js';
 import { absorbMacTests } from './mac/mac-test.js';
 import { netsOfNic, nicsOf } from './own-nets.js';
 import { answered } from './pending-changes.js';
-import { absorbPrograms } from './program/commands.js';
+import { absorbPrograms } from './program/told.js';
 import { persist } from './run-record.js';
 import { settingsSet, setUp } from './setting-up.js';
 import { drop, type TakeoverState } from './state.js';
@@ -135,6 +135,8 @@ function absorb(context: Context, input: Input): void {
     case 'check-answered':
     case 'program-changed':
     case 'program-unsent':
+    case 'watchdog-changed':
+    case 'equipment-seen':
     case 'keys-read':
     case 'serial-changed':
     case 'serial-received':

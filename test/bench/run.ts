@@ -17,12 +17,14 @@ import { programs } from './programs.js';
 import { scale } from './scale.js';
 import { simulator } from './simulator.js';
 import { takeover } from './takeover-bench.js';
+import { storage } from './storage.js';
 
 const BENCHES: Record<string, Bench> = {
   'local-switch': localSwitch,
   takeover,
   footprint,
   programs,
+  storage,
   mac,
   gate,
   scale,

@@ -41,6 +41,8 @@ export interface Parts {
   lease: number;
   /** Until the address is there. */
   address: number;
+  /** Until the file system is checked and mounted, where there is one. */
+  storage?: number;
   /** Until the client has a page again. */
   application: number;
   /** The longest time without a page. */
@@ -55,12 +57,18 @@ export class WebSite {
   readonly lab = new NamespacesLab();
   readonly folder = mkdtempSync(join(tmpdir(), 'baton-site-'));
   readonly machines = new Map<string, Systemd>();
+  /** The program of the client, for Node. It prints the time of each request that was served. */
+  client = CLIENT;
   readonly #pages: number[] = [];
 
-  async build(web: object, timing: unknown = 'default'): Promise<void> {
+  async build(web: object, timing: unknown = 'default', file = {}): Promise<void> {
     standing.add(this.lab);
     await this.lab.build(
-      plainNetwork(NODES, [SITE.address], { timing, packages: { web: { nodes: HOLDERS, movesMax: 1000, ...web } } }),
+      plainNetwork(NODES, [SITE.address], {
+        timing,
+        packages: { web: { nodes: HOLDERS, movesMax: 1000, ...web } },
+        ...file,
+      }),
     );
   }
 
@@ -73,7 +81,7 @@ export class WebSite {
       ),
     );
     this.lab.begin();
-    const client = this.spawn('client', process.execPath, '-e', CLIENT);
+    const client = this.spawn('client', process.execPath, '-e', this.client);
     createInterface(client.stdout!).on('line', (line) => this.#pages.push(Number(line)));
     await this.served('alpha');
   }
@@ -158,12 +166,16 @@ export class WebSite {
     const known = first((line) => ['fails', 'failed', 'suspect'].includes(line.to ?? '') || line.event === 'placed');
     const allowed = first((line) => line.node === to && line.event === 'package' && line.to === 'starting');
     const there = first((line) => line.node === to && (line.event === 'program' || line.to === 'running'));
+    const mounted = first(
+      (line) => line.node === to && line.to === 'running' && line.evidence?.['program'] === 'Filesystem',
+    );
     const pages = [from, ...this.#pages.filter((at) => at > from).sort((a, b) => a - b)];
     return {
       detect: known - from,
       lease: allowed - known,
       address: there - allowed,
-      application: pages.find((at) => at > there)! - there,
+      ...(mounted > 0 && { storage: mounted - there }),
+      application: pages.find((at) => at > there)! - (mounted || there),
       outage: Math.max(...pages.slice(1).map((at, i) => at - pages[i]!)),
     };
   }

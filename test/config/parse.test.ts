@@ -114,7 +114,7 @@ describe('a good file', () => {
     expect(cluster.nets[0]).toMatchObject({ ...short.nets[0], targets: expect.any(Array) as unknown });
     expect(cluster.packages.map(({ resources }) => resources.map(({ kind }) => kind))).toEqual([
       ['address', 'address', 'exec', 'systemd', 'script', 'service'],
-      ['ocf'],
+      ['service', 'ocf', 'systemd', 'exec', 'exec', 'exec'],
       ['address'],
     ]);
     expect(
@@ -385,7 +385,7 @@ describe('a bad file: place, what was found, what would be right', () => {
       'two kinds in a resource',
       `${TWO}quorum: none\n${PACKAGE.replace('net: public', 'net: public, script: /s')}`,
       [
-        'c.yaml:9:54: packages.web.resources[0]: found a mapping; expected exactly one of address, exec, ocf, systemd, script, service',
+        'c.yaml:9:54: packages.web.resources[0]: found a mapping; expected exactly one of address, exec, ocf, systemd, script, service, hostname, route, rule',
       ],
     ],
     [

@@ -43,17 +43,6 @@ function problems(parts: Parts): string[] {
 
 describe('what this version does not do is refused, not ignored', () => {
   test.each<[string, Parts, RegExp]>([
-    [
-      'ocf',
-      { web: 'exclusive: false', resource: ', { ocf: { agent: "ocf:heartbeat:Dummy" } }' },
-      /resources\[1\]: OCF agents: this version/,
-    ],
-    [
-      'exclusive',
-      { web: 'exclusive: true', resource: ', { script: /s }' },
-      /^packages\.web\.exclusive: this version runs only/,
-    ],
-    ['onLeaseLoss', { web: 'onLeaseLoss: reboot' }, /^packages\.web\.onLeaseLoss: reboot is for exclusive packages/],
     ['web page', { top: 'console: { listen: "127.0.0.1:7780" }' }, /^console: the web page/],
     ['notifications', { top: 'notify: [{ webhook: "http://127.0.0.1:9000/a" }]' }, /^notify: notifications/],
   ])('%s', (_what, parts, expected) => {

@@ -1,4 +1,4 @@
-/** The cluster files of docs/coming-from.md do what that page says. */
+/** The cluster files of docs/coming-from.md and docs/storage.md do what those pages say. */
 import { expect, test } from 'vitest';
 import { parse } from 'yaml';
 import { readServedFile } from '../../src/config/parse.js';
@@ -50,5 +50,20 @@ test('Serviceguard: the service is restarted once, then the control script halts
     'beta /etc/baton/web.cntl start',
     'beta /usr/sbin/nginx -g daemon off;',
     'beta /etc/baton/warm-cache start',
+  ]);
+});
+
+test.each([
+  ['postgresql', 'db', ['pgsql']],
+  ['nfs', 'files', ['nfsserver', 'exportfs']],
+])('%s: activate, mount, address, application, export; halted in the reverse', async (name, one, served) => {
+  const it = await sample(name);
+  it.commands();
+  await it.operate(`package move ${one}`);
+  const order = ['LVM-activate', 'Filesystem', ...served];
+  for (const { run, hasAddress } of it.ran) expect(hasAddress).toBe(served.includes(run.name));
+  expect(it.commands()).toEqual([
+    ...order.map((agent) => `alpha halt ${agent}`).reverse(),
+    ...order.map((agent) => `beta start ${agent}`),
   ]);
 });

@@ -33,24 +33,17 @@ export interface Options extends StandOptions {
   agents?: FenceAgent[];
   fence?: Cluster['fence'];
   resources?: Resources;
-  exclusive?: true;
 }
 
 /** alpha is coordinator in term 1, web is on beta as 1.2, whose last answer is of now. */
-export function stand({
-  agents = [FIRST],
-  fence = 'gate',
-  resources = [ADDRESS],
-  exclusive,
-  ...options
-}: Options = {}): Stand {
+export function stand({ agents = [FIRST], fence = 'gate', resources = [ADDRESS], ...options }: Options = {}): Stand {
   const made = Stand.coordinator({
     ...options,
     change: (cluster) => ({
       ...cluster,
       fence,
       fenceAgents: agents,
-      packages: cluster.packages.map((each) => ({ ...each, resources, ...(exclusive && { exclusive }) })),
+      packages: cluster.packages.map((each) => ({ ...each, resources })),
     }),
   });
   const out: Action[] = [];

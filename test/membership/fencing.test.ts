@@ -237,7 +237,6 @@ describe('what it frees', () => {
     ['fence: lifetime', { fence: 'lifetime' }],
     ['fence: none', { fence: 'none' }],
     ['a MAC of its own', { resources: [{ ...ADDRESS, mac: '02:00:5e:00:01:64' }] }],
-    ['exclusive', { exclusive: true }],
   ])('%s: the package waits for the fence', (_, options) => {
     const one = silence(stand(options), 3000);
     expect(released(one)).toBe(false);
@@ -245,10 +244,6 @@ describe('what it frees', () => {
       'it waits until beta is shut by /sbin/first',
     );
     expect(released(exit(one, OK))).toBe(true);
-  });
-
-  test('R1: an exclusive package does not go by the end of a lease, where there are no agents either', () => {
-    expect(released(silence(stand({ agents: [], exclusive: true }), 5000))).toBe(false);
   });
 
   test('failure: where the gate protects the package it goes by the end of the lease, elsewhere an operator vouches', () => {

@@ -22,9 +22,8 @@ export const PACKAGE: readonly Mutant[] = [
     edits: [
       {
         file: 'src/membership/proposal.ts',
-        find: "  if (node === world.self.name) return ordered === 'halt' && isSynced(state) && world.jobs[name]?.held === false;\n  if ((ordered === 'halt' && hasLetGo(post, node, name)) ||",
-        replace:
-          "  if (node === world.self.name) return ordered === 'halt' && isSynced(state);\n  if ((ordered === 'halt' && (hasLetGo(post, node, name) || true)) ||",
+        find: "if (ordered === 'halt' && hasLetGo(context, post, node, name))",
+        replace: "if (ordered === 'halt')",
       },
     ],
     caughtBy: ['S1', 'S9', 'S11'],
@@ -37,8 +36,8 @@ export const PACKAGE: readonly Mutant[] = [
     edits: [
       {
         file: 'src/membership/proposal.ts',
-        find: "  if ((ordered === 'halt' && hasLetGo(post, node, name)) ||",
-        replace: "  if ((ordered === 'halt' && hasLetGo(post, node, name) && node === '') ||",
+        find: 'return hasCommitted(post, node) && !post.answered',
+        replace: 'return false && !post.answered',
       },
     ],
     caughtBy: ['L1', 'L3', 'L4', 'L5'],

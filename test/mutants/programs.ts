@@ -53,7 +53,7 @@ export const PROGRAMS: readonly Mutant[] = [
   {
     name: 'programs-forgotten',
     plants: 'a daemon that starts does not ask what runs',
-    edits: edit('program/commands', 'input.runs ?? []', '[]'),
+    edits: edit('program/told', 'input.runs ?? []', '[]'),
     caughtBy: ['S11', 'S13'],
     aim: 'programs-in-peace',
     seed: 1,
@@ -89,7 +89,7 @@ export const PROGRAMS: readonly Mutant[] = [
   {
     name: 'monitor-ignored',
     plants: 'a monitor that fails changes nothing',
-    edits: edit('program/review', "finding === 'ill' || ", ''),
+    edits: edit('program/watching', "finding === 'ill' || ", ''),
     caughtBy: ['L1'],
     aim: 'programs-die',
     seed: 1,

@@ -4,6 +4,7 @@ import type { Case } from './case.js';
 import { FREEZE_CASE } from './freeze-case.js';
 import { GATE_CASES } from './gate-case.js';
 import { LAG_CASES } from './lag-case.js';
+import { WATCHDOG_CASE } from './watchdog-case.js';
 
 const boot: Case = {
   name: 'boot',
@@ -25,4 +26,4 @@ const boot: Case = {
   },
 };
 
-export const CASES: readonly Case[] = [boot, ...LAG_CASES, CARRIER_CASE, FREEZE_CASE, ...GATE_CASES];
+export const CASES: readonly Case[] = [boot, ...LAG_CASES, CARRIER_CASE, WATCHDOG_CASE, FREEZE_CASE, ...GATE_CASES];

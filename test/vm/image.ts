@@ -15,7 +15,7 @@ import { writeArchive, type Entry } from './archive.js';
 import { modulePaths, type Packages } from './kernel.js';
 
 const MODULES = [
-  ...['virtio_pci', 'virtio_console', 'virtio_net', 'virtio_rng'],
+  ...['virtio_pci', 'virtio_console', 'virtio_net', 'virtio_rng', 'softdog'],
   ...['bonding', 'team', 'team_mode_activebackup', 'team_mode_roundrobin', '8021q', 'veth', 'bridge', 'macvlan'],
   ...['dummy', 'ifb', 'tun', 'vrf', 'sch_netem', 'sch_tbf', 'sch_ingress', 'cls_u32', 'act_mirred', 'act_gact'],
   ...['nf_tables', 'nfnetlink', 'nft_fib', 'nft_fib_ipv4', 'nft_fib_ipv6', 'nft_fib_inet', 'nft_ct', 'nft_nat'],

@@ -2,6 +2,7 @@ import { Args, Flags } from '@oclif/core';
 import { readServedFile } from '../../config/parse.js';
 import { showProblem } from '../../config/problem.js';
 import { openSecrets } from '../../daemon/secrets.js';
+import { checkCluster } from '../cluster-check.js';
 import { BatonCommand, EXIT } from '../command.js';
 import type { HostChecked } from '../host-check.js';
 import { setupText } from '../output/fence-text.js';
@@ -20,12 +21,18 @@ export default class Check extends BatonCommand {
     '<%= config.bin %> <%= command.id %>',
     '<%= config.bin %> <%= command.id %> ./cluster.yaml',
     '<%= config.bin %> <%= command.id %> --host --node alpha',
+    '<%= config.bin %> <%= command.id %> --cluster',
   ];
   static override enableJsonFlag = true;
   static override args = { file: Args.string({ description: 'cluster file (default: --config)' }) };
   static override flags = {
     host: Flags.boolean({
       description: "also against this host's NICs, key and serial line, the arbiter, programs, fence agents and DNS",
+      default: false,
+    }),
+    cluster: Flags.boolean({
+      description:
+        'also ask the running cluster whether all nodes have the same scripts, units, agents, users and mount points',
       default: false,
     }),
     node: Flags.string({ description: "this host's node in the file (default: the host's name)", dependsOn: ['host'] }),
@@ -59,6 +66,10 @@ export default class Check extends BatonCommand {
     };
     // Loaded when it is asked for: half of the time that a short file takes.
     if (flags.host) Object.assign(result, await (await import('../host-check.js')).checkHost(cluster, flags.node));
+    if (flags.cluster) {
+      const { status } = await this.withDaemon(flags['run-dir'], (control) => control.status());
+      result.programs.push(...checkCluster(status));
+    }
     for (const setup of result.fencing.setups) for (const line of setupText(setup, paint)) this.log(line);
     const idle = told.filter(({ hasNoEffect }) => hasNoEffect);
     for (const it of told) if (!it.hasNoEffect) this.log(`${paint.warn('warning')} ${it.text}`);

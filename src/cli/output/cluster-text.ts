@@ -10,7 +10,7 @@ import type {
   ProgramStatus,
 } from '../../status.js';
 import type { Paint } from './paint.js';
-import { nodeStates, strandedText, type NodeDocument } from './status-document.js';
+import { nodeStates, stillnessTexts, strandedText, type NodeDocument } from './status-document.js';
 import { isAbout } from './subject.js';
 import { table } from './table.js';
 import { plural, span } from './words.js';
@@ -22,6 +22,7 @@ export function clusterText(daemon: DaemonStatus, paint: Paint): string[] {
   if (status.membership !== null) lines.push(...membershipText(status, status.membership, paint));
   if (status.peers.length > 0) lines.push('', ...nodeTable(status, paint));
   if (status.packages.length > 0) lines.push('', ...packageTable(status, paint));
+  lines.push(...stillnessTexts(status).map((text) => paint.warn(text)));
   return lines;
 }
 
@@ -180,7 +181,9 @@ function programsText(programs: readonly ProgramStatus[], paint: Paint): string 
     halted: paint.dim,
     starting: paint.warn,
     halting: paint.warn,
+    degraded: paint.warn,
     failed: paint.bad,
+    unclean: paint.bad,
   };
   return programs
     .map(

@@ -1,7 +1,16 @@
 /** The stable document of `baton status --json`. Fields may be added, never renamed or removed. */
 import type { DaemonStatus, Lateness } from '../../client/document.js';
 import { rotationOf, type Rotation } from './keys-text.js';
-import type { KeysStatus, MembershipStatus, NicStatus, NodeStatus, PackageStatus, PathStatus } from '../../status.js';
+import type {
+  KeysStatus,
+  LockStatus,
+  MembershipStatus,
+  NicStatus,
+  NodeStatus,
+  PackageStatus,
+  PathStatus,
+} from '../../status.js';
+import { span } from './words.js';
 
 export interface StatusDocument {
   cluster: string;
@@ -17,6 +26,9 @@ export interface StatusDocument {
   lateness: Lateness;
   nodes: NodeDocument[];
   packages: PackageDocument[];
+  /** Of packages and nodes. Absent: none. */
+  locks?: (Omit<LockStatus, 'until'> & { until: string | null })[];
+  maintenance?: true;
   daemon: { version: string; pid: number; uptimeMs: number; shadow: boolean; inputs: number };
   nets: { name: string; polling: 'light' | 'full'; carrier: string | null; switching: boolean; switches: number }[];
   dropped: Record<string, number>;
@@ -119,6 +131,10 @@ export function statusDocument(daemon: DaemonStatus, wallMs: number): StatusDocu
       ready: one.ready ?? null,
       checks: one.checks ?? null,
     })),
+    ...(status.locks && {
+      locks: status.locks.map((it) => ({ ...it, until: it.until === undefined ? null : moment(it.until) })),
+    }),
+    ...(status.maintenance && { maintenance: true }),
     daemon: {
       version: daemon.version,
       pid: daemon.pid,
@@ -176,7 +192,12 @@ function nodeDocuments(daemon: DaemonStatus, wallMs: number): NodeDocument[] {
 
 /** `status --check`: is anything less than it should be? In words, empty when all is well. */
 export function degradations({ status }: DaemonStatus): string[] {
-  return [...status.alarms.map(({ text }) => text), ...nicsAmiss(status), ...clusterAmiss(status)];
+  return [
+    ...status.alarms.map(({ text }) => text),
+    ...nicsAmiss(status),
+    ...clusterAmiss(status),
+    ...stillnessTexts(status),
+  ];
 }
 
 /** For a package that no other node could take over. */
@@ -228,4 +249,13 @@ function clusterAmiss({ membership, peers, paths, packages, halted }: NodeStatus
       .map(({ name, state, node }) => `${name} is ${state}${node === null ? '' : ` on ${node}`}`),
     ...packages.filter(({ ready }) => ready?.ok === false).map(strandedText),
   ];
+}
+
+/** What operators hold still. */
+export function stillnessTexts({ now, locks = [], maintenance }: NodeStatus): string[] {
+  const texts = locks.map(({ what, name, owner, reason, until }) => {
+    const left = until === undefined ? '' : `, ${span(Math.max(0, until - now))} left`;
+    return `${what} ${name} is locked by ${owner} (${reason}${left})`;
+  });
+  return maintenance ? ['in maintenance: nothing is watched or moved until baton cluster run', ...texts] : texts;
 }

@@ -11,6 +11,7 @@ import { LINKS } from './aim/links.js';
 import { OFFICE } from './aim/office.js';
 import { PROGRAMS } from './aim/programs.js';
 import { SERVICES } from './aim/services.js';
+import { STORAGE } from './aim/storage.js';
 import { pick } from './dice.js';
 
 export const AIMS: Readonly<Record<string, Aim>> = {
@@ -21,6 +22,7 @@ export const AIMS: Readonly<Record<string, Aim>> = {
   ...LINKS,
   ...SERVICES,
   ...PROGRAMS,
+  ...STORAGE,
 };
 
 const SHARE = 0.2;

@@ -159,6 +159,7 @@ class Exploration {
       }
       await this.#runUntil(at);
       if (this.#violations.length > 0) return;
+      await this.#striker.resetUnclean();
       if (at - from === BY_HAND_AT_MS) {
         await this.#striker.switchOnByHand(core);
         await this.#striker.makeDiskAnew();
@@ -168,7 +169,8 @@ class Exploration {
       const inForce = this.#hasNewFile ? withLaterFile(this.#scenario) : this.#scenario;
       const wrong = await unsettled(this.#lab, inForce, core);
       peaceSince = wrong.length > 0 ? null : (peaceSince ?? at);
-      if (peaceSince !== null && at - peaceSince >= PEACE_FOR_MS && last.length === 0) break;
+      if (peaceSince !== null && at - peaceSince >= PEACE_FOR_MS && (last.length === 0 || this.#schedule.endsAtPeace))
+        break;
       if (peaceSince === null && at - from >= withinMs) {
         for (const { name, text } of wrong) this.#violated(name, text);
         return;

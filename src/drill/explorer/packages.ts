@@ -59,7 +59,7 @@ export function drawPackages(
 }
 
 /** Quick ones, for all has to be well soon after the last blow. */
-function drawChecks(random: Random): unknown[] {
+export function drawChecks(random: Random): unknown[] {
   const check = (port: number): unknown => ({
     tcp: port,
     every: `${spanOf(random, [100, 1000])}ms`,

@@ -17,6 +17,8 @@ export interface Schedule {
   endsAt: Ms;
   /** At the end all nodes are healed; else a core of them, and the rest stays dead. */
   healsAll?: boolean;
+  /** Once all is well the operator's further rounds are left out: they have nothing to do. */
+  endsAtPeace?: true;
   /** Stops before an effect of a daemon, and between two effects of its gate's hand. */
   pauses: { effect: Pauses; gate: Pauses };
   /** Do all daemons start in one moment? */

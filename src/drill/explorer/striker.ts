@@ -88,6 +88,13 @@ export class Striker {
       if (!hosts.get(name)!.powered && isStuck(name)) await this.#inflict(`power-off ${name}`, UNPLUGGED_MS);
   }
 
+  /** Where a package is unclean somebody presses the reset button, as the alarm says. */
+  async resetUnclean(): Promise<void> {
+    for (const [name, { node }] of this.#lab.network.daemons)
+      if (Object.values(node?.state.jobs ?? {}).some(({ isUnclean }) => isUnclean))
+        await this.#inflict(`power-off ${name}`, UNPLUGGED_MS);
+  }
+
   /** `baton arbiter init --force`, where the manual asks for it. */
   async makeDiskAnew(): Promise<void> {
     const { network } = this.#lab;

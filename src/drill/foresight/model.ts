@@ -215,7 +215,7 @@ function isOnLink(prefix: Prefix, address: string): boolean {
   return plain?.family === prefix.family && contains(prefix, plain.address);
 }
 
-/** Every fence agent as a device that cuts the power. */
+/** Every fence agent as a device that cuts what the file says, else the power. */
 function withFences(
   { cluster, file }: Situation,
   assumed: string[],
@@ -223,20 +223,30 @@ function withFences(
   if (cluster.fenceAgents.length === 0) return { fences: {} };
   const written = file['fenceAgents'] as FileOfFence[];
   const names = cluster.fenceAgents.map((_, i) => fenceName(i));
-  const shutting = cluster.fenceAgents.flatMap((agent, i) => (reachOf(agent) === 'node' ? [i] : []));
+  const shutting = cluster.fenceAgents.flatMap((agent, i) =>
+    reachOf(agent) === 'node' || agent.cuts === 'storage' ? [i] : [],
+  );
   const who = shutting.map((i) => names[i]!).join(', ');
-  if (who !== '') assumed.push(`fence agents (${who}) work, cut the power and take ${FENCE_TAKES_MS / 1000} s`);
+  if (who !== '')
+    assumed.push(
+      `fence agents (${who}) work, cut ${cluster.fenceAgents.some(({ cuts }) => cuts) ? 'what the file says' : 'the power'} and take ${FENCE_TAKES_MS / 1000} s`,
+    );
   return {
     // The others shut nobody, and are taken to let the next one act.
     fenceAgents: shutting.map((i) => {
-      const { nodes } = cluster.fenceAgents[i]!;
+      const { nodes, cuts } = cluster.fenceAgents[i]!;
       const { action, unfence, timeout } = written[i] ?? {};
       const kept = Object.fromEntries(
-        Object.entries({ action, unfence, timeout }).filter(([, value]) => value !== undefined),
+        Object.entries({ action, unfence, timeout, cuts }).filter(([, value]) => value !== undefined),
       );
       return { ...kept, nodes, command: [`/lab/${names[i]!}`] };
     }),
-    fences: Object.fromEntries(names.map((name) => [name, { shuts: 'power', switches: [], takes: FENCE_TAKES_MS }])),
+    fences: Object.fromEntries(
+      names.map((name, i) => [
+        name,
+        { shuts: cluster.fenceAgents[i]!.cuts ?? 'power', switches: [], takes: FENCE_TAKES_MS },
+      ]),
+    ),
   };
 }
 

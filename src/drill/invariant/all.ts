@@ -15,6 +15,7 @@ import { NoFalseMove } from './no-false-move.js';
 import { NoFlapping } from './no-flapping.js';
 import { OneHolder } from './one-holder.js';
 import { OnePort } from './one-port.js';
+import { OneUser } from './one-user.js';
 import { PlannedMove } from './planned-move.js';
 import { ProgramsInOrder } from './programs-in-order.js';
 import { RoutesAtRest } from './routes-at-rest.js';
@@ -60,6 +61,7 @@ function inMemory(facts: Facts, lab: SimulatorLab): Invariant[] {
     new PlannedMove(facts),
     new CheckedMove(facts, lab),
     ...(packagesWithPrograms(facts.cluster).length > 0 ? [new ProgramsInOrder(facts, lab)] : []),
+    ...(facts.cluster.packages.some(({ exclusive }) => exclusive) ? [new OneUser(facts, lab)] : []),
     new StrangerAnswered(facts, lab),
     new Served(facts, lab),
     new RoutesAtRest(facts, lab),

@@ -39,7 +39,10 @@ export class ProgramsInOrder implements Invariant {
     if (event === 'package' && to === 'starting') this.#restarts.delete(`${node} ${name}`);
   }
 
-  stepped(node: string, _input: Input, actions: readonly Action[]): void {
+  stepped(node: string, input: Input, actions: readonly Action[]): void {
+    // Without its record a program is looked for, and not halted.
+    if (input.kind === 'started' && input.runs === undefined)
+      for (const key of this.#unhalted) if (key.startsWith(`${node} `)) this.#unhalted.delete(key);
     for (const action of actions) if (action.kind === 'write-gate') this.#open(node, action.held);
   }
 
@@ -70,6 +73,8 @@ export class ProgramsInOrder implements Invariant {
       this.#unhalted.delete(key);
       if (living.some(({ rank }) => rank > run.rank)) wrong('while one runs that was started after it');
     }
+    // What is stale is seen gone without a halt.
+    if (run.does === 'look' && !living.some(({ program }) => program === run.program)) this.#unhalted.delete(key);
     if (run.does !== 'start') return;
     if (this.#unhalted.has(key) || living.some(({ program }) => program === run.program)) wrong('before its halt');
     if (run.kind !== 'service') this.#unhalted.add(key);
@@ -78,7 +83,9 @@ export class ProgramsInOrder implements Invariant {
     const inOrder = one.resources.filter(isProgram).sort((a, b) => Number(a.deferred) - Number(b.deferred));
     if (inOrder[others.filter(({ does }) => does === 'start').length]?.id !== run.program) wrong('out of turn');
     const rival = this.#facts.nodes.find((other) => other !== node && this.#keeper(other).living(one.name).length > 0);
-    if (rival !== undefined && this.#isCalm(one)) wrong(`while ${rival} has not halted it`);
+    // S14 judges exclusive ones: a node that is cut from the storage keeps its mount.
+    if (rival !== undefined && !one.exclusive && !inOrder[0]!.warm && this.#isCalm(one))
+      wrong(`while ${rival} has not halted it`);
     if (environment['BATON_REASON'] === 'restart') this.#restarted(node, one, run);
   }
 

@@ -103,9 +103,9 @@ export class Served implements Invariant {
     });
   }
 
-  /** One that others stand in the way of may have no place. */
+  /** One that others stand in the way of may have no place, and an exclusive one waits for its old holder. */
   #mustRun(
-    { name, nodes, enabled, failover, dependsOn, excludes, movesMax }: Package,
+    { name, nodes, enabled, failover, dependsOn, excludes, movesMax, exclusive }: Package,
     core: readonly string[],
   ): boolean {
     const { packages, nodes: all, fenceAgents, quorum } = this.#facts.cluster;
@@ -114,6 +114,7 @@ export class Served implements Invariant {
     const hasRoom = all.every(({ capacity }) => capacity === undefined);
     const goes = enabled && failover !== 'manual' && failover !== 'never' && (this.#placed.get(name) ?? 0) < movesMax;
     return (
+      !exclusive &&
       isFree &&
       hasRoom &&
       goes &&

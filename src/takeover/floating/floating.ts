@@ -37,7 +37,7 @@ import { isAwaited } from '../pending-changes.js';
 import { macvlansOf, placesOf } from '../places.js';
 import { advancePrograms, programMoments } from '../program/course.js';
 import { reviewPrograms, takeOffHalted } from '../program/review.js';
-import { mayAnswer, withheldAddresses } from '../program/turns.js';
+import { areProgramsSettled, mayAnswer, withheldAddresses } from '../program/turns.js';
 import { drop } from '../state.js';
 import { CLOSED, endGateAlarm, gateDeadline, gateLost, gateWritten, hasGate, lets, orderGate } from './gate-order.js';
 import {
@@ -50,6 +50,7 @@ import {
   isServed,
   isShutOut,
 } from './job.js';
+import { noteLeased } from './leased.js';
 import { endAsSeen, lifetimeDeadline } from './lifetime.js';
 import {
   isThere,
@@ -160,6 +161,7 @@ export function lookAtFloating(context: Context, input: Input): void {
     prolong(context);
   // The stages before this one learn with the next input that a halt is done, and nothing else may come for a while.
   if (input.kind === 'program-changed' && context.world.jobs[input.run.package]?.held === false) floating.lookAt = now;
+  noteLeased(context);
   floating.facts = facts;
   floating.lastMandate = lastMandateOf(context.mandate);
   takeRefresh(context);
@@ -175,6 +177,7 @@ const TELLING: ReadonlySet<Input['kind']> = new Set([
   'stop-asked',
   'program-changed',
   'program-unsent',
+  'watchdog-changed',
 ]);
 
 /**
@@ -189,6 +192,7 @@ function factsOf(context: Context): Facts {
     mandate.document?.version ?? null,
     mandate.may,
     hasLease(context),
+    mandate.isKept === true,
   ];
   for (const { net } of world.self.nets) facts.push(nicFor(context, net));
   for (const name in tests.own) facts.push(name, tests.own[name]!.use);
@@ -338,10 +342,10 @@ export function mayAnnounce(context: Context, nic: string, address: string): boo
   return nicFor(context, floating.net) === nic && place !== null && isThere(context, place, floating);
 }
 
-/** Nothing of any package is here any more, and the gate is closed. */
-export function hasSurrendered({ world, state }: Context): boolean {
-  if (hasJob(world, (job) => job.held || isServed(job))) return false;
-  if (Object.values(state.programs).some(({ runs }) => runs.length > 0)) return false;
+/** Nothing of any package is here any more but what is unclean, and the gate is closed. */
+export function hasSurrendered(context: Context): boolean {
+  const { world, state } = context;
+  if (hasJob(world, (job) => (job.held && !job.isDark) || isServed(job)) || !areProgramsSettled(context)) return false;
   return !hasGate(world.cluster) || state.floating.gate.known?.leaseEnd === null;
 }
 

@@ -4,6 +4,7 @@
  * outlives the lease.
  */
 import type { Address, Ms } from '../../input.js';
+import { KEPT_S } from '../../membership/maintenance.js';
 import type { Context } from '../context.js';
 import { LIFETIME_S } from '../floating-address.js';
 
@@ -12,7 +13,8 @@ const RENEW_BELOW: Ms = 20_000;
 const GAIN_MIN: Ms = 500;
 
 /** Seconds that an address gets now; not positive: the lease leaves none. */
-export function lifetimeS({ world, state, now }: Context): number {
+export function lifetimeS({ world, state, now, mandate }: Context): number {
+  if (mandate.isKept) return KEPT_S;
   if (world.cluster.fence !== 'lifetime') return LIFETIME_S;
   return Math.floor(((state.floating.leaseEnd ?? now) - now) / 1000);
 }
@@ -23,7 +25,13 @@ export function mustRenew(context: Context, key: string, nic: string, address: A
   if (address.validS === undefined) state.floating.until[key] = NO_END;
   const until = (state.floating.until[key] ??= endAsSeen(state.seenAt[nic] ?? now, address));
   if (world.cluster.fence === 'lifetime') return now + lifetimeS(context) * 1000 - until >= GAIN_MIN;
+  if (context.mandate.document?.orders.kept && isFarAway(until, now) !== context.mandate.isKept) return true;
   return until === NO_END || until - now < RENEW_BELOW;
+}
+
+/** Is that an end which only a maintenance gives? */
+export function isFarAway(until: Ms, now: Ms): boolean {
+  return until - now > 2 * LIFETIME_S * 1000;
 }
 
 /** Plain data holds no Infinity. */

@@ -1,54 +1,82 @@
-/** Asks the keeper to run, end and forget commands, and takes in what it tells of them. */
+/** Asks the keeper to run, end and forget commands. */
 import type { Cause } from '../../cause.js';
 import type { Program } from '../../config/cluster.js';
-import type { Input, Ms, ProgramRun } from '../../input.js';
+import type { Ms, ProgramRun } from '../../input.js';
 import { showVersion } from '../../membership/document.js';
 import { reasonsOf } from '../../membership/reasons.js';
+import { ocfEnvironment } from '../../package/ocf.js';
 import type { ProgramStatus } from '../../status.js';
 import { clear, journal } from '../account.js';
 import type { Context } from '../context.js';
 import { addressesOf } from '../floating-address.js';
-import { endText } from './result.js';
-import { isBroken, isUnderWay, programOf, runBeside, stackOf } from './stack.js';
-import { courseIn, type Course, type Run } from './state.js';
+import { isBroken, packageNamed, programOf, runBeside, stackOf } from './stack.js';
+import type { Course, Run } from './state.js';
 
-type Subject = Pick<ProgramRun, 'package' | 'program' | 'name' | 'kind' | 'rank' | 'timeoutMs'>;
+type Subject = Pick<
+  ProgramRun,
+  'package' | 'program' | 'name' | 'kind' | 'rank' | 'timeoutMs' | 'isCleanUp' | 'exclusive'
+>;
+
+function subjectOf(owner: string, course: Course, { id, name, kind, timeoutMs }: Program): Subject {
+  return { package: owner, program: id, name, kind, rank: stackOf(course).length, timeoutMs, isCleanUp: false };
+}
 
 export function startProgram(context: Context, name: string, course: Course, program: Program): void {
-  const { id, kind, timeoutMs } = program;
-  const rank = stackOf(course).length;
+  const { cluster, jobs } = context.world;
+  const subject = subjectOf(name, course, program);
+  if (packageNamed(cluster, name)!.exclusive && !program.warm)
+    subject.exclusive = { epoch: jobs[name]!.epoch!, hasMonitor: program.commands.monitor !== undefined };
   clear(context, `halt ${name}`);
-  ask(context, course, { package: name, program: id, name: program.name, kind, rank, timeoutMs }, 'start', false);
+  ask(context, course, subject, 'start');
 }
 
-/** For a program that was started. */
-export function runCommand(context: Context, course: Course, start: Run, does: 'halt' | 'kill' | 'monitor'): void {
+/** For a program that was not started. */
+export function lookForProgram(context: Context, name: string, course: Course, program: Program): void {
+  ask(context, course, subjectOf(name, course, program), 'look');
+}
+
+/** For a program that was started. `depth`: of a monitor. */
+export function runCommand(
+  context: Context,
+  course: Course,
+  start: Run,
+  does: Exclude<Run['does'], 'start'>,
+  depth?: number,
+): void {
   const { package: owner, program, name, kind, rank } = start;
-  const subject = { package: owner, program, name, kind, rank, timeoutMs: timeoutOf(context, start) };
-  ask(context, course, subject, does, start.hasFailed ?? start.isDoomed ?? isBroken(start));
+  const isCleanUp = start.hasFailed ?? start.isDoomed ?? isBroken(start);
+  const subject = { package: owner, program, name, kind, rank, timeoutMs: timeoutOf(context, start), isCleanUp };
+  ask(context, course, subject, does, depth);
 }
 
-function ask(context: Context, course: Course, subject: Subject, does: Run['does'], isCleanUp: boolean): void {
-  const { world, state, out } = context;
+function ask(context: Context, course: Course, subject: Subject, does: Run['does'], depth?: number): void {
+  const { world, state, mandate, out } = context;
   const id = `${world.incarnation}-${state.nextId++}`;
-  const run: ProgramRun = { id, ...subject, does, isCleanUp, isBegun: false, outcome: null, isGone: false };
-  if (does === 'halt' && !isCleanUp && isHaltedWell(context, course, run.package))
+  const run: ProgramRun = { id, ...subject, does, isBegun: false, outcome: null, isGone: false };
+  if (does === 'halt' && !run.isCleanUp && isHaltedWell(context, course, run.package))
     run.decidesIn = showVersion(world.jobs[run.package]!.epoch!);
-  const commands = programOf(world.cluster, run)?.commands;
+  const program = programOf(world.cluster, run);
   const isService = run.kind === 'service';
+  const onlyLooks = does === 'monitor' || does === 'look';
   course.runs.push({ ...run });
+  const start = runBeside(course, run, 'start');
   out.push({
     kind: 'run-program',
     run,
-    command: commands?.[does] ?? null,
-    environment: environmentOf(context, course, run),
+    command: program?.commands[onlyLooks ? 'monitor' : does] ?? null,
+    environment: {
+      ...environmentOf(context, course, run),
+      ...(program && ocfEnvironment(run.package, program, depth)),
+    },
     withinMs: isService ? null : run.timeoutMs,
     leaves: does === 'start' && !isService,
-    ...(does === 'start' && commands && { undo: commands }),
+    ...(start?.exclusive && !onlyLooks && { awaitsStuck: true }),
+    ...(run.exclusive && mandate.leaseEnd !== null && { until: mandate.leaseEnd }),
+    ...(does === 'start' && program && { undo: program.commands }),
   });
-  const start = runBeside(course, run, 'start')!;
-  if (does !== 'monitor')
-    tell(context, start, does === 'start' ? 'starting' : 'halting', causeOf(context, course, run.package));
+  if (onlyLooks) return;
+  if (does !== 'force') delete course.looks[run.program];
+  tell(context, start!, does === 'start' ? 'starting' : 'halting', causeOf(context, course, run.package));
 }
 
 /** Many halts end with 1 when what they are to stop is dead, or its address is gone: that must not disable the package. */
@@ -75,7 +103,7 @@ function environmentOf(context: Context, course: Course, run: ProgramRun): Recor
   return {
     BATON_PACKAGE: run.package,
     BATON_PROGRAM: run.name,
-    BATON_ACTION: run.does,
+    BATON_ACTION: run.does === 'look' ? 'monitor' : run.does,
     BATON_NODE: world.self.name,
     BATON_EPOCH: epoch === null ? '' : showVersion(epoch),
     BATON_ADDRESSES: addresses.join(' '),
@@ -96,26 +124,6 @@ export function endRun(context: Context, course: Course, run: Run, how: NonNulla
 export function forget({ out }: Context, course: Course, run: Run): void {
   course.runs = course.runs.filter((other) => other !== run);
   out.push({ kind: 'forget-program', id: run.id });
-}
-
-/** What an input says of programs. */
-export function absorbPrograms(context: Context, input: Input): void {
-  const { programs } = context.state;
-  if (input.kind === 'started')
-    for (const run of input.runs ?? []) courseIn(programs, run.package).runs.push({ ...run });
-  else if (input.kind === 'program-changed') changed(context, input.run);
-  else if (input.kind === 'program-unsent')
-    for (const course of Object.values(programs)) course.runs = course.runs.filter(({ id }) => id !== input.id);
-}
-
-function changed(context: Context, told: ProgramRun): void {
-  const run = context.state.programs[told.package]?.runs.find(({ id }) => id === told.id);
-  if (run === undefined) return;
-  const wasUnderWay = isUnderWay(run);
-  Object.assign(run, told);
-  if (run.does !== 'start' || !wasUnderWay || isUnderWay(run)) return;
-  if (isBroken(run)) tell(context, run, 'failed', 'failed', endText(run));
-  else tell(context, run, 'running', 'done');
 }
 
 /** Journals what the program of that start becomes, with the time since its last change. */

@@ -5,15 +5,26 @@ import type { Job } from '../../world.js';
 import { clear, raise, record } from '../account.js';
 import { pauseAfter } from '../back-off.js';
 import type { Context } from '../context.js';
-import { allowed } from '../mandate.js';
+import { allowed, isLeftAlone } from '../mandate.js';
 import { forget, tell } from './commands.js';
 import { sparedUntil } from './course.js';
-import { endText, findingOf, resultOf } from './result.js';
-import { isBroken, isHalted, isHalting, packageNamed, programOf, runBeside, stackOf } from './stack.js';
+import { markStale, reviewLooks } from './looking.js';
+import { isSeenGone } from './remains.js';
+import { endText, resultOf } from './result.js';
+import {
+  hasRun,
+  isBroken,
+  isHalted,
+  isHalting,
+  movingStarts,
+  packageNamed,
+  programOf,
+  runBeside,
+  stackOf,
+} from './stack.js';
 import type { Course, Run } from './state.js';
+import { failureOf, forgive } from './watching.js';
 
-/** One monitor that hangs may be a busy host. */
-const SILENCES_UNTIL_FAILED = 2;
 /** The first restart comes at once, each further one within the window later. */
 const PAUSE_FIRST: Ms = 100;
 const PAUSE_LONGEST: Ms = 5000;
@@ -21,6 +32,8 @@ const PAUSE_LONGEST: Ms = 5000;
 export function reviewPrograms(context: Context): void {
   for (const [name, course] of Object.entries(context.state.programs)) {
     endFailure(context, name, course);
+    reviewLooks(context, course);
+    markStale(context, name, course);
     for (const start of stackOf(course)) reviewProgram(context, course, start);
   }
 }
@@ -28,31 +41,42 @@ export function reviewPrograms(context: Context): void {
 function reviewProgram(context: Context, course: Course, start: Run): void {
   const monitor = runBeside(course, start, 'monitor');
   if (monitor?.isGone) forget(context, course, monitor);
+  if (start.hasFailed || isHalting(course, start)) return;
+  if (isLeftAlone(context, start.package)) return forgive(start);
+  const isHere = allowed(context, start.package) !== null;
   // What fails while the package may not run here is judged when it may again, if it is still there by then.
-  if (start.hasFailed || isHalting(course, start) || allowed(context, start.package) === null) return;
-  if (isBroken(start)) {
-    const hasRun = start.kind === 'service' ? start.isBegun : resultOf(start) === 'done';
-    if (hasRun) return restartOrGiveUp(context, course, start, endText(start));
-    start.hasFailed = true;
-    return giveUp(context, course, start, resultOf(start) === 'everywhere' ? 'everywhere' : 'here', endText(start));
-  }
-  if (!monitor?.isGone || monitor.endedBy === 'order') return;
-  const finding = findingOf(monitor);
-  start.silences = finding === 'silent' ? (start.silences ?? 0) + 1 : 0;
-  if (finding === 'ill' || start.silences >= SILENCES_UNTIL_FAILED)
-    restartOrGiveUp(context, course, start, endText(monitor));
+  if (!isHere && !isKeptWarm(context, start)) return;
+  const text = isBroken(start) ? endText(start) : failureOf(context, start, monitor);
+  if (text === null) return;
+  start.hasFailed = true;
+  if (!isHere) warmUpAgain(context, course, start, text);
+  else if (hasRun(start)) restartOrGiveUp(context, course, start, text);
+  else giveUp(context, course, start, resultOf(start) === 'everywhere' ? 'everywhere' : 'here', text);
+}
+
+function isKeptWarm({ world }: Context, start: Run): boolean {
+  return (
+    programOf(world.cluster, start)?.warm === true &&
+    !['starting', 'running'].includes(world.jobs[start.package]!.state)
+  );
+}
+
+/** Nobody is served by it here, so it is tried for ever, at leisure. */
+function warmUpAgain(context: Context, course: Course, start: Run, text: string): void {
+  tell(context, start, 'failed', 'failed', text);
+  course.startAt = context.now + PAUSE_LONGEST;
+  course.lastFailure = text;
 }
 
 function restartOrGiveUp(context: Context, course: Course, start: Run, text: string): void {
   const { world, now } = context;
-  start.hasFailed = true;
   tell(context, start, 'failed', 'failed', text);
   const program = programOf(world.cluster, start);
   if (program === undefined) return;
   const lately = (course.restarts[program.id] ?? []).filter((at) => now - at < program.restartWindowMs);
   if (lately.length >= program.restarts) {
     if (packageNamed(world.cluster, start.package)?.onFailure === 'kill')
-      for (const each of stackOf(course)) each.isDoomed = true;
+      for (const each of movingStarts(world.cluster, course)) each.isDoomed = true;
     return giveUp(context, course, start, 'here', text);
   }
   course.restarts[program.id] = [...lately, now];
@@ -100,8 +124,9 @@ export function takeOffHalted(context: Context): void {
     for (const run of course.runs)
       if (run.does !== 'start' && run.isGone && run.endedBy === 'loss') forget(context, course, run);
     for (const start of stackOf(course).reverse()) {
-      const awaitsVerdict = !isHalting(course, start) && context.now < sparedUntil(context, name);
-      if (awaitsVerdict || !isHalted(course, start)) break;
+      const awaitsVerdict =
+        !isHalting(course, start) && (context.now < sparedUntil(context, name) || isLeftAlone(context, name));
+      if (awaitsVerdict || !isHalted(course, start) || !isSeenGone(course, start)) break;
       reviewHalt(context, course, start);
       forget(context, course, start);
     }

@@ -7,7 +7,7 @@ import type { Cluster, Package, Program } from '../../config/cluster.js';
 import type { ProgramRun } from '../../input.js';
 import { programsOf } from '../../package/programs.js';
 import { resultOf } from './result.js';
-import type { Course, Run } from './state.js';
+import type { Course, Courses, Run } from './state.js';
 
 const packagesIn = computedOnce(({ packages }: Cluster) => new Map(packages.map((one) => [one.name, one])));
 
@@ -24,6 +24,16 @@ export function programsIn(cluster: Cluster, name: string): readonly Program[] {
 /** Undefined: it has left the cluster file. */
 export function programOf(cluster: Cluster, run: ProgramRun): Program | undefined {
   return programsIn(cluster, run.package).find(({ id }) => id === run.program);
+}
+
+/** The runs of programs that have left the cluster file. */
+export function formerRuns(cluster: Cluster, courses: Courses): Run[] {
+  return Object.values(courses).flatMap(({ runs }) => runs.filter((run) => programOf(cluster, run) === undefined));
+}
+
+/** The starts of what moves with the package: all but the warm ones. */
+export function movingStarts(cluster: Cluster, course: Course): Run[] {
+  return stackOf(course).filter((start) => !programOf(cluster, start)?.warm);
 }
 
 /** The starts, the oldest first. */
@@ -43,8 +53,13 @@ export function isUnderWay({ does, kind, outcome, isBegun, isGone }: Run): boole
 }
 
 export function isHalting(course: Course, start: Run): boolean {
-  if (start.ending !== undefined || start.endedBy === 'order') return true;
+  if (start.ending !== undefined || start.endedBy === 'order' || start.isStale) return true;
   return runBeside(course, start, 'halt') !== undefined || runBeside(course, start, 'kill') !== undefined;
+}
+
+/** Did it come up, whatever has become of it since? */
+export function hasRun(start: Run): boolean {
+  return start.kind === 'service' ? start.isBegun : resultOf(start) === 'done';
 }
 
 /** Did the start fail, the service end, or its processes go with their keeper? */
@@ -82,8 +97,8 @@ export function isDead(course: Course, start: Run): boolean {
   return start.isGone && (!needsKill(course, start) || runBeside(course, start, 'kill')?.isGone === true);
 }
 
-/** Is nothing left to do for it? A service has no command that halts it. */
+/** Has all run that halts it? A service has no command for that, and none is run for what is stale. */
 export function isHalted(course: Course, start: Run): boolean {
   if (!isDead(course, start)) return false;
-  return start.kind === 'service' || runBeside(course, start, 'halt')?.isGone === true;
+  return start.kind === 'service' || start.isStale === true || runBeside(course, start, 'halt')?.isGone === true;
 }

@@ -4,7 +4,9 @@ import type { Package } from '../../config/cluster.js';
 import { isProgram } from '../../package/programs.js';
 import type { Context } from '../context.js';
 import { addressesOf, type FloatingAddress } from '../floating-address.js';
-import { isDead, packageNamed, programsIn, stackOf, upCount } from './stack.js';
+import { isLeftAlone } from '../mandate.js';
+import { holdsExclusive, remainsOf } from './remains.js';
+import { formerRuns, isDead, movingStarts, packageNamed, programsIn, stackOf, upCount } from './stack.js';
 
 /** For each address, in the order of the file: how many programs start before it. */
 const turnsIn = computedOnce(({ resources }: Package): readonly number[] => {
@@ -33,16 +35,17 @@ export function withheldAddresses(context: Context, name: string): readonly Floa
   const course = state.programs[name];
   const job = world.jobs[name]!;
   // While a program is restarted the addresses stay.
-  if (course === undefined || job.state === 'running') return [];
+  if (course === undefined || job.state === 'running' || isLeftAlone(context, name)) return [];
   const started = stackOf(course).length;
   const up = job.state === 'starting' ? upCount(course, programsIn(world.cluster, name)) : -1;
   return addressesByTurn(context, name, (turn) => up < turn && started <= turn);
 }
 
 /** Do all run that clients wait for? */
-export function areProgramsUp({ world, state }: Context, name: string): boolean {
+export function areProgramsUp(context: Context, name: string): boolean {
+  const { world, state } = context;
   const course = state.programs[name];
-  if (course === undefined) return true;
+  if (course === undefined || isLeftAlone(context, name)) return true;
   const programs = programsIn(world.cluster, name);
   return programs.slice(upCount(course, programs)).every(({ deferred }) => deferred);
 }
@@ -54,14 +57,27 @@ export function mayAnswer(context: Context, name: string): boolean {
   return areProgramsUp(context, name) || packageNamed(context.world.cluster, name)!.answers === 'in-order';
 }
 
-/** Is one of its programs here, or may it be? One that was killed does not count while its halt tidies up. */
-export function holdsPrograms({ state }: Context, name: string): boolean {
+/** Is one of its programs here, or may it be? One that was killed does not count while its halt tidies up, unless it is exclusive. */
+export function holdsPrograms({ world: { cluster }, state }: Context, name: string): boolean {
   const course = state.programs[name];
-  return course !== undefined && stackOf(course).some((start) => !(start.isDoomed && isDead(course, start)));
+  if (course === undefined) return false;
+  if (holdsExclusive(course)) return true;
+  // What a former cluster file left may be the same storage under another name.
+  if (packageNamed(cluster, name)!.exclusive && formerRuns(cluster, state.programs).some((run) => run.exclusive))
+    return true;
+  return movingStarts(cluster, course).some((start) => !(start.isDoomed && isDead(course, start)));
 }
 
 /** Are there programs that get their time to halt? */
-export function haltsInOrder({ state }: Context, name: string): boolean {
+export function haltsInOrder({ world: { cluster }, state }: Context, name: string): boolean {
   const course = state.programs[name];
-  return course !== undefined && stackOf(course).some(({ isDoomed }) => !isDoomed);
+  if (course === undefined || remainsOf(cluster, name, course) !== null) return false;
+  return movingStarts(cluster, course).some(({ isDoomed }) => !isDoomed);
+}
+
+/** Is there nothing more that a daemon which stops could do for its programs? */
+export function areProgramsSettled({ world, state }: Context): boolean {
+  return Object.entries(state.programs).every(
+    ([name, course]) => course.runs.length === 0 || remainsOf(world.cluster, name, course) !== null,
+  );
 }

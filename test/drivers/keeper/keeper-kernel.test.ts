@@ -9,6 +9,7 @@ import { writeRecord } from '../../../drivers/keeper/records.js';
 import type { RunProgram } from '../../../src/action.js';
 import type { KeeperInput, ProgramRun } from '../../../src/input.js';
 import { asRoot } from '../linux/inside.js';
+import { storageRefusal } from '../../bench/shared-disk.js';
 
 const PATIENCE = { timeout: 20_000, interval: 5 };
 let runDir: string;
@@ -184,4 +185,32 @@ test.skipIf(!asRoot)('with a full run directory nothing is started, and all is h
   } finally {
     execFileSync('umount', ['--lazy', runDir]);
   }
+
+  test('X4: a start that has waited beyond its lease is not run', async () => {
+    const id = run('true', { until: 1 });
+    await vi.waitFor(() => expect(inputs).toEqual([{ kind: 'program-unsent', id }]), PATIENCE);
+  });
+
+  test('an agent that has left the cluster file is halted with its parameters, and its secrets are hidden', async () => {
+    const halt = ['/bin/sh', '-c', 'echo $OCF_RESKEY_user $OCF_RESKEY_password'];
+    const environment = { OCF_RESKEY_user: 'ali', OCF_RESKEY_password: 'sesame' };
+    await told(run('true', { run: { ...runOf('start'), kind: 'ocf' }, environment, undo: { start: halt, halt } }));
+    const { lastLine } = await told(run('', { run: { ...runOf('halt'), kind: 'ocf' }, command: null }));
+    expect([lastLine, said]).toEqual(['ali ***', ['ali ***']]);
+  });
+
+  test.skipIf(storageRefusal())(
+    `X5: a process that hangs in the kernel is not gone ${storageRefusal() ?? ''}`,
+    async () => {
+      const shell = (script: string) => execFileSync('sh', ['-ec', script], { cwd: runDir, stdio: 'ignore' });
+      shell('mkdir mnt; mkfs.ext4 image 4M; mount -o loop image mnt; fsfreeze --freeze mnt');
+      const id = run(`echo late > ${runDir}/mnt/file`, { withinMs: 1500, awaitsStuck: true });
+      try {
+        expect(await told(id, (one) => one.isStuck ?? one.isGone)).toMatchObject({ isStuck: true, isGone: false });
+      } finally {
+        shell('fsfreeze --unfreeze mnt; umount --lazy mnt');
+      }
+      await told(id);
+    },
+  );
 });

@@ -5,7 +5,7 @@ import type { Operated } from '../../operate.js';
 export default class NodeFenced extends ClusterCommand {
   static override summary = 'vouch that a lost node is off, where no fence agent could shut it';
   static override description =
-    'Its packages then start elsewhere. Look first: if the node lives, two nodes answer for one address. It is refused while the node is heard.';
+    'Its packages then start elsewhere. Look first: if the node lives, two nodes answer for one address, and write to one disk. It is refused while the node is heard.';
   static override examples = ['<%= config.bin %> <%= command.id %> gamma'];
   static override enableJsonFlag = true;
   static override args = { node: Args.string({ description: 'the node', required: true }) };

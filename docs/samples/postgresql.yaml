@@ -1,0 +1,36 @@
+# PostgreSQL with its data on a shared disk (docs/storage.md).
+cluster: shop
+key: /etc/baton/cluster.key
+nets:
+  public: { heartbeat: public, targets: [10.77.0.254] }
+nodes:
+  alpha: { public: { primary: eth0, standby: [eth1], address: 10.77.0.1/24 } }
+  beta: { public: { primary: eth0, standby: [eth1], address: 10.77.0.2/24 } }
+  gamma: { public: { primary: eth0, standby: [eth1], address: 10.77.0.3/24 } }
+fenceAgents:
+  - agent: fence_ipmilan
+    parameters: { ip: 'bmc-{node}.example.net', username: baton, password_script: /etc/baton/ipmi-password }
+    action: reboot
+    cuts: power
+packages:
+  db:
+    nodes: [alpha, beta]
+    exclusive: true
+    forceHalt: true
+    resources:
+      # Activate. For a ZFS pool the agent ZFS imports it here.
+      - ocf:
+          agent: ocf:heartbeat:LVM-activate
+          parameters: { vgname: db, vg_access_mode: tagging, tag: baton }
+      # Check, which replays the journal, and mount.
+      - ocf:
+          agent: ocf:heartbeat:Filesystem
+          parameters: { device: /dev/db/data, directory: /srv/db, fstype: ext4, run_fsck: force }
+          depths: { 10: 1m }
+          timeout: 5m
+      - { address: 10.77.0.100, net: public }
+      - ocf:
+          agent: ocf:heartbeat:pgsql
+          parameters: { pgctl: /usr/lib/postgresql/15/bin/pg_ctl, pgdata: /srv/db/main }
+          timeout: 2m
+          restarts: 1

@@ -1,0 +1,36 @@
+/**
+ * The commands behind the resources `hostname`, `route` and `rule`. Each may run twice without harm. They fail with 2, so that another
+ * node may try, and their monitors end with 7 for what is surely gone.
+ */
+import type { CommandLine, Program } from './cluster.js';
+
+/** The words that `ip route show` and `ip rule show` can select by, each with its value. */
+const SELECTORS = {
+  route: ['table', 'via', 'dev', 'metric'],
+  rule: ['from', 'to', 'fwmark', 'iif', 'oif', 'table', 'lookup', 'pref', 'priority'],
+};
+const ROUTE_TYPES = ['unicast', 'blackhole', 'unreachable', 'prohibit', 'throw'];
+
+/** The schema lets no character through that means something to the shell. */
+const shell = (script: string): CommandLine => ['/bin/sh', '-c', script];
+
+export function hostnameCommands(name: string): Program['commands'] {
+  return {
+    start: shell(`hostname ${name} || exit 2`),
+    halt: shell('hostname -F /etc/hostname || hostname "$BATON_NODE" || exit 2'),
+    monitor: shell(`[ "$(hostname)" = ${name} ] || exit 7`),
+  };
+}
+
+export function routingCommands(what: 'route' | 'rule', text: string): Program['commands'] {
+  const words = text.trim().split(/ +/);
+  const ip = `ip ${text.includes(':') ? '-6' : '-4'} ${what}`;
+  const destination = what === 'route' ? words.filter((word) => !ROUTE_TYPES.includes(word)).slice(0, 1) : [];
+  const selectors = words.flatMap((word, i) => (SELECTORS[what].includes(word) ? words.slice(i, i + 2) : []));
+  const isThere = `${ip} show ${[...destination, ...selectors].join(' ')} 2>/dev/null | grep -q .`;
+  return {
+    start: shell(`${isThere} || ${ip} add ${text} || exit 2`),
+    halt: shell(`! ${isThere} || ${ip} delete ${text} || exit 2`),
+    monitor: shell(`${isThere} || exit 7`),
+  };
+}
