@@ -51,7 +51,7 @@ const stageOf = (path: string): number => STAGES.indexOf(/^src\/([^/]+)\//.exec(
 const pureFiles = product.filter(
   (path) =>
     stageOf(path) >= 0 ||
-    /^src\/(?:input|action|status|cause|request|world|journal|equality|computed-once|node)\.ts$/.test(path),
+    /^src\/(?:input|action|status|cause|request|world|journal|equality|computed-once|secret|node)\.ts$/.test(path),
 );
 
 describe('layers', () => {
@@ -64,7 +64,7 @@ describe('layers', () => {
             const stage = stageOf(module);
             if (stage >= 0) return stage > stageOf(path);
             if (module.startsWith('src/config/')) return !typeOnly;
-            return !/^src\/(?:input|action|status|cause|request|world|journal|equality|computed-once)\.ts$/.test(
+            return !/^src\/(?:input|action|status|cause|request|world|journal|equality|computed-once|secret)\.ts$/.test(
               module,
             );
           })
@@ -86,11 +86,11 @@ describe('layers', () => {
   });
 
   test.each([
-    ['src/config/', /^src\/(?:config\/|input\.ts$|membership\/span\.ts$|frame\/macvlan\.ts$)/],
+    ['src/config/', /^src\/(?:config\/|input\.ts$|secret\.ts$|membership\/span\.ts$|frame\/macvlan\.ts$)/],
     ['src/membership/span.ts', /^src\/(?:input|frame\/clock)\.ts$/],
     ['src/client/', /^src\/(?:client\/|input\.ts$|status\.ts$|request\.ts$)/],
   ])(
-    '%s imports nothing of ours but its own and plain types, config the span of leases and the names of macvlans too',
+    '%s imports nothing of ours but its own and plain types, config the span of leases, the names of macvlans and what is secret too',
     (folder, allowed) => {
       const wrong = product
         .filter((path) => path.startsWith(folder))

@@ -43,7 +43,11 @@ if pids | sed 's|.*|/proc/&/mounts|' | xargs -r grep -qs " $PWD/mnt "; then
   ln -sfn "$(losetup --find --show image)" disk
   losetup --detach "$old"
 fi
-while [ -n "$(pids)" ]; do pids | xargs -r kill -KILL || true; done`;
+# baton-run ends by itself when it has reaped the rest: the next database takes a zombie for a server that runs.
+while [ -n "$(pids)" ]; do
+  for pid in $(pids); do grep -qs baton-run /proc/$pid/comm || kill -KILL $pid || true; done
+  pids | xargs -r kill -CONT || true
+done`;
 
 export class SharedDisk extends WebSite {
   readonly mountPoint = join(this.folder, 'mnt');
@@ -59,6 +63,7 @@ export class SharedDisk extends WebSite {
   /** `fill`: shell commands that put the first files into the folder `seed`. */
   format(fill = ''): void {
     chmodSync(this.folder, 0o755);
+    process.once('exit', this.#detach);
     mkdirSync(this.mountPoint);
     mkdirSync('/run/resource-agents', { recursive: true });
     const make = 'mkfs.ext4 -q -E lazy_itable_init=0 -d seed image 128M; rm -r seed';
@@ -123,10 +128,14 @@ export class SharedDisk extends WebSite {
     this.#keepers.set(node, Math.min(...(await this.processes(node, 'baton-keeper'))));
   }
 
+  /** The device goes with its last user. */
+  readonly #detach = (): void =>
+    void spawnSync('/bin/sh', ['-c', 'losetup --detach "$(readlink disk)"; rm image'], { cwd: this.folder });
+
   override async end(): Promise<void> {
     clearInterval(this.#watch);
-    // The device goes with its last user.
-    spawnSync('/bin/sh', ['-c', 'losetup --detach "$(readlink disk)"'], { cwd: this.folder });
+    process.off('exit', this.#detach);
+    this.#detach();
     await super.end();
   }
 }

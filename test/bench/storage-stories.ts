@@ -41,18 +41,16 @@ export interface DatabaseStory {
   lost: number;
 }
 
-/** `settings`: more lines of postgresql.conf. */
 export async function databaseStory(
   disk: SharedDisk,
   blows: readonly (typeof BLOWS)[number][],
-  settings = '',
-  say = (_: string): void => {},
+  say: (line: string) => void = () => {},
 ): Promise<DatabaseStory> {
   const asOwner = `runuser -u postgres -- ${POSTGRESQL}`;
-  const sockets = `${disk.mountPoint}/main`;
+  const pgdata = `${disk.mountPoint}/main`;
   disk.write(
     'settings',
-    `listen_addresses = '${SITE.address}'\nunix_socket_directories = '${sockets}'\nshared_buffers = 4MB\ndynamic_shared_memory_type = mmap\n${settings}\n`,
+    `listen_addresses = '${SITE.address}'\nunix_socket_directories = '${pgdata}'\nshared_buffers = 4MB\ndynamic_shared_memory_type = mmap\n`,
   );
   disk.format(`install -d -o postgres -g postgres -m 700 seed/main
     ${asOwner}/initdb --no-sync --no-locale --wal-segsize=1 -A trust seed/main
@@ -60,7 +58,7 @@ export async function databaseStory(
     echo 'host all all 10.77.0.0/24 trust' >> seed/main/pg_hba.conf
     cat settings >> seed/main/postgresql.conf`);
   disk.client = writer(join(disk.folder, 'confirmed'));
-  const parameters = { pgctl: `${POSTGRESQL}/pg_ctl`, psql: PSQL[0], pgdata: sockets, pghost: sockets };
+  const parameters = { pgctl: `${POSTGRESQL}/pg_ctl`, psql: PSQL[0], pgdata, socketdir: pgdata };
   await disk.raise({ resources: [disk.filesystem(), SITE, { ocf: { agent: 'ocf:heartbeat:pgsql', parameters } }] });
   const outages: Record<string, Parts[]> = {};
   for (const [i, blow] of blows.entries()) {

@@ -21,7 +21,7 @@ export const storage: Bench = {
     if (refusal !== null) throw new UsageError(refusal);
     const blows = Array.from({ length: count('runs', values.runs, 10) }, () => BLOWS).flat();
     return withDisk(async (disk) => {
-      const story = await databaseStory(disk, blows, '', say);
+      const story = await databaseStory(disk, blows, say);
       const rows = Object.entries(story.outages).map(([blow, all]) => [
         blow,
         ...PARTS.map((part) => showSpread(all.map((one) => one[part]!))),
