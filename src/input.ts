@@ -290,3 +290,6 @@ export type Input =
 export function tellsOfNics({ kind }: Input): boolean {
   return kind === 'frame-received' || kind === 'counters-read' || kind === 'echo-answered';
 }
+
+/** The `protocol` of the routes that are resources of packages. */
+export const PACKAGE_ROUTE = 184;

@@ -2,11 +2,12 @@
  * The commands behind the resources `hostname`, `route` and `rule`. Each may run twice without harm. They fail with 2, so that another
  * node may try, and their monitors end with 7 for what is surely gone.
  */
+import { PACKAGE_ROUTE } from '../input.js';
 import type { CommandLine, Program } from './cluster.js';
 
-/** The words that `ip route show` and `ip rule show` can select by, each with its value. */
+/** The words that `ip route show` and `ip rule show` can select by, each with its value. Not `dev`: a local switch changes that. */
 const SELECTORS = {
-  route: ['table', 'via', 'dev', 'metric'],
+  route: ['table', 'via', 'metric'],
   rule: ['from', 'to', 'fwmark', 'iif', 'oif', 'table', 'lookup', 'pref', 'priority'],
 };
 const ROUTE_TYPES = ['unicast', 'blackhole', 'unreachable', 'prohibit', 'throw'];
@@ -23,14 +24,18 @@ export function hostnameCommands(name: string): Program['commands'] {
 }
 
 export function routingCommands(what: 'route' | 'rule', text: string): Program['commands'] {
-  const words = text.trim().split(/ +/);
+  const words = text.split(' nexthop ')[0]!.trim().split(/ +/);
   const ip = `ip ${text.includes(':') ? '-6' : '-4'} ${what}`;
-  const destination = what === 'route' ? words.filter((word) => !ROUTE_TYPES.includes(word)).slice(0, 1) : [];
   const selectors = words.flatMap((word, i) => (SELECTORS[what].includes(word) ? words.slice(i, i + 2) : []));
-  const isThere = `${ip} show ${[...destination, ...selectors].join(' ')} 2>/dev/null | grep -q .`;
+  // By that tag the local switch knows that it is not to put back a route which was halted.
+  const tag = `proto ${PACKAGE_ROUTE}`;
+  if (what === 'route') selectors.unshift(tag, words.find((word) => !ROUTE_TYPES.includes(word)) ?? '');
+  const [add, remove] =
+    what === 'route' ? [`append ${tag} ${text}`, `flush ${selectors.join(' ')}`] : [`add ${text}`, `delete ${text}`];
+  const isThere = `${ip} show ${selectors.join(' ')} 2>/dev/null | grep -q .`;
   return {
-    start: shell(`${isThere} || ${ip} add ${text} || exit 2`),
-    halt: shell(`! ${isThere} || ${ip} delete ${text} || exit 2`),
+    start: shell(`${isThere} || ${ip} ${add} || exit 2`),
+    halt: shell(`! ${isThere} || ${ip} ${remove} || exit 2`),
     monitor: shell(`${isThere} || exit 7`),
   };
 }

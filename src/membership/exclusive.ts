@@ -12,7 +12,7 @@ import { FAR, type MembershipState } from './state.js';
  * A daemon that stood still may feed the watchdog once on an old look, and the kernel feeds it once more when that daemon is killed.
  * Each can come at the last moment of the time-out before.
  */
-const TIMEOUTS_UNTIL_RESET = 3;
+export const TIMEOUTS_UNTIL_RESET = 3;
 
 export const exclusivePackages = computedOnce(
   ({ packages }: Cluster): ReadonlyMap<string, Package> =>

@@ -1,4 +1,5 @@
 /** What one bench is: options in, figures and their table out. */
+import { parseArgs, type ParseArgsConfig } from 'node:util';
 
 export interface BenchResult {
   /** For `--json`. */
@@ -33,4 +34,15 @@ export function choice<T extends string>(option: string, text: string | undefine
   const unknown = chosen.find((part) => !known.includes(part as T));
   if (unknown !== undefined) throw new UsageError(`--${option} knows ${known.join(', ')}, not "${unknown}"`);
   return chosen as readonly T[];
+}
+
+export function optionsIn<Options extends NonNullable<ParseArgsConfig['options']>>(
+  words: readonly string[],
+  options: Options,
+) {
+  try {
+    return parseArgs({ args: [...words], options }).values;
+  } catch (error) {
+    throw new UsageError((error as Error).message);
+  }
 }

@@ -1,9 +1,8 @@
 /** Programs and checks: the parts of an outage with HAProxy and nginx, what a check and the keeper cost, and how a time-out is kept. */
 import { readdirSync, readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { parseArgs } from 'node:util';
 import { nameOf, until } from '../daemon/systemd.js';
-import { choice, count, UsageError, type Bench, type BenchResult } from './bench.js';
+import { choice, count, optionsIn, UsageError, type Bench, type BenchResult } from './bench.js';
 import { memoryMb } from './footprint.js';
 import { timesIn } from './idle.js';
 import { plainNetwork } from './network.js';
@@ -122,12 +121,7 @@ const MEASURES: Record<string, (runs: number, say: Say) => Promise<BenchResult>>
 export const programs: Bench = {
   usage: `[--runs N] [--only ${Object.keys(MEASURES).join(',')}] [--json]`,
   async run(words, say) {
-    let values;
-    try {
-      ({ values } = parseArgs({ args: [...words], options: OPTIONS }));
-    } catch (error) {
-      throw new UsageError((error as Error).message);
-    }
+    const values = optionsIn(words, OPTIONS);
     const refusal =
       lacking('haproxy', 'haproxy') ?? lacking('nginx', 'nginx-light') ?? lacking('systemd-run', 'systemd');
     if (refusal !== null) throw new UsageError(refusal);

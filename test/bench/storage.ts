@@ -1,6 +1,5 @@
 /** A database on a shared disk: the parts of each outage, and whether a row is lost. */
-import { parseArgs } from 'node:util';
-import { count, UsageError, type Bench } from './bench.js';
+import { count, optionsIn, UsageError, type Bench } from './bench.js';
 import { withDisk } from './shared-disk.js';
 import { BLOWS, databaseStory, noPostgresql } from './storage-stories.js';
 import { showSpread, table } from './table.js';
@@ -11,12 +10,7 @@ const PARTS = ['detect', 'lease', 'storage', 'application', 'outage'] as const;
 export const storage: Bench = {
   usage: '[--runs N] [--json]',
   async run(words, say) {
-    let values;
-    try {
-      ({ values } = parseArgs({ args: [...words], options: OPTIONS }));
-    } catch (error) {
-      throw new UsageError((error as Error).message);
-    }
+    const values = optionsIn(words, OPTIONS);
     const refusal = noPostgresql();
     if (refusal !== null) throw new UsageError(refusal);
     const blows = Array.from({ length: count('runs', values.runs, 10) }, () => BLOWS).flat();

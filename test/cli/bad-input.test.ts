@@ -207,11 +207,11 @@ const plainCases: Case[] = [
     }),
   ),
   {
-    what: 'resources that are not run',
+    what: 'a reboot without a watchdog',
     args: ['check'],
-    file: `${cluster()}packages: { web: { nodes: [alpha], exclusive: true, resources: [{ systemd: postgresql.service }] } }\n`,
+    file: `${cluster()}packages: { web: { nodes: [alpha], exclusive: true, onLeaseLoss: reboot, resources: [{ systemd: postgresql.service }] } }\n`,
     code: 2,
-    stderr: /^baton: \S+cluster\.yaml:5:\d+: packages\.web\.exclusive: this version runs only programs that do no harm/,
+    stderr: /^baton: \S+cluster\.yaml:5:\d+: packages\.web\.onLeaseLoss: reboot needs a watchdog/,
   },
   {
     what: 'a lock without sense',

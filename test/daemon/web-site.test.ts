@@ -1,4 +1,5 @@
 /** HAProxy and nginx of Debian behind a floating address. Real daemons on the kernel, some under a real systemd. */
+import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
@@ -78,5 +79,24 @@ test.skipIf(noSystemd)(
       expect(readFileSync(calls, 'utf8')).toBe('alpha start\nalpha halt\nbeta start\n');
       expect(await site.processes('alpha', 'nginx')).toEqual([]);
       await until('the keeper ends', async () => (await site.processes('alpha', 'baton-keeper')).length === 0);
+    }),
+);
+
+test.skipIf(noSystemd)(
+  `X5: an exclusive unit is seen gone, and its route and rule move with it ${noSystemd ?? ''}`,
+  () =>
+    withSite(async (site) => {
+      const { resource, prepare } = nginxAs(site, nginxConfig(site), 'systemd');
+      const routing = [{ route: '10.88.0.0/16 via 10.77.0.254 table 100' }, { rule: 'from 10.77.0.100 table 100' }];
+      await site.build({ exclusive: true, resources: [SITE, resource, ...routing] });
+      await site.start(prepare);
+      await site.move('beta');
+      const routes = (node: string) =>
+        String(execFileSync('ip', ['-n', site.lab.namespaceOf(node), 'route', 'show', 'table', 'all']));
+      expect(['alpha', 'beta'].filter((node) => routes(node).includes('10.88.0.0/16'))).toEqual(['beta']);
+      await until(
+        'both have the same unit',
+        async () => (await site.lab.operate('gamma', ['check', '--cluster'])).code === 0,
+      );
     }),
 );

@@ -292,6 +292,8 @@ export class Stand {
       case 'run-program':
       case 'end-program':
       case 'forget-program':
+      case 'feed-watchdog':
+      case 'disarm-watchdog':
       case 'run-check':
       case 'end-agent':
       case 'write-gate':

@@ -66,6 +66,7 @@ async function operate(lab: Lab, { cluster, standing }: Situation): Promise<stri
       await say(node, 'link', 'switch', '--net', net, '--to', nic);
   for (const { node, nic } of standing.locked) await say(node, 'link', 'lock', nic);
   for (const node of standing.halted) await say(speaker!, 'node', 'halt', node);
+  for (const command of standing.stilled ?? []) await say(speaker!, ...command);
   return wrong;
 }
 

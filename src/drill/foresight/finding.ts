@@ -1,5 +1,6 @@
 /** What an audit names: single points of failure, each with what would cure it. */
 import type { Cluster } from '../../config/cluster.js';
+import { storageAgents } from '../../membership/exclusive.js';
 import { cardOf, type Part } from './part.js';
 import type { Situation } from './situation.js';
 import { lostIn, type Trial } from './trial.js';
@@ -117,6 +118,11 @@ function packagesCure(cluster: Cluster, lost: ReadonlySet<string>): string {
   const bound = names(({ failover }) => failover === 'never' || failover === 'manual');
   if (bound) return `failover: configured-node for ${bound}, which by the file leaves its node only by hand`;
   if (needsArbiter(cluster)) return ARBITER_CURE;
+  const unguarded = names(
+    ({ exclusive, onLeaseLoss, nodes }) =>
+      exclusive === true && onLeaseLoss !== 'reboot' && nodes.some((node) => storageAgents(cluster, node).length === 0),
+  );
+  if (unguarded) return `a fence agent that cuts power or storage, or onLeaseLoss: reboot, for ${unguarded}`;
   const heavy = names(({ nodes }) =>
     cluster.nodes.some(({ name, capacity }) => nodes.includes(name) && capacity !== undefined),
   );

@@ -15,6 +15,7 @@ import { arrange, misfortunes } from './arrangement.js';
 import { inLab, lastsMs, type Blow } from './blow.js';
 import { modelOf } from './model.js';
 import type { Situation } from './situation.js';
+import { TIMEOUTS_UNTIL_RESET } from '../../membership/exclusive.js';
 
 export interface Rehearsed {
   /** When the first fault falls, in the report's time. */
@@ -99,10 +100,11 @@ function isInForce(text: string, earlier: readonly string[]): boolean {
 }
 
 /** From the last fault on: until all that can come of it has come. */
-function horizonMs({ timing }: Cluster, brief: boolean): Ms {
+function horizonMs({ timing, watchdog }: Cluster, brief: boolean): Ms {
   const { nodeTimeoutMs, pollMs, pollMisses } = timing;
-  if (brief) return GOES_ON_BRIEFLY_MS + 2 * nodeTimeoutMs + 2 * pollMs * pollMisses;
-  return GOES_ON_MS + 6 * nodeTimeoutMs + 4 * pollMs * pollMisses;
+  const resetMs = TIMEOUTS_UNTIL_RESET * (watchdog?.timeoutMs ?? 0);
+  if (brief) return resetMs + GOES_ON_BRIEFLY_MS + 2 * nodeTimeoutMs + 2 * pollMs * pollMisses;
+  return resetMs + GOES_ON_MS + 6 * nodeTimeoutMs + 4 * pollMs * pollMisses;
 }
 
 export async function rehearse(

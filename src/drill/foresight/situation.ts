@@ -18,6 +18,8 @@ export interface Standing {
   /** `alpha.eth0` → `carrier`, `silent`: why it is down. */
   nics: Record<string, string>;
   locked: { node: string; nic: string }[];
+  /** The commands for the locks of packages and nodes, and for a maintenance. Absent: none. */
+  stilled?: string[][];
   /** Nets carried by a standby: `nic`. */
   carried: { node: string; net: string; nic: string }[];
   /** Package → its holder. */
@@ -91,6 +93,8 @@ function standingOf(cluster: Cluster, status: NodeStatus): Standing {
   const lost = having(['lost', 'unheard']);
   const left = having(['left']);
   const mute = [...lost, ...left];
+  const stilled = (status.locks ?? []).map(({ what, name }) => [what, 'lock', name]);
+  if (status.maintenance) stilled.push(['cluster', 'halt', '--keep-packages']);
   return {
     coordinator: membership?.coordinator ?? null,
     lost,
@@ -104,6 +108,7 @@ function standingOf(cluster: Cluster, status: NodeStatus): Standing {
       ),
     } as Record<string, string>,
     locked: status.nics.filter(({ locked }) => locked !== undefined).map(({ name }) => ({ node, nic: name })),
+    ...(stilled.length > 0 && { stilled }),
     carried: status.nets.flatMap(({ name, carrier }) => {
       const own = cluster.nodes.find((one) => one.name === node)?.nets.find(({ net }) => net === name);
       return carrier === undefined || own === undefined || carrier === own.primary

@@ -12,6 +12,8 @@ const ARBITER = 'arbiter';
 interface Had {
   text: string | null;
   voters: document.Document['voters'] | null;
+  /** The document speaks of a maintenance, in which a holder needs no quorum. */
+  isKept: boolean;
   until: Ms;
 }
 
@@ -90,7 +92,7 @@ export class InquorateDark implements Invariant {
     if (last?.text === text) return;
     if (last) last.until = this.#facts.now();
     const found = text === null ? null : document.readDocument((JSON.parse(text) as { document: unknown }).document);
-    const now: Had = { text, voters: found?.voters ?? null, until: Infinity };
+    const now: Had = { text, voters: found?.voters ?? null, isKept: found?.orders.kept !== undefined, until: Infinity };
     this.#had.set(name, [...had.filter(({ until }) => until >= since), now]);
   }
 
@@ -111,7 +113,7 @@ export class InquorateDark implements Invariant {
     const { network, watcher } = this.#lab;
     if (!network.hosts.get(name)!.gate.stands) return;
     const spoken = watcher.addresses.filter((address) => watcher.answering(address).includes(name));
-    if (spoken.length === 0 || this.#wasQuorate(name, since)) return;
+    if (spoken.length === 0 || this.#had.get(name)!.at(-1)!.isKept || this.#wasQuorate(name, since)) return;
     for (const address of spoken)
       this.#facts.violated('S2', `${name} answers for ${address}, ${this.#timeoutMs.get(name)!} ms without quorum`);
   }

@@ -139,7 +139,7 @@ export class Served implements Invariant {
 }
 
 function isUnordered(orders: Orders | undefined): boolean {
-  if (orders === undefined) return false;
+  if (orders === undefined || orders.locks || orders.kept) return false;
   const { clusterHalted, haltedNodes, removedNodes, packages } = orders;
   // Where an operator put a package is no reason for it to be down.
   const mayRun = Object.values(packages).every(({ enabled, halted }) => enabled !== false && halted !== true);

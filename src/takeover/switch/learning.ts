@@ -5,7 +5,7 @@
  */
 import type { NodeNet, Prefix } from '../../config/cluster.js';
 import { isMacvlanName } from '../../frame/macvlan.js';
-import type { Address, Ms, NicObservation, Route } from '../../input.js';
+import { PACKAGE_ROUTE, type Address, type Ms, type NicObservation, type Route } from '../../input.js';
 import { journal, record } from '../account.js';
 import { isAdvertised, routeThere } from '../advertised.js';
 import type { Context } from '../context.js';
@@ -121,7 +121,13 @@ export function learn(context: Context, own: NodeNet, net: NetState, seen: NicOb
       (x) => keep('address', addressKey(x), owned.has(addressKey(x))),
       away ? asKnown : undefined,
     ),
-    routes: merge(before.routes, fresh.routes, routeText, (x) => keep('route', routeText(x), isRefused(x))),
+    // The route of a package is gone because it was halted; if not, its monitor brings it back.
+    routes: merge(
+      before.routes,
+      fresh.routes,
+      routeText,
+      (x) => x.protocol !== PACKAGE_ROUTE && keep('route', routeText(x), isRefused(x)),
+    ),
     neighbours: merge(before.neighbours, fresh.neighbours, neighbourKey, (x) =>
       keep('neighbour', neighbourKey(x), false),
     ),

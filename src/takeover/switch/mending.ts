@@ -5,7 +5,7 @@
  */
 import type { Cause } from '../../cause.js';
 import type { NodeNet } from '../../config/cluster.js';
-import type { NicObservation, Route } from '../../input.js';
+import { PACKAGE_ROUTE, type NicObservation, type Route } from '../../input.js';
 import { clear, raise } from '../account.js';
 import { routeThere } from '../advertised.js';
 import { holdOff, QUIET } from '../back-off.js';
@@ -143,7 +143,9 @@ function defended(context: Context, own: NodeNet, known: Portfolio, active: NicO
 function movedRoutesLost({ state }: Context, own: NodeNet, active: NicObservation, wanted: Portfolio): string[] {
   const keyOn = (route: Route): string => routeKey(routeThere(route, own.primary, active.nic));
   const there = new Set(active.routes.map(routeKey));
-  const moved = new Set(state.ledger.routes.filter((route) => isOver(route, active.nic)).map(routeKey));
+  // The route of a package is watched by its monitor, and goes with its halt.
+  const ours = state.ledger.routes.filter(({ protocol }) => protocol !== PACKAGE_ROUTE);
+  const moved = new Set(ours.filter((route) => isOver(route, active.nic)).map(routeKey));
   return wanted.routes.filter((x) => moved.has(keyOn(x)) && !there.has(keyOn(x))).map((x) => x.destination);
 }
 

@@ -115,6 +115,19 @@ describe('what fails', () => {
   });
 
   it.each([
+    ['', '', 'a fence agent that cuts power or storage, or onLeaseLoss: reboot, for web'],
+    ['watchdog: { timeout: 3s }\n', 'onLeaseLoss: reboot,', undefined],
+  ])('an exclusive package with %j', async (top, keys, cure) => {
+    const at = situation(top + TWO_NODES, [
+      /web: \{ (.*?)resources: \[/,
+      `web: { exclusive: true, ${keys} $1resources: [{ service: /db }, `,
+    ]);
+    const part = partsOf(at).find(({ kind, name }) => kind === 'node' && name === 'alpha')!;
+    const trial = await tryFaults(at, { parts: [part], faults: part.ways[0]! });
+    expect(findingsOf(at, [trial]).find(({ kind }) => kind === 'node')?.cure).toBe(cure);
+  });
+
+  it.each([
     ['a further backup node for web', 'web: { nodes: [alpha]'],
     [
       'failover: configured-node for web, which by the file leaves its node only by hand',

@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import type { Step } from '../../../src/action.js';
 import { Stand } from '../stand.js';
+import { PACKAGE_ROUTE } from '../../../src/input.js';
 
 const ALL = ['10.77.0.1', '10.77.0.5', 'fd77::1'];
 
@@ -40,6 +41,21 @@ describe('mending', () => {
     expect(stand.events('mended')).toEqual([]);
     stand.carrier('eth0', false);
     expect(stand.addresses('eth1')).toEqual(['10.77.0.1', 'fd77::1']);
+  });
+
+  it('moves the route of a package, and does not put it back when it is halted', () => {
+    const stand = new Stand().start();
+    const nics = () => stand.kernel.routes.filter(({ protocol }) => protocol === PACKAGE_ROUTE).map(({ nic }) => nic);
+    const usual = stand.kernel.routes.find(({ destination }) => destination === '0.0.0.0/0')!;
+    stand.kernel.routes.push({ ...usual, destination: '10.99.0.0/16', protocol: PACKAGE_ROUTE });
+    stand.observe();
+    stand.carrier('eth0', false);
+    stand.pass(1000);
+    expect(nics()).toEqual(['eth1']);
+    stand.kernel.routes = stand.kernel.routes.filter(({ protocol }) => protocol !== PACKAGE_ROUTE);
+    stand.observe();
+    stand.pass(5000);
+    expect(nics()).toEqual([]);
   });
 
   it('defends a foreign address once it is moved', () => {
