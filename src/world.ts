@@ -31,6 +31,8 @@ export interface Job {
   isDark?: true;
   /** While it halts: addresses stay until the programs behind them are halted. `mute`: they never answered. */
   draining?: 'answering' | 'mute';
+  /** It was announced on a NIC that was down, where nobody heard it. */
+  isUntold?: true;
   /** One of its programs is being started or halted. */
   isBusy?: true;
   /** Something of an exclusive package is not seen gone, and baton has nothing left to try (rule X5). */

@@ -44,8 +44,10 @@ export function fence(context: Context, judges: boolean): void {
   fencing.dueSince = null;
   const one: Case = { world, state, post, now, out };
   for (const node of others(world)) attend(one, node, judges);
-  // A node without its disks can be elected.
-  if (record.document?.fences?.[world.self.name]?.cut === 'storage') attend(one, world.self.name, judges);
+  // A node without its disks can be elected, and an operator can have the coordinator itself opened.
+  const self = world.self.name;
+  const isOpening = fencing.nodes[self]?.phase === 'waiting';
+  if (isOpening || record.document?.fences?.[self]?.cut === 'storage') attend(one, self, judges);
   const document = changeableDocument(context);
   if (document !== null && now >= markAt(one)) {
     const marked = withMarks(context, document);

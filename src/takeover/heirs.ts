@@ -5,7 +5,7 @@
  */
 import { computedOnce } from '../computed-once.js';
 import { samePrefix } from '../frame/ip.js';
-import type { Address, NicObservation, Route } from '../input.js';
+import { PACKAGE_ROUTE, type Address, type NicObservation, type Route } from '../input.js';
 import type { Context } from './context.js';
 import { floatingAddresses, placeKey } from './floating-address.js';
 import { routeText } from './identity.js';
@@ -67,7 +67,9 @@ export function keepRoutes(context: Context, leaving: ReadonlySet<string>): void
     for (const route of routes) {
       const { family, preferredSource, ...rest } = route;
       if (family === 6 || preferredSource === undefined || !leaving.has(preferredSource)) continue;
-      if (fateOf(route, addresses) === 'moves') kept.set(routeText(route), { family, ...rest });
+      // That of a package may have been halted a moment ago.
+      if (route.protocol !== PACKAGE_ROUTE && fateOf(route, addresses) === 'moves')
+        kept.set(routeText(route), { family, ...rest });
     }
   }
   // Each for itself: one that is refused holds up no other, and not the address either.

@@ -190,3 +190,19 @@ test('every node tells what another one lacks, or has otherwise than the holder'
   await see('1', '1', '1');
   expect([await it.alarms('alpha'), checkCluster((await it.lab.status('beta'))!)]).toEqual(['', []]);
 });
+
+test('S9: a package that came up while its cable was out is announced when that is back', async () => {
+  const it = await programLab({ resources: [ADDRESS, exec('a')] });
+  await it.operate('package disable web');
+  await it.strike('program-slow beta web start 800ms');
+  it.lab.network.daemons.get('gamma')!.ask({ ask: 'package-move', package: 'web', to: 'beta' }, () => {});
+  await it.wait(400);
+  await it.strike('cut beta.eth0');
+  await it.wait(6000);
+  const before = it.lab.journal().length;
+  await it.heal('cut beta.eth0');
+  await it.wait(2000);
+  expect(it.lab.journal().slice(before)).toContainEqual(
+    expect.objectContaining({ node: 'beta', event: 'announced', address: ADDRESS.address }),
+  );
+});

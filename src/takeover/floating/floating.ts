@@ -49,6 +49,7 @@ import {
   hasJob,
   isServed,
   isShutOut,
+  tellWhenUp,
 } from './job.js';
 import { noteLeased } from './leased.js';
 import { endAsSeen, lifetimeDeadline } from './lifetime.js';
@@ -164,6 +165,7 @@ export function lookAtFloating(context: Context, input: Input): void {
   noteLeased(context);
   floating.facts = facts;
   floating.lastMandate = lastMandateOf(context.mandate);
+  tellWhenUp(context);
   takeRefresh(context);
   seekStrangers(context);
   takeVerification(context);

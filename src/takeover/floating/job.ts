@@ -181,5 +181,18 @@ function tell(context: Context, name: string, cause: Cause): void {
   for (const { net, prefix } of addressesOf(world.cluster, name)) {
     const nic = nicFor(context, net);
     if (nic !== null) announce(state.announcer, now, { net, nic, address: prefix.address, cause });
+    if (nic !== null && context.verdict(nic).health === 'down') world.jobs[name]!.isUntold = true;
+  }
+}
+
+/** Announces again what nobody could hear, once its NICs are up: clients still send to the holder before. */
+export function tellWhenUp(context: Context): void {
+  const { cluster, jobs } = context.world;
+  const isUp = (nic: string | null): boolean => nic === null || context.verdict(nic).health === 'up';
+  for (const name in jobs) {
+    const job = jobs[name]!;
+    if (!job.isUntold || !addressesOf(cluster, name).every(({ net }) => isUp(nicFor(context, net)))) continue;
+    delete job.isUntold;
+    if (job.state === 'running') tell(context, name, 'takeover');
   }
 }
