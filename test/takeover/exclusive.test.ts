@@ -188,3 +188,20 @@ test('an OCF monitor goes deeper as often as the file says', async () => {
   );
   expect(levels.slice(0, 6).join()).toBe('0,0,10,0,20,10');
 });
+
+test('a halt that ends with 1 because onLeaseLoss has killed its program disables nothing', async () => {
+  const it = await programLab({
+    ...DB,
+    onLeaseLoss: 'kill',
+    resources: [disk(), ADDRESS, exec('db', { timeout: '9s' })],
+  });
+  await it.strike('program-slow alpha web halt 2s');
+  it.lab.network.daemons.get('gamma')!.ask({ ask: 'package-move', package: 'web' }, () => {});
+  await it.wait(200);
+  await it.heal('program-slow alpha web halt 2s');
+  await it.strike(CUT_OFF);
+  await it.wait(3000);
+  await it.heal(CUT_OFF);
+  await it.wait(3000);
+  expect(await it.web()).toMatchObject({ state: 'running', enabled: true });
+});
