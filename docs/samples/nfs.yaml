@@ -18,7 +18,8 @@ packages:
     exclusive: true
     forceHalt: true
     resources:
-      # Activate. For a ZFS pool the agent ZFS imports it here.
+      # Activate. lvm.conf needs a volume_list that names the host's own groups, and not this one.
+      # For a ZFS pool the agent ZFS imports it here.
       - ocf:
           agent: ocf:heartbeat:LVM-activate
           parameters: { vgname: files, vg_access_mode: tagging, tag: baton }

@@ -17,15 +17,18 @@ const FORMS: Readonly<Record<string, { pattern: RegExp; what: string }>> = {
 export async function ocfFindings(one: Package, program: Program): Promise<ProgramFinding[]> {
   const path = program.commands.start[0]!;
   const { parameters } = program.ocf!;
-  const run = (action: string, secrets: string[]): ReturnType<typeof runOnce> =>
-    runOnce([path, action], '', program.timeoutMs, secrets, undefined, ocfEnvironment(one.name, program));
+  const run = (action: string, given: Record<string, string>): ReturnType<typeof runOnce> => {
+    const environment = ocfEnvironment(one.name, { ...program, ocf: { ...program.ocf!, parameters: given } });
+    return runOnce([path, action], '', program.timeoutMs, secretValues(given), undefined, environment);
+  };
   const finding = (
     severity: ProgramFinding['severity'],
     text: string,
     fix = `see: OCF_ROOT=/usr/lib/ocf ${path} meta-data`,
   ): ProgramFinding => ({ severity, text: `${program.name} of ${one.name}: ${text}`, fix });
 
-  const described = await run('meta-data', []);
+  // Some agents look at their parameters first, and fail for what is not mounted here.
+  const described = await run('meta-data', {});
   // That it cannot be run is said with the other commands.
   if (described.outcome.how === 'refused') return [];
   const metadata = parseMetadata(described.output);
@@ -34,7 +37,7 @@ export async function ocfFindings(one: Package, program: Program): Promise<Progr
   const doubts = doubtfulValues(parameters, metadata).map((text) => finding('warning', text));
   if (errors.length > 0 || !metadata.actions.includes('validate-all')) return [...errors, ...doubts];
 
-  const { outcome, output } = await run('validate-all', secretValues(parameters));
+  const { outcome, output } = await run('validate-all', parameters);
   const code = outcome.how === 'exited' ? outcome.code : null;
   if (code === 0) return doubts;
   const text = `validate-all ${outcomeText(outcome)}${lastLine(output)}`;

@@ -29,6 +29,7 @@ test.skipIf(!existsSync('/usr/lib/ocf/resource.d/heartbeat')).each([
     /mount point \/no .*missing.*fstyp.*fstype is required/s,
   ],
   [agent('Delay', 'startdelay: soon'), /warning .*startdelay should be a whole number/],
+  [agent('exportfs', 'directory: /no/export'), /^error .*clientspec is required/],
   [agent('None'), /^error a command of db cannot be run: .*ENOENT$/],
 ])('check --host of %s (needs resource-agents)', async (resource, expected) => {
   const cluster = clusterOf(resource);
