@@ -4,7 +4,7 @@ import { runOnce } from '../../drivers/agent/run-once.js';
 import type { Package, Program } from '../config/cluster.js';
 import { unknownWord } from '../config/problem.js';
 import { lastLine, outcomeText } from '../journal.js';
-import { OCF, ocfEnvironment } from '../package/ocf.js';
+import { ocfEnvironment } from '../package/ocf.js';
 import { programsOf } from '../package/programs.js';
 import { secretValues } from '../secret.js';
 import type { ProgramFinding } from './program-finding.js';
@@ -38,11 +38,9 @@ export async function ocfFindings(one: Package, program: Program): Promise<Progr
   if (errors.length > 0 || !metadata.actions.includes('validate-all')) return [...errors, ...doubts];
 
   const { outcome, output } = await run('validate-all', parameters);
-  const code = outcome.how === 'exited' ? outcome.code : null;
-  if (code === 0) return doubts;
+  if (outcome.how === 'exited' && outcome.code === 0) return doubts;
   const text = `validate-all ${outcomeText(outcome)}${lastLine(output)}`;
-  const mayLackOthers = programsOf(one)[0] !== program && code !== OCF.notConfigured;
-  if (!mayLackOthers) return [...doubts, finding('error', text)];
+  if (programsOf(one)[0] === program) return [...doubts, finding('error', text)];
   return [
     ...doubts,
     finding('warning', text, `that is all right if it needs what starts before it, and ${one.name} does not run here`),

@@ -33,6 +33,8 @@ export class HitlessRestart implements Invariant {
   readonly #kept = new Map<string, Kept>();
   /** Net of a node → NIC that it was switched to last. */
   readonly #switchedTo = new Map<string, string>();
+  /** Package → its newest committed placement. */
+  readonly #placed: Record<string, string> = {};
 
   constructor(facts: Facts) {
     this.#facts = facts;
@@ -50,6 +52,8 @@ export class HitlessRestart implements Invariant {
       if (!this.#facts.answering(address).includes(node)) continue;
       // What somebody else put there while no daemon ran is taken off, and put anew if it belongs there.
       if (!this.#owns(node, address, ({ protocol }) => protocol === ADDRESS_PROTOCOL)) continue;
+      // Its halt was decided before the restart, and may not have reached this node's disk.
+      if (this.#placed[floating.package]?.startsWith(`${node} halt`)) continue;
       if (!areAllRunning(machine, floating.package, input.runs ?? [])) continue;
       const { nodeTimeoutMs, marginMs } = machine.options.cluster.timing;
       const knownMs = Math.min(host.leaseLeftMs, nodeTimeoutMs - marginMs);
@@ -104,6 +108,7 @@ export class HitlessRestart implements Invariant {
 
   /** Package → `alpha halt 1.3`, or `beta run 1.3`: then every other node lets go of it. */
   #letGo(placed: Readonly<Record<string, string>>): void {
+    Object.assign(this.#placed, placed);
     for (const [key, { floating }] of this.#kept) {
       const [to, state] = placed[floating.package]?.split(' ') ?? [];
       const isHere = key.startsWith(`${to} `);
