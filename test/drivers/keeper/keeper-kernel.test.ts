@@ -163,28 +163,6 @@ describe('a run', () => {
     expect(processes('environ')).toEqual([]);
     expect((await told(run('true'))).outcome).toEqual({ how: 'exited', code: 0 });
   });
-});
-
-test('what a daemon noted and never sent has not run, and a record that was cut short is none', async () => {
-  const noted = runOf('start');
-  mkdirSync(join(runDir, 'programs'));
-  writeRecord(join(runDir, 'programs'), { run: noted, isTaken: false });
-  writeFileSync(join(runDir, 'programs', 'ab-0'), '{"format":1,"ru');
-  connect();
-  await vi.waitFor(() => expect(inputs).toEqual([{ kind: 'program-unsent', id: noted.id }]), PATIENCE);
-  expect(keeper.runs).toEqual([]);
-});
-
-test.skipIf(!asRoot)('with a full run directory nothing is started, and all is halted (needs root)', async () => {
-  execFileSync('mount', ['-t', 'tmpfs', '-o', 'size=4k', 'none', runDir]);
-  try {
-    writeFileSync(join(runDir, 'filler'), Buffer.alloc(4096));
-    connect();
-    expect(JSON.stringify((await told(run('true'))).outcome)).toMatch(/refused.*ENOSPC/);
-    expect((await told(run('true', { run: runOf('halt') }))).outcome).toEqual({ how: 'exited', code: 0 });
-  } finally {
-    execFileSync('umount', ['--lazy', runDir]);
-  }
 
   test('X4: a start that has waited beyond its lease is not run', async () => {
     const id = run('true', { until: 1 });
@@ -213,4 +191,26 @@ test.skipIf(!asRoot)('with a full run directory nothing is started, and all is h
       await told(id);
     },
   );
+});
+
+test('what a daemon noted and never sent has not run, and a record that was cut short is none', async () => {
+  const noted = runOf('start');
+  mkdirSync(join(runDir, 'programs'));
+  writeRecord(join(runDir, 'programs'), { run: noted, isTaken: false });
+  writeFileSync(join(runDir, 'programs', 'ab-0'), '{"format":1,"ru');
+  connect();
+  await vi.waitFor(() => expect(inputs).toEqual([{ kind: 'program-unsent', id: noted.id }]), PATIENCE);
+  expect(keeper.runs).toEqual([]);
+});
+
+test.skipIf(!asRoot)('with a full run directory nothing is started, and all is halted (needs root)', async () => {
+  execFileSync('mount', ['-t', 'tmpfs', '-o', 'size=4k', 'none', runDir]);
+  try {
+    writeFileSync(join(runDir, 'filler'), Buffer.alloc(4096));
+    connect();
+    expect(JSON.stringify((await told(run('true'))).outcome)).toMatch(/refused.*ENOSPC/);
+    expect((await told(run('true', { run: runOf('halt') }))).outcome).toEqual({ how: 'exited', code: 0 });
+  } finally {
+    execFileSync('umount', ['--lazy', runDir]);
+  }
 });
