@@ -64,6 +64,8 @@ export interface Lock {
   reason: string;
   /** How long it lasts from the document of that version on; absent: until it is unlocked. */
   left?: { ms: number; from: string };
+  /** The package was down when it was locked, and so it stays. */
+  isDown?: true;
 }
 
 export interface PackageOrder {

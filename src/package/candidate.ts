@@ -24,6 +24,11 @@ export function isHalted(orders: Orders, node: string): boolean {
   return orders.haltedNodes.includes(node) || orders.removedNodes.includes(node);
 }
 
+/** Do its warm programs belong on that node? They do wherever the package may come. */
+export function isWarmOn(orders: Orders, { name, nodes }: Package, node: string): boolean {
+  return nodes.includes(node) && !orders.clusterHalted && !isHalted(orders, node) && !orders.packages[name]?.halted;
+}
+
 /** Names of the package's nets that are down there, or of which nothing is known. */
 export function netsWithout(picture: Picture, candidate: Package, node: string, up: false | null): string[] {
   return netsOf(candidate).filter((net) => (picture.nodes[node]?.nets[net] ?? null) === up);

@@ -5,7 +5,7 @@ import { isFrozen } from '../membership/maintenance.js';
 import type { ClusterRequest, LockWords } from '../request.js';
 import { inability, placedOn } from './candidate.js';
 import { groupOf } from './group.js';
-import { hasRoomForLocks, lockOf, lockText, withLock, type LockKey } from './locks.js';
+import { hasRoomForLocks, lasting, lockText, withLock, type LockKey } from './locks.js';
 import type { Picture, Planned, Task } from './state.js';
 
 const IN_MAINTENANCE: readonly ClusterRequest['ask'][] = ['cluster-run', 'cluster-keep', 'node-fenced'];
@@ -13,13 +13,15 @@ const IN_MAINTENANCE: readonly ClusterRequest['ask'][] = ['cluster-run', 'cluste
 const planned = (orders: Orders, text: string): Planned => ({ plan: { orders, targets: {}, text } });
 
 /** Its owner may lock it anew, for another time or reason. */
-export function lock(picture: Picture, key: LockKey, words: LockWords): Planned {
-  const { orders } = picture.document;
-  if ((orders.locks?.[key]?.owner ?? words.owner) !== words.owner) return { refused: unlockText(orders, key)! };
-  const next = withLock(orders, key, lockOf(picture, words));
+export function lock(picture: Picture, key: LockKey, { owner, reason, forMs }: LockWords): Planned {
+  const { orders, placements } = picture.document;
+  if ((orders.locks?.[key]?.owner ?? owner) !== owner) return { refused: unlockText(orders, key)! };
+  const [what, name] = key.split(' ') as [string, string];
+  const isDown = what === 'package' && placements[name]?.state !== 'run';
+  const next = withLock(orders, key, lasting(picture, { owner, reason, ...(isDown && { isDown }) }, forMs));
   if (!hasRoomForLocks(next))
     return { refused: 'there is no room for more locks; unlock some, or give shorter reasons' };
-  return planned(next, lockText(next, key)!);
+  return planned(next, `${lockText(next, key)!}${isDown ? '; it is down, and stays so' : ''}`);
 }
 
 export function unlock({ document: { orders } }: Picture, key: LockKey): Planned {

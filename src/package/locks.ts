@@ -1,7 +1,6 @@
 /** Locks of packages and nodes. They stand in the document, where the coordinator counts their time down: no clocks are compared. */
 import type { Ms } from '../input.js';
 import { showVersion, type Lock, type Orders } from '../membership/document.js';
-import type { LockWords } from '../request.js';
 import type { LockStatus } from '../status.js';
 import type { Context, Picture } from './state.js';
 
@@ -26,8 +25,9 @@ export function withLock({ locks: before, ...orders }: Orders, key: string, lock
   return Object.keys(locks).length === 0 ? orders : { ...orders, locks };
 }
 
-export function lockOf({ document }: Picture, { owner, reason, forMs }: LockWords): Lock {
-  return { owner, reason, ...(forMs !== undefined && { left: { ms: forMs, from: showVersion(document.version) } }) };
+/** `forMs` undefined: until it is unlocked. */
+export function lasting({ document }: Picture, lock: Lock, forMs: Ms | undefined): Lock {
+  return forMs === undefined ? lock : { ...lock, left: { ms: forMs, from: showVersion(document.version) } };
 }
 
 export function hasRoomForLocks({ locks }: Orders): boolean {
@@ -40,15 +40,15 @@ export function withLocksAged(picture: Picture, orders: Orders): Orders {
   for (const [key, { left, ...words }] of Object.entries(orders.locks ?? {})) {
     if (left === undefined || !picture.lasts(conditionOf(key, left.from), Math.min(left.ms, COUNT_EACH_MS))) continue;
     const forMs = left.ms - COUNT_EACH_MS;
-    orders = withLock(orders, key, forMs > 0 ? lockOf(picture, { ...words, forMs }) : null);
+    orders = withLock(orders, key, forMs > 0 ? lasting(picture, words, forMs) : null);
   }
   return orders;
 }
 
 export function locksStatus({ state, now }: Context, { locks = {} }: Orders): LockStatus[] {
-  return Object.entries(locks).map(([key, { left, ...words }]) => {
+  return Object.entries(locks).map(([key, { left, owner, reason }]) => {
     const [what, name] = key.split(' ') as [LockStatus['what'], string];
     const until = left && (state.since[conditionOf(key, left.from)] ?? now) + left.ms;
-    return { what, name, ...words, ...(until !== undefined && { until }) };
+    return { what, name, owner, reason, ...(until !== undefined && { until }) };
   });
 }

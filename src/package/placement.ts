@@ -97,6 +97,8 @@ function judge(asked: Omit<Case, 'allowed'>, verdicts: Record<string, Verdict>):
   if (orders.clusterHalted) return { to: 'rest', cause: 'cluster-halted', why: ['the cluster is halted'] };
   if (orders.packages[name]?.halted === true)
     return { to: 'rest', cause: 'package-halted', why: ['an operator halted it'] };
+  const key = `package ${name}` as const;
+  if (orders.locks?.[key]?.isDown) return { to: 'rest', cause: 'locked', why: [lockText(orders, key)!] };
   const unclean = uncleanWherePlaced(picture, name);
   if (unclean !== null) return { to: 'rest', cause: 'unclean', why: [unclean] };
   if (mustBeDisabled(picture, name)) return { to: 'rest', cause: 'program-failed', why: [disabledText(picture, name)] };
@@ -205,6 +207,8 @@ function judgePlaced(one: Case, node: string): Verdict {
   if (together !== null) return together;
   if (placements[name]!.state === 'run') return wayOut(one, node) ?? goHome(one, node) ?? stay;
   if (!isEnabled(one)) return { to: 'rest', cause: 'disabled', why: ['it is disabled'] };
+  const closed = lockText(orders, `node ${node}`);
+  if (closed !== null) return leave(one, node, 'locked', [closed]);
   const taken = obstruction(picture, placements, candidate, node) ?? storageHindrance(picture, candidate, node);
   if (taken !== null) return leave(one, node, 'gives-way', [taken]);
   return wayOut(one, node) ?? goHome(one, node) ?? stay;
@@ -273,7 +277,14 @@ function didNotStart(picture: Picture, name: string, node: string): boolean {
   return picture.lasts(`not-running ${name}@${node}`, startLatestMs(picture));
 }
 
-const CANNOT_STAY: readonly Cause[] = ['node-halted', 'node-removed', 'follows', 'gives-way', 'program-failed'];
+const CANNOT_STAY: readonly Cause[] = [
+  'node-halted',
+  'node-removed',
+  'follows',
+  'gives-way',
+  'program-failed',
+  'locked',
+];
 const NO_BETTER_HERE: readonly Cause[] = ['not-started', 'loses-lease', 'check-failed', 'program-failed'];
 
 /** It should not stay where it is: to another node if one can receive it and it may go by itself. */

@@ -30,6 +30,38 @@ describe('locks', () => {
     expect([it.holder(), await it.living()]).toEqual(['alpha', [0, 0, 0]]);
   });
 
+  test.each([
+    ['cluster halt', 'cluster run'],
+    ['package halt web', 'package enable web'],
+  ])('one that is down after %s stays down at %s', async (halt, run) => {
+    const it = await programLab(DB);
+    for (const command of [halt, 'package lock web --for 70s', run]) await it.operate(command);
+    await it.wait(65_000);
+    expect(it.mounted()).toBe('');
+    await it.wait(8000);
+    await it.operate('package start web');
+    expect(it.mounted()).toBe('alpha');
+  });
+
+  test('one that has failed is not tried again while its disk is repaired', async () => {
+    const it = await programLab({ ...DB, nodes: ['alpha'], movesWindow: '5s' });
+    await it.strike('program-die alpha web 2');
+    await it.wait(2000);
+    expect(Object.values(await it.operate('package lock web')).join()).toContain('it is down, and stays so');
+    await it.wait(8000);
+    expect(it.mounted()).toBe('');
+    await it.operate('package unlock web');
+    await it.wait(2000);
+    expect(it.mounted()).toBe('alpha');
+  });
+
+  test('a halted package does not start again on a node that was locked meanwhile', async () => {
+    const it = await programLab(DB);
+    for (const command of ['cluster halt', 'node lock alpha', 'cluster run'])
+      expect((await it.operate(command)).code).toBe(0);
+    expect(it.mounted()).toBe('beta');
+  });
+
   test('it leaves a lost node all the same, but not for a locked one', async () => {
     const it = await programLab(DB, fencedBy('power'));
     await it.operate('package lock web');
@@ -171,6 +203,19 @@ test.each(['package move web', 'node halt alpha', 'takeover alpha', 'package hal
     expect(done).toEqual(steps);
   },
 );
+
+test('--dry-run names the warm programs that are halted and started', async () => {
+  const it = await programLab({ resources: [{ ...exec('cache'), warm: true }, exec('a'), ADDRESS] });
+  for (const command of ['node halt gamma', 'package halt web', 'package start web', 'node run gamma']) {
+    it.commands();
+    const said = Object.values(await it.operate(`${command} --dry-run`)).join();
+    const steps = [...said.matchAll(/\d\. on (\w+): (\w+ [a-z]+)/g)].map(([, node, step]) => `${node} ${step}`);
+    await it.operate(command);
+    await it.wait(2000);
+    expect(steps.join()).toContain('cache');
+    expect(it.commands().sort()).toEqual(steps.sort());
+  }
+});
 
 test('every node tells what another one lacks, or has otherwise than the holder', async () => {
   const it = await programLab(DB);

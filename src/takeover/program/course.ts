@@ -8,7 +8,7 @@
  */
 import type { Program } from '../../config/cluster.js';
 import type { Ms } from '../../input.js';
-import { isHalted as isNodeHalted } from '../../package/candidate.js';
+import { isWarmOn } from '../../package/candidate.js';
 import type { Context } from '../context.js';
 import type { FloatingAddress } from '../floating-address.js';
 import { allowed, hasLease, isLeftAlone, isPlacedHere, isSurrendering } from '../mandate.js';
@@ -131,9 +131,8 @@ function bringDown(context: Context, name: string, course: Course, addresses: Ad
 function warmPrograms(context: Context, name: string): Program[] {
   const { cluster, self } = context.world;
   const orders = context.mandate.document?.orders;
-  if (orders === undefined || isSurrendering(context) || !packageNamed(cluster, name)?.nodes.includes(self.name))
-    return [];
-  if (orders.clusterHalted || isNodeHalted(orders, self.name) || orders.packages[name]?.halted) return [];
+  const one = packageNamed(cluster, name);
+  if (!orders || !one || isSurrendering(context) || !isWarmOn(orders, one, self.name)) return [];
   return programsIn(cluster, name).filter(({ warm }) => warm);
 }
 
