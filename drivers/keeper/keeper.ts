@@ -13,6 +13,8 @@ import { connectKeeper, type Connection } from './connection.js';
 import { readRecord, readRecords, removeRecord, takeReport, writeRecord, type ProgramRecord } from './records.js';
 
 const RETRY_MS: Ms = 10_000;
+/** A private key fits in. */
+const SECRET_LENGTH_MAX = 4096;
 
 export interface KeeperOptions {
   runDir: string;
@@ -102,13 +104,16 @@ export class Keeper {
   /** Tells what happened while nobody listened. A run that the keeper does not know has ended with a former keeper. */
   #catchUp(alive: readonly string[]): void {
     // These were given up while their keeper was out of reach, and nobody else will end them.
-    for (const id of alive) if (this.#records.get(id)?.run.isGone !== false) this.#connection?.send(['end', id, '0']);
+    for (const id of alive) if (!isWanted(this.#records.get(id))) this.#connection?.send(['end', id, '0']);
     for (const [id, known] of [...this.#records]) {
       if (known.run.isGone) continue;
+      if (alive.includes(id) && known.run.endedBy === 'loss') continue;
       const record = readRecord(this.#folder, id) ?? known;
       this.#records.set(id, record);
       if (record.run.isGone || alive.includes(id)) this.#tell(record);
-      else if (record.isTaken) this.#tell(record, 'lost', 'gone');
+      // X5: a keeper that is out of reach may live, and its programs with it.
+      else if (record.isTaken)
+        this.#tell(record, 'lost', this.#connection === null && record.run.exclusive ? 'stuck' : 'gone');
       else {
         this.#forget(id);
         this.#options.take({ kind: 'program-unsent', id });
@@ -159,7 +164,8 @@ export class Keeper {
     if (record === undefined) return;
     const { run } = record;
     if (said !== undefined) {
-      run.lastLine = withoutValues(said, secretValues(record.ocf ?? {}));
+      run.lastLine = withoutValues(said, secretValues(record.ocf ?? {}), record.saidLast);
+      record.saidLast = `${record.saidLast ?? ''}${said}`.slice(-SECRET_LENGTH_MAX);
       // A monitor says the same every few seconds: only its last line is told, and only if it fails.
       if (run.does !== 'monitor' && run.does !== 'look') this.#options.said(run, run.lastLine);
     } else if (report === 'gone' || report === 'stuck' || (run.does === 'start' && report !== 'taken'))
@@ -171,4 +177,8 @@ export class Keeper {
     for (const report of reports) takeReport(record, report);
     this.#options.take({ kind: 'program-changed', run: { ...record.run } });
   }
+}
+
+function isWanted(record: ProgramRecord | undefined): boolean {
+  return record !== undefined && !record.run.isGone && record.run.endedBy !== 'loss';
 }

@@ -17,6 +17,8 @@ export interface ProgramRecord extends Pick<RunProgram, 'undo'> {
   ocf?: Record<string, string>;
   /** The keeper has got the request. */
   isTaken: boolean;
+  /** The end of its output so far, in memory alone: the keeper cuts long lines, also in the middle of a secret. */
+  saidLast?: string;
 }
 
 /** Throws if the folder takes nothing. */

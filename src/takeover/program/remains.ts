@@ -38,6 +38,8 @@ export function mayForce(cluster: Cluster, start: Run): boolean {
 export function remainsOf(cluster: Cluster, name: string, course: Course): Remains | null {
   const { runs, unseen, looks } = course;
   const stuck = runs.find(({ isStuck, isGone }) => isStuck && !isGone);
+  if (stuck?.endedBy === 'loss')
+    return { program: stuck.program, text: `${stuck.name} may run on under a keeper that cannot be reached` };
   if (stuck) return { program: stuck.program, text: `a process of ${stuck.name} hangs in the kernel` };
   const found = programsIn(cluster, name).find(({ id }) => unseen.includes(id) && id in looks);
   if (found) {

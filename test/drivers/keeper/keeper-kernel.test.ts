@@ -1,6 +1,6 @@
 /** The real baton-keeper with real scripts that misbehave. */
 import { execFileSync } from 'node:child_process';
-import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
@@ -175,6 +175,31 @@ describe('a run', () => {
     await told(run('true', { run: { ...runOf('start'), kind: 'ocf' }, environment, undo: { start: halt, halt } }));
     const { lastLine } = await told(run('', { run: { ...runOf('halt'), kind: 'ocf' }, command: null }));
     expect([lastLine, said]).toEqual(['ali ***', ['ali ***']]);
+  });
+
+  test.each([300, 318, 319])(
+    'a secret that begins at byte %i of a long line is hidden on both sides of the cut',
+    async (at) => {
+      const environment = { OCF_RESKEY_password: 'sesame-open-the-door-now' };
+      const script = `printf '%${at}s%s.\\n' x $OCF_RESKEY_password`;
+      await told(run(script, { run: { ...runOf('start'), kind: 'ocf' }, environment }));
+      expect(said).toEqual([expect.stringMatching(/^ +x(?:\*{3}|se?)$/), '***.']);
+    },
+  );
+
+  test('X5: an exclusive program is not gone while its keeper cannot be reached, and is ended when it can', async () => {
+    const exclusive = { epoch: { term: 1, revision: 1 }, hasMonitor: false };
+    const id = run('exec sleep 60', { run: { ...runOf('start'), kind: 'service', exclusive }, withinMs: null });
+    await told(id, ({ isBegun }) => isBegun);
+    keeper.close();
+    const socket = join(runDir, 'programs/socket');
+    renameSync(socket, `${socket}.away`);
+    connect();
+    expect(await told(id, ({ outcome }) => outcome)).toMatchObject({ endedBy: 'loss', isStuck: true, isGone: false });
+    renameSync(`${socket}.away`, socket);
+    keeper.open();
+    await told(id);
+    expect(processes('environ')).toEqual([]);
   });
 
   test.skipIf(storageRefusal())(
