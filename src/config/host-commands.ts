@@ -10,7 +10,8 @@ const SELECTORS = {
   route: ['table', 'via', 'metric'],
   rule: ['from', 'to', 'fwmark', 'iif', 'oif', 'table', 'lookup', 'pref', 'priority'],
 };
-const ROUTE_TYPES = ['unicast', 'blackhole', 'unreachable', 'prohibit', 'throw'];
+/** The addresses behind these are not where a route leads. */
+const BEFORE_OTHER_ADDRESS = ['via', 'inet', 'inet6', 'src', 'dev'];
 
 /** The schema lets no character through that means something to the shell. */
 const shell = (script: string): CommandLine => ['/bin/sh', '-c', script];
@@ -23,13 +24,20 @@ export function hostnameCommands(name: string): Program['commands'] {
   };
 }
 
+/** Undefined: these words of a route have none. */
+export function destinationIn(words: readonly string[]): string | undefined {
+  return words.find(
+    (word, i) => /^default$|^[\da-f]*[.:/]/i.test(word) && !BEFORE_OTHER_ADDRESS.includes(words[i - 1] ?? ''),
+  );
+}
+
 export function routingCommands(what: 'route' | 'rule', text: string): Program['commands'] {
   const words = text.split(' nexthop ')[0]!.trim().split(/ +/);
   const ip = `ip ${text.includes(':') ? '-6' : '-4'} ${what}`;
   const selectors = words.flatMap((word, i) => (SELECTORS[what].includes(word) ? words.slice(i, i + 2) : []));
   // By that tag the local switch knows that it is not to put back a route which was halted.
   const tag = `proto ${PACKAGE_ROUTE}`;
-  if (what === 'route') selectors.unshift(tag, words.find((word) => !ROUTE_TYPES.includes(word)) ?? '');
+  if (what === 'route') selectors.unshift(tag, destinationIn(words) ?? '');
   const [add, remove] =
     what === 'route' ? [`append ${tag} ${text}`, `flush ${selectors.join(' ')}`] : [`add ${text}`, `delete ${text}`];
   const isThere = `${ip} show ${selectors.join(' ')} 2>/dev/null | grep -q .`;

@@ -2,9 +2,9 @@
 import { createHash } from 'node:crypto';
 import { basename } from 'node:path';
 import type { z } from 'zod';
-import { isSecret } from '../secret.js';
+import { openPart } from '../secret.js';
 import type { Program, Resource } from './cluster.js';
-import { hostnameCommands, routingCommands } from './host-commands.js';
+import { destinationIn, hostnameCommands, routingCommands } from './host-commands.js';
 import * as word from './words.js';
 import { byForm, byName, mapping, whole } from './words.js';
 
@@ -24,8 +24,10 @@ const DEFAULTS = mapping(watched).parse({});
 const PUT_BACK = { every: 2000, restarts: 1000 };
 
 const depth = word.someText.regex(/^[1-9]\d*$/, 'a check level such as 10 or 20');
-const ipWords = (example: string) =>
-  word.read(`the words for ip(8), such as ${example}`, (text) => (/^[\w:][\w:./@ -]*$/.test(text) ? text : null));
+const ipWords = (example: string, isWhole = (_words: string[]): boolean => true) =>
+  word.read(`the words for ip(8), such as ${example}`, (text) =>
+    /^[\w:][\w:./@ -]*$/.test(text) && isWhole(text.split(/ +/)) ? text : null,
+  );
 
 export const PROGRAM_KINDS = ['exec', 'ocf', 'systemd', 'script', 'service', 'hostname', 'route', 'rule'] as const;
 
@@ -51,7 +53,7 @@ export const programForms = {
     mapping: mapping({ command: word.program, ...restarted }),
   }).optional(),
   hostname: word.hostName.optional(),
-  route: ipWords('10.88.0.0/16 via 10.77.0.254').optional(),
+  route: ipWords('10.88.0.0/16 via 10.77.0.254', (words) => destinationIn(words) !== undefined).optional(),
   rule: ipWords('from 10.77.0.100 table 100').optional(),
   deferred: word.yesNo.optional(),
   warm: word.yesNo.optional(),
@@ -69,8 +71,10 @@ export function composeProgram(written: ProgramOfFile, before: readonly Program[
   const { every, timeout, restarts, restartWindow } = timing;
   const { kind, commands, ocf } = commandsOf(written);
   const mountPoint = written.mountPoint ?? (ocf?.type === 'Filesystem' ? ocf.parameters['directory'] : undefined);
-  // Recordings show the id, so no password goes into it.
-  const parameters = Object.entries(ocf?.parameters ?? {}).filter(([name, value]) => !isSecret(name, value));
+  // A program with another id is halted and started anew. An agent's new password is no reason for that.
+  const parameters = Object.entries(ocf?.parameters ?? {})
+    .map(([name, value]) => [name, openPart(name, value)])
+    .filter(([, open]) => open !== null);
   const digest = createHash('sha256')
     .update(JSON.stringify([kind, commands.start, ...parameters.sort(), ...(warm ? ['warm'] : [])]))
     .digest('hex');

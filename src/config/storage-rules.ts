@@ -5,10 +5,13 @@ import { isStorage } from './program-schema.js';
 
 /** A restart of batond on a busy host has to fit in. */
 const WATCHDOG_MIN_MS = 10_000;
+/** A `device` of the agent Filesystem that is a disk, and not `tmpfs` or a file server. */
+const DISK = /^(?:\/dev\/|-[LU]|LABEL=|UUID=)/;
 
 export function storageFindings(cluster: Cluster): Finding[] {
   const { packages, fenceAgents, watchdog } = cluster;
   const found = packages.flatMap((one) => packageFindings(cluster, one));
+  found.push(...sharedDisks(packages));
   if (packages.some(({ exclusive }) => exclusive)) found.push(...fenceAgents.flatMap(agentFindings));
   if (watchdog && packages.every(({ onLeaseLoss }) => onLeaseLoss !== 'reboot'))
     found.push({ path: ['watchdog'], atKey: true, text: 'it is armed only for packages with onLeaseLoss: reboot' });
@@ -25,6 +28,23 @@ function packageFindings({ quorum, watchdog }: Cluster, { name, exclusive, onLea
   }
   if (onLeaseLoss !== 'reboot' || watchdog) return [];
   return [{ path, text: 'reboot needs a watchdog; add at the top: watchdog: { device: /dev/watchdog, timeout: 30s }' }];
+}
+
+/** Each package is guarded alone: two with one disk may run on two nodes. Nodes that share no package may have a /dev/sdb each. */
+function sharedDisks(packages: readonly Package[]): Finding[] {
+  const uses = packages.flatMap((one) =>
+    one.resources.flatMap((it, i) => {
+      const device = it.kind === 'ocf' && it.ocf!.type === 'Filesystem' ? it.ocf!.parameters['device'] : undefined;
+      return device !== undefined && DISK.test(device) ? { one, device, i } : [];
+    }),
+  );
+  const collide = (a: Package, b: Package): boolean =>
+    a !== b && (a.exclusive === true || b.exclusive === true) && a.nodes.some((node) => b.nodes.includes(node));
+  return uses.flatMap(({ one, device, i }, n): Finding[] => {
+    const owner = uses.slice(0, n).find((use) => use.device === device && collide(use.one, one))?.one.name;
+    const text = `the disk ${device} belongs to ${owner} already, and two nodes would mount it; expected dependsOn: [${owner}] instead`;
+    return owner === undefined ? [] : [{ path: ['packages', one.name, 'resources', i, 'ocf'], text }];
+  });
 }
 
 function agentFindings({ run, cuts, action }: FenceAgent, i: number): Finding[] {

@@ -52,6 +52,8 @@ test
   .each([
     'hostname: baton-test',
     'route: 10.88.0.0/16 dev lo table 100 mtu 1400',
+    'route: to 10.88.0.0/16 dev lo',
+    'route: table 100 default dev lo',
     'route: "blackhole fd88::/64"',
     'rule: from 10.77.0.100 table 100',
   ])('%s comes and goes, each twice without harm (needs root)', (resource) => {

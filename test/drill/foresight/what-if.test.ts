@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { SimulatorLab } from '../../../drivers/simulator/lab.js';
+import { cautionsOf } from '../../../src/drill/foresight/caution.js';
 import { predict } from '../../../src/drill/foresight/prediction.js';
 import { scenarioOf } from '../../../src/drill/foresight/rehearsal.js';
 import { situationOfNode, type Situation } from '../../../src/drill/foresight/situation.js';
@@ -39,6 +40,20 @@ describe('what-if', () => {
     expect(addresses).toMatchObject([{ address: '10.77.0.1', node: 'alpha', outage: { forGood: 1 } }]);
     expect(timeline[0]).toEqual({ at: 0, what: 'fault', text: 'power-off alpha' });
     expect(timeline.some(({ text }) => /placed alpha → beta \(node-lost\)/.test(text))).toBe(true);
+  });
+
+  it('knows checks: a service that dies moves its package, unless it is dead on the other node, too', async () => {
+    const checked = situation(TWO_NODES, [
+      'nodes: [alpha, beta]',
+      '$&, checks: [{ tcp: 80, every: 200ms, timeout: 100ms }]',
+    ]);
+    const moved = await ask(checked, 'service-off alpha web');
+    expect(moved.packages).toMatchObject([{ before: 'alpha', after: ['beta'] }]);
+    expect(moved.timeline.map(({ text }) => text).join()).toContain('(check-failed)');
+    const ill = { ...checked, standing: { ...checked.standing, servicesOff: ['beta web'] } };
+    expect((await ask(ill, 'service-off alpha web')).packages).toMatchObject([{ after: ['alpha'] }]);
+    expect(cautionsOf(ill, [])).toContain('checks of web fail on beta: it is of no use there now');
+    await expect(ask(situation(), 'service-off alpha web')).rejects.toThrow('no package of this cluster has checks');
   });
 
   it('deals two faults apart, and the second finds what the first has left', async () => {
