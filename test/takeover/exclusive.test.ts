@@ -205,3 +205,13 @@ test('a halt that ends with 1 because onLeaseLoss has killed its program disable
   await it.wait(3000);
   expect(await it.web()).toMatchObject({ state: 'running', enabled: true });
 });
+
+test('a halt that ends with 1 because its program went with the keeper disables nothing', async () => {
+  const it = await programLab({ resources: [exec('a'), ADDRESS] });
+  await it.strike('program-slow alpha web halt 500ms');
+  it.lab.network.daemons.get('gamma')!.ask({ ask: 'package-move', package: 'web' }, () => {});
+  await it.wait(200);
+  await it.strike('keeper-kill alpha');
+  await it.wait(3000);
+  expect(await it.web()).toMatchObject({ state: 'running', enabled: true });
+});

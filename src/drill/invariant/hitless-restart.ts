@@ -42,7 +42,7 @@ export class HitlessRestart implements Invariant {
 
   stepping(node: string, input: Input, machine: Node): void {
     if (input.kind === 'program-changed') this.#excuse(node, input.run);
-    if (input.kind !== 'started') return;
+    if (input.kind !== 'started') return this.#excuseHalts(node, machine);
     const host = this.#facts.host(node);
     for (const address of this.#facts.floating) {
       const key = `${node} ${address}`;
@@ -75,6 +75,15 @@ export class HitlessRestart implements Invariant {
   #excuse(node: string, run: ProgramRun): void {
     for (const [key, { floating }] of this.#kept)
       if (floating.package === run.package && key.startsWith(`${node} `)) this.#kept.delete(key);
+  }
+
+  /** An order to halt may reach its disk with a new coordinator's first document, and be taken back in the next. */
+  #excuseHalts(node: string, { state }: Node): void {
+    if (this.#kept.size === 0) return;
+    for (const [key, { floating }] of this.#kept) {
+      const isHalted = state.membership.record.document?.placements[floating.package]?.state === 'halt';
+      if (isHalted && key.startsWith(`${node} `)) this.#kept.delete(key);
+    }
   }
 
   made(node: string, step: Step): void {

@@ -142,8 +142,8 @@ function reviewHalt(context: Context, course: Course, start: Run): void {
   tell(context, start, 'halted', 'failed', text);
   if (start.isBegun && !halt.isBegun)
     raise(context, `halt ${start.package}`, 'program-failed', `${start.package} may have left something here: ${text}`);
-  // It was killed under its halt, which found nothing to stop then.
-  if (start.isDoomed) return;
+  // It was killed, or went with its keeper, and its halt found nothing to stop then.
+  if (start.isDoomed || start.endedBy === 'loss') return;
   const placement = context.mandate.document?.placements[start.package];
   if (resultOf(halt) === 'everywhere' && placement !== undefined && halt.decidesIn === showVersion(placement.epoch))
     giveUp(context, course, halt, 'everywhere', text);

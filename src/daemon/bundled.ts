@@ -1,0 +1,11 @@
+/** Starts a thread or process of batond from its bundle (`bin/bundle.js` makes them, `bin/load.cjs` runs them). */
+import { fileURLToPath } from 'node:url';
+import { Worker, type WorkerOptions } from 'node:worker_threads';
+import { packageRoot } from '../version.js';
+
+/** Takes the name of a bundle as its argument. */
+export const LOADER = fileURLToPath(new URL('bin/load.cjs', packageRoot()));
+
+export function startThread(name: string, options: WorkerOptions): Worker {
+  return new Worker(LOADER, { ...options, name, argv: [name] });
+}
