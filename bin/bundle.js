@@ -1,22 +1,24 @@
 /**
- * Bundles each thread and process of batond into one file, which replaces the compiled module of that name. A thread that loads a
- * hundred modules takes longer to start, and keeps parts of them in memory that it never uses. The commands are bundled together: what
+ * Bundles each thread and process of batond into one file of `dist/bundles`, which `load.cjs` runs. A thread that loads a hundred
+ * modules takes longer to start, and keeps parts of them in memory that it never uses. The commands are bundled together: what
  * several of them need is in files that they share (`dist/shared`).
  */
-import { rmSync } from 'node:fs';
+import { existsSync, rmSync, writeFileSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { join, relative } from 'node:path';
+import { setFlagsFromString } from 'node:v8';
+import { BUNDLES, scriptOf } from './load.cjs';
 
-const PROGRAMS = [
-  'src/daemon/main.ts',
-  'src/daemon/preflight-process.ts',
-  'src/daemon/engine.ts',
-  'drivers/linux/hands-thread.ts',
-  'drivers/linux/gate/gate-thread.ts',
-  'drivers/linux/serial/serial-thread.ts',
-  'drivers/arbiter/arbiter-thread.ts',
-  'src/cli/at-once.ts',
-];
+/** Name of the bundle → where it begins. */
+const PROGRAMS = {
+  daemon: 'src/daemon/main.ts',
+  reader: 'src/daemon/reader-process.ts',
+  engine: 'src/daemon/engine.ts',
+  hands: 'drivers/linux/hands-thread.ts',
+  gate: 'drivers/linux/gate/gate-thread.ts',
+  serial: 'drivers/linux/serial/serial-thread.ts',
+  'at-once': 'src/cli/at-once.ts',
+};
 
 const isCommand = (path) => path.startsWith('src/cli/commands/') || path === 'src/cli/main.ts';
 
@@ -45,8 +47,11 @@ const withoutThese = {
   },
 };
 
-/** Before all else in each file: where `dist` is, and what bundled CommonJS asks for. No other module has names like these. */
-const BANNER = `
+/** Before all else in each bundle: where `dist` is. No module has a name like this. */
+const PROGRAM_BANNER = `'use strict';const batonOutput = require('node:url').pathToFileURL(__dirname);`;
+
+/** The same for the commands, which are ES modules, and what bundled CommonJS asks for. */
+const COMMAND_BANNER = `
 import { createRequire as batonRequireFrom } from 'node:module';
 import { fileURLToPath as batonPathOf } from 'node:url';
 const batonOutput = import.meta.url.slice(0, import.meta.url.lastIndexOf('/dist/') + 6);
@@ -59,29 +64,49 @@ const __dirname = batonPathOf(new URL('.', import.meta.url));
 export async function bundle(esbuild, root, sources) {
   const common = {
     absWorkingDir: root,
-    outdir: 'dist',
-    outbase: '.',
     bundle: true,
     platform: 'node',
-    format: 'esm',
     sourcemap: true,
     // Names stay, so that the trace of an error can be read. Comments and blanks cost time at each start.
     minifyWhitespace: true,
     minifySyntax: true,
     tsconfig: 'tsconfig.json',
-    banner: { js: BANNER },
     plugins: [ownPlaces(root), withoutThese],
   };
-  rmSync(join(root, 'dist/shared'), { recursive: true, force: true });
+  for (const folder of [join(root, 'dist/shared'), BUNDLES]) rmSync(folder, { recursive: true, force: true });
   await Promise.all([
-    ...PROGRAMS.map((program) => esbuild.build({ ...common, entryPoints: [program] })),
+    esbuild.build({
+      ...common,
+      entryPoints: PROGRAMS,
+      outdir: BUNDLES,
+      format: 'cjs',
+      banner: { js: PROGRAM_BANNER },
+      supported: { 'dynamic-import': false },
+    }),
     esbuild.build({
       ...common,
       entryPoints: sources.filter(isCommand),
+      outdir: 'dist',
+      outbase: '.',
+      format: 'esm',
+      banner: { js: COMMAND_BANNER },
       splitting: true,
       chunkNames: 'shared/[hash]',
       // oclif wants the first only where commands are run from their sources; the second has a native part beside it.
       external: ['typescript', 'raw-socket'],
     }),
   ]);
+  precompile();
+}
+
+/** Lets the V8 of this Node compile every function of each bundle, and keeps the result beside it. */
+export function precompile() {
+  for (const name of Object.keys(PROGRAMS)) {
+    if (!existsSync(join(BUNDLES, `${name}.js`))) continue;
+    setFlagsFromString('--no-lazy');
+    const script = scriptOf(name);
+    // V8 takes compiled code only under the flags that it was stored with.
+    setFlagsFromString('--lazy');
+    writeFileSync(join(BUNDLES, `${name}.v8`), script.createCachedData());
+  }
 }

@@ -7,7 +7,7 @@
  *   node bin/setup.js --demo     also the arbiter of `baton demo`, which as root runs on the kernel
  *   node bin/setup.js --tests    also the tools that only tests use
  *   node bin/setup.js --build    compile alone, whether stale or not
- *   node bin/setup.js --install  the native addons alone: what npm runs where the package is installed
+ *   node bin/setup.js --install  the native addons and V8's code alone: what npm runs where the package is installed
  *   node bin/setup.js --prepare  all that belongs into the package: what npm runs before it packs
  *
  * The last two leave the system as it is: who installs a package does not expect it to install others by apt-get.
@@ -30,7 +30,7 @@ import { homedir, tmpdir } from 'node:os';
 import { delimiter, dirname, join, relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { stripVTControlCharacters } from 'node:util';
-import { bundle } from './bundle.js';
+import { bundle, precompile } from './bundle.js';
 
 const root = dirname(dirname(fileURLToPath(import.meta.url)));
 const forTests = process.argv.includes('--tests');
@@ -386,9 +386,10 @@ async function compile() {
     (path) => isSource(path) || isAsset(path),
   );
   if (!inputs.some(isSource)) return false;
-  inputs.push(...['tsconfig.json', 'package-lock.json', 'bin/setup.js', 'bin/bundle.js'].map(from));
+  inputs.push(...['tsconfig.json', 'package-lock.json', 'bin/setup.js', 'bin/bundle.js', 'bin/load.cjs'].map(from));
   const complete = existsSync(from(MANIFEST)) && inputs.every((path) => !isSource(path) || existsSync(outputOf(path)));
-  const digest = digestOf(inputs);
+  // What V8 has compiled is of use to its own version only.
+  const digest = `${digestOf(inputs)} ${process.versions.v8}`;
   if (removeStaleOutputs() === 0 && complete && isMadeOf(STAMP, digest) && !buildOnly) return false;
   const compiler = from('node_modules/esbuild/lib/main.js');
   if (!existsSync(compiler)) {
@@ -429,7 +430,10 @@ async function compile() {
 const begun = Date.now();
 checkNode();
 checkGlobalFromGit();
-if (process.env[WITHIN] || (addonsOnly && addonsAreBuilt())) process.exit();
+if (process.env[WITHIN]) process.exit();
+// The package may have been made by another Node.
+if (addonsOnly) precompile();
+if (addonsOnly && addonsAreBuilt()) process.exit();
 if (forTests) checkOwner();
 if (!buildOnly) checkSystem();
 const installed = !buildOnly && !addonsOnly && installPackages();

@@ -1,37 +1,37 @@
-/**
- * The thread `baton-arbiter`, which asks the arbiter: an etcd or shared disks. A broken network, a slow name server or a slow disk
- * holds up this thread only.
- */
-import { parentPort, workerData } from 'node:worker_threads';
-import { setThreadName } from '../linux/socket.js';
-import type { Ms } from '../../src/input.js';
-import type { ArbiterAnswer, ArbiterRequest } from '../../src/membership/arbiter-record.js';
-import type { ArbiterData, FromArbiter, ToArbiter } from './arbiter-port.js';
-import { DiskLine } from './disk/disk-line.js';
-import { Etcd } from './etcd.js';
+/** Asks the arbiter, an etcd or shared disks, in batond's main thread. Nothing here blocks: disks are read by a process of their own. */
+import type { Cluster } from '../../src/config/cluster.js';
+import type { ArbiterAction, ArbiterInput } from './arbiter-port.js';
 
-type Ask = (request: ArbiterRequest, withinMs: Ms) => Promise<ArbiterAnswer>;
+export type Asker = (action: ArbiterAction) => Promise<ArbiterInput>;
 
-function askOf(data: ArbiterData): Ask {
-  if ('etcd' in data) {
-    const etcd = new Etcd(data.etcd);
-    return (request, withinMs) => etcd.ask(request, withinMs);
-  }
-  const line = new DiskLine(data.disk);
-  return (request, withinMs) =>
-    request.ask === 'look' || request.ask === 'put'
-      ? line.ask(request, withinMs)
-      : Promise.resolve({ outcome: 'unknown', text: 'a disk is no register' });
+interface Voter {
+  cluster: Cluster;
+  node: string;
+  /** The newest last. */
+  keys: readonly Uint8Array[];
 }
 
-if (parentPort) {
-  const port = parentPort;
-  const say = (message: FromArbiter): void => port.postMessage(message);
-  setThreadName('baton-arbiter');
-  const ask = askOf(workerData as ArbiterData);
-  port.on('message', (message: ToArbiter) => {
-    if (message.kind === 'settle') return say({ kind: 'settled', id: message.id });
-    const { id, request, withinMs } = message;
-    void ask(request, withinMs).then((answer) => say({ kind: 'arbiter-answered', id, answer }));
+/** Null: the cluster has no arbiter. Only the kind that is used is loaded, since HTTP and TLS take memory. */
+export async function askerOf({ cluster, node, keys }: Voter): Promise<Asker | null> {
+  const arbiter = typeof cluster.quorum === 'object' ? cluster.quorum.arbiter : undefined;
+  if (arbiter === undefined) return null;
+  if (arbiter.kind === 'etcd') {
+    const etcd = new (await import('./etcd.js')).Etcd({ cluster: cluster.name, arbiter });
+    return async ({ id, request, withinMs }) => ({
+      kind: 'arbiter-answered',
+      id,
+      answer: await etcd.ask(request, withinMs),
+    });
+  }
+  const { DiskLine } = await import('./disk/disk-line.js');
+  const inHex = keys.map((key) => Buffer.from(key).toString('hex'));
+  const line = new DiskLine({ paths: arbiter.paths, cluster: cluster.name, node, keys: inHex, keyFile: cluster.key });
+  return async ({ id, request, withinMs }) => ({
+    kind: 'arbiter-answered',
+    id,
+    answer:
+      request.ask === 'look' || request.ask === 'put'
+        ? await line.ask(request, withinMs)
+        : { outcome: 'unknown', text: 'a disk is no register' },
   });
 }

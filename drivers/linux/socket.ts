@@ -81,6 +81,7 @@ interface Addon {
   setThreadName(name: string): void;
   setScheduler(policy: number, priority: number): void;
   setWatchdog(fd: number, seconds: number): number;
+  returnFreedMemory(): void;
   alignedBytes(length: number, alignment: number): ArrayBuffer;
   blockDevice(fd: number, blocks: Int32Array): number;
   lockRange(fd: number, start: number, length: number): void;
@@ -179,6 +180,9 @@ export const setThreadName = (name: string): void => addon.setThreadName(name);
 
 /** Sets the scheduling policy of the calling thread only. Throws EPERM without CAP_SYS_NICE. */
 export const setScheduler = (policy: number, priority: number): void => addon.setScheduler(policy, priority);
+
+/** From now on the process gives back to the kernel what it frees. Each of V8's compiling threads would keep a megabyte or two. */
+export const returnFreedMemory = (): void => addon.returnFreedMemory();
 
 /** Memory for direct I/O, zeroed; it begins at a multiple of `alignment`, a power of two. */
 export const alignedBytes = (length: number, alignment: number): Uint8Array =>

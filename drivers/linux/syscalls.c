@@ -2,6 +2,7 @@
 #define _GNU_SOURCE
 #include "native.h"
 #include <linux/watchdog.h>
+#include <malloc.h>
 #include <net/if.h>
 #include <sched.h>
 #include <string.h>
@@ -88,6 +89,17 @@ static napi_value set_watchdog(napi_env env, napi_callback_info info) {
   return result;
 }
 
+/* glibc raises these limits whenever a large block is freed, unless somebody has set them. Other C libraries have none. */
+static napi_value return_freed_memory(napi_env env, napi_callback_info info) {
+  (void)env, (void)info;
+#ifdef __GLIBC__
+  mallopt(M_MMAP_THRESHOLD, 64 << 10);
+  mallopt(M_TRIM_THRESHOLD, 64 << 10);
+  mallopt(M_TOP_PAD, 0);
+#endif
+  return NULL;
+}
+
 void define_syscalls(napi_env env, napi_value exports) {
   napi_property_descriptor functions[] = {
       ENTRY("readBatch", read_batch),
@@ -96,6 +108,7 @@ void define_syscalls(napi_env env, napi_value exports) {
       ENTRY("setThreadName", set_thread_name),
       ENTRY("setScheduler", set_scheduler),
       ENTRY("setWatchdog", set_watchdog),
+      ENTRY("returnFreedMemory", return_freed_memory),
   };
   napi_define_properties(env, exports, sizeof functions / sizeof *functions, functions);
 }

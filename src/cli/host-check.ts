@@ -14,7 +14,7 @@ import { networkFileFindings, type NetworkFileFinding } from '../daemon/network-
 import type { NicFinding } from '../daemon/nic-finding.js';
 import { rootPrivilegeFindings, type PrivilegeFinding } from '../daemon/privileges.js';
 import { observeHost } from '../daemon/host.js';
-import { selfOf } from '../daemon/preflight.js';
+import { selfOf } from '../daemon/own-node.js';
 import { programReadiness, type ProgramFinding } from '../daemon/program-readiness.js';
 
 /** Findings by what they are about; each list is empty where all is well. */

@@ -1,5 +1,5 @@
 /** The command that takes an address off a NIC, and only this address. Pure. */
-import { contains } from '../config/address.js';
+import { samePrefix } from '../frame/ip.js';
 import type { HostAddress, HostNic } from './host.js';
 
 export function showAddress({ address, prefixLength }: HostAddress): string {
@@ -12,7 +12,10 @@ export function removalOf({ nic, addresses }: HostNic, address: HostAddress): st
   const { family, prefixLength } = address;
   const goAlong =
     family === 4 &&
-    later.some((it) => it.family === 4 && it.prefixLength === prefixLength && contains(address, it.address));
+    later.some(
+      (it) =>
+        it.family === 4 && it.prefixLength === prefixLength && samePrefix(address.address, it.address, prefixLength),
+    );
   const keep = goAlong ? `sysctl -w net/ipv4/conf/${nic}/promote_secondaries=1; ` : '';
   return `${keep}ip address del ${showAddress(address)} dev ${nic}`;
 }

@@ -1,7 +1,7 @@
 /** Checks whether this node can ask the etcd that is the cluster's arbiter. */
 import { X509Certificate } from 'node:crypto';
 import { accessSync, constants, readFileSync } from 'node:fs';
-import { Etcd } from '../../drivers/arbiter/etcd.js';
+import type { Refusal } from '../../drivers/arbiter/refusal.js';
 import type { Arbiter, Cluster } from '../config/cluster.js';
 
 export interface ArbiterFinding {
@@ -74,7 +74,9 @@ export function ofEachNode({ nodes }: Pick<Cluster, 'nodes'>, endpoints: readonl
   }));
 }
 
-async function refusalOf(cluster: string, arbiter: EtcdArbiter, endpoint: string): ReturnType<Etcd['refusal']> {
+async function refusalOf(cluster: string, arbiter: EtcdArbiter, endpoint: string): Promise<Refusal | null> {
+  // Loaded here, so that batond starts without HTTP and TLS.
+  const { Etcd } = await import('../../drivers/arbiter/etcd.js');
   const etcd = new Etcd({ cluster, arbiter: { ...arbiter, endpoints: [endpoint] } });
   const refusal = await etcd.refusal(ANSWERS_WITHIN_MS);
   etcd.close();

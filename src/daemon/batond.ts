@@ -1,12 +1,11 @@
 /**
- * batond: the daemon's main thread. It may stall without harm: all that must be on time is in the engine.
+ * batond: the daemon's main thread. It may stall without harm to polling, heartbeats and the gate: those are the engine's.
  *
- *   a process that ends ── cluster file, privileges, NICs: all that the start alone needs   (preflight-process.ts)
- *   main (this) ── control socket, log, journal, recording, fence agents, checks, the keeper   (runners.ts)
+ *   a process that ends ── reads the cluster file, unless a restart finds it unchanged   (reader-process.ts)
+ *   main (this) ── control socket, log, journal, recording, arbiter; fence agents, checks, the keeper   (runners.ts)
  *     └─ engine ── the machine, packet and heartbeat sockets, timer, sysfs counters, state store   (engine.ts)
  *          ├─ hands ── rtnetlink, sysctls, records of the run directory     (drivers/linux/hands-thread.ts)
  *          ├─ gate ── nftables; only with packages and `fence: gate`        (drivers/linux/gate/gate-thread.ts)
- *          ├─ arbiter ── only with packages and an arbiter                  (drivers/arbiter/arbiter-thread.ts)
  *          └─ serial ── only with a serial line                             (drivers/linux/serial)
  */
 import type { DaemonAlarm } from '../cause.js';
@@ -14,28 +13,28 @@ import type bunyan from 'bunyan';
 import { randomBytes } from 'node:crypto';
 import { readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { Worker } from 'node:worker_threads';
-import type { AgentAction } from '../../drivers/agent/agent-port.js';
+import { askerOf } from '../../drivers/arbiter/asker.js';
 import { raiseProcess } from '../../drivers/linux/priority.js';
+import { returnFreedMemory } from '../../drivers/linux/socket.js';
+import type { Cluster } from '../config/cluster.js';
 import type { DaemonStatus } from '../client/document.js';
 import { SOCKET_NAME } from '../client/protocol.js';
 import { packagesWithPrograms } from '../package/programs.js';
 import { stopLatestMs } from '../takeover/stop-limits.js';
 import { packageVersion } from '../version.js';
 import type { JournalEntry } from '../status.js';
-import type { OperatorAnswer, OperatorRequest } from '../request.js';
 import { Alarms } from './alarms.js';
 import { ControlServer } from './control-server.js';
-import type { EngineSettings, FromEngine, ToEngine } from './engine-port.js';
+import { EngineHandle } from './engine-handle.js';
+import type { EngineSettings } from './engine-port.js';
 import { watchEquipment } from './equipment.js';
-import { heapLimits } from './heap.js';
 import { awaitGroup } from './group.js';
 import { Journal } from './journal.js';
 import { watchKeyFile } from './key-file.js';
 import { openLog } from './log.js';
 import { portFindings } from './port-holder.js';
-import type { DaemonOptions } from './preflight.js';
-import { prepare, type Prepared } from './preparation.js';
+import { preflight, type DaemonOptions, type Ready } from './preflight.js';
+import { askReader } from './reader.js';
 import { lockState } from './state-lock.js';
 import { Unready } from './unready.js';
 import { Recorder } from './recorder.js';
@@ -49,7 +48,9 @@ const TIMER_MAX_MS = 2 ** 31 - 1;
 
 /** Runs until a signal ends it. Resolves with the process's exit code; throws what preflight finds. */
 export async function runDaemon(options: DaemonOptions): Promise<number> {
+  returnFreedMemory();
   const ready = await begin(options);
+  const askArbiter = await askerOf(ready);
   const alarms: Alarms = new Alarms((entry) => tell(entry, journal, log));
   const fileTrouble = (what: DaemonAlarm, text: string) => (error: Error | null) =>
     error === null ? alarms.clear(what) : alarms.raise(what, `${text}: ${error.message}`);
@@ -86,7 +87,9 @@ export async function runDaemon(options: DaemonOptions): Promise<number> {
     version: packageVersion(),
     ...bootOf(),
   };
-  const engine: EngineHandle = new EngineHandle(settings, journal, log);
+  const engine: EngineHandle = new EngineHandle(settings, (entry) => tell(entry, journal, log), log);
+  if (askArbiter)
+    engine.onArbiter = (action) => void askArbiter(action).then((input) => engine.send({ ask: 'take-answer', input }));
   engine.onAgent = (action) => runners.perform(action);
   const mayRunPrograms = packagesWithPrograms(ready.cluster).some(({ nodes }) => nodes.includes(ready.node));
   if (!options.shadow && (mayRunPrograms || settings.runs.length > 0)) runners.keeper.open();
@@ -143,10 +146,7 @@ export async function runDaemon(options: DaemonOptions): Promise<number> {
     'batond starts',
   );
 
-  void ready.agents.then(({ findings, traits }) => {
-    if (traits.length > 0) engine.send({ ask: 'take', input: { kind: 'agents-described', agents: traits } });
-    for (const { text, fix } of findings) log.warn(`${text}; ${fix}`);
-  });
+  describeAgents(ready.cluster, engine, log);
 
   const code = await engine.exited;
   runners.close();
@@ -166,16 +166,28 @@ export async function runDaemon(options: DaemonOptions): Promise<number> {
  * Throws Unready. The unit lets a daemon be that ended with 2, as with a file that only an operator can mend: what may pass ends
  * with 1.
  */
-async function begin(options: DaemonOptions): Promise<Prepared> {
+async function begin(options: DaemonOptions): Promise<Ready> {
   try {
-    const prepared = await prepare(options);
+    const ready = await preflight(options);
     lockState(options.stateDir);
-    return prepared;
+    return ready;
   } catch (error) {
     if (!(error instanceof Unready) || !error.mayPass || !isService()) throw error;
     await restBeforeEnd(error.message.split('\n')[0]!);
     throw new Unready(error.message, 1);
   }
+}
+
+/** Fence agents take their time to tell of themselves: the daemon runs meanwhile. */
+function describeAgents(cluster: Cluster, engine: EngineHandle, log: bunyan): void {
+  if (cluster.fenceAgents.length === 0) return;
+  askReader({ ask: 'agents', cluster }).then(
+    ({ findings, traits }) => {
+      engine.send({ ask: 'take', input: { kind: 'agents-described', agents: traits } });
+      for (const { text, fix } of findings) log.warn(`${text}; ${fix}`);
+    },
+    (error: Error) => log.warn(`the fence agents were not asked for their metadata: ${error.message}`),
+  );
 }
 
 /** The engine does not know of them. */
@@ -211,106 +223,5 @@ function bootOf(): { boot?: string } {
     return { boot: readFileSync('/proc/sys/kernel/random/boot_id', 'utf8').trim() };
   } catch {
     return {};
-  }
-}
-
-/** Main's side of the engine thread: numbered questions out, answers and news in. */
-class EngineHandle {
-  readonly exited: Promise<number>;
-  wasReady = false;
-  onRecording: (start: string) => void = () => {};
-  onRecorded: (lines: string) => void = () => {};
-  onAgent: (action: AgentAction) => void = () => {};
-  onPortTaken: (addresses: string[]) => void = () => {};
-  readonly #worker: Worker;
-  readonly #settings: EngineSettings;
-  readonly #waiting = new Map<number, (message: FromEngine) => void>();
-  readonly #startedAt = performance.now();
-  #nextId = 1;
-  #end: (code: number) => void = () => {};
-
-  constructor(settings: EngineSettings, journal: Journal, log: bunyan) {
-    this.#settings = settings;
-    const resourceLimits = heapLimits('engine', settings.cluster, settings.node);
-    const url = new URL('./engine.js', import.meta.url);
-    this.#worker = new Worker(url, { workerData: settings, name: 'engine', resourceLimits });
-    this.exited = new Promise((resolve) => (this.#end = resolve));
-    this.#worker.on('message', (message: FromEngine) => this.#hear(message, journal, log));
-    this.#worker.on('error', (error) => {
-      log.fatal({ err: error }, 'the engine failed');
-      this.#end(1);
-    });
-    this.#worker.on('exit', (code) => this.#end(code));
-  }
-
-  send(message: ToEngine): void {
-    this.#worker.postMessage(message);
-  }
-
-  end(code: number): void {
-    this.#end(code);
-  }
-
-  async status(shadow: boolean): Promise<DaemonStatus> {
-    const answer = await this.#question((id) => ({ ask: 'status', id }));
-    if (answer.say !== 'status') throw new Error('the engine is ending');
-    return {
-      version: this.#settings.version,
-      pid: process.pid,
-      uptimeMs: Math.round(performance.now() - this.#startedAt),
-      lateness: answer.lateness,
-      shadow,
-      inputs: answer.inputs,
-      status: answer.status,
-    };
-  }
-
-  async ask(request: OperatorRequest): Promise<OperatorAnswer> {
-    const answer = await this.#question((id) => ({ ask: 'operator', id, request }));
-    return answer.say === 'operator' ? answer.answer : { ok: false, text: 'the daemon is ending' };
-  }
-
-  #question(make: (id: number) => ToEngine): Promise<FromEngine> {
-    const id = this.#nextId++;
-    return new Promise((resolve) => {
-      this.#waiting.set(id, resolve);
-      this.send(make(id));
-    });
-  }
-
-  #hear(message: FromEngine, journal: Journal, log: bunyan): void {
-    switch (message.say) {
-      case 'journal':
-        for (const entry of message.entries) tell(entry, journal, log);
-        break;
-      case 'status':
-      case 'operator':
-        this.#waiting.get(message.id)?.(message);
-        this.#waiting.delete(message.id);
-        break;
-      case 'recording':
-        this.onRecording(message.start);
-        break;
-      case 'recorded':
-        this.onRecorded(message.lines);
-        break;
-      case 'port-taken':
-        this.onPortTaken(message.addresses);
-        break;
-      case 'note':
-        log.warn(message.text);
-        break;
-      case 'ready':
-        log.info('ready');
-        this.wasReady = true;
-        tellService('READY=1');
-        break;
-      case 'agent':
-        this.onAgent(message.action);
-        break;
-      case 'exit':
-        this.#end(message.code);
-        break;
-    }
   }
 }

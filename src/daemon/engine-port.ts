@@ -1,5 +1,6 @@
 /** What main and engine thread say to each other. Bytes and plain data only. */
 import type { AgentAction, AgentNews } from '../../drivers/agent/agent-port.js';
+import type { ArbiterAction, ArbiterInput } from '../../drivers/arbiter/arbiter-port.js';
 import type { Cluster } from '../config/cluster.js';
 import type { Lateness } from '../client/document.js';
 import type { ProgramRun } from '../input.js';
@@ -33,6 +34,7 @@ export type ToEngine =
   | ({ ask: 'keys' } & FoundKeys)
   | { ask: 'stop'; how: 'stop' | 'restart' }
   | { ask: 'take'; input: AgentNews }
+  | { ask: 'take-answer'; input: ArbiterInput }
   /** A recording goes on in a new file. */
   | { ask: 'snapshot' };
 
@@ -41,6 +43,7 @@ export type FromEngine =
   | { say: 'status'; id: number; status: NodeStatus; lateness: Lateness; inputs: number }
   | { say: 'operator'; id: number; answer: OperatorAnswer }
   | { say: 'agent'; action: AgentAction }
+  | { say: 'arbiter'; action: ArbiterAction }
   | { say: 'journal'; entries: JournalEntry[] }
   /** First line of a recording file. */
   | { say: 'recording'; start: string }

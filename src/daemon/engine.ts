@@ -4,6 +4,7 @@
  */
 import { parentPort, workerData } from 'node:worker_threads';
 import type { AgentNews } from '../../drivers/agent/agent-port.js';
+import type { ArbiterInput } from '../../drivers/arbiter/arbiter-port.js';
 import { heartbeatAddresses } from '../../drivers/linux/datagrams.js';
 import { LinuxDriver, type LocalAction } from '../../drivers/linux/driver.js';
 import { setThreadName } from '../../drivers/linux/socket.js';
@@ -31,6 +32,7 @@ class Engine {
   readonly #node: Node;
   #journal: JournalEntry[] = [];
   #agentExited: (input: AgentNews) => void = () => undefined;
+  #arbiterAnswered: (input: ArbiterInput) => void = () => undefined;
   readonly #keyring = new Keyring();
   readonly #calls = new KeyedCalls();
   #inputs = 0;
@@ -57,6 +59,10 @@ class Engine {
       agents: {
         post: (action) => say({ say: 'agent', action }),
         onInput: (take) => (this.#agentExited = take),
+      },
+      arbiter: {
+        post: (action) => say({ say: 'arbiter', action }),
+        onInput: (take) => (this.#arbiterAnswered = take),
       },
       local: (action) => this.#local(action),
       portTaken: (addresses) => say({ say: 'port-taken', addresses }),
@@ -113,6 +119,9 @@ class Engine {
         break;
       case 'take':
         this.#agentExited(message.input);
+        break;
+      case 'take-answer':
+        this.#arbiterAnswered(message.input);
         break;
       case 'snapshot':
         if (this.#recording) this.#startRecording(true);
@@ -193,5 +202,5 @@ if (parentPort) {
   setThreadName('baton-engine');
   const engine = new Engine(workerData as EngineSettings, (message) => port.postMessage(message));
   port.on('message', (message: ToEngine) => engine.hear(message));
-  await engine.run();
+  void engine.run();
 }

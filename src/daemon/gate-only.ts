@@ -5,7 +5,7 @@ import { readClusterFile } from '../config/parse.js';
 import { ClusterFileError } from '../config/problem.js';
 import { floatingTexts } from '../takeover/floating-address.js';
 import { placesOf } from '../takeover/places.js';
-import { selfOf } from './preflight.js';
+import { selfOf } from './own-node.js';
 import { Unready } from './unready.js';
 
 /** A line for the operator. A gate that is there already stays as it is, be it open. Throws Unready. */

@@ -1,7 +1,6 @@
 /** Asks the program `ip` for this host's NICs. That is slow, and only for commands and the start of the daemon. */
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
-import * as z from 'zod';
 
 export interface HostAddress {
   family: 4 | 6;
@@ -44,41 +43,32 @@ export interface HostNic {
 const FOREVER = 0xffffffff;
 const SILENT = ['LOOPBACK', 'NOARP'];
 
-const shown = z.object({
-  ifname: z.string().optional(),
-  altnames: z.array(z.string()).optional(),
-  ifindex: z.number().optional(),
-  flags: z.array(z.string()).default([]),
-  mtu: z.number().default(0),
+/** One link as `ip -j -d address show` tells of it. */
+interface Shown {
+  ifname?: string;
+  altnames?: string[];
+  ifindex?: number;
+  flags?: string[];
+  mtu?: number;
   /** Null: of a tunnel that hangs on none. */
-  link: z.string().nullish(),
-  master: z.string().optional(),
-  link_type: z.string().default('unknown'),
-  address: z.string().default(''),
-  linkinfo: z
-    .object({
-      info_kind: z.string().optional(),
-      info_slave_kind: z.string().optional(),
-      info_data: z.record(z.string(), z.unknown()).optional(),
-    })
-    .optional(),
-  addr_info: z
-    .array(
-      z.object({
-        family: z.string().optional(),
-        local: z.string().optional(),
-        prefixlen: z.number().optional(),
-        scope: z.string().optional(),
-        valid_life_time: z.number().default(FOREVER),
-        preferred_life_time: z.number().default(FOREVER),
-      }),
-    )
-    .default([]),
-});
+  link?: string | null;
+  master?: string;
+  link_type?: string;
+  address?: string;
+  linkinfo?: { info_kind?: string; info_slave_kind?: string; info_data?: Record<string, unknown> };
+  addr_info?: {
+    family?: string;
+    local?: string;
+    prefixlen?: number;
+    scope?: string;
+    valid_life_time?: number;
+    preferred_life_time?: number;
+  }[];
+}
 
 const STACKED = ['vlan', 'macvlan', 'macvtap', 'ipvlan', 'ipvtap'];
 
-function bondIn(linkinfo: z.infer<typeof shown>['linkinfo']): HostNic['bond'] {
+function bondIn(linkinfo: Shown['linkinfo']): HostNic['bond'] {
   const { info_kind: kind, info_data: data } = linkinfo ?? {};
   if (kind !== 'bond' || data === undefined) return undefined;
   const numberOf = (name: string): number => (typeof data[name] === 'number' ? data[name] : 0);
@@ -91,42 +81,41 @@ function bondIn(linkinfo: z.infer<typeof shown>['linkinfo']): HostNic['bond'] {
 
 /** The answer of `ip -j -d address show`. iproute2 puts empty objects among the real ones; they are left out. */
 export function readHost(json: unknown): HostNic[] {
-  return z
-    .array(shown)
-    .parse(json)
-    .flatMap((it) => {
-      if (it.ifname === undefined || it.ifindex === undefined) return [];
-      const kind = it.linkinfo?.info_kind;
-      const masterKind = it.linkinfo?.info_slave_kind;
-      const bond = bondIn(it.linkinfo);
-      const addresses = it.addr_info.flatMap((one): HostAddress[] => {
-        if (one.local === undefined || one.prefixlen === undefined) return [];
-        const family = one.family === 'inet' ? 4 : 6;
-        const ending = one.preferred_life_time === 0 ? ({ isEnding: true } as const) : {};
-        const lifetime = one.valid_life_time === FOREVER ? {} : { validS: one.valid_life_time, ...ending };
-        const linkLocal = family === 6 && one.scope === 'link';
-        return [{ family, address: one.local, prefixLength: one.prefixlen, linkLocal, ...lifetime }];
-      });
-      return [
-        {
-          nic: it.ifname,
-          ...(it.altnames === undefined ? {} : { altnames: it.altnames }),
-          ifindex: it.ifindex,
-          mac: it.address,
-          mtu: it.mtu,
-          linkType: it.link_type,
-          ...(kind === undefined ? {} : { kind }),
-          ...(it.master === undefined ? {} : { master: it.master }),
-          ...(masterKind === undefined ? {} : { masterKind }),
-          ...(bond === undefined ? {} : { bond }),
-          ...(typeof it.link === 'string' && STACKED.includes(kind ?? '') ? { below: it.link } : {}),
-          admin: it.flags.includes('UP'),
-          carrier: it.flags.includes('LOWER_UP'),
-          ...(SILENT.some((flag) => it.flags.includes(flag)) ? { silent: true as const } : {}),
-          addresses,
-        },
-      ];
+  return (json as Shown[]).flatMap((it) => {
+    if (it.ifname === undefined || it.ifindex === undefined) return [];
+    const { flags = [], addr_info: shownAddresses = [] } = it;
+    const kind = it.linkinfo?.info_kind;
+    const masterKind = it.linkinfo?.info_slave_kind;
+    const bond = bondIn(it.linkinfo);
+    const addresses = shownAddresses.flatMap((one): HostAddress[] => {
+      if (one.local === undefined || one.prefixlen === undefined) return [];
+      const family = one.family === 'inet' ? 4 : 6;
+      const ending = one.preferred_life_time === 0 ? ({ isEnding: true } as const) : {};
+      const { valid_life_time: validS = FOREVER } = one;
+      const lifetime = validS === FOREVER ? {} : { validS, ...ending };
+      const linkLocal = family === 6 && one.scope === 'link';
+      return [{ family, address: one.local, prefixLength: one.prefixlen, linkLocal, ...lifetime }];
     });
+    return [
+      {
+        nic: it.ifname,
+        ...(it.altnames === undefined ? {} : { altnames: it.altnames }),
+        ifindex: it.ifindex,
+        mac: it.address ?? '',
+        mtu: it.mtu ?? 0,
+        linkType: it.link_type ?? 'unknown',
+        ...(kind === undefined ? {} : { kind }),
+        ...(it.master === undefined ? {} : { master: it.master }),
+        ...(masterKind === undefined ? {} : { masterKind }),
+        ...(bond === undefined ? {} : { bond }),
+        ...(typeof it.link === 'string' && STACKED.includes(kind ?? '') ? { below: it.link } : {}),
+        admin: flags.includes('UP'),
+        carrier: flags.includes('LOWER_UP'),
+        ...(SILENT.some((flag) => flags.includes(flag)) ? { silent: true as const } : {}),
+        addresses,
+      },
+    ];
+  });
 }
 
 /** Throws an Error with a sentence for the operator. */

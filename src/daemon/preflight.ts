@@ -4,22 +4,21 @@
  */
 import { accessSync, constants, statSync } from 'node:fs';
 import { connect } from 'node:net';
-import { hostname } from 'node:os';
 import { dirname, join } from 'node:path';
 import type { ClusterFileText } from '../client/document.js';
 import { SOCKET_NAME } from '../client/protocol.js';
 import type { Cluster, ClusterNode } from '../config/cluster.js';
 import { KeyError, readKeys } from '../config/key.js';
-import { readServedFile } from '../config/parse.js';
-import { ClusterFileError, unknownWord } from '../config/problem.js';
 import { arbiterFindings } from './arbiter-readiness.js';
 import { makeFolder } from './folder.js';
 import { observeHost } from './host.js';
-import { readIfAny } from './host-files.js';
 import { hostFindings } from './host-findings.js';
+import { keepReading, lastReading } from './last-reading.js';
 import type { NicFinding } from './nic-finding.js';
+import { selfOf } from './own-node.js';
+import { privilegeFindings } from './privileges.js';
+import { askReader } from './reader.js';
 import { openSecrets } from './secrets.js';
-import { textWithoutSecrets } from './shown-file.js';
 import { anotherBatond, Unready, unusable } from './unready.js';
 
 export interface DaemonOptions {
@@ -44,55 +43,32 @@ export interface Ready {
 
 /** Throws Unready. */
 export async function preflight(options: DaemonOptions): Promise<Ready> {
-  const { cluster, file, keys } = readFiles(options.config);
+  const known = lastReading(options.runDir, options.config);
+  const reading = known ?? (await askReader({ ask: 'file', path: options.config }));
+  const { cluster } = reading;
+  const keys = keysOf(cluster);
   const self = selfOf(cluster, options.node);
-  const privileges = await checkPrivileges(self);
+  const privileges = checkPrivileges(self);
   prepareDirectory('run', options.runDir, '--run-dir');
   prepareDirectory('state', options.stateDir, '--state-dir');
   await checkNoOther(options.runDir);
   const arbiter = arbiterFindings(cluster).map(({ text, fix }) => `${text}; ${fix}`);
   const open = openSecrets(options.config, cluster).map(({ text, fix }) => `${text}; ${fix}`);
   const warnings = [...privileges, ...open, ...arbiter, ...(await checkNics(cluster, self))];
-  return { cluster, file, node: self.name, keys, warnings };
+  if (known === null) keepReading(options.runDir, reading);
+  return { cluster, file: { path: options.config, text: reading.shown }, node: self.name, keys, warnings };
 }
 
-function readFiles(config: string): Pick<Ready, 'cluster' | 'file' | 'keys'> {
+function keysOf({ key }: Cluster): Uint8Array[] {
   try {
-    const { cluster, text } = readServedFile(config);
-    return { cluster, file: { path: config, text: textWithoutSecrets(text) }, keys: readKeys(cluster.key) };
+    return readKeys(key);
   } catch (error) {
-    if (error instanceof ClusterFileError || error instanceof KeyError) throw new Unready(error.message, 2);
-    throw error;
+    throw error instanceof KeyError ? new Unready(error.message, 2) : error;
   }
 }
 
-/** Which node of the file this host is: the one named, else the one called like the host (its first label will do). */
-export function selfOf(cluster: Cluster, named: string | undefined, host: string = ownName(cluster)): ClusterNode {
-  const names = cluster.nodes.map(({ name }) => name);
-  const wanted = named === undefined ? [host, host.split('.')[0] ?? host] : [named];
-  const self = cluster.nodes.find(({ name }) => wanted.includes(name));
-  if (self) return self;
-  if (named !== undefined) throw new Unready(unknownWord('node', named, names), 2);
-  throw new Unready(
-    `this host is called ${host}, which is no node of the cluster file\nsay which one it is: --node ${names.join('|')}`,
-    2,
-    // The host may get its name late in the boot.
-    true,
-  );
-}
-
-/** A package may have given the host another name. */
-function ownName({ packages }: Cluster): string {
-  const isLent = packages.some(({ resources }) =>
-    resources.some((it) => 'hostname' in it && it.hostname === hostname()),
-  );
-  return (isLent && readIfAny('/etc/hostname')?.trim()) || hostname();
-}
-
 /** Returns warnings. */
-async function checkPrivileges(self: ClusterNode): Promise<string[]> {
-  // Loaded here, so that the other commands start without the native socket.
-  const { privilegeFindings } = await import('./privileges.js');
+function checkPrivileges(self: ClusterNode): string[] {
   const found = privilegeFindings(self);
   const fatal = found.filter(({ severity }) => severity === 'error');
   if (fatal.length > 0) throw new Unready(fatal.map(({ text, fix }) => `${text}\n${fix}`).join('\n'), 1);

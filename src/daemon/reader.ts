@@ -1,32 +1,37 @@
-/** Runs the preflight in a process of its own (preflight-process.ts), and returns what it found out. */
+/** batond's side of the process that reads for it (reader-process.ts). */
 import { fork } from 'node:child_process';
-import { fileURLToPath } from 'node:url';
-import type { FromPreflight } from './preflight-process.js';
-import type { DaemonOptions, Ready } from './preflight.js';
+import type { Cluster } from '../config/cluster.js';
+import { LOADER } from './bundled.js';
+import type { FenceReadiness } from './fence-readiness.js';
 import { Unready } from './unready.js';
 
-type OfAgents = Extract<FromPreflight, { say: 'agents' }>;
-
-export interface Prepared extends Ready {
-  /** When the fence agents have told of themselves: the daemon runs by then. Never, if their process ends before. */
-  agents: Promise<OfAgents>;
+export interface Reading {
+  cluster: Cluster;
+  /** The cluster file as it was read, and without its secrets. */
+  text: string;
+  shown: string;
 }
 
+export type Question = { ask: 'file'; path: string } | { ask: 'agents'; cluster: Cluster };
+
+export interface Answers {
+  file: Reading;
+  agents: FenceReadiness;
+}
+
+/** `refused`: what is wrong with the cluster file. `failed`: an error of baton. */
+export type Reply = { answer: Answers[Question['ask']] } | { refused: string } | { failed: string };
+
 /** Throws Unready. */
-export function prepare(options: DaemonOptions): Promise<Prepared> {
-  let tell: (told: OfAgents) => void;
-  const agents = new Promise<OfAgents>((resolve) => (tell = resolve));
+export function askReader<Q extends Question>(question: Q): Promise<Answers[Q['ask']]> {
   return new Promise((resolve, reject) => {
-    const program = fileURLToPath(new URL('./preflight-process.js', import.meta.url));
-    const child = fork(program, [], { serialization: 'advanced' });
-    child.on('message', (message: FromPreflight) => {
-      if (message.say === 'ready') resolve({ ...message.ready, agents });
-      else if (message.say === 'agents') tell(message);
-      else if (message.say === 'unready') reject(new Unready(message.message, message.exitCode, message.mayPass));
-      else reject(new Error(message.text));
+    const child = fork(LOADER, ['reader']);
+    child.on('message', (reply: Reply) => {
+      if ('answer' in reply) resolve(reply.answer as Answers[Q['ask']]);
+      else reject('refused' in reply ? new Unready(reply.refused, 2) : new Error(reply.failed));
     });
     child.on('error', reject);
-    child.on('exit', (code, signal) => reject(new Unready(`the look at the host ended with ${signal ?? code}`, 1)));
-    child.send(options);
+    child.on('close', (code, signal) => reject(new Unready(`the reader of files ended with ${signal ?? code}`, 1)));
+    child.send(question);
   });
 }

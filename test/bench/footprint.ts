@@ -3,7 +3,7 @@
  * with the same detection time; and the CPU of a start and of a command.
  */
 import { spawnSync } from 'node:child_process';
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -53,7 +53,7 @@ interface IdleCost {
 interface Costs {
   idle: IdleCost[];
   /** CPU milliseconds until the first heartbeat, the short-lived process that reads the file included. */
-  startMs: number[];
+  startMs: Record<string, number[]>;
   /** CPU milliseconds of one call, each of `IN_A_ROW`. */
   commandMs: Record<string, number[]>;
 }
@@ -98,30 +98,39 @@ async function measureIdle(
   return costs;
 }
 
-/** Datagrams that left that namespace. */
-function datagramsOut(namespace: string): number {
-  const { stdout } = spawnSync('ip', ['netns', 'exec', namespace, 'cat', '/proc/net/snmp'], { encoding: 'utf8' });
-  const [names = '', values = ''] = stdout.split('\n').filter((line) => line.startsWith('Udp:'));
+/** Datagrams that left the namespace of that process. */
+function datagramsOut(pid: number): number {
+  const lines = readFileSync(`/proc/${pid}/net/snmp`, 'utf8').split('\n');
+  const [names = '', values = ''] = lines.filter((line) => line.startsWith('Udp:'));
   return Number(values.split(' ')[names.split(' ').indexOf('OutDatagrams')]);
 }
 
 /** With the processes that it waited for. */
 function allCpuMs(pid: number): number {
-  const { own, children } = timesIn(readFileSync(`/proc/${pid}/stat`, 'utf8'));
-  return (own + children) * 1000;
+  const threads = readdirSync(`/proc/${pid}/task`).map((task) =>
+    readFileSync(`/proc/${pid}/task/${task}/schedstat`, 'utf8'),
+  );
+  return sum(threads.map(parseFloat)) / 1e6 + timesIn(readFileSync(`/proc/${pid}/stat`, 'utf8')).children * 1000;
 }
 
-async function measureStart(lab: NamespacesLab): Promise<number> {
-  await lab.inflict({ fault: 'kill', node: 'alpha' });
+/** `isFirst`: as after a boot, or under another cluster file, when that has to be read. */
+async function measureStart(lab: NamespacesLab, isFirst: boolean): Promise<number> {
   const namespace = lab.namespaceOf('alpha');
-  const before = datagramsOut(namespace);
+  if (isFirst) rmSync(join(runDirectoryIn(namespace), 'reading.json'));
+  await lab.inflict({ fault: 'kill', node: 'alpha' });
   const healed = lab.heal({ fault: 'kill', node: 'alpha' });
   const deadline = performance.now() + STARTS_WITHIN_MS;
-  while (datagramsOut(namespace) === before) {
-    if (performance.now() > deadline) throw new Error('the daemon sends no heartbeat');
-    await sleep(2);
-  }
-  const cpuMs = sum(processesOf(namespace, 'baton').map(allCpuMs));
+  const until = async <T>(found: () => T | undefined | false): Promise<T> => {
+    for (; performance.now() < deadline; await sleep(1)) {
+      const it = found();
+      if (it) return it;
+    }
+    throw new Error('the daemon sends no heartbeat');
+  };
+  const pid = await until(() => processesOf(namespace, 'baton')[0]);
+  const before = datagramsOut(pid);
+  await until(() => datagramsOut(pid) > before);
+  const cpuMs = allCpuMs(pid);
   await healed;
   return cpuMs;
 }
@@ -161,8 +170,11 @@ async function measureBaton(
       commandMs['--help']!.push(measureCommand(['--help'], []));
     }
     say('baton: commands');
-    const startMs: number[] = [];
-    for (let run = 0; run < runs; run++) startMs.push(await measureStart(lab));
+    const startMs: Costs['startMs'] = { 'a restart': [], 'a first start': [] };
+    for (let run = 0; run < runs; run++) {
+      startMs['a restart']!.push(await measureStart(lab, false));
+      startMs['a first start']!.push(await measureStart(lab, true));
+    }
     say('baton: starts');
     return { idle, startMs, commandMs };
   } finally {
@@ -204,7 +216,7 @@ function missedBy({ idle, startMs, commandMs }: Costs): string[] {
             ...over(`memory after ${afterS} s`, mb, MEMORY_MB, 'MB'),
           ],
     ),
-    ...over('start', median(startMs), START_MS, 'ms of CPU'),
+    ...Object.entries(startMs).flatMap(([name, ms]) => over(name, median(ms), START_MS, 'ms of CPU')),
     ...Object.entries(commandMs).flatMap(([name, ms]) => over(`baton ${name}`, median(ms), COMMAND_MS, 'ms of CPU')),
   ];
 }
@@ -220,14 +232,14 @@ export const footprint: Bench = {
     const idle = costs.idle.map(({ program, afterS, cpuPercent, memoryMb: mb }) => [
       ...[program, `${afterS} s`, cpuPercent.toFixed(2), mb.toFixed(1)],
     ]);
-    const rows = [['a start, to the first heartbeat', costs.startMs], ...Object.entries(costs.commandMs)] as const;
+    const rows = Object.entries({ ...costs.startMs, ...costs.commandMs });
     const text = [
       '',
       'The holder of two nodes, idle',
       '',
       ...table([['program', 'after', 'CPU % of a core', 'MB, proportional'], ...idle]),
       '',
-      'CPU ms: median (range)',
+      'CPU ms, of a start until the first heartbeat: median (range)',
       '',
       ...table(rows.map(([name, ms]) => [name, showSpread(ms)])),
     ];

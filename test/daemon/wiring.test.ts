@@ -63,7 +63,7 @@ describe.skipIf(reason !== null)(`daemons with a package and an arbiter on the k
     const pid = /"pid":(\d+)/.exec(readFileSync(join(folder('alpha'), 'log'), 'utf8'))![1]!;
     const threads = (): string[] =>
       readdirSync(`/proc/${pid}/task`).map((task) => readFileSync(`/proc/${pid}/task/${task}/comm`, 'utf8').trim());
-    const hands = ['baton-engine', 'baton-hands', 'baton-gate', 'baton-arbiter'];
+    const hands = ['baton-engine', 'baton-hands', 'baton-gate'];
     // Until it runs a thread has the name of the one that made it.
     await vi.waitFor(() => expect(threads()).toEqual(expect.arrayContaining(hands)), { timeout: 15_000 });
   });

@@ -1,5 +1,5 @@
 /**
- * How the arbiter's thread talks to the process that does the disk I/O. A question is answered by its deadline, whatever the
+ * How batond talks to the process that does the disk I/O. A question is answered by its deadline, whatever the
  * disk does; what was begun for it goes on, and until that is done no other is begun. So no old write ever comes after a newer
  * one.
  */

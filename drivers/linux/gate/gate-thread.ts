@@ -18,6 +18,10 @@ import { TransactionWatch } from './watch.js';
 const LOOK_AFTER_MS: Ms = 5;
 const RETRY_MS: Ms = 20;
 const RETRY_MAX_MS: Ms = 1000;
+/** Enough for V8's optimizing compiler to look at it. */
+const REHEARSALS = 300;
+const REHEARSALS_AT_ONCE = 3;
+const REHEARSE_EACH_MS: Ms = 50;
 
 /** Next message that waits, or undefined. */
 export type Waiting = () => ToGate | undefined;
@@ -31,6 +35,7 @@ export class GateThread {
   #counted = 0;
   #look: NodeJS.Timeout | undefined;
   #serving: NodeJS.Timeout | undefined;
+  #rehearsal: NodeJS.Timeout | undefined;
   #retryMs: Ms = RETRY_MS;
   #complaint = '';
   /** What came while the gate was written. */
@@ -42,8 +47,14 @@ export class GateThread {
     this.#waiting = waiting;
     this.#keeper = new Gatekeeper(data, options);
     this.#establish();
-    // The closed gate comes first: what keeps silent must not wait for what is to be fast later.
-    this.#keeper.rehearse();
+    this.#rehearse(REHEARSALS);
+  }
+
+  /** A little at a time: the first renewal after a restart must not wait for what is to be fast later. */
+  #rehearse(left: number): void {
+    for (let round = 0; round < REHEARSALS_AT_ONCE; round++) this.#keeper.rehearse();
+    if (left > REHEARSALS_AT_ONCE)
+      this.#rehearsal = setTimeout(() => this.#rehearse(left - REHEARSALS_AT_ONCE), REHEARSE_EACH_MS).unref();
   }
 
   /** Never throws. */
@@ -171,6 +182,7 @@ export class GateThread {
   close(): void {
     clearTimeout(this.#look);
     clearTimeout(this.#serving);
+    clearTimeout(this.#rehearsal);
     this.#watch?.close();
     this.#keeper.close();
   }

@@ -104,7 +104,7 @@ export class Gatekeeper {
     return { is: old.length === 0 ? 'made' : 'replaced' };
   }
 
-  /** Sends nothing; the thread does nothing else for about a tenth of a second. */
+  /** Goes once through the encoding of a takeover, and sends nothing. */
   rehearse(): void {
     this.#renewal.rehearse(this.#file.floating.slice(0, REHEARSED_MAX));
   }

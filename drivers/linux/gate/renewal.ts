@@ -12,9 +12,6 @@ import { addTo, ARP, empty, INET, PROTOCOL, TOKEN_BYTES } from './rules.js';
 const KEY_MARK = Buffer.from('b1e55edc0ffe', 'hex');
 const TIMEOUT_MARK_MS = 0x0001_6b5a_1c3d_2e4f;
 
-/** Enough for V8's optimizing compiler to look at it. */
-const REHEARSALS = 300;
-
 const flushLeases = (): Draft[] => [flushSet(ARP, 'lease'), flushSet(INET, 'lease')];
 
 function addLeases(timeoutMs: Ms): Draft[] {
@@ -91,13 +88,11 @@ export class Renewal {
 
   /** Encodes, and sends nothing: V8 has compiled it by the time that a takeover waits for it. */
   rehearse(addresses: readonly string[]): void {
-    for (let round = 0; round < REHEARSALS; round++) {
-      this.arm(REHEARSALS);
-      this.#changing = null;
-      this.act(REHEARSALS, addresses);
-      this.act(REHEARSALS, null);
-      closing();
-    }
+    this.arm(1);
+    this.#changing = null;
+    this.act(1, addresses);
+    this.act(1, null);
+    closing();
   }
 
   /** A token that no one had before, and that lives for so long. */

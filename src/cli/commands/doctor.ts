@@ -2,7 +2,7 @@ import { Flags } from '@oclif/core';
 import { Control, NoDaemon, Unresponsive } from '../../client/control.js';
 import type { DaemonStatus } from '../../client/document.js';
 import { readClusterFile } from '../../config/parse.js';
-import { selfOf } from '../../daemon/preflight.js';
+import { selfOf } from '../../daemon/own-node.js';
 import { openSecrets } from '../../daemon/secrets.js';
 import { BatonCommand, EXIT } from '../command.js';
 import type { Diagnosis } from '../doctor/diagnosis.js';

@@ -5,7 +5,7 @@ import { readClusterFile } from '../../config/parse.js';
 import { unknownWord } from '../../config/problem.js';
 import { testFencing, type FenceTest } from '../../daemon/fence-test.js';
 import { observeHost } from '../../daemon/host.js';
-import { selfOf } from '../../daemon/preflight.js';
+import { selfOf } from '../../daemon/own-node.js';
 import type { PathStatus } from '../../status.js';
 import { BatonCommand, EXIT, Failure } from '../command.js';
 import {
