@@ -40,6 +40,8 @@ interface Running {
 }
 
 export class DaemonProcess {
+  /** The `baton` that its next start and its commands run. */
+  program = batonProgram();
   readonly #place: DaemonPlace;
   readonly #journal: JournalLine[] = [];
   readonly #seen = new Set<string>();
@@ -100,7 +102,7 @@ export class DaemonProcess {
       '--state-dir',
       join(folder, 'state'),
     ];
-    const child = spawn('ip', ['netns', 'exec', namespace, process.execPath, batonProgram(), ...daemon], {
+    const child = spawn('ip', ['netns', 'exec', namespace, process.execPath, this.program, ...daemon], {
       detached: true,
       stdio: ['ignore', log, log],
     });
@@ -235,7 +237,7 @@ export class DaemonProcess {
       BATON_RUN_DIR: join(folder, 'run'),
       BATON_STATE_DIR: join(folder, 'state'),
     };
-    return attempt('ip', ['netns', 'exec', namespace, process.execPath, batonProgram(), ...words], '', env);
+    return attempt('ip', ['netns', 'exec', namespace, process.execPath, this.program, ...words], '', env);
   }
 }
 
@@ -245,7 +247,7 @@ async function empty(folder: string): Promise<void> {
     await rm(join(folder, name), { recursive: true, force: true });
 }
 
-function batonProgram(): string {
+export function batonProgram(): string {
   return fileURLToPath(new URL('bin/baton.js', packageRoot()));
 }
 

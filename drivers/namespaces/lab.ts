@@ -25,7 +25,7 @@ import { ArbiterProcess, type MemberPlace } from './arbiter.js';
 import { Certificates, withCertificates, type Holder } from './certificates.js';
 import { strikeArbiter, strikeDaemon } from './daemon-faults.js';
 import { copyMachine } from './copy.js';
-import { DaemonProcess } from './daemon-process.js';
+import { batonProgram, DaemonProcess } from './daemon-process.js';
 import { fillDisk, mountDisk, unmountBelow } from './disk.js';
 import { strikeHost } from './host-faults.js';
 import { closePort, flushFirewall, keepCpuBusy, keepFirewallBusy } from './load-faults.js';
@@ -240,6 +240,11 @@ export class NamespacesLab implements Lab {
       ? this.#ports.senderAt(mac, at)
       : this.#wire?.wiring.cables.find((cable) => cable.mac === mac)?.owner;
     return owner != null && this.#daemons.has(owner) ? owner : null;
+  }
+
+  /** From its next start on that node runs this `baton`, as of another version. */
+  install(node: string, program = batonProgram()): void {
+    this.#daemon(node).program = program;
   }
 
   #daemon(node: string): DaemonProcess {
