@@ -4,6 +4,9 @@ import { parseAddress, parsePrefix } from './address.js';
 import { parseDuration } from './duration.js';
 import { oneOf } from './problem.js';
 
+/** The forms behind each schema that `byForm` has made, which zod cannot see. */
+export const FORMS = new WeakMap<object, z.ZodType[]>();
+
 /** A text that a function must understand; null means that it did not. Numbers come as texts, too, as they are written. */
 export function read<T>(expected: string, understand: (text: string) => T | null) {
   return z.string(expected).transform((text, context) => {
@@ -97,7 +100,7 @@ type Kind = 'text' | 'list' | 'mapping';
 /** A key whose value may come in more than one form: each form gets its own errors. */
 export function byForm<Forms extends Partial<Record<Kind, z.ZodType>>>(expected: string, forms: Forms) {
   type Output = z.output<NonNullable<Forms[keyof Forms]> & z.ZodType>;
-  return z.unknown().transform((value, context): Output => {
+  const schema = z.unknown().transform((value, context): Output => {
     const kind: Kind = Array.isArray(value) ? 'list' : value !== null && typeof value === 'object' ? 'mapping' : 'text';
     const form = forms[kind];
     if (!form) {
@@ -109,6 +112,8 @@ export function byForm<Forms extends Partial<Record<Kind, z.ZodType>>>(expected:
     for (const issue of result.error.issues) context.issues.push({ ...issue } as z.core.$ZodRawIssue);
     return z.NEVER;
   });
+  FORMS.set(schema, Object.values(forms));
+  return schema;
 }
 
 /** One or many: `eth1` means the same as `[eth1]`. */
