@@ -13,7 +13,7 @@ const KNOWN: readonly Foreign[] = [
   {
     sign: /^\s*(?:vrrp_(?:instance|script|sync_group)|global_defs|virtual_server)\b/m,
     what: 'a configuration of keepalived',
-    hint: 'a vrrp_instance becomes a package, its virtual_ipaddress the resources, its priorities the order of nodes',
+    hint: 'baton import makes packages of it',
   },
   {
     sign: /^\s*(?:totem|nodelist)\s*\{/m,

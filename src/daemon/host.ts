@@ -120,12 +120,29 @@ export function readHost(json: unknown): HostNic[] {
 
 /** Throws an Error with a sentence for the operator. */
 export async function observeHost(): Promise<HostNic[]> {
+  return readHost(await askIp('-d', 'address', 'show'));
+}
+
+export interface Gateway {
+  nic: string;
+  address: string;
+}
+
+/** Of the default routes, those of IPv4 first. Throws as `observeHost`. */
+export async function observeGateways(): Promise<Gateway[]> {
+  const routes = await Promise.all(['-4', '-6'].map((family) => askIp(family, 'route', 'show', 'default')));
+  return (routes.flat() as { dev?: string; gateway?: string }[]).flatMap(({ dev, gateway }) =>
+    dev && gateway ? { nic: dev, address: gateway } : [],
+  );
+}
+
+async function askIp(...words: string[]): Promise<unknown> {
   try {
-    const { stdout } = await promisify(execFile)('ip', ['-j', '-d', 'address', 'show'], { maxBuffer: 1 << 26 });
-    return readHost(JSON.parse(stdout));
+    const { stdout } = await promisify(execFile)('ip', ['-j', ...words], { maxBuffer: 1 << 26 });
+    return JSON.parse(stdout);
   } catch (error) {
     const { code, message } = error as NodeJS.ErrnoException;
     if (code === 'ENOENT') throw new Error('the program ip is missing; do: apt-get install iproute2');
-    throw new Error(`ip address show failed: ${message.split('\n')[0]!}`);
+    throw new Error(`ip ${words.slice(1).join(' ')} failed: ${message.split('\n')[0]!}`);
   }
 }

@@ -1,0 +1,81 @@
+/** From two bare hosts to one cluster file on both: discover, join and import on real NICs. */
+import { spawnSync } from 'node:child_process';
+import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { parseCluster } from '../../src/config/parse.js';
+import { asRoot, Namespace } from '../drivers/linux/inside.js';
+
+describe.skipIf(!asRoot)('the first cluster file (needs root)', () => {
+  const folder = mkdtempSync(join(tmpdir(), 'baton-first-'));
+  const spaces: Record<string, Namespace> = {};
+  const fileOf = (node: string, name = 'cluster.yaml') => join(folder, node, name);
+  const textOf = (node: string, name?: string) => readFileSync(fileOf(node, name), 'utf8');
+
+  /** On both hosts its own folder is at the same place. */
+  const on = (node: string) => `mount --bind ${folder}/${node} ${folder}/etc && exec "$@"`;
+  function baton(node: string, ...words: string[]) {
+    const inside = ['netns', 'exec', spaces[node]!.name, 'sh', '-c', on(node), 'sh'];
+    const env = { ...process.env, BATON_CONFIG: fileOf('etc'), FORCE_COLOR: '0' };
+    const named = words[0] === 'keygen' ? words : [...words, '--node', node];
+    return spawnSync('ip', [...inside, process.execPath, 'bin/baton.js', ...named], { encoding: 'utf8', env });
+  }
+  const joinAlpha = (...words: string[]) => baton('beta', 'join', 'alpha', '--ssh', join(folder, 'ssh'), ...words);
+
+  beforeAll(() => {
+    for (const name of ['alpha', 'beta', 'etc']) mkdirSync(join(folder, name));
+    writeFileSync(join(folder, 'ssh'), `#!/bin/sh\nexec unshare -m sh -c '${on('alpha')}' sh sh -c "$2"\n`, {
+      mode: 0o755,
+    });
+    const wires = (spaces['wires'] = new Namespace('first', 'wires'));
+    for (const name of ['lan', 'heart']) wires.ip(`link add name ${name} up type bridge`);
+    for (const [i, node] of ['alpha', 'beta'].entries()) {
+      const host = (spaces[node] = new Namespace('first', node));
+      for (const [nic, wire] of Object.entries({ eth0: 'lan', eth1: 'lan', hb0: 'heart' })) {
+        host.ip(`link add ${nic} up type veth peer name ${node}-${nic} netns ${wires.name}`);
+        wires.ip(`link set ${node}-${nic} master ${wire} up`);
+      }
+      host.ip(`address add 10.77.0.${i + 1}/24 dev eth${i}`);
+      host.ip(`address add 10.78.0.${i + 1}/24 dev hb0`);
+      host.ip('route add default via 10.77.0.254');
+    }
+  });
+  afterAll(() => {
+    for (const space of Object.values(spaces)) space.remove();
+    rmSync(folder, { recursive: true });
+  });
+
+  test('discover writes it once', () => {
+    expect(baton('alpha', 'discover', '--cluster', 'shop', '--write').status).toBe(0);
+    expect(baton('alpha', 'discover', '--write').stderr).toContain('exists and is left as it is');
+    expect(textOf('alpha')).toContain('targets: [ 10.77.0.254 ]');
+  });
+
+  test('join writes nothing without the key, or with --dry-run', () => {
+    const before = textOf('alpha');
+    expect(joinAlpha().stderr).toContain('cluster.key');
+    expect(baton('alpha', 'keygen').status).toBe(0);
+    expect(joinAlpha('--dry-run').stdout).toContain('beta:');
+    expect([textOf('alpha'), existsSync(fileOf('beta'))]).toEqual([before, false]);
+  });
+
+  test('after join both have the same file and key', () => {
+    expect(joinAlpha().status).toBe(0);
+    expect([textOf('beta'), textOf('beta', 'cluster.key')]).toEqual([textOf('alpha'), textOf('alpha', 'cluster.key')]);
+    expect(statSync(fileOf('beta', 'cluster.key')).mode & 0o777).toBe(0o600);
+    expect(
+      parseCluster(textOf('beta')).nodes.map(({ nets }) => nets.map((it) => [it.primary, ...it.standby]).join(' ')),
+    ).toEqual(['eth0,eth1 hb0', 'eth1,eth0 hb0']);
+  });
+
+  test('import adds the package, and the other host fetches a file that fits it', () => {
+    writeFileSync(join(folder, 'k.conf'), 'vrrp_instance web { interface eth0\n virtual_ipaddress { 10.77.0.100 } }');
+    const before = textOf('alpha');
+    expect(baton('alpha', 'import', join(folder, 'k.conf'), '--write').status).toBe(0);
+    expect(textOf('alpha', 'cluster.yaml.before')).toBe(before);
+    expect(joinAlpha().status).toBe(0);
+    const { status, stdout } = baton('beta', 'check', '--host');
+    expect([status, stdout]).toEqual([0, expect.stringContaining('2 nets, 2 nodes, 1 package')]);
+  });
+});
