@@ -20,7 +20,7 @@ export const SITE = { address: '10.77.0.100', net: 'public' };
 export const HOLDERS = ['alpha', 'beta'];
 const NODES = [...HOLDERS, 'gamma'];
 /** What batond needs of the package. */
-const INSTALLED = ['bin', 'dist/src', 'dist/drivers', 'build/Release'];
+const INSTALLED = ['bin', 'dist/bundles', 'dist/src', 'dist/drivers', 'build/Release'];
 
 /** A new connection each 10 ms; prints when each page was asked for that came. */
 const CLIENT = `
