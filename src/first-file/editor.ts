@@ -1,9 +1,9 @@
 /** Puts values into the text of a cluster file. Its comments stay, and so does the spelling of its values. */
-import { isCollection, isMap, isPair, isScalar, visit, type Document } from 'yaml';
+import { isScalar, isSeq, visit, type Document } from 'yaml';
 import { readDocument } from '../config/document.js';
 
 interface Layout {
-  /** All of it on one line. Else only lists, and the mappings within them, are. */
+  /** All of it on one line. Else only lists of plain values, and the entries of other lists, are. */
   isLine?: boolean;
   comment?: string;
 }
@@ -20,8 +20,7 @@ export class Editor {
     const node = this.#document.createNode(value, { flow: isLine, aliasDuplicateObjects: false });
     visit(node, {
       Seq: (_, list) => void (list.flow = list.items.every(isScalar)),
-      Map: (_, map, above) =>
-        void (map.flow ||= above.some((it) => isPair(it) && isCollection(it.value) && !isMap(it.value))),
+      Map: (_, map, above) => void (map.flow ||= above.some(isSeq)),
     });
     if (comment !== undefined) node.comment = ` ${comment}`;
     this.#document.setIn(path, node);
