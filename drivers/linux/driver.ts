@@ -25,7 +25,7 @@ import { CounterReader } from './counters.js';
 import { Datagrams, type HeartbeatAddress } from './datagrams.js';
 import { Echo } from './echo.js';
 import type { GateAction, GatePort, GateInput } from './gate-port.js';
-import type { HandsPort, HandsInput } from './hands-port.js';
+import { isOverwritten, type HandsPort, type HandsInput } from './hands-port.js';
 import { Nics } from './nics.js';
 import { Outbox } from './outbox.js';
 import { Packets } from './packets.js';
@@ -147,6 +147,7 @@ export class LinuxDriver implements Driver {
   perform(actions: readonly Action[]): void {
     for (const action of actions) {
       if (this.#exiting) return;
+      if (action.kind === 'persist' && isOverwritten(action, actions)) continue;
       if (action.kind !== 'send-frame' && action.kind !== 'send-datagram') this.#flush();
       this.#do(action);
     }

@@ -5,7 +5,7 @@
  *          ◀──HandsInput──          started, host-observed, host-changed
  */
 import type { MessagePort } from 'node:worker_threads';
-import type { Action } from '../../src/action.js';
+import type { Action, RunRecord } from '../../src/action.js';
 import type { Input } from '../../src/input.js';
 import type { FromThread, ThreadPort, ToThread } from './thread-port.js';
 
@@ -35,3 +35,13 @@ export interface HandsData {
 }
 
 export type HandsPort = ThreadPort<HandsAction, HandsInput>;
+
+/**
+ * Does the next of these actions for the hands write the same files anew, before it does anything else? A lost link is noted and
+ * switched away from in one step, and clients would wait for both records.
+ */
+export function isOverwritten(persist: Action & { kind: 'persist' }, actions: readonly Action[]): boolean {
+  const later = actions.slice(actions.indexOf(persist) + 1);
+  const next = later.find((it) => it.kind === 'change-host' || it.kind === 'persist');
+  return Object.keys(persist.record).every((file) => next?.record?.[file as keyof RunRecord] !== undefined);
+}
