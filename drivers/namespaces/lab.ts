@@ -88,6 +88,8 @@ export class NamespacesLab implements Lab {
   readonly #ending = new AbortController();
   /** Folder for flight recordings; null: none are kept. */
   #recordTo: string | null = null;
+  /** Null: all floating addresses are watched. */
+  #watched: ReadonlySet<string> | null = null;
   #wire: Wire | null = null;
   /** Of what goes on by itself; the drill hears of it at its next step. */
   #failure: Error | null = null;
@@ -98,6 +100,14 @@ export class NamespacesLab implements Lab {
 
   record(folder: string): void {
     this.#recordTo = folder;
+  }
+
+  /**
+   * Before `build`: holders and overlaps are known of these addresses only. The watcher asks for each 50 times a second, at real-time
+   * priority: with 500 it takes half a core from the daemons, and this process cannot keep up with what it tells.
+   */
+  watchOnly(addresses: readonly string[]): void {
+    this.#watched = new Set(addresses);
   }
 
   async build(told: Scenario): Promise<void> {
@@ -225,7 +235,8 @@ export class NamespacesLab implements Lab {
   }
 
   async #startWatcher(program: string, name: string, addresses: readonly string[]): Promise<void> {
-    const words = addresses.flatMap((address) => ['watch', address, CLIENT_NIC]);
+    const chosen = addresses.filter((address) => this.#watched?.has(address) ?? true);
+    const words = chosen.flatMap((address) => ['watch', address, CLIENT_NIC]);
     // Of a MAC that moves the port tells whose it is, and another process tells the port.
     const take = (told: Watched): void => {
       if ('mac' in told && this.#ports?.seeks(told.mac)) setTimeout(() => this.#watch.take(name, told), TOLD_LATE_MS);

@@ -5,7 +5,7 @@ import { spreadOf } from './figures.js';
 import { missing } from './keepalived.js';
 import { measureSteadiness, type SteadinessFigures } from './steadiness.js';
 import { showSpread, table } from './table.js';
-import { BLOWS, measureTakeovers, timings, type TakeoverFigures } from './takeover.js';
+import { BLOWS, measureTakeovers, SPREAD_MS, timings, type TakeoverFigures } from './takeover.js';
 
 const OPTIONS = {
   runs: { type: 'string' },
@@ -21,7 +21,6 @@ const TIMINGS = ['default', '1s', '200ms', '60ms'] as const;
 const PROGRAMS = ['baton', 'keepalived'] as const;
 const POWER_OFF_OVER_MS = 50;
 const PLANNED_MS = 10;
-const SPREAD_MS = 150;
 
 function read(words: readonly string[]) {
   try {

@@ -26,6 +26,10 @@ const FROZEN_TIMES = 4;
 const LOOK_EACH_MS = 20;
 /** How long the holder must be the same, and the client answered, for all to be well. */
 const STEADY_MS = 1500;
+/** Of many addresses one in so many, and the last, is watched for two holders. */
+const WATCH_EVERY = 25;
+/** From the first address that answers again to the last. */
+export const SPREAD_MS = 150;
 
 /** What is compared: one program with its nodes. */
 export interface Contender {
@@ -63,15 +67,16 @@ export function contenderOf(
   return program === 'baton' ? batonOf(timing, count) : keepalivedOf(timing, count);
 }
 
-async function raise(scenario: Scenario): Promise<NamespacesLab> {
+async function raise(scenario: Scenario, count: number): Promise<NamespacesLab> {
   const lab = new NamespacesLab();
+  lab.watchOnly(floatingAddresses(count).filter((_, i) => i % WATCH_EVERY === 0 || i === count - 1));
   standing.add(lab);
   await lab.build(scenario);
   return lab;
 }
 
 export async function batonOf(timing: TakeoverTiming, addresses: number, mac?: string): Promise<Contender> {
-  const lab = await raise(takeoverNetwork(timing, addresses, mac));
+  const lab = await raise(takeoverNetwork(timing, addresses, mac), addresses);
   await Promise.all(NODES.map((node) => lab.startDaemon(node)));
   lab.begin();
   const operate = async (words: string[]): Promise<void> => {
@@ -107,7 +112,7 @@ export async function batonOf(timing: TakeoverTiming, addresses: number, mac?: s
 }
 
 async function keepalivedOf(timing: TakeoverTiming, addresses: number): Promise<Contender> {
-  const lab = await raise(takeoverNetwork(timing, addresses));
+  const lab = await raise(takeoverNetwork(timing, addresses), addresses);
   const folder = mkdtempSync(join(tmpdir(), 'baton-bench-keepalived-'));
   const nodes = NODES.map((node, rank) => {
     const place = { node, namespace: lab.namespaceOf(node), folder: join(folder, node), rank };
@@ -207,6 +212,23 @@ export async function runOnce(
   await contender.mend(blow);
 }
 
+/** What a reader needs to find out why a run was slow: the client's gaps, alike ones together, among the nodes' journals. */
+export function storySince(lab: Lab, since: number): string[] {
+  const gaps = new Map<string, { at: number; count: number }>();
+  for (const { fromMs, toMs } of gapsSince(lab, since)) {
+    const text = `until about ${Math.round(toMs / 100) * 100}`;
+    const known = gaps.get(text) ?? { at: fromMs, count: 0 };
+    gaps.set(text, { at: Math.min(known.at, fromMs), count: known.count + 1 });
+  }
+  const entries = lab.journal().filter(({ at, event }) => at > since && event !== 'announced');
+  return [
+    ...[...gaps].map(([text, { at, count }]) => ({ at, text: `client: ${count} addresses dark ${text}` })),
+    ...entries.map(({ at, node, event, to, cause }) => ({ at, text: `${node}: ${event} ${to ?? ''} (${cause})` })),
+  ]
+    .sort((a, b) => a.at - b.at)
+    .map(({ at, text }) => `  ${at.toFixed(0)} ${text}`);
+}
+
 /** `runs` times each blow, on one network that stands all the while. */
 export async function measureTakeovers(
   program: 'baton' | 'keepalived',
@@ -227,6 +249,7 @@ export async function measureTakeovers(
     for (const figures of all)
       for (let run = 1; run <= runs; run++) {
         figures.runs++;
+        const from = contender.lab.now();
         await runOnce(contender, figures, addresses).catch((error: unknown) =>
           figures.failures.push(`run ${run}: ${error instanceof Error ? error.message : String(error)}`),
         );
@@ -236,6 +259,7 @@ export async function measureTakeovers(
           `${program}, ${timing.name}, ${figures.blow}, ${count}: run ${run} of ${runs}, outage ${last} ms, two holders ${two} ms`,
         );
         if (figures.failures.length > 0) say(figures.failures.at(-1)!);
+        if ((figures.spreadMs.at(-1) ?? 0) > SPREAD_MS) storySince(contender.lab, from).forEach((line) => say(line));
       }
   } finally {
     await contender.down();

@@ -21,7 +21,8 @@ struct echo {
     uint16_t checksum, id, sequence;
 };
 
-enum { TARGETS_MAX = 1024, PER_TICK = 25, DARK_AFTER_MS = 5 };
+/* The kernel answers each probe on this process's time, at real-time priority: PER_TICK must leave the daemons a processor. */
+enum { TARGETS_MAX = 1024, PER_TICK = 16, DARK_AFTER_MS = 5 };
 
 static struct target {
     struct address address;
@@ -35,6 +36,11 @@ static int target_count;
 /* Ticks from one question to an address to the next. */
 static int stride = 1;
 static int socket4 = -1, socket6 = -1;
+
+/* Of an address that is asked seldom two probes in a row must be lost. */
+static double dark_after_ms(void) {
+    return 1.5 * stride > DARK_AFTER_MS ? 1.5 * stride : DARK_AFTER_MS;
+}
 
 static uint16_t checksum(const void *data, size_t length) {
     const uint16_t *words = data;
@@ -66,7 +72,7 @@ static void answered(struct target *target, double at) {
     if (target->unanswered_since == 0 || at < target->unanswered_since)
         return;
     /* One that the kernel stamped in time but handed over late ends a darkness that was told meanwhile. */
-    if (target->dark || at - target->unanswered_since > DARK_AFTER_MS * stride)
+    if (target->dark || at - target->unanswered_since > dark_after_ms())
         say("{\"probe\":\"%s\",\"from\":%.3f,\"to\":%.3f}", target->address.text, target->unanswered_since, at);
     target->unanswered_since = 0;
     target->dark = 0;
@@ -149,7 +155,7 @@ void ping_tick(double now) {
     turn = (turn + 1) % stride;
     for (int i = turn; i < target_count; i += stride) {
         struct target *target = &targets[i];
-        if (!target->dark && target->unanswered_since != 0 && now - target->unanswered_since > DARK_AFTER_MS * stride) {
+        if (!target->dark && target->unanswered_since != 0 && now - target->unanswered_since > dark_after_ms()) {
             target->dark = 1;
             say("{\"probe\":\"%s\",\"dark\":%.3f}", target->address.text, target->unanswered_since);
         }
