@@ -23,6 +23,9 @@ const NEXT = `
 #       - { address: ADDRESS, net: public }
 `;
 
+/** Without the samples of quorum and packages at the end of a new file, which mislead once it has real ones. */
+export const withoutSamples = (text: string): string => text.replace(NEXT, '');
+
 export function newFile(cluster: string, key: string, node: string, { nets, notes }: Survey): Draft {
   const file = new Editor(`${HEADER}\ncluster: x\nkey: x\n`);
   file.set(['cluster'], cluster);

@@ -3,7 +3,7 @@
  * no use in baton, or is named in the notes: none is passed over in silence.
  */
 import type { Cluster, ClusterNode } from '../config/cluster.js';
-import type { Draft } from './draft.js';
+import { withoutSamples, type Draft } from './draft.js';
 import { Editor } from './editor.js';
 import { commandWords, KeepalivedError, type Statement } from './keepalived-syntax.js';
 
@@ -40,7 +40,7 @@ export function withKeepalived(text: string, statements: readonly Statement[], h
   const packages = translation.packages();
   if (packages.length === 0) throw new KeepalivedError('it has no vrrp_instance, so there is nothing to import');
   const { cluster } = host;
-  const file = new Editor(text);
+  const file = new Editor(withoutSamples(text));
   const notes = [...translation.notes, ...translation.leftOver(statements)];
   if (cluster.quorum === undefined && cluster.nodes.length <= 2) {
     file.set(['quorum'], 'none', { comment: 'as with keepalived, nodes that are cut apart may both serve' });

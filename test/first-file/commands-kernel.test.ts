@@ -54,7 +54,7 @@ describe.skipIf(!asRoot)('the first cluster file (needs root)', () => {
 
   test('join writes nothing without the key, or with --dry-run', () => {
     const before = textOf('alpha');
-    expect(joinAlpha().stderr).toContain('cluster.key');
+    expect(joinAlpha().stderr).toMatch(/cluster.key yet; do there: baton keygen\n$/);
     expect(baton('alpha', 'keygen').status).toBe(0);
     expect(joinAlpha('--dry-run').stdout).toContain('beta:');
     expect([textOf('alpha'), existsSync(fileOf('beta'))]).toEqual([before, false]);
@@ -74,6 +74,7 @@ describe.skipIf(!asRoot)('the first cluster file (needs root)', () => {
     const before = textOf('alpha');
     expect(baton('alpha', 'import', join(folder, 'k.conf'), '--write').status).toBe(0);
     expect(textOf('alpha', 'cluster.yaml.before')).toBe(before);
+    expect([before, textOf('alpha')].map((text) => text.includes('# packages:'))).toEqual([true, false]);
     expect(joinAlpha().status).toBe(0);
     const { status, stdout } = baton('beta', 'check', '--host');
     expect([status, stdout]).toEqual([0, expect.stringContaining('2 nets, 2 nodes, 1 package')]);

@@ -24,6 +24,7 @@ export default class Discover extends DraftingCommand {
     const draft = await this.firstDraft(flags.config, flags.node, flags.cluster);
     const done = this.deliver(draft, flags.write ? flags.config : null);
     if (flags.write) this.log(`next: baton keygen; then on each further host: baton join ${flags.node}`);
+    else this.logToStderr(`nothing is written; --write puts this into ${flags.config}`);
     return done;
   }
 }

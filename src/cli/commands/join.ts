@@ -2,7 +2,7 @@ import { Args, Flags } from '@oclif/core';
 import { spawnSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { existsSync, readFileSync } from 'node:fs';
-import { resolve } from 'node:path';
+import { dirname, resolve } from 'node:path';
 import { parseCluster } from '../../config/parse.js';
 import { textOf } from '../../config/text-file.js';
 import { withNode, type Draft } from '../../first-file/draft.js';
@@ -15,12 +15,16 @@ export default class Join extends DraftingCommand {
     'Fetches cluster file and key from that host by ssh. If the file does not have this host yet, it is added with the NICs that "baton discover" finds, and the file is written there, too. No daemon is started or restarted.';
   static override examples = [
     '<%= config.bin %> <%= command.id %> alpha',
+    '<%= config.bin %> <%= command.id %> admin@alpha --sudo',
     '<%= config.bin %> <%= command.id %> root@10.77.0.1 --node beta --ssh "ssh -p 2222" --dry-run',
   ];
-  static override args = { host: Args.string({ description: 'a node, as ssh reaches it as root', required: true }) };
+  static override args = {
+    host: Args.string({ description: 'a node, as ssh reaches it: as root, or with --sudo', required: true }),
+  };
   static override flags = {
     node: nodeFlag,
     ssh: Flags.string({ description: 'the command that reaches it, with its options', default: 'ssh' }),
+    sudo: Flags.boolean({ description: 'become root there by sudo, which must ask for no password', default: false }),
     'dry-run': Flags.boolean({ description: 'print the file, and write nothing', default: false }),
   };
 
@@ -29,8 +33,9 @@ export default class Join extends DraftingCommand {
     const { host } = args;
     if (host.startsWith('-')) throw new Failure(`${host} is no name of a host`, EXIT.usage);
     const path = resolve(flags.config);
-    const there = (script: string, input = ''): Buffer => runThere(flags.ssh, host, script, input);
-    const theirs = there(`cat ${quoted(path)}`);
+    const there = (script: string, input = ''): Buffer =>
+      runThere(flags.ssh, host, flags.sudo ? `sudo -n sh -c ${quoted(script)}` : script, input);
+    const theirs = there(reading(path, 'baton discover --write'));
     const text = textOf(theirs);
     const cluster = parseCluster(text, `${host}:${path}`);
     const isNew = !cluster.nodes.some(({ name }) => name === flags.node);
@@ -40,14 +45,18 @@ export default class Join extends DraftingCommand {
     if (draft === null) throw new Failure(`this host has no address in a subnet of the nodes of ${cluster.name}`);
     if (flags['dry-run']) return this.deliver(draft, null);
     this.demandValid(draft);
-    takeKey(cluster.key, there(`cat ${quoted(cluster.key)}`).toString());
+    takeKey(cluster.key, there(reading(cluster.key, 'baton keygen')).toString());
     if (isNew) there(replacing(path, theirs), draft.text);
     const done = this.deliver(draft, path);
     if (isNew)
       this.log(
         `wrote it on ${host}, too; other nodes fetch it by the same command, and a batond that runs needs a restart`,
       );
-    this.log('next: baton check --host');
+    this.log(
+      isNew && cluster.packages.length === 0
+        ? `next: write packages into the file on ${host}, and fetch it again by this command`
+        : 'next, on each node: baton check --host; systemctl enable --now batond',
+    );
     return done;
   }
 }
@@ -60,6 +69,19 @@ function takeKey(path: string, key: string): void {
 }
 
 const quoted = (word: string): string => `'${word.replaceAll("'", `'\\''`)}'`;
+
+/** A script that prints the file, or says what to do about it. `maker`: the command that makes it. */
+function reading(path: string, maker: string): string {
+  const refuse = (why: string): string => `{ echo ${quoted(why)} >&2; exit 1; }`;
+  const closed = refuse(`this user may not read ${path}; log in as root, or add --sudo`);
+  return [
+    `f=${quoted(path)}; d=${quoted(dirname(path))}`,
+    `[ ! -d "$d" ] || [ -x "$d" ] || ${closed}`,
+    `[ -e "$f" ] || ${refuse(`there is no ${path} yet; do there: ${maker}`)}`,
+    `[ -r "$f" ] || ${closed}`,
+    'cat "$f"',
+  ].join('; ');
+}
 
 /** A script that puts its input in place of the file, if that is still as it was. Owner and mode stay. */
 function replacing(path: string, before: Buffer): string {
@@ -74,12 +96,16 @@ function replacing(path: string, before: Buffer): string {
   ].join(' && ');
 }
 
+/** Every other exit code is that of the script. */
+const SSH_FAILED = 255;
+
 /** ssh asks for passwords on the terminal by itself. Throws Failure. */
 function runThere(ssh: string, host: string, script: string, input: string): Buffer {
   const [program = '', ...options] = ssh.trim().split(/\s+/);
   const { error, status, stdout, stderr } = spawnSync(program, [...options, host, script], { input });
   if (status === 0) return stdout;
   const why = status === null ? `${program} cannot be run: ${error?.message ?? 'killed'}` : stderr.toString().trim();
+  if (status !== null && status !== SSH_FAILED) throw new Failure(`${host}: ${why}`);
   throw new Failure(
     `${host}: ${why}\nwithout ssh, copy cluster file and key by hand, and add this host as baton discover shows it`,
   );
