@@ -58,6 +58,7 @@ const TO_TEST = {
   openssl: 'openssl',
   chromium: 'chromium',
   haproxy: 'haproxy',
+  keepalived: 'keepalived',
   nginx: 'nginx-light',
   'systemd-run': 'systemd',
   'ocf-tester': 'resource-agents',
@@ -74,6 +75,7 @@ const TO_TEST = {
 const SERVICES = {
   etcd: ['etcd'],
   haproxy: ['haproxy'],
+  keepalived: ['keepalived'],
   nginx: ['nginx'],
   pg_ctlcluster: ['postgresql'],
   'ganesha.nfsd': ['nfs-ganesha'],
@@ -310,7 +312,7 @@ function buildAddons() {
 
 // ── TypeScript ──────────────────────────────────────────────────────────────────────────────────────────────────────
 
-const SOURCES = ['src', 'drivers', 'test'];
+const SOURCES = ['src', 'drivers', 'packaging', 'test'];
 /** Of a terminal: each gets the widest that fits it. */
 const HELP_WIDTHS = [80, 100, 120, 160];
 const STAMP = 'dist/.made-of';

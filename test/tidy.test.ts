@@ -17,7 +17,7 @@ function filesBelow(folder: string): string[] {
     .sort();
 }
 
-const product = ['src', 'drivers', 'bin'].flatMap(filesBelow);
+const product = ['src', 'drivers', 'bin', 'packaging'].flatMap(filesBelow);
 const tests = filesBelow('test');
 const textOf = (path: string): string => readFileSync(join(root, path), 'utf8');
 
@@ -341,6 +341,7 @@ describe('what must be listed', () => {
         'src',
         'drivers',
         'scenarios',
+        'packaging',
         'test',
       ],
       ...['README.md', 'LICENSE', 'CHANGELOG.md', 'CONTRIBUTING.md', 'docs', 'binding.gyp', 'bin', '.ci', '.gitignore'],

@@ -31,7 +31,7 @@ function planOf(scenario: Scenario): Plan | null {
 }
 
 /** Path of the program, compiled when there is none of this source. Throws an Error that says what is missing. */
-async function compile(): Promise<string> {
+export async function compileLine(): Promise<string> {
   const source = fileURLToPath(new URL('drivers/namespaces/line/line.c', packageRoot()));
   const hash = createHash('sha256').update(readFileSync(source)).digest('hex').slice(0, 12);
   const program = fileURLToPath(new URL(`build/line-${hash}`, packageRoot()));
@@ -75,7 +75,7 @@ export class SerialLine {
   /** `devices`: where the terminals are to be found, in the order of the nodes. */
   static async open(nodes: string[], devices: string[], baud: number): Promise<SerialLine> {
     for (const device of devices) await mkdir(dirname(device), { recursive: true, mode: 0o755 });
-    const child = spawn(await compile(), [String(baud), ...devices], { stdio: ['pipe', 'pipe', 'inherit'] });
+    const child = spawn(await compileLine(), [String(baud), ...devices], { stdio: ['pipe', 'pipe', 'inherit'] });
     const line = new SerialLine({ nodes, devices, baud }, child);
     await new Promise<void>((resolve) => line.#waiting.push(resolve));
     if (child.exitCode !== null) throw new Error('the serial line does not start');
