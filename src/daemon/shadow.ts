@@ -1,6 +1,7 @@
 /** `baton daemon --shadow`: decisions of the machine are reported, and not carried out. */
 import type { Action, Step } from '../action.js';
 import type { Input, Ms } from '../input.js';
+import type { JournalEntry } from '../status.js';
 
 /** What the machine is told of an action that is held back. */
 export interface ShadowAnswer {
@@ -25,6 +26,7 @@ export function shadowed(now: Ms, actions: readonly Action[], answers: ShadowAns
   return actions.flatMap((action): Action[] => {
     switch (action.kind) {
       case 'journal':
+        return isEcho(action.entry) ? [] : [action];
       case 'observe':
       case 'answer-operator':
       case 'exit':
@@ -74,6 +76,8 @@ export function shadowed(now: Ms, actions: readonly Action[], answers: ShadowAns
           },
           0,
         );
+        // The machine tries each second to take keepalived's floating address away, and has told of that address already.
+        if (action.steps.every((step) => step.do === 'delete-address')) return [];
         return [
           {
             kind: 'journal',
@@ -87,6 +91,11 @@ export function shadowed(now: Ms, actions: readonly Action[], answers: ShadowAns
         ];
     }
   });
+}
+
+/** The machine reports each of the refusals above as a failure, again and again. That would bury what it has decided. */
+function isEcho({ evidence = {} }: JournalEntry): boolean {
+  return Object.values(evidence).some((it) => typeof it === 'string' && /\bshadow: no(?:thing|body) is /.test(it));
 }
 
 function describeStep(step: Step): string {

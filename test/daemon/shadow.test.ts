@@ -53,6 +53,15 @@ describe('in shadow', () => {
     expect(answers).toMatchObject([{ input: { kind: 'host-changed', id: 4, failed: { code: 'ECANCELED' } } }]);
   });
 
+  it('the failures that it has caused itself are not told, and others are', () => {
+    const failed = (text: string): Action => ({
+      kind: 'journal',
+      entry: { at: 7, event: 'gate', cause: 'failed', evidence: { text } },
+    });
+    const actions = [failed('ECANCELED shadow: nothing is changed'), failed('no such device')];
+    expect(shadowed(7, actions, [])).toEqual([actions[1]]);
+  });
+
   it('what neither changes nor sends is done', () => {
     const actions: Action[] = [
       { kind: 'observe', nics: ['eth0'] },

@@ -1,0 +1,107 @@
+/** `baton daemon --shadow`, with the file that `baton import` makes, on two hosts where a real keepalived serves. */
+import { execFileSync, spawn, type ChildProcess } from 'node:child_process';
+import { once } from 'node:events';
+import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { asRoot, Namespace } from '../drivers/linux/inside.js';
+import { until } from './systemd.js';
+
+const KEEPALIVED = '/usr/sbin/keepalived';
+
+const keepalivedConf = (state: string, priority: number): string => `vrrp_instance web {
+  state ${state}
+  interface eth0
+  version 3
+  virtual_router_id 51
+  priority ${priority}
+  advert_int 0.3
+  virtual_ipaddress {
+    10.77.0.100/24
+  }
+}
+`;
+
+const NODES = `cluster: shop
+nets: { public: { heartbeat: public, targets: [10.77.0.254] } }
+nodes:
+  alpha: { public: { primary: eth0, standby: [eth1], address: 10.77.0.1/24 } }
+  beta: { public: { primary: eth0, standby: [eth1], address: 10.77.0.2/24 } }
+`;
+
+/** All that batond would change, and the number of frames that the standby has sent. */
+const HOST_STATE = `ip -o address; ip route; nft list ruleset; grep -r . /proc/sys/net/ipv4/conf
+cat /sys/class/net/eth1/statistics/tx_packets`;
+
+describe.skipIf(!asRoot || !existsSync(KEEPALIVED))('a shadow beside keepalived (needs root and keepalived)', () => {
+  const spaces: Record<string, Namespace> = {};
+  const children: ChildProcess[] = [];
+  const said: Record<string, string> = {};
+  let folder: string;
+  const at = (name: string): string => join(folder, name);
+  const baton = (...words: string[]): string[] => ['bin/baton.js', ...words, '--config', at('cluster.yaml')];
+  const stateOf = (node: string): string => spaces[node]!.run('sh', '-c', HOST_STATE);
+
+  function start(node: string, what: string, ...command: string[]): void {
+    const child = spawn('ip', ['netns', 'exec', spaces[node]!.name, ...command]);
+    said[`${node} ${what}`] = '';
+    for (const output of [child.stdout, child.stderr])
+      output.on('data', (chunk) => (said[`${node} ${what}`] += String(chunk)));
+    children.push(child);
+  }
+
+  beforeAll(async () => {
+    folder = mkdtempSync(join(tmpdir(), 'baton-shadow-'));
+    const lan = (spaces['lan'] = new Namespace('shadow', 'lan'));
+    lan.ip('link add lan up type bridge');
+    for (const [i, node] of ['alpha', 'beta'].entries()) {
+      const host = (spaces[node] = new Namespace('shadow', node));
+      // With IPv6 the kernel sends frames of its own.
+      host.run('sysctl', 'net.ipv6.conf.default.disable_ipv6=1');
+      for (const nic of ['eth0', 'eth1']) {
+        host.ip(`link add ${nic} up type veth peer name ${node}-${nic} netns ${lan.name}`);
+        lan.ip(`link set ${node}-${nic} master lan up`);
+      }
+      host.ip(`address add 10.77.0.${i + 1}/24 dev eth0`);
+      writeFileSync(at(`${node}.conf`), i === 0 ? keepalivedConf('MASTER', 150) : keepalivedConf('BACKUP', 100));
+      const files = ['-f', at(`${node}.conf`), '-p', at(`${node}.pid`), '-r', at(`${node}-vrrp.pid`)];
+      start(node, 'keepalived', KEEPALIVED, '--dont-fork', '--log-console', '--vrrp', ...files);
+    }
+    writeFileSync(at('cluster.yaml'), `${NODES}key: ${at('key')}\n`);
+    for (const words of [['keygen'], ['import', at('alpha.conf'), '--node', 'alpha', '--write']])
+      execFileSync(process.execPath, baton(...words), { stdio: 'pipe' });
+    await until('alpha is master', () => stateOf('alpha').includes('10.77.0.100/24'));
+  });
+
+  afterAll(async () => {
+    await Promise.all(children.filter((child) => child.kill()).map((child) => once(child, 'exit')));
+    for (const space of Object.values(spaces)) space.remove();
+    rmSync(folder, { recursive: true });
+  });
+
+  test('it changes and sends nothing, and keepalived notices nothing', async () => {
+    const look = (): unknown => ['alpha', 'beta'].map((node) => [stateOf(node), said[`${node} keepalived`]]);
+    await until('keepalived has said so', () => said['alpha keepalived']!.includes('Entering MASTER'));
+    const before = look();
+    for (const node of ['alpha', 'beta']) {
+      const places = ['--run-dir', at(`${node}-run`), '--state-dir', at(`${node}-state`)];
+      start(node, 'shadow', process.execPath, ...baton('daemon', '--shadow', '--node', node, ...places));
+    }
+    await until('both watch', () => ['alpha', 'beta'].every((node) => said[`${node} shadow`]!.includes('nic-health')));
+    // By then batond would have polled, set the kernel's settings and taken the floating address away.
+    await sleep(1500);
+    expect(look()).toEqual(before);
+  });
+
+  test('when the card of the master fails it tells of the switch, and keepalived fails over as ever', async () => {
+    spaces['lan']!.ip('link set alpha-eth0 down');
+    await until('the shadow on beta sees the address come', () => said['beta shadow']!.includes('put-by-other'));
+    expect(said['alpha shadow']).toMatch(/"switch-started".*"from":"eth0","to":"eth1"/);
+    expect(said['alpha shadow']).toMatch(/"held-back".*add-address 10.77.0.1\/24 eth1/);
+    expect(said['alpha shadow']).not.toMatch(/shadow: nothing|delete-address 10.77.0.100/);
+    expect(stateOf('alpha')).not.toMatch(/eth1 +inet/);
+    expect(stateOf('beta')).toContain('10.77.0.100/24');
+  });
+});
