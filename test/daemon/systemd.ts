@@ -8,7 +8,7 @@ import { packageRoot } from '../../src/version.js';
 
 const SYSTEMD = '/lib/systemd/systemd';
 /** With the older hierarchy a systemd in a container is not told that a unit's last process has ended, and waits for its time-out. */
-const UNIFIED = /^\S+ (\S+) cgroup2 rw/m.exec(readFileSync('/proc/mounts', 'utf8'))?.[1];
+export const UNIFIED = /^\S+ (\S+) cgroup2 rw/m.exec(readFileSync('/proc/mounts', 'utf8'))?.[1];
 export const hasSystemd = existsSync(SYSTEMD) && UNIFIED !== undefined;
 
 export interface Machine {

@@ -1,0 +1,147 @@
+/** The life of the package on two servers, step by step. Each step needs those before it. */
+import assert from 'node:assert/strict';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { until } from '../daemon/systemd.js';
+import type { Machine } from './machine.js';
+import type { Site } from './site.js';
+
+/** May return a figure to show. */
+type Step = (site: Site) => Promise<string | void>;
+
+/** Names of the two packages in /srv/shared. */
+export const VERSIONS = { first: '0.0.1-1', next: '0.0.2-1' };
+const debOf = (version: string): string => `/srv/shared/baton_${version}_*.deb`;
+
+const ADDRESS = '10.77.0.100';
+/** All that batond starts is in it: a check, the process of the disk arbiter, and the keeper with a program that mounts. */
+const PACKAGES = `
+quorum: { arbiter: { disk: /srv/shared/arbiter } }
+packages:
+  web:
+    nodes: [alpha, beta]
+    exclusive: false
+    checks: [{ command: [/usr/bin/test, -e, /tmp/well] }]
+    resources:
+      - { address: ${ADDRESS}, net: public }
+      - exec: { start: [/usr/bin/mount, -t, tmpfs, web, /mnt], stop: [/usr/bin/umount, /mnt] }
+      - service: [/usr/bin/sleep, infinity]
+`;
+
+const show = (on: Machine, name: string, unit = 'batond'): string =>
+  on.run(`systemctl show --value -p ${name} ${unit}`);
+const homeOfDaemon = (on: Machine): string =>
+  on.run(`readlink /proc/${show(on, 'MainPID')}/exe`).replace('/bin/node', '');
+const serves = (on: Machine): boolean =>
+  on.try(`ip -o address | grep -F ' ${ADDRESS}/'; mountpoint /mnt; pidof sleep`).ok;
+
+async function untilWell(on: Machine): Promise<void> {
+  await until(`baton status --check on ${on.name}`, async () => {
+    await sleep(500);
+    return on.try('baton status --check').ok;
+  });
+}
+
+export const STEPS: Record<string, Step> = {
+  async 'it installs where there is neither Node nor a compiler, and starts nothing'({ alpha, beta }) {
+    for (const on of [alpha, beta]) {
+      assert(!on.try('command -v node || command -v cc').ok);
+      assert.match(on.run(`apt-get install -y ${debOf(VERSIONS.first)}`), /nothing is started/);
+      assert.deepEqual([show(on, 'ActiveState'), show(on, 'UnitFileState')], ['inactive', 'disabled']);
+    }
+    assert.equal(alpha.run('dpkg --verify baton; systemd-analyze verify batond.service baton-gate.service'), '');
+  },
+
+  async 'man pages and completion know the commands'({ alpha }) {
+    assert.match(alpha.run('man baton-package-move'), /--to <value>/);
+    const complete = 'COMP_WORDS=(baton package mo); COMP_CWORD=2; _baton_autocomplete; echo $COMPREPLY';
+    assert.equal(alpha.run(`. /usr/share/bash-completion/completions/baton; ${complete}`), 'move');
+    assert.equal(alpha.run(`zsh -c 'autoload compinit; compinit -D; echo $_comps[baton]'`), '_baton');
+  },
+
+  async 'commands find their libraries, and the lab its programs'({ alpha }) {
+    assert.match(alpha.run('baton help status'), /USAGE/);
+    assert.match(alpha.try('baton stauts < /dev/null').text, /is not a baton command/);
+    alpha.run('baton scenario explore --seeds 1..2 --jobs 2');
+    alpha.run('baton scenario run cable-pulled --on kernel --quiet --html drill.html');
+  },
+
+  async 'discover and join make a cluster that serves'({ alpha, beta }) {
+    assert.match(beta.try('baton join alpha').text, /do there: baton discover --write$/);
+    alpha.run('baton discover --cluster shop --write; baton keygen');
+    assert.match(beta.try('baton join admin@alpha').text, /log in as root, or add --sudo$/);
+    beta.run('baton join admin@alpha --sudo');
+    alpha.run(`echo '${PACKAGES}' >> /etc/baton/cluster.yaml; baton arbiter init`);
+    beta.run('baton join alpha');
+    for (const on of [alpha, beta]) on.run('touch /tmp/well; baton check --host; systemctl enable --now batond');
+    await until('alpha serves', () => serves(alpha));
+    await untilWell(alpha);
+    alpha.run('baton test');
+  },
+
+  async 'batond works within the bounds of its unit, and programs outside them'({ alpha }) {
+    const boundsOf = (pid: string): string =>
+      alpha.run(`grep -E '^(NoNewPrivs|Seccomp):' /proc/${pid}/status | cut -f2 | xargs`);
+    assert.equal(boundsOf(show(alpha, 'MainPID')), '1 2');
+    assert.equal(boundsOf('$(pidof sleep)'), boundsOf('1'));
+    assert.equal(alpha.run('cat /proc/sys/net/ipv4/conf/eth1/arp_ignore'), '1');
+    const exposure = (unit: string): string =>
+      alpha.run(`systemd-analyze security ${unit} | tail -1 | grep -o '[0-9.]\\{3,\\}'`);
+    return `exposure of batond ${exposure('batond')}, of the gate ${exposure('baton-gate')}`;
+  },
+
+  async 'an upgrade moves nothing, and batond keeps its own files until it is restarted'(site) {
+    const { alpha, beta } = site;
+    const [home, program] = [homeOfDaemon(alpha), alpha.run('pidof sleep')];
+    const files = (): string => alpha.run(`find ${home} -type f -printf '%i %p\n' | sort | md5sum`);
+    const before = files();
+    const { sent, lost } = await site.pinging(ADDRESS, async () => {
+      const pid = show(beta, 'MainPID');
+      beta.run(`apt-get install -y ${debOf(VERSIONS.next)}`);
+      assert.notEqual(show(beta, 'MainPID'), pid);
+      await untilWell(beta);
+      alpha.run(`dpkg --unpack ${debOf(VERSIONS.next)}`);
+      assert.deepEqual([homeOfDaemon(alpha), files()], [home, before]);
+      alpha.run('dpkg --configure baton');
+      await untilWell(alpha);
+    });
+    assert.equal(homeOfDaemon(alpha), alpha.run('readlink -e /usr/lib/baton/current'));
+    assert(!alpha.try(`test -e ${home}`).ok, 'the former copy is still there');
+    assert.equal(alpha.try('pidof sleep').text, program, `the package has moved; ${lost} of ${sent} pings were lost`);
+    // The last one may be under way when the client ends.
+    assert(lost <= 1, `${lost} of ${sent} pings were lost`);
+    return `${lost} of ${sent} pings lost`;
+  },
+
+  async 'the keeper of the former version still halts its programs'({ alpha, beta }) {
+    alpha.run('baton package move web --to beta');
+    await until('beta serves', () => serves(beta));
+    assert(!alpha.try('mountpoint /mnt || pidof sleep').ok);
+  },
+
+  async 'after a loss of power the gate and batond start by themselves'({ alpha }) {
+    await alpha.end();
+    await alpha.boot();
+    alpha.run('touch /tmp/well');
+    assert.deepEqual([show(alpha, 'ActiveState', 'baton-gate'), show(alpha, 'ActiveState')], ['active', 'active']);
+    await untilWell(alpha);
+  },
+
+  async 'a removal hands the package over, and a new installation comes back'({ alpha, beta }) {
+    beta.run('apt-get remove -y baton; test -d /var/lib/baton; test ! -e /usr/lib/baton');
+    assert.equal(show(beta, 'ActiveState'), 'inactive');
+    await until('alpha serves', () => serves(alpha));
+    beta.run(`apt-get install -y ${debOf(VERSIONS.next)}`);
+    await untilWell(beta);
+  },
+
+  async 'a purge leaves /etc/baton alone, and says so'({ alpha, beta }) {
+    for (const on of [beta, alpha]) {
+      assert.match(on.run('apt-get purge -y baton'), /\/etc\/baton stays[^]*nft delete table/);
+      assert.equal(
+        on.run('find /etc /run /usr /var/lib -name "*baton*" -prune -not -path "/run/systemd/*"'),
+        '/etc/baton',
+      );
+      await until('no process is left', () => !on.try('pidof node baton-keeper sleep').ok);
+    }
+  },
+};
