@@ -30,9 +30,7 @@ export function librariesOf({ packages }: Lock): Library[] {
 /** A library within another has an entry of its own in the lock file. `doc` is not among these, since yaml has code there. */
 const IDLE_FOLDER = /(?:^|\/)(?:node_modules|tests?|examples?|benchmarks?|bin|obj\.target|\.[^/]+)\//;
 
-/** Can Node load it when baton runs? The library's own commands are never called. `path`: within the library. */
+/** Can Node load it when baton runs? `path`: within the library. */
 export function isLoaded(path: string): boolean {
-  return (
-    /\.(?:[cm]?js|json|node)$/.test(path) && !IDLE_FOLDER.test(path) && !/(?:^|\/)(?:\.|(?:bin|cli)\.m?js$)/.test(path)
-  );
+  return /\.(?:[cm]?js|json|node)$/.test(path) && !IDLE_FOLDER.test(path) && !/(?:^|\/)\./.test(path);
 }

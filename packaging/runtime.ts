@@ -26,8 +26,7 @@ export async function addRuntime(tree: Tree, root: string, libraries: readonly L
   const paths = [...packedByNpm(root).filter((path) => !NOT_RUN.test(path)), ...lab, ...ofLibraries];
   const isProgram = (path: string): boolean => path.startsWith('build/') && !path.endsWith('.node');
   for (const path of paths) tree.copy(join(root, path), join(HOME, path), isProgram(path) ? PROGRAM_MODE : undefined);
-  // /usr/bin/baton hands it to the package's own Node, so its first line must not ask for another.
-  tree.write(join(HOME, 'bin/baton.js'), readFileSync(join(root, 'bin/baton.js'), 'utf8').replace(/^#!.*/, ''));
+  for (const path of paths.filter((it) => /\.[cm]?js$/.test(it))) dropInterpreter(tree, join(HOME, path));
   tree.copy(process.execPath, join(HOME, 'bin/node'), PROGRAM_MODE);
   const binaries = ['bin/node', ...paths.filter((path) => isProgram(path) || path.endsWith('.node'))].map((path) =>
     tree.at(join(HOME, path)),
@@ -35,6 +34,12 @@ export async function addRuntime(tree: Tree, root: string, libraries: readonly L
   runTool('strip', ['--strip-unneeded', '--remove-section=.comment', ...binaries]);
   demandFit(tree.at(HOME));
   return binaries;
+}
+
+/** A first line `#!/usr/bin/env node` asks for a Node that the server does not have. These files are loaded by the package's own. */
+function dropInterpreter(tree: Tree, path: string): void {
+  const text = tree.read(path).toString();
+  if (text.startsWith('#!')) tree.write(path, text.replace(/^#!.*/, ''));
 }
 
 /** `files` of package.json is the one list of what baton consists of. */

@@ -26,7 +26,7 @@ describe('libraries', () => {
     ['build/Release/obj.target/raw.node', false],
     ['lib/index.d.ts', false],
     ['test/index.js', false],
-    ['cli.js', false],
+    ['lib/errors/cli.js', true],
     ['node_modules/other/index.js', false],
   ])('%s goes in: %s', (path, goesIn) => expect(isLoaded(path)).toBe(goesIn));
 
