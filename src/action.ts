@@ -8,6 +8,7 @@ import type { Address, Ms, Neighbour, ProgramRun, Route } from './input.js';
 import type { ArbiterRequest } from './membership/arbiter-record.js';
 import type { JournalEntry } from './status.js';
 import type { OperatorAnswer } from './request.js';
+import type { RunningFile, TextId } from './revision.js';
 
 /** One change of the kernel's state. Each is idempotent: done twice it is done once (the driver takes EEXIST on add, ENOENT, ESRCH and EADDRNOTAVAIL on delete for done). */
 export type Step =
@@ -81,6 +82,14 @@ export type KeeperAction =
   /** Of a run that is gone: no later daemon is told of it. */
   | { kind: 'forget-program'; id: string };
 
+export type FileAction =
+  /** Keeps that text, which the parcel brings or the node has, and checks it against this host. Result: `file-read`. */
+  | { kind: 'read-file'; id: TextId; parcel?: string }
+  /** Puts a text in force that was read. Result: `file-taken`; or, if it `restarts`, a new run of the daemon under that text. */
+  | { kind: 'take-file'; file: RunningFile; restarts: boolean }
+  /** The same text runs on, and this is to be kept of it. */
+  | { kind: 'note-file'; file: RunningFile };
+
 export type Action =
   /**
    * One Ethernet frame out of one NIC, without FCS. `until`: not from that moment on, for the right to say it is over then;
@@ -128,6 +137,7 @@ export type Action =
   | { kind: 'run-check'; id: number; package: string; check: CheckTarget; withinMs: Ms }
   | KeeperAction
   | WatchdogAction
+  | FileAction
   /** Look again at these NICs. */
   | { kind: 'observe'; nics: string[] }
   | { kind: 'journal'; entry: JournalEntry & { cause: Cause } }

@@ -93,6 +93,7 @@ type MembershipCause =
   | 'no-record'
   | 'not-renewed'
   | 'record-damaged'
+  | 'restart'
   | 'voters-differ'
   | 'voters-joint';
 
@@ -157,8 +158,11 @@ type TakeoverCause =
   | 'unfinished'
   | 'unheard';
 
+/** Why a node runs another cluster file, and how a change of it goes on. */
+type ChangeCause = 'applied' | 'went-back' | 'own-file' | 'new-file' | 'bar-lifted' | 'trial-passed' | 'trial-failed';
+
 /** Of the node as a whole, and of a recording that begins in the middle. */
-type OtherCause = 'started' | 'own-stall' | 'held-back' | 'stands';
+type OtherCause = 'started' | 'own-stall' | 'held-back' | 'rehearsed' | 'stands';
 
 /** As the kernel names what it refuses. */
 export type ErrorCode = `E${string}`;
@@ -170,6 +174,7 @@ export type Cause =
   | PlacementCause
   | PackageCause
   | TakeoverCause
+  | ChangeCause
   | OtherCause
   | AlarmName
   | OperatorRequest['ask']
@@ -202,7 +207,10 @@ type ClusterAlarm =
   | 'arbiter-unreachable'
   | 'dual'
   | 'fencing-failed'
+  | 'file-not-taken'
+  | 'file-stays'
   | 'no-quorum'
+  | 'node-removed'
   | 'node-slow'
   | 'state-lost'
   | 'state-not-stored'
@@ -230,7 +238,8 @@ export type ProgramAlarm =
   | 'adoptive-not-ready';
 
 /** The daemon's own files, port and keeper. */
-export type DaemonAlarm = 'state-directory' | 'log' | 'recording' | 'port-taken' | 'group' | 'keeper';
+export type DaemonAlarm =
+  'state-directory' | 'log' | 'recording' | 'port-taken' | 'group' | 'keeper' | 'file-not-written';
 
 export type AlarmName =
   NodeAlarm | ClusterAlarm | AddressAlarm | PlacementAlarm | 'package-down' | ProgramAlarm | DaemonAlarm;

@@ -5,11 +5,13 @@
  *
  * Everything here is plain data: it goes over `postMessage`, into the flight recorder as one JSON line, and back.
  */
+import type { Cluster, Program } from './config/cluster.js';
 import type { ArbiterAnswer } from './membership/arbiter-record.js';
 import type { OperatorRequest } from './request.js';
+import type { FileReading, RunningFile, TextId } from './revision.js';
+import type { Ms } from './time.js';
 
-/** Monotonic milliseconds of the reader's own clock. Fractions are allowed; the zero point means nothing. */
-export type Ms = number;
+export type { Ms };
 
 /** One address as rtnetlink shows it (RTM_NEWADDR). */
 export interface Address {
@@ -182,7 +184,7 @@ export interface ProgramRun {
   /** Id, name, kind and time-out of the program: it may have left the cluster file by the time that it is halted. */
   program: string;
   name: string;
-  kind: 'exec' | 'systemd' | 'script' | 'service' | 'ocf';
+  kind: Program['kind'];
   timeoutMs: Ms;
   /** How many programs of the package were started before this one. */
   rank: number;
@@ -279,8 +281,15 @@ export type Input =
    */
   | { kind: 'keys-read'; keys: string[]; trouble?: string }
   | { kind: 'operator-asked'; id: number; request: OperatorRequest }
-  /** `restart`: everything stays, the next start adopts it. `stop`: addresses go home, settings are put back. */
-  | { kind: 'stop-asked'; how: 'stop' | 'restart' }
+  /** Outcome of `read-file`. Null: the text is not on this node, or the parcel is damaged. */
+  | { kind: 'file-read'; id: TextId; reading: FileReading | null }
+  /** Outcome of `take-file`: sockets, hands and gate are ready for this cluster file, and it is in force from now on. */
+  | { kind: 'file-taken'; cluster: Cluster; file: RunningFile }
+  /**
+   * `restart`: everything stays, the next start adopts it. `stop`: addresses go home, settings are put back. `asksForTime`: the next
+   * daemon runs the same cluster file, so the cluster is asked to wait for it (rule U1).
+   */
+  | { kind: 'stop-asked'; how: 'stop' | 'restart'; asksForTime?: true }
   /** The engine itself slept; sent before anything that waited meanwhile. */
   | { kind: 'stalled'; forMs: Ms }
   /** The deadline has come, and every socket was drained first. */

@@ -92,3 +92,9 @@ export function hasAlarms({ alarms }: Context['state']): boolean {
   for (const _ in alarms) return true;
   return false;
 }
+
+/** Ends the alarms about things that have left the cluster file. An alarm's key has the name of what it is about. */
+export function clearAbout(context: Context, gone: ReadonlySet<string>): void {
+  for (const key of Object.keys(context.state.alarms))
+    if (key.split(' ').some((word) => gone.has(word))) clear(context, key);
+}

@@ -5,16 +5,19 @@
  *   input ──▶│ host (latest observation) ──▶ health ──▶ membership ──▶ package ──▶ takeover │──▶ actions
  *            │                               what is up  who is the     who runs   how it  │
  *            │                                           cluster        what       moves   │
+ *            │                                                 ──▶ change: the next file  │
  *            └───────────────────────── deadline(): when to wake ─────────────────────────┘
  *
  * Stages run in the order of the data and look at the verdicts of those before them, never at events of theirs,
  * so that a stage which missed one (a restart, a snapshot) decides the same. The state is plain data.
  */
 import type { Action } from './action.js';
-import type { Cluster } from './config/cluster.js';
+import * as change from './change/change.js';
+import type { Cluster, ClusterNode } from './config/cluster.js';
 import * as health from './health/monitor.js';
 import type { Input, Ms, NicObservation } from './input.js';
 import { draw } from './random.js';
+import { FIRST_FILE, type RunningFile } from './revision.js';
 import type { NodeStatus } from './status.js';
 import * as membership from './membership/member.js';
 import * as packages from './package/packages.js';
@@ -33,6 +36,10 @@ export interface NodeOptions {
   /** 16 hex digits, random per start. */
   incarnation: string;
   seed: number;
+  /** Which text and revision `cluster` is. Absent: none was ever applied. */
+  file?: RunningFile | undefined;
+  /** Of baton. Absent: 0.1.0. */
+  version?: string;
 }
 
 export interface NodeState {
@@ -44,6 +51,7 @@ export interface NodeState {
   membership: membership.MembershipState;
   packages: packages.PackagesState;
   takeover: takeover.TakeoverState;
+  change: change.ChangeState;
   /** As `World.jobs`. */
   jobs: Record<string, Job>;
 }
@@ -52,12 +60,10 @@ export class Node {
   readonly state: NodeState;
   /** What it was made with. */
   readonly options: NodeOptions;
-  readonly #world: World;
+  #world: World;
 
   /** `restored` is the state of a snapshot, to go on from there. */
   constructor(options: NodeOptions, now: Ms, restored?: NodeState) {
-    const self = options.cluster.nodes.find((node) => node.name === options.node);
-    if (!self) throw new RangeError(`node ${options.node} is not in the cluster file`);
     this.options = options;
     const random = restored?.random ?? { seed: options.seed };
     const host = restored?.host ?? {};
@@ -65,7 +71,9 @@ export class Node {
     const jobs = restored?.jobs ?? {};
     this.#world = {
       cluster: options.cluster,
-      self,
+      self: selfIn(options.cluster, options.node),
+      file: restored?.change.file ?? options.file ?? FIRST_FILE,
+      version: options.version ?? '0.1.0',
       incarnation: options.incarnation,
       seal: options.seal,
       cipher: options.cipher,
@@ -74,6 +82,7 @@ export class Node {
       host,
       moving,
       heard: [],
+      mail: [],
       jobs,
     };
     this.state = restored ?? {
@@ -84,8 +93,14 @@ export class Node {
       membership: membership.start(this.#world, now),
       packages: packages.start(this.#world, now),
       takeover: takeover.start(this.#world, now),
+      change: change.start(this.#world.file, now),
       jobs,
     };
+  }
+
+  /** The cluster file in force. */
+  get cluster(): Cluster {
+    return this.#world.cluster;
   }
 
   /** Ids of all cluster keys that it takes messages under and speaks under. */
@@ -107,6 +122,8 @@ export class Node {
     } else if (input.kind === 'host-observed') {
       for (const missing of input.missing) delete this.state.host[missing];
       for (const observed of input.nics) this.state.host[observed.nic] = observed;
+    } else if (input.kind === 'file-taken') {
+      this.#followFile(now, input, actions);
     } else if (input.kind === 'stalled') {
       actions.push({
         kind: 'journal',
@@ -116,6 +133,7 @@ export class Node {
     const { state } = this;
     // Most inputs bring no beat, and to set a length costs much more than to look at it.
     if (this.#world.heard.length > 0) this.#world.heard.length = 0;
+    if (this.#world.mail.length > 0) this.#world.mail.length = 0;
     health.take(this.#world, state.health, now, input, actions);
     const looked = membership.take(this.#world, state.membership, now, state.health, input, actions);
     packages.take(this.#world, state.packages, now, state.health, state.membership, input, actions, looked);
@@ -130,15 +148,31 @@ export class Node {
       actions,
       looked,
     );
+    if (change.isConcerned(this.#world, state.change, state.membership, now, input)) {
+      const stages = { health: state.health, membership: state.membership, takeover: state.takeover };
+      change.take({ world: this.#world, state: state.change, now, ...stages, out: actions }, input);
+    }
     if (actions.length === 0) return actions;
     this.#sayFarewell(now, actions);
     return this.#heldBack(actions);
   }
 
-  /** The last word before a clean stop: nobody waits for this node. */
+  /** Each stage keeps what stands in both files. The membership comes after the takeover stage, for it tells of that one's jobs. */
+  #followFile(now: Ms, { cluster, file }: Input & { kind: 'file-taken' }, out: Action[]): void {
+    const { state } = this;
+    const before = this.#world.cluster;
+    const world = { ...this.#world, cluster, file, self: selfIn(cluster, this.options.node) };
+    this.#world = world;
+    health.followFile({ world, state: state.health, now, out }, before);
+    takeover.followFile({ world, state: state.takeover, now, out }, before);
+    membership.followFile({ world, state: state.membership, now, out }, state.health, before);
+    packages.followFile(world, state.packages);
+  }
+
+  /** The last word before a clean stop, or a restart that was given time: nobody waits for this node to find that it is silent. */
   #sayFarewell(now: Ms, actions: Action[]): void {
     const exit = actions.findIndex((action) => action.kind === 'exit');
-    if (exit < 0 || !this.state.health.stopping) return;
+    if (exit < 0 || !(this.state.health.stopping || this.state.membership.restart?.until != null)) return;
     const words: Action[] = [];
     health.leave(this.#world, this.state.health, now, words);
     actions.splice(exit, 0, ...words);
@@ -178,6 +212,7 @@ export class Node {
       membership.deadline(this.#world, this.state.membership),
       packages.deadline(this.#world, this.state.packages),
       takeover.deadline(this.#world, this.state.takeover),
+      change.deadline(this.state.change),
     );
   }
 
@@ -187,7 +222,8 @@ export class Node {
     const met = membership.status(this.#world, state.membership, now);
     const run = packages.status(this.#world, state.packages, now, state.health, state.membership);
     const moved = takeover.status(this.#world, state.takeover, now);
-    const stages = [seen, met, run, moved];
+    const changed = change.status(this.#world, state.change, state.membership);
+    const stages = [seen, met, run, moved, changed];
     return {
       cluster: this.#world.cluster.name,
       node: this.#world.self.name,
@@ -195,7 +231,7 @@ export class Node {
       alarms: stages.flatMap((stage) => stage.alarms).sort((a, b) => a.since - b.since),
       nics: seen.nics.map((nic) => ({ carrying: [], ...nic, ...moved.nics[nic.name] })),
       nets: seen.nets.map((net) => ({ switching: false, switches: 0, ...net, ...moved.nets[net.name] })),
-      peers: seen.peers,
+      peers: seen.peers.map((peer) => ({ ...peer, ...membership.peerFacts(state.membership, peer.node) })),
       paths: seen.paths,
       membership: met.membership,
       gate: moved.gate,
@@ -206,9 +242,16 @@ export class Node {
       roles: run.roles,
       halted: run.halted,
       ...run.ordered,
+      ...(changed.file && { file: changed.file }),
       decisions: stages.flatMap((stage) => stage.decisions).sort((a, b) => a.at - b.at),
       dropped: Object.assign({}, ...stages.map((stage) => stage.dropped)) as Record<string, number>,
       keys: seen.keys,
     };
   }
+}
+
+function selfIn(cluster: Cluster, name: string): ClusterNode {
+  const self = cluster.nodes.find((node) => node.name === name);
+  if (!self) throw new RangeError(`node ${name} is not in the cluster file`);
+  return self;
 }

@@ -1,4 +1,5 @@
 /** What an operator can ask of a node, and what is answered. */
+import type { TextId } from './revision.js';
 
 export interface LockWords {
   owner: string;
@@ -20,7 +21,19 @@ export type OperatorRequest =
   | { ask: 'package-clear'; package: string; force?: boolean; dryRun?: boolean }
   /** A program on this node tells how it is. `program` absent: the only one of the package that reports. */
   | { ask: 'agent-report'; package: string; state: ReportedState; program?: string; text?: string; dryRun?: boolean }
+  | FileRequest
   | ClusterRequest;
+
+/** For root alone: a cluster file names programs that run as root. The text is on this node. */
+export type FileRequest =
+  /** Every node that is heard checks the text. The answer's data is a `FileSurvey`. */
+  | { ask: 'file-plan'; id: TextId }
+  /**
+   * The same, and the coordinator commits it. The answer's data has the `number` of the revision, which is on trial then. `cold`: even if
+   * all daemons have to restart. `confirmMs`: the cluster goes back unless `file-keep` comes within that time.
+   */
+  | { ask: 'file-apply'; id: TextId; cold?: boolean; confirmMs?: number }
+  | { ask: 'file-keep' };
 
 export const REPORTED_STATES = ['ok', 'degraded', 'failed'] as const;
 export type ReportedState = (typeof REPORTED_STATES)[number];
@@ -47,4 +60,4 @@ export type ClusterRequest =
 
 /** `no-quorum`: nobody may decide now. */
 export type OperatorAnswer =
-  { ok: true; text: string; data?: unknown } | { ok: false; text: string; why?: 'no-quorum' };
+  { ok: true; text: string; data?: unknown } | { ok: false; text: string; why?: 'no-quorum'; data?: unknown };

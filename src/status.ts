@@ -3,6 +3,7 @@ import type { HealthReason } from './cause.js';
 
 export type { DownReason, HealthReason, SuspectReason, UpNote } from './cause.js';
 import type { LagPort, Ms, ProgramRun } from './input.js';
+import type { Origin } from './revision.js';
 
 export type NicHealth = 'up' | 'suspect' | 'down';
 
@@ -60,7 +61,7 @@ export type JournalEvent =
   | 'link-unlocked'
   | 'operator'
   | 'stalled'
-  /** Only with --shadow: the steps that were held back. */
+  /** Only with --shadow: the steps that were held back, or what the simulator says of another program's failover. */
   | 'shadow'
   | 'clash'
   /** Of a peer. from, to: `alive`, `suspect`, `lost`, `left`. */
@@ -101,6 +102,8 @@ export type JournalEvent =
   | 'program'
   /** A line that a program wrote; the cause is its command: `start`, `halt`, `kill`. */
   | 'output'
+  /** Of the cluster file. to: `taken`, `on-trial`, `kept`, `going-back`; evidence has the revision's number. */
+  | 'file'
   | 'announce-confirmed'
   | 'address-conflict'
   | 'rival';
@@ -183,6 +186,10 @@ export interface PeerStatus {
   /** `unheard`: not since this daemon started. */
   health: PeerHealth | 'unheard';
   since: Ms;
+  /** Of baton; absent: it has not said yet, or the cluster has no packages. */
+  version?: string;
+  /** It restarts on purpose, and its packages wait for it. */
+  isRestarting?: true;
   /** NIC → `up`, `down carrier`: as it last said; absent: it has not said yet. */
   nics?: Record<string, string>;
 }
@@ -275,10 +282,26 @@ export interface NodeStatus {
   locks?: LockStatus[];
   /** Packages are kept as they are, with or without daemons. */
   maintenance?: boolean;
+  /** Absent: no cluster file was ever applied. */
+  file?: FileStatus;
   decisions: Decision[];
   /** Drop reason → count, over all stages. */
   dropped: Record<string, number>;
   keys: KeysStatus;
+}
+
+/** How it came is absent on a node that was away then. */
+export interface FileStatus extends Partial<Origin> {
+  /** Of the newest revision that this node has taken. */
+  number: number;
+  /** Of the text that it runs. */
+  id: string;
+  /** Why that is not the revision's text. */
+  departs?: 'edited' | 'went-back';
+  /** `changing`: the next one has to wait. `unconfirmed`: it goes back unless an operator keeps it. */
+  state: 'changing' | 'trial' | 'unconfirmed' | 'settled';
+  /** When it goes back at the latest, as far as this node can tell. */
+  backAt?: Ms;
 }
 
 export interface LockStatus {

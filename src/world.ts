@@ -1,9 +1,10 @@
-/** What every stage may look at besides its own state: fixed for one run of the daemon, but for `host`. */
+/** What every stage may look at besides its own state: the cluster file in force, the host, and what is heard. */
 import type { Cluster, ClusterNode } from './config/cluster.js';
 import type { Part } from './frame/part.js';
 import type { Cipher, KeyId, Seal } from './frame/seal.js';
 import type { Ms, NicObservation } from './input.js';
 import type { Version } from './membership/document.js';
+import type { RunningFile } from './revision.js';
 
 /** A heartbeat of a peer that was admitted: good seal, present session, this cluster file, not heard before. */
 export interface HeardBeat {
@@ -47,6 +48,10 @@ export interface World {
   readonly cluster: Cluster;
   /** This node's part of the cluster file. */
   readonly self: ClusterNode;
+  /** Which text and revision `cluster` is. The change stage writes it. */
+  file: RunningFile;
+  /** Of baton: `0.2.0`. */
+  readonly version: string;
   /** 16 hex digits, random per start of the daemon. */
   readonly incarnation: string;
   /** What the key file held at the daemon's start, the newest last; `keys-read` tells of what it holds later. */
@@ -61,6 +66,8 @@ export interface World {
   readonly moving: Readonly<Record<string, number>>;
   /** Beats that came with this input: health writes them, the stages after it read them, and they are gone with the step. */
   readonly heard: HeardBeat[];
+  /** As `heard`: parts about cluster files, which are taken whatever file their sender runs. */
+  readonly mail: { node: string; part: Part }[];
   /** Package → what this node has of it. The takeover stage writes it; what stages before it read is that of the last step. */
   readonly jobs: Record<string, Job>;
 }

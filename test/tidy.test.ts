@@ -46,12 +46,14 @@ function importsOf(path: string): { module: string; typeOnly: boolean }[] {
 }
 
 /** In the order data flows, which is the alphabet's. */
-const STAGES = ['frame', 'health', 'membership', 'package', 'takeover'];
+const STAGES = ['frame', 'health', 'membership', 'package', 'takeover', 'change'];
 const stageOf = (path: string): number => STAGES.indexOf(/^src\/([^/]+)\//.exec(path)?.[1] ?? '');
 const pureFiles = product.filter(
   (path) =>
     stageOf(path) >= 0 ||
-    /^src\/(?:input|action|status|cause|request|world|journal|equality|computed-once|secret|node)\.ts$/.test(path),
+    /^src\/(?:input|action|status|cause|request|revision|time|gone|world|journal|equality|computed-once|secret|node)\.ts$/.test(
+      path,
+    ),
 );
 
 describe('layers', () => {
@@ -64,7 +66,7 @@ describe('layers', () => {
             const stage = stageOf(module);
             if (stage >= 0) return stage > stageOf(path);
             if (module.startsWith('src/config/')) return !typeOnly;
-            return !/^src\/(?:input|action|status|cause|request|world|journal|equality|computed-once|secret)\.ts$/.test(
+            return !/^src\/(?:input|action|status|cause|request|revision|time|gone|world|journal|equality|computed-once|secret)\.ts$/.test(
               module,
             );
           })
@@ -86,7 +88,10 @@ describe('layers', () => {
   });
 
   test.each([
-    ['src/config/', /^src\/(?:config\/|input\.ts$|secret\.ts$|membership\/span\.ts$|frame\/macvlan\.ts$)/],
+    [
+      'src/config/',
+      /^src\/(?:config\/|input\.ts$|revision\.ts$|time\.ts$|secret\.ts$|membership\/span\.ts$|frame\/macvlan\.ts$)/,
+    ],
     ['src/membership/span.ts', /^src\/(?:input|frame\/clock)\.ts$/],
     ['src/client/', /^src\/(?:client\/|input\.ts$|status\.ts$|request\.ts$)/],
   ])(

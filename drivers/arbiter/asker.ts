@@ -1,8 +1,12 @@
-/** Asks the arbiter, an etcd or shared disks, in batond's main thread. Nothing here blocks: disks are read by a process of their own. */
+/** Asks the arbiter, an etcd or shared disks, in batond's main thread. Disks may hang, so a process of their own reads them. */
 import type { Cluster } from '../../src/config/cluster.js';
-import type { ArbiterAction, ArbiterInput } from './arbiter-port.js';
+import type { ArbiterAnswer } from '../../src/membership/arbiter-record.js';
+import type { ArbiterAction } from './arbiter-port.js';
 
-export type Asker = (action: ArbiterAction) => Promise<ArbiterInput>;
+export interface Asker {
+  ask(action: ArbiterAction): Promise<ArbiterAnswer>;
+  close(): void;
+}
 
 interface Voter {
   cluster: Cluster;
@@ -17,21 +21,16 @@ export async function askerOf({ cluster, node, keys }: Voter): Promise<Asker | n
   if (arbiter === undefined) return null;
   if (arbiter.kind === 'etcd') {
     const etcd = new (await import('./etcd.js')).Etcd({ cluster: cluster.name, arbiter });
-    return async ({ id, request, withinMs }) => ({
-      kind: 'arbiter-answered',
-      id,
-      answer: await etcd.ask(request, withinMs),
-    });
+    return { ask: ({ request, withinMs }) => etcd.ask(request, withinMs), close: () => etcd.close() };
   }
   const { DiskLine } = await import('./disk/disk-line.js');
   const inHex = keys.map((key) => Buffer.from(key).toString('hex'));
   const line = new DiskLine({ paths: arbiter.paths, cluster: cluster.name, node, keys: inHex, keyFile: cluster.key });
-  return async ({ id, request, withinMs }) => ({
-    kind: 'arbiter-answered',
-    id,
-    answer:
+  return {
+    ask: async ({ request, withinMs }) =>
       request.ask === 'look' || request.ask === 'put'
-        ? await line.ask(request, withinMs)
+        ? line.ask(request, withinMs)
         : { outcome: 'unknown', text: 'a disk is no register' },
-  });
+    close: () => line.close(),
+  };
 }

@@ -7,43 +7,41 @@
  *   sysfs by kept files ─────┤                                   ├─▶ gate, arbiter  write-gate, ask-arbiter
  *   hands, gate, arbiter, ───┤                                   ├─▶ serial line    send-serial
  *   serial line ─────────────┤                                   ├─▶ state store    store
- *   state store ─────────────┘                                   └─▶ local          journal, answer-operator, exit
+ *   state store ─────────────┘                                   └─▶ local          journal, answers, files, exit
  *
  * A turn that begins late first says `stalled`; a turn of the timer drains every socket before it says `woke`, so that
  * silence is never judged while the answer waits in a buffer.
  */
-import { randomBytes } from 'node:crypto';
-import type { Action } from '../../src/action.js';
+import type { Action, FileAction } from '../../src/action.js';
 import type { ClusterNode, Timing } from '../../src/config/cluster.js';
 import type { Input, Ms } from '../../src/input.js';
 import type { HeardArp } from '../../src/takeover/concern.js';
 import type { AgentNews, AgentLine } from '../agent/agent-port.js';
 import type { ArbiterPort, ArbiterInput } from '../arbiter/arbiter-port.js';
 import type { Driver } from '../driver.js';
-import { Carrier } from './carrier.js';
-import { CounterReader } from './counters.js';
-import { Datagrams, type HeartbeatAddress } from './datagrams.js';
-import { Echo } from './echo.js';
+import type { HeartbeatAddress } from './datagrams.js';
 import type { GateAction, GatePort, GateInput } from './gate-port.js';
 import { isOverwritten, type HandsPort, type HandsInput } from './hands-port.js';
-import { Nics } from './nics.js';
-import { Outbox } from './outbox.js';
-import { Packets } from './packets.js';
 import { askForRealTime } from './priority.js';
 import { SerialEnd, type SerialThreadPort, type SerialInput } from './serial-port.js';
 import { type Persisted, StateStore } from './state-store.js';
 import { monotonicMs, Wake } from './wake.js';
+import { Wire, type Wiring } from './wire.js';
 
-export type LocalAction = Extract<Action, { kind: 'journal' | 'answer-operator' | 'exit' }>;
+export type LocalAction = Extract<Action, { kind: 'journal' | 'answer-operator' | 'exit' }> | FileAction;
 
-export interface LinuxDriverOptions {
+/** All that follows from the cluster file. */
+export interface OfFile {
   self: ClusterNode;
   timing: Pick<Timing, 'pollMs' | 'carrierPollMs'>;
   /** Default: all. */
   arp?: HeardArp;
-  hands: HandsPort;
   /** Absent: no heartbeat. */
   heartbeat?: { port: number; addresses: readonly HeartbeatAddress[] };
+}
+
+export interface LinuxDriverOptions extends OfFile {
+  hands: HandsPort;
   /** Absent: this cluster has no durable record. */
   stateDir?: string;
   /** Absent: nothing here may touch a gate, as in a shadow, and every `write-gate` is as good as done. */
@@ -70,14 +68,8 @@ const SENT_EACH = 10;
 const LINE_SETTLES_MS: Ms = 50;
 
 export class LinuxDriver implements Driver {
-  readonly #options: LinuxDriverOptions;
-  readonly #nics: Nics;
-  readonly #carrier: Carrier;
-  readonly #counters: CounterReader;
-  readonly #packets: Packets;
-  readonly #outbox: Outbox;
-  readonly #echo: Echo;
-  readonly #datagrams: Datagrams;
+  #options: LinuxDriverOptions;
+  #wire: Wire;
   readonly #serial: SerialEnd | null;
   readonly #store: StateStore | null;
   readonly #wake: Wake;
@@ -95,26 +87,34 @@ export class LinuxDriver implements Driver {
   /** Opens every socket. Throws `NodeJS.ErrnoException` without CAP_NET_RAW and CAP_NET_ADMIN. */
   constructor(options: LinuxDriverOptions) {
     this.#options = options;
-    const drop = (reason: string): void => this.#drop(reason);
-    const enter = (): void => this.#wake.check();
     this.#wake = new Wake(options.timing.pollMs / 2, (forMs) => this.#hand({ kind: 'stalled', forMs }));
-    this.#nics = new Nics([...new Set(options.self.nets.flatMap((net) => [net.primary, ...net.standby]))]);
-    this.#packets = new Packets(
-      this.#nics,
-      options.arp ?? 'probes',
-      (nic, bytes) => this.#hand({ kind: 'frame-received', nic, bytes }),
-      drop,
-    );
-    this.#outbox = new Outbox(this.#nics, drop, () => this.now());
-    const answered = (nic: string, target: string): void => this.#hand({ kind: 'echo-answered', nic, target });
-    this.#echo = new Echo(this.#nics, randomBytes(8), answered, drop, enter);
-    const { port, addresses } = options.heartbeat ?? { port: 0, addresses: [] };
-    const { portTaken } = options;
-    this.#datagrams = new Datagrams(this.#nics, port, addresses, (input) => this.#hand(input), drop, portTaken);
+    this.#wire = this.#openWire();
     this.#serial = options.serial ? new SerialEnd(options.serial, (reason, count) => this.#drop(reason, count)) : null;
     this.#store = options.stateDir === undefined ? null : new StateStore(options.stateDir, (done) => this.#hear(done));
-    this.#counters = new CounterReader(this.#nics);
-    this.#carrier = new Carrier(this.#nics, (nic, state) => this.#hand({ kind: 'carrier-changed', nic, state }));
+  }
+
+  #openWire(): Wire {
+    return new Wire(wiringOf(this.#options), {
+      take: (input) => this.#hand(input),
+      drop: (reason) => this.#drop(reason),
+      wake: () => this.#wake.check(),
+      portTaken: this.#options.portTaken,
+    });
+  }
+
+  /** Hands the machine `taken`, with sockets that fit that file. Hands and gate were told of it. */
+  follow(next: OfFile, taken: Input & { kind: 'file-taken' }): void {
+    this.#options = { ...this.#options, ...next };
+    this.#wake.check();
+    this.#wake.stallMs = next.timing.pollMs / 2;
+    const isSame = JSON.stringify(wiringOf(next)) === JSON.stringify(this.#wire.wiring);
+    if (!isSame) {
+      this.#wire.drain();
+      this.#wire.close();
+      this.#wire = this.#openWire();
+    }
+    this.#hand(taken);
+    if (!isSame) this.#startWire();
   }
 
   now(): Ms {
@@ -148,10 +148,10 @@ export class LinuxDriver implements Driver {
     for (const action of actions) {
       if (this.#exiting) return;
       if (action.kind === 'persist' && isOverwritten(action, actions)) continue;
-      if (action.kind !== 'send-frame' && action.kind !== 'send-datagram') this.#flush();
+      if (action.kind !== 'send-frame' && action.kind !== 'send-datagram') this.#wire.flush();
       this.#do(action);
     }
-    if (!this.#turning) this.#flush();
+    if (!this.#turning) this.#wire.flush();
   }
 
   wakeAt(deadline: Ms): void {
@@ -172,8 +172,7 @@ export class LinuxDriver implements Driver {
   async close(): Promise<void> {
     this.#take = null;
     this.#wake.close();
-    const parts = [this.#packets, this.#outbox, this.#echo, this.#datagrams, this.#counters, this.#carrier];
-    for (const part of parts) part.close();
+    this.#wire.close();
     // A disk that hangs must not keep the daemon.
     void this.#store?.close().catch(() => undefined);
   }
@@ -182,15 +181,7 @@ export class LinuxDriver implements Driver {
     this.#begun = true;
     // The hands have read the record.
     void this.#store?.prepare();
-    const enter = (): void => {
-      this.#wake.check();
-      this.#turning = true;
-    };
-    const leave = (): void => this.#settle();
-    this.#packets.start(enter, leave);
-    this.#datagrams.start(enter, leave);
-    this.#carrier.hint(this.#nics.names);
-    this.#carrier.start(this.#options.timing.carrierPollMs, this.#wake.beat, enter, leave);
+    this.#startWire();
     // What was due before the hands were there could not be done then: that is no stall.
     const now = monotonicMs();
     this.#nextCounters = now;
@@ -199,16 +190,20 @@ export class LinuxDriver implements Driver {
     this.#rearm();
   }
 
+  #startWire(): void {
+    const enter = (): void => {
+      this.#wake.check();
+      this.#turning = true;
+    };
+    this.#wire.start(this.#wake.beat, enter, () => this.#settle());
+  }
+
   /** The timer fired. */
   #turn(): void {
     this.#turning = true;
     const now = monotonicMs();
     const drained = this.#deadline <= now;
-    if (drained) {
-      this.#packets.drain();
-      this.#echo.drain();
-      this.#datagrams.drain();
-    }
+    if (drained) this.#wire.drain();
     if (this.#nextCounters <= now) {
       this.#nextCounters = now + this.#options.timing.pollMs * (1 - COUNTERS_WAIT / 2);
       this.#readCounters();
@@ -227,19 +222,14 @@ export class LinuxDriver implements Driver {
    */
   #settle(): void {
     this.#turning = false;
-    this.#flush();
+    this.#wire.flush();
     this.#rearm();
   }
 
-  #flush(): void {
-    this.#outbox.flush();
-    this.#datagrams.flush();
-  }
-
   #readCounters(): void {
-    this.#packets.drainLinkLocal();
-    const linkLocal = (nic: string): number => this.#packets.linkLocal(nic);
-    const counters = this.#counters.read(linkLocal, this.#readings++ % SENT_EACH === 0);
+    this.#wire.packets.drainLinkLocal();
+    const linkLocal = (nic: string): number => this.#wire.packets.linkLocal(nic);
+    const counters = this.#wire.counters.read(linkLocal, this.#readings++ % SENT_EACH === 0);
     this.#hand({ kind: 'counters-read', counters });
   }
 
@@ -251,11 +241,11 @@ export class LinuxDriver implements Driver {
   #hear(input: HandsInput | GateInput | ArbiterInput | AgentNews | SerialInput | Persisted): void {
     this.#wake.check();
     // Before the machine hears of it, so that its first word from a new NIC finds a socket.
-    if (input.kind === 'host-observed') this.#datagrams.follow(input.nics, input.missing);
+    if (input.kind === 'host-observed') this.#wire.datagrams.follow(input.nics, input.missing);
     this.#hand(input);
     // The hands hear of changes that the carrier poll finds by turns only: admin state, deletion, renaming.
     if (input.kind === 'host-observed' && this.#begun) {
-      this.#carrier.hint([...input.nics.map(({ nic }) => nic), ...input.missing]);
+      this.#wire.carrier.hint([...input.nics.map(({ nic }) => nic), ...input.missing]);
     }
   }
 
@@ -274,15 +264,15 @@ export class LinuxDriver implements Driver {
   #do(action: Action): void {
     switch (action.kind) {
       case 'send-frame':
-        return this.#outbox.add(action.nic, action.bytes, action.until);
+        return this.#wire.outbox.add(action.nic, action.bytes, action.until);
       case 'send-echo':
-        return this.#echo.send(action.nic, action.target);
+        return this.#wire.echo.send(action.nic, action.target);
       case 'change-host':
       case 'persist':
       case 'observe':
         return this.#options.hands.post(action);
       case 'send-datagram':
-        return this.#datagrams.send(action.nic, action.from, action.to, action.bytes, action.confirms);
+        return this.#wire.datagrams.send(action.nic, action.from, action.to, action.bytes, action.confirms);
       case 'send-serial':
         return this.#serial ? this.#serial.send(action.bytes) : this.#drop('serial-nowhere');
       case 'store':
@@ -300,6 +290,9 @@ export class LinuxDriver implements Driver {
       case 'run-agent':
       case 'end-agent':
         return this.#options.agents ? this.#options.agents.post(action) : this.#drop('agent-nowhere');
+      case 'read-file':
+      case 'take-file':
+      case 'note-file':
       case 'journal':
       case 'answer-operator':
         return this.#options.local(action);
@@ -342,4 +335,9 @@ export class LinuxDriver implements Driver {
       // Not allowed: it goes on as an ordinary thread, as was told before the start.
     }
   }
+}
+
+function wiringOf({ self, timing, arp = 'probes', heartbeat = { port: 0, addresses: [] } }: OfFile): Wiring {
+  const nics = [...new Set(self.nets.flatMap((net) => [net.primary, ...net.standby]))];
+  return { nics, arp, carrierPollMs: timing.carrierPollMs, ...heartbeat };
 }

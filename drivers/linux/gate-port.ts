@@ -17,7 +17,7 @@ export type GateAction = Extract<Action, { kind: 'write-gate' }>;
 export type GateInput = Extract<Input, { kind: 'gate-written' | 'gate-lost' }>;
 
 /** `settle` is answered by `settled` when the write-gates before it are written, or refused. */
-export type ToGate = ToThread<GateAction>;
+export type ToGate = ToThread<GateAction | MindFile>;
 export type FromGate = FromThread<GateInput>;
 
 /**
@@ -35,4 +35,7 @@ export interface GateData {
   hands?: MessagePort;
 }
 
-export type GatePort = ThreadPort<GateAction, GateInput>;
+/** The lists of another cluster file. The gate minds these at once, and forgets all others with the first write after it. */
+export type MindFile = { kind: 'mind-file' } & Omit<GateData, 'hands'>;
+
+export type GatePort = ThreadPort<GateAction | MindFile, GateInput>;

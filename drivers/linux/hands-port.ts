@@ -12,7 +12,10 @@ import type { FromThread, ThreadPort, ToThread } from './thread-port.js';
 export type HandsAction = Extract<Action, { kind: 'change-host' | 'persist' | 'observe' }>;
 export type HandsInput = Extract<Input, { kind: 'started' | 'host-observed' | 'host-changed' }>;
 
-export type ToHands = ToThread<HandsAction>;
+/** What the hands are to watch under another cluster file. */
+export type WatchFile = { kind: 'watch-file'; floating: readonly string[] } & Pick<HandsData, 'nics' | 'peers'>;
+
+export type ToHands = ToThread<HandsAction | WatchFile>;
 export type FromHands = FromThread<HandsInput>;
 
 /** `workerData` of the hands' thread. */
@@ -34,7 +37,7 @@ export interface HandsData {
   stateDir?: string;
 }
 
-export type HandsPort = ThreadPort<HandsAction, HandsInput>;
+export type HandsPort = ThreadPort<HandsAction | WatchFile, HandsInput>;
 
 /**
  * Does the next of these actions for the hands write the same files anew, before it does anything else? A lost link is noted and

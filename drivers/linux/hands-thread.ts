@@ -101,6 +101,9 @@ export class HandsThread {
       case 'observe':
         this.#mirror.suspect(message.nics);
         return this.#lookNow(message.nics);
+      case 'watch-file':
+        this.#realServer?.follow(message.floating);
+        return this.#mirror.follow(message);
       case 'settle':
         return this.#post({ kind: 'settled', id: message.id });
     }

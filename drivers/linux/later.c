@@ -1,4 +1,4 @@
-/* Socket options that wait for rtnl inside the kernel, set on libuv's pool. */
+/* What waits inside the kernel, done on libuv's pool: socket options that need rtnl, and the closing of a packet socket. */
 #include "native.h"
 #include <fcntl.h>
 #include <stdlib.h>
@@ -23,7 +23,7 @@ static void execute(napi_env env, void *data) {
   Later *later = data;
   (void)env;
   /* What it brings is not told: the NIC may be gone by now, and its coming back asks again. */
-  (void)setsockopt(later->fd, later->level, later->option, later->data, later->length);
+  if (later->length > 0) (void)setsockopt(later->fd, later->level, later->option, later->data, later->length);
   close(later->fd);
 }
 
@@ -36,8 +36,20 @@ static void complete(napi_env env, napi_status status, void *data) {
   if (first) napi_queue_async_work(env, first->work);
 }
 
-int set_option_later(napi_env env, int fd, int level, int option, const void *data, size_t length) {
+static void queue(napi_env env, Later *later) {
   napi_value name;
+  napi_create_string_utf8(env, "baton.socket", NAPI_AUTO_LENGTH, &name);
+  napi_create_async_work(env, NULL, name, execute, complete, later, &later->work);
+  if (first) {
+    last->next = later;
+  } else {
+    first = later;
+    napi_queue_async_work(env, later->work);
+  }
+  last = later;
+}
+
+int set_option_later(napi_env env, int fd, int level, int option, const void *data, size_t length) {
   if (length > OPTION_SPACE) return EINVAL;
   Later *later = calloc(1, sizeof *later);
   if (!later) return ENOMEM;
@@ -52,14 +64,16 @@ int set_option_later(napi_env env, int fd, int level, int option, const void *da
   later->option = option;
   later->length = length;
   memcpy(later->data, data, length);
-  napi_create_string_utf8(env, "baton.socket", NAPI_AUTO_LENGTH, &name);
-  napi_create_async_work(env, NULL, name, execute, complete, later, &later->work);
-  if (first) {
-    last->next = later;
-  } else {
-    first = later;
-    napi_queue_async_work(env, later->work);
-  }
-  last = later;
+  queue(env, later);
   return 0;
+}
+
+void close_later(napi_env env, int fd) {
+  Later *later = calloc(1, sizeof *later);
+  if (!later) {
+    close(fd);
+    return;
+  }
+  later->fd = fd;
+  queue(env, later);
 }

@@ -61,9 +61,9 @@ export interface Observation {
 export class Mirror {
   readonly links = new LinkTable();
   readonly #session: Session;
-  readonly #monitored: Map<string, Monitored>;
+  #monitored: Map<string, Monitored>;
   readonly #byIndex = new Map<number, Monitored>();
-  readonly #neighbours: NeighbourView;
+  #neighbours: NeighbourView;
   readonly #settings: readonly string[];
   #linksStale = true;
   /** Routes were looked at since their gateways were gathered. */
@@ -76,6 +76,15 @@ export class Mirror {
     this.#settings = options.settings;
     this.#neighbours = new NeighbourView(options.peers);
     this.#monitored = new Map(options.nics.map((nic) => [nic, blank(nic)]));
+  }
+
+  /** Begins anew, with the NICs and peers of another cluster file. */
+  follow({ nics, peers }: Pick<MirrorOptions, 'nics' | 'peers'>): void {
+    this.#neighbours = new NeighbourView(peers);
+    this.#monitored = new Map(nics.map((nic) => [nic, blank(nic)]));
+    this.#byIndex.clear();
+    this.#rerouted = true;
+    this.distrust();
   }
 
   isMonitored(nic: string): boolean {

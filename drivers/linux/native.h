@@ -61,5 +61,7 @@ void define_line(napi_env env, napi_value exports);
 
 /* 0, or the errno that kept it from being tried; at most 32 bytes. */
 int set_option_later(napi_env env, int fd, int level, int option, const void *data, size_t length);
+/* Takes the descriptor, and closes it on the pool. */
+void close_later(napi_env env, int fd);
 
 #endif

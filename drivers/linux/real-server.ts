@@ -13,7 +13,7 @@ import { dumpAddresses } from './tables.js';
 export class RealServer {
   readonly #session: Session;
   readonly #links: LinkTable;
-  readonly #floating: ReadonlySet<string>;
+  #floating: ReadonlySet<string>;
   /** Floating addresses on silent NICs, even if they are on other NICs, too. */
   #silent: ReadonlySet<string> = new Set();
   #isStale = true;
@@ -24,6 +24,12 @@ export class RealServer {
     this.#session = session;
     this.#links = links;
     this.#floating = new Set(floating);
+  }
+
+  /** The floating addresses of another cluster file. */
+  follow(floating: readonly string[]): void {
+    this.#floating = new Set(floating);
+    this.distrust();
   }
 
   get isStale(): boolean {

@@ -156,7 +156,14 @@ static napi_value socket_close(napi_env env, napi_callback_info info) {
   napi_value self;
   Socket *s = NULL;
   napi_get_cb_info(env, info, NULL, NULL, &self, NULL);
-  if (napi_unwrap(env, self, (void **)&s) == napi_ok && s->fd >= 0) shut(s, NULL);
+  if (napi_unwrap(env, self, (void **)&s) != napi_ok || s->fd < 0) return NULL;
+  int fd = s->fd, domain = 0;
+  socklen_t length = sizeof domain;
+  /* To close a packet socket takes the kernel 10 ms and more, and the engine does it when the cluster file has other NICs. */
+  int is_slow = getsockopt(fd, SOL_SOCKET, SO_DOMAIN, &domain, &length) == 0 && domain == AF_PACKET;
+  if (is_slow) s->fd = -1;
+  shut(s, NULL);
+  if (is_slow) close_later(env, fd);
   return NULL;
 }
 

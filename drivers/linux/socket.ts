@@ -82,6 +82,7 @@ interface Addon {
   setScheduler(policy: number, priority: number): void;
   setWatchdog(fd: number, seconds: number): number;
   returnFreedMemory(): void;
+  replaceProcess(words: Uint8Array): never;
   alignedBytes(length: number, alignment: number): ArrayBuffer;
   blockDevice(fd: number, blocks: Int32Array): number;
   lockRange(fd: number, start: number, length: number): void;
@@ -180,6 +181,10 @@ export const setThreadName = (name: string): void => addon.setThreadName(name);
 
 /** Sets the scheduling policy of the calling thread only. Throws EPERM without CAP_SYS_NICE. */
 export const setScheduler = (policy: number, priority: number): void => addon.setScheduler(policy, priority);
+
+/** execv(3): this process becomes that program, and keeps its pid and its standard streams. Throws ErrnoException. */
+export const replaceProcess = (words: readonly string[]): never =>
+  addon.replaceProcess(Buffer.from(words.map((word) => `${word}\0`).join('')));
 
 /** From now on the process gives back to the kernel what it frees. Each of V8's compiling threads would keep a megabyte or two. */
 export const returnFreedMemory = (): void => addon.returnFreedMemory();

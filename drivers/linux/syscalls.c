@@ -1,6 +1,7 @@
 /* System calls that need no socket of their own: many files read at once, names and numbers of NICs, the thread's own manners. */
 #define _GNU_SOURCE
 #include "native.h"
+#include <fcntl.h>
 #include <linux/watchdog.h>
 #include <malloc.h>
 #include <net/if.h>
@@ -89,6 +90,26 @@ static napi_value set_watchdog(napi_env env, napi_callback_info info) {
   return result;
 }
 
+/* replaceProcess(words): each ends with a zero byte, the program's path first. Returns only by throwing. */
+static napi_value replace_process(napi_env env, napi_callback_info info) {
+  size_t argc = 1, length, count = 0;
+  napi_value argv[1];
+  void *bytes;
+  char *words[256];
+  napi_get_cb_info(env, info, &argc, argv, NULL, NULL);
+  if (argc < 1 || !to_bytes(env, argv[0], &bytes, &length) || length == 0 || ((char *)bytes)[length - 1] != 0)
+    return throw_errno(env, "execv", EINVAL);
+  for (char *word = bytes; word < (char *)bytes + length; word += strlen(word) + 1) {
+    if (count == sizeof words / sizeof *words - 1) return throw_errno(env, "execv", E2BIG);
+    words[count++] = word;
+  }
+  words[count] = NULL;
+  /* Node marks all three to be closed. */
+  for (int fd = 0; fd <= 2; fd++) fcntl(fd, F_SETFD, 0);
+  execv(words[0], words);
+  return throw_errno(env, "execv", errno);
+}
+
 /* glibc raises these limits whenever a large block is freed, unless somebody has set them. Other C libraries have none. */
 static napi_value return_freed_memory(napi_env env, napi_callback_info info) {
   (void)env, (void)info;
@@ -108,6 +129,7 @@ void define_syscalls(napi_env env, napi_value exports) {
       ENTRY("setThreadName", set_thread_name),
       ENTRY("setScheduler", set_scheduler),
       ENTRY("setWatchdog", set_watchdog),
+      ENTRY("replaceProcess", replace_process),
       ENTRY("returnFreedMemory", return_freed_memory),
   };
   napi_define_properties(env, exports, sizeof functions / sizeof *functions, functions);

@@ -15,7 +15,7 @@ export function monotonicMs(): Ms {
 export class Wake {
   readonly lateness = new Lateness();
   readonly #timer: NativeSocket = openTimer();
-  readonly stallMs: Ms;
+  stallMs: Ms;
   readonly #stalled: (forMs: Ms) => void;
   /** Infinity: nothing is asked for. */
   #armed: Ms = Infinity;

@@ -4,7 +4,10 @@ import type { ArbiterProcess } from './arbiter.js';
 import type { DaemonProcess } from './daemon-process.js';
 import type { Undo } from './wire-faults.js';
 
-export type DaemonFault = Extract<Fault, { fault: 'kill' | 'kill-at' | 'restart' | 'stop' | 'freeze' | 'freeze-for' }>;
+export type DaemonFault = Extract<
+  Fault,
+  { fault: 'kill' | 'kill-at' | 'restart' | 'slow-restart' | 'stop' | 'freeze' | 'freeze-for' }
+>;
 
 /** Resolves when the blow is dealt; null: there is nothing to heal. */
 export async function strikeArbiter(arbiter: ArbiterProcess, fault: ArbiterFault): Promise<Undo | null> {
@@ -52,6 +55,13 @@ export async function strikeDaemon(
       await daemon.end('SIGHUP');
       await daemon.start();
       return null;
+    case 'slow-restart': {
+      await daemon.end('SIGHUP');
+      // A start that fails shows in what the story expects of it.
+      const timer = setTimeout(() => void daemon.start().catch(() => undefined), fault.forMs);
+      ending.addEventListener('abort', () => clearTimeout(timer));
+      return null;
+    }
     case 'freeze':
       daemon.signal('SIGSTOP');
       return () => Promise.resolve(daemon.signal('SIGCONT'));

@@ -128,7 +128,8 @@ export class DaemonProcess {
         const control = await Control.connect(join(this.#place.folder, 'run'));
         running.control = control;
         if ((await control.status()).inputs >= FIRST_INPUTS) {
-          void this.#follow(control);
+          // A daemon that begins anew under another cluster file keeps its process.
+          void this.#follow(control).then(() => this.#untilReady(running).catch(() => undefined));
           return;
         }
         control.close();

@@ -7,7 +7,7 @@ import { copyFile, mkdir, readdir, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { stringify } from 'yaml';
-import { floatingBySwitch } from '../../src/drill/floating.js';
+import { floatingBySwitch, namedFile } from '../../src/drill/floating.js';
 import { parseFault, type ArbiterFault, type Fault, type Scenario } from '../../src/drill/scenario.js';
 import type { JournalEntry, NodeStatus } from '../../src/status.js';
 import type {
@@ -98,6 +98,11 @@ export class NamespacesLab implements Lab {
   /** Name of the namespace that stands for a switch, node or client: for a look from outside. */
   readonly namespaceOf = (name: string): string => `${this.#prefix}-${name}`;
 
+  /** Of `cluster.yaml`, `run`, `state`, or a file of the scenario, `NAME.yaml`, on that node. */
+  pathOf(node: string, name: string): string {
+    return join(folderOf(this.#prefix), node, name);
+  }
+
   record(folder: string): void {
     this.#recordTo = folder;
   }
@@ -165,6 +170,13 @@ export class NamespacesLab implements Lab {
       const file = { cluster: 'drill', key: chosen, ...cluster, ...differs, ...recorded };
       await writeFile(config, stringify(file));
       this.#laterFiles.set(node, () => writeFile(config, stringify({ ...file, ...scenario.later })));
+      for (const name of Object.keys(scenario.files)) {
+        const named = withCertificates(withDisks(namedFile(scenario, name), paths), this.#certificates);
+        await writeFile(
+          join(folder, `${name}.yaml`),
+          stringify({ cluster: 'drill', key: chosen, ...named, ...recorded }),
+        );
+      }
       const daemon = new DaemonProcess({ node, namespace: this.namespaceOf(node), folder, config });
       if (fillable.includes(node)) await mountDisk(daemon.stateDirectory);
       this.#daemons.set(node, daemon);
@@ -328,6 +340,7 @@ export class NamespacesLab implements Lab {
       case 'kill':
       case 'kill-at':
       case 'restart':
+      case 'slow-restart':
       case 'stop':
       case 'freeze':
       case 'freeze-for':
@@ -447,7 +460,12 @@ export class NamespacesLab implements Lab {
   }
 
   operate(node: string, command: string[]): Promise<CommandResult> {
-    return this.#daemon(node).operate(command);
+    const [verb, name = '', ...rest] = command;
+    if ((verb !== 'plan' && verb !== 'apply') || this.#scenario?.files[name] === undefined)
+      return this.#daemon(node).operate(command);
+    // As in the simulator the story goes on during the trial.
+    const waits = verb === 'apply' ? ['--no-wait', '--no-rehearsal'] : [];
+    return this.#daemon(node).operate([verb, this.pathOf(node, `${name}.yaml`), ...waits, ...rest]);
   }
 
   ask(node: string, command: string[]): void {

@@ -1,5 +1,6 @@
 /** The life of a simulated batond: the machine behind its driver, started, killed, frozen, ended; the run directory outlives it. */
-import type { Action, Step } from '../../src/action.js';
+import type { Action, FileAction, Step } from '../../src/action.js';
+import { changeBetween } from '../../src/config/change.js';
 import type { Cluster } from '../../src/config/cluster.js';
 import { etcdHosts } from '../../src/config/etcd-hosts.js';
 import type { Input, Ms } from '../../src/input.js';
@@ -7,6 +8,7 @@ import { KeyedCalls, RECORDING_FORMAT, type RecordedInput, type RecordingStart }
 import { Node } from '../../src/node.js';
 import type { JournalEntry, NodeStatus } from '../../src/status.js';
 import type { OperatorAnswer, OperatorRequest } from '../../src/request.js';
+import type { RunningFile } from '../../src/revision.js';
 import { heardArp } from '../../src/takeover/concern.js';
 import { floatingTexts } from '../../src/takeover/floating-address.js';
 import { hasGate } from '../../src/takeover/floating/gate-order.js';
@@ -14,9 +16,11 @@ import { macvlansOf } from '../../src/takeover/places.js';
 import { packageVersion } from '../../src/version.js';
 import { ArbiterCalls, type ArbiterLine } from './arbiter-calls.js';
 import type { AgentLine } from '../agent/agent-port.js';
+import type { ClusterFiles } from './cluster-files.js';
 import { Disk } from './disk.js';
 import { DiskCalls, type DiskLine } from './disk-calls.js';
-import { SimulatorDriver, type DriverOptions, type Wiring } from './driver.js';
+import { SimulatorDriver, type DriverOptions, type OfFile, type Wiring } from './driver.js';
+import { FileKeeper } from './file-keeper.js';
 import type { RunDirectory } from './hands.js';
 import type { Host } from './host.js';
 import type { Errno } from './routes.js';
@@ -27,14 +31,15 @@ import type { SharedDisk } from './shared-disk.js';
 /** From exec to the first input: Node starts, the file is read. */
 const START_MS: Ms = 300;
 const KEY_LOOK_MS: Ms = 1000;
+/** A process reads a cluster file and checks the host; sockets, hands and gate get ready for one. */
+const READ_MS = { from: 100, to: 400 };
+const TAKE_MS = { from: 0.5, to: 5 };
 
 export interface DaemonOptions {
   host: Host;
   /** Whose dice it throws, if not those of its host's name. */
   dice?: string;
-  cluster: Cluster;
-  /** The file that may replace it. */
-  later: Cluster;
+  files: ClusterFiles;
   /** Its key file. */
   keys: SimulatedKeys;
   /** The arbiter, if that is on disks. */
@@ -68,6 +73,7 @@ interface Run {
 export class Daemon {
   readonly #options: DaemonOptions;
   readonly disk: Disk;
+  readonly files: FileKeeper;
   readonly #diskLine: DiskLine = { busyIn: null };
   readonly #runDirectory: RunDirectory = {};
   #run: Run | null = null;
@@ -85,9 +91,10 @@ export class Daemon {
 
   constructor(options: DaemonOptions) {
     this.#options = options;
-    this.#cluster = options.cluster;
     const { world, name } = options.host;
+    this.#cluster = options.files.of(name);
     this.disk = new Disk(world, world.random.stream(`disk ${name}`));
+    this.files = new FileKeeper(options.files, options.host, this.disk, options.files.textOf(name));
   }
 
   get keys(): SimulatedKeys {
@@ -96,6 +103,11 @@ export class Daemon {
 
   get host(): Host {
     return this.#options.host;
+  }
+
+  /** The cluster file that it runs, or ran last. */
+  get cluster(): Cluster {
+    return this.#cluster;
   }
 
   get runs(): boolean {
@@ -130,35 +142,31 @@ export class Daemon {
   }
 
   /** After the time that a process needs to start; one that is still ending ends first. */
-  startSoon(): void {
+  startSoon(startMs = START_MS): void {
     if (this.#run && this.#ending) {
-      this.#onExit = () => this.startSoon();
+      this.#onExit = () => this.startSoon(startMs);
       return;
     }
-    this.#options.host.world.clock.after(START_MS, () => this.start());
+    this.#options.host.world.clock.after(startMs, () => this.start());
   }
 
   start(): void {
     const { host, keys, settle, made } = this.#options;
-    const cluster = this.#cluster;
     if (this.#run || !host.powered) return;
-    if (this.#diskLost) this.disk.lose();
+    if (this.#diskLost) for (const kept of [this.disk, this.files]) kept.lose();
     this.#diskLost = false;
+    const { cluster, file } = this.files.start();
+    this.#cluster = cluster;
     host.watchdog.timeoutMs = cluster.watchdog?.timeoutMs ?? Infinity;
     const random = host.world.random.stream(`daemon ${this.#options.dice ?? host.name} ${this.#runs++}`);
-    const self = cluster.nodes.find((node) => node.name === host.name);
-    const arbiter = this.#arbiter();
     const offsetMs = Math.floor(random.between(10_000, 1_000_000));
     const driver = new SimulatorDriver({
       host,
-      nics: [...new Set(self?.nets.flatMap((net) => [net.primary, ...net.standby]))],
-      macvlans: self ? macvlansOf(cluster, self).map(({ name }) => name) : [],
-      timing: cluster.timing,
+      ...ofFile(cluster, host.name),
       random,
       runDirectory: this.#runDirectory,
       disk: this.disk,
-      wiring: wiringOf(cluster, host.name),
-      ...(arbiter === null ? {} : { arbiter }),
+      arbiter: this.#arbiter(),
       pauseMs: (where) => this.#pauseMs(where),
       ...(this.#options.agents && { agents: this.#options.agents() }),
       ...(this.#options.serial && { line: this.#options.serial.open(host) }),
@@ -173,13 +181,14 @@ export class Daemon {
     const { seal, cipher } = calls?.of(keys.ring) ?? keys.ring;
     keys.holdAlone();
     const seed = random.integer();
-    const node = new Node({ cluster, node: host.name, seal, cipher, keys: keys.ids, incarnation, seed }, driver.now());
+    const begun = { cluster, file, node: host.name, incarnation, keys: keys.ids, seed };
+    const node = new Node({ ...begun, seal, cipher }, driver.now());
     this.#options.record?.({
       recording: RECORDING_FORMAT,
       version: packageVersion(),
       at: driver.now(),
       commonAt: host.world.clock.now,
-      ...{ cluster, node: host.name, incarnation, keys: keys.ids, seed },
+      ...begun,
       state: null,
     });
     this.#run = { calls, driver, node, offsetMs, answers: new Map() };
@@ -217,7 +226,7 @@ export class Daemon {
 
   /** What it reads when it next starts. */
   replaceFile(): void {
-    this.#cluster = this.#options.later;
+    this.files.onDisk = this.#options.files.textOf(this.host.name, true);
   }
 
   /** The key file holds these from now on: a look at it once a second tells. */
@@ -271,7 +280,7 @@ export class Daemon {
     }
     this.#onExit = exited ?? null;
     this.#ending = true;
-    this.#take({ kind: 'stop-asked', how });
+    this.#take({ kind: 'stop-asked', how, ...(how === 'restart' && this.files.isUnchanged && { asksForTime: true }) });
   }
 
   /** SIGSTOP; what it gives back is SIGCONT. Stops may overlap. */
@@ -328,7 +337,46 @@ export class Daemon {
       run.answers.get(action.id)?.(action.answer);
       run.answers.delete(action.id);
     }
+    if (action.kind === 'read-file' || action.kind === 'take-file' || action.kind === 'note-file')
+      this.#file(run, action);
   }
+
+  #file({ driver }: Run, action: FileAction): void {
+    if (action.kind === 'note-file') return this.files.note(action.file);
+    if (action.kind === 'read-file') {
+      const { id, parcel } = action;
+      return driver.later(READ_MS, () =>
+        this.#take({ kind: 'file-read', id, reading: this.files.read(id, parcel, this.#cluster) }),
+      );
+    }
+    const { file, restarts } = action;
+    const cluster = this.files.clusterOf(file.id);
+    driver.later(TAKE_MS, () => {
+      this.files.note(file);
+      if (!restarts) return this.#follow(driver, cluster, file);
+      this.#onExit = () => this.startSoon();
+      this.#ending = true;
+      this.#take({ kind: 'stop-asked', how: 'restart' });
+    });
+  }
+
+  #follow(driver: SimulatorDriver, cluster: Cluster, file: RunningFile): void {
+    const { hasOtherArbiter } = changeBetween(this.#cluster, cluster);
+    this.#cluster = cluster;
+    driver.follow({ ...ofFile(cluster, this.host.name), ...(hasOtherArbiter && { arbiter: this.#arbiter() }) });
+    this.#take({ kind: 'file-taken', cluster, file });
+    this.host.world.changed();
+  }
+}
+
+function ofFile(cluster: Cluster, name: string): OfFile {
+  const self = cluster.nodes.find((node) => node.name === name);
+  return {
+    nics: [...new Set(self?.nets.flatMap((net) => [net.primary, ...net.standby]))],
+    macvlans: self ? macvlansOf(cluster, self).map((macvlan) => macvlan.name) : [],
+    timing: cluster.timing,
+    wiring: wiringOf(cluster, name),
+  };
 }
 
 function wiringOf(cluster: Cluster, name: string): Wiring {

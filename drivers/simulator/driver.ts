@@ -50,18 +50,22 @@ export interface Wiring {
   floating?: readonly string[];
 }
 
-export interface DriverOptions {
-  host: Host;
+/** All that follows from the cluster file. */
+export interface OfFile {
   /** Names of the NICs of the cluster file. */
   nics: string[];
   /** And of the macvlans of its floating addresses. */
   macvlans: string[];
   timing: Timing;
+  wiring: Wiring;
+  arbiter?: ArbiterLine | null;
+}
+
+export interface DriverOptions extends OfFile {
+  host: Host;
   random: Random;
   runDirectory: RunDirectory;
   disk: Disk;
-  wiring: Wiring;
-  arbiter?: ArbiterLine;
   /** Its end of the serial line. Absent: there is none. */
   line?: SerialPort;
   /** Programs on this host. Absent: there are none. */
@@ -77,10 +81,10 @@ export interface DriverOptions {
 }
 
 export class SimulatorDriver implements Driver {
-  readonly #options: DriverOptions;
+  #options: DriverOptions;
   readonly #hands: Hands;
   /** All of which the machine is told. */
-  readonly #watched: readonly string[];
+  #watched: readonly string[];
   readonly #carriers = new Map<string, { state: 'up' | 'down' | 'admin' | 'missing'; changes: number }>();
   readonly #touched = new Set<string>();
   /** Inputs that a frozen process has not read. */
@@ -113,7 +117,7 @@ export class SimulatorDriver implements Driver {
       runDirectory,
       mayChange,
       made,
-      observe: (nics) => this.#observe(nics),
+      observe: (nics) => this.#observe(nics.filter((nic) => this.#watched.includes(nic))),
       changed: (id, failed, undone, nics) => {
         this.#give({ kind: 'host-changed', id, ...(failed === undefined ? {} : { failed }), undone });
         this.#observe(nics.filter((nic) => this.#watched.includes(nic)));
@@ -138,6 +142,25 @@ export class SimulatorDriver implements Driver {
         if (ms > 0) this.freezeFor(ms);
       },
     });
+  }
+
+  /** Before the machine is told that it runs another cluster file. */
+  follow(next: OfFile): void {
+    if (next.arbiter !== undefined) this.#options.arbiter?.end();
+    this.#options = { ...this.#options, ...next };
+    this.#watched = [...next.nics, ...next.macvlans];
+    for (const nic of this.#carriers.keys()) if (!next.nics.includes(nic)) this.#carriers.delete(nic);
+    this.#gate?.follow(next.wiring.floating ?? [], next.timing.renewLateMaxMs);
+    this.#lookSoon();
+  }
+
+  /** Work of the process that takes a while: it waits while that is stopped, and ends with it. */
+  later({ from, to }: { from: Ms; to: Ms }, run: () => void): void {
+    const go = (): void => {
+      if (this.frozen) this.#whenDone.push(go);
+      else if (!this.#closed) run();
+    };
+    this.#options.host.world.clock.after(this.#options.random.between(from, to), go);
   }
 
   now(): Ms {
@@ -244,6 +267,9 @@ export class SimulatorDriver implements Driver {
         case 'end-agent':
           this.#runAgent(action);
           break;
+        case 'read-file':
+        case 'take-file':
+        case 'note-file':
         case 'journal':
         case 'answer-operator':
         case 'exit':
@@ -363,7 +389,7 @@ export class SimulatorDriver implements Driver {
   }
 
   #observeTouched(): void {
-    const nics = [...this.#touched];
+    const nics = [...this.#touched].filter((nic) => this.#watched.includes(nic));
     this.#touched.clear();
     if (nics.length > 0) this.#observe(nics);
   }

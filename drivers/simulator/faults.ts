@@ -76,6 +76,7 @@ export function inflict(network: Network, fault: Fault): Heal | null {
     case 'kill':
     case 'kill-at':
     case 'restart':
+    case 'slow-restart':
     case 'stop':
     case 'freeze':
     case 'freeze-for':

@@ -32,14 +32,18 @@ export interface GateHandOptions {
 }
 
 export class GateHand {
-  readonly #options: GateHandOptions;
+  #options: GateHandOptions;
   #waiting: WriteGate | null = null;
   #busy = false;
   #ended = false;
   #frozen = 0;
   #held: (() => void)[] = [];
   #key = 0;
-  readonly #floating: ReadonlySet<string>;
+  #floating: ReadonlySet<string>;
+  /** Ids of the newest order, of the one that is being written, and of the newest one under a former cluster file. */
+  #posted = 0;
+  #writing = 0;
+  #ofFormerFile = 0;
 
   constructor(options: GateHandOptions) {
     this.#options = options;
@@ -49,9 +53,18 @@ export class GateHand {
     gate.onFlushed = () => this.#after(NOTICE_MS, () => this.#putBack());
   }
 
+  /** The list grows at once, and shrinks with the first write that is ordered from now on. */
+  follow(floating: readonly string[], tokenMs: Ms): void {
+    this.#options = { ...this.#options, floating, tokenMs };
+    this.#floating = new Set(floating);
+    this.#ofFormerFile = this.#posted;
+    if (this.#options.host.gate.stands) this.#options.host.gate.raise(floating);
+  }
+
   /** Of several that wait only the newest is written. */
   post(action: WriteGate): void {
     this.#waiting = action;
+    this.#posted = action.id;
     if (!this.#busy) this.#next();
   }
 
@@ -77,9 +90,11 @@ export class GateHand {
     const { tokenMs, now, written } = this.#options;
     const startedAt = now();
     let newest = action;
+    this.#writing = action.id;
     const newer = (): WriteGate | null => {
       if (this.#waiting === null) return null;
       newest = this.#waiting;
+      this.#writing = newest.id;
       this.#waiting = null;
       return newest;
     };
@@ -125,7 +140,7 @@ export class GateHand {
 
   /** With the first write the gate forgets the addresses of a former cluster file. */
   #done<T extends string>(outcome: T): T {
-    if (outcome === 'done') this.#options.host.gate.mind(this.#floating);
+    if (outcome === 'done' && this.#writing > this.#ofFormerFile) this.#options.host.gate.mind(this.#floating);
     return outcome;
   }
 
@@ -143,9 +158,9 @@ export class GateHand {
   }
 
   #putBack(): void {
-    const { host, floating, lost } = this.#options;
+    const { host, lost } = this.#options;
     this.#commit(
-      () => host.gate.raise(floating),
+      () => host.gate.raise(this.#floating),
       () => lost('the rules of the gate were flushed'),
     );
   }

@@ -12,7 +12,7 @@ import { operatorRequestOf } from '../../src/drill/operate.js';
 import type { Fault, Scenario } from '../../src/drill/scenario.js';
 import type { Ms, Route } from '../../src/input.js';
 import type { JournalEntry, NodeStatus } from '../../src/status.js';
-import type { OperatorAnswer } from '../../src/request.js';
+import type { OperatorAnswer, OperatorRequest } from '../../src/request.js';
 import { floatingTexts } from '../../src/takeover/floating-address.js';
 import type {
   AnnouncementSeen,
@@ -121,7 +121,7 @@ export class SimulatorLab implements Lab {
       for (const bridge of bridges.values()) bridge.record();
     for (const [name, host] of hosts) this.#raiseDaemon(name, host, clusters.get(name)!);
     const later = [...clusters.keys()].map((name) => files.of(name, true));
-    const floating = [...clusters.values(), ...later].flatMap(floatingTexts);
+    const floating = [...clusters.values(), ...later, ...files.applicable()].flatMap(floatingTexts);
     this.#watcher = new Watcher(world, hosts, [...new Set(floating)]);
     world.clock.runUntil(SETTLE_MS);
   }
@@ -136,8 +136,7 @@ export class SimulatorLab implements Lab {
     const daemon = new Daemon({
       host,
       dice: copy,
-      cluster,
-      later: cluster,
+      files: this.#files!,
       keys: new SimulatedKeys(KEY),
       settle: () => this.#settle(),
       journal: (at, entry) => this.#tell(copy, at, entry),
@@ -159,8 +158,7 @@ export class SimulatorLab implements Lab {
     const key = this.#scenario!.differs[name]?.['key'] === undefined ? KEY : OTHER_KEY;
     const daemon = new Daemon({
       host,
-      cluster,
-      later: this.#files!.of(name, true),
+      files: this.#files!,
       keys: new SimulatedKeys(key),
       settle: () => this.#settle(),
       ...(this.#network.fences.size > 0 && { agents: () => new FencePrograms(this.#network) }),
@@ -202,6 +200,21 @@ export class SimulatorLab implements Lab {
   /** The cluster file as that node has it. */
   clusterOf(node: string): Cluster {
     return this.#files!.of(node);
+  }
+
+  /** Has the scenario cluster files that an operator may apply? */
+  get appliesFiles(): boolean {
+    return Object.keys(this.#scenario!.files).length > 0;
+  }
+
+  /** The name of the scenario's file that this node runs; null: none of those. */
+  appliedAt(node: string): string | null {
+    const { digest } = this.#daemon(node).cluster;
+    return (
+      Object.keys(this.#scenario!.files).find(
+        (name) => this.#files!.read(this.#files!.named(name)).digest === digest,
+      ) ?? null
+    );
   }
 
   /** What its own configuration gives that node, as far as the topology says. */
@@ -290,7 +303,7 @@ export class SimulatorLab implements Lab {
 
   async operate(node: string, command: string[]): Promise<CommandResult> {
     if (command[0] === 'keygen') return makeKey(this.#daemon(node), command);
-    const request = operatorRequestOf(command);
+    const request = this.#requestOf(node, command);
     if (typeof request === 'string') return { code: 2, stdout: '', stderr: `${request}\n` };
     const daemon = this.#daemon(node);
     if (!daemon.runs) return { code: 3, stdout: '', stderr: `no batond answers on ${node}\n` };
@@ -311,9 +324,13 @@ export class SimulatorLab implements Lab {
       makeKey(daemon, command);
       return;
     }
-    const request = operatorRequestOf(command);
+    const request = this.#requestOf(node, command);
     if (typeof request === 'string') throw new Error(request);
     if (daemon.awake) daemon.ask(request, () => {});
+  }
+
+  #requestOf(node: string, command: string[]): OperatorRequest | string {
+    return operatorRequestOf(command, (name) => this.#daemon(node).files.hold(this.#files!.named(name)));
   }
 
   async truth(node: string): Promise<NodeTruth> {

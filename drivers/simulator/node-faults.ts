@@ -11,7 +11,7 @@ import { powerOff, type Heal } from './power.js';
 
 export type DaemonFault = Extract<
   Fault,
-  { fault: 'kill' | 'kill-at' | 'restart' | 'stop' | 'freeze' | 'freeze-for' | 'pause' | 'start' }
+  { fault: 'kill' | 'kill-at' | 'restart' | 'slow-restart' | 'stop' | 'freeze' | 'freeze-for' | 'pause' | 'start' }
 >;
 export type HostFault = Extract<
   Fault,
@@ -46,6 +46,9 @@ export function strikeDaemon(daemon: Daemon, fault: DaemonFault): Heal | null {
       };
     case 'restart':
       daemon.stop('restart', () => daemon.startSoon());
+      return null;
+    case 'slow-restart':
+      daemon.stop('restart', () => daemon.startSoon(fault.forMs));
       return null;
     case 'stop':
       daemon.stop('stop');

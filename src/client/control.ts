@@ -1,11 +1,12 @@
 /** The control socket's client: for the commands, the console and other people's programs. */
 import { statSync } from 'node:fs';
+import { readFile } from 'node:fs/promises';
 import { connect, type Socket } from 'node:net';
 import { join } from 'node:path';
 import type { OperatorAnswer, OperatorRequest } from '../request.js';
 import type { ClusterFileText, DaemonStatus, JournalLine } from './document.js';
 import { Lines } from './lines.js';
-import { SOCKET_NAME, type ControlAnswer, type ControlRequest } from './protocol.js';
+import { PASS_NAME, SOCKET_NAME, type FileOrder, type ControlAnswer, type ControlRequest } from './protocol.js';
 
 /** Nobody answers on the control socket; the message says where it was looked for and what to do. */
 export class NoDaemon extends Error {
@@ -96,6 +97,20 @@ export class Control {
     const answer = await this.#one({ ask: 'operator', request }, !LOCAL_ASKS.includes(request.ask));
     if (!('operator' in answer)) throw new Refused(`unexpected answer: ${Object.keys(answer).join(', ')}`);
     return answer.operator;
+  }
+
+  /** For root alone. Throws Refused for anybody else. */
+  async file(runDir: string, order: FileOrder): Promise<OperatorAnswer> {
+    const pass = await readFile(join(runDir, PASS_NAME), 'utf8').catch((error: NodeJS.ErrnoException) => {
+      throw new Refused(
+        error.code === 'ENOENT'
+          ? 'this batond takes no cluster file while it runs: it is a shadow, or has to be restarted with this version of baton'
+          : 'a cluster file names programs that run as root, so only root may plan or apply one',
+      );
+    });
+    const answer = await this.#one({ ask: 'file', pass, ...order }, true);
+    if (!('operator' in answer)) throw new Refused(`unexpected answer: ${Object.keys(answer).join(', ')}`);
+    return this.#shown(answer.operator);
   }
 
   /** The last entries of the journal (all that are kept, without `last`), then, with `follow`, each new one until the daemon ends. */

@@ -17,9 +17,20 @@ export interface DaemonStatus {
   /** Inputs taken and steps made since start. */
   inputs: number;
   status: NodeStatus;
+  /** The cluster file on this node's disk. Absent: it is what runs, or cannot be read. */
+  diskFile?: DiskFile;
 }
 
-/** The cluster file as the daemon read it at its start. */
+export interface DiskFile {
+  /** `old`: the cluster has gone on, and it was not replaced yet. */
+  state: 'in-force' | 'old' | 'edited';
+  /** It was edited before the revision in force came, and may lack what that has changed. */
+  isOfOlder?: boolean;
+  /** A daemon that starts now runs it, and not the cluster's. */
+  runsAtRestart?: boolean;
+}
+
+/** The cluster file that the daemon runs. */
 export interface ClusterFileText {
   path: string;
   text: string;

@@ -10,7 +10,15 @@ export type ControlRequest =
   /** The cluster file under which the daemon runs, without passwords. */
   | { id: number; ask: 'cluster-file' }
   | { id: number; ask: 'events'; follow: boolean; last?: number }
-  | { id: number; ask: 'operator'; request: OperatorRequest };
+  | { id: number; ask: 'operator'; request: OperatorRequest }
+  /** Has the answer of `operator`. `pass`: what stands in the file PASS_NAME of the run directory. */
+  | ({ id: number; ask: 'file'; pass: string } & FileOrder);
+
+/** `text`: of a cluster file. `rewrite` replaces an old file on this node's disk by the one in force. */
+export type FileOrder =
+  | { does: 'plan'; text: string }
+  | { does: 'apply'; text: string; cold?: boolean; confirmMs?: number }
+  | { does: 'keep' | 'rewrite' };
 
 export type ControlAnswer =
   | { id: number; status: DaemonStatus }
@@ -24,3 +32,5 @@ export type ControlAnswer =
 export const LINE_MAX = 16 * 1024 * 1024;
 
 export const SOCKET_NAME = 'control.sock';
+/** Only root can read it. A group may use the socket, but a cluster file names programs that run as root. */
+export const PASS_NAME = 'root.pass';

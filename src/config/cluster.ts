@@ -1,5 +1,5 @@
 /** The cluster file as the machine sees it: every default filled in, durations in milliseconds, addresses canonical. */
-import type { Ms, ProgramRun } from '../input.js';
+import type { Ms } from '../time.js';
 
 export interface Timing {
   pollMs: Ms;
@@ -83,7 +83,7 @@ export type Resource =
 
 /** What is started and halted with its package. */
 export interface Program {
-  kind: ProgramRun['kind'];
+  kind: 'exec' | 'systemd' | 'script' | 'service' | 'ocf';
   /** Stands for its kind and the command that starts it: under a cluster file that has the same, it is the same program. */
   id: string;
   /** For people; no other program of its package has it. */

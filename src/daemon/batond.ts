@@ -3,43 +3,44 @@
  *
  *   a process that ends ── reads the cluster file, unless a restart finds it unchanged   (reader-process.ts)
  *   main (this) ── control socket, log, journal, recording, arbiter; fence agents, checks, the keeper   (runners.ts)
+ *     ├─ a process that ends ── checks a cluster file that is to be applied   (file-keeper.ts, text-check.ts)
  *     └─ engine ── the machine, packet and heartbeat sockets, timer, sysfs counters, state store   (engine.ts)
  *          ├─ hands ── rtnetlink, sysctls, records of the run directory     (drivers/linux/hands-thread.ts)
  *          ├─ gate ── nftables; only with packages and `fence: gate`        (drivers/linux/gate/gate-thread.ts)
  *          └─ serial ── only with a serial line                             (drivers/linux/serial)
  */
-import type { DaemonAlarm } from '../cause.js';
 import type bunyan from 'bunyan';
 import { randomBytes } from 'node:crypto';
 import { readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { askerOf } from '../../drivers/arbiter/asker.js';
 import { raiseProcess } from '../../drivers/linux/priority.js';
-import { returnFreedMemory } from '../../drivers/linux/socket.js';
-import type { Cluster } from '../config/cluster.js';
+import { replaceProcess, returnFreedMemory } from '../../drivers/linux/socket.js';
+import type { DaemonAlarm } from '../cause.js';
 import type { DaemonStatus } from '../client/document.js';
 import { SOCKET_NAME } from '../client/protocol.js';
+import type { Cluster } from '../config/cluster.js';
+import { isAlike } from '../gone.js';
 import { packagesWithPrograms } from '../package/programs.js';
+import type { JournalEntry } from '../status.js';
 import { stopLatestMs } from '../takeover/stop-limits.js';
 import { packageVersion } from '../version.js';
-import type { JournalEntry } from '../status.js';
 import { Alarms } from './alarms.js';
+import { Attendants } from './attendants.js';
 import { ControlServer } from './control-server.js';
 import { EngineHandle } from './engine-handle.js';
 import type { EngineSettings } from './engine-port.js';
-import { watchEquipment } from './equipment.js';
-import { awaitGroup } from './group.js';
+import { FileKeeper } from './file-keeper.js';
+import { NO_FILE_ORDERS, takeFileOrders } from './file-orders.js';
 import { Journal } from './journal.js';
 import { watchKeyFile } from './key-file.js';
 import { openLog } from './log.js';
 import { portFindings } from './port-holder.js';
 import { preflight, type DaemonOptions, type Ready } from './preflight.js';
-import { askReader } from './reader.js';
-import { lockState } from './state-lock.js';
-import { Unready } from './unready.js';
 import { Recorder } from './recorder.js';
 import { Runners } from './runners.js';
 import { isService, restBeforeEnd, tellService } from './service.js';
+import { lockState } from './state-lock.js';
+import { Unready } from './unready.js';
 
 /** So long after the engine should have stopped main ends the process, and the next start adopts what is there. */
 const STOP_SLACK_MS = 2000;
@@ -49,117 +50,7 @@ const TIMER_MAX_MS = 2 ** 31 - 1;
 /** Runs until a signal ends it. Resolves with the process's exit code; throws what preflight finds. */
 export async function runDaemon(options: DaemonOptions): Promise<number> {
   returnFreedMemory();
-  const ready = await begin(options);
-  const askArbiter = await askerOf(ready);
-  const alarms: Alarms = new Alarms((entry) => tell(entry, journal, log));
-  const fileTrouble = (what: DaemonAlarm, text: string) => (error: Error | null) =>
-    error === null ? alarms.clear(what) : alarms.raise(what, `${text}: ${error.message}`);
-  const { log, close: closeLog } = openLog(
-    ready.cluster.log,
-    ready.node,
-    fileTrouble('log', `the log ${ready.cluster.log.file} cannot be written, and waits in memory`),
-  );
-  for (const warning of ready.warnings) log.warn(warning);
-  raiseProcess();
-  const journal = new Journal(
-    options.stateDir,
-    ready.node,
-    fileTrouble('state-directory', `the journal cannot be written to ${options.stateDir}, and waits in memory`),
-  );
-  const runners = new Runners({
-    runDir: options.runDir,
-    watchdog: ready.cluster.watchdog,
-    take: (input) => engine.send({ ask: 'take', input }),
-    tell: (entry) => tell(entry, journal, log),
-    trouble: fileTrouble('keeper', 'no program can be started or halted'),
-  });
-  const settings: EngineSettings = {
-    cluster: ready.cluster,
-    node: ready.node,
-    keys: ready.keys,
-    incarnation: randomBytes(8).toString('hex'),
-    seed: randomBytes(4).readInt32LE(),
-    runDir: options.runDir,
-    stateDir: options.stateDir,
-    shadow: options.shadow,
-    record: ready.cluster.record,
-    runs: options.shadow ? [] : runners.keeper.runs,
-    version: packageVersion(),
-    ...bootOf(),
-  };
-  const engine: EngineHandle = new EngineHandle(settings, (entry) => tell(entry, journal, log), log);
-  if (askArbiter)
-    engine.onArbiter = (action) => void askArbiter(action).then((input) => engine.send({ ask: 'take-answer', input }));
-  engine.onAgent = (action) => runners.perform(action);
-  const mayRunPrograms = packagesWithPrograms(ready.cluster).some(({ nodes }) => nodes.includes(ready.node));
-  if (!options.shadow && (mayRunPrograms || settings.runs.length > 0)) runners.keeper.open();
-  engine.onPortTaken = (addresses) => {
-    const [found] = portFindings(ready.cluster.port, addresses, (pid) => pid === process.pid);
-    const text = found ? `${found.text}; ${found.fix}` : `UDP port ${ready.cluster.port} is taken by another program`;
-    if (addresses.length > 0) alarms.raise('port-taken', text);
-    else alarms.clear('port-taken');
-  };
-  const recorder = new Recorder(
-    options.stateDir,
-    () => engine.send({ ask: 'snapshot' }),
-    fileTrouble('recording', 'no flight recording is written until it can be again'),
-  );
-  engine.onRecording = (start) => {
-    const file = recorder.begin(start);
-    if (file !== null) log.info({ file }, 'recording');
-  };
-  engine.onRecorded = (lines) => recorder.add(lines);
-
-  const server = await ControlServer.open(options.runDir, {
-    status: async () => withAlarms(await engine.status(options.shadow), alarms),
-    clusterFile: () => ready.file,
-    ask: (request) => engine.ask(request),
-    last: (count) => journal.last(count),
-    follow: (onLine) => journal.follow(onLine),
-  });
-  const endGroup = shareWith(ready.cluster.group, server, alarms);
-  const endWatch = watchKeyFile(ready.cluster.key, ready.keys, (found) => engine.send({ ask: 'keys', ...found }));
-  const endEquipment = watchEquipment(ready.cluster, ready.node, (input) => engine.send({ ask: 'take', input }));
-  const stop = (how: 'stop' | 'restart') => (): void => {
-    log.info({ how }, 'asked to end');
-    const withinMs = Math.min(stopLatestMs(ready.cluster) + STOP_SLACK_MS, TIMER_MAX_MS);
-    tellService('STOPPING=1');
-    // Programs may take longer to halt than the unit's TimeoutStopSec.
-    if (packagesWithPrograms(ready.cluster).length > 0)
-      tellService(`EXTEND_TIMEOUT_USEC=${Math.ceil(withinMs + STOP_SLACK_MS) * 1000}`);
-    engine.send({ ask: 'stop', how });
-    setTimeout(() => {
-      log.error(`the engine did not end within ${withinMs} ms`);
-      engine.end(1);
-    }, withinMs).unref();
-  };
-  const onStop = stop('stop');
-  const onRestart = stop('restart');
-  process.on('SIGTERM', onStop).on('SIGINT', onStop).on('SIGHUP', onRestart);
-  log.info(
-    {
-      version: settings.version,
-      cluster: ready.cluster.name,
-      digest: ready.cluster.digest.slice(0, 12),
-      shadow: options.shadow,
-    },
-    'batond starts',
-  );
-
-  describeAgents(ready.cluster, engine, log);
-
-  const code = await engine.exited;
-  runners.close();
-  process.off('SIGTERM', onStop).off('SIGINT', onStop).off('SIGHUP', onRestart);
-  log.info({ code }, 'batond ends');
-  endWatch();
-  endEquipment();
-  endGroup();
-  await server.close();
-  rmSync(join(options.runDir, SOCKET_NAME), { force: true });
-  await Promise.all([journal.close(), recorder.close(), closeLog()]);
-  if (code !== 0 && !engine.wasReady) await restBeforeEnd('the engine failed as it began: see the log');
-  return code;
+  return new Daemon(options, await begin(options)).run();
 }
 
 /**
@@ -178,43 +69,196 @@ async function begin(options: DaemonOptions): Promise<Ready> {
   }
 }
 
-/** Fence agents take their time to tell of themselves: the daemon runs meanwhile. */
-function describeAgents(cluster: Cluster, engine: EngineHandle, log: bunyan): void {
-  if (cluster.fenceAgents.length === 0) return;
-  askReader({ ask: 'agents', cluster }).then(
-    ({ findings, traits }) => {
-      engine.send({ ask: 'take', input: { kind: 'agents-described', agents: traits } });
-      for (const { text, fix } of findings) log.warn(`${text}; ${fix}`);
-    },
-    (error: Error) => log.warn(`the fence agents were not asked for their metadata: ${error.message}`),
-  );
+class Daemon {
+  readonly #options: DaemonOptions;
+  readonly #node: string;
+  readonly #alarms = new Alarms((entry) => this.#tell(entry));
+  readonly #journal: Journal;
+  readonly #runners: Runners;
+  readonly #engine: EngineHandle;
+  readonly #recorder: Recorder;
+  readonly #attendants: Attendants;
+  readonly #files: FileKeeper;
+  #logging: ReturnType<typeof openLog> & { settings: Cluster['log'] };
+  #keys: readonly Uint8Array[];
+  /** What follows the engine's end. `anew`: this process begins again, under a cluster file that it could not follow. */
+  #ending: 'exit' | 'anew' | null = null;
+
+  constructor(options: DaemonOptions, ready: Ready) {
+    const { runDir, stateDir, shadow } = options;
+    const { cluster, node } = ready;
+    this.#options = options;
+    this.#node = node;
+    this.#keys = ready.keys;
+    this.#logging = this.#openLog(cluster);
+    for (const warning of ready.warnings) this.#log.warn(warning);
+    raiseProcess();
+    const unwritten = `the journal cannot be written to ${stateDir}, and waits in memory`;
+    this.#journal = new Journal(stateDir, node, this.#trouble('state-directory', unwritten));
+    this.#runners = new Runners({
+      runDir,
+      watchdog: cluster.watchdog,
+      take: (input) => this.#engine.send({ ask: 'take', input }),
+      tell: (entry) => this.#tell(entry),
+      trouble: this.#trouble('keeper', 'no program can be started or halted'),
+    });
+    const runs = shadow ? [] : this.#runners.keeper.runs;
+    this.#engine = new EngineHandle(
+      settingsOf(options, ready, runs),
+      (entry) => this.#tell(entry),
+      () => this.#log,
+    );
+    this.#recorder = new Recorder(
+      stateDir,
+      () => this.#engine.send({ ask: 'snapshot' }),
+      this.#trouble('recording', 'no flight recording is written until it can be again'),
+    );
+    const house = { node, shadow, engine: this.#engine, runners: this.#runners, alarms: this.#alarms };
+    this.#attendants = new Attendants({ ...house, keys: () => this.#keys, log: () => this.#log });
+    this.#attendants.follow(cluster);
+    if (runs.length > 0) this.#runners.openKeeper();
+    this.#files = this.#keepFiles(ready);
+    this.#listenToEngine();
+  }
+
+  get #log(): bunyan {
+    return this.#logging.log;
+  }
+
+  get #cluster(): Cluster {
+    return this.#files.reading.cluster;
+  }
+
+  async run(): Promise<number> {
+    const { runDir, shadow } = this.#options;
+    const engine = this.#engine;
+    const server = await this.#openSocket();
+    const endWatch = watchKeyFile(this.#cluster.key, this.#keys, (found) => {
+      if (found.keys.length > 0) this.#keys = found.keys;
+      engine.send({ ask: 'keys', ...found });
+    });
+    const onStop = (): void => void this.#stop('stop', 'exit');
+    const onRestart = (): void => void this.#stop('restart', 'exit');
+    process.on('SIGTERM', onStop).on('SIGINT', onStop).on('SIGHUP', onRestart);
+    const { name, digest } = this.#cluster;
+    this.#log.info({ version: packageVersion(), cluster: name, digest: digest.slice(0, 12), shadow }, 'batond starts');
+
+    const code = await engine.exited;
+    this.#runners.close();
+    process.off('SIGTERM', onStop).off('SIGINT', onStop).off('SIGHUP', onRestart);
+    this.#log.info({ code }, 'batond ends');
+    endWatch();
+    this.#attendants.close();
+    await server.close();
+    rmSync(join(runDir, SOCKET_NAME), { force: true });
+    await Promise.all([this.#journal.close(), this.#recorder.close(), this.#files.close(), this.#logging.close()]);
+    if (this.#ending === 'anew') replaceProcess([process.execPath, ...process.execArgv, ...process.argv.slice(1)]);
+    if (code !== 0 && !engine.wasReady) await restBeforeEnd('the engine failed as it began: see the log');
+    return code;
+  }
+
+  #listenToEngine(): void {
+    const engine = this.#engine;
+    engine.onArbiter = (action) => void this.#attendants.askArbiter(action);
+    engine.onAgent = (action) => this.#runners.perform(action);
+    engine.onFile = (action) => this.#files.perform(action);
+    engine.onRecorded = (lines) => this.#recorder.add(lines);
+    engine.onRecording = (start) => {
+      const file = this.#recorder.begin(start);
+      if (file !== null) this.#log.info({ file }, 'recording');
+    };
+    engine.onPortTaken = (addresses) => {
+      const { port } = this.#cluster;
+      const [found] = portFindings(port, addresses, (pid) => pid === process.pid);
+      const text = found ? `${found.text}; ${found.fix}` : `UDP port ${port} is taken by another program`;
+      if (addresses.length > 0) this.#alarms.raise('port-taken', text);
+      else this.#alarms.clear('port-taken');
+    };
+  }
+
+  #keepFiles(ready: Ready): FileKeeper {
+    const { config, stateDir } = this.#options;
+    const unwritten = 'the cluster file in force is not written; when that is mended: baton apply --reload';
+    return new FileKeeper({
+      ...{ config, stateDir, ready },
+      keys: () => this.#keys,
+      take: (input) => this.#engine.send({ ask: 'file', input }),
+      follow: ({ cluster }) => {
+        this.#attendants.follow(cluster);
+        if (isAlike(this.#logging.settings, cluster.log)) return;
+        void this.#logging.close();
+        this.#logging = this.#openLog(cluster);
+      },
+      restart: () => void this.#stop('restart', 'anew'),
+      trouble: this.#trouble('file-not-written', unwritten),
+    });
+  }
+
+  async #openSocket(): Promise<ControlServer> {
+    const { config, runDir, shadow } = this.#options;
+    const server = await ControlServer.open(runDir, {
+      status: () => this.#status(),
+      clusterFile: () => ({ path: config, text: this.#files.reading.shown }),
+      ask: (request) => this.#engine.ask(request),
+      file: shadow ? NO_FILE_ORDERS : takeFileOrders(runDir, this.#files, this.#engine),
+      last: (count) => this.#journal.last(count),
+      follow: (onLine) => this.#journal.follow(onLine),
+    });
+    this.#attendants.attend(server);
+    return server;
+  }
+
+  /** The engine knows neither this thread's alarms nor the disk. */
+  async #status(): Promise<DaemonStatus> {
+    const [daemon, diskFile] = await Promise.all([this.#engine.status(this.#options.shadow), this.#files.onDisk()]);
+    const status = { ...daemon.status, alarms: this.#alarms.among(daemon.status.alarms) };
+    return { ...daemon, status, ...(diskFile !== null && diskFile.state !== 'in-force' && { diskFile }) };
+  }
+
+  async #stop(how: 'stop' | 'restart', then: 'exit' | 'anew'): Promise<void> {
+    // A signal has the last word.
+    if (this.#ending !== 'exit') this.#ending = then;
+    this.#log.info({ how }, 'asked to end');
+    const withinMs = Math.min(stopLatestMs(this.#cluster) + STOP_SLACK_MS, TIMER_MAX_MS);
+    if (then === 'exit') tellService('STOPPING=1');
+    // Programs may take longer to halt than the unit's TimeoutStopSec.
+    if (packagesWithPrograms(this.#cluster).length > 0)
+      tellService(`EXTEND_TIMEOUT_USEC=${Math.ceil(withinMs + STOP_SLACK_MS) * 1000}`);
+    setTimeout(() => {
+      this.#log.error(`the engine did not end within ${withinMs} ms`);
+      this.#engine.end(1);
+    }, withinMs).unref();
+    // A daemon with another file counts for nothing: nobody should wait for that one.
+    const disk = how === 'restart' && then === 'exit' ? await this.#files.onDisk() : null;
+    this.#engine.send({ ask: 'stop', how, ...(disk !== null && !disk.runsAtRestart && { asksForTime: true }) });
+  }
+
+  #openLog({ log: settings }: Cluster): ReturnType<typeof openLog> & { settings: Cluster['log'] } {
+    const trouble = this.#trouble('log', `the log ${settings.file} cannot be written, and waits in memory`);
+    return { ...openLog(settings, this.#node, trouble), settings };
+  }
+
+  #trouble(what: DaemonAlarm, text: string): (error: Error | null) => void {
+    return (error) =>
+      error === null ? this.#alarms.clear(what) : this.#alarms.raise(what, `${text}: ${error.message}`);
+  }
+
+  #tell({ at, event, ...rest }: JournalEntry): void {
+    const grave = event === 'alarm-raised' || event === 'switch-failed' || event === 'clash';
+    this.#log[grave ? 'warn' : 'info']({ event, ...rest }, event);
+    this.#journal.add({ at, event, ...rest });
+  }
 }
 
-/** The engine does not know of them. */
-function withAlarms(daemon: DaemonStatus, alarms: Alarms): DaemonStatus {
-  const { status } = daemon;
-  return { ...daemon, status: { ...status, alarms: alarms.among(status.alarms) } };
-}
-
-function tell({ at, event, ...rest }: JournalEntry, journal: Journal, log: bunyan): void {
-  const grave = event === 'alarm-raised' || event === 'switch-failed' || event === 'clash';
-  log[grave ? 'warn' : 'info']({ event, ...rest }, event);
-  journal.add({ at, event, ...rest });
-}
-
-/** Returns what ends it. */
-function shareWith(group: string | undefined, server: ControlServer, alarms: Alarms): () => void {
-  if (group === undefined) return () => undefined;
-  const refuse = (why: string): void => alarms.raise('group', why);
-  const share = (gid: number): void => {
-    try {
-      server.share(gid);
-      alarms.clear('group');
-    } catch (error) {
-      refuse(`group: the control socket cannot be given to ${group}: ${(error as Error).message}`);
-    }
-  };
-  return awaitGroup(group, share, refuse);
+function settingsOf(
+  { runDir, stateDir, shadow }: DaemonOptions,
+  ready: Ready,
+  runs: EngineSettings['runs'],
+): EngineSettings {
+  const { cluster, node, keys, record } = ready;
+  const drawn = { incarnation: randomBytes(8).toString('hex'), seed: randomBytes(4).readInt32LE() };
+  const host = { runDir, stateDir, shadow, runs, version: packageVersion(), ...bootOf() };
+  return { cluster, file: record.running, node, keys, ...drawn, ...host };
 }
 
 /** The id of the kernel's boot: recordings from one boot share one clock. */

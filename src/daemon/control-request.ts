@@ -3,17 +3,20 @@
  * library, which would take more memory than everything else in this thread.
  */
 import type { ControlRequest } from '../client/protocol.js';
-import { REPORTED_STATES, type OperatorRequest } from '../request.js';
+import { REPORTED_STATES, type FileRequest, type OperatorRequest } from '../request.js';
 
-type Kind = 'text' | 'switch' | 'duration' | 'count' | 'state';
+type Kind = 'text' | 'switch' | 'duration' | 'count' | 'state' | 'deed';
 /** Field → its kind; one that ends with `?` may be left out. */
 type Shape = Readonly<Record<string, Kind>>;
+
+const DEEDS = ['plan', 'apply', 'keep', 'rewrite'];
 
 const IS: Readonly<Record<Kind, { what: string; fits: (value: unknown) => boolean }>> = {
   text: { what: 'a text', fits: (value) => typeof value === 'string' },
   switch: { what: 'true or false', fits: (value) => typeof value === 'boolean' },
   duration: { what: 'a number above 0', fits: (value) => typeof value === 'number' && value > 0 && value < Infinity },
   state: { what: REPORTED_STATES.join(' or '), fits: (value) => REPORTED_STATES.some((one) => one === value) },
+  deed: { what: DEEDS.join(', '), fits: (value) => DEEDS.some((one) => one === value) },
   count: { what: 'a whole number from 0', fits: (value) => Number.isSafeInteger(value) && (value as number) >= 0 },
 };
 
@@ -22,7 +25,7 @@ const LOCK: Shape = { owner: 'text', reason: 'text', 'forMs?': 'duration' };
 const PACKAGE: Shape = { package: 'text' };
 
 /** Each may be a dry run, too; `poll-now` changes nothing. */
-const ORDERS: Readonly<Record<OperatorRequest['ask'], Shape>> = {
+const ORDERS: Readonly<Record<Exclude<OperatorRequest, FileRequest>['ask'], Shape>> = {
   'link-switch': { net: 'text', 'to?': 'text' },
   'link-lock': { nic: 'text', ...LOCK },
   'link-unlock': { nic: 'text' },
@@ -55,6 +58,7 @@ const QUESTIONS: Readonly<Record<ControlRequest['ask'], Shape>> = {
   'cluster-file': {},
   events: { follow: 'switch', 'last?': 'count' },
   operator: {},
+  file: { pass: 'text', does: 'deed', 'text?': 'text', 'cold?': 'switch', 'confirmMs?': 'duration' },
 };
 
 /** The request, or what is wrong with it. */
@@ -66,6 +70,8 @@ export function readRequest(line: unknown): ControlRequest | string {
   const isOrder = asked['ask'] === 'operator';
   const wrong = faultIn(isOrder || request === undefined ? asked : { ...asked, request }, QUESTIONS);
   if (wrong !== null) return wrong;
+  const needsText = asked['ask'] === 'file' && (asked['does'] === 'plan' || asked['does'] === 'apply');
+  if (needsText && asked['text'] === undefined) return 'text: a text is wanted';
   if (!isOrder) return line as unknown as ControlRequest;
   if (!isObject(request)) return 'request: an object is wanted';
   const fault = faultIn(request, ORDERS, request['ask'] === 'poll-now' ? {} : { 'dryRun?': 'switch' });

@@ -4,7 +4,7 @@ import { createServer, type Server, type Socket } from 'node:net';
 import { join } from 'node:path';
 import type { ClusterFileText, DaemonStatus, JournalLine } from '../client/document.js';
 import { Lines } from '../client/lines.js';
-import { LINE_MAX, SOCKET_NAME, type ControlAnswer } from '../client/protocol.js';
+import { LINE_MAX, SOCKET_NAME, type ControlAnswer, type FileOrder } from '../client/protocol.js';
 import type { OperatorAnswer, OperatorRequest } from '../request.js';
 import { readRequest } from './control-request.js';
 
@@ -12,6 +12,8 @@ export interface ControlHandler {
   status(): Promise<DaemonStatus>;
   clusterFile(): ClusterFileText;
   ask(request: OperatorRequest): Promise<OperatorAnswer>;
+  /** Throws unless `pass` is right. */
+  file(pass: string, order: FileOrder): Promise<OperatorAnswer>;
   last(count?: number): readonly JournalLine[];
   follow(onLine: (line: JournalLine) => void): () => void;
 }
@@ -50,6 +52,11 @@ export class ControlServer {
   share(gid: number): void {
     chownSync(this.#path, -1, gid);
     chmodSync(this.#path, 0o660);
+  }
+
+  /** No new client but root's. */
+  unshare(): void {
+    chmodSync(this.#path, 0o600);
   }
 
   async close(): Promise<void> {
@@ -111,6 +118,9 @@ function answer(line: string, handler: ControlHandler, say: (answer: ControlAnsw
       return undefined;
     case 'operator':
       handler.ask(request.request).then((operator) => say({ id, operator }), failed);
+      return undefined;
+    case 'file':
+      handler.file(request.pass, request).then((operator) => say({ id, operator }), failed);
       return undefined;
     case 'events':
       for (const event of handler.last(request.last)) say({ id, event });

@@ -41,12 +41,7 @@ export function startThreads(
   };
   if (!hasGate(cluster) && !settings.shadow) threads.gate = new FormerGate();
   if (line) {
-    const data: GateData = {
-      addresses: floatingTexts(cluster),
-      nics: placesOf({ cluster, self }),
-      renewLateMaxMs: cluster.timing.renewLateMaxMs,
-      hands: line.port2,
-    };
+    const data: GateData = { ...gateData(cluster, self), hands: line.port2 };
     threads.gate = new WorkerPort(start('gate', data, limits, fail, [line.port2]));
   }
   // A shadow leaves the line to whom it belongs.
@@ -56,6 +51,39 @@ export function startThreads(
   }
   for (const thread of Object.values(threads) as DriverThreads[keyof DriverThreads][]) thread?.onNote?.(note);
   return threads;
+}
+
+function gateData(cluster: Cluster, self: ClusterNode): GateData {
+  const { renewLateMaxMs } = cluster.timing;
+  return { addresses: floatingTexts(cluster), nics: placesOf({ cluster, self }), renewLateMaxMs };
+}
+
+/** A cluster file, and this node in it. */
+export interface Place {
+  cluster: Cluster;
+  self: ClusterNode;
+}
+
+/**
+ * Makes the threads ready for another cluster file, and calls `then`, in which the machine has to take it. The gate learns the new
+ * addresses before any can be raised. It may forget the old ones only by a write that the machine orders under the new file.
+ */
+export function followThreads({ hands, gate }: DriverThreads, before: Place, next: Place, then: () => void): void {
+  const [old, data] = [gateData(before.cluster, before.self), gateData(next.cluster, next.self)];
+  const finish = (): void => {
+    const { cluster, self } = next;
+    gate?.post({ kind: 'mind-file', ...data });
+    hands.post({ kind: 'watch-file', nics: [...data.nics], peers: peersOf(cluster, self), floating: data.addresses });
+    then();
+  };
+  if (gate === undefined) return finish();
+  gate.post({
+    kind: 'mind-file',
+    ...old,
+    addresses: [...old.addresses, ...data.addresses],
+    nics: [...old.nics, ...data.nics],
+  });
+  gate.settle(finish);
 }
 
 function handsData(settings: EngineSettings, self: ClusterNode): HandsData {

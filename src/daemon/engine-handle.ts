@@ -3,6 +3,7 @@ import type bunyan from 'bunyan';
 import type { Worker } from 'node:worker_threads';
 import type { AgentAction } from '../../drivers/agent/agent-port.js';
 import type { ArbiterAction } from '../../drivers/arbiter/arbiter-port.js';
+import type { FileAction } from '../action.js';
 import type { DaemonStatus } from '../client/document.js';
 import type { OperatorAnswer, OperatorRequest } from '../request.js';
 import type { JournalEntry } from '../status.js';
@@ -18,6 +19,7 @@ export class EngineHandle {
   onRecorded: (lines: string) => void = () => {};
   onAgent: (action: AgentAction) => void = () => {};
   onArbiter: (action: ArbiterAction) => void = () => {};
+  onFile: (action: FileAction) => void = () => {};
   onPortTaken: (addresses: string[]) => void = () => {};
   readonly #worker: Worker;
   readonly #settings: EngineSettings;
@@ -26,14 +28,14 @@ export class EngineHandle {
   #nextId = 1;
   #end: (code: number) => void = () => {};
 
-  constructor(settings: EngineSettings, tell: (entry: JournalEntry) => void, log: bunyan) {
+  constructor(settings: EngineSettings, tell: (entry: JournalEntry) => void, log: () => bunyan) {
     this.#settings = settings;
     const resourceLimits = heapLimits('engine', settings.cluster, settings.node);
     this.#worker = startThread('engine', { workerData: settings, resourceLimits });
     this.exited = new Promise((resolve) => (this.#end = resolve));
-    this.#worker.on('message', (message: FromEngine) => this.#hear(message, tell, log));
+    this.#worker.on('message', (message: FromEngine) => this.#hear(message, tell, log()));
     this.#worker.on('error', (error) => {
-      log.fatal({ err: error }, 'the engine failed');
+      log().fatal({ err: error }, 'the engine failed');
       this.#end(1);
     });
     this.#worker.on('exit', (code) => this.#end(code));
@@ -106,6 +108,9 @@ export class EngineHandle {
         break;
       case 'arbiter':
         this.onArbiter(message.action);
+        break;
+      case 'file':
+        this.onFile(message.action);
         break;
       case 'exit':
         this.#end(message.code);

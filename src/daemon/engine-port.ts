@@ -1,15 +1,18 @@
 /** What main and engine thread say to each other. Bytes and plain data only. */
 import type { AgentAction, AgentNews } from '../../drivers/agent/agent-port.js';
 import type { ArbiterAction, ArbiterInput } from '../../drivers/arbiter/arbiter-port.js';
+import type { FileAction } from '../action.js';
 import type { Cluster } from '../config/cluster.js';
 import type { Lateness } from '../client/document.js';
-import type { ProgramRun } from '../input.js';
+import type { Input, ProgramRun } from '../input.js';
 import type { FoundKeys } from './key-file.js';
 import type { JournalEntry, NodeStatus } from '../status.js';
 import type { OperatorAnswer, OperatorRequest } from '../request.js';
+import type { RunningFile } from '../revision.js';
 
 export interface EngineSettings {
   cluster: Cluster;
+  file: RunningFile;
   node: string;
   /** The keys in the key file, the newest last. */
   keys: Uint8Array[];
@@ -19,7 +22,6 @@ export interface EngineSettings {
   stateDir: string;
   /** Watch, and say what it would do; change and send nothing. */
   shadow: boolean;
-  record: boolean;
   /** What the keeper has of earlier runs of the daemon. */
   runs: ProgramRun[];
   version: string;
@@ -32,7 +34,9 @@ export type ToEngine =
   | { ask: 'operator'; id: number; request: OperatorRequest }
   /** The key file has changed. */
   | ({ ask: 'keys' } & FoundKeys)
-  | { ask: 'stop'; how: 'stop' | 'restart' }
+  | { ask: 'stop'; how: 'stop' | 'restart'; asksForTime?: true }
+  /** What came of `read-file` and `take-file`. */
+  | { ask: 'file'; input: Input & { kind: 'file-read' | 'file-taken' } }
   | { ask: 'take'; input: AgentNews }
   | { ask: 'take-answer'; input: ArbiterInput }
   /** A recording goes on in a new file. */
@@ -44,6 +48,7 @@ export type FromEngine =
   | { say: 'operator'; id: number; answer: OperatorAnswer }
   | { say: 'agent'; action: AgentAction }
   | { say: 'arbiter'; action: ArbiterAction }
+  | { say: 'file'; action: FileAction }
   | { say: 'journal'; entries: JournalEntry[] }
   /** First line of a recording file. */
   | { say: 'recording'; start: string }

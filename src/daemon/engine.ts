@@ -6,12 +6,13 @@ import { parentPort, workerData } from 'node:worker_threads';
 import type { AgentNews } from '../../drivers/agent/agent-port.js';
 import type { ArbiterInput } from '../../drivers/arbiter/arbiter-port.js';
 import { heartbeatAddresses } from '../../drivers/linux/datagrams.js';
-import { LinuxDriver, type LocalAction } from '../../drivers/linux/driver.js';
+import { LinuxDriver, type LocalAction, type OfFile } from '../../drivers/linux/driver.js';
 import { setThreadName } from '../../drivers/linux/socket.js';
 import { cipherWith } from '../../drivers/cipher.js';
 import { Keyring } from '../../drivers/keyring.js';
 import { sealWith } from '../../drivers/seal.js';
 import type { Action } from '../action.js';
+import type { Cluster } from '../config/cluster.js';
 import { keyId } from '../config/key.js';
 import type { Input, Ms } from '../input.js';
 import { Node } from '../node.js';
@@ -19,7 +20,7 @@ import type { JournalEntry } from '../status.js';
 import { heardArp } from '../takeover/concern.js';
 import type { KeyId } from '../frame/seal.js';
 import type { EngineSettings, FromEngine, ToEngine } from './engine-port.js';
-import { startThreads } from './driver-threads.js';
+import { followThreads, startThreads, type DriverThreads, type Place } from './driver-threads.js';
 import { KeyedCalls, RECORDING_FORMAT, writeRecorded } from './recording.js';
 import { withoutSecrets } from './secrets.js';
 import { feedWatchdog } from './service.js';
@@ -36,25 +37,23 @@ class Engine {
   readonly #keyring = new Keyring();
   readonly #calls = new KeyedCalls();
   #inputs = 0;
-  readonly #recording: boolean;
+  readonly #threads: DriverThreads;
+  #place: Place;
+  #recording: boolean;
   readonly #startedAt: Ms;
 
   constructor(settings: EngineSettings, say: (message: FromEngine) => void) {
     this.#settings = settings;
     this.#say = say;
-    this.#recording = settings.record;
-    const { cluster, node, incarnation, seed } = settings;
-    const self = cluster.nodes.find((candidate) => candidate.name === node);
-    if (!self) throw new RangeError(`node ${node} is not in the cluster file`);
+    const { cluster, file, version, node, incarnation, seed } = settings;
+    this.#recording = cluster.record;
+    this.#place = this.#placeIn(cluster);
     const note = (text: string): void => say({ say: 'note', text });
-    const addresses = heartbeatAddresses(cluster, self);
+    this.#threads = startThreads(settings, this.#place.self, note, (text) => this.#fail(text));
     this.#driver = new LinuxDriver({
-      self,
-      timing: cluster.timing,
-      arp: heardArp(cluster),
-      ...startThreads(settings, self, note, (text) => this.#fail(text)),
-      // A shadow takes no datagram from the daemon whose node it is, and leaves its record alone.
-      ...(!settings.shadow && { heartbeat: { port: cluster.port, addresses } }),
+      ...this.#ofFile(),
+      ...this.#threads,
+      // A shadow leaves the record to the daemon whose node it is.
       ...(!settings.shadow && cluster.packages.length > 0 && { stateDir: settings.stateDir }),
       agents: {
         post: (action) => say({ say: 'agent', action }),
@@ -69,8 +68,32 @@ class Engine {
     });
     this.#startedAt = this.#driver.now();
     const keys = this.#hold(settings.keys);
-    const { seal, cipher } = settings.record ? this.#calls.of(this.#keyring) : this.#keyring;
-    this.#node = new Node({ cluster, node, incarnation, seed, seal, cipher, keys }, this.#startedAt);
+    const { seal, cipher } = this.#calls.whileRecording(this.#keyring, () => this.#recording);
+    this.#node = new Node({ cluster, file, version, node, incarnation, seed, seal, cipher, keys }, this.#startedAt);
+  }
+
+  #placeIn(cluster: Cluster): Place {
+    const self = cluster.nodes.find(({ name }) => name === this.#settings.node);
+    if (!self) throw new RangeError(`node ${this.#settings.node} is not in the cluster file`);
+    return { cluster, self };
+  }
+
+  #ofFile(): OfFile {
+    const { cluster, self } = this.#place;
+    const heartbeat = { port: cluster.port, addresses: heartbeatAddresses(cluster, self) };
+    // A shadow takes no datagram from the daemon whose node it is.
+    return { self, timing: cluster.timing, arp: heardArp(cluster), ...(!this.#settings.shadow && { heartbeat }) };
+  }
+
+  #follow(taken: Input & { kind: 'file-taken' }): void {
+    const next = this.#placeIn(taken.cluster);
+    followThreads(this.#threads, this.#place, next, () => {
+      this.#place = next;
+      this.#driver.follow(this.#ofFile(), taken);
+      const begins = !this.#recording && next.cluster.record;
+      this.#recording = next.cluster.record;
+      if (begins) this.#startRecording(true);
+    });
   }
 
   /** Returns their ids. */
@@ -115,7 +138,11 @@ class Engine {
         break;
       }
       case 'stop':
-        this.#take({ kind: 'stop-asked', how: message.how });
+        this.#take({ kind: 'stop-asked', how: message.how, ...(message.asksForTime && { asksForTime: true }) });
+        break;
+      case 'file':
+        if (message.input.kind === 'file-taken') this.#follow(message.input);
+        else this.#take(message.input);
         break;
       case 'take':
         this.#agentExited(message.input);
@@ -146,7 +173,7 @@ class Engine {
         say: 'recorded',
         lines: writeRecorded({
           at: now,
-          input,
+          input: input.kind === 'file-taken' ? { ...input, cluster: withoutSecrets(input.cluster) } : input,
           ...this.#calls.take(),
           ...(journal.length > 0 ? { journal } : {}),
         }),
@@ -164,6 +191,11 @@ class Engine {
       case 'answer-operator':
         this.#say({ say: 'operator', id: action.id, answer: action.answer });
         break;
+      case 'read-file':
+      case 'take-file':
+      case 'note-file':
+        this.#say({ say: 'file', action });
+        break;
       case 'exit':
         void this.#driver.close().then(() => this.#say({ say: 'exit', code: action.code }));
         break;
@@ -176,8 +208,8 @@ class Engine {
   }
 
   #startRecording(snapshot: boolean): void {
-    const { node, incarnation, seed, version, boot } = this.#settings;
-    const cluster = withoutSecrets(this.#settings.cluster);
+    const { node, incarnation, seed, version, boot, file } = this.#settings;
+    const cluster = withoutSecrets(this.#node.cluster);
     const keys = this.#settings.keys.map(keyId);
     const from = snapshot ? { at: this.#driver.now(), state: this.#node.state } : { at: this.#startedAt, state: null };
     this.#say({
@@ -188,6 +220,7 @@ class Engine {
         ...(boot !== undefined && { boot }),
         ...from,
         cluster,
+        file,
         node,
         incarnation,
         seed,

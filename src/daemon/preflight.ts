@@ -5,11 +5,12 @@
 import { accessSync, constants, statSync } from 'node:fs';
 import { connect } from 'node:net';
 import { dirname, join } from 'node:path';
-import type { ClusterFileText } from '../client/document.js';
+import { firstRecord, idOf, type FileRecord } from './file-record.js';
 import { SOCKET_NAME } from '../client/protocol.js';
 import type { Cluster, ClusterNode } from '../config/cluster.js';
 import { KeyError, readKeys } from '../config/key.js';
 import { arbiterFindings } from './arbiter-readiness.js';
+import { inForce } from './first-reading.js';
 import { makeFolder } from './folder.js';
 import { observeHost } from './host.js';
 import { hostFindings } from './host-findings.js';
@@ -17,7 +18,7 @@ import { keepReading, lastReading } from './last-reading.js';
 import type { NicFinding } from './nic-finding.js';
 import { selfOf } from './own-node.js';
 import { privilegeFindings } from './privileges.js';
-import { askReader } from './reader.js';
+import { askReader, type Reading } from './reader.js';
 import { openSecrets } from './secrets.js';
 import { anotherBatond, Unready, unusable } from './unready.js';
 
@@ -30,10 +31,9 @@ export interface DaemonOptions {
   shadow: boolean;
 }
 
-export interface Ready {
-  cluster: Cluster;
-  /** The cluster file without its secrets. */
-  file: ClusterFileText;
+export interface Ready extends Reading {
+  /** Its `running` is what was read. */
+  record: FileRecord;
   node: string;
   /** The newest last. */
   keys: Uint8Array[];
@@ -44,19 +44,24 @@ export interface Ready {
 /** Throws Unready. */
 export async function preflight(options: DaemonOptions): Promise<Ready> {
   const known = lastReading(options.runDir, options.config);
-  const reading = known ?? (await askReader({ ask: 'file', path: options.config }));
-  const { cluster } = reading;
-  const keys = keysOf(cluster);
-  const self = selfOf(cluster, options.node);
-  const privileges = checkPrivileges(self);
+  const onDisk = known ?? (await askReader({ ask: 'file', path: options.config }));
+  const keys = keysOf(onDisk.cluster);
+  const listed = selfOf(onDisk.cluster, options.node);
+  const privileges = checkPrivileges(listed);
   prepareDirectory('run', options.runDir, '--run-dir');
   prepareDirectory('state', options.stateDir, '--state-dir');
+  // A shadow tries the file that it is given.
+  const { reading, record } = options.shadow
+    ? { reading: onDisk, record: firstRecord(idOf(onDisk.text)) }
+    : await inForce(options.stateDir, listed.name, onDisk);
+  const { cluster } = reading;
+  const self = selfOf(cluster, listed.name);
   await checkNoOther(options.runDir);
   const arbiter = arbiterFindings(cluster).map(({ text, fix }) => `${text}; ${fix}`);
   const open = openSecrets(options.config, cluster).map(({ text, fix }) => `${text}; ${fix}`);
   const warnings = [...privileges, ...open, ...arbiter, ...(await checkNics(cluster, self))];
-  if (known === null) keepReading(options.runDir, reading);
-  return { cluster, file: { path: options.config, text: reading.shown }, node: self.name, keys, warnings };
+  if (known === null) keepReading(options.runDir, onDisk);
+  return { ...reading, record, node: self.name, keys, warnings };
 }
 
 function keysOf({ key }: Cluster): Uint8Array[] {

@@ -1,6 +1,7 @@
 /** batond's side of the process that reads for it (reader-process.ts). */
 import { fork } from 'node:child_process';
 import type { Cluster } from '../config/cluster.js';
+import type { FileChange, FileVerdict } from '../revision.js';
 import { LOADER } from './bundled.js';
 import type { FenceReadiness } from './fence-readiness.js';
 import { Unready } from './unready.js';
@@ -12,11 +13,18 @@ export interface Reading {
   shown: string;
 }
 
-export type Question = { ask: 'file'; path: string } | { ask: 'agents'; cluster: Cluster };
+/** `looksAtHost` false: it was applied already, and has only to be read. */
+export type CheckQuestion = { ask: 'check'; text: string; running: Cluster; node: string; looksAtHost: boolean };
+
+/** `read` null: it is no cluster file. */
+export type CheckedText = FileVerdict & { read: { cluster: Cluster; shown: string; change: FileChange } | null };
+
+export type Question = { ask: 'file'; path: string } | { ask: 'agents'; cluster: Cluster } | CheckQuestion;
 
 export interface Answers {
   file: Reading;
   agents: FenceReadiness;
+  check: CheckedText;
 }
 
 /** `refused`: what is wrong with the cluster file. `failed`: an error of baton. */

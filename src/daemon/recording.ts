@@ -6,6 +6,7 @@
 import type { Cluster } from '../config/cluster.js';
 import type { Input, Ms } from '../input.js';
 import type { NodeState } from '../node.js';
+import type { RunningFile } from '../revision.js';
 import type { JournalEntry } from '../status.js';
 import type { Cipher, Seal } from '../frame/seal.js';
 
@@ -26,6 +27,8 @@ export interface RecordingStart {
   /** Ids of the cluster's keys as the daemon started. */
   keys: string[];
   seed: number;
+  /** Absent: no cluster file was ever applied. */
+  file?: RunningFile;
   /** State to go on from; null: a fresh start. */
   state: NodeState | null;
 }
@@ -68,6 +71,16 @@ export class KeyedCalls {
 
   of({ seal, cipher }: { seal: Seal; cipher: Cipher }): { seal: Seal; cipher: Cipher } {
     return { seal: this.seal(seal), cipher: this.cipher(cipher) };
+  }
+
+  /** As `of`, and nothing is kept while `isRecording` says no. */
+  whileRecording(plain: { seal: Seal; cipher: Cipher }, isRecording: () => boolean): { seal: Seal; cipher: Cipher } {
+    const kept = this.of(plain);
+    const chosen = (): { seal: Seal; cipher: Cipher } => (isRecording() ? kept : plain);
+    return {
+      seal: (...rest) => chosen().seal(...rest),
+      cipher: { seal: (...rest) => plain.cipher.seal(...rest), open: (...rest) => chosen().cipher.open(...rest) },
+    };
   }
 
   take(): Pick<RecordedInput, 'seals' | 'opened'> {

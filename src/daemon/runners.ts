@@ -22,6 +22,7 @@ export class Runners {
   readonly #watchdog: Watchdog | undefined;
   /** What ends each check that is under way. */
   readonly #checks = new Set<AbortController>();
+  #isKeeperOpen = false;
   readonly #take: RunnersOptions['take'];
 
   constructor({ tell, watchdog, ...options }: RunnersOptions) {
@@ -40,6 +41,12 @@ export class Runners {
           evidence: { program: run.name, text },
         }),
     });
+  }
+
+  /** Once, however often it is asked for. */
+  openKeeper(): void {
+    if (!this.#isKeeperOpen) this.keeper.open();
+    this.#isKeeperOpen = true;
   }
 
   perform(action: AgentAction): void {

@@ -34,6 +34,9 @@ export function shadowed(now: Ms, actions: readonly Action[], answers: ShadowAns
       case 'send-frame':
       case 'send-echo':
       case 'persist':
+      case 'read-file':
+      case 'take-file':
+      case 'note-file':
       case 'send-datagram':
       case 'send-serial':
         return [];

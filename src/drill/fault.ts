@@ -63,6 +63,8 @@ const FAULTS = {
   start: [node],
   /** SIGHUP, then started again at once. */
   restart: [node],
+  /** The same, and the next daemon takes so long to start, as on a busy machine. */
+  'slow-restart': [node, given('forMs', span)],
   /** SIGTERM; heal starts it again. */
   stop: [node],
   /** SIGSTOP; heal is SIGCONT. */

@@ -41,11 +41,23 @@ export function withLaterFile(scenario: Scenario): Scenario {
   return { ...scenario, cluster: { ...scenario.cluster, ...scenario.later } };
 }
 
+/** What `apply NAME` applies, without `key`. Throws an Error where the scenario has no such file. */
+export function namedFile({ cluster, files }: Scenario, name: string): Record<string, unknown> {
+  if (!(name in files)) throw new Error(`the scenario has no file "${name}"; it has: ${Object.keys(files).join(', ')}`);
+  return { ...cluster, ...files[name] };
+}
+
+/** Of the first file, and of those that may be applied. */
+function everFloating(scenario: Scenario): Floating[] {
+  const later = Object.keys(scenario.files).map((name) => ({ ...scenario, cluster: namedFile(scenario, name) }));
+  return [scenario, ...later].flatMap(floatingAddresses);
+}
+
 /** Switch → floating addresses that may answer there, since a NIC of their net hangs on it. */
 export function floatingBySwitch(scenario: Scenario): Map<string, string[]> {
   const nodes = (scenario.cluster['nodes'] ?? {}) as WrittenNodes;
   const found = new Map<string, string[]>();
-  for (const { address, net } of floatingAddresses(scenario)) {
+  for (const { address, net } of everFloating(scenario)) {
     for (const [node, nics] of Object.entries(scenario.topology.nodes)) {
       const { primary, standby } = nodes[node]?.[net] ?? {};
       for (const nic of [primary ?? [], standby ?? []].flat()) {

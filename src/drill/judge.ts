@@ -181,7 +181,7 @@ async function clusterWrong(lab: Lab, scenario: Scenario, expected: Expectation)
   return wrong;
 }
 
-async function votersWrong(lab: Lab, { voters, waiting }: Expectation): Promise<string[]> {
+async function votersWrong(lab: Lab, { voters, waiting, revision }: Expectation): Promise<string[]> {
   const wrong: string[] = [];
   for (const [node, wanted] of Object.entries(voters ?? {})) {
     const seen = (await lab.status(node))?.membership;
@@ -189,6 +189,12 @@ async function votersWrong(lab: Lab, { voters, waiting }: Expectation): Promise<
     const former = seen?.previousVoters === undefined ? '' : ` with ${seen.previousVoters.join(' ')}`;
     if (`${found}${former}` !== [...wanted].sort().join(' '))
       wrong.push(`the voters are ${found}${former} to ${node}, not ${wanted.join(' ')}`);
+  }
+  for (const [node, wanted] of Object.entries(revision ?? {})) {
+    const status = await lab.status(node);
+    const { number = 1, state = 'settled', departs } = status?.file ?? {};
+    const found = status === null ? 'none' : `${number} ${departs ?? state}`;
+    if (found !== wanted) wrong.push(`${node} runs revision ${found}, not ${wanted}`);
   }
   for (const [node, wanted] of Object.entries(waiting ?? {})) {
     const found = (await lab.status(node))?.membership?.waiting ?? 'for nothing';

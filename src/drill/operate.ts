@@ -1,6 +1,7 @@
 /** Operator commands of a scenario's `do`, as the command line takes them, for a lab that has no command line. */
 import { parseArgs } from 'node:util';
 import { REPORTED_STATES, type LockWords, type OperatorRequest } from '../request.js';
+import type { TextId } from '../revision.js';
 import { duration } from './scenario.js';
 
 const OPTIONS = {
@@ -11,6 +12,9 @@ const OPTIONS = {
   for: { type: 'string' },
   program: { type: 'string' },
   text: { type: 'string' },
+  confirm: { type: 'string' },
+  cold: { type: 'boolean' },
+  keep: { type: 'boolean' },
   force: { type: 'boolean' },
   'keep-packages': { type: 'boolean' },
   'dry-run': { type: 'boolean' },
@@ -20,6 +24,9 @@ const OPTIONS = {
 const COMMANDS: Partial<Record<OperatorRequest['ask'], string>> = {
   'poll-now': 'test',
   'cluster-keep': 'cluster halt --keep-packages',
+  'file-plan': 'plan',
+  'file-apply': 'apply',
+  'file-keep': 'apply --keep',
 };
 
 /** The command that asks for it. */
@@ -43,16 +50,22 @@ function parsed(command: readonly string[]) {
   return parseArgs({ args: [...command], options: OPTIONS, allowPositionals: true });
 }
 
+/** Gives the daemon the scenario's cluster file of that name, and returns its id. */
+type Handing = (name: string) => TextId;
+
 /** What to ask the daemon; a text says what is wrong with the command. */
-export function operatorRequestOf(command: readonly string[]): OperatorRequest | string {
+export function operatorRequestOf(
+  command: readonly string[],
+  hand: Handing = (name) => name,
+): OperatorRequest | string {
   try {
-    return parse(command);
+    return parse(command, hand);
   } catch (error) {
     return error instanceof Error ? error.message : String(error);
   }
 }
 
-function parse(command: readonly string[]): OperatorRequest {
+function parse(command: readonly string[], hand: Handing): OperatorRequest {
   const { values, positionals } = parsed(command);
   const [topic, verb, ...names] = positionals;
   switch (topic) {
@@ -66,13 +79,23 @@ function parse(command: readonly string[]): OperatorRequest {
     case 'node':
     case 'package':
       return clusterRequest(`${topic} ${verb ?? ''}`, names, values);
+    case 'plan':
+      return { ask: 'file-plan', id: hand(needed(verb, 'plan needs a file')) };
+    case 'apply':
+      if (values.keep) return { ask: 'file-keep' };
+      return {
+        ask: 'file-apply',
+        id: hand(needed(verb, 'apply needs a file')),
+        ...(values.cold && { cold: true }),
+        ...(values.confirm !== undefined && { confirmMs: duration.parse(values.confirm) }),
+      };
     case 'takeover':
       return { ask: 'takeover', node: needed(verb, 'takeover needs a node'), ...dryRunOf(values) };
     case 'surrender':
       return { ask: 'surrender', ...toOf(values), ...dryRunOf(values) };
     default:
       throw new Error(
-        `"${command.join(' ')}" is no command of this lab; known: cluster, node, package, takeover, surrender, link, test, agent`,
+        `"${command.join(' ')}" is no command of this lab; known: cluster, node, package, takeover, surrender, link, test, agent, plan, apply`,
       );
   }
 }

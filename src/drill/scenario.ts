@@ -132,6 +132,8 @@ const expectation = z.strictObject({
   waiting: z.record(name, z.string()).optional(),
   /** All is over for these nodes: they agree, and what they may run runs; where they are all nodes no alarm remains, either. */
   peace: z.array(name).optional(),
+  /** Node → the revision of the cluster file that it runs, and how that stands: `2 settled`, `2 trial`. */
+  revision: z.record(name, z.string()).optional(),
   /** Node → its gate. */
   gate: z.record(name, z.enum(['open', 'closed', 'off'])).optional(),
 });
@@ -175,6 +177,8 @@ export const scenarioSchema = z.strictObject({
   differs: z.record(name, z.record(z.string(), z.unknown())).default({}),
   /** The file's top level keys that `new-file` replaces. */
   later: z.record(z.string(), z.unknown()).default({}),
+  /** Cluster files for `plan NAME` and `apply NAME`: the top level keys that each replaces. */
+  files: z.record(name, z.record(z.string(), z.unknown())).default({}),
   /** Faults in force before the daemons start. */
   before: z.array(z.string()).default([]),
   steps: z.array(step),

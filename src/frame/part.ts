@@ -24,6 +24,10 @@ export const PART = {
   ailments: 23,
   /** Membership: what the speaker knows to do, beside its standing words. */
   abilities: 24,
+  /** Change: the newest revision of the cluster file that the speaker knows of; a letter about a file; a piece of its text. */
+  revision: 26,
+  letter: 27,
+  leaf: 28,
   /** Package: an operator's request on its way to the coordinator, and what came of it. */
   request: 32,
   outcome: 33,
@@ -38,6 +42,11 @@ export const PART = {
 } as const;
 
 export type PartKind = number;
+
+/** Is it taken from a node that runs another cluster file, too? Nothing in it goes by the order of a file. */
+export function isMail({ kind }: Part): boolean {
+  return kind >= PART.revision && kind <= PART.leaf;
+}
 
 /** A beat of at most 1200 bytes holds one such beside the rest. */
 export const PART_MAX = 900;

@@ -17,7 +17,7 @@ import {
 import { CHECK_REPORT } from '../frame/check-report.js';
 import { CLOCK } from '../frame/clock.js';
 import { keyWordIn } from '../frame/key-word.js';
-import type { Part } from '../frame/part.js';
+import { isMail, type Part } from '../frame/part.js';
 import type { Input } from '../input.js';
 import type { World } from '../world.js';
 import { bridgedNet } from './bridged.js';
@@ -165,6 +165,7 @@ function takeBeat(
   heardOver(context, peer, path, sequence, beat);
   if (!digestOf(world).startsWith(beat.digest)) {
     peer.otherFileAt = now;
+    for (const part of beat.parts) if (isMail(part)) world.mail.push({ node: peer.node, part });
     return drop(state, 'heartbeat-other-file');
   }
   // Each copy, for the way that brought the first may not lead back.
@@ -214,7 +215,8 @@ function handOn(
   const answersUs = beat.accepted === world.incarnation;
   const parts: Part[] = [];
   for (const part of beat.parts)
-    if (part.kind >= OWN_KINDS) parts.push(part);
+    if (isMail(part)) world.mail.push({ node: peer.node, part });
+    else if (part.kind >= OWN_KINDS) parts.push(part);
     else if (part.kind === CHECK_REPORT) {
       if (isNewest) takeCheckReport(context, peer.node, part.bytes);
     } else if (part.kind === CLOCK) takeClock(state, peer, part, answersUs, now, out);

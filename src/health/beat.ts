@@ -33,8 +33,10 @@ export type Ways = 'carrying' | 'nets' | 'all' | PathState;
 /** Part kinds below are the health stage's own. */
 export const OWN_KINDS = 16;
 
-export function keepWords(state: HealthState, parts: readonly Part[]): void {
-  state.words = parts.map(({ kind, bytes }) => ({ kind, text: String.fromCharCode(...bytes) }));
+/** These take the place of the standing words for which `isReplaced` holds. */
+export function keepWords(state: HealthState, parts: readonly Part[], isReplaced: (kind: number) => boolean): void {
+  const said = parts.map(({ kind, bytes }) => ({ kind, text: String.fromCharCode(...bytes) }));
+  state.words = [...said, ...state.words.filter(({ kind }) => !isReplaced(kind))];
 }
 
 /** The same words go out many times. */

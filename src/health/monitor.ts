@@ -62,7 +62,8 @@ export type { CheckVerdict } from '../frame/check-report.js';
 export { livesUnheard, seesNoTarget } from './sign-of-life.js';
 export { isSecond } from './copy.js';
 export { start } from './start.js';
-export { leave, netUp, nodeOfMac, peer, setWords, speak, type PeerView } from './voice.js';
+export { followFile } from './next-file.js';
+export { leave, netUp, nodeOfMac, peer, setRevisionWord, setWords, speak, type PeerView } from './voice.js';
 export { status, type HealthNetStatus, type HealthNicStatus, type HealthStatus } from './status.js';
 
 /** With more nets, to be woken once too often costs less than to look at all of them with each frame. */
@@ -106,6 +107,9 @@ function answerPollNow(context: Context, id: number, name: string | undefined): 
 export function take(world: World, state: HealthState, now: Ms, input: Input, out: Action[]): void {
   const context = { world, state, now, out };
   switch (input.kind) {
+    case 'file-taken':
+      pathsChanged(context);
+      return;
     case 'host-observed':
       for (const nic of [...input.nics.map((it) => it.nic), ...input.missing]) takeObservation(context, nic);
       pathsChanged(context);
@@ -181,6 +185,7 @@ export function take(world: World, state: HealthState, now: Ms, input: Input, ou
     case 'agents-described':
     case 'gate-written':
     case 'gate-lost':
+    case 'file-read':
       return;
   }
 }

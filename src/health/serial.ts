@@ -10,7 +10,7 @@ import type { ClusterNode } from '../config/cluster.js';
 import type { Beat } from '../frame/heartbeat.js';
 import { KEYS } from '../frame/key-word.js';
 import { NIC_REPORT } from '../frame/nic-report.js';
-import { PART, type Part } from '../frame/part.js';
+import { isMail, PART, type Part } from '../frame/part.js';
 import { serialFrameLength } from '../frame/serial.js';
 import { lineText, sealShortBeat, shortBeatLength } from '../frame/short-beat.js';
 import type { Input, Ms } from '../input.js';
@@ -59,8 +59,9 @@ export function sendOverLine({ world, state, now, out }: Context, peer: PeerStat
 }
 
 /** Of its own parts the health stage says the shortest over the line: hearing and targets are for those who meet on a net. */
-function isForLine({ kind }: Part): boolean {
-  return kind >= PART.standing || kind === NIC_REPORT || kind === KEYS;
+function isForLine(part: Part): boolean {
+  const { kind } = part;
+  return (kind >= PART.standing && !isMail(part)) || kind === NIC_REPORT || kind === KEYS;
 }
 
 /** A long document goes piece by piece, drawn by lot, so that each has its turn and none keeps the rest of the talk waiting. */

@@ -140,7 +140,7 @@ export function newSession(): PeerSession {
 }
 
 /** From now on any frame has a higher sequence than all before, whichever NIC sends it. Returns the highest so far. */
-function levelSequences({ nics }: HealthState): number {
+export function levelSequences({ nics }: HealthState): number {
   const all = Object.values(nics);
   const highest = Math.max(0, ...all.map(({ sequence }) => sequence));
   for (const nic of all) nic.sequence = highest;

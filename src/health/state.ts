@@ -45,6 +45,8 @@ export interface HealthState {
   checks: ChecksState;
   /** What every beat says besides what this stage says: one character a byte. */
   words: { kind: number; text: string }[];
+  /** Node → the sequence of beats to it when the cluster file last changed. Absent: it has not. */
+  sequences?: Record<string, number>;
   /** A clean stop is under way. */
   stopping: boolean;
   /** Every beat says that this node stops on purpose. */

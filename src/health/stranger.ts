@@ -19,7 +19,8 @@ export function reviewStrangers(context: Context, peer: PeerState): void {
   if (recent(state.otherClusterAt)) raise(context, 'other-cluster', 'other-cluster', foreign);
   else clear(context, 'other-cluster');
   reviewKey(context, peer, recent(peer.badSealAt));
-  reviewFile(context, peer, recent(peer.otherFileAt));
+  // While a file is applied, nodes run different ones for a moment.
+  reviewFile(context, peer, recent(peer.otherFileAt) && peer.health !== 'alive');
 }
 
 function reviewKey(context: Context, peer: PeerState, recent: boolean): void {

@@ -1,6 +1,6 @@
 /** What the stages after this one say to other nodes, and ask of them. */
 import type { Action } from '../action.js';
-import type { Part } from '../frame/part.js';
+import { PART, type Part } from '../frame/part.js';
 import type { Ms } from '../input.js';
 import type { PeerHealth } from '../status.js';
 import type { World } from '../world.js';
@@ -10,7 +10,12 @@ import { drop, NEVER, type HealthState } from './state.js';
 
 /** What every beat says from now on, besides what this stage says by itself. */
 export function setWords(state: HealthState, parts: readonly Part[]): void {
-  keepWords(state, parts);
+  keepWords(state, parts, (kind) => kind !== PART.revision);
+}
+
+/** The same for the word on the cluster file, which another stage says. */
+export function setRevisionWord(state: HealthState, part: Part): void {
+  keepWords(state, [part], (kind) => kind === PART.revision);
 }
 
 /**

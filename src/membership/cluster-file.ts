@@ -4,13 +4,17 @@
  * until every lease of that file is surely over (E8 with the longer T(L)); then the document takes the own file.
  *
  *   elected ──E9: unchanged, digest and all──▶ committed ──oldLeasesEnd──▶ own digest, own T(L) ──▶ committed: grants
+ *
+ * That is the way for files that were edited by hand. One that is applied needs no waiting (`next-file.ts`, and the change stage).
  */
 import type { Timing } from '../config/cluster.js';
 import type { Ms } from '../input.js';
+import { compareRevisions, numberOf } from '../revision.js';
 import type { World } from '../world.js';
 import { compareVersions, type Document, type Version } from './document.js';
 import { watchdogOf } from './exclusive.js';
 import { leaseMs, surelyOverMs } from './span.js';
+import type { MembershipState } from './state.js';
 
 /** T(L) of this node's file. */
 function longestOverMs(timing: Timing): Ms {
@@ -21,22 +25,24 @@ export function ownFile({ cluster }: World): Required<Pick<Document, 'digest' | 
   return { digest: cluster.digest, overMs: longestOverMs(cluster.timing) };
 }
 
-/** The same document under the own file: what that does not name any more is forgotten, with all that was ordered of it. */
-export function underOwnFile(world: World, document: Document): Document {
-  const { packages, fence } = world.cluster;
-  const named = new Set(packages.map(({ name }) => name));
+/** The same document without what the own file does not name any more, and without all that was ordered of that. */
+export function withoutGone({ cluster }: World, document: Document): Document {
+  const named = new Set(cluster.packages.map(({ name }) => name));
   const ofNamed = <T>(all: Record<string, T>): Record<string, T> =>
     Object.fromEntries(Object.entries(all).filter(([name]) => named.has(name)));
   const orders = { ...document.orders, packages: ofNamed(document.orders.packages) };
-  delete orders.kept;
   if (orders.locks) {
-    const keys = [
-      ...packages.map(({ name }) => `package ${name}`),
-      ...world.cluster.nodes.map(({ name }) => `node ${name}`),
-    ];
+    const keys = [...[...named].map((name) => `package ${name}`), ...cluster.nodes.map(({ name }) => `node ${name}`)];
     orders.locks = Object.fromEntries(Object.entries(orders.locks).filter(([key]) => keys.includes(key)));
   }
-  const placements = ofNamed(document.placements);
+  return { ...document, placements: ofNamed(document.placements), orders };
+}
+
+/** The same document under the own file. Where files were applied, that becomes the next revision, so that all nodes take it. */
+export function underOwnFile(world: World, document: Document): Document {
+  const { packages, fence } = world.cluster;
+  const { orders, placements } = withoutGone(world, document);
+  delete orders.kept;
   // With its lease over, a node that may not run it any more is silent, but where nothing closes the gate: there it has to say so.
   if (fence !== 'none')
     for (const { name, nodes, exclusive } of packages) {
@@ -50,8 +56,23 @@ export function underOwnFile(world: World, document: Document): Document {
     const { watchdogMs } = watchdogOf(world.cluster, name);
     placements[name] = watchdogMs ? { ...placement, watchdogMs: Math.max(before, watchdogMs) } : placement;
   }
-  return { ...document, ...ownFile(world), placements, orders };
+  return { ...document, ...ownFile(world), placements, orders, ...ownRevision(world, document) };
 }
+
+function ownRevision({ file, self }: World, { version, file: applied }: Document): Pick<Document, 'file'> {
+  if (file.revision === null && applied === undefined) return {};
+  const number = Math.max(numberOf(file.revision), numberOf(applied)) + 1;
+  const since = { term: version.term, revision: version.revision + 1 };
+  const why = file.departs === 'went-back' && { why: 'no coordinator was left under the file before' };
+  return { file: { number, since, id: file.id, by: self.name, cause: why ? 'went-back' : 'own-file', ...why } };
+}
+
+/** F4: the addresses that this node may not raise. A node that still runs the file before knows of no other owner. */
+export function barredIn(world: World, document: Document | null): readonly string[] {
+  return (isOfOwnFile(world, document) && document?.file?.barred) || NONE;
+}
+
+const NONE: readonly string[] = [];
 
 /** Are leases granted under this document those of the own file? */
 export function isOfOwnFile({ cluster }: World, document: Document | null): boolean {
@@ -74,4 +95,10 @@ export function mayLease(
 /** When leases that run under this document are surely over: T(L) of its file or of the own one, whichever is longer. */
 export function grantedOverMs({ cluster }: World, document: Document | null): Ms {
   return Math.max(longestOverMs(cluster.timing), document?.overMs ?? 0);
+}
+
+/** Is the document's file a revision that this node has yet to take? A coordinator does not put its own file in the place of that. */
+export function awaitsFile({ file }: World, { record, forgone }: MembershipState): boolean {
+  const applied = record.document?.file;
+  return compareRevisions(applied, file.revision) > 0 && compareRevisions(applied, forgone) !== 0;
 }

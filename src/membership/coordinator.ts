@@ -3,7 +3,7 @@ import type { MembershipDrop } from '../cause.js';
 import type { AnswerMessage } from '../frame/dialogue.js';
 import type { Ms } from '../input.js';
 import { nextSequence, repeatMs, sentAtOf } from './answer.js';
-import { isOfOwnFile, mayLease, underOwnFile } from './cluster-file.js';
+import { awaitsFile, isOfOwnFile, mayLease, underOwnFile } from './cluster-file.js';
 import { acked, advance, putForward } from './commit.js';
 import { BLANK, compareVersions, type Document, type Version } from './document.js';
 import { isSynced, mayLead } from './durable.js';
@@ -12,6 +12,7 @@ import { committedFor, followHandovers, withoutGivers } from './handover.js';
 import { nextKept, stillKept } from './maintenance.js';
 import { becomeFollower, followTerm, leaseBound, majorityLeaseEnd } from './post.js';
 import { changeableDocument, isFreeAt, noteLetGo } from './proposal.js';
+import { hasRestarts, nextRestarts, restartOverAt, withRestarts } from './restart.js';
 import { leaseMs, surelyOverMs } from './span.js';
 import { enclose, encloseAgain, lead } from './speech.js';
 import {
@@ -197,6 +198,7 @@ export function coordinate(context: Context, post: Coordinatorship): void {
   endHandovers(context, post);
   noteLetGo(context, post);
   followMaintenance(context, post);
+  followRestarts(context, post);
   takeOwnFile(context, post);
   finishVoters(context, post);
   if (post.roundWanted) sendRound(context, post);
@@ -220,7 +222,7 @@ function takeOwnFile(context: Context, post: Coordinatorship): void {
   const { document } = state.record;
   if (document === null || isOfOwnFile(world, document) || now < post.oldLeasesEnd || !isSynced(state)) return;
   if (compareVersions(post.committed, document.version) !== 0) return;
-  if (stillKept(world, state, document).length > 0) return;
+  if (stillKept(world, state, document).length > 0 || document.restarts || awaitsFile(world, state)) return;
   putForward(context, post, underOwnFile(world, document), 'cluster-file');
 }
 
@@ -235,7 +237,9 @@ export function coordinatorMoments(context: Moment, post: Coordinatorship): Ms[]
   const { world, state } = context;
   const isOwed = others(world).some((node) => owesAnswer(state, post, node));
   const beatAt = post.roundAt + world.cluster.timing.heartbeatMs;
-  return [beatAt, isOwed ? post.repeatAt : FAR, resignsAt(context, post), post.oldLeasesEnd];
+  const moments = [beatAt, isOwed ? post.repeatAt : FAR, resignsAt(context, post), post.oldLeasesEnd];
+  for (const node in state.record.document?.restarts) moments.push(restartOverAt(state, post, node));
+  return moments;
 }
 
 function followMaintenance(context: Context, post: Coordinatorship): void {
@@ -243,4 +247,14 @@ function followMaintenance(context: Context, post: Coordinatorship): void {
   const document = state.record.document?.orders.kept ? changeableDocument(context) : null;
   const orders = document && nextKept(world, state, document);
   if (orders) putForward(context, post, { ...document, orders }, 'kept');
+}
+
+/** Under a document of another cluster file, too: the own one is not taken before these restarts are over. */
+function followRestarts(context: Context, post: Coordinatorship): void {
+  const { state } = context;
+  const { document } = state.record;
+  if (document === null || !hasRestarts(context) || !isSynced(state)) return;
+  if (compareVersions(post.committed, document.version) !== 0) return;
+  const restarts = nextRestarts(context, post, document);
+  if (restarts !== null) putForward(context, post, withRestarts(document, restarts), 'restart');
 }

@@ -1,6 +1,7 @@
 /**
  * The document: the cluster's whole memory. Written by the coordinator only, replicated whole.
  */
+import type { Origin, Revision } from '../revision.js';
 
 /** Ordered by term, then revision. (−1, 0) is the blank document of a node without state. */
 export interface Version {
@@ -87,6 +88,16 @@ export interface FenceMark {
   cut?: 'power' | 'storage';
 }
 
+/** The revision of the cluster file whose digest the document has. */
+export interface AppliedFile extends Revision, Origin {
+  /** The file before, while the change is under way: leases of that one are good under this one (F3). */
+  before?: { digest: string; id: string };
+  /** Floating addresses that no node raises yet (F4). Absent: nothing of the file before answers anywhere (F5). */
+  barred?: string[];
+  /** The nodes that lived, and the packages that ran. `confirmMs`: an operator has to keep it within that time. */
+  trial?: { nodes: string[]; packages: string[]; confirmMs?: number };
+}
+
 export interface Document {
   version: Version;
   /** `previous` present: a joint document. */
@@ -103,6 +114,10 @@ export interface Document {
   alone?: true;
   /** When such a lease is surely over, T(L) of that file; absent: as of the reader's. */
   overMs?: number;
+  /** Absent: no cluster file was ever applied. */
+  file?: AppliedFile;
+  /** Node → the run of its daemon that is given time to restart (U1). Absent: none. */
+  restarts?: Record<string, string>;
 }
 
 export const BLANK: Version = { term: -1, revision: 0 };
@@ -219,11 +234,34 @@ function readFences(value: unknown): Record<string, FenceMark> | null {
   return fences;
 }
 
+function isTexts(value: unknown): value is string[] {
+  return Array.isArray(value) && value.every(isText);
+}
+
+function readFile(value: unknown): AppliedFile | null {
+  if (!isRecord(value) || readVersion(value['since']) === null) return null;
+  const { number, id, by, cause, before, barred, trial } = value;
+  const fits =
+    Number.isSafeInteger(number) &&
+    [id, by, cause].every(isText) &&
+    (before === undefined || (isRecord(before) && isText(before['digest']) && isText(before['id']))) &&
+    (barred === undefined || isTexts(barred)) &&
+    (trial === undefined || (isRecord(trial) && isTexts(trial['nodes']) && isTexts(trial['packages'])));
+  return fits ? (value as unknown as AppliedFile) : null;
+}
+
+function readRestarts(value: unknown): Record<string, string> | null {
+  return isRecord(value) && Object.values(value).every(isText) ? (value as Record<string, string>) : null;
+}
+
 /** Fields of orders that this version does not know are kept. */
 export function readDocument(value: unknown): Document | null {
   if (!isRecord(value) || !isRecord(value['voters']) || !isRecord(value['placements'])) return null;
   const { voters, digest, overMs, alone } = value;
   const fences = value['fences'] === undefined ? undefined : readFences(value['fences']);
+  const file = value['file'] === undefined ? undefined : readFile(value['file']);
+  const restarts = value['restarts'] === undefined ? undefined : readRestarts(value['restarts']);
+  if (file === null || restarts === null) return null;
   const version = readVersion(value['version']);
   const next = readVoters(voters['next']);
   const previous = voters['previous'] === undefined ? undefined : readVoters(voters['previous']);
@@ -242,6 +280,8 @@ export function readDocument(value: unknown): Document | null {
     ...(overMs !== undefined && { overMs }),
     ...(fences !== undefined && { fences }),
     ...(alone === true && { alone: true as const }),
+    ...(file && { file }),
+    ...(restarts && { restarts }),
   };
   return { version, voters: who, placements, ...(reasons && { reasons }), orders, digest, ...rest };
 }

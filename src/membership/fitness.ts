@@ -37,8 +37,10 @@ function cannotStore({ cluster }: World, { alarms, storing, now }: MembershipSta
 }
 
 export function ailmentsOf(world: World, state: MembershipState): Ailments {
-  const ailments = { cannotStore: cannotStore(world, state), losesLease: losesLease(world, state) };
-  return outlastsLease(world, state) ? { ...ailments, outlastsLease: true } : ailments;
+  const ailments: Ailments = { cannotStore: cannotStore(world, state), losesLease: losesLease(world, state) };
+  if (outlastsLease(world, state)) ailments.outlastsLease = true;
+  if (state.restart !== undefined) ailments.asksForTime = true;
+  return ailments;
 }
 
 export function reviewFitness({ world, state, now, out }: Context): void {

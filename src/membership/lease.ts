@@ -46,7 +46,8 @@ export function useGrants({ state, now }: Moment): void {
 export function leaseEndOf(context: Moment): Ms | null {
   const { state, now } = context;
   if (state.post.role === 'coordinator') keepLease(context, state.post);
-  return state.lease.end > now ? state.lease.end : null;
+  const end = Math.max(state.lease.end, state.restart?.until ?? -Infinity);
+  return end > now ? end : null;
 }
 
 /** N3: the packages that this node may serve now, with the epoch of their placement. */
@@ -78,7 +79,7 @@ export function servable(context: Moment): Record<string, Version> {
  * start it before this node says that it let go (C6a), which it cannot before the order is on its disk, or its lease is over
  * (C6b). Clients wait for one commit less, and for no disk.
  */
-function isKnownCommitted(context: Moment, { version }: Document): boolean {
+export function isKnownCommitted(context: Moment, { version }: Document): boolean {
   const { post, lease } = context.state;
   if (post.role === 'coordinator')
     return compareVersions(committedFor(context, post, context.world.self.name), version) >= 0;

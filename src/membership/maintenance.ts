@@ -41,9 +41,14 @@ export function mayOutlastLease({ record }: MembershipState, node: string): bool
   return record.document?.orders.kept?.nodes.includes(node) === true;
 }
 
+/** May that node's gate have been opened for longer than a lease, by a maintenance or for a restart? */
+export function speaksOfLongGate(document: Document | null, node: string): boolean {
+  return document?.orders.kept !== undefined || document?.restarts?.[node] !== undefined;
+}
+
 /** What this node says of itself with every beat. */
-export function outlastsLease({ jobs }: World, { record }: MembershipState): boolean {
-  return record.document?.orders.kept !== undefined && Object.values(jobs).some(({ isLeased }) => !isLeased);
+export function outlastsLease({ jobs, self }: World, { record }: MembershipState): boolean {
+  return speaksOfLongGate(record.document, self.name) && Object.values(jobs).some(({ isLeased }) => !isLeased);
 }
 
 /** The holders that have not said, with that document on their disk, that their gate goes by their lease. */

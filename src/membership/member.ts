@@ -17,7 +17,7 @@ import type { Cause, MembershipDrop } from '../cause.js';
 import type { Action } from '../action.js';
 import { decodeMessage, type Message } from '../frame/dialogue.js';
 import { PART } from '../frame/part.js';
-import { isSecond } from '../health/monitor.js';
+import { isSecond, speak } from '../health/monitor.js';
 import type { HealthState } from '../health/state.js';
 import type { Input, Ms } from '../input.js';
 import type { Alarm, Decision, MembershipStatus } from '../status.js';
@@ -25,6 +25,7 @@ import type { HeardBeat, World } from '../world.js';
 import { account, report, reportMoments } from './account.js';
 import { answer, hearAppend, hearPiece, heldPackages, isHeld, repeatsAt } from './answer.js';
 import { arbiterAnswered, arbiterMoments, consultArbiter, startArbiter } from './arbiter.js';
+import { putForward } from './commit.js';
 import { coordinate, coordinatorMoments, hearAnswer } from './coordinator.js';
 import { BLANK, type Document, type Version } from './document.js';
 import { persisted, restore, retry } from './durable.js';
@@ -35,9 +36,10 @@ import { agentExited, awaitsJudgement, fence, fencingMoments, open, vouch } from
 import { fitnessMoments } from './fitness.js';
 import { forceDocument, forceRefusal, formed, formIfAll, spread } from './formation.js';
 import { mayHaveStarted, mayPrepare } from './handover.js';
-import { hearGrant, leaseEndOf, servable, useGrants } from './lease.js';
+import { hearGrant, isKnownCommitted, leaseEndOf, servable, useGrants } from './lease.js';
 import { becomeFollower, majorityLeaseEnd, putOff } from './post.js';
 import { changeableDocument, freeAt, isFree, proposeChange, type DocumentChange } from './proposal.js';
+import { mayGetTime, takeTime } from './restart.js';
 import { reachOfSide } from './service.js';
 import { aloneAt, goSolo } from './solo.js';
 import { flush } from './speech.js';
@@ -45,8 +47,10 @@ import { drop, FAR, NEVER, packageNames, soonest, type MembershipState, type Con
 import { arePeersKnown, hearWords, refreshPeers, speakWords } from './words.js';
 
 export type { MembershipState } from './state.js';
-export { isIndispensable } from './account.js';
-export { fenceAwaited, mayBeShared, olderNodes, view } from './node-view.js';
+export { hasQuorum, isIndispensable } from './account.js';
+export { grantedOverMs } from './cluster-file.js';
+export { followFile } from './next-file.js';
+export { fenceAwaited, mayBeShared, olderNodes, peerFacts, view } from './node-view.js';
 export type { NodeView } from './node-view.js';
 export type { DocumentChange } from './proposal.js';
 export { reasonsOf } from './reasons.js';
@@ -146,6 +150,12 @@ export function take(
     case 'agents-described':
       state.fencing.traits = input.agents;
       break;
+    case 'file-taken':
+      break;
+    case 'stop-asked':
+      if (input.asksForTime && askForTime(context, health)) break;
+      if (!hasLetGo) return false;
+      break;
     case 'stalled':
       awake(context, input.forMs);
       break;
@@ -172,6 +182,17 @@ function begin(context: Context, input: Extract<Input, { kind: 'started' }>): vo
   putOff(context);
   if (typeof quorum === 'object') state.patientUntil = now - input.hostUpMs + quorum.startWaitMs;
   restore(context, input);
+}
+
+/** U1: the daemon is about to restart. False: it can get no time for that. */
+function askForTime(context: Context, health: HealthState): boolean {
+  const { world, state, now, out } = context;
+  if (state.leaving || state.restart || leaseEndOf(context) === null || !mayGetTime(world, state)) return false;
+  state.restart = { until: null };
+  speakWords(context, health);
+  if (state.post.role !== 'coordinator' && state.coordinator !== null)
+    speak(world, health, now, state.coordinator, [], out);
+  return true;
 }
 
 /** Silence during the own stall is evidence against nobody; the own lease and ages run on. */
@@ -231,22 +252,25 @@ function awaitsPeers(context: Moment, health: HealthState): boolean {
 
 /** Does what the state calls for. */
 function settle(context: Context, health: HealthState, input: Input): void {
-  const { state, now } = context;
+  const { world, state, now } = context;
   retry(context);
   useGrants(context);
   if (state.arbiter !== null) state.arbiter.reach = reachOfSide(context, health);
   // Peers' silence is judged only after all that had come was heard.
   const judges = input.kind === 'woke';
-  if (isSecond(health) && state.post.role !== 'follower') becomeFollower(context);
-  if (state.kind === 'solo') goSolo(context, health, judges);
+  const standsAside = isSecond(health) || world.file.leftWith !== undefined;
+  if (standsAside && state.post.role !== 'follower') becomeFollower(context);
+  if (state.kind === 'solo') goSolo(context, health, judges && !standsAside);
   else {
     formIfAll(context);
     spread(context);
     tally(context);
-    if (judges) standIfDue(context, isSecond(health));
+    if (judges) standIfDue(context, standsAside);
     tally(context);
   }
   if (state.post.role === 'coordinator') coordinate(context, state.post);
+  if (state.restart && leaseEndOf(context) !== null)
+    takeTime(context, isKnownCommitted(context, state.record.document!));
   fence(context, judges);
   consultArbiter(context);
   answer(context);
@@ -386,6 +410,29 @@ export function propose(
   // This stage has had its turn in this step; the proposal goes out with the next.
   if (version !== null) state.dueAt = now;
   return version;
+}
+
+/** The next document, whole: for the cluster file, which the change stage steers. Only where `changeable` has one. */
+export function proposeDocument(
+  world: World,
+  state: MembershipState,
+  now: Ms,
+  next: Document,
+  cause: Cause,
+  out: Action[],
+): void {
+  if (state.post.role !== 'coordinator') return;
+  putForward({ world, state, now, out }, state.post, next, cause);
+  state.dueAt = now;
+}
+
+/** That node has just taken this node's cluster file, and has dropped what was sent to it before: a coordinator sends that again. */
+export function sendAgain(state: MembershipState, now: Ms, node: string): void {
+  const { post } = state;
+  if (post.role !== 'coordinator') return;
+  delete post.pieced[node];
+  post.roundWanted = true;
+  state.dueAt = now;
 }
 
 /** This node wants to stop: says so with every beat until the end. */

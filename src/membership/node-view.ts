@@ -4,7 +4,7 @@ import { WELL } from '../frame/ailments.js';
 import type { StandingJob } from '../frame/standing.js';
 import type { HealthState } from '../health/state.js';
 import type { Ms } from '../input.js';
-import type { PeerHealth } from '../status.js';
+import type { PeerHealth, PeerStatus } from '../status.js';
 import type { World } from '../world.js';
 import { awaitedText, exclusivePackages, vouchText } from './exclusive.js';
 import { isFenced, mayGrant, waitsForFence } from './fence.js';
@@ -21,6 +21,8 @@ export interface NodeView {
   incarnation: string;
   /** It says that it is about to stop: it wants to be rid of its packages. */
   leaving: boolean;
+  /** Its daemon restarts on purpose, and what it serves stays there meanwhile (U2). */
+  isRestarting?: true;
   /** A fence agent is at work on it, or was just now: it gets no lease (C4). */
   isBeingShut: boolean;
   /** Its disk takes documents, as far as it says. */
@@ -36,11 +38,12 @@ export interface NodeView {
 }
 
 export function view(world: World, state: MembershipState, _health: HealthState, now: Ms, node: string): NodeView {
+  const restart = state.record.document?.restarts?.[node] !== undefined && { isRestarting: true as const };
   if (node === world.self.name) {
     const { incarnation, jobs } = world;
     const { cannotStore, losesLease } = ailmentsOf(world, state);
     const own = { stores: !cannotStore, keepsLease: !losesLease, answers: true, hasStored: true };
-    return { health: 'alive', incarnation, leaving: state.leaving, isBeingShut: false, ...own, jobs };
+    return { health: 'alive', incarnation, leaving: state.leaving, isBeingShut: false, ...own, ...restart, jobs };
   }
   const { health, standing, ailments, incarnation } = state.peers[node] ?? {
     health: 'unheard',
@@ -59,7 +62,28 @@ export function view(world: World, state: MembershipState, _health: HealthState,
     post.role === 'coordinator'
       ? { answers: now < silentAt(world, state, post, node), hasStored: hasCommitted(post, node) }
       : { answers: true, hasStored: true };
-  return { health: isOff ? 'lost' : health, incarnation, leaving, isBeingShut, ...said, ...known, jobs };
+  return {
+    health: isOff ? 'lost' : health,
+    incarnation,
+    leaving,
+    isBeingShut,
+    ...said,
+    ...known,
+    ...(!isOff && restart),
+    jobs,
+  };
+}
+
+/** What `status` says of another node beside its health. */
+export function peerFacts(
+  { peers, record }: MembershipState,
+  node: string,
+): Pick<PeerStatus, 'version' | 'isRestarting'> {
+  const peer = peers[node];
+  return {
+    ...(peer?.standing && { version: peer.abilities.version }),
+    ...(record.document?.restarts?.[node] !== undefined && { isRestarting: true }),
+  };
 }
 
 /** The nodes that were heard with a version of baton that knows neither locks nor maintenance. */

@@ -12,6 +12,7 @@ import { isFenced, waitsForFence, withMarks } from './fence.js';
 import { giveUp, mayHaveStarted, takenBack } from './handover.js';
 import { mayOutlastLease } from './maintenance.js';
 import { withReasons } from './reasons.js';
+import { restartOverAt } from './restart.js';
 import {
   drop,
   FAR,
@@ -115,11 +116,12 @@ function isOver({ world, state, now }: Moment, post: Coordinatorship, node: stri
 export function silentAt(world: World, state: MembershipState, post: Coordinatorship, node: string): Ms {
   const { nodeTimeoutMs, heartbeatMs } = world.cluster.timing;
   const { health, aliveAt } = state.peers[node] ?? { health: 'unheard', aliveAt: NEVER };
-  if (health === 'left') return post.since;
+  const restartedAt = restartOverAt(state, post, node);
+  if (health === 'left') return Math.max(post.since, restartedAt);
   const status = post.answered[node];
   // What it said before it was away is no measure of how soon it answers now.
   const since = Math.max(status?.at ?? post.since, health === 'alive' ? aliveAt : NEVER);
-  return since + (status !== undefined || health === 'alive' ? nodeTimeoutMs : heartbeatMs / 2);
+  return Math.max(restartedAt, since + (status !== undefined || health === 'alive' ? nodeTimeoutMs : heartbeatMs / 2));
 }
 
 /** The next moment at which C6b may free a package by time alone. */

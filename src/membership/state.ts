@@ -10,6 +10,7 @@ import type { Facts } from '../equality.js';
 import type { Reach } from '../health/reach.js';
 import { computedOnce } from '../computed-once.js';
 import type { Ms } from '../input.js';
+import type { Revision } from '../revision.js';
 import type { Alarm, Decision, PeerHealth } from '../status.js';
 import type { World } from '../world.js';
 import type { ArbiterMemory } from './arbiter-memory.js';
@@ -279,6 +280,10 @@ export interface MembershipState {
   arbiter: ArbiterState | null;
   fencing: Fencing;
   leaving: boolean;
+  /** This daemon is about to restart. `until`: its gate may stay open so long (U1); null: it waits to be given that time. */
+  restart?: { until: Ms | null };
+  /** A committed revision of the cluster file that this node cannot get. */
+  forgone?: Revision;
   /** What the standing words were made of that were last given. */
   words: Facts;
   /** As the journal last said. */

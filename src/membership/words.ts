@@ -1,5 +1,5 @@
 /** What this node says with every beat, and what it keeps of what others say. */
-import { ABILITIES, abilitiesIn, NO_ABILITIES } from '../frame/abilities.js';
+import { decodeAbilities, encodeAbilities, NO_ABILITIES } from '../frame/abilities.js';
 import { ailmentsIn, encodeAilments, WELL } from '../frame/ailments.js';
 import { decodeStanding, encodeStanding, type Standing } from '../frame/standing.js';
 import { PART } from '../frame/part.js';
@@ -24,8 +24,9 @@ export function speakWords(context: Moment, health: HealthState): void {
   const { storageId, term } = state.durable;
   const role = mayLead(context) ? state.post.role : 'follower';
   const version = versionOf(state.durable);
-  const { cannotStore, losesLease, outlastsLease = false } = ailments;
+  const { cannotStore, losesLease, outlastsLease = false, asksForTime = false } = ailments;
   const facts: Facts = [storageId, term, role, version, state.leaving, cannotStore, losesLease, outlastsLease];
+  if (asksForTime) facts.push('restart');
   for (const name in world.jobs) {
     const { state: as, epoch, held, isBusy = false, isUnclean = false, failure = null } = world.jobs[name]!;
     facts.push(name, as, epoch, held, isBusy, isUnclean, failure);
@@ -33,7 +34,11 @@ export function speakWords(context: Moment, health: HealthState): void {
   if (isSame(facts, state.words)) return;
   state.words = facts;
   const standing: Standing = { storageId, term, role, version, leaving: state.leaving, jobs: world.jobs };
-  setWords(health, [encodeStanding(standing, packageNames(world)), ABILITIES, ...encodeAilments(ailments)]);
+  setWords(health, [
+    encodeStanding(standing, packageNames(world)),
+    encodeAbilities(world.version),
+    ...encodeAilments(ailments),
+  ]);
 }
 
 export function unheard(): MembershipState['peers'][string] {
@@ -80,7 +85,8 @@ export function hearWords({ world, state }: Moment, beat: HeardBeat): void {
   const ailments = ailmentsIn(beat.parts);
   if (part !== undefined || ailments !== WELL) peer.ailments = ailments;
   if (part === undefined) return;
-  peer.abilities = abilitiesIn(beat.parts);
+  const abilities = beat.parts.find(({ kind }) => kind === PART.abilities);
+  peer.abilities = abilities === undefined ? NO_ABILITIES : decodeAbilities(abilities);
   const standing = standingIn(part, packageNames(world));
   if (standing === null) drop(state, 'standing-malformed');
   else peer.standing = standing;

@@ -9,7 +9,7 @@ import type { Ms } from '../input.js';
 import * as membership from '../membership/member.js';
 import type { OperatorAnswer, ClusterRequest, OperatorRequest } from '../request.js';
 import { withSteps } from './dry-run.js';
-import { openTask, taskKey, taskMs, tellOutcome } from './task.js';
+import { openTask, taskKey, taskMs, tellOutcome, unknownName } from './task.js';
 import type { Asked, Context as Context } from './state.js';
 
 const askedMs = (context: Context, asked: Asked): Ms => taskMs(context, asked) + 1000;
@@ -28,6 +28,9 @@ export function clusterRequestOf(request: OperatorRequest): ClusterRequest | nul
     case 'poll-now':
     case 'package-clear':
     case 'agent-report':
+    case 'file-plan':
+    case 'file-apply':
+    case 'file-keep':
       return null;
     default:
       return request;
@@ -87,20 +90,13 @@ function placesOf({ membership: met }: Context, request: ClusterRequest): Record
 
 /** What is wrong with it whoever is coordinator; null: nothing. */
 function refusal({ world, state, membership: met }: Context, request: ClusterRequest): string | null {
-  const packages = world.cluster.packages.map(({ name }) => name);
-  const nodes = world.cluster.nodes.map(({ name }) => name);
-  if (packages.length === 0) return 'the cluster file has no packages, so there is nothing to steer';
+  if (world.cluster.packages.length === 0) return 'the cluster file has no packages, so there is nothing to steer';
   if (state.asked.length >= ASKED_MAX) return 'too many requests wait for an answer; try again in a moment';
   const older = /lock$|keep$/.test(request.ask) ? membership.olderNodes(world, met) : [];
   if (older.length > 0) return `${older.join(', ')} has a version of baton that does not obey that; upgrade it first`;
   if (request.ask === 'cluster-keep' && (world.cluster.fence !== 'gate' || world.cluster.quorum === 'none'))
     return '--keep-packages needs fence: gate, and a quorum';
-  const unknown = (what: string, name: string | undefined, names: string[]): string | null =>
-    name === undefined || names.includes(name) ? null : `there is no ${what} ${name}; there is ${names.join(', ')}`;
-  const name = 'package' in request ? request.package : undefined;
-  const node = 'node' in request ? request.node : undefined;
-  const to = 'to' in request ? request.to : undefined;
-  return unknown('package', name, packages) ?? unknown('node', node, nodes) ?? unknown('node', to, nodes);
+  return unknownName(world.cluster, request);
 }
 
 /** Requests of other nodes, and answers to this one's. */
@@ -137,14 +133,8 @@ function takeErrand(context: Context, node: string, incarnation: string, bytes: 
   const key = taskKey(node, incarnation, errand.id);
   const known = state.tasks[key];
   if (known !== undefined) return tellOutcome(context, key, known);
-  const names = world.cluster.nodes.map(({ name }) => name);
   const { request } = errand;
-  const packages = world.cluster.packages.map(({ name }) => name);
-  const isKnown =
-    (!('package' in request) || packages.includes(request.package)) &&
-    (!('node' in request) || names.includes(request.node)) &&
-    (!('to' in request) || request.to === undefined || names.includes(request.to));
-  if (!isKnown) return drop(context, 'errand-unknown-name');
+  if (unknownName(world.cluster, request) !== null) return drop(context, 'errand-unknown-name');
   if (!openTask(context, key, { node, request, at: errand.at })) drop(context, 'errand-too-many');
 }
 

@@ -75,6 +75,7 @@ export function hindrance(
   if (orders.removedNodes.includes(node)) return `${node} is removed`;
   if (orders.haltedNodes.includes(node)) return `${node} is halted`;
   const unable = inability(picture, node);
+  if (unable !== null && there.health === 'left' && there.isRestarting) return `${node} restarts`;
   if (unable !== null) return unable;
   if (there.health !== 'alive') return `${node} is ${there.health}`;
   const barrier = lockText(orders, `node ${node}`) ?? storageHindrance(picture, candidate, node);

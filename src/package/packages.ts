@@ -8,6 +8,7 @@
  *                                        └▶ report (status, alarms)
  */
 import type { Action } from '../action.js';
+import { keepOnly } from '../gone.js';
 import type { HealthState } from '../health/state.js';
 import { FAR, NEVER } from '../health/state.js';
 import { tellsOfNics, type Input, type Ms } from '../input.js';
@@ -57,6 +58,21 @@ export function start(_world: World, now: Ms): PackagesState {
     rest: null,
     dueAt: FAR,
   };
+}
+
+/** `world` has another cluster file. Requests that are under way were judged by the one before, and are judged anew. */
+export function followFile(world: World, state: PackagesState): void {
+  const packages = world.cluster.packages.map(({ name }) => name);
+  const nodes = world.cluster.nodes.map(({ name }) => name);
+  const ofEquipment = state.equipment?.of ?? {};
+  for (const byPackage of [state.wishes, state.moves, state.seen, ofEquipment])
+    keepOnly<unknown>(byPackage, (name) => packages.includes(name));
+  keepOnly(state.wishes, (_, node) => nodes.includes(node));
+  keepOnly(state.failed, (key) => packages.includes(key.split('@')[0]!) && nodes.includes(key.split('@')[1]!));
+  keepOnly(state.tasks, (_, { answer }) => answer !== null);
+  if (state.leaving) state.leaving.packages = state.leaving.packages.filter((name) => packages.includes(name));
+  state.rest = null;
+  state.lookedAt = NEVER;
 }
 
 /** `looked`: did the membership look at that input? */

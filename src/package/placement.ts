@@ -182,6 +182,7 @@ function judgePlaced(one: Case, node: string): Verdict {
   if (orders.removedNodes.includes(node)) return leave(one, node, 'node-removed', [`${node} is removed`]);
   if (orders.haltedNodes.includes(node)) return leave(one, node, 'node-halted', [`${node} is halted`]);
   if (!allowed.includes(node)) return leave(one, node, 'follows', [`${candidate.dependsOn.join(', ')} runs elsewhere`]);
+  if (holder.isRestarting && placements[name]!.state === 'run') return { ...stay, why: [`${node} restarts`] };
   if (holder.leaving) return leave(one, node, 'node-leaving', [`${node} is about to stop`]);
   if (holder.health === 'left') return leave(one, node, 'node-left', [`${node} has left`]);
   if (holder.health === 'lost') return leave(one, node, 'node-lost', [`${node} is lost`]);

@@ -1,4 +1,5 @@
 /** Operators' requests at the coordinator: begun with a change of the document, answered when they are done. */
+import type { Cluster } from '../config/cluster.js';
 import { PART } from '../frame/part.js';
 import { encodeOutcome } from '../frame/errand.js';
 import { journal } from '../journal.js';
@@ -27,6 +28,20 @@ export function taskMs({ world }: Context, { request }: Pick<Task, 'request'>): 
   const { packages } = world.cluster;
   const named = 'package' in request ? packages.find(({ name }) => name === request.package) : undefined;
   return (named ? groupOf(packages, named) : packages).reduce((sum, one) => sum + programsMs(one), 9000);
+}
+
+/** In words; null: the cluster file has all that the request names. */
+export function unknownName({ packages, nodes }: Cluster, request: Task['request']): string | null {
+  const unknown = (what: string, name: string | undefined, known: readonly { name: string }[]): string | null => {
+    const names = known.map((one) => one.name);
+    return name === undefined || names.includes(name)
+      ? null
+      : `there is no ${what} ${name}; there is ${names.join(', ')}`;
+  };
+  const name = 'package' in request ? request.package : undefined;
+  const node = 'node' in request ? request.node : undefined;
+  const to = 'to' in request ? request.to : undefined;
+  return unknown('package', name, packages) ?? unknown('node', node, nodes) ?? unknown('node', to, nodes);
 }
 
 export function taskKey(node: string, incarnation: string, id: number): string {
@@ -70,7 +85,9 @@ export function planTasks(context: Context, picture: Picture): Beginning {
   for (const task of Object.values(context.state.tasks)) {
     if (task.answer !== null || task.begun) continue;
     const document = { ...picture.document, orders: beginning.orders };
-    const planned = planOf({ ...picture, document }, task);
+    // The cluster file may have changed since it was asked.
+    const refused = unknownName(context.world.cluster, task.request);
+    const planned = refused === null ? planOf({ ...picture, document }, task) : { refused };
     if ('refused' in planned) finish(context, task, { ok: false, text: planned.refused });
     else if ('done' in planned) finish(context, task, { ok: true, text: planned.done });
     else if (task.request.dryRun === true) {

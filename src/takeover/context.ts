@@ -17,6 +17,8 @@ export interface Mandate {
   document: Document | null;
   /** Rule K2: what is here stays without a lease, and `leaseEnd` is far away. */
   isKept?: boolean;
+  /** Rule U1: this daemon asks for time to restart; until when it was given, null: not yet. Absent: it does not ask. */
+  restart?: { until: Ms | null } | undefined;
   /** After `stop-asked`: nobody will take anything from here any more. */
   mayGo: boolean;
 }

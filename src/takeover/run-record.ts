@@ -7,14 +7,13 @@ import type { RunRecord } from '../action.js';
 import type { Context } from './context.js';
 import type { FloatingRecord, RunNet, RunSwitch } from './earlier-run.js';
 import { floatingAddresses } from './floating-address.js';
-import { booked } from './ledger.js';
+import { booked, type Ledger } from './ledger.js';
 import { homesOf } from './own-nets.js';
 import { placesOf } from './places.js';
 
 /** The record as of now. What changes under way will add is in its ledger already, what they will take out still is. */
 export function runRecord({ world, state, now }: Context): RunRecord {
   const nets: Record<string, RunNet> = {};
-  let ledger = state.ledger;
   for (const each of Object.values(state.nets)) {
     const { net, active, portfolio, change, manual, macs, residents, refusedRoutes } = each;
     const unfinished = each.unfinished ?? (each.linkLost === null ? null : active);
@@ -26,7 +25,6 @@ export function runRecord({ world, state, now }: Context): RunRecord {
       ...(Object.keys(macs).length > 0 && { macs: { ...macs } }),
       ...(refusedRoutes.length > 0 && { refusedRoutes }),
     };
-    if (change) ledger = booked(ledger, change.steps.filter(adds), homesOf(world.self));
   }
   const locks: RunSwitch['locks'] = {};
   for (const [nic, { owner, reason, until }] of Object.entries(state.locks)) {
@@ -37,11 +35,22 @@ export function runRecord({ world, state, now }: Context): RunRecord {
     ...{ version: 1, cluster: world.cluster.name, node: world.self.name, nets, locks },
     ...(floating.addresses.length > 0 && { floating }),
   };
-  return { switch: record, ledger };
+  return { switch: record, ledger: ledgerWithChanges(world, state) };
+}
+
+export function ledgerWithChanges(
+  { self }: Pick<Context['world'], 'self'>,
+  { ledger, nets }: Context['state'],
+): Ledger {
+  const steps = Object.values(nets).flatMap(({ change }) => change?.steps.filter(adds) ?? []);
+  return steps.length === 0 ? ledger : booked(ledger, steps, homesOf(self));
 }
 
 /** With what a former file left, until that is gone. */
-function floatingRecord({ cluster, self }: Context['world'], former: FloatingRecord): FloatingRecord {
+export function floatingRecord(
+  { cluster, self }: Pick<Context['world'], 'cluster' | 'self'>,
+  former: FloatingRecord,
+): FloatingRecord {
   const mine = floatingAddresses(cluster).map(({ prefix }) => `${prefix.address}/${prefix.prefixLength}`);
   const places = mine.length === 0 ? [] : placesOf({ cluster, self });
   if (former.places.length === 0) return { places: [...places], addresses: mine };

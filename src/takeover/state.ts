@@ -27,6 +27,10 @@ export interface TakeoverState {
   former: FloatingRecord;
   /** All NICs of the cluster file were looked at once. */
   ready: boolean;
+  /** Until the first look under a file that was taken live: the nets that are new in it. Absent: the daemon began with its file. */
+  newNets?: string[];
+  /** The daemon restarts then, if it is not given time before (rule U1). */
+  restartBy?: Ms;
   /** NIC → when it was last looked at. */
   seenAt: Record<string, Ms>;
   nets: Record<string, NetState>;

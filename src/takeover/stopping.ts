@@ -34,6 +34,25 @@ const LAST_WORDS: Ms = 250;
 export function askStop(context: Context, how: 'stop' | 'restart'): void {
   const { state, now } = context;
   if (state.stopping) return;
+  if (how === 'restart' && context.mandate.restart !== undefined) {
+    state.restartBy ??= now + context.world.cluster.timing.nodeTimeoutMs;
+    return;
+  }
+  beginStop(context, how);
+}
+
+/** U1: the daemon goes when its gate has the time that it was given, or when it has waited long enough for that. */
+function restartIfDue(context: Context): void {
+  const { state, now, mandate } = context;
+  const { known, pending } = state.floating.gate;
+  const until = mandate.restart?.until ?? null;
+  const isWritten = until !== null && pending.length === 0 && known !== null && (known.leaseEnd ?? until) >= until;
+  if (isWritten || now >= state.restartBy!) beginStop(context, 'restart');
+}
+
+function beginStop(context: Context, how: 'stop' | 'restart'): void {
+  const { state, now } = context;
+  delete state.restartBy;
   state.stopping = { since: now, phase: 'leaving', asked: [], exitAt: now };
   journal(context, { event: 'node-stopping', cause: how });
   if (how === 'restart' || context.mandate.isKept) leave(context, state.stopping, 0);
@@ -49,6 +68,7 @@ export function beginSurrender({ world, state, now, mandate }: Context): void {
 /** One look at how far the stop is. */
 export function goOn(context: Context): void {
   const { state, now } = context;
+  if (state.restartBy !== undefined) restartIfDue(context);
   const { stopping } = state;
   if (stopping === null || stopping.phase === 'done') return;
   if (now - stopping.since >= stopLatestMs(context.world.cluster)) return leave(context, stopping, 1);

@@ -20,6 +20,7 @@ import { startState, type TakeoverState } from './state.js';
 import { isQuiet } from './switch/net-switch.js';
 import { nextTurnAt, takeTurn } from './turn.js';
 
+export { followFile, isClearOfFormerFile } from './next-file.js';
 export { status } from './status.js';
 export type { TakeoverState } from './state.js';
 
@@ -102,7 +103,8 @@ function noteLeaseEnd({ floating }: TakeoverState, { leaseEnd }: Mandate): void 
 
 /** Nothing is due, and every net is as at its last look. */
 function hasNothingDue(world: World, state: TakeoverState, now: Ms, health: HealthState): boolean {
-  if (!state.ready || state.stopping !== null || now >= deadline(world, state)) return false;
+  if (!state.ready || state.stopping !== null || state.restartBy !== undefined || now >= deadline(world, state))
+    return false;
   for (const own of world.self.nets) {
     const net = state.nets[own.net];
     if (net && !isQuiet(now, own, net, verdict(health, net.active))) return false;
@@ -129,6 +131,7 @@ class PresentMandate implements Mandate {
   readonly document: Mandate['document'];
   readonly mayGo: boolean;
   readonly isKept: boolean;
+  readonly restart: Mandate['restart'];
   readonly #reckon: () => Mandate['may'];
   #may: Mandate['may'] | null = null;
 
@@ -137,6 +140,7 @@ class PresentMandate implements Mandate {
     this.leaseEnd = this.isKept ? keptUntil(now) : member.leaseEnd(world, membership, now);
     this.document = member.document(membership);
     this.mayGo = mayGo;
+    this.restart = membership.restart;
     this.#reckon = () => (this.isKept ? keptHere(world, membership) : member.mayServe(world, membership, now));
   }
 

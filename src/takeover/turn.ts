@@ -26,7 +26,8 @@ import { clearMacvlans, macvlanChanged } from './mac/macvlan.js';
 import { rightPlaceOf } from './mac/right-place.js';
 import { absorbMacTests } from './mac/mac-test.js';
 import { netsOfNic, nicsOf } from './own-nets.js';
-import { answered } from './pending-changes.js';
+import { answered, isAwaited } from './pending-changes.js';
+import { placesOf } from './places.js';
 import { absorbPrograms } from './program/told.js';
 import { persist } from './run-record.js';
 import { settingsSet, setUp } from './setting-up.js';
@@ -68,12 +69,15 @@ export function takeTurn(context: Context, input: Input): void {
 export function nextTurnAt(world: World, state: TakeoverState): Ms {
   if (state.stopping?.phase === 'done') return Infinity;
   if (state.stalledAt !== null) return state.stalledAt;
+  const stopAt = Math.min(stopDeadline(world, state.stopping), state.restartBy ?? Infinity);
+  // Nets and floating addresses wait for the first look.
+  if (!state.ready) return Math.min(stopAt, announceDeadline(world, state.announcer));
   let unlockAt = Infinity;
   for (const nic in state.locks) unlockAt = Math.min(unlockAt, state.locks[nic]!.until ?? Infinity);
   return Math.min(
     state.lookAt ?? Infinity,
     unlockAt,
-    stopDeadline(world, state.stopping),
+    stopAt,
     announceDeadline(world, state.announcer),
     floatingDeadline(world, state.floating),
   );
@@ -138,6 +142,8 @@ function absorb(context: Context, input: Input): void {
     case 'watchdog-changed':
     case 'equipment-seen':
     case 'keys-read':
+    case 'file-read':
+    case 'file-taken':
     case 'serial-changed':
     case 'serial-received':
     case 'woke':
@@ -191,19 +197,29 @@ function observe(context: Context, { nics, missing }: Input & { kind: 'host-obse
     markNewCards(context, nics);
     setUp(context, nics);
   } else if (nicNames(world.self).every((nic) => nic in state.seenAt)) {
-    state.ready = true;
-    for (const own of world.self.nets) {
-      const net = state.nets[own.net];
-      if (net) adopt(context, own, net);
-    }
-    adoptFloating(context);
-    clearUnnamedNics(context);
-    clearMacvlans(context);
-    learnMacs(context);
-    setUp(context, Object.values(world.host));
-    clearFormerFile(context);
-    persist(context);
+    // What the file before has ordered must be seen, or an address that is still on its way would stay.
+    if (isAwaited(state, () => true)) return;
+    lookFirst(context);
   }
+}
+
+/** The first look at all NICs under this cluster file: what an earlier run or file has left is taken over, or removed. */
+function lookFirst(context: Context): void {
+  const { world, state } = context;
+  const { newNets } = state;
+  state.ready = true;
+  delete state.newNets;
+  for (const own of world.self.nets) {
+    const net = state.nets[own.net];
+    if (net && (newNets?.includes(own.net) ?? true)) adopt(context, own, net);
+  }
+  if (newNets === undefined) adoptFloating(context);
+  clearUnnamedNics(context);
+  clearMacvlans(context);
+  learnMacs(context);
+  setUp(context, Object.values(world.host));
+  clearFormerFile(context);
+  persist(context);
 }
 
 /** A new card under the name of an active NIC has nothing of its portfolio, which nobody took off on purpose. */
@@ -227,6 +243,8 @@ function changed(context: Context, input: Input & { kind: 'host-changed' }): voi
   const { id, failed, undone } = input;
   const asker = answered(state, id);
   if (asker === undefined) return drop(state, 'host-changed-unknown');
+  // The NICs of this change may have left the cluster file, and then no look follows by itself.
+  if (state.newNets !== undefined) context.out.push({ kind: 'observe', nics: [...placesOf(world)] });
   const failure = failed ? `${failed.code} ${failed.text}`.trim() : null;
   switch (asker.for) {
     case 'net':

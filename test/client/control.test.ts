@@ -25,6 +25,7 @@ describe('control socket', () => {
   const handler: ControlHandler = {
     status: async () => status,
     clusterFile: () => ({ path: '/etc/baton/cluster.yaml', text: 'cluster: shop\n' }),
+    file: async (pass, { does }) => ({ ok: true, text: `${does} with ${pass}` }),
     ask: async (request) => {
       asked.push(request);
       if (request.ask === 'poll-now') throw new Error('no such net');

@@ -16,6 +16,7 @@ import { describe as describeVerdict } from '../../src/health/verdict.js';
 import type { Input, NicObservation } from '../../src/input.js';
 import type { JournalEntry } from '../../src/status.js';
 import type { Fault } from './faults.js';
+import { FIRST_FILE } from '../../src/revision.js';
 import type { World } from '../../src/world.js';
 
 export const TRANSIT_MS = 0.2;
@@ -108,6 +109,9 @@ export class Host {
       moving: {},
       cipher: noCipher,
       heard: [],
+      mail: [],
+      file: FIRST_FILE,
+      version: '0.2.0',
       jobs: {},
     };
     this.state = health.start(this.world, fabric.now);

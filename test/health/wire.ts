@@ -7,6 +7,7 @@ import * as health from '../../src/health/monitor.js';
 import type { Input, NicObservation } from '../../src/input.js';
 import type { JournalEntry } from '../../src/status.js';
 import type { Cipher } from '../../src/frame/seal.js';
+import { FIRST_FILE } from '../../src/revision.js';
 import type { HeardBeat, World } from '../../src/world.js';
 import { BARE, BARE_NET } from '../bare-cluster.js';
 import { cipherWith } from '../../drivers/cipher.js';
@@ -98,6 +99,9 @@ export class Peer {
       host: this.host,
       moving: {},
       heard: [],
+      mail: [],
+      file: FIRST_FILE,
+      version: '0.2.0',
       jobs: {},
     };
     this.state = health.start(this.world, wire.now);

@@ -1,7 +1,7 @@
 /** C7: a move of addresses that is prepared. Web is served by beta and goes to gamma, or to the coordinator alpha itself. */
 import { describe, expect, test, vi } from 'vitest';
 import type { Cluster } from '../../src/config/cluster.js';
-import { ABILITIES } from '../../src/frame/abilities.js';
+import { encodeAbilities } from '../../src/frame/abilities.js';
 import type { Part } from '../../src/frame/part.js';
 import { encodeStanding, type Standing } from '../../src/frame/standing.js';
 import type { Placement, Version } from '../../src/membership/document.js';
@@ -140,10 +140,10 @@ describe('a move is prepared', () => {
 
   test('only where every node that is heard knows how', () => {
     const stand = coordinator();
-    speak(stand, 'beta', [ABILITIES]);
+    speak(stand, 'beta', [encodeAbilities('0.2.0')]);
     speak(stand, 'gamma', []);
     expect(mayPrepare(stand)).toBe(false);
-    speak(stand, 'gamma', [ABILITIES]);
+    speak(stand, 'gamma', [encodeAbilities('0.2.0')]);
     expect(mayPrepare(stand)).toBe(true);
   });
 
@@ -152,7 +152,7 @@ describe('a move is prepared', () => {
     ['an address with a MAC', withMac],
   ])('not with %s, for the gate alone does not keep it from being in two places', (_, change) => {
     const stand = Stand.coordinator({ change });
-    for (const node of ['beta', 'gamma']) speak(stand, node, [ABILITIES]);
+    for (const node of ['beta', 'gamma']) speak(stand, node, [encodeAbilities('0.2.0')]);
     expect(mayPrepare(stand)).toBe(false);
   });
 });

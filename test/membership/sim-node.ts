@@ -9,6 +9,7 @@ import * as member from '../../src/membership/member.js';
 import { compareVersions, type Version } from '../../src/membership/document.js';
 import type { DurableRecord } from '../../src/membership/state.js';
 import { draw } from '../../src/random.js';
+import { FIRST_FILE } from '../../src/revision.js';
 import type { HeardBeat, Job, World } from '../../src/world.js';
 import type { Part } from '../../src/frame/part.js';
 import type { Arena } from './world.js';
@@ -111,6 +112,9 @@ export class SimNode {
       host: {},
       moving: {},
       heard: [],
+      mail: [],
+      file: FIRST_FILE,
+      version: '0.2.0',
       jobs: {},
     };
     this.health = {

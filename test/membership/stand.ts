@@ -10,6 +10,7 @@ import type { Document, Version, Voter } from '../../src/membership/document.js'
 import * as member from '../../src/membership/member.js';
 import type { DurableRecord } from '../../src/membership/state.js';
 import type { JournalEntry } from '../../src/status.js';
+import { FIRST_FILE } from '../../src/revision.js';
 import type { Job, World } from '../../src/world.js';
 import type { FakeHealth } from './fake-health.js';
 import { clusterOf, type Mode } from './world.js';
@@ -96,6 +97,9 @@ export class Stand {
       host: {},
       moving: {},
       heard: [],
+      mail: [],
+      file: FIRST_FILE,
+      version: '0.2.0',
       jobs: {},
     };
     for (const each of packages) this.job(each, false);

@@ -1,4 +1,5 @@
 /** All planted bugs. */
+import { CHANGE } from './change.js';
 import { HEALTH } from './health.js';
 import { LEASE } from './lease.js';
 import { MEMBERSHIP } from './membership.js';
@@ -16,4 +17,5 @@ export const MUTANTS: readonly Mutant[] = [
   ...TAKEOVER,
   ...PROGRAMS,
   ...STORAGE,
+  ...CHANGE,
 ];

@@ -50,8 +50,8 @@ export const LEASE: readonly Mutant[] = [
     edits: [
       {
         file: 'src/membership/lease.ts',
-        find: '  return state.lease.end > now ? state.lease.end : null;',
-        replace: '  return state.lease.end > 0 ? Math.max(state.lease.end, now + 500) : null;',
+        find: '  return end > now ? end : null;',
+        replace: '  return end > 0 ? Math.max(end, now + 500) : null;',
       },
     ],
     caughtBy: ['S1', 'S2', 'S9', 'S11'],

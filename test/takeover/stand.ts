@@ -10,6 +10,7 @@ import type { HealthReason, JournalEntry, NicHealth } from '../../src/status.js'
 import type { OperatorAnswer, OperatorRequest } from '../../src/request.js';
 import { startState, type TakeoverState } from '../../src/takeover/state.js';
 import { nextTurnAt, takeTurn } from '../../src/takeover/turn.js';
+import { FIRST_FILE } from '../../src/revision.js';
 import type { World } from '../../src/world.js';
 import { KernelError, ModelKernel } from './model-kernel.js';
 
@@ -77,6 +78,9 @@ export function worldOf(file: Cluster): World {
     moving: {},
     cipher: noCipher,
     heard: [],
+    mail: [],
+    file: FIRST_FILE,
+    version: '0.2.0',
     jobs: {},
   };
 }
@@ -295,6 +299,9 @@ export class Stand {
       case 'feed-watchdog':
       case 'disarm-watchdog':
       case 'run-check':
+      case 'read-file':
+      case 'take-file':
+      case 'note-file':
       case 'end-agent':
       case 'write-gate':
         return;

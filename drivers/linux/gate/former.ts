@@ -6,7 +6,7 @@
  * It works in the engine's thread. That may be held up by the kernel, but at a start only, and only where there are tables.
  */
 import type { GateOutcome } from '../../../src/input.js';
-import type { GateAction, GatePort, GateInput } from '../gate-port.js';
+import type { GateAction, GatePort, GateInput, MindFile } from '../gate-port.js';
 import { BatchSession, encodeBatch } from '../netlink/batch.js';
 import { decodeTable, deleteTable, dumpOf, NETLINK_NETFILTER, NFT_MSG_GETTABLE } from '../netlink/nftables.js';
 import { Session } from '../netlink/session.js';
@@ -17,7 +17,9 @@ export class FormerGate implements GatePort {
   #hear: (input: GateInput) => void = () => undefined;
   #note: (text: string) => void = () => undefined;
 
-  post({ id }: GateAction): void {
+  post(action: GateAction | MindFile): void {
+    if (action.kind === 'mind-file') return;
+    const { id } = action;
     const begin = monotonicMs();
     const outcome = removed();
     // The engine has no gate of which it could tell that.

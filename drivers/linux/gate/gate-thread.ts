@@ -7,7 +7,7 @@
  */
 import { parentPort, receiveMessageOnPort, workerData } from 'node:worker_threads';
 import type { Ms } from '../../../src/input.js';
-import type { FromGate, GateAction, GateData, ToGate } from '../gate-port.js';
+import type { FromGate, GateAction, GateData, MindFile, ToGate } from '../gate-port.js';
 import { setThreadName } from '../socket.js';
 import { monotonicMs } from '../wake.js';
 import type { Order } from '../../gate-write.js';
@@ -63,6 +63,7 @@ export class GateThread {
     this.#drain();
     for (let next = this.#queue.shift(); next !== undefined; next = this.#queue.shift()) {
       if (next.kind === 'settle') this.#post({ kind: 'settled', id: next.id });
+      else if (next.kind === 'mind-file') this.#mind(next);
       else this.#write(this.#newestFrom(next));
     }
   }
@@ -75,6 +76,15 @@ export class GateThread {
     } catch (error) {
       this.#complain(`the gate takes no addresses of a real server: ${textOf(error)}`);
       this.#serving = setTimeout(() => this.serveFor(addresses), RETRY_MAX_MS);
+    }
+  }
+
+  /** Where the kernel refuses, the tables are made anew with these lists, closed: no address is left without a gate. */
+  #mind(file: MindFile): void {
+    try {
+      this.#keeper.mind(file);
+    } catch (error) {
+      this.#putBack(`the gate takes no lists of the new cluster file: ${textOf(error)}`);
     }
   }
 

@@ -41,7 +41,7 @@ export interface GatekeeperOptions {
 }
 
 export class Gatekeeper {
-  readonly #file: FileLists;
+  #file: FileLists;
   /**
    * With what a former cluster file had besides. That may still be on the NICs when this process starts, so it stays shut until
    * the first write: before that it is taken off (rule N7).
@@ -50,7 +50,7 @@ export class Gatekeeper {
   readonly #batches = new BatchSession();
   readonly #session = new Session(undefined, NETLINK_NETFILTER);
   readonly #renewal: Renewal;
-  readonly #renewLateMaxMs: Ms;
+  #renewLateMaxMs: Ms;
   readonly #now: () => Ms;
   readonly #between: NonNullable<GatekeeperOptions['between']>;
   #offerOwner: boolean;
@@ -102,6 +102,18 @@ export class Gatekeeper {
     this.#stands = true;
     this.#held = textOf([]);
     return { is: old.length === 0 ? 'made' : 'replaced' };
+  }
+
+  /** Another cluster file: its lists are added now, and the others forgotten with the next write. Throws NetlinkError. */
+  mind({ addresses, nics, renewLateMaxMs }: GateData): void {
+    const before = this.#lists;
+    const both = (list: keyof FileLists): string[] => [...new Set([...before[list], ...this.#file[list]])];
+    this.#file = { floating: [...new Set(addresses)], nic: [...new Set(nics)] };
+    this.#lists = { floating: both('floating'), nic: both('nic') };
+    this.#renewLateMaxMs = renewLateMaxMs;
+    const grown = FILE_LISTS.filter((list) => this.#lists[list].length > before[list].length);
+    if (this.#stands && grown.length > 0)
+      this.#commit(grown.flatMap((list) => addTo(list, this.#lists[list].slice(before[list].length))));
   }
 
   /** Goes once through the encoding of a takeover, and sends nothing. */

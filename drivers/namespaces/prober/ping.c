@@ -119,6 +119,9 @@ static int *socket_of(int family) {
         setsockopt(socket6, IPPROTO_ICMPV6, ICMP6_FILTER, &only, sizeof only);
         watch(socket6, &watch6, EPOLLIN);
     }
+    /* Probes of an address that nobody has wait for its MAC, and would leave no room for those of the others. */
+    int room = 64 << 20;
+    (void)!setsockopt(*fd, SOL_SOCKET, SO_SNDBUFFORCE, &room, sizeof room);
     return fd;
 }
 

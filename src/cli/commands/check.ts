@@ -4,7 +4,7 @@ import { showProblem } from '../../config/problem.js';
 import { openSecrets } from '../../daemon/secrets.js';
 import { checkCluster } from '../cluster-check.js';
 import { BatonCommand, EXIT } from '../command.js';
-import type { HostChecked } from '../host-check.js';
+import { findingsIn, type HostChecked } from '../../daemon/host-checked.js';
 import { setupText } from '../output/fence-text.js';
 import { paintFor } from '../output/paint.js';
 import { plural } from '../output/words.js';
@@ -65,7 +65,8 @@ export default class Check extends BatonCommand {
       fencing: { findings: [], setups: [], traits: [] },
     };
     // Loaded when it is asked for: half of the time that a short file takes.
-    if (flags.host) Object.assign(result, await (await import('../host-check.js')).checkHost(cluster, flags.node));
+    if (flags.host)
+      Object.assign(result, await (await import('../../daemon/host-check.js')).checkHost(cluster, flags.node));
     if (flags.cluster) {
       const { status } = await this.withDaemon(flags['run-dir'], (control) => control.status());
       result.programs.push(...checkCluster(status));
@@ -74,19 +75,7 @@ export default class Check extends BatonCommand {
     const idle = told.filter(({ hasNoEffect }) => hasNoEffect);
     for (const it of told) if (!it.hasNoEffect) this.log(`${paint.warn('warning')} ${it.text}`);
     for (const { text } of idle) this.logToStderr(`baton: ${text}`);
-    const { arbiter, disks, line, group, privileges, port, host, networkFiles, macs, names, fencing } = result;
-    const ofDaemon = [...line, ...group, ...privileges, ...port];
-    const findings = [
-      ...arbiter,
-      ...disks,
-      ...ofDaemon,
-      ...host,
-      ...networkFiles,
-      ...macs,
-      ...names,
-      ...result.programs,
-      ...fencing.findings,
-    ];
+    const findings = findingsIn(result);
     for (const { severity, text, fix } of findings) {
       if (severity === 'warning') this.log(`${paint.warn('warning')} ${text}; ${fix}`);
       else this.logToStderr(`baton: ${text}; ${fix}`);

@@ -50,7 +50,7 @@ export default class Join extends DraftingCommand {
     const done = this.deliver(draft, path);
     if (isNew)
       this.log(
-        `wrote it on ${host}, too; other nodes fetch it by the same command, and a batond that runs needs a restart`,
+        `wrote it on ${host}, too; other nodes fetch it by the same command, or by "baton apply" there if batond runs`,
       );
     this.log(
       isNew && cluster.packages.length === 0

@@ -1,7 +1,8 @@
 /** The stable document of `baton status --json`. Fields may be added, never renamed or removed. */
-import type { DaemonStatus, Lateness } from '../../client/document.js';
+import type { DaemonStatus, DiskFile, Lateness } from '../../client/document.js';
 import { rotationOf, type Rotation } from './keys-text.js';
 import type {
+  FileStatus,
   KeysStatus,
   LockStatus,
   MembershipStatus,
@@ -29,6 +30,10 @@ export interface StatusDocument {
   /** Of packages and nodes. Absent: none. */
   locks?: (Omit<LockStatus, 'until'> & { until: string | null })[];
   maintenance?: true;
+  /** Absent: no cluster file was ever applied. */
+  file?: Omit<FileStatus, 'backAt'> & { backAt?: string };
+  /** Absent: the file on this node's disk is the one in force. */
+  diskFile?: DiskFile;
   daemon: { version: string; pid: number; uptimeMs: number; shadow: boolean; inputs: number };
   nets: { name: string; polling: 'light' | 'full'; carrier: string | null; switching: boolean; switches: number }[];
   dropped: Record<string, number>;
@@ -48,6 +53,9 @@ export type MembershipDocument = Omit<
 
 export interface NodeDocument {
   name: string;
+  /** Of baton; absent: it has not said. */
+  version?: string;
+  isRestarting?: true;
   state: 'alive' | 'suspect' | 'lost' | 'left' | 'halted';
   role: 'idle' | 'primary' | 'takeover' | 'dual';
   /** When its state last changed; null for the node that answers. */
@@ -135,6 +143,8 @@ export function statusDocument(daemon: DaemonStatus, wallMs: number): StatusDocu
       locks: status.locks.map((it) => ({ ...it, until: it.until === undefined ? null : moment(it.until) })),
     }),
     ...(status.maintenance && { maintenance: true }),
+    ...(status.file && { file: fileDocument(status.file, moment) }),
+    ...(daemon.diskFile && { diskFile: daemon.diskFile }),
     daemon: {
       version: daemon.version,
       pid: daemon.pid,
@@ -153,6 +163,13 @@ export function statusDocument(daemon: DaemonStatus, wallMs: number): StatusDocu
     keys: { rotation: rotationOf(status.keys), ...status.keys },
     membership: membershipDocument(status.membership),
   };
+}
+
+function fileDocument(
+  { backAt, ...file }: FileStatus,
+  moment: (at: number) => string,
+): NonNullable<StatusDocument['file']> {
+  return { ...file, ...(backAt !== undefined && { backAt: moment(backAt) }) };
 }
 
 function leaseLeftMs({ membership }: NodeStatus): number | null {
@@ -186,7 +203,12 @@ function nodeDocuments(daemon: DaemonStatus, wallMs: number): NodeDocument[] {
     const peer = status.peers.find((one) => one.node === name);
     const nics = isSelf ? nicDocuments(daemon, wallMs) : [];
     const since = peer === undefined ? null : moment(peer.since);
-    return { name, state, role: status.roles[name] ?? 'idle', since, nics, paths: isSelf ? status.paths : [] };
+    const version = isSelf ? daemon.version : peer?.version;
+    const told = {
+      ...(version !== undefined && { version }),
+      ...(peer?.isRestarting && { isRestarting: true as const }),
+    };
+    return { name, state, role: status.roles[name] ?? 'idle', since, ...told, nics, paths: isSelf ? status.paths : [] };
   });
 }
 

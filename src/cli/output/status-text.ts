@@ -3,6 +3,7 @@ import type { DaemonStatus } from '../../client/document.js';
 import type { NicHealth, NicStatus } from '../../status.js';
 import type { Paint } from './paint.js';
 import { clusterText } from './cluster-text.js';
+import { fileText } from './file-text.js';
 import { keysText } from './keys-text.js';
 import { strangers } from './strangers.js';
 import { table, widthOf } from './table.js';
@@ -116,6 +117,7 @@ export function statusText(daemon: DaemonStatus, paint: Paint, width = Infinity)
     paint.dim(
       `batond ${daemon.version}, up ${span(daemon.uptimeMs)}; woke late by ${lateness.p99Ms.toFixed(1)} ms (p99), ${lateness.maxMs.toFixed(1)} ms (max)`,
     ),
+    ...fileText(daemon, paint),
   ];
   if (status.alarms.length > 0) {
     lines.push('', paint.bad(plural(status.alarms.length, 'ALARM', 'ALARMS')));

@@ -4,6 +4,7 @@
  */
 import { Random } from '../../../drivers/simulator/random.js';
 import { BLINDNESS } from './aim/blindness.js';
+import { CHANGES } from './aim/changes.js';
 import { CUT_OFF } from './aim/cut-off.js';
 import type { Aim, Aimed } from './aim/ground.js';
 import { HOUSEWORK } from './aim/housework.js';
@@ -23,6 +24,7 @@ export const AIMS: Readonly<Record<string, Aim>> = {
   ...SERVICES,
   ...PROGRAMS,
   ...STORAGE,
+  ...CHANGES,
 };
 
 const SHARE = 0.2;

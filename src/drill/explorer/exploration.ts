@@ -10,7 +10,7 @@ import { SimulatorLab } from '../../../drivers/simulator/lab.js';
 import { Random } from '../../../drivers/simulator/random.js';
 import type { Ms } from '../../input.js';
 import type { Violation } from '../report.js';
-import { withLaterFile } from '../floating.js';
+import { namedFile, withLaterFile } from '../floating.js';
 import { unsettled } from '../invariant/convergence.js';
 import { SimulatedScene } from '../invariant/scene.js';
 import { parseFault, type Scenario } from '../scenario.js';
@@ -166,8 +166,12 @@ class Exploration {
       }
       if (VOUCHED_AT_MS.includes(at - from))
         await this.#striker.vouchByHand(this.#drawn.nodes.filter((name) => !core.includes(name)));
-      const inForce = this.#hasNewFile ? withLaterFile(this.#scenario) : this.#scenario;
-      const wrong = await unsettled(this.#lab, inForce, core);
+      const inForce = this.#inForce();
+      const wrong = await unsettled(
+        this.#lab,
+        inForce,
+        core.filter((name) => name in inForce.topology.nodes),
+      );
       peaceSince = wrong.length > 0 ? null : (peaceSince ?? at);
       if (peaceSince !== null && at - peaceSince >= PEACE_FOR_MS && (last.length === 0 || this.#schedule.endsAtPeace))
         break;
@@ -204,6 +208,16 @@ class Exploration {
       ...this.#newFiles(from, core),
     ];
     return blows.sort((a, b) => a.at - b.at);
+  }
+
+  /** The scenario with the cluster file that runs by now, and its nodes. Every file that is drawn has the first node. */
+  #inForce(): Scenario {
+    const scenario = this.#scenario;
+    if (!this.#lab.appliesFiles) return this.#hasNewFile ? withLaterFile(scenario) : scenario;
+    const name = this.#lab.appliedAt(this.#drawn.nodes[0]!);
+    const cluster = name === null ? scenario.cluster : namedFile(scenario, name);
+    const nodes = Object.entries(scenario.topology.nodes).filter(([node]) => node in (cluster['nodes'] as object));
+    return { ...scenario, cluster, topology: { ...scenario.topology, nodes: Object.fromEntries(nodes) } };
   }
 
   get #hasNewFile(): boolean {

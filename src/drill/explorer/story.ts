@@ -48,6 +48,7 @@ export function writeScenario({
   topology,
   cluster,
   later,
+  files,
   before,
   steps,
   until,
@@ -64,6 +65,7 @@ export function writeScenario({
     }),
     cluster,
     ...(Object.keys(later).length > 0 && { later }),
+    ...(Object.keys(files).length > 0 && { files }),
     ...(before.length > 0 && { before }),
     steps: steps.map(({ at, fault, heal, ask, expect }) => ({
       at: ms(at),

@@ -115,5 +115,5 @@ export function inLab({ cluster, wiring }: Situation, targets: Record<string, st
 /** How long the world goes on to be at odds by the fault itself. */
 export function lastsMs(fault: Fault): Ms {
   if (fault.fault === 'flap') return fault.times * (fault.downMs + fault.upMs);
-  return fault.fault === 'freeze-for' ? fault.forMs : 0;
+  return fault.fault === 'freeze-for' || fault.fault === 'slow-restart' ? fault.forMs : 0;
 }

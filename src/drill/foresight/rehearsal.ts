@@ -68,6 +68,7 @@ export function scenarioOf(
       cluster,
       differs: {},
       later: {},
+      files: {},
       before: [],
       steps: steps.filter(
         ({ fault }, i) => !isInForce(fault, [...before, ...steps.slice(0, i).map((one) => one.fault)]),
@@ -81,6 +82,7 @@ export function scenarioOf(
 /** Over by themselves: they may fall again. */
 const MOMENTARY: readonly Fault['fault'][] = [
   'restart',
+  'slow-restart',
   'start',
   'flap',
   'freeze-for',

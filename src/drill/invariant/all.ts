@@ -26,6 +26,7 @@ import { SignOfLife } from './sign-of-life.js';
 import { StationaryStays } from './stationary-stays.js';
 import { StrangerAnswered } from './stranger-answered.js';
 import { SwitchInTime } from './switch-in-time.js';
+import { Unbroken } from './unbroken.js';
 
 export interface Choice {
   /** S10, where nothing worse than bad weather happens; whoever knows that arms it. */
@@ -65,5 +66,6 @@ function inMemory(facts: Facts, lab: SimulatorLab): Invariant[] {
     new StrangerAnswered(facts, lab),
     new Served(facts, lab),
     new RoutesAtRest(facts, lab),
+    ...(lab.appliesFiles ? [new Unbroken(facts)] : []),
   ];
 }

@@ -18,9 +18,9 @@ export class CheckedMove implements Invariant {
     this.#lab = lab;
   }
 
-  journalled({ event, from = '', to = '', cause, package: name = '' }: Told, { options }: Node): void {
+  journalled({ event, from = '', to = '', cause, package: name = '' }: Told, { cluster }: Node): void {
     if (event !== 'placed' || cause !== 'check-failed' || from === to) return;
-    const { packages, timing } = options.cluster;
+    const { packages, timing } = cluster;
     const checks = packages.find((one) => one.name === name)?.checks ?? [];
     const knownMs = Math.max(0, ...checks.map(risesMs)) + 2 * timing.nodeTimeoutMs;
     const left = this.#service(from, name);

@@ -38,10 +38,13 @@ export class ConfigGuard implements Invariant {
   stepped(node: string, input: Input, _actions: readonly Action[], machine: Node): void {
     switch (input.kind) {
       case 'started':
-        this.#note(node, machine.options.cluster.digest, machine.options.keys);
+        this.#note(node, machine.cluster.digest, machine.options.keys);
+        break;
+      case 'file-taken':
+        this.#note(node, machine.cluster.digest, machine.keys);
         break;
       case 'keys-read':
-        if (input.keys.length > 0) this.#note(node, machine.options.cluster.digest, input.keys);
+        if (input.keys.length > 0) this.#note(node, machine.cluster.digest, input.keys);
         break;
       case 'datagram-received':
       case 'serial-received':

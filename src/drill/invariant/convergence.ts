@@ -133,6 +133,7 @@ function disagreements(said: readonly NodeStatus[], core: readonly string[]): st
     if (new Set(said.map((status) => String(of(status)))).size > 1) wrong.push(`${what}: ${values.join(', ')}`);
   };
   differ('coordinator', (status) => status.membership?.coordinator ?? 'none');
+  differ('revision of the cluster file', (status) => status.file?.id);
   differ('document', (status) => status.membership?.version);
   for (const { node, peers } of said)
     for (const peer of peers)
@@ -144,7 +145,8 @@ function disagreements(said: readonly NodeStatus[], core: readonly string[]): st
 /** What only an operator could end. */
 function stuck(said: readonly NodeStatus[]): string[] {
   const wrong: string[] = [];
-  for (const { node, membership } of said) {
+  for (const { node, membership, file } of said) {
+    if (file && file.state !== 'settled') wrong.push(`${node}: revision ${file.number} is not settled: ${file.state}`);
     if (membership?.previousVoters !== undefined) wrong.push(`${node}: the voters are being changed`);
     // One that was removed and runs again waits for a third (V1): of two voters both would be needed.
     const isSecond = said.length === 2 && membership?.voters.length === 1;

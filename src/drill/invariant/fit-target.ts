@@ -42,8 +42,7 @@ export class FitTarget implements Invariant {
       this.#storesNothing.set(node, this.#facts.now());
   }
 
-  journalled({ event, node, net = '', from, to = '', cause, package: name = '' }: Told, { options }: Node): void {
-    const { cluster } = options;
+  journalled({ event, node, net = '', from, to = '', cause, package: name = '' }: Told, { cluster }: Node): void {
     // News of a moment come after all of it; a daemon that looks at its NICs in that moment already knows.
     if (event === 'switch-started') {
       this.changed(new Set([node]));

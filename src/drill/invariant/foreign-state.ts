@@ -37,14 +37,15 @@ class Domain {
     this.macvlans = new Set(macvlansOf(cluster, this.self).map(({ name }) => name));
     const stationary = this.self.nets.flatMap(({ addresses }) => addresses.map(({ address }) => address));
     this.floating = new Set([...floatingTexts(cluster), ...(before?.floating ?? [])]);
-    this.#left = new Set([...(before?.nics ?? []), ...(before?.macvlans ?? [])]);
+    this.#left = new Set(before === undefined ? [] : [...before.nics, ...before.macvlans, ...before.#left]);
     this.ours = new Set([...stationary, ...this.floating]);
   }
 
   /** Null: baton may do that. */
   trespass(step: Step): string | null {
     const nics = 'route' in step ? (step.route.nextHops ?? [step.route]).map(({ nic }) => nic) : [step.nic];
-    if (step.do.startsWith('delete-') && nics.every((nic) => this.#left.has(nic))) return null;
+    const isCleaning = step.do.startsWith('delete-') || (step.do === 'set-sysctl' && !this.nics.has(step.nic));
+    if (isCleaning && nics.every((nic) => this.#left.has(nic))) return null;
     if (!nics.some((nic) => this.nics.has(nic) || this.macvlans.has(nic))) return `${nics.join(' and ')} is not its`;
     const [nic] = nics as [string];
     if (this.macvlans.has(nic)) return null;
@@ -84,6 +85,8 @@ export class ForeignState implements Invariant {
   readonly #stopping = new Set<string>();
   /** Node → addresses that baton took off their primary NIC. Whoever puts them back there does not bring them home. */
   readonly #away = new Map<string, Set<string>>();
+  /** The hands may come to a step when the daemon has another cluster file. */
+  readonly #orderedUnder = new WeakMap<Step, Domain | undefined>();
   readonly #overdue: Overdue;
 
   constructor(facts: Facts) {
@@ -93,9 +96,10 @@ export class ForeignState implements Invariant {
 
   stepping(node: string, input: Input, machine: Node): void {
     if (input.kind === 'stop-asked' && input.how === 'stop') this.#stopping.add(node);
+    if (input.kind === 'file-taken') this.#domains.set(node, new Domain(input.cluster, node, this.#domains.get(node)));
     if (input.kind !== 'started') return;
     this.#stopping.delete(node);
-    const domain = new Domain(machine.options.cluster, node, this.#domains.get(node));
+    const domain = new Domain(machine.cluster, node, this.#domains.get(node));
     this.#domains.set(node, domain);
     // What an earlier run left stands in its run directory.
     if (input.run !== null && this.#found.has(node)) return;
@@ -108,7 +112,7 @@ export class ForeignState implements Invariant {
 
   made(node: string, step: Step): void {
     this.#byHands.add(node);
-    const domain = this.#domains.get(node);
+    const domain = this.#orderedUnder.get(step) ?? this.#domains.get(node);
     const why = domain?.trespass(step) ?? null;
     if (why !== null) this.#facts.violated('S6', `${node} does ${JSON.stringify(step)}: ${why}`);
     if (step.do === 'set-sysctl') this.#set.get(node)?.add(step.name);
@@ -129,6 +133,9 @@ export class ForeignState implements Invariant {
   }
 
   stepped(node: string, _input: Input, actions: readonly Action[]): void {
+    for (const action of actions)
+      if (action.kind === 'change-host')
+        for (const step of action.steps) this.#orderedUnder.set(step, this.#domains.get(node));
     if (actions.some((action) => action.kind === 'exit' && action.code === 0) && this.#stopping.has(node))
       this.#left(node);
   }

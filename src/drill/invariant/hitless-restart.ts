@@ -42,12 +42,15 @@ export class HitlessRestart implements Invariant {
 
   stepping(node: string, input: Input, machine: Node): void {
     if (input.kind === 'program-changed') this.#excuse(node, input.run);
+    // Another cluster file may take any address from it.
+    if (input.kind === 'file-taken')
+      for (const address of this.#facts.floating) this.#kept.delete(`${node} ${address}`);
     if (input.kind !== 'started') return this.#excuseHalts(node, machine);
     const host = this.#facts.host(node);
     for (const address of this.#facts.floating) {
       const key = `${node} ${address}`;
       this.#kept.delete(key);
-      const floating = floatingOf(machine.options.cluster, address);
+      const floating = floatingOf(machine.cluster, address);
       if (!floating || input.durable === null || !host.gateStands || host.leaseLeftMs <= ROUNDING_MS) continue;
       if (!this.#facts.answering(address).includes(node)) continue;
       // What somebody else put there while no daemon ran is taken off, and put anew if it belongs there.
@@ -55,7 +58,7 @@ export class HitlessRestart implements Invariant {
       // Its halt was decided before the restart, and may not have reached this node's disk.
       if (this.#placed[floating.package]?.startsWith(`${node} halt`)) continue;
       if (!areAllRunning(machine, floating.package, input.runs ?? [])) continue;
-      const { nodeTimeoutMs, marginMs } = machine.options.cluster.timing;
+      const { nodeTimeoutMs, marginMs } = machine.cluster.timing;
       const knownMs = Math.min(host.leaseLeftMs, nodeTimeoutMs - marginMs);
       const endsAt = this.#facts.now() + knownMs - ROUNDING_MS;
       this.#kept.set(key, { floating, endsAt, powerLosses: host.powerLosses, machine });
@@ -163,9 +166,9 @@ export class HitlessRestart implements Invariant {
 }
 
 /** Do the programs of that package run, with no command under way or waiting to be judged? */
-function areAllRunning({ options }: Node, name: string, runs: readonly ProgramRun[]): boolean {
+function areAllRunning({ cluster }: Node, name: string, runs: readonly ProgramRun[]): boolean {
   const own = runs.filter((run) => run.package === name);
-  const programs = programsIn(options.cluster, name);
+  const programs = programsIn(cluster, name);
   const isRunning = (run: ProgramRun): boolean =>
     run.does === 'start' &&
     run.program === programs[run.rank]?.id &&

@@ -1,7 +1,11 @@
-import type { Ms } from '../../input.js';
+import type { Action } from '../../action.js';
+import { CLOCK_ERROR } from '../../frame/clock.js';
+import type { Input, Ms } from '../../input.js';
 import * as document from '../../membership/document.js';
 import { isQuorum } from '../../membership/quorum.js';
 import type { SimulatorLab } from '../../../drivers/simulator/lab.js';
+import { RESTART_MS } from '../../membership/restart.js';
+import type { Node } from '../../node.js';
 import type { Facts, Invariant } from './invariant.js';
 
 /** Beyond nodeTimeout, which lease and margin fit into: sums of fractions do not come out even. */
@@ -22,7 +26,8 @@ interface Had {
  * quorum if within that time it was linked to one (itself perhaps) that was linked to a quorum of the voters that its disk
  * had, to each at some moment: they need not answer at once. Two are linked if within that time their wires were, and each was
  * awake, the arbiter too: what is sent to one that sleeps waits for it. Where the wires alone do not tell (loss, one
- * direction) links count as up. A node that has a later cluster file with a longer `nodeTimeout` has that long. Facts of
+ * direction) links count as up. A node that has a later cluster file with a longer `nodeTimeout` has that long, and one
+ * that was given time to restart has that besides (U1). Facts of
  * wires and disks are in the simulator only.
  */
 export class InquorateDark implements Invariant {
@@ -36,16 +41,18 @@ export class InquorateDark implements Invariant {
   /** Node → by the cluster file of its daemon, or of its last one. */
   readonly #timeoutMs = new Map<string, Ms>();
 
+  /** Node → until when it was given time to restart, and to which daemon. */
+  readonly #restarts = new Map<string, { until: Ms; machine: Node }>();
+
   constructor(facts: Facts, lab: SimulatorLab) {
     this.#facts = facts;
     this.#lab = lab;
   }
 
   changed(): void {
-    const { cluster } = this.#facts;
     const lab = this.#lab;
     const arbiter = lab.network.arbiter ?? lab.network.sharedDisk;
-    const names = cluster.nodes.map(({ name }) => name);
+    const names = this.#facts.nodes;
     for (const name of names) this.#read(name);
     // Over a whole serial line all are linked, whatever their nets are like.
     const isLined = lab.network.serial?.isWhole === true;
@@ -63,7 +70,12 @@ export class InquorateDark implements Invariant {
   }
 
   /** A process that goes on for a moment only, between two stops, was awake all the same. */
-  stepped(node: string): void {
+  stepped(node: string, _input: Input, _actions: readonly Action[], machine: Node): void {
+    if (machine.state.membership.restart?.until != null && this.#restarts.get(node)?.machine !== machine) {
+      const forMs = RESTART_MS * (1 + CLOCK_ERROR) + machine.cluster.timing.nodeTimeoutMs;
+      this.#restarts.set(node, { until: this.#facts.now() + forMs, machine });
+      this.#facts.after(forMs + 1, () => this.changed());
+    }
     if (this.#linkedAt.get(node) !== Infinity) this.#ends(node);
   }
 
@@ -74,8 +86,8 @@ export class InquorateDark implements Invariant {
 
   #read(name: string): void {
     const { nodeTimeoutMs } = this.#facts.cluster.timing;
-    const running = this.#lab.network.daemons.get(name)!.node?.options.cluster.timing.nodeTimeoutMs;
-    this.#timeoutMs.set(name, Math.max(nodeTimeoutMs, running ?? this.#timeoutMs.get(name) ?? 0));
+    const running = this.#lab.network.daemons.get(name)!.node?.cluster.timing.nodeTimeoutMs;
+    this.#timeoutMs.set(name, Math.max(nodeTimeoutMs, running ?? 0, this.#timeoutMs.get(name) ?? 0));
   }
 
   #note(link: string, isUp: boolean): void {
@@ -99,11 +111,11 @@ export class InquorateDark implements Invariant {
   #wasQuorate(name: string, since: Ms): boolean {
     const was = (what: string): boolean => (this.#linkedAt.get(what) ?? -Infinity) >= since;
     const met = (one: string, other: string): boolean => was(`${one} ${other}`) && was(one) && was(other);
-    return this.#facts.cluster.nodes.some((node) => {
-      if (!met(name, node.name)) return false;
+    return this.#facts.nodes.some((node) => {
+      if (!met(name, node)) return false;
       const hasMet = (voter: string): boolean =>
-        met(node.name, voter.startsWith(document.ARBITER) ? ARBITER : voter.split('/')[0]!);
-      return (this.#had.get(node.name) ?? []).some(
+        met(node, voter.startsWith(document.ARBITER) ? ARBITER : voter.split('/')[0]!);
+      return (this.#had.get(node) ?? []).some(
         ({ voters, until }) => until >= since && voters !== null && isQuorum(voters, hasMet),
       );
     });
@@ -111,7 +123,7 @@ export class InquorateDark implements Invariant {
 
   #judge(name: string, since: Ms): void {
     const { network, watcher } = this.#lab;
-    if (!network.hosts.get(name)!.gate.stands) return;
+    if (!network.hosts.get(name)!.gate.stands || this.#facts.now() < (this.#restarts.get(name)?.until ?? 0)) return;
     const spoken = watcher.addresses.filter((address) => watcher.answering(address).includes(name));
     if (spoken.length === 0 || this.#had.get(name)!.at(-1)!.isKept || this.#wasQuorate(name, since)) return;
     for (const address of spoken)
@@ -144,8 +156,9 @@ export class InquorateDark implements Invariant {
   /** Nets of heartbeats on which it has a carrier: with whoever else has one there it is wired. */
   #litNets(node: string): string[] {
     const { nics } = this.#lab.network.hosts.get(node)!;
-    const own = this.#facts.cluster.nodes.find(({ name }) => name === node)?.nets ?? [];
-    const beating = this.#facts.cluster.nets.filter(({ heartbeat }) => heartbeat);
+    const { cluster } = this.#lab.network.daemons.get(node)!;
+    const own = cluster.nodes.find(({ name }) => name === node)?.nets ?? [];
+    const beating = cluster.nets.filter(({ heartbeat }) => heartbeat);
     return beating.flatMap(({ name }) => {
       const has = own.find(({ net }) => net === name);
       return has && [has.primary, ...has.standby].some((nic) => nics.get(nic)?.carrier) ? name : [];

@@ -1,4 +1,5 @@
 import type { Ms } from '../../input.js';
+import type { Node } from '../../node.js';
 import { packagesWithPrograms } from '../../package/programs.js';
 import { addressesOf } from '../../takeover/floating-address.js';
 import type { Facts, Invariant, Told } from './invariant.js';
@@ -28,13 +29,15 @@ export class PlannedMove implements Invariant {
     this.#facts = facts;
   }
 
-  journalled({ event, package: name = '', from, to, cause }: Told): void {
+  journalled({ event, package: name = '', from, to, cause }: Told, { cluster }: Node): void {
+    // Another cluster file may take any address out of the package.
+    if (event === 'file') this.#moves.clear();
     if (event !== 'placed') return;
-    for (const { prefix } of addressesOf(this.#facts.cluster, name)) this.#moves.delete(prefix.address);
+    for (const { prefix } of addressesOf(cluster, name)) this.#moves.delete(prefix.address);
     if (cause !== 'operator' || to === undefined || from === to || this.#facts.calmSince() === Infinity) return;
-    if (packagesWithPrograms(this.#facts.cluster).some((one) => one.name === name)) return;
+    if (packagesWithPrograms(cluster).some((one) => one.name === name)) return;
     const since = this.#facts.now();
-    for (const { prefix } of addressesOf(this.#facts.cluster, name))
+    for (const { prefix } of addressesOf(cluster, name))
       this.#moves.set(prefix.address, { to, package: name, since, darkSince: null });
   }
 

@@ -78,7 +78,7 @@ export class ProgramsInOrder implements Invariant {
     if (run.does !== 'start') return;
     if (this.#unhalted.has(key) || living.some(({ program }) => program === run.program)) wrong('before its halt');
     if (run.kind !== 'service') this.#unhalted.add(key);
-    const { packages } = this.#lab.network.daemons.get(node)!.node!.options.cluster;
+    const { packages } = this.#lab.network.daemons.get(node)!.node!.cluster;
     const one = packages.find(({ name }) => name === run.package)!;
     const inOrder = one.resources.filter(isProgram).sort((a, b) => Number(a.deferred) - Number(b.deferred));
     if (inOrder[others.filter(({ does }) => does === 'start').length]?.id !== run.program) wrong('out of turn');

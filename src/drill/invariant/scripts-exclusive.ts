@@ -1,7 +1,9 @@
 import type { Action } from '../../action.js';
+import type { Cluster } from '../../config/cluster.js';
 import type { Input } from '../../input.js';
-import { addressesOf } from '../../takeover/floating-address.js';
+import { addressesOf, floatingOf } from '../../takeover/floating-address.js';
 import type { Job } from '../../world.js';
+import type { Node } from '../../node.js';
 import type { Facts, Invariant, Told } from './invariant.js';
 import { ShutNodes, targetOf } from './shut-nodes.js';
 
@@ -32,16 +34,31 @@ export class ScriptsExclusive implements Invariant {
   /** Node → id of a program that it runs → the node that this shuts or opens. */
   readonly #agents = new Map<string, Map<string, string>>();
   readonly #shut: ShutNodes;
+  /** Node → how often it had lost its power when its daemon started. Its jobs end with the next time. */
+  readonly #powerLosses = new Map<string, number>();
+  /** Node → the cluster file that its daemon runs, or ran last. */
+  readonly #clusters = new Map<string, Cluster>();
 
   constructor(facts: Facts) {
     this.#facts = facts;
     this.#shut = new ShutNodes(facts);
   }
 
-  stepped(node: string, input: Input, actions: readonly Action[]): void {
+  /** A package that has left the cluster file, or is new in it, has no job. */
+  stepping(node: string, input: Input, machine: Node): void {
+    if (input.kind !== 'file-taken') return;
+    for (const { name } of [...machine.cluster.packages, ...input.cluster.packages])
+      if (![machine, input].every(({ cluster }) => cluster.packages.some((one) => one.name === name)))
+        this.#jobs.set(`${node} ${name}`, 'halted');
+  }
+
+  stepped(node: string, input: Input, actions: readonly Action[], machine: Node): void {
+    if (input.kind === 'started' || input.kind === 'file-taken') this.#clusters.set(node, machine.cluster);
     if (input.kind === 'started') {
       this.#agents.set(node, new Map());
-      for (const { name } of this.#facts.cluster.packages) this.#jobs.set(`${node} ${name}`, 'halted');
+      this.#powerLosses.set(node, this.#facts.host(node).powerLosses);
+      for (const { name } of [...this.#facts.cluster.packages, ...machine.cluster.packages])
+        this.#jobs.set(`${node} ${name}`, 'halted');
     }
     if (input.kind === 'agent-exited') this.#agents.get(node)?.delete(input.id);
     for (const action of actions) if (action.kind === 'run-agent') this.#run(node, action);
@@ -58,7 +75,7 @@ export class ScriptsExclusive implements Invariant {
     running.set(action.id, target);
   }
 
-  journalled({ event, node, package: name = '', from, to, cause }: Told): void {
+  journalled({ event, node, package: name = '', from, to, cause }: Told, machine: Node): void {
     if (event !== 'package' || to === undefined) return;
     const key = `${node} ${name}`;
     const was = this.#jobs.get(key) ?? (from as JobState | undefined) ?? 'halted';
@@ -71,22 +88,31 @@ export class ScriptsExclusive implements Invariant {
     if (is !== 'starting' || was === 'starting') return;
     if (this.#shut.mayGoOn(node)) return;
     this.#shut.forget(node);
-    this.#mayStart(node, name);
+    this.#mayStart(node, name, machine);
   }
 
-  #mayStart(node: string, name: string): void {
-    const { cluster, nodes } = this.#facts;
+  #knows(node: string, address: string): boolean {
+    return floatingOf(this.#clusters.get(node) ?? this.#facts.cluster, address) !== undefined;
+  }
+
+  /** An address that the document bars waits for its former holder (F4): S1 tells if it does not. */
+  #mayStart(node: string, name: string, { cluster, state }: Node): void {
+    const { nodes } = this.#facts;
+    const barred = state.membership.record.document?.file?.barred ?? [];
     if (cluster.quorum === 'none' || cluster.fence !== 'gate') return;
-    const addresses = addressesOf(cluster, name).map(({ prefix }) => prefix.address);
+    const addresses = addressesOf(cluster, name)
+      .map(({ prefix }) => prefix.address)
+      .filter((address) => !barred.includes(address));
     for (const other of nodes) {
       const host = this.#facts.host(other);
       if (other === node || !host.gateStands) continue;
       const answered = addresses.find((address) => this.#facts.answering(address).includes(other));
       if (answered !== undefined)
         this.#facts.violated('S11', `${node} starts ${name} while ${other} answers for ${answered}`);
-      if (this.#shut.has(other)) continue;
+      if (this.#shut.has(other) || host.powerLosses > (this.#powerLosses.get(other) ?? Infinity)) continue;
       const job = this.#jobs.get(`${other} ${name}`) ?? 'halted';
-      const speaks = addresses.some((address) => host.lets(address));
+      // A gate under another cluster file lets pass what it does not know.
+      const speaks = addresses.some((address) => host.lets(address) && this.#knows(other, address));
       if (speaks && (job === 'starting' || job === 'running' || job === 'halting'))
         this.#facts.violated('S11', `${node} starts ${name}, which is ${job} on ${other} under a lease`);
     }

@@ -98,8 +98,9 @@ export class Served implements Invariant {
     return core.every((name) => {
       const node = daemons.get(name)!.node;
       const isAwake = this.#facts.host(name).awakeSince <= since && node !== null && node !== undefined;
-      if (!isAwake || node.options.cluster.digest !== this.#facts.cluster.digest) return false;
-      return node.keys.join() === keys && isUnordered(node.state.membership.record.document?.orders);
+      if (!isAwake || node.cluster.digest !== this.#facts.cluster.digest) return false;
+      const { document } = node.state.membership.record;
+      return node.keys.join() === keys && document?.restarts === undefined && isUnordered(document?.orders);
     });
   }
 

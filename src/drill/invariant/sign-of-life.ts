@@ -60,9 +60,10 @@ export class SignOfLife implements Invariant {
       }
   }
 
-  stepped(node: string, { kind }: Input, actions: readonly Action[], { options, keys }: Node): void {
+  stepped(node: string, { kind }: Input, actions: readonly Action[], { cluster, keys }: Node): void {
     for (const action of actions) if ('bytes' in action) this.#sent.set(action.bytes, node);
-    if (kind === 'started' || kind === 'keys-read') this.#speaks.set(node, `${options.cluster.digest} ${keys.join()}`);
+    if (kind === 'started' || kind === 'keys-read' || kind === 'file-taken')
+      this.#speaks.set(node, `${cluster.digest} ${keys.join()}`);
   }
 
   /** The other one, since both answer, for so long that one of them had to let go? */

@@ -2,6 +2,7 @@ import { Port } from '../../../drivers/simulator/bridge.js';
 import type { SimulatorLab } from '../../../drivers/simulator/lab.js';
 import type { Nic } from '../../../drivers/simulator/nic.js';
 import type { NodeNet } from '../../config/cluster.js';
+import { nicNames } from '../../health/place.js';
 import type { Ms } from '../../input.js';
 import { switchMs } from './bounds.js';
 import type { Facts, Invariant } from './invariant.js';
@@ -47,7 +48,8 @@ export class SwitchInTime implements Invariant {
     for (const { node, own } of this.#nets) {
       const host = this.#lab.network.hosts.get(node)!;
       const [address] = own.addresses;
-      const nics = [own.primary, ...own.standby].flatMap((nic) => host.nics.get(nic) ?? []);
+      const named = nicNames(this.#lab.network.daemons.get(node)!.cluster.nodes.find(({ name }) => name === node)!);
+      const nics = [own.primary, ...own.standby].flatMap((nic) => (named.includes(nic) && host.nics.get(nic)) || []);
       const on = nics.find((nic) => nic.has(address!.address));
       const isDead = on !== undefined && host.powered && !(on.admin && on.carrier);
       const better = isDead ? nics.filter((nic) => nic !== on && isSound(nic)) : [];

@@ -83,7 +83,10 @@ function silences({ runs, setting, endedAt }: ReplayReport): Absence[] {
 /** What changes nothing is left out. */
 function commandsOf({ asked }: ReplayReport): Act[] {
   return asked
-    .filter(({ request }) => request.ask !== 'poll-now' && request.dryRun !== true)
+    .filter(
+      ({ request }) =>
+        request.ask !== 'poll-now' && request.ask !== 'file-plan' && !('dryRun' in request && request.dryRun),
+    )
     .map(({ at, node, request }) => ({ at, kind: 'do', what: `${node}: ${requestText(request)}` }));
 }
 

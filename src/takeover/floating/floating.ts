@@ -11,6 +11,8 @@ import { type Facts, isSame } from '../../equality.js';
 import { PART } from '../../frame/part.js';
 import { decodeInquiry, decodeSighting } from '../../frame/sighting.js';
 import type { Input, Ms } from '../../input.js';
+import { barredIn } from '../../membership/cluster-file.js';
+import { RESTART_MS } from '../../membership/restart.js';
 import type { World } from '../../world.js';
 import { announce } from '../announce/announce.js';
 import { beginInquest, endInquests, inquestDeadline, noteClaim } from '../announce/inquest.js';
@@ -49,6 +51,7 @@ import {
   hasJob,
   isServed,
   isShutOut,
+  tellNewcomers,
   tellWhenUp,
 } from './job.js';
 import { noteLeased } from './leased.js';
@@ -133,6 +136,7 @@ export function floatingChanged(context: Context, { id, failed }: Input & { kind
 function tellMoved({ world, state, now }: Context, { nic, address: { local: address } }: Place): void {
   const floating = floatingOf(world.cluster, address);
   if (floating === undefined || world.jobs[floating.package]?.state !== 'running') return;
+  if (state.floating.newcomers?.includes(address)) return;
   const cause = address in state.floating.tampering ? 'removed-by-other' : 'local-switch';
   announce(state.announcer, now, { net: floating.net, nic: world.host[nic]?.below ?? nic, address, cause });
 }
@@ -166,6 +170,7 @@ export function lookAtFloating(context: Context, input: Input): void {
   floating.facts = facts;
   floating.lastMandate = lastMandateOf(context.mandate);
   tellWhenUp(context);
+  if (floating.newcomers !== undefined) tellNewcomers(context, floating.newcomers);
   takeRefresh(context);
   seekStrangers(context);
   takeVerification(context);
@@ -235,9 +240,10 @@ export function adoptFloating({ world, state, now }: Context): void {
 }
 
 /** The open gate of the run before is closed by then, and its addresses speak no more. */
-function adoptionEnd({ world, state }: Context): Ms {
+function adoptionEnd({ world, state, mandate: { document } }: Context): Ms {
   const { nodeTimeoutMs, marginMs } = world.cluster.timing;
-  return state.floating.startedAt + nodeTimeoutMs - marginMs;
+  const wasGivenTime = document?.restarts?.[world.self.name] !== undefined && document.digest === world.cluster.digest;
+  return state.floating.startedAt + nodeTimeoutMs - marginMs + (wasGivenTime ? RESTART_MS : 0);
 }
 
 function lookAtAll(context: Context): void {
@@ -283,7 +289,9 @@ function takeProgramsOn(context: Context): void {
 function addressesDue(context: Context, name: string): readonly FloatingAddress[] {
   const all = addressesOf(context.world.cluster, name);
   const withheld = new Set(withheldAddresses(context, name));
-  return withheld.size === 0 ? all : all.filter((floating) => !withheld.has(floating));
+  const barred = barredIn(context.world, context.mandate.document);
+  if (withheld.size === 0 && barred.length === 0) return all;
+  return all.filter((floating) => !withheld.has(floating) && !barred.includes(floating.prefix.address));
 }
 
 function isLeaving({ state }: Context): boolean {
@@ -337,7 +345,7 @@ export function floatingDeadline(world: World, floating: FloatingState): Ms {
 /** S9: before every single frame. */
 export function mayAnnounce(context: Context, nic: string, address: string): boolean {
   const floating = floatingOf(context.world.cluster, address);
-  if (floating === undefined) return false;
+  if (floating === undefined || barredIn(context.world, context.mandate.document).includes(address)) return false;
   const job = context.world.jobs[floating.package];
   if (job?.state !== 'running' || allowed(context, floating.package) === null) return false;
   const place = rightPlaceOf(context, floating);

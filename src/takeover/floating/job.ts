@@ -18,7 +18,7 @@ import { journal, record } from '../account.js';
 import { announce, withdraw } from '../announce/announce.js';
 import { verifyPackage } from '../announce/verification.js';
 import type { Context } from '../context.js';
-import { addressesOf, type FloatingAddress } from '../floating-address.js';
+import { addressesOf, floatingOf, type FloatingAddress } from '../floating-address.js';
 import { allowed, hasLease, isPlacedHere, isSurrendering } from '../mandate.js';
 import { nicFor } from '../net-nic.js';
 import { areProgramsUp, haltsInOrder, holdsPrograms, mayAnswer } from '../program/turns.js';
@@ -183,6 +183,27 @@ function tell(context: Context, name: string, cause: Cause): void {
     if (nic !== null) announce(state.announcer, now, { net, nic, address: prefix.address, cause });
     if (nic !== null && context.verdict(nic).health === 'down') world.jobs[name]!.isUntold = true;
   }
+}
+
+/** Announces the addresses that a new cluster file has given to running packages, each once it is there and the gate lets it speak. */
+export function tellNewcomers(context: Context, newcomers: readonly string[]): void {
+  const { world, state, now } = context;
+  const waiting = newcomers.filter((address) => {
+    const floating = floatingOf(world.cluster, address)!;
+    // A package that starts anew announces all.
+    if (world.jobs[floating.package]!.state !== 'running') return false;
+    if (!areThere(context, [floating]) || (hasGate(world.cluster) && !isOpenFor(state.floating.gate, now, [address])))
+      return true;
+    announce(state.announcer, now, {
+      net: floating.net,
+      nic: nicFor(context, floating.net)!,
+      address,
+      cause: 'new-file',
+    });
+    return false;
+  });
+  if (waiting.length > 0) state.floating.newcomers = waiting;
+  else delete state.floating.newcomers;
 }
 
 /** Announces again what nobody could hear, once its NICs are up: clients still send to the holder before. */

@@ -1,4 +1,5 @@
-/** After a maintenance: does this node fall silent again when its lease ends (rule K3)? */
+/** After a maintenance or a restart: does this node fall silent again when its lease ends (rules K3, U3)? */
+import { speaksOfLongGate } from '../../membership/maintenance.js';
 import type { Context } from '../context.js';
 import { holdsAnyExclusive } from '../program/remains.js';
 import { hasWatchdog } from '../program/watchdog.js';
@@ -6,7 +7,7 @@ import { isFarAway } from './lifetime.js';
 
 export function noteLeased(context: Context): void {
   const { world, mandate } = context;
-  const isLeased = mandate.document?.orders.kept !== undefined && !mandate.isKept && goesByLease(context);
+  const isLeased = speaksOfLongGate(mandate.document, world.self.name) && !mandate.isKept && goesByLease(context);
   for (const name in world.jobs) {
     const job = world.jobs[name]!;
     if (isLeased) job.isLeased = true;

@@ -267,7 +267,10 @@ export function watchPlaces({ state, now, out }: Context): void {
  * next one of that NIC are older. Whoever puts the address back after that is found as at any other time, and meets a gate
  * that does not know it.
  */
-export function mayBeThere({ world, state }: Context, addresses: readonly FloatingAddress[]): boolean {
+export function mayBeThere(
+  { world, state }: Pick<Context, 'world' | 'state'>,
+  addresses: readonly FloatingAddress[],
+): boolean {
   const mine = new Set(addresses.map(({ prefix }) => prefix.address));
   const { ordered } = state.floating;
   const isGone = (known: Ordered | undefined): boolean => known?.does === 'delete' && known.outcome === 'done';

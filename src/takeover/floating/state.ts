@@ -65,6 +65,8 @@ export interface FloatingState {
   ordered: Record<string, Ordered>;
   /** By place: until when the kernel keeps it, by our own doing. */
   until: Record<string, Ms>;
+  /** Addresses that a new cluster file has given to a package, until they were announced. */
+  newcomers?: string[];
   /** NICs that lost their link, until they were looked at with one. */
   unlit?: string[];
   /** By place: the kernel refused. */

@@ -19,6 +19,7 @@ import { neighbourProbe } from '../../frame/ndp.js';
 import { PART } from '../../frame/part.js';
 import { decodeMacTest, encodeMacTest, type MacTest as TestWords } from '../../frame/mac-test.js';
 import type { Input, Ms } from '../../input.js';
+import { barredIn } from '../../membership/cluster-file.js';
 import { clear, journal, raise, record } from '../account.js';
 import { claimIn } from '../claim.js';
 import type { Context } from '../context.js';
@@ -30,6 +31,7 @@ import {
   isRaisedByUs,
 } from '../floating-address.js';
 import { nicFor } from '../net-nic.js';
+import { placesOf } from '../places.js';
 import { netOf } from '../own-nets.js';
 import { drop } from '../state.js';
 import { isInUse, isSilentElsewhere } from './macvlan.js';
@@ -50,9 +52,14 @@ export function followMacTests(context: Context, served: ReadonlySet<string>): v
   if (floatingMacs(world.cluster).size === 0) return;
   const { own } = state.floating.macTests;
   const wanted = new Map<string, FloatingAddress>();
+  const barred = barredIn(world, context.mandate.document);
   for (const floating of floatingAddresses(world.cluster)) {
+    // F4: its MAC may still be in use on another node.
+    if (barred.includes(floating.prefix.address)) continue;
     const nic = served.has(floating.package) && floating.mac !== undefined ? nicFor(context, floating.net) : null;
-    if (nic !== null) wanted.set(macvlanName(nic, floating.mac ?? ''), floating);
+    const name = nic === null ? null : macvlanName(nic, floating.mac ?? '');
+    // A package runs on for a moment where a new cluster file does not want it, and has no macvlan there.
+    if (name !== null && placesOf(world).includes(name)) wanted.set(name, floating);
   }
   for (const [name, test] of Object.entries(own)) {
     if (test.of === 'follow' || wanted.has(name)) continue;

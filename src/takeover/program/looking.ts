@@ -21,8 +21,12 @@ import type { Course, Run } from './state.js';
 const LOOK_AGAIN_MS: Ms = 10_000;
 
 /** At the daemon's start. Records may be lost, and others may have mounted: what has no record is not gone for that. */
-export function beginLooking({ world, state }: Context): void {
+export function beginLooking(
+  { world, state }: Pick<Context, 'world' | 'state'>,
+  isNew: (name: string) => boolean = () => true,
+): void {
   for (const one of exclusivePackages(world.cluster).values()) {
+    if (!isNew(one.name)) continue;
     const course = state.programs[one.name]!;
     for (const { id, commands, warm } of programsOf(one)) {
       if (warm) continue;

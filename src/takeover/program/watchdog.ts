@@ -15,6 +15,8 @@ export function hasWatchdog({ cluster, self }: World): boolean {
 }
 
 export function feedWatchdog(context: Context): void {
+  // The time for a restart is the gate's alone: whoever waits for the watchdog counts from the end of the ordinary lease (X1).
+  if (context.mandate.restart?.until != null) return;
   const { world, state, now, mandate, out } = context;
   if (!hasWatchdog(world) || now < state.watchdog.feedAt) return;
   const holds = holdsAnyExclusive(state.programs);

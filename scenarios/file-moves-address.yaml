@@ -1,0 +1,65 @@
+# 10.77.0.101 belongs to nobody until alpha has said that it is gone there. 10.77.0.102 ends at once, and not with its lifetime.
+#
+#            client 10.77.0.254
+#              │
+#        ┌─────┴─────────────┐
+#        │        left       │
+#        └─┬──────┬──────┬───┘
+#        alpha  beta   gamma
+title: an address goes to a package on another node, and another one leaves the file
+topology:
+  switches: [left]
+  nodes:
+    alpha: { eth0: left }
+    beta: { eth0: left }
+    gamma: { eth0: left }
+  clients:
+    client:
+      switch: left
+      addresses: [10.77.0.254/24]
+      probes: [10.77.0.100, 10.77.0.110, 10.77.0.101]
+cluster:
+  nets:
+    public: { heartbeat: public, upDelay: 500ms }
+  nodes:
+    alpha: { public: { primary: eth0, address: 10.77.0.1/24 } }
+    beta: { public: { primary: eth0, address: 10.77.0.2/24 } }
+    gamma: { public: { primary: eth0, address: 10.77.0.3/24 } }
+  packages:
+    web:
+      {
+        nodes: [alpha, beta, gamma],
+        resources:
+          [
+            { address: 10.77.0.100, net: public },
+            { address: 10.77.0.101, net: public },
+            { address: 10.77.0.102, net: public },
+          ],
+      }
+    mail: { nodes: [beta, alpha], resources: [{ address: 10.77.0.110, net: public }] }
+files:
+  moved:
+    packages:
+      web: { nodes: [alpha, beta, gamma], resources: [{ address: 10.77.0.100, net: public }] }
+      mail:
+        {
+          nodes: [beta, alpha],
+          resources: [{ address: 10.77.0.110, net: public }, { address: 10.77.0.101, net: public }],
+        }
+steps:
+  - at: 0s
+    expect: { within: 5s, holder: { web: alpha, mail: beta } }
+  - at: 5s
+    do: 'alpha: apply moved'
+    expect: { within: 1s, carried: { 10.77.0.101: beta.eth0 }, dark: [10.77.0.102] }
+  - at: 7s
+    expect:
+      within: 5s
+      revision: { alpha: 2 settled, beta: 2 settled, gamma: 2 settled }
+      noAlarms: { alpha: [], beta: [], gamma: [] }
+until: 10s
+always:
+  outage:
+    10.77.0.100: { simulator: 0ms, kernel: 100ms }
+    10.77.0.110: { simulator: 0ms, kernel: 100ms }
+    10.77.0.101: { simulator: 50ms, kernel: 300ms }

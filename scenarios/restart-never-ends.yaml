@@ -1,0 +1,43 @@
+# Its gate closes when the 15 s are over, and the package goes to another node then, no sooner.
+#
+#            client 10.77.0.254
+#              │
+#        ┌─────┴─────────────┐
+#        │        left       │
+#        └─┬──────┬──────┬───┘
+#        alpha  beta   gamma
+title: a daemon that has announced its restart does not come back
+topology:
+  switches: [left]
+  nodes:
+    alpha: { eth0: left }
+    beta: { eth0: left }
+    gamma: { eth0: left }
+  clients:
+    client:
+      switch: left
+      addresses: [10.77.0.254/24]
+      probes: [10.77.0.100, 10.77.0.110]
+cluster:
+  nets:
+    public: { heartbeat: public, upDelay: 500ms }
+  nodes:
+    alpha: { public: { primary: eth0, address: 10.77.0.1/24 } }
+    beta: { public: { primary: eth0, address: 10.77.0.2/24 } }
+    gamma: { public: { primary: eth0, address: 10.77.0.3/24 } }
+  packages:
+    web: { nodes: [alpha, beta, gamma], resources: [{ address: 10.77.0.100, net: public }] }
+    mail: { nodes: [beta, alpha], resources: [{ address: 10.77.0.110, net: public }] }
+steps:
+  - at: 0s
+    expect: { within: 5s, holder: { web: alpha, mail: beta } }
+  - at: 4s
+    fault: slow-restart alpha 1m
+    expect: { within: 14s, throughout: true, holder: { web: alpha } }
+  - at: 19s
+    expect: { within: 3s, holder: { web: beta } }
+until: 23s
+always:
+  outage:
+    10.77.0.100: { simulator: 600ms, kernel: 1s }
+    10.77.0.110: { simulator: 0ms, kernel: 100ms }

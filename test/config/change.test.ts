@@ -1,0 +1,78 @@
+import { describe, expect, test } from 'vitest';
+import { stringify } from 'yaml';
+import { changeBetween, refusalsBetween } from '../../src/config/change.js';
+import { differences } from '../../src/config/difference.js';
+import { parseCluster } from '../../src/config/parse.js';
+
+const NAMES = ['alpha', 'beta', 'gamma'];
+const MAC = '02:00:00:00:01:11';
+const at = (last: number, more = {}) => ({ address: `10.77.0.${last}`, net: 'public', ...more });
+const on = (...resources: object[]) => ({ nodes: NAMES.slice(0, 2), resources });
+const nodes = (names = NAMES, more = {}) =>
+  Object.fromEntries(
+    names.map((name) => [
+      name,
+      { public: { primary: 'eth0', address: `10.77.0.${NAMES.indexOf(name) + 1}/24`, ...more } },
+    ]),
+  );
+const FILE = {
+  cluster: 'shop',
+  key: '/etc/baton/cluster.key',
+  nets: { public: { heartbeat: 'public' } },
+  nodes: nodes(),
+  packages: { web: on(at(100), at(101, { mac: MAC })), mail: on(at(110)) },
+};
+const fileWith = (keys: object) => parseCluster(stringify({ ...FILE, ...keys }, { aliasDuplicateObjects: false }));
+const between = (after: object, before = {}) => changeBetween(fileWith(before), fileWith(after));
+
+test.each([
+  ['a new address', { web: on(at(100), at(102)) }, []],
+  ['an address of another package', { web: on(at(110)), mail: on(at(111)) }, ['10.77.0.110']],
+  ['all addresses of a renamed package', { site: on(at(100), at(101)) }, ['10.77.0.100', '10.77.0.101']],
+  ['a new address with the MAC that another package had', { mail: on(at(112, { mac: MAC })) }, ['10.77.0.112']],
+])('F4 bars, of %s: %j', (_, packages, barred) => {
+  expect(between({ packages }).barred).toEqual(barred);
+});
+
+test.each([
+  [{ timing: 'fast', record: true, group: 'adm', log: { level: 'debug' } }, [], false],
+  [{ cluster: 'other', port: 7790, fence: 'none' }, ['cluster', 'port', 'fence'], true],
+  [{ packages: undefined }, [], true],
+  [{ packages: undefined, port: 7790 }, [], true],
+])('%j is cold for %j, and restarts: %s', (keys, cold, restarts) => {
+  expect(between(keys)).toMatchObject({ cold, restarts });
+});
+
+test('NICs are gone that leave a net which stays', () => {
+  expect(between({}, { nodes: nodes(NAMES, { standby: ['eth1'] }) }).goneNics).toEqual(
+    NAMES.map((name) => `${name}/eth1`),
+  );
+});
+
+describe('refused', () => {
+  const alone = { quorum: 'none', nodes: nodes(['alpha', 'beta']) };
+  test.each([
+    [
+      'a package gets the address of a node',
+      {},
+      { nodes: nodes(['alpha', 'beta']), quorum: 'none', packages: { web: on(at(3)) } },
+      /10.77.0.3 goes between/,
+    ],
+    ['quorum: none gets voters', alone, {}, /vouch/],
+    ['its nodes change places', alone, { ...alone, nodes: nodes(['beta', 'alpha']) }, /keep its place/],
+  ])('%s', (_, before, after, words) => {
+    expect(refusalsBetween(fileWith(before), fileWith(after))).toEqual([expect.stringMatching(words)]);
+  });
+});
+
+test('differences name the key, and of a list its members, or its order', () => {
+  const before = { key: '/a', timing: 'fast', nodes: ['a', 'b'], packages: { web: { resources: [at(100)] }, db: 1 } };
+  const after = { key: '/b', port: 1, nodes: ['b', 'a'], packages: { web: { resources: [at(100), at(101)] }, db: 2 } };
+  expect(differences(before, after)).toEqual([
+    { at: 'timing', from: 'fast' },
+    { at: 'nodes', from: ['a', 'b'], to: ['b', 'a'] },
+    { at: 'packages.web.resources', to: at(101) },
+    { at: 'packages.db', from: 1, to: 2 },
+    { at: 'port', to: 1 },
+  ]);
+});
