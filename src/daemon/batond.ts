@@ -39,6 +39,7 @@ import { preflight, type DaemonOptions, type Ready } from './preflight.js';
 import { Recorder } from './recorder.js';
 import { Runners } from './runners.js';
 import { isService, restBeforeEnd, tellService } from './service.js';
+import { forecaster } from './shadow-forecast.js';
 import { lockState } from './state-lock.js';
 import { Unready } from './unready.js';
 
@@ -137,6 +138,7 @@ class Daemon {
       if (found.keys.length > 0) this.#keys = found.keys;
       engine.send({ ask: 'keys', ...found });
     });
+    const endForecasts = shadow ? this.#forecast() : undefined;
     const onStop = (): void => void this.#stop('stop', 'exit');
     const onRestart = (): void => void this.#stop('restart', 'exit');
     process.on('SIGTERM', onStop).on('SIGINT', onStop).on('SIGHUP', onRestart);
@@ -148,6 +150,7 @@ class Daemon {
     process.off('SIGTERM', onStop).off('SIGINT', onStop).off('SIGHUP', onRestart);
     this.#log.info({ code }, 'batond ends');
     endWatch();
+    endForecasts?.();
     this.#attendants.close();
     await server.close();
     rmSync(join(runDir, SOCKET_NAME), { force: true });
@@ -174,6 +177,14 @@ class Daemon {
       if (addresses.length > 0) this.#alarms.raise('port-taken', text);
       else this.#alarms.clear('port-taken');
     };
+  }
+
+  /** Returns what ends it. */
+  #forecast(): () => void {
+    const ending = new AbortController();
+    const of = { config: this.#options.config, cluster: this.#cluster, node: this.#node };
+    this.#journal.follow(forecaster({ ...of, tell: (entry) => this.#tell(entry), signal: ending.signal }));
+    return () => ending.abort();
   }
 
   #keepFiles(ready: Ready): FileKeeper {

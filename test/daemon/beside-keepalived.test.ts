@@ -104,4 +104,11 @@ describe.skipIf(!asRoot || !existsSync(KEEPALIVED))('a shadow beside keepalived 
     expect(stateOf('alpha')).not.toMatch(/eth1 +inet/);
     expect(stateOf('beta')).toContain('10.77.0.100/24');
   });
+
+  test('the shadow where the address arrives says what baton does after either likely fault', async () => {
+    await until('both are rehearsed', () => said['beta shadow']!.includes('cut alpha.eth0'));
+    expect(said['beta shadow']).toMatch(/"power-off alpha","baton":"moves it to beta, dark for \d+ ms"/);
+    expect(said['beta shadow']).toMatch(/"cut alpha.eth0","baton":"keeps it on alpha, dark for \d+ ms"/);
+    expect(said['alpha shadow']).not.toContain('rehearsed');
+  });
 });
