@@ -7,6 +7,7 @@
 import { availableParallelism, loadavg, release } from 'node:os';
 import { refusal as refusalOfLab } from '../../drivers/namespaces/lab.js';
 import { UsageError, type Bench } from './bench.js';
+import { change } from './change.js';
 import { footprint } from './footprint.js';
 import { foresight } from './foresight-bench.js';
 import { gate } from './gate-bench.js';
@@ -22,6 +23,7 @@ import { storage } from './storage.js';
 const BENCHES: Record<string, Bench> = {
   'local-switch': localSwitch,
   takeover,
+  change,
   footprint,
   programs,
   storage,
