@@ -48,7 +48,8 @@ export class SwitchInTime implements Invariant {
     for (const { node, own } of this.#nets) {
       const host = this.#lab.network.hosts.get(node)!;
       const [address] = own.addresses;
-      const named = nicNames(this.#lab.network.daemons.get(node)!.cluster.nodes.find(({ name }) => name === node)!);
+      const { nodes } = this.#lab.network.daemons.get(node)?.cluster ?? this.#facts.cluster;
+      const named = nicNames(nodes.find(({ name }) => name === node)!);
       const nics = [own.primary, ...own.standby].flatMap((nic) => (named.includes(nic) && host.nics.get(nic)) || []);
       const on = nics.find((nic) => nic.has(address!.address));
       const isDead = on !== undefined && host.powered && !(on.admin && on.carrier);

@@ -21,7 +21,7 @@ function stand() {
   const beta = { powered: true, nics: new Map() };
   const network = {
     hosts: new Map(Object.entries({ alpha, beta })),
-    daemons: new Map([['alpha', { node, cluster: facts.cluster, now: () => facts.now() }]]),
+    daemons: new Map([['alpha', { node, now: () => facts.now() }]]),
   };
   const rule = new SwitchInTime(facts, { network } as unknown as SimulatorLab);
   const pass = (): string[] => {
@@ -76,7 +76,7 @@ it.each([
   const alpha = { powered: true, nics: new Map([nic('eth0', 300, true), nic('eth1', standby)] as never) };
   const beta = { powered: true, nics: new Map([nic('eth0', Infinity)] as never) };
   const hosts = new Map(Object.entries({ alpha, beta }));
-  const daemons = new Map([['alpha', { node, cluster: facts.cluster, now: () => facts.now() }]]);
+  const daemons = new Map([['alpha', { node, now: () => facts.now() }]]);
   new SwitchInTime(facts, { network: { hosts, daemons }, blows } as unknown as SimulatorLab).changed();
   facts.pass(LONG_MS);
   expect(facts.violations).toHaveLength(violations);
