@@ -5,6 +5,7 @@
       "sources": [
         "drivers/linux/socket.c",
         "drivers/linux/later.c",
+        "drivers/linux/spin.c",
         "drivers/linux/syscalls.c",
         "drivers/linux/disk.c",
         "drivers/linux/line.c",

@@ -282,7 +282,7 @@ function isMadeOf(stamp, digest) {
 // ── native addons ───────────────────────────────────────────────────────────────────────────────────────────────────
 
 const SOCKET = 'build/Release/socket.node';
-const SOCKET_SOURCES = ['socket.c', 'later.c', 'syscalls.c', 'disk.c', 'line.c', 'spawn.c', 'native.h']
+const SOCKET_SOURCES = ['socket.c', 'later.c', 'syscalls.c', 'disk.c', 'line.c', 'spawn.c', 'spin.c', 'native.h']
   .map((name) => `drivers/linux/${name}`)
   .concat(['keeper.c', 'run.c', 'tree.c', 'news.c', 'keeper.h'].map((name) => `drivers/keeper/${name}`))
   .concat('binding.gyp');

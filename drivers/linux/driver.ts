@@ -23,6 +23,7 @@ import type { HeartbeatAddress } from './datagrams.js';
 import type { GateAction, GatePort, GateInput } from './gate-port.js';
 import { isOverwritten, type HandsPort, type HandsInput } from './hands-port.js';
 import { askForRealTime } from './priority.js';
+import { pauseWhenSpinning } from './socket.js';
 import { SerialEnd, type SerialThreadPort, type SerialInput } from './serial-port.js';
 import { type Persisted, StateStore } from './state-store.js';
 import { monotonicMs, Wake } from './wake.js';
@@ -331,6 +332,7 @@ export class LinuxDriver implements Driver {
   #askForPriority(): void {
     try {
       askForRealTime();
+      pauseWhenSpinning();
     } catch {
       // Not allowed: it goes on as an ordinary thread, as was told before the start.
     }

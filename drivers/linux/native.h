@@ -57,6 +57,7 @@ void define_socket(napi_env env, napi_value exports);
 void define_syscalls(napi_env env, napi_value exports);
 void define_disk(napi_env env, napi_value exports);
 void define_spawn(napi_env env, napi_value exports);
+void define_spin(napi_env env, napi_value exports);
 void define_line(napi_env env, napi_value exports);
 
 /* 0, or the errno that kept it from being tried; at most 32 bytes. */

@@ -82,6 +82,7 @@ interface Addon {
   setScheduler(policy: number, priority: number): void;
   setWatchdog(fd: number, seconds: number): number;
   returnFreedMemory(): void;
+  pauseWhenSpinning(): void;
   replaceProcess(words: Uint8Array): never;
   alignedBytes(length: number, alignment: number): ArrayBuffer;
   blockDevice(fd: number, blocks: Int32Array): number;
@@ -188,6 +189,9 @@ export const replaceProcess = (words: readonly string[]): never =>
 
 /** From now on the process gives back to the kernel what it frees. Each of V8's compiling threads would keep a megabyte or two. */
 export const returnFreedMemory = (): void => addon.returnFreedMemory();
+
+/** From now on this thread's event loop sleeps for a millisecond after 64 turns in a rush. spin.c says why. */
+export const pauseWhenSpinning = (): void => addon.pauseWhenSpinning();
 
 /** Memory for direct I/O, zeroed; it begins at a multiple of `alignment`, a power of two. */
 export const alignedBytes = (length: number, alignment: number): Uint8Array =>

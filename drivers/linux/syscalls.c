@@ -140,6 +140,7 @@ NAPI_MODULE_INIT() {
   define_syscalls(env, exports);
   define_disk(env, exports);
   define_spawn(env, exports);
+  define_spin(env, exports);
   define_line(env, exports);
   return exports;
 }

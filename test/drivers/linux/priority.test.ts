@@ -12,6 +12,17 @@ const loader = fileURLToPath(new URL('typescript.js', import.meta.url));
 const WITHOUT_NICE = ['setpriv', '--bounding-set', '-sys_nice', '--inh-caps', '-sys_nice'];
 
 describe.skipIf(!asRoot)('priority (needs root)', () => {
+  test('an event loop that spins goes to sleep again and again', () => {
+    const said = inProcess(`
+      import { setImmediate } from 'node:timers/promises';
+      import { pauseWhenSpinning } from './drivers/linux/socket.js';
+      pauseWhenSpinning();
+      const before = process.resourceUsage().voluntaryContextSwitches;
+      for (let turn = 0; turn < 64 * 300; turn++) await setImmediate();
+      console.log(process.resourceUsage().voluntaryContextSwitches - before);`);
+    expect(Number(said)).toBeGreaterThan(150);
+  });
+
   test('every thread of the process gets the share, those of the pool included', () => {
     const said = inProcess(`
       import { readdirSync } from 'node:fs';
