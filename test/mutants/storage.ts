@@ -68,7 +68,7 @@ export const STORAGE: readonly Mutant[] = [
     edits: [{ file: 'src/takeover/program/looking.ts', find: 'course.unseen.push(id)', replace: 'continue' }],
     caughtBy: ['S14'],
     aim: 'storage',
-    seed: 88,
+    seed: 153,
   },
   {
     name: 'ledger-late',
