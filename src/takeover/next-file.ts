@@ -7,7 +7,7 @@ import type { Action } from '../action.js';
 import type { Cluster, NodeNet } from '../config/cluster.js';
 import { goneFrom, isAlike, keepOnly } from '../gone.js';
 import type { Ms } from '../input.js';
-import { clearAbout } from '../journal.js';
+import { clear, clearAbout } from '../journal.js';
 import { barredIn } from '../membership/cluster-file.js';
 import type { Document } from '../membership/document.js';
 import { packagesWithPrograms, programsOf } from '../package/programs.js';
@@ -16,6 +16,7 @@ import { floatingOf, floatingTexts } from './floating-address.js';
 import { hasGate, lets, mayPass } from './floating/gate-order.js';
 import { startJobs } from './floating/job.js';
 import { mayBeThere } from './floating/placing.js';
+import { alarmOf } from './mac/mac-test.js';
 import { nicsOf } from './own-nets.js';
 import { placesOf } from './places.js';
 import { beginLooking } from './program/looking.js';
@@ -99,7 +100,8 @@ function followJobs(turn: Turn, before: Cluster): void {
   beginLooking(turn, isChanged);
 }
 
-function followFloating({ world, state }: Turn, before: Cluster): void {
+function followFloating(turn: Turn, before: Cluster): void {
+  const { world, state } = turn;
   const { floating, announcer } = state;
   const places = placesOf(world);
   const isFloating = (address: string): boolean => floatingOf(world.cluster, address) !== undefined;
@@ -117,9 +119,11 @@ function followFloating({ world, state }: Turn, before: Cluster): void {
   keepOnly(floating.macvlans, (name) => places.includes(name));
   const follows = (net: string): boolean =>
     world.cluster.nets.some(({ name, mac }) => name === net && mac === 'follow');
-  keepOnly(floating.macTests.own, (name, { of, net, nic }) =>
-    of === 'follow' ? places.includes(nic) && follows(net) : places.includes(name),
-  );
+  for (const [name, test] of Object.entries(floating.macTests.own)) {
+    if (test.of === 'follow' ? places.includes(test.nic) && follows(test.net) : places.includes(name)) continue;
+    delete floating.macTests.own[name];
+    clear(turn, alarmOf(test), { evidence: { about: alarmOf(test) } });
+  }
   for (const key of ['adopting', 'shared'] as const) floating[key] = floating[key].filter((name) => name in world.jobs);
   announcer.bursts = { ...announcer.bursts };
   keepOnly(announcer.bursts, (_, { nic, net }) => places.includes(nic) && net in state.nets);

@@ -191,6 +191,7 @@ describe('nodes and voters', () => {
 
 test.each([
   [9_000_043, 'a standby that is unfit becomes the primary'],
+  [9_200_277, 'a MAC that the net has refused leaves the node with its package'],
   [9_000_123, 'a package leaves the file while its move is asked for'],
 ])('seed %i: %s', (seed) => {
   const words = ['bin/baton.js', 'scenario', 'explore', '--aim', 'apply', '--seeds', `${seed}`, '--shrink', '0'];

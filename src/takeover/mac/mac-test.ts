@@ -116,7 +116,7 @@ export function endMacTest(context: Context, key: string): void {
   delete context.state.floating.macTests.own[key];
 }
 
-function alarmOf({ of, net, mac, nic }: Pick<MacTest, 'of' | 'net' | 'mac' | 'nic'>): string {
+export function alarmOf({ of, net, mac, nic }: Pick<MacTest, 'of' | 'net' | 'mac' | 'nic'>): string {
   return of === 'follow' ? `mac ${net}` : `mac ${mac} ${nic}`;
 }
 
