@@ -13,6 +13,7 @@ export const VERSIONS = { first: '0.0.1-1', next: '0.0.2-1' };
 const debOf = (version: string): string => `/srv/shared/baton_${version}_*.deb`;
 
 const ADDRESS = '10.77.0.100';
+const ADDED = '10.77.0.101';
 /** All that batond starts is in it: a check, the process of the disk arbiter, and the keeper with a program that mounts. */
 const PACKAGES = `
 quorum: { arbiter: { disk: /srv/shared/arbiter } }
@@ -87,6 +88,21 @@ export const STEPS: Record<string, Step> = {
     const exposure = (unit: string): string =>
       alpha.run(`systemd-analyze security ${unit} | tail -1 | grep -o '[0-9.]\\{3,\\}'`);
     return `exposure of batond ${exposure('batond')}, of the gate ${exposure('baton-gate')}`;
+  },
+
+  async 'a reload applies the edited file on both, and only root may'(site) {
+    const { alpha, beta } = site;
+    const program = alpha.run('pidof sleep');
+    beta.run(`sed -i 's|^\\( *- { address: \\)${ADDRESS}\\(.*\\)|&\\n\\1${ADDED}\\2|' /etc/baton/cluster.yaml`);
+    assert.match(beta.try('runuser -u nobody -- baton apply').text, /root/);
+    const { sent, lost } = await site.pinging(ADDRESS, async () => {
+      beta.run('systemctl reload batond');
+      await until('alpha has written it', () => alpha.try(`grep -F ${ADDED} /etc/baton/cluster.yaml`).ok);
+    });
+    alpha.run(`ip -o address | grep -F ' ${ADDED}/'; systemctl reload batond`);
+    assert.equal(alpha.run('pidof sleep'), program);
+    assert(lost <= 1, `${lost} of ${sent} pings were lost`);
+    return `${lost} of ${sent} pings lost`;
   },
 
   async 'an upgrade moves nothing, and batond keeps its own files until it is restarted'(site) {
