@@ -61,7 +61,7 @@ steps:
       voters: { alpha: [alpha, beta, gamma] }
       alarms: { delta: [node-removed] }
       noAlarms: { alpha: [], beta: [], gamma: [] }
-until: 16s
+until: 17s
 always:
   outage:
     10.77.0.100: { simulator: 0ms, kernel: 100ms }

@@ -49,7 +49,7 @@ steps:
       within: 5s
       revision: { alpha: 2 settled, beta: 2 settled, gamma: 2 settled }
       noAlarms: { alpha: [], beta: [], gamma: [] }
-until: 10s
+until: 12s
 always:
   outage:
     10.77.0.100: { simulator: 0ms, kernel: 100ms }

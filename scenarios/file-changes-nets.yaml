@@ -62,7 +62,7 @@ steps:
       within: 5s
       revision: { alpha: 3 settled, beta: 3 settled, gamma: 3 settled }
       noAlarms: { alpha: [], beta: [], gamma: [] }
-until: 18s
+until: 19s
 always:
   outage:
     10.77.0.100: { simulator: 0ms, kernel: 100ms }

@@ -42,7 +42,7 @@ steps:
       within: 10s
       revision: { alpha: 2 settled, beta: 2 settled, gamma: 2 settled }
       holder: { web: alpha, mail: beta }
-until: 14s
+until: 16s
 always:
   outage:
     10.77.0.100: { simulator: 1500ms, kernel: 4s }

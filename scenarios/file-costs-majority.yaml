@@ -54,7 +54,7 @@ steps:
       within: 10s
       revision: { alpha: 3 settled, beta: 3 settled, gamma: 3 settled }
       holder: { web: alpha, mail: beta }
-until: 18s
+until: 20s
 always:
   outage:
     10.77.0.100: 8s

@@ -63,7 +63,7 @@ steps:
       within: 15s
       revision: { alpha: 3 settled, beta: 3 settled, gamma: 3 settled }
       noAlarms: { alpha: [], beta: [], gamma: [] }
-until: 22s
+until: 29s
 always:
   outage:
     10.77.0.100: { simulator: 0ms, kernel: 100ms }

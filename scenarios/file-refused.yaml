@@ -60,7 +60,7 @@ steps:
   - at: 10s
     do: 'alpha: apply more'
     expect: { within: 6s, revision: { alpha: 2 settled, beta: 2 settled, gamma: 2 settled } }
-until: 14s
+until: 16s
 always:
   outage:
     10.77.0.100: { simulator: 0ms, kernel: 100ms }

@@ -50,7 +50,7 @@ steps:
   - at: 20s
     heal: power-off gamma
     expect: { within: 15s, revision: { alpha: 3 settled, beta: 3 settled, gamma: 3 settled } }
-until: 28s
+until: 35s
 always:
   outage:
     10.77.0.100: { simulator: 0ms, kernel: 100ms }

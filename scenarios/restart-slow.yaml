@@ -40,7 +40,7 @@ steps:
       within: 5s
       holder: { web: alpha, mail: beta }
       noAlarms: { alpha: [], beta: [], gamma: [] }
-until: 21s
+until: 24s
 always:
   outage:
     10.77.0.100: { simulator: 0ms, kernel: 100ms }

@@ -1,6 +1,6 @@
 /*
- * Keeps an event loop at real-time priority from spinning. After a full garbage collection V8 has a helper thread sweep the C++ heap,
- * and asks at each turn of the loop, without a pause, whether that is done. Where the two share a processor the helper does not get
+ * Keeps an event loop at real-time priority from spinning. After a full garbage collection V8 has another thread sweep the C++ heap,
+ * and asks at each turn of the loop, without a pause, whether that is done. Where the two share a processor that one does not get
  * it for a second, nor does the gate's thread, and the lease ends. V8's flags against that cannot be set once it runs.
  */
 #include "native.h"
