@@ -1,4 +1,5 @@
 /** Blows at the programs of a drill: a node's daemon, and the arbiter. */
+import { setTimeout as sleep } from 'node:timers/promises';
 import { isDiskOnly, type ArbiterFault, type Fault } from '../../src/drill/scenario.js';
 import type { ArbiterProcess } from './arbiter.js';
 import type { DaemonProcess } from './daemon-process.js';
@@ -55,22 +56,18 @@ export async function strikeDaemon(
       await daemon.end('SIGHUP');
       await daemon.start();
       return null;
-    case 'slow-restart': {
+    case 'slow-restart':
       await daemon.end('SIGHUP');
       // A start that fails shows in what the story expects of it.
-      const timer = setTimeout(() => void daemon.start().catch(() => undefined), fault.forMs);
-      ending.addEventListener('abort', () => clearTimeout(timer));
+      later(fault.forMs, ending, () => void daemon.start().catch(() => undefined));
       return null;
-    }
     case 'freeze':
       daemon.signal('SIGSTOP');
       return () => Promise.resolve(daemon.signal('SIGCONT'));
-    case 'freeze-for': {
+    case 'freeze-for':
       daemon.signal('SIGSTOP');
-      const timer = setTimeout(() => daemon.signal('SIGCONT'), fault.forMs);
-      ending.addEventListener('abort', () => clearTimeout(timer));
+      later(fault.forMs, ending, () => daemon.signal('SIGCONT'));
       return null;
-    }
     case 'kill-at': {
       const disarm = await daemon.killAt(fault.step);
       const callOff = (): void => void disarm();
@@ -82,4 +79,9 @@ export async function strikeDaemon(
       };
     }
   }
+}
+
+/** Unless the drill ends before. */
+function later(afterMs: number, ending: AbortSignal, run: () => void): void {
+  void sleep(afterMs, undefined, { signal: ending }).then(run, () => undefined);
 }

@@ -8,6 +8,7 @@ import { choice, count, optionsIn, type Bench } from './bench.js';
 import { CHANGES, changeNetwork, fileAfter, KEPT, MOVED, THREE } from './change-network.js';
 import { raise, takeDown } from './outage.js';
 import { showSpread, table } from './table.js';
+import { storySince } from './takeover.js';
 
 const PARTS = ['apply', 'restart', 'release'] as const;
 const MOVED_BUDGET_MS = 100;
@@ -66,13 +67,7 @@ class Stand {
     const lost = this.#unanswered() - before;
     row.lost.push(wasDark || lost > KEPT.length ? Math.max(0, lost) : 0);
     row.movedMs.push(this.#longestGap(MOVED, since));
-    if (row.lost.at(-1)! > 0 && !mayLose) this.#tellStory(since);
-  }
-
-  #tellStory(since: number): void {
-    for (const { address, gaps } of this.lab.probes())
-      for (const { fromMs, toMs } of gaps) if (toMs > since) this.say(`${address} dark from ${fromMs} to ${toMs}`);
-    for (const entry of this.lab.journal()) if (entry.at > since) this.say(JSON.stringify(entry));
+    if (row.lost.at(-1)! > 0 && !mayLose) for (const line of storySince(this.lab, since)) this.say(line);
   }
 
   #unanswered(): number {
@@ -98,17 +93,21 @@ async function applyAll(stand: Stand, run: number): Promise<void> {
   }
 }
 
+/** Node by node. `program` absent: today's. `halts`: each node's packages move away first. */
+async function replaceAll(stand: Stand, halts: boolean, program?: string): Promise<void> {
+  for (const node of THREE) {
+    if (halts) await stand.operate(node, 'node', 'halt', node);
+    stand.lab.install(node, program);
+    await stand.lab.inflict({ fault: 'restart', node });
+    await stand.untilWell();
+    if (halts) await stand.operate(node, 'node', 'run', node);
+  }
+}
+
 /** `from`: the `baton` of an earlier build. */
 async function replaceFrom(stand: Stand, from: string): Promise<void> {
-  const replaceAll = async (program?: string): Promise<void> => {
-    for (const node of THREE) {
-      stand.lab.install(node, program);
-      await stand.lab.inflict({ fault: 'restart', node });
-      await stand.untilWell();
-    }
-  };
-  await replaceAll(from);
-  await stand.measure('all upgraded in service', () => replaceAll());
+  await replaceAll(stand, false, from);
+  await stand.measure('all upgraded in service', () => replaceAll(stand, false));
 }
 
 function restartAll(stand: Stand): Promise<void> {
@@ -123,17 +122,8 @@ function restartAll(stand: Stand): Promise<void> {
 
 /** As docs/upgrading.md says. Each `node halt` is a planned move, and that loses packets. */
 async function upgradeAll(stand: Stand): Promise<void> {
-  const replaceAll = async (program?: string): Promise<void> => {
-    for (const node of THREE) {
-      await stand.operate(node, 'node', 'halt', node);
-      stand.lab.install(node, program);
-      await stand.lab.inflict({ fault: 'restart', node });
-      await stand.untilWell();
-      await stand.operate(node, 'node', 'run', node);
-    }
-  };
-  await replaceAll(buildRelease());
-  await stand.measure('all upgraded from 0.1.0', () => replaceAll(), true);
+  await replaceAll(stand, true, buildRelease());
+  await stand.measure('all upgraded from 0.1.0', () => replaceAll(stand, true), true);
 }
 
 const RUNS = { apply: applyAll, restart: restartAll, release: upgradeAll };
