@@ -21,8 +21,3 @@ function namesIn({ nodes, nets, packages }: Cluster, self: string): Set<string> 
 export function keepOnly<T>(record: Record<string, T>, stays: (key: string, value: T) => boolean): void {
   for (const [key, value] of Object.entries(record)) if (!stays(key, value)) delete record[key];
 }
-
-/** Do two parts of cluster files say the same? Their keys stand in the order in which the parser writes them. */
-export function isAlike(one: unknown, other: unknown): boolean {
-  return JSON.stringify(one) === JSON.stringify(other);
-}

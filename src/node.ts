@@ -250,7 +250,8 @@ export class Node {
   }
 }
 
-function selfIn(cluster: Cluster, name: string): ClusterNode {
+/** Throws a RangeError where the file has no such node. */
+export function selfIn(cluster: Cluster, name: string): ClusterNode {
   const self = cluster.nodes.find((node) => node.name === name);
   if (!self) throw new RangeError(`node ${name} is not in the cluster file`);
   return self;

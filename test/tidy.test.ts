@@ -45,7 +45,7 @@ function importsOf(path: string): { module: string; typeOnly: boolean }[] {
   return found;
 }
 
-/** In the order data flows, which is the alphabet's. */
+/** In the order data flows. */
 const STAGES = ['frame', 'health', 'membership', 'package', 'takeover', 'change'];
 const stageOf = (path: string): number => STAGES.indexOf(/^src\/([^/]+)\//.exec(path)?.[1] ?? '');
 const pureFiles = product.filter(
@@ -308,7 +308,7 @@ describe('names and words', () => {
   test('the checkers of comments see what they must see', () => {
     const comments = commentsOf('test/tidy.test.ts').map(({ text }) => text);
     expect(comments[0]).toBe('/** The house rules that a compiler cannot hold. */');
-    expect(comments).toContain("/** In the order data flows, which is the alphabet's. */");
+    expect(comments).toContain('/** In the order data flows. */');
   });
 });
 

@@ -1,4 +1,5 @@
 /** Asks the arbiter, an etcd or shared disks, in batond's main thread. Disks may hang, so a process of their own reads them. */
+import { arbiterOf } from '../../src/config/arbiter.js';
 import type { Cluster } from '../../src/config/cluster.js';
 import type { ArbiterAnswer } from '../../src/membership/arbiter-record.js';
 import type { ArbiterAction } from './arbiter-port.js';
@@ -17,7 +18,7 @@ interface Voter {
 
 /** Null: the cluster has no arbiter. Only the kind that is used is loaded, since HTTP and TLS take memory. */
 export async function askerOf({ cluster, node, keys }: Voter): Promise<Asker | null> {
-  const arbiter = typeof cluster.quorum === 'object' ? cluster.quorum.arbiter : undefined;
+  const arbiter = arbiterOf(cluster);
   if (arbiter === undefined) return null;
   if (arbiter.kind === 'etcd') {
     const etcd = new (await import('./etcd.js')).Etcd({ cluster: cluster.name, arbiter });

@@ -14,6 +14,7 @@
  */
 import type { Action, FileAction } from '../../src/action.js';
 import type { ClusterNode, Timing } from '../../src/config/cluster.js';
+import { isSame } from '../../src/equality.js';
 import type { Input, Ms } from '../../src/input.js';
 import type { HeardArp } from '../../src/takeover/concern.js';
 import type { AgentNews, AgentLine } from '../agent/agent-port.js';
@@ -108,14 +109,14 @@ export class LinuxDriver implements Driver {
     this.#options = { ...this.#options, ...next };
     this.#wake.check();
     this.#wake.stallMs = next.timing.pollMs / 2;
-    const isSame = JSON.stringify(wiringOf(next)) === JSON.stringify(this.#wire.wiring);
-    if (!isSame) {
+    const isRewired = !isSame(wiringOf(next), this.#wire.wiring);
+    if (isRewired) {
       this.#wire.drain();
       this.#wire.close();
       this.#wire = this.#openWire();
     }
     this.#hand(taken);
-    if (!isSame) this.#startWire();
+    if (isRewired) this.#startWire();
   }
 
   now(): Ms {

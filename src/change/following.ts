@@ -41,12 +41,7 @@ export function hearWord(context: Context, node: string, word: RevisionWord): bo
   if (hasTaken && runs(state.file, word.revision)) membership.sendAgain(context.membership, context.now, node);
   if (order > 0) learn(context, word.revision, word.isOnTrial);
   else if (order === 0 && word.runs && !word.isOnTrial) state.known!.isOnTrial = false;
-  return order > 0 || before === undefined || !isSameWord(before, word);
-}
-
-function isSameWord(one: RevisionWord, other: RevisionWord): boolean {
-  const flags = ({ runs: does, isClear, isOnTrial }: RevisionWord): boolean[] => [does, isClear, isOnTrial];
-  return compareRevisions(one.revision, other.revision) === 0 && isSame(flags(one), flags(other));
+  return order > 0 || !isSame(before, word);
 }
 
 /** Returns whether something is left to do. */
@@ -156,7 +151,7 @@ export function sayWord(context: Context): boolean {
   const does = runs(file, known.revision);
   const isClear = does && isClearOfFormerFile(world, takeover, membership.document(met));
   const word = { revision: known.revision, runs: does, isClear, isOnTrial: known.isOnTrial };
-  if (state.word === null || !isSameWord(state.word, word)) {
+  if (!isSame(state.word, word)) {
     state.word = word;
     setRevisionWord(health, encodeRevisionWord(word));
     const leads = met.post.role === 'coordinator' || met.kind === 'off';

@@ -1,5 +1,6 @@
 /** The coordinator puts another cluster file into the document, if the cluster can take it now (rules F1, F6). */
 import type { Letter } from '../frame/letter.js';
+import { nextRevision } from '../membership/cluster-file.js';
 import { ARBITER, type AppliedFile, type Document } from '../membership/document.js';
 import * as membership from '../membership/member.js';
 import { isQuorum } from '../membership/quorum.js';
@@ -50,10 +51,9 @@ export function propose(
   how: Pick<AppliedFile, 'by' | 'cause' | 'why' | 'trial'>,
 ): void {
   const { world, state, now, out, membership: met } = context;
-  const number = Math.max(numberOf(state.known?.revision), numberOf(document.file)) + 1;
-  const since = { term: document.version.term, revision: document.version.revision + 1 };
+  const revision = nextRevision(document, state.known?.revision, id);
   const before = { digest: document.digest, id: state.file.id };
-  const file: AppliedFile = { number, since, id, before, barred: change.barred, ...how };
+  const file: AppliedFile = { ...revision, before, barred: change.barred, ...how };
   const overMs = Math.max(membership.grantedOverMs(world, document), change.overMs);
   membership.proposeDocument(world, met, now, { ...document, digest: change.digest, overMs, file }, how.cause, out);
 }

@@ -6,7 +6,7 @@ import { drawToken, lives, livingPeers, repeatMs, send, type Context, type Surve
 import { forgetText, obtain } from './texts.js';
 
 /** A node looks at its NICs, units and agents in that time, on a busy machine too. */
-export const SURVEY_MS: Ms = 10_000;
+const SURVEY_MS: Ms = 10_000;
 
 export function beginSurvey(context: Context, id: TextId, afresh: boolean, withinMs = SURVEY_MS): Survey {
   const { world, now } = context;

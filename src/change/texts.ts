@@ -14,7 +14,7 @@ import { repeatMs, send, type Context, type Text } from './state.js';
 
 const LEAVES_AT_ONCE = 8;
 /** What was read is good for so long after its last use: from `plan` to the commit. */
-export const KEPT_MS: Ms = 30_000;
+const KEPT_MS: Ms = 30_000;
 
 /** What the driver says of that text; null: not yet. A missing one is fetched from one of `sources`. To be asked again and again. */
 export function obtain(context: Context, id: TextId, sources: readonly string[]): FileReading | null {

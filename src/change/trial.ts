@@ -9,7 +9,7 @@ import { journal, raise } from '../journal.js';
 import { ownFile, withoutGone } from '../membership/cluster-file.js';
 import { compareVersions, type AppliedFile, type Document } from '../membership/document.js';
 import * as membership from '../membership/member.js';
-import { leaseBound } from '../membership/post.js';
+import { hasStored, leaseBound } from '../membership/post.js';
 import { others, patienceMs, type Coordinatorship } from '../membership/state.js';
 import { compareRevisions, runs } from '../revision.js';
 import type { World } from '../world.js';
@@ -60,10 +60,9 @@ function tellCommitted(context: Context, post: Coordinatorship, applied: Applied
   const { world, state, now, membership: met } = context;
   if (post.committed.term !== met.record.term || compareVersions(post.committed, applied.since) < 0) return;
   state.committedAt ??= now;
-  const hasStored = (node: string): boolean =>
-    met.peers[node]?.health !== 'alive' ||
-    (node in post.answered && compareVersions(post.answered[node]!.version, applied.since) >= 0);
-  if (!others(world).every(hasStored) && now < state.committedAt + patienceMs(world)) return;
+  const isAwaited = (node: string): boolean =>
+    met.peers[node]?.health === 'alive' && !hasStored(post, node, applied.since);
+  if (others(world).some(isAwaited) && now < state.committedAt + patienceMs(world)) return;
   state.committedAt = null;
   const { number, since, id, trial } = applied;
   learn(context, { number, since, id }, trial !== undefined);

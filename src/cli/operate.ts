@@ -1,7 +1,7 @@
 /** Sends an operator's request to the daemon, and returns its answer or throws its refusal. */
 import type { Control } from '../client/control.js';
 import { unknownWord } from '../config/problem.js';
-import type { OperatorRequest } from '../request.js';
+import type { OperatorAnswer, OperatorRequest } from '../request.js';
 import { EXIT, Failure } from './command.js';
 
 export interface Operated {
@@ -22,7 +22,11 @@ export async function operate(control: Control, node: string | undefined, reques
     if (!known.includes(node)) throw new Failure(unknownWord('node', node, known), EXIT.usage);
     if (status.node !== node) throw new Failure(`this is node ${status.node}; run the command on ${node}`);
   }
-  const answer = await control.ask(request);
+  return unlessRefused(await control.ask(request));
+}
+
+/** Throws Failure with the daemon's reason. */
+export function unlessRefused(answer: OperatorAnswer): Operated {
   if (!answer.ok) throw new Failure(answer.text, answer.why === 'no-quorum' ? EXIT.noQuorum : EXIT.refused);
   return answer.data === undefined ? { text: answer.text } : { text: answer.text, data: answer.data };
 }

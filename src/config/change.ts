@@ -1,6 +1,7 @@
 /** What it takes to go from one cluster file to another while the cluster runs. docs/changing.md has the same as a table. */
 import { leaseMs, surelyOverMs } from '../membership/span.js';
 import type { FileChange } from '../revision.js';
+import { arbiterOf } from './arbiter.js';
 import type { Cluster, Package, Resource } from './cluster.js';
 
 /** The bar stands in the document, which goes out whole. */
@@ -83,10 +84,6 @@ function goneNics(before: Cluster, after: Cluster): string[] {
 
 function packageIn({ packages }: Cluster, name: string): Package | undefined {
   return packages.find((one) => one.name === name);
-}
-
-function arbiterOf({ quorum }: Cluster): unknown {
-  return typeof quorum === 'object' ? quorum.arbiter : undefined;
 }
 
 /** Time-outs and monitors may change under a program; what it is, and how it is kept from running twice, may not. */

@@ -3,14 +3,15 @@
  * which it decides.
  */
 import { parseAddress } from './address.js';
+import { arbiterOf } from './arbiter.js';
 import type { Cluster, ClusterNode } from './cluster.js';
 import type { FilePath, Finding } from './problem.js';
 
 const ENDPOINTS: FilePath = ['quorum', 'arbiter', 'etcd', 'endpoints'];
 
 /** One for each endpoint, addresses in canonical text. Empty: the arbiter is none, or a disk. */
-export function etcdHosts({ quorum }: Cluster): string[] {
-  const arbiter = typeof quorum === 'object' ? quorum.arbiter : undefined;
+export function etcdHosts(cluster: Cluster): string[] {
+  const arbiter = arbiterOf(cluster);
   if (arbiter?.kind !== 'etcd') return [];
   return arbiter.endpoints.map((endpoint) => {
     const host = new URL(endpoint).hostname.replace(/^\[|\]$/g, '');

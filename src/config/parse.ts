@@ -129,13 +129,16 @@ export function parseCluster(text: string, file = 'cluster.yaml'): Cluster {
 
 /** Throws ClusterFileError, also when the file cannot be read. */
 export function readClusterFile(file: string): ClusterFile {
-  let text: string;
+  return parseClusterFile(readClusterText(file), file);
+}
+
+/** Throws UnreadableFile. */
+export function readClusterText(file: string): string {
   try {
-    text = readTextFile(file);
+    return readTextFile(file);
   } catch (error) {
     throw new UnreadableFile(file, (error as NodeJS.ErrnoException).code ?? String(error));
   }
-  return parseClusterFile(text, file);
 }
 
 /** Like `readClusterFile`, but also throws ClusterFileError for settings that this version does not support. */

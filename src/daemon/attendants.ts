@@ -2,8 +2,9 @@
 import type bunyan from 'bunyan';
 import type { ArbiterAction } from '../../drivers/arbiter/arbiter-port.js';
 import { askerOf, type Asker } from '../../drivers/arbiter/asker.js';
+import { arbiterOf } from '../config/arbiter.js';
 import type { Cluster } from '../config/cluster.js';
-import { isAlike } from '../gone.js';
+import { isSame } from '../equality.js';
 import { packagesWithPrograms } from '../package/programs.js';
 import type { Alarms } from './alarms.js';
 import type { ControlServer } from './control-server.js';
@@ -23,9 +24,6 @@ export interface Household {
   log: () => bunyan;
 }
 
-const arbiterOf = (cluster: Cluster | null): unknown =>
-  typeof cluster?.quorum === 'object' ? cluster.quorum.arbiter : undefined;
-
 export class Attendants {
   readonly #house: Household;
   #cluster: Cluster | null = null;
@@ -43,12 +41,12 @@ export class Attendants {
     const { node, shadow, keys, engine, runners } = this.#house;
     const before = this.#cluster;
     this.#cluster = cluster;
-    if (!isAlike(arbiterOf(before), arbiterOf(cluster))) {
+    if (!isSame(before ? arbiterOf(before) : undefined, arbiterOf(cluster))) {
       void this.#asker.then((asker) => asker?.close());
       this.#asker = askerOf({ cluster, node, keys: keys() });
     }
     if (!shadow && packagesWithPrograms(cluster).some(({ nodes }) => nodes.includes(node))) runners.openKeeper();
-    if (!isAlike(before?.fenceAgents, cluster.fenceAgents)) this.#describeAgents(cluster);
+    if (!isSame(before?.fenceAgents, cluster.fenceAgents)) this.#describeAgents(cluster);
     if (before?.group !== cluster.group) this.#share();
     this.#endEquipment();
     this.#endEquipment = watchEquipment(cluster, node, (input) => engine.send({ ask: 'take', input }));
@@ -95,7 +93,7 @@ export class Attendants {
     if (cluster.fenceAgents.length === 0) return;
     askReader({ ask: 'agents', cluster }).then(
       ({ findings, traits }) => {
-        if (!isAlike(this.#cluster?.fenceAgents, cluster.fenceAgents)) return;
+        if (!isSame(this.#cluster?.fenceAgents, cluster.fenceAgents)) return;
         engine.send({ ask: 'take', input: { kind: 'agents-described', agents: traits } });
         for (const { text, fix } of findings) log().warn(`${text}; ${fix}`);
       },

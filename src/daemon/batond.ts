@@ -19,7 +19,7 @@ import type { DaemonAlarm } from '../cause.js';
 import type { DaemonStatus } from '../client/document.js';
 import { SOCKET_NAME } from '../client/protocol.js';
 import type { Cluster } from '../config/cluster.js';
-import { isAlike } from '../gone.js';
+import { isSame } from '../equality.js';
 import { packagesWithPrograms } from '../package/programs.js';
 import type { JournalEntry } from '../status.js';
 import { stopLatestMs } from '../takeover/stop-limits.js';
@@ -196,7 +196,7 @@ class Daemon {
       take: (input) => this.#engine.send({ ask: 'file', input }),
       follow: ({ cluster }) => {
         this.#attendants.follow(cluster);
-        if (isAlike(this.#logging.settings, cluster.log)) return;
+        if (isSame(this.#logging.settings, cluster.log)) return;
         void this.#logging.close();
         this.#logging = this.#openLog(cluster);
       },

@@ -3,6 +3,7 @@ import { spawn } from 'node:child_process';
 import { diskKey } from '../../drivers/arbiter/disk/layout.js';
 import { DiskError } from '../../drivers/arbiter/disk/device.js';
 import { inspect, prepare, type Prepared, type Wanted } from '../../drivers/arbiter/disk/preparation.js';
+import { arbiterOf } from '../config/arbiter.js';
 import type { Cluster } from '../config/cluster.js';
 import { documentBytesMax } from '../membership/document-size.js';
 
@@ -17,8 +18,8 @@ export interface DiskFinding {
 const ROOM_MIN = 64 * 1024;
 
 /** Empty: the arbiter is none of disks. */
-export function arbiterPaths({ quorum }: Cluster): string[] {
-  const arbiter = typeof quorum === 'object' ? quorum.arbiter : undefined;
+export function arbiterPaths(cluster: Cluster): string[] {
+  const arbiter = arbiterOf(cluster);
   return arbiter?.kind === 'disk' ? arbiter.paths : [];
 }
 

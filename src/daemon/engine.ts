@@ -15,7 +15,7 @@ import type { Action } from '../action.js';
 import type { Cluster } from '../config/cluster.js';
 import { keyId } from '../config/key.js';
 import type { Input, Ms } from '../input.js';
-import { Node } from '../node.js';
+import { Node, selfIn } from '../node.js';
 import type { JournalEntry } from '../status.js';
 import { heardArp } from '../takeover/concern.js';
 import type { KeyId } from '../frame/seal.js';
@@ -73,9 +73,7 @@ class Engine {
   }
 
   #placeIn(cluster: Cluster): Place {
-    const self = cluster.nodes.find(({ name }) => name === this.#settings.node);
-    if (!self) throw new RangeError(`node ${this.#settings.node} is not in the cluster file`);
-    return { cluster, self };
+    return { cluster, self: selfIn(cluster, this.#settings.node) };
   }
 
   #ofFile(): OfFile {

@@ -31,7 +31,9 @@ export function encodeAbilities(version: string): Part {
   };
 }
 
-export function decodeAbilities({ bytes }: Part): Abilities {
+export function abilitiesIn(parts: readonly Part[]): Abilities {
+  const bytes = parts.find(({ kind }) => kind === PART.abilities)?.bytes;
+  if (bytes === undefined) return NO_ABILITIES;
   const flags = bytes[0] ?? 0;
   return {
     handsOver: (flags & HANDS_OVER) !== 0,

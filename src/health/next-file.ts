@@ -3,7 +3,8 @@
  * NICs, nodes and paths that stand in both files is kept, so that no verdict changes for the file's sake.
  */
 import type { Cluster } from '../config/cluster.js';
-import { goneFrom, isAlike, keepOnly } from '../gone.js';
+import { isSame } from '../equality.js';
+import { goneFrom, keepOnly } from '../gone.js';
 import { clear, clearAbout } from '../journal.js';
 import { forgiveSilence, planBeats } from './heartbeat.js';
 import type { NetState, NicState } from './nic-state.js';
@@ -31,7 +32,7 @@ export function followFile(context: Context, before: Cluster): void {
     if (nic !== undefined) nic.readiness = [];
   }
   // What was a usual pause under a slower timing is no silence.
-  if (!isAlike(before.timing, world.cluster.timing)) forgiveSilence(context, before.timing.heartbeatMs);
+  if (!isSame(before.timing, world.cluster.timing)) forgiveSilence(context, before.timing.heartbeatMs);
   state.keys.reviewAt = now;
   replan(state);
   planBeats(context);
@@ -74,9 +75,9 @@ function followNics(context: Context, fresh: HealthState, before: Cluster): void
   state.nics = fresh.nics;
   for (const [name, net] of Object.entries(fresh.nets)) {
     const known = state.nets[name];
-    const isSame = isAlike(known?.members, net.members) && isAlike(before.timing, world.cluster.timing);
+    const isKept = isSame(known?.members, net.members) && isSame(before.timing, world.cluster.timing);
     // Else it begins with full polling, as after a start: nobody knows yet who hears whom, or how often.
-    if (known !== undefined && isSame) fresh.nets[name] = known;
+    if (known !== undefined && isKept) fresh.nets[name] = known;
     else if (known !== undefined) doubtAll(context, net, known);
   }
   state.nets = fresh.nets;
@@ -101,7 +102,7 @@ function followChecks({ world, state }: Context, { checks }: HealthState, before
   const known = state.checks;
   checks.asked = known.asked;
   for (const { name, checks: wanted, nodes } of world.cluster.packages) {
-    if (wanted === undefined || !isAlike(wanted, before.packages.find((one) => one.name === name)?.checks)) continue;
+    if (wanted === undefined || !isSame(wanted, before.packages.find((one) => one.name === name)?.checks)) continue;
     checks.failures[name] = known.failures[name]!;
     if (name in checks.own && name in known.own) checks.own[name] = known.own[name]!;
     for (const key of nodes.map((node) => nicKey(node, name)))

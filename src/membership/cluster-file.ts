@@ -9,7 +9,7 @@
  */
 import type { Timing } from '../config/cluster.js';
 import type { Ms } from '../input.js';
-import { compareRevisions, numberOf } from '../revision.js';
+import { compareRevisions, numberOf, type Revision, type TextId } from '../revision.js';
 import type { World } from '../world.js';
 import { compareVersions, type Document, type Version } from './document.js';
 import { watchdogOf } from './exclusive.js';
@@ -59,12 +59,17 @@ export function underOwnFile(world: World, document: Document): Document {
   return { ...document, ...ownFile(world), placements, orders, ...ownRevision(world, document) };
 }
 
-function ownRevision({ file, self }: World, { version, file: applied }: Document): Pick<Document, 'file'> {
-  if (file.revision === null && applied === undefined) return {};
-  const number = Math.max(numberOf(file.revision), numberOf(applied)) + 1;
-  const since = { term: version.term, revision: version.revision + 1 };
+/** The revision that the document after this one brings. `known`: the newest that this node knows of besides. */
+export function nextRevision({ version, file }: Document, known: Revision | null | undefined, id: TextId): Revision {
+  const number = Math.max(numberOf(known), numberOf(file)) + 1;
+  return { number, since: { term: version.term, revision: version.revision + 1 }, id };
+}
+
+function ownRevision({ file, self }: World, document: Document): Pick<Document, 'file'> {
+  if (file.revision === null && document.file === undefined) return {};
+  const revision = nextRevision(document, file.revision, file.id);
   const why = file.departs === 'went-back' && { why: 'no coordinator was left under the file before' };
-  return { file: { number, since, id: file.id, by: self.name, cause: why ? 'went-back' : 'own-file', ...why } };
+  return { file: { ...revision, by: self.name, cause: why ? 'went-back' : 'own-file', ...why } };
 }
 
 /** F4: the addresses that this node may not raise. A node that still runs the file before knows of no other owner. */

@@ -1,6 +1,7 @@
 /** The membership goes on under another cluster file. It goes by names and versions, so that nearly all of it stays. */
 import type { Cluster } from '../config/cluster.js';
-import { isAlike, keepOnly } from '../gone.js';
+import { isSame } from '../equality.js';
+import { keepOnly } from '../gone.js';
 import type { HealthState } from '../health/state.js';
 import { runs } from '../revision.js';
 import type { World } from '../world.js';
@@ -28,7 +29,7 @@ export function followFile(context: Context, health: HealthState, before: Cluste
   state.outbox = state.outbox.filter(({ to }) => nodes.includes(to));
   if (state.append !== null && !nodes.includes(state.append.node)) state.append = null;
   if (state.post.role === 'coordinator') state.post.roundWanted = true;
-  if (!isAlike(before.fenceAgents, world.cluster.fenceAgents)) delete state.fencing.traits;
+  if (!isSame(before.fenceAgents, world.cluster.fenceAgents)) delete state.fencing.traits;
   followArbiter(context, before);
   // The standing words go by the order of the file: no beat may leave with those of the file before.
   state.words = [];
@@ -48,7 +49,7 @@ function keepsLease({ cluster, file }: World, { record }: MembershipState, befor
 function followArbiter(context: Context, before: Cluster): void {
   const { world, state, now, out } = context;
   const arbiterOf = ({ quorum }: Cluster): unknown => (typeof quorum === 'object' ? quorum.arbiter : undefined);
-  if (isAlike(arbiterOf(before), arbiterOf(world.cluster))) return;
+  if (isSame(arbiterOf(before), arbiterOf(world.cluster))) return;
   const fresh = startArbiter(world);
   // An answer of the one before must fit no question to this one.
   state.arbiter = fresh && { ...fresh, sequence: state.arbiter?.sequence ?? 0 };

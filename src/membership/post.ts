@@ -8,6 +8,7 @@
 import type { Ms } from '../input.js';
 import type { World } from '../world.js';
 import { mayLease } from './cluster-file.js';
+import { compareVersions, type Version } from './document.js';
 import { takeTerm } from './durable.js';
 import { committedFor } from './handover.js';
 import { quorumTime } from './quorum.js';
@@ -73,4 +74,10 @@ export function keepLease({ world, state, now }: Moment, post: Coordinatorship):
 
 export function leaseBound(post: Coordinatorship, node: string): Ms {
   return post.leaseBounds[node] ?? post.oldLeasesEnd;
+}
+
+/** Has that node said that this version of the document, or a later one, is on its disk? */
+export function hasStored({ answered }: Coordinatorship, node: string, version: Version): boolean {
+  const status = answered[node];
+  return status !== undefined && compareVersions(status.version, version) >= 0;
 }

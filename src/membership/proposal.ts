@@ -3,7 +3,7 @@ import type { Cause } from '../cause.js';
 import type { Ms } from '../input.js';
 import type { World } from '../world.js';
 import { isOfOwnFile } from './cluster-file.js';
-import { leaseBound, majorityLeaseEnd } from './post.js';
+import { hasStored, leaseBound, majorityLeaseEnd } from './post.js';
 import { putForward } from './commit.js';
 import { compareVersions, type Document, type Orders, type Placement, type Reason, type Version } from './document.js';
 import { isSynced } from './durable.js';
@@ -102,9 +102,8 @@ export function noteLetGo(context: Context, post: Coordinatorship): void {
 }
 
 /** Has that node said that what is committed is on its disk? */
-export function hasCommitted({ answered, committed }: Coordinatorship, node: string): boolean {
-  const status = answered[node];
-  return status !== undefined && compareVersions(status.version, committed) >= 0;
+export function hasCommitted(post: Coordinatorship, node: string): boolean {
+  return hasStored(post, node, post.committed);
 }
 
 /** C6b: it is lost, and every lease that anybody granted to it is over. */

@@ -9,7 +9,7 @@ import type { Ms } from '../input.js';
 import type { World } from '../world.js';
 import { compareVersions, type Document } from './document.js';
 import { outlastsLease } from './maintenance.js';
-import { leaseBound } from './post.js';
+import { hasStored, leaseBound } from './post.js';
 import { NEVER, others, type Coordinatorship, type MembershipState, type Moment } from './state.js';
 
 /** A start takes 0.3 s on an idle machine, and 8 s were seen on a busy one. Floating addresses have 20 s of lifetime left at least. */
@@ -90,10 +90,7 @@ export function takeTime({ world, state, now }: Moment, isCommitted: boolean): v
   const { document } = state.record;
   if (restart?.until !== null || document?.restarts?.[world.self.name] !== world.incarnation) return;
   if (!isCommitted || lease.end <= now) return;
-  const hasStored = (node: string): boolean =>
-    post.role === 'coordinator' &&
-    node in post.answered &&
-    compareVersions(post.answered[node]!.version, document.version) >= 0;
-  if (state.kind === 'solo' && post.role === 'coordinator' && !others(world).every(hasStored)) return;
+  const decidesAlone = state.kind === 'solo' && post.role === 'coordinator';
+  if (decidesAlone && !others(world).every((node) => hasStored(post, node, document.version))) return;
   restart.until = lease.end + RESTART_MS;
 }

@@ -1,5 +1,5 @@
 /** What this node says with every beat, and what it keeps of what others say. */
-import { decodeAbilities, encodeAbilities, NO_ABILITIES } from '../frame/abilities.js';
+import { abilitiesIn, encodeAbilities, NO_ABILITIES } from '../frame/abilities.js';
 import { ailmentsIn, encodeAilments, WELL } from '../frame/ailments.js';
 import { decodeStanding, encodeStanding, type Standing } from '../frame/standing.js';
 import { PART } from '../frame/part.js';
@@ -85,8 +85,7 @@ export function hearWords({ world, state }: Moment, beat: HeardBeat): void {
   const ailments = ailmentsIn(beat.parts);
   if (part !== undefined || ailments !== WELL) peer.ailments = ailments;
   if (part === undefined) return;
-  const abilities = beat.parts.find(({ kind }) => kind === PART.abilities);
-  peer.abilities = abilities === undefined ? NO_ABILITIES : decodeAbilities(abilities);
+  peer.abilities = abilitiesIn(beat.parts);
   const standing = standingIn(part, packageNames(world));
   if (standing === null) drop(state, 'standing-malformed');
   else peer.standing = standing;

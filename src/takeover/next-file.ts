@@ -5,7 +5,8 @@
  */
 import type { Action } from '../action.js';
 import type { Cluster, NodeNet } from '../config/cluster.js';
-import { goneFrom, isAlike, keepOnly } from '../gone.js';
+import { isSame } from '../equality.js';
+import { goneFrom, keepOnly } from '../gone.js';
 import type { Ms } from '../input.js';
 import { clear, clearAbout } from '../journal.js';
 import { barredIn } from '../membership/cluster-file.js';
@@ -94,7 +95,7 @@ function followJobs(turn: Turn, before: Cluster): void {
   keepOnly(world.jobs, (name) => names.includes(name));
   startJobs(world, now);
   for (const { name } of packagesWithPrograms(world.cluster)) courseIn(state.programs, name);
-  const changed = world.cluster.packages.filter((one) => !isAlike(programsOf(one), programsIn(before, one.name)));
+  const changed = world.cluster.packages.filter((one) => !isSame(programsOf(one), programsIn(before, one.name)));
   const isChanged = (name: string): boolean => !names.includes(name) || changed.some((one) => one.name === name);
   for (const [name, course] of Object.entries(state.programs)) if (isChanged(name)) course.unseen = [];
   beginLooking(turn, isChanged);

@@ -5,7 +5,7 @@ import { parseDuration } from '../../config/duration.js';
 import { parseClusterFile, readServedFile, type ClusterFile } from '../../config/parse.js';
 import { BatonCommand, EXIT, Failure } from '../command.js';
 import { History } from '../history.js';
-import { operate } from '../operate.js';
+import { operate, unlessRefused } from '../operate.js';
 import { paintFor } from '../output/paint.js';
 import { planText } from '../output/plan-text.js';
 import { makePlan, problemsOf, type Plan } from '../plan.js';
@@ -147,9 +147,8 @@ export default class Apply extends BatonCommand {
 
   /** Returns the number of the revision. */
   private async order(control: Control, flags: Given, order: FileOrder): Promise<number> {
-    const answer = await control.file(flags['run-dir'], order);
-    if (!answer.ok) throw new Failure(answer.text, answer.why === 'no-quorum' ? EXIT.noQuorum : EXIT.refused);
-    return (answer.data as { number: number }).number;
+    const { data } = unlessRefused(await control.file(flags['run-dir'], order));
+    return (data as { number: number }).number;
   }
 }
 

@@ -1,4 +1,5 @@
 import type { Action } from '../../action.js';
+import { isSame } from '../../equality.js';
 import type { Input, Ms } from '../../input.js';
 import type { Node } from '../../node.js';
 import { floatingAddresses, floatingOf } from '../../takeover/floating-address.js';
@@ -39,7 +40,7 @@ export class Unbroken implements Invariant {
     if (calmSince > now - forMs) return;
     for (const was of floatingAddresses(machine.cluster)) {
       const { address } = was.prefix;
-      const isAlike = JSON.stringify(floatingOf(input.cluster, address)) === JSON.stringify(was);
+      const isAlike = isSame(floatingOf(input.cluster, address), was);
       const isSettled = (this.#placedAt.get(was.package) ?? -Infinity) < now - forMs;
       const mayStay = input.cluster.packages.some(({ name, nodes }) => name === was.package && nodes.includes(node));
       if (isAlike && isSettled && mayStay && this.#facts.answering(address).includes(node))

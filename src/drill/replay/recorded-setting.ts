@@ -1,5 +1,6 @@
 /** What stands in a cluster of which there are recordings only: as its cluster file says, with its switches where that names them. */
 import { contains, parseAddress } from '../../config/address.js';
+import { arbiterOf } from '../../config/arbiter.js';
 import type { Cluster } from '../../config/cluster.js';
 import { floatingAddresses } from '../../takeover/floating-address.js';
 import { wiringOf, type Segment } from '../foresight/wiring.js';
@@ -7,8 +8,8 @@ import type { Setting, SettingNic } from '../setting.js';
 
 export function recordedSetting(cluster: Cluster): Setting {
   const { segments } = wiringOf(cluster);
-  const { quorum, packages } = cluster;
-  const arbiter = typeof quorum === 'object' ? quorum.arbiter : undefined;
+  const { packages } = cluster;
+  const arbiter = arbiterOf(cluster);
   const floating = floatingAddresses(cluster);
   return {
     switches: segments.flatMap((segment) =>

@@ -2,8 +2,7 @@ import { Args } from '@oclif/core';
 import { createTwoFilesPatch } from 'diff';
 import { withKeyOf } from '../../../daemon/file-record.js';
 import { textWithoutSecrets } from '../../../daemon/shown-file.js';
-import { UnreadableFile } from '../../../config/parse.js';
-import { readTextFile } from '../../../config/text-file.js';
+import { readClusterText } from '../../../config/parse.js';
 import { BatonCommand } from '../../command.js';
 import { History } from '../../history.js';
 import { paintFor } from '../../output/paint.js';
@@ -57,9 +56,5 @@ export default class FileDiff extends BatonCommand {
 }
 
 function onDisk(name: string): Side {
-  try {
-    return { name, text: readTextFile(name) };
-  } catch (error) {
-    throw new UnreadableFile(name, (error as NodeJS.ErrnoException).code ?? String(error));
-  }
+  return { name, text: readClusterText(name) };
 }
