@@ -69,6 +69,11 @@ const TO_TEST = {
   'ganesha.nfsd': 'nfs-ganesha-vfs',
   'nfs-cat': 'libnfs-utils',
   rpcbind: 'rpcbind',
+  promtool: 'prometheus',
+  snmptrapd: 'snmptrapd',
+  rsyslogd: 'rsyslog',
+  rsync: 'rsync',
+  sshd: 'openssh-server',
 };
 
 /** Tool → the units that Debian starts when it installs it. */
@@ -80,6 +85,9 @@ const SERVICES = {
   pg_ctlcluster: ['postgresql'],
   'ganesha.nfsd': ['nfs-ganesha'],
   rpcbind: ['rpcbind.socket', 'rpcbind'],
+  promtool: ['prometheus'],
+  snmptrapd: ['snmptrapd.socket', 'snmptrapd'],
+  sshd: ['ssh.socket', 'ssh'],
 };
 
 const from = (path) => join(root, path);

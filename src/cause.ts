@@ -237,9 +237,21 @@ export type ProgramAlarm =
   | 'watchdog'
   | 'adoptive-not-ready';
 
-/** The daemon's own files, port and keeper. */
+/** What the companion does beside batond. Each has an alarm, and an event of the journal, of its name. */
+export const DUTIES = ['console', 'notify', 'drill', 'copy'] as const;
+export type DutyName = (typeof DUTIES)[number];
+
+/** The daemon's own files, port, keeper and companion. */
 export type DaemonAlarm =
-  'state-directory' | 'log' | 'recording' | 'port-taken' | 'group' | 'keeper' | 'file-not-written';
+  | 'state-directory'
+  | 'log'
+  | 'recording'
+  | 'port-taken'
+  | 'group'
+  | 'keeper'
+  | 'file-not-written'
+  | 'companion'
+  | DutyName;
 
 export type AlarmName =
   NodeAlarm | ClusterAlarm | AddressAlarm | PlacementAlarm | 'package-down' | ProgramAlarm | DaemonAlarm;

@@ -1,5 +1,5 @@
 /** The words that daemon, command, console and tests share: journal entries and the status document. */
-import type { HealthReason } from './cause.js';
+import type { DutyName, HealthReason } from './cause.js';
 
 export type { DownReason, HealthReason, SuspectReason, UpNote } from './cause.js';
 import type { LagPort, Ms, ProgramRun } from './input.js';
@@ -104,6 +104,8 @@ export type JournalEvent =
   | 'output'
   /** Of the cluster file. to: `taken`, `on-trial`, `kept`, `going-back`; evidence has the revision's number. */
   | 'file'
+  /** Noted by way of the control socket: who steered from the page, a drill, a copy, a notification. */
+  | DutyName
   | 'announce-confirmed'
   | 'address-conflict'
   | 'rival';

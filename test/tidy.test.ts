@@ -93,7 +93,7 @@ describe('layers', () => {
       /^src\/(?:config\/|input\.ts$|revision\.ts$|time\.ts$|secret\.ts$|membership\/span\.ts$|frame\/macvlan\.ts$)/,
     ],
     ['src/membership/span.ts', /^src\/(?:input|frame\/clock)\.ts$/],
-    ['src/client/', /^src\/(?:client\/|input\.ts$|status\.ts$|request\.ts$)/],
+    ['src/client/', /^src\/(?:client\/|input\.ts$|status\.ts$|request\.ts$|cause\.ts$)/],
   ])(
     '%s imports nothing of ours but its own and plain types, config the span of leases, the names of macvlans and what is secret too',
     (folder, allowed) => {

@@ -4,7 +4,7 @@ import { readFile } from 'node:fs/promises';
 import { connect, type Socket } from 'node:net';
 import { join } from 'node:path';
 import type { OperatorAnswer, OperatorRequest } from '../request.js';
-import type { ClusterFileText, DaemonStatus, JournalLine } from './document.js';
+import type { ClusterFileText, DaemonStatus, JournalLine, Note } from './document.js';
 import { Lines } from './lines.js';
 import { PASS_NAME, SOCKET_NAME, type FileOrder, type ControlAnswer, type ControlRequest } from './protocol.js';
 
@@ -97,6 +97,11 @@ export class Control {
     const answer = await this.#one({ ask: 'operator', request }, !LOCAL_ASKS.includes(request.ask));
     if (!('operator' in answer)) throw new Refused(`unexpected answer: ${Object.keys(answer).join(', ')}`);
     return answer.operator;
+  }
+
+  /** Adds a line to the journal of this node. */
+  async note(note: Note): Promise<void> {
+    await this.#one({ ask: 'note', note });
   }
 
   /** For root alone. Throws Refused for anybody else. */

@@ -1,4 +1,5 @@
 /** What the control socket says: `status` of one daemon, and one line of its journal. */
+import type { DutyName } from '../cause.js';
 import type { JournalEntry, NodeStatus } from '../status.js';
 
 /** How late the engine woke after its deadline, over the last minute and since start. */
@@ -38,3 +39,6 @@ export interface ClusterFileText {
 
 /** A journal entry as it is kept and shown: with the node's name and the wall clock's time for human eyes. */
 export type JournalLine = JournalEntry & { node: string; time: string };
+
+/** What a program beside batond adds to the journal. */
+export type Note = { event: DutyName } & Pick<JournalEntry, 'cause' | 'package' | 'peer' | 'from' | 'to' | 'evidence'>;

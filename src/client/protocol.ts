@@ -3,7 +3,7 @@
  * `events` with `follow` answers with lines until the client hangs up; every other request has one answer.
  */
 import type { OperatorAnswer, OperatorRequest } from '../request.js';
-import type { ClusterFileText, DaemonStatus, JournalLine } from './document.js';
+import type { ClusterFileText, DaemonStatus, JournalLine, Note } from './document.js';
 
 export type ControlRequest =
   | { id: number; ask: 'status' }
@@ -11,6 +11,8 @@ export type ControlRequest =
   | { id: number; ask: 'cluster-file' }
   | { id: number; ask: 'events'; follow: boolean; last?: number }
   | { id: number; ask: 'operator'; request: OperatorRequest }
+  /** A line for this node's journal. Answered by `end`. */
+  | { id: number; ask: 'note'; note: Note }
   /** Has the answer of `operator`. `pass`: what stands in the file PASS_NAME of the run directory. */
   | ({ id: number; ask: 'file'; pass: string } & FileOrder);
 

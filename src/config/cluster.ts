@@ -1,5 +1,9 @@
 /** The cluster file as the machine sees it: every default filled in, durations in milliseconds, addresses canonical. */
 import type { Ms } from '../time.js';
+import type { CopyJob } from './copy-job.js';
+import type { DrillPlan } from './drill-plan.js';
+import type { Notification } from './notification.js';
+import type { WebPage } from './web-page.js';
 
 export interface Timing {
   pollMs: Ms;
@@ -155,6 +159,9 @@ export interface Package {
   onFailure?: 'kill';
   /** It is halted for a package of higher priority even if no other node can take it. */
   givesWay?: true;
+  /** Absent: none. */
+  copy?: CopyJob[];
+  drill?: DrillPlan;
   /** Started in this order, halted in the reverse. */
   resources: Resource[];
 }
@@ -178,12 +185,6 @@ export interface FenceAgent {
   mayTakeLonger?: true;
 }
 
-export type Notification =
-  | { kind: 'webhook'; url: string }
-  | { kind: 'mail'; to: string[]; from: string; server: string }
-  | { kind: 'snmp'; host: string; port: number; community: string }
-  | { kind: 'exec'; command: CommandLine };
-
 export interface Cluster {
   name: string;
   /** Path of the key file. */
@@ -201,7 +202,7 @@ export interface Cluster {
   watchdog?: { device: string; timeoutMs: Ms };
   packages: Package[];
   /** The web page. Absent: off. */
-  console?: { listen: string; control: boolean };
+  console?: WebPage;
   notify: Notification[];
   /** Which NICs hang on which switch, `alpha.eth0`: hints for `audit`. */
   switches?: Record<string, string[]>;

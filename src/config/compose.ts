@@ -2,21 +2,12 @@
  * Turns the form of the cluster file into the form that the machine uses: defaults filled in, lists with names instead of
  * mappings.
  */
-import type {
-  Arbiter,
-  Cluster,
-  ClusterNode,
-  FenceAgent,
-  Net,
-  Notification,
-  Package,
-  Quorum,
-  Resource,
-  Timing,
-} from './cluster.js';
+import type { Arbiter, Cluster, ClusterNode, FenceAgent, Net, Package, Quorum, Resource, Timing } from './cluster.js';
 import type { Ms } from '../input.js';
 import { composeCheck } from './check-schema.js';
+import { composeCopy } from './copy-schema.js';
 import { digestOf } from './digest.js';
+import { composeNotification } from './notify-schema.js';
 import { composeProgram, isStorage } from './program-schema.js';
 import type { ClusterOfFile, NodeNetOfFile } from './schema.js';
 import { completeTiming, profiles } from './timing.js';
@@ -102,6 +93,8 @@ function composePackage(name: string, pack: PackageOfFile): Package {
     onFailure,
     forceHalt,
     givesWay,
+    copy,
+    drill,
     ...rest
   } = pack;
   const resources: Resource[] = [];
@@ -116,6 +109,8 @@ function composePackage(name: string, pack: PackageOfFile): Package {
     ...(answers !== 'whole' && { answers }),
     ...(onFailure !== 'halt' && { onFailure }),
     ...(givesWay && { givesWay }),
+    ...(copy.length > 0 && { copy: copy.map(composeCopy) }),
+    ...(drill && { drill }),
     resources,
   };
 }
@@ -128,14 +123,6 @@ function composeFenceAgent(agent: ClusterOfFile['fenceAgents'][number], nodes: r
   const run = agent.command ? { command: agent.command } : { agent: agent.agent ?? '', parameters, plugs };
   const named = agent.nodes ?? (agent.plugs === undefined ? [...nodes] : Object.keys(agent.plugs));
   return { nodes: named, run, action, unfence, ...(cuts && { cuts }), timeoutMs: timeout };
-}
-
-function composeNotification(notification: ClusterOfFile['notify'][number]): Notification {
-  const { webhook, mail, snmp, exec } = notification;
-  if (webhook !== undefined) return { kind: 'webhook', url: webhook };
-  if (mail) return { kind: 'mail', ...mail };
-  if (snmp) return { kind: 'snmp', ...snmp };
-  return { kind: 'exec', command: exec ?? [] };
 }
 
 export function compose(file: ClusterOfFile): Cluster {

@@ -15,15 +15,12 @@ import { ClusterFileError, closest, show, unknownWord, type FilePath, type Findi
 import { clusterSchema } from './schema.js';
 import { readTextFile, TOO_LARGE } from './text-file.js';
 import { brokenRules } from './timing.js';
-import { unserved } from './unserved.js';
 
 export interface ClusterFile {
   cluster: Cluster;
   text: string;
   /** Valid, but not what one wants: `check` shows them. */
   warnings: Problem[];
-  /** Valid, but not done by this version: neither `check` nor the daemon takes such a file. */
-  unserved: Problem[];
 }
 
 function findings(issue: z.core.$ZodIssue): Finding[] {
@@ -74,7 +71,7 @@ export function parseClusterFile(text: string, file: string): ClusterFile {
   const wrong = wrongWith(cluster);
   if (wrong.length > 0) throw new ClusterFileError(file, place(wrong));
   const warnings = inOrder([...doubted, ...place(doubts(cluster))]);
-  return { cluster, text, warnings, unserved: place(unserved(cluster)) };
+  return { cluster, text, warnings };
 }
 
 function inOrder(problems: Problem[]): Problem[] {
@@ -139,13 +136,6 @@ export function readClusterText(file: string): string {
   } catch (error) {
     throw new UnreadableFile(file, (error as NodeJS.ErrnoException).code ?? String(error));
   }
-}
-
-/** Like `readClusterFile`, but also throws ClusterFileError for settings that this version does not support. */
-export function readServedFile(file: string): ClusterFile {
-  const read = readClusterFile(file);
-  if (read.unserved.length > 0) throw new ClusterFileError(file, read.unserved);
-  return read;
 }
 
 const WHY: Record<string, string> = {

@@ -4,6 +4,10 @@
  */
 import * as z from 'zod';
 import { check } from './check-schema.js';
+import { webPage } from './console-schema.js';
+import { copyJob } from './copy-schema.js';
+import { drillPlan } from './drill-schema.js';
+import { notification } from './notify-schema.js';
 import { oneOf } from './problem.js';
 import { PROGRAM_KINDS, programForms } from './program-schema.js';
 import * as word from './words.js';
@@ -140,6 +144,8 @@ const pack = mapping({
   forceHalt: yesNo.default(false),
   givesWay: yesNo.default(false),
   checks: z.array(check, 'a list of checks such as [{ tcp: 80 }]').default([]),
+  copy: z.array(copyJob, 'a list such as [{ path: /srv/www }]').default([]),
+  drill: drillPlan.optional(),
   resources: z.array(resource, 'a list of resources').min(1, 'at least one resource'),
 });
 
@@ -167,25 +173,6 @@ const fenceAgent = mapping({
 const watchdog = mapping({
   device: word.absolutePath.default('/dev/watchdog'),
   timeout: word.secondOrMore.refine((ms) => ms % 1000 === 0, 'whole seconds').default(30_000),
-});
-
-const notification = mapping({
-  webhook: word.url.optional(),
-  mail: mapping({ to: oneOrMore(word.someText), from: word.someText, server: word.someText }).optional(),
-  snmp: mapping({
-    host: word.someText,
-    port: whole(1, 65_535).default(162),
-    community: word.someText.default('public'),
-  }).optional(),
-  exec: word.command.optional(),
-}).refine(
-  (it) => Object.values(it).filter((value) => value !== undefined).length === 1,
-  'exactly one of webhook, mail, snmp and exec',
-);
-
-const webPage = byForm('off, or { listen, control }', {
-  text: z.enum(['off', 'false', 'no'], 'off, or { listen, control }').transform(() => undefined),
-  mapping: mapping({ listen: word.listen.default('127.0.0.1:7780'), control: yesNo.default(false) }),
 });
 
 const log = mapping({

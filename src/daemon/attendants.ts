@@ -7,16 +7,17 @@ import type { Cluster } from '../config/cluster.js';
 import { isSame } from '../equality.js';
 import { packagesWithPrograms } from '../package/programs.js';
 import type { Alarms } from './alarms.js';
+import { Companion } from './companion.js';
 import type { ControlServer } from './control-server.js';
 import type { EngineHandle } from './engine-handle.js';
 import { watchEquipment } from './equipment.js';
 import { awaitGroup } from './group.js';
+import type { DaemonOptions } from './preflight.js';
 import { askReader } from './reader.js';
 import type { Runners } from './runners.js';
 
-export interface Household {
+export interface Household extends DaemonOptions {
   node: string;
-  shadow: boolean;
   keys: () => readonly Uint8Array[];
   engine: EngineHandle;
   runners: Runners;
@@ -26,6 +27,7 @@ export interface Household {
 
 export class Attendants {
   readonly #house: Household;
+  readonly #companion: Companion;
   #cluster: Cluster | null = null;
   #asker: Promise<Asker | null> = Promise.resolve(null);
   #server: ControlServer | null = null;
@@ -34,6 +36,7 @@ export class Attendants {
 
   constructor(house: Household) {
     this.#house = house;
+    this.#companion = new Companion(house.alarms);
   }
 
   /** At the start, and before the engine takes another file. Nothing is waited for. */
@@ -48,14 +51,16 @@ export class Attendants {
     if (!shadow && packagesWithPrograms(cluster).some(({ nodes }) => nodes.includes(node))) runners.openKeeper();
     if (!isSame(before?.fenceAgents, cluster.fenceAgents)) this.#describeAgents(cluster);
     if (before?.group !== cluster.group) this.#share();
+    this.#assign();
     this.#endEquipment();
     this.#endEquipment = watchEquipment(cluster, node, (input) => engine.send({ ask: 'take', input }));
   }
 
-  /** From now on the file's group may use that socket. */
+  /** From now on the file's group may use that socket, and the companion does. */
   attend(server: ControlServer): void {
     this.#server = server;
     this.#share();
+    this.#assign();
   }
 
   async askArbiter(action: ArbiterAction): Promise<void> {
@@ -63,9 +68,18 @@ export class Attendants {
     this.#house.engine.send({ ask: 'take-answer', input: { kind: 'arbiter-answered', id: action.id, answer } });
   }
 
-  close(): void {
+  async close(): Promise<void> {
     this.#endEquipment();
     this.#endGroup();
+    await this.#companion.close();
+  }
+
+  /** A shadow tells nobody anything, and moves nothing. */
+  #assign(): void {
+    const { node, shadow, config, runDir, stateDir } = this.#house;
+    const cluster = this.#cluster;
+    if (shadow || cluster === null || this.#server === null) return;
+    this.#companion.assign({ cluster, node, config, runDir, stateDir });
   }
 
   #share(): void {

@@ -4,6 +4,7 @@
  *   a process that ends ── reads the cluster file, unless a restart finds it unchanged   (reader-process.ts)
  *   main (this) ── control socket, log, journal, recording, arbiter; fence agents, checks, the keeper   (runners.ts)
  *     ├─ a process that ends ── checks a cluster file that is to be applied   (file-keeper.ts, text-check.ts)
+ *     ├─ the companion, a process ── live page, metrics, notifications, drills, copies; only if the file has any   (companion.ts)
  *     └─ engine ── the machine, packet and heartbeat sockets, timer, sysfs counters, state store   (engine.ts)
  *          ├─ hands ── rtnetlink, sysctls, records of the run directory     (drivers/linux/hands-thread.ts)
  *          ├─ gate ── nftables; only with packages and `fence: gate`        (drivers/linux/gate/gate-thread.ts)
@@ -15,6 +16,7 @@ import { readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { raiseProcess } from '../../drivers/linux/priority.js';
 import { replaceProcess, returnFreedMemory } from '../../drivers/linux/socket.js';
+import { monotonicMs } from '../../drivers/linux/wake.js';
 import type { DaemonAlarm } from '../cause.js';
 import type { DaemonStatus } from '../client/document.js';
 import { SOCKET_NAME } from '../client/protocol.js';
@@ -114,7 +116,7 @@ class Daemon {
       () => this.#engine.send({ ask: 'snapshot' }),
       this.#trouble('recording', 'no flight recording is written until it can be again'),
     );
-    const house = { node, shadow, engine: this.#engine, runners: this.#runners, alarms: this.#alarms };
+    const house = { ...options, node, engine: this.#engine, runners: this.#runners, alarms: this.#alarms };
     this.#attendants = new Attendants({ ...house, keys: () => this.#keys, log: () => this.#log });
     this.#attendants.follow(cluster);
     if (runs.length > 0) this.#runners.openKeeper();
@@ -151,7 +153,7 @@ class Daemon {
     this.#log.info({ code }, 'batond ends');
     endWatch();
     endForecasts?.();
-    this.#attendants.close();
+    await this.#attendants.close();
     await server.close();
     rmSync(join(runDir, SOCKET_NAME), { force: true });
     await Promise.all([this.#journal.close(), this.#recorder.close(), this.#files.close(), this.#logging.close()]);
@@ -212,6 +214,7 @@ class Daemon {
       clusterFile: () => ({ path: config, text: this.#files.reading.shown }),
       ask: (request) => this.#engine.ask(request),
       file: shadow ? NO_FILE_ORDERS : takeFileOrders(runDir, this.#files, this.#engine),
+      note: (note) => this.#tell({ ...note, at: monotonicMs() }),
       last: (count) => this.#journal.last(count),
       follow: (onLine) => this.#journal.follow(onLine),
     });

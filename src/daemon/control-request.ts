@@ -2,14 +2,18 @@
  * Checks the requests of clients of the control socket field by field; nothing else reaches the machine. Written without a
  * library, which would take more memory than everything else in this thread.
  */
+import { DUTIES } from '../cause.js';
 import type { ControlRequest } from '../client/protocol.js';
 import { REPORTED_STATES, type FileRequest, type OperatorRequest } from '../request.js';
 
-type Kind = 'text' | 'switch' | 'duration' | 'count' | 'state' | 'deed';
+type Kind = 'text' | 'switch' | 'duration' | 'count' | 'state' | 'deed' | 'duty' | 'evidence' | 'object';
 /** Field → its kind; one that ends with `?` may be left out. */
 type Shape = Readonly<Record<string, Kind>>;
 
 const DEEDS = ['plan', 'apply', 'keep', 'rewrite'];
+
+/** Characters of JSON. The journal keeps thousands of lines in memory. */
+const EVIDENCE_MAX = 8192;
 
 const IS: Readonly<Record<Kind, { what: string; fits: (value: unknown) => boolean }>> = {
   text: { what: 'a text', fits: (value) => typeof value === 'string' },
@@ -17,6 +21,12 @@ const IS: Readonly<Record<Kind, { what: string; fits: (value: unknown) => boolea
   duration: { what: 'a number above 0', fits: (value) => typeof value === 'number' && value > 0 && value < Infinity },
   state: { what: REPORTED_STATES.join(' or '), fits: (value) => REPORTED_STATES.some((one) => one === value) },
   deed: { what: DEEDS.join(', '), fits: (value) => DEEDS.some((one) => one === value) },
+  duty: { what: DUTIES.join(', '), fits: (value) => DUTIES.some((one) => one === value) },
+  object: { what: 'an object', fits: isObject },
+  evidence: {
+    what: `an object of at most ${EVIDENCE_MAX} characters`,
+    fits: (value) => isObject(value) && JSON.stringify(value).length <= EVIDENCE_MAX,
+  },
   count: { what: 'a whole number from 0', fits: (value) => Number.isSafeInteger(value) && (value as number) >= 0 },
 };
 
@@ -58,7 +68,18 @@ const QUESTIONS: Readonly<Record<ControlRequest['ask'], Shape>> = {
   'cluster-file': {},
   events: { follow: 'switch', 'last?': 'count' },
   operator: {},
+  note: { note: 'object' },
   file: { pass: 'text', does: 'deed', 'text?': 'text', 'cold?': 'switch', 'confirmMs?': 'duration' },
+};
+
+const NOTE: Shape = {
+  event: 'duty',
+  cause: 'text',
+  'package?': 'text',
+  'peer?': 'text',
+  'from?': 'text',
+  'to?': 'text',
+  'evidence?': 'evidence',
 };
 
 /** The request, or what is wrong with it. */
@@ -72,6 +93,8 @@ export function readRequest(line: unknown): ControlRequest | string {
   if (wrong !== null) return wrong;
   const needsText = asked['ask'] === 'file' && (asked['does'] === 'plan' || asked['does'] === 'apply');
   if (needsText && asked['text'] === undefined) return 'text: a text is wanted';
+  const inNote = isObject(asked['note']) ? faultInFields('a note', asked['note'], NOTE) : null;
+  if (inNote !== null) return `note: ${inNote}`;
   if (!isOrder) return line as unknown as ControlRequest;
   if (!isObject(request)) return 'request: an object is wanted';
   const fault = faultIn(request, ORDERS, request['ask'] === 'poll-now' ? {} : { 'dryRun?': 'switch' });
@@ -86,7 +109,10 @@ function faultIn(
   const { ask, ...fields } = given;
   if (typeof ask !== 'string' || !Object.hasOwn(known, ask))
     return `ask: one of ${Object.keys(known).join(', ')} is wanted`;
-  const shape = { ...known[ask], ...more };
+  return faultInFields(ask, fields, { ...known[ask], ...more });
+}
+
+function faultInFields(whose: string, fields: Record<string, unknown>, shape: Shape): string | null {
   const left = new Set(Object.keys(fields));
   for (const [written, kind] of Object.entries(shape)) {
     const name = written.replace('?', '');
@@ -94,7 +120,7 @@ function faultIn(
     if (fields[name] === undefined && written !== name) continue;
     if (!IS[kind].fits(fields[name])) return `${name}: ${IS[kind].what} is wanted`;
   }
-  return left.size === 0 ? null : `${ask} knows no ${[...left].join(', ')}`;
+  return left.size === 0 ? null : `${whose} knows no ${[...left].join(', ')}`;
 }
 
 function isObject(value: unknown): value is Record<string, unknown> {

@@ -2,7 +2,7 @@
 import { chmodSync, chownSync, rmSync } from 'node:fs';
 import { createServer, type Server, type Socket } from 'node:net';
 import { join } from 'node:path';
-import type { ClusterFileText, DaemonStatus, JournalLine } from '../client/document.js';
+import type { ClusterFileText, DaemonStatus, JournalLine, Note } from '../client/document.js';
 import { Lines } from '../client/lines.js';
 import { LINE_MAX, SOCKET_NAME, type ControlAnswer, type FileOrder } from '../client/protocol.js';
 import type { OperatorAnswer, OperatorRequest } from '../request.js';
@@ -14,6 +14,7 @@ export interface ControlHandler {
   ask(request: OperatorRequest): Promise<OperatorAnswer>;
   /** Throws unless `pass` is right. */
   file(pass: string, order: FileOrder): Promise<OperatorAnswer>;
+  note(note: Note): void;
   last(count?: number): readonly JournalLine[];
   follow(onLine: (line: JournalLine) => void): () => void;
 }
@@ -121,6 +122,10 @@ function answer(line: string, handler: ControlHandler, say: (answer: ControlAnsw
       return undefined;
     case 'file':
       handler.file(request.pass, request).then((operator) => say({ id, operator }), failed);
+      return undefined;
+    case 'note':
+      handler.note(request.note);
+      say({ id, end: true });
       return undefined;
     case 'events':
       for (const event of handler.last(request.last)) say({ id, event });

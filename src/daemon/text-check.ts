@@ -2,7 +2,7 @@
 import { changeBetween, refusalsBetween } from '../config/change.js';
 import type { Cluster } from '../config/cluster.js';
 import { parseClusterFile } from '../config/parse.js';
-import { ClusterFileError, showProblem } from '../config/problem.js';
+import { ClusterFileError } from '../config/problem.js';
 import type { FileVerdict } from '../revision.js';
 import { checkHost } from './host-check.js';
 import { findingsIn } from './host-checked.js';
@@ -14,8 +14,8 @@ const NAME = 'the file';
 
 export async function checkText({ text, running, node, looksAtHost }: CheckQuestion): Promise<CheckedText> {
   try {
-    const { cluster: parsed, unserved } = parseClusterFile(text, NAME);
-    if (unserved.length > 0) return { problems: unserved.map((it) => showProblem(NAME, it)), warnings: [], read: null };
+    const { cluster: parsed } = parseClusterFile(text, NAME);
+
     // Where its key is stays each node's own affair.
     const cluster = { ...parsed, key: running.key };
     const isHere = looksAtHost && cluster.nodes.some(({ name }) => name === node);

@@ -31,6 +31,7 @@ describe('control socket', () => {
       if (request.ask === 'poll-now') throw new Error('no such net');
       return { ok: true, text: 'done' };
     },
+    note: () => undefined,
     last: (count = Infinity) => [line('one'), line('two'), line('three')].slice(Math.max(0, 3 - count)),
     follow: (onLine) => {
       followers.add(onLine);

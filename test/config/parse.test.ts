@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, test } from 'vitest';
 import type { Cluster } from '../../src/config/cluster.js';
-import { parseCluster, parseClusterFile, readClusterFile, readServedFile } from '../../src/config/parse.js';
+import { parseCluster, parseClusterFile, readClusterFile } from '../../src/config/parse.js';
 import { ClusterFileError, showProblem } from '../../src/config/problem.js';
 
 const HEAD = 'cluster: shop\nkey: /etc/baton/cluster.key\n';
@@ -126,7 +126,7 @@ describe('a good file', () => {
 
   test.each(['checks', 'cured', 'single-points'])('docs/samples/%s.yaml is served', (name) => {
     const path = fileURLToPath(new URL(`../../docs/samples/${name}.yaml`, import.meta.url));
-    expect(readServedFile(path).cluster.packages.length).toBeGreaterThan(0);
+    expect(readClusterFile(path).cluster.packages.length).toBeGreaterThan(0);
   });
 
   test.each([

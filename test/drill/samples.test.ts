@@ -1,11 +1,11 @@
 /** The cluster files of docs/coming-from.md and docs/storage.md do what those pages say. */
 import { expect, test } from 'vitest';
 import { parse } from 'yaml';
-import { readServedFile } from '../../src/config/parse.js';
+import { readClusterFile } from '../../src/config/parse.js';
 import { programLab } from '../takeover/program-lab.js';
 
 function sample(name: string) {
-  const { text, warnings } = readServedFile(`docs/samples/${name}.yaml`);
+  const { text, warnings } = readClusterFile(`docs/samples/${name}.yaml`);
   expect(warnings).toEqual([]);
   const { nets, nodes, packages } = parse(text) as Record<string, unknown>;
   return programLab({}, { standby: true, privates: 0, file: { nets, nodes, packages } });

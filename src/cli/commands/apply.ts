@@ -2,7 +2,7 @@ import { Args, Flags, type Interfaces } from '@oclif/core';
 import type { Control } from '../../client/control.js';
 import type { FileOrder } from '../../client/protocol.js';
 import { parseDuration } from '../../config/duration.js';
-import { parseClusterFile, readServedFile, type ClusterFile } from '../../config/parse.js';
+import { parseClusterFile, readClusterFile, type ClusterFile } from '../../config/parse.js';
 import { BatonCommand, EXIT, Failure } from '../command.js';
 import { History } from '../history.js';
 import { operate, unlessRefused } from '../operate.js';
@@ -94,7 +94,7 @@ export default class Apply extends BatonCommand {
 
   private async chosen(named: string | undefined, flags: Given): Promise<{ name: string; file: ClusterFile }> {
     if (flags.revision === undefined)
-      return { name: named ?? flags.config, file: readServedFile(named ?? flags.config) };
+      return { name: named ?? flags.config, file: readClusterFile(named ?? flags.config) };
     const history = new History(flags['state-dir']);
     const name = `revision ${flags.revision}`;
     return { name, file: parseClusterFile(await history.text(history.revision(flags.revision)), name) };
@@ -109,7 +109,7 @@ export default class Apply extends BatonCommand {
         `revision ${number} came from ${by} since ${path} was edited\nsee what differs: baton file diff; to apply it all the same: baton apply`,
       );
     if (diskFile?.state === 'edited' || departs !== undefined)
-      return this.apply(control, { ...flags, rehearsal: false }, { name: path, file: readServedFile(path) });
+      return this.apply(control, { ...flags, rehearsal: false }, { name: path, file: readClusterFile(path) });
     await control.file(flags['run-dir'], { does: 'rewrite' });
     return { revision: number };
   }

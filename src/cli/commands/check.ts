@@ -1,5 +1,5 @@
 import { Args, Flags } from '@oclif/core';
-import { readServedFile } from '../../config/parse.js';
+import { readClusterFile } from '../../config/parse.js';
 import { showProblem } from '../../config/problem.js';
 import { openSecrets } from '../../daemon/secrets.js';
 import { checkCluster } from '../cluster-check.js';
@@ -41,7 +41,7 @@ export default class Check extends BatonCommand {
   async run(): Promise<Checked> {
     const { args, flags } = await this.parse(Check);
     const file = args.file ?? flags.config;
-    const { cluster, warnings } = readServedFile(file);
+    const { cluster, warnings } = readClusterFile(file);
     const paint = paintFor(process.stdout);
     const told = [
       ...warnings.map((it) => ({ text: showProblem(file, it), hasNoEffect: it.hasNoEffect === true })),

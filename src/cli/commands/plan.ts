@@ -1,5 +1,5 @@
 import { Args } from '@oclif/core';
-import { readServedFile } from '../../config/parse.js';
+import { readClusterFile } from '../../config/parse.js';
 import { showProblem } from '../../config/problem.js';
 import { BatonCommand, EXIT } from '../command.js';
 import { paintFor } from '../output/paint.js';
@@ -21,7 +21,7 @@ export default class Plan extends BatonCommand {
   async run(): Promise<Planned> {
     const { args, flags } = await this.parse(Plan);
     const name = args.file ?? flags.config;
-    const file = readServedFile(name);
+    const file = readClusterFile(name);
     const paint = paintFor(process.stdout);
     const progress = new ProgressLine();
     progress.show('every node reads the file');

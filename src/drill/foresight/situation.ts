@@ -2,7 +2,6 @@
 import type { Cluster } from '../../config/cluster.js';
 import { readDocument } from '../../config/document.js';
 import { parseClusterFile } from '../../config/parse.js';
-import { ClusterFileError } from '../../config/problem.js';
 import type { NodeStatus } from '../../status.js';
 import { wiringOf, type Wiring } from './wiring.js';
 
@@ -60,8 +59,8 @@ const ALL_WELL: Standing = {
 
 /** Throws ClusterFileError, also for what this version does not do. */
 export function situationOfFile(text: string, path: string): Situation {
-  const { cluster, unserved } = parseClusterFile(text, path);
-  if (unserved.length > 0) throw new ClusterFileError(path, unserved);
+  const { cluster } = parseClusterFile(text, path);
+
   return {
     from: 'file',
     node: null,

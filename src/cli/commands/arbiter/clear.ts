@@ -1,6 +1,6 @@
 import { Flags } from '@oclif/core';
 import { arbiterOf } from '../../../config/arbiter.js';
-import { readServedFile } from '../../../config/parse.js';
+import { readClusterFile } from '../../../config/parse.js';
 import { clearArbiter, Uncleared, type Cleared } from '../../../daemon/arbiter-clearing.js';
 import { BatonCommand, EXIT, Failure } from '../../command.js';
 import { span } from '../../output/words.js';
@@ -25,7 +25,7 @@ export default class ArbiterClear extends BatonCommand {
 
   async run(): Promise<Cleared> {
     const { flags } = await this.parse(ArbiterClear);
-    const { cluster } = readServedFile(flags.config);
+    const { cluster } = readClusterFile(flags.config);
     const arbiter = arbiterOf(cluster);
     if (arbiter === undefined) throw new Failure(`${flags.config}: quorum names no arbiter`, EXIT.usage);
     const cleared = await this.#clear(() =>

@@ -1,6 +1,6 @@
 import { Flags } from '@oclif/core';
 import { readKeys } from '../../../config/key.js';
-import { readServedFile } from '../../../config/parse.js';
+import { readClusterFile } from '../../../config/parse.js';
 import { arbiterPaths, prepareDisks, type Prepared } from '../../../daemon/disk-readiness.js';
 import { BatonCommand, EXIT, Failure } from '../../command.js';
 
@@ -17,7 +17,7 @@ export default class ArbiterInit extends BatonCommand {
 
   async run(): Promise<Prepared[]> {
     const { flags } = await this.parse(ArbiterInit);
-    const { cluster } = readServedFile(flags.config);
+    const { cluster } = readClusterFile(flags.config);
     const paths = arbiterPaths(cluster);
     if (paths.length === 0)
       throw new Failure(`${flags.config}: quorum names no disk: { arbiter: { disk: PATH } }`, EXIT.usage);
