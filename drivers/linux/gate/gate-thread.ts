@@ -8,6 +8,7 @@
 import { parentPort, receiveMessageOnPort, workerData } from 'node:worker_threads';
 import type { Ms } from '../../../src/input.js';
 import type { FromGate, GateAction, GateData, MindFile, ToGate } from '../gate-port.js';
+import { NetlinkError } from '../netlink/message.js';
 import { setThreadName } from '../socket.js';
 import { monotonicMs } from '../wake.js';
 import type { Order } from '../../gate-write.js';
@@ -173,6 +174,8 @@ export class GateThread {
       const wrong = this.#keeper.check();
       if (wrong !== null) this.#putBack(wrong);
     } catch (error) {
+      // A firewall's flush between two of the questions: without tables nothing is shut, so that cannot wait.
+      if (error instanceof NetlinkError && error.code === 'ENOENT') return this.#putBack('a table is missing');
       this.#complain(`the gate's tables cannot be read: ${textOf(error)}`);
       this.#lookAfter(RETRY_MAX_MS);
     }

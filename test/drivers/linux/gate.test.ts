@@ -433,6 +433,8 @@ describe.skipIf(!asRoot)('gate on this kernel (needs root)', { timeout: TIMEOUT_
     );
     await second.next(is('ready'));
     expect((await write(second, BOTH, 1000)).outcome).toMatchObject({ ok: false, why: 'failed' });
+    // After a failed write it tries to make a closed gate, which it could once the first is gone.
+    await second.next(is('gate-lost'));
     await writer.end();
     // The second daemon takes over what the first left.
     expect((await second.next(is('noted'))).text).toMatch(

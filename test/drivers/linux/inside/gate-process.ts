@@ -56,9 +56,10 @@ function writer({ owned, ...data }: WriterSetting): void {
     const leaseEnd = forMs === null ? null : monotonicMs() + forMs;
     if (stopAt !== undefined) stop = { at: stopAt, leaseEnd: leaseEnd ?? 0 };
     hand.take({ kind: 'write-gate', id, held, leaseEnd });
+    if (leaseEnd === null) return;
     const before = monotonicMs();
     const { leftMs } = opening(session);
-    if (leaseEnd !== null) say({ kind: 'wrote', id, leaseEnd, opensUntil: leftMs === 0 ? 0 : before + leftMs });
+    say({ kind: 'wrote', id, leaseEnd, opensUntil: leftMs === 0 ? 0 : before + leftMs });
   });
   say({ kind: 'ready' });
 }
