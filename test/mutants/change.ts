@@ -1,6 +1,8 @@
 /** Planted bugs in changes of the cluster file, and in restarts that are given time. */
 import type { Mutant } from './mutant.js';
 
+const KEEPS_LEASE = '  return applied?.before?.digest === before.digest && runs(file, applied);';
+
 export const CHANGE: readonly Mutant[] = [
   {
     name: 'no-bar',
@@ -75,6 +77,80 @@ export const CHANGE: readonly Mutant[] = [
     seed: 26,
   },
   {
+    name: 'taken-uncommitted',
+    plants: 'a file is taken as soon as it is proposed',
+    edits: [
+      {
+        file: 'src/change/trial.ts',
+        find: '  if (post.committed.term !== met.record.term || compareVersions(post.committed, applied.since) < 0) return;\n',
+        replace: '',
+      },
+    ],
+    caughtBy: ['S16', 'S1'],
+    aim: 'file-missed',
+    seed: 1,
+  },
+  {
+    name: 'digest-not-revision',
+    plants: 'a proposal that was lost counts as committed when the same text is',
+    edits: [
+      {
+        file: 'src/change/following.ts',
+        find: '  if (order > 0) learn(context, word.revision, word.isOnTrial);',
+        replace:
+          '  const own = membership.document(context.membership)?.file;\n  if (order > 0) learn(context, own?.id === word.revision.id ? own : word.revision, word.isOnTrial);',
+      },
+    ],
+    caughtBy: ['S16', 'S1'],
+    aim: 'file-missed',
+    seed: 1,
+  },
+  {
+    name: 'lease-under-any-file',
+    plants: 'a lease outlasts every change of the file, whatever document the node has',
+    edits: [{ file: 'src/membership/next-file.ts', find: KEEPS_LEASE, replace: '  return true;' }],
+    caughtBy: ['S1', 'S8', 'S11'],
+    aim: 'file-missed',
+    seed: 3,
+  },
+  {
+    name: 'lease-under-an-older-file',
+    plants: 'a lease outlasts a change of the file if the document names the file that ran so far',
+    edits: [
+      {
+        file: 'src/membership/next-file.ts',
+        find: KEEPS_LEASE,
+        replace:
+          '  return applied !== undefined && [applied.before?.digest, record.document.digest].includes(before.digest);',
+      },
+    ],
+    caughtBy: ['S1', 'S8', 'S11'],
+    aim: 'file-missed',
+    seed: 3,
+  },
+  {
+    name: 'text-missing-at-the-arbiter',
+    plants: 'a coordinator waits without end for the text of a file that it knows from the arbiter alone',
+    edits: [{ file: 'src/change/following.ts', find: '    met.forgone = revision;\n', replace: '' }],
+    caughtBy: ['L1', 'L3', 'L5'],
+    aim: 'file-missed',
+    seed: 2,
+  },
+  {
+    name: 'held-by-position',
+    plants: 'a node tells what it holds by the places that the packages had in the file before',
+    edits: [
+      {
+        file: 'src/membership/words.ts',
+        find: 'encodeStanding(standing, packageNames(world)),',
+        replace: 'encodeStanding(standing, Object.keys(world.jobs)),',
+      },
+    ],
+    caughtBy: ['S1', 'S8', 'S11', 'S15', 'L1', 'L3', 'L5'],
+    aim: 'apply',
+    seed: 2,
+  },
+  {
     name: 'gate-forgets-first',
     plants: 'the gate forgets an address that has left the file before that is off the NIC',
     edits: [
@@ -102,7 +178,7 @@ export const CHANGE: readonly Mutant[] = [
     edits: [
       {
         file: 'src/membership/next-file.ts',
-        find: '  return applied?.before?.digest === before.digest && runs(file, applied);',
+        find: KEEPS_LEASE,
         replace: '  return false;',
       },
     ],

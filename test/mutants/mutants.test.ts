@@ -18,7 +18,7 @@ import { runTrial, type Trial } from './trial.js';
 const WITHIN_MS = 240_000;
 /** All that docs/invariants.md lists. */
 const INVARIANTS = [
-  ...Array.from({ length: 15 }, (_, i) => `S${i + 1}`),
+  ...Array.from({ length: 16 }, (_, i) => `S${i + 1}`),
   ...Array.from({ length: 7 }, (_, i) => `L${i + 1}`),
 ];
 

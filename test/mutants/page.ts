@@ -18,6 +18,9 @@ What only costs processor time breaks nothing here, for the simulator has all th
 not end their own lease on a busy machine is looked at by \`test/takeover/floating/many-addresses.test.ts\`, which counts the work, and by
 \`npm run bench -- takeover --addresses 500\`.
 
+Two more (\`test/mutants/tested.ts\`, which says why) are planted under the test of their rule instead, which has to fail then:
+\`grant-of-former-run\` and \`edited-file-overwritten\`.
+
 \`npm run mutants -- --markdown docs/mutants.md\` writes this page. The seeds that \`npm test\` runs stand in the catalogue.
 `;
 

@@ -9,6 +9,7 @@ import { CUT_OFF } from './aim/cut-off.js';
 import type { Aim, Aimed } from './aim/ground.js';
 import { HOUSEWORK } from './aim/housework.js';
 import { LINKS } from './aim/links.js';
+import { MISSED_FILE } from './aim/missed-file.js';
 import { OFFICE } from './aim/office.js';
 import { PROGRAMS } from './aim/programs.js';
 import { SERVICES } from './aim/services.js';
@@ -25,6 +26,7 @@ export const AIMS: Readonly<Record<string, Aim>> = {
   ...PROGRAMS,
   ...STORAGE,
   ...CHANGES,
+  ...MISSED_FILE,
 };
 
 const SHARE = 0.2;

@@ -24,6 +24,7 @@ import { ScriptsExclusive } from './scripts-exclusive.js';
 import { Served } from './served.js';
 import { SignOfLife } from './sign-of-life.js';
 import { StationaryStays } from './stationary-stays.js';
+import { StoredRevision } from './stored-revision.js';
 import { StrangerAnswered } from './stranger-answered.js';
 import { SwitchInTime } from './switch-in-time.js';
 import { Unbroken } from './unbroken.js';
@@ -54,6 +55,7 @@ export function allInvariants(facts: Facts, { mild = false, isEstimated = false 
 
 /** What needs facts that only the simulator has: wires and disks, ports of switches, calm. */
 function inMemory(facts: Facts, lab: SimulatorLab): Invariant[] {
+  const hasVoters = facts.cluster.quorum !== 'none' && facts.cluster.packages.length > 0;
   return [
     new InquorateDark(facts, lab),
     ...(facts.cluster.quorum === 'none' ? [new SignOfLife(facts)] : []),
@@ -67,5 +69,6 @@ function inMemory(facts: Facts, lab: SimulatorLab): Invariant[] {
     new Served(facts, lab),
     new RoutesAtRest(facts, lab),
     ...(lab.appliesFiles ? [new Unbroken(facts)] : []),
+    ...(lab.appliesFiles && hasVoters ? [new StoredRevision(facts)] : []),
   ];
 }

@@ -27,17 +27,17 @@ const PACKAGES = {
 };
 const ADDRESSES = ['10.77.0.101', '10.77.0.102', '10.77.0.103', '10.77.0.110', 'fd77::100'];
 /** Few polls and heartbeats: a story here is long, for a trial takes its time. */
-const TIMING = { poll: '1s', heartbeat: '200ms', nodeTimeout: '1s' };
+export const TIMING = { poll: '1s', heartbeat: '200ms', nodeTimeout: '1s' };
 const TIMINGS = [
   TIMING,
   { ...TIMING, heartbeat: '400ms', nodeTimeout: '2500ms' },
   { ...TIMING, heartbeat: '100ms', nodeTimeout: '500ms' },
 ];
 /** The packages run, and one was moved. */
-const BLOW_MS: Ms = 1900;
+export const BLOW_MS: Ms = 1900;
 const FILES = ['one', 'two', 'three'];
 /** From `plan` to `apply`: every node has read the file by then, so that the steps of the change follow within milliseconds. */
-const PLANNED_MS: Ms = 1100;
+export const PLANNED_MS: Ms = 1100;
 
 interface File {
   timing: unknown;
