@@ -24,7 +24,7 @@ import type { HeartbeatAddress } from './datagrams.js';
 import type { GateAction, GatePort, GateInput } from './gate-port.js';
 import { isOverwritten, type HandsPort, type HandsInput } from './hands-port.js';
 import { askForRealTime } from './priority.js';
-import { pauseWhenSpinning } from './socket.js';
+import { isAnyReady, pauseWhenSpinning } from './socket.js';
 import { SerialEnd, type SerialThreadPort, type SerialInput } from './serial-port.js';
 import { type Persisted, StateStore } from './state-store.js';
 import { monotonicMs, Wake } from './wake.js';
@@ -205,7 +205,7 @@ export class LinuxDriver implements Driver {
     this.#turning = true;
     const now = monotonicMs();
     const drained = this.#deadline <= now;
-    if (drained) this.#wire.drain();
+    if (drained && isAnyReady()) this.#wire.drain();
     if (this.#nextCounters <= now) {
       this.#nextCounters = now + this.#options.timing.pollMs * (1 - COUNTERS_WAIT / 2);
       this.#readCounters();
@@ -229,7 +229,7 @@ export class LinuxDriver implements Driver {
   }
 
   #readCounters(): void {
-    this.#wire.packets.drainLinkLocal();
+    if (isAnyReady()) this.#wire.packets.drainLinkLocal();
     const linkLocal = (nic: string): number => this.#wire.packets.linkLocal(nic);
     const counters = this.#wire.counters.read(linkLocal, this.#readings++ % SENT_EACH === 0);
     this.#hand({ kind: 'counters-read', counters });

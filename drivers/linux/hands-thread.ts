@@ -28,10 +28,11 @@ const COALESCE_MS: Ms = 1;
 const SLOW_LOOK_MS: Ms = 5;
 const RETRY_MS: Ms = 20;
 const RETRY_MAX_MS: Ms = 1000;
-/** What no news tell is read again: one NIC in ten each second, and no more than this, for each costs 0.2 ms. */
-const UNTOLD_EVERY_MS: Ms = 1000;
-const UNTOLD_SHARE = 10;
-const UNTOLD_MAX = 20;
+/** What no news tell is read again: one NIC in five each time, within these bounds, for each costs 0.2 ms. */
+const UNTOLD_EVERY_MS: Ms = 2000;
+const UNTOLD_SHARE = 5;
+const UNTOLD_MIN = 2;
+const UNTOLD_MAX = 40;
 
 type ChangeHost = Extract<HandsAction, { kind: 'change-host' }>;
 
@@ -220,11 +221,11 @@ export class HandsThread {
 
   #readUntold(): void {
     const { nics } = this.#mirror;
-    const count = Math.min(Math.ceil(nics.length / UNTOLD_SHARE), UNTOLD_MAX);
+    const count = Math.min(Math.max(Math.ceil(nics.length / UNTOLD_SHARE), UNTOLD_MIN), UNTOLD_MAX);
     const from = this.#untoldAt;
     this.#untoldAt = from + count >= nics.length ? 0 : from + count;
     this.#mirror.suspectUntold(nics.slice(from, from + count), !this.#monitor.tellsGroups);
-    this.#lookSoon();
+    if (this.#look === undefined) this.#lookNow();
   }
 
   note(text: string): void {

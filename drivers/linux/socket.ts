@@ -77,6 +77,7 @@ interface Addon {
   };
   readBatch(fds: Int32Array, slab: Uint8Array, slot: number, lengths: Int32Array): number;
   readNames(ifindexes: Int32Array, slab: Uint8Array): void;
+  isAnyReady(): boolean;
   ifindex(name: string): number;
   setThreadName(name: string): void;
   setScheduler(policy: number, priority: number): void;
@@ -344,4 +345,9 @@ export class Inbox {
   packetType(i: number): number {
     return this.#slab[i * this.#slot + 10] ?? 0;
   }
+}
+
+/** Does anything wait for this thread's event loop? One call instead of one a socket; it knows those started before this turn of the loop. */
+export function isAnyReady(): boolean {
+  return addon.isAnyReady();
 }

@@ -5,6 +5,7 @@
 #include <linux/watchdog.h>
 #include <malloc.h>
 #include <net/if.h>
+#include <poll.h>
 #include <sched.h>
 #include <string.h>
 #include <sys/ioctl.h>
@@ -121,10 +122,22 @@ static napi_value return_freed_memory(napi_env env, napi_callback_info info) {
   return NULL;
 }
 
+/* isAnyReady(): has any descriptor that this thread's event loop watches something for it? In doubt it has. */
+static napi_value is_any_ready(napi_env env, napi_callback_info info) {
+  (void)info;
+  uv_loop_t *loop;
+  napi_value result;
+  napi_get_uv_event_loop(env, &loop);
+  struct pollfd all = {uv_backend_fd(loop), POLLIN, 0};
+  napi_get_boolean(env, poll(&all, 1, 0) != 0, &result);
+  return result;
+}
+
 void define_syscalls(napi_env env, napi_value exports) {
   napi_property_descriptor functions[] = {
       ENTRY("readBatch", read_batch),
       ENTRY("readNames", read_names),
+      ENTRY("isAnyReady", is_any_ready),
       ENTRY("ifindex", ifindex),
       ENTRY("setThreadName", set_thread_name),
       ENTRY("setScheduler", set_scheduler),
