@@ -7,6 +7,7 @@ import type { Cluster } from '../config/cluster.js';
 import { isSame } from '../equality.js';
 import { packagesWithPrograms } from '../package/programs.js';
 import type { Alarms } from './alarms.js';
+import { chooseCompiler } from './compiler.js';
 import type { ControlServer } from './control-server.js';
 import type { EngineHandle } from './engine-handle.js';
 import { watchEquipment } from './equipment.js';
@@ -47,6 +48,7 @@ export class Attendants {
     }
     if (!shadow && packagesWithPrograms(cluster).some(({ nodes }) => nodes.includes(node))) runners.openKeeper();
     if (!isSame(before?.fenceAgents, cluster.fenceAgents)) this.#describeAgents(cluster);
+    chooseCompiler(cluster);
     if (before?.group !== cluster.group) this.#share();
     this.#endEquipment();
     this.#endEquipment = watchEquipment(cluster, node, (input) => engine.send({ ask: 'take', input }));
