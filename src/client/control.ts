@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import type { OperatorAnswer, OperatorRequest } from '../request.js';
 import type { ClusterFileText, DaemonStatus, JournalLine, Note } from './document.js';
 import { Lines } from './lines.js';
-import { PASS_NAME, SOCKET_NAME, type FileOrder, type ControlAnswer, type ControlRequest } from './protocol.js';
+import { PASS_NAME, SOCKET_NAME, type ControlAnswer, type ControlRequest, type EventsWanted, type FileOrder, type MoveNews } from './protocol.js';
 
 /** Nobody answers on the control socket; the message says where it was looked for and what to do. */
 export class NoDaemon extends Error {
@@ -119,7 +119,26 @@ export class Control {
   }
 
   /** The last entries of the journal (all that are kept, without `last`), then, with `follow`, each new one until the daemon ends. */
-  async *events(options: { follow: boolean; last?: number }): AsyncIterable<JournalLine> {
+  async *events(options: EventsWanted): AsyncIterable<JournalLine> {
+    for await (const answer of this.#many({ ask: 'events', ...options }))
+      if ('event' in answer) yield this.#shown(answer.event);
+  }
+
+  /** Warnings of orders that move the package, until the daemon ends. Each order waits for `ready`, at most for that time. */
+  async *moves(name: string, readyWithinMs: number): AsyncIterable<MoveNews> {
+    for await (const answer of this.#many({ ask: 'moves', package: name, readyWithinMs }))
+      if ('move' in answer) yield answer.move;
+  }
+
+  async ready(warning: number): Promise<void> {
+    await this.#one({ ask: 'ready', warning });
+  }
+
+  close(): void {
+    this.#socket.destroy();
+  }
+
+  async *#many(request: Unnumbered<ControlRequest>): AsyncIterable<ControlAnswer> {
     const queue: (ControlAnswer | null)[] = [];
     let wake = (): void => {};
     const id = this.#nextId++;
@@ -127,22 +146,18 @@ export class Control {
       queue.push(answer);
       wake();
     });
-    this.#send({ id, ask: 'events', ...options });
+    this.#send({ id, ...request });
     try {
       for (;;) {
         const answer = queue.shift();
         if (answer === undefined) await new Promise<void>((resolve) => (wake = resolve));
         else if (answer === null || 'end' in answer) return;
         else if ('error' in answer) throw new Refused(answer.error);
-        else if ('event' in answer) yield this.#shown(answer.event);
+        else yield answer;
       }
     } finally {
       this.#waiting.delete(id);
     }
-  }
-
-  close(): void {
-    this.#socket.destroy();
   }
 
   /** `mayLast`: it is answered when it is done, which takes as long as programs do; it is waited for while the daemon lives. */

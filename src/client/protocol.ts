@@ -1,6 +1,6 @@
 /**
  * The control socket's language: one JSON object a line, both ways. Each request carries an `id`; answers carry it back.
- * `events` with `follow` answers with lines until the client hangs up; every other request has one answer.
+ * `moves`, and `events` with `follow`, answer with lines until the client hangs up; every other request has one answer.
  */
 import type { OperatorAnswer, OperatorRequest } from '../request.js';
 import type { ClusterFileText, DaemonStatus, JournalLine, Note } from './document.js';
@@ -9,12 +9,39 @@ export type ControlRequest =
   | { id: number; ask: 'status' }
   /** The cluster file under which the daemon runs, without passwords. */
   | { id: number; ask: 'cluster-file' }
-  | { id: number; ask: 'events'; follow: boolean; last?: number }
+  | ({ id: number; ask: 'events' } & EventsWanted)
+  /** Warn of each order given on this node that moves the package, and hold it back until `ready`, but no longer than this. */
+  | { id: number; ask: 'moves'; package: string; readyWithinMs: number }
+  /** The number of a warning. Answered by `end`. */
+  | { id: number; ask: 'ready'; warning: number }
   | { id: number; ask: 'operator'; request: OperatorRequest }
   /** A line for this node's journal. Answered by `end`. */
   | { id: number; ask: 'note'; note: Note }
   /** Has the answer of `operator`. `pass`: what stands in the file PASS_NAME of the run directory. */
   | ({ id: number; ask: 'file'; pass: string } & FileOrder);
+
+export interface EventsWanted {
+  follow: boolean;
+  /** Begin with so many of the newest lines. Absent: with all that are kept. */
+  last?: number;
+  /** Of those, only the ones that were written after this line. */
+  after?: JournalLine;
+}
+
+/** The orders that are warned of. */
+export const MOVING_ORDERS = ['package-move', 'takeover', 'surrender', 'node-halt'] as const;
+/** `stop`: batond of this node is being stopped, and gives up what it runs. No `over` follows, since it ends. */
+export type MoveOrder = (typeof MOVING_ORDERS)[number] | 'stop';
+
+/** The answers to `moves`: first `listening`, then for each order a `warning`, and `over` once the order has been answered. */
+export type MoveNews =
+  | { is: 'listening' }
+  /** `to` is null where the coordinator has not named the node. */
+  | { is: 'warning'; warning: number; order: MoveOrder; from: string; to: string | null }
+  | { is: 'over'; warning: number; done: boolean };
+
+/** The longest time for which a listener may hold an order back. */
+export const READY_WITHIN_MAX_MS = 30_000;
 
 /** `text`: of a cluster file. `rewrite` replaces an old file on this node's disk by the one in force. */
 export type FileOrder =
@@ -26,6 +53,7 @@ export type ControlAnswer =
   | { id: number; status: DaemonStatus }
   | { id: number; clusterFile: ClusterFileText }
   | { id: number; event: JournalLine }
+  | { id: number; move: MoveNews }
   | { id: number; end: true }
   | { id: number; operator: OperatorAnswer }
   | { id: number; error: string };

@@ -3,10 +3,10 @@
  * library, which would take more memory than everything else in this thread.
  */
 import { DUTIES } from '../cause.js';
-import type { ControlRequest } from '../client/protocol.js';
+import { READY_WITHIN_MAX_MS, type ControlRequest } from '../client/protocol.js';
 import { REPORTED_STATES, type FileRequest, type OperatorRequest } from '../request.js';
 
-type Kind = 'text' | 'switch' | 'duration' | 'count' | 'state' | 'deed' | 'duty' | 'evidence' | 'object';
+type Kind = 'text' | 'switch' | 'duration' | 'bound' | 'count' | 'state' | 'deed' | 'duty' | 'evidence' | 'object';
 /** Field → its kind; one that ends with `?` may be left out. */
 type Shape = Readonly<Record<string, Kind>>;
 
@@ -19,6 +19,10 @@ const IS: Readonly<Record<Kind, { what: string; fits: (value: unknown) => boolea
   text: { what: 'a text', fits: (value) => typeof value === 'string' },
   switch: { what: 'true or false', fits: (value) => typeof value === 'boolean' },
   duration: { what: 'a number above 0', fits: (value) => typeof value === 'number' && value > 0 && value < Infinity },
+  bound: {
+    what: `a number above 0 and up to ${READY_WITHIN_MAX_MS}`,
+    fits: (value) => typeof value === 'number' && value > 0 && value <= READY_WITHIN_MAX_MS,
+  },
   state: { what: REPORTED_STATES.join(' or '), fits: (value) => REPORTED_STATES.some((one) => one === value) },
   deed: { what: DEEDS.join(', '), fits: (value) => DEEDS.some((one) => one === value) },
   duty: { what: DUTIES.join(', '), fits: (value) => DUTIES.some((one) => one === value) },
@@ -66,7 +70,9 @@ const ORDERS: Readonly<Record<Exclude<OperatorRequest, FileRequest>['ask'], Shap
 const QUESTIONS: Readonly<Record<ControlRequest['ask'], Shape>> = {
   status: {},
   'cluster-file': {},
-  events: { follow: 'switch', 'last?': 'count' },
+  events: { follow: 'switch', 'last?': 'count', 'after?': 'object' },
+  moves: { ...PACKAGE, readyWithinMs: 'bound' },
+  ready: { warning: 'count' },
   operator: {},
   note: { note: 'object' },
   file: { pass: 'text', does: 'deed', 'text?': 'text', 'cold?': 'switch', 'confirmMs?': 'duration' },

@@ -2,11 +2,13 @@
 import { chmodSync, chownSync, rmSync } from 'node:fs';
 import { createServer, type Server, type Socket } from 'node:net';
 import { join } from 'node:path';
+import { isDeepStrictEqual } from 'node:util';
 import type { ClusterFileText, DaemonStatus, JournalLine, Note } from '../client/document.js';
 import { Lines } from '../client/lines.js';
 import { LINE_MAX, SOCKET_NAME, type ControlAnswer, type FileOrder } from '../client/protocol.js';
 import type { OperatorAnswer, OperatorRequest } from '../request.js';
 import { readRequest } from './control-request.js';
+import { MoveWarnings } from './move-warnings.js';
 
 export interface ControlHandler {
   status(): Promise<DaemonStatus>;
@@ -23,12 +25,14 @@ export interface ControlHandler {
 const BACKLOG_MAX = 4 * LINE_MAX;
 
 export class ControlServer {
+  readonly warnings: MoveWarnings;
   readonly #server: Server;
   readonly #clients = new Set<Socket>();
   readonly #path: string;
 
   private constructor(runDir: string, handler: ControlHandler) {
     this.#path = join(runDir, SOCKET_NAME);
+    this.warnings = new MoveWarnings(handler);
     this.#server = createServer((socket) => this.#serve(socket, handler));
   }
 
@@ -84,7 +88,7 @@ export class ControlServer {
     };
     socket.on('data', (piece: string) => {
       for (const line of lines.add(piece)) {
-        const follows = answer(line, handler, say);
+        const follows = answer(line, handler, this.warnings, say);
         if (follows) unfollow.push(follows);
       }
       if (lines.rest.length > LINE_MAX) socket.destroy();
@@ -92,8 +96,8 @@ export class ControlServer {
   }
 }
 
-/** Returns the function that ends a following of events, if the line asked for one. */
-function answer(line: string, handler: ControlHandler, say: (answer: ControlAnswer) => void): (() => void) | undefined {
+/** Returns the function that ends a following of events or moves, if the line asked for one. */
+function answer(line: string, handler: ControlHandler, warnings: MoveWarnings, say: (answer: ControlAnswer) => void): (() => void) | undefined {
   let id = 0;
   let parsed: unknown;
   try {
@@ -118,7 +122,7 @@ function answer(line: string, handler: ControlHandler, say: (answer: ControlAnsw
       say({ id, clusterFile: handler.clusterFile() });
       return undefined;
     case 'operator':
-      handler.ask(request.request).then((operator) => say({ id, operator }), failed);
+      warnings.order(request.request).then((operator) => say({ id, operator }), failed);
       return undefined;
     case 'file':
       handler.file(request.pass, request).then((operator) => say({ id, operator }), failed);
@@ -127,10 +131,27 @@ function answer(line: string, handler: ControlHandler, say: (answer: ControlAnsw
       handler.note(request.note);
       say({ id, end: true });
       return undefined;
+    case 'moves':
+      return warnings.listen(request.package, request.readyWithinMs, (move) => say({ id, move }));
+    case 'ready':
+      warnings.ready(request.warning);
+      say({ id, end: true });
+      return undefined;
     case 'events':
-      for (const event of handler.last(request.last)) say({ id, event });
+      for (const event of linesAfter(handler.last(request.last), request.after)) say({ id, event });
       if (request.follow) return handler.follow((event) => say({ id, event }));
       say({ id, end: true });
       return undefined;
   }
+}
+
+/**
+ * The line is looked for, since the wall clock may have been set. Only if it is not kept, as when a killed daemon had not written
+ * it yet, does its time decide. The fields of `seen` come from the client, and were not checked.
+ */
+function linesAfter(lines: readonly JournalLine[], seen: JournalLine | undefined): readonly JournalLine[] {
+  if (typeof seen?.time !== 'string') return lines;
+  const asSent = (line: JournalLine): unknown => JSON.parse(JSON.stringify(line));
+  const index = lines.findLastIndex((line) => line.time === seen.time && isDeepStrictEqual(asSent(line), seen));
+  return index >= 0 ? lines.slice(index + 1) : lines.filter(({ time }) => time > seen.time);
 }

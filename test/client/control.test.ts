@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { Control, NoDaemon, Refused, Unresponsive } from '../../src/client/control.js';
-import type { DaemonStatus, JournalLine } from '../../src/client/document.js';
+import type { DaemonStatus, JournalLine, Note } from '../../src/client/document.js';
 import { ControlServer, type ControlHandler } from '../../src/daemon/control-server.js';
 import type { OperatorRequest } from '../../src/request.js';
 
@@ -21,6 +21,7 @@ describe('control socket', () => {
   let runDir: string;
   let server: ControlServer | undefined;
   let asked: OperatorRequest[];
+  let noted: Note[];
   const followers = new Set<(line: JournalLine) => void>();
   const handler: ControlHandler = {
     status: async () => status,
@@ -31,7 +32,7 @@ describe('control socket', () => {
       if (request.ask === 'poll-now') throw new Error('no such net');
       return { ok: true, text: 'done' };
     },
-    note: () => undefined,
+    note: (note) => noted.push(note),
     last: (count = Infinity) => [line('one'), line('two'), line('three')].slice(Math.max(0, 3 - count)),
     follow: (onLine) => {
       followers.add(onLine);
@@ -42,6 +43,7 @@ describe('control socket', () => {
   beforeEach(async () => {
     runDir = mkdtempSync(join(tmpdir(), 'baton-control-'));
     asked = [];
+    noted = [];
     server = await ControlServer.open(runDir, handler);
   });
   afterEach(async () => {
@@ -56,7 +58,7 @@ describe('control socket', () => {
   it('tells a daemon that hangs from one that is not there', async () => {
     handler.status = () => new Promise(() => {});
     const control = await Control.connect(runDir);
-    vi.useFakeTimers({ toFake: ['setTimeout'] });
+    vi.useFakeTimers({ toFake: ['setInterval', 'clearInterval'] });
     try {
       const answer = expect(control.status()).rejects.toThrow(Unresponsive);
       vi.advanceTimersByTime(5000);
@@ -98,6 +100,29 @@ describe('control socket', () => {
     await expect(control.ask({ ask: 'reboot' } as unknown as OperatorRequest)).rejects.toThrow(/ask/);
     await expect(control.ask({ ask: 'link-lock', nic: 'eth0' } as unknown as OperatorRequest)).rejects.toThrow(/owner/);
     expect(asked).toEqual([]);
+    control.close();
+  });
+
+  it('adds a note to the journal, but none that passes for an event of the daemon', async () => {
+    const control = await Control.connect(runDir);
+    const note: Note = { event: 'drill', cause: 'passed', package: 'web', evidence: { tookMs: 12 } };
+    await control.note(note);
+    await expect(control.note({ ...note, event: 'placed' } as unknown as Note)).rejects.toThrow(Refused);
+    expect(noted).toEqual([note]);
+    control.close();
+  });
+
+  it.each([
+    ['a line that is kept', line('one'), ['two', 'three']],
+    ['the newest line', line('three'), []],
+    ['an older line that is lost', { ...line('lost'), time: '2025-12-31T23:59:59.999Z' }, ['one', 'two', 'three']],
+    ['a newer line that is lost', { ...line('lost'), time: '2026-01-01T00:00:00.001Z' }, []],
+    ['what is no line', {} as JournalLine, ['one', 'two', 'three']],
+  ])('goes on after %s', async (_, after, wanted) => {
+    const control = await Control.connect(runDir);
+    const causes: string[] = [];
+    for await (const event of control.events({ follow: false, after })) causes.push(event.cause);
+    expect(causes).toEqual(wanted);
     control.close();
   });
 

@@ -1,0 +1,107 @@
+/** Makes pairs of "it leaves" and "it has arrived" out of batond's warnings and of looks at its status. It does no I/O. */
+import type { PlacementCause } from '../cause.js';
+import type { NodeStatus, PackageStatus } from '../status.js';
+import type { MoveNews, MoveOrder } from './protocol.js';
+
+export interface Leaving {
+  package: string;
+  from: string;
+  /** Null: not known yet. */
+  to: string | null;
+  /** The order that waits for the listener. Null: nothing waits, the package has stopped answering on `from` already. */
+  order: MoveOrder | null;
+}
+
+export interface Moved {
+  package: string;
+  from: string;
+  /** Where it runs now; `from` if it has stayed or come back. Null: batond has ended meanwhile, and cannot tell. */
+  to: string | null;
+  /** Why it came there, as in the journal: `operator`, `failback`, `node-lost`. Null: it did not come to another node, or batond cannot tell. */
+  cause: string | null;
+  /** It was ordered, or is a failback or an orderly stop; not a failure. */
+  planned: boolean;
+  /** `before` was called while the move still waited for it. */
+  warned: boolean;
+}
+
+interface Told {
+  before(leaving: Leaving): void;
+  after(moved: Moved): void;
+}
+
+const PLANNED: readonly PlacementCause[] = ['operator', 'failback', 'node-leaving', 'node-halted', 'node-removed'];
+
+/** The answer to an order may reach this node before the heartbeats that show what it did. They are waited for so long. */
+const LAG_MAX_MS = 2000;
+
+export class Whereabouts {
+  readonly #package: string;
+  readonly #tell: Told;
+  /** Where it was last seen running. */
+  #node: string | null = null;
+  /** `before` was told, `after` not yet. Until `lagsUntil` a status that shows it on `from` is taken to be old. */
+  #open: { from: string; warned: boolean; lagsUntil: number } | null = null;
+  /** Numbers of the warnings whose orders have not been answered. */
+  readonly #orders = new Set<number>();
+
+  constructor(name: string, tell: Told) {
+    this.#package = name;
+    this.#tell = tell;
+  }
+
+  /** `now`, here and below: monotonic milliseconds. */
+  hear(news: MoveNews, now: number): void {
+    if (news.is === 'warning') {
+      this.#orders.add(news.warning);
+      this.#leave(news.from, news.to, news.order);
+    } else if (news.is === 'over') {
+      this.#orders.delete(news.warning);
+      if (news.done && this.#open !== null) this.#open.lagsUntil = now + LAG_MAX_MS;
+    }
+  }
+
+  see(status: NodeStatus, now: number): void {
+    const seen = status.packages.find(({ name }) => name === this.#package);
+    if (seen === undefined) return;
+    if (this.#node !== null && hasLeft(this.#node, seen, status))
+      this.#leave(this.#node, seen.node === this.#node ? null : seen.node, null);
+    if (seen.state !== 'running' || this.#orders.size > 0) return;
+    if (seen.node === this.#open?.from && now < this.#open.lagsUntil) return;
+    this.#node = seen.node;
+    this.#arrive(seen.node, seen.reasons?.at(-1)?.cause ?? null);
+  }
+
+  /** batond has gone. Nobody may be left waiting for the end of a move that it can no longer tell of. */
+  lose(): void {
+    this.#orders.clear();
+    this.#arrive(null, null);
+  }
+
+  #leave(from: string, to: string | null, order: MoveOrder | null): void {
+    if (this.#open !== null) return;
+    this.#open = { from, warned: order !== null, lagsUntil: -Infinity };
+    this.#tell.before({ package: this.#package, from, to, order });
+  }
+
+  #arrive(to: string | null, whyThere: string | null): void {
+    if (this.#open === null) return;
+    const { from, warned } = this.#open;
+    this.#open = null;
+    const cause = to === from ? null : whyThere;
+    // A package that follows another one has no cause of its own.
+    const planned = cause === null || cause === 'follows' ? warned : PLANNED.some((one) => one === cause);
+    this.#tell.after({ package: this.#package, from, to, cause, planned, warned });
+  }
+}
+
+/**
+ * A package also shows as `halted` or `starting` while its holder's batond restarts, or while this node's has not heard the
+ * holder yet. It goes on answering then.
+ */
+function hasLeft(holder: string, { node, state }: PackageStatus, { peers }: NodeStatus): boolean {
+  if (node !== holder) return node !== null;
+  if (state !== 'halted') return state !== 'running' && state !== 'starting';
+  const peer = peers.find((one) => one.node === holder);
+  return peer?.health !== 'unheard' && peer?.isRestarting !== true;
+}
