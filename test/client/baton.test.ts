@@ -1,0 +1,122 @@
+/** The lasting client against a real control socket, behind which the test stands for the engine. */
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterEach, beforeEach, expect, test, vi } from 'vitest';
+import { Baton, NoDaemon, Refused, type DaemonStatus, type JournalLine } from '../../src/client/index.js';
+import { ControlServer } from '../../src/daemon/control-server.js';
+import { PLACES } from '../../src/daemon/places.js';
+import type { OperatorRequest } from '../../src/request.js';
+import { statusWith } from './statuses.js';
+
+const MOVE: OperatorRequest = { ask: 'package-move', package: 'web' };
+const PATIENCE = { timeout: 20_000, interval: 10 };
+let runDir: string;
+let server: ControlServer;
+let baton: Baton;
+let journal: JournalLine[];
+let asked: OperatorRequest[];
+let hangs: boolean;
+const followers = new Set<(line: JournalLine) => void>();
+
+async function open(): Promise<void> {
+  server = await ControlServer.open(runDir, {
+    status: async () => ({ status: statusWith('running alpha') }) as DaemonStatus,
+    ask: async (request) => {
+      asked.push(request);
+      return hangs ? new Promise(() => {}) : { ok: true, text: 'done' };
+    },
+    clusterFile: () => ({ path: '', text: '' }),
+    file: () => Promise.reject(new Error('no files')),
+    note: () => undefined,
+    last: (count = Infinity) => journal.slice(Math.max(0, journal.length - count)),
+    follow: (onLine) => {
+      followers.add(onLine);
+      return () => followers.delete(onLine);
+    },
+  });
+}
+
+function write(cause: string, time = '2026-01-01T00:00:00.000Z'): void {
+  journal.push({ time, node: 'gamma', at: 1, event: 'operator', cause });
+  for (const tell of followers) tell(journal.at(-1)!);
+}
+
+beforeEach(async () => {
+  runDir = mkdtempSync(join(tmpdir(), 'baton-client-'));
+  [journal, asked, hangs] = [[], [], false];
+  followers.clear();
+  baton = new Baton({ runDir });
+  await open();
+});
+afterEach(async () => {
+  baton.close();
+  await server.close();
+  vi.unstubAllEnvs();
+  rmSync(runDir, { recursive: true });
+});
+
+test('it looks for batond where the commands do', () => {
+  vi.stubEnv(PLACES['run-dir'].env, '');
+  expect(new Baton().runDir).toBe(PLACES['run-dir'].preset);
+  vi.stubEnv(PLACES['run-dir'].env, runDir);
+  expect(new Baton().runDir).toBe(runDir);
+});
+
+test('it says where no batond came', async () => {
+  await expect(new Baton({ runDir: join(runDir, 'none'), waitMs: 1 }).status()).rejects.toThrow(/none\/control\.sock does not exist/);
+});
+
+test.each([0, 1, 5])('events: the last %i, and what came during a restart in which the clock was set back', async (last) => {
+  for (const cause of ['one', 'two']) write(cause);
+  const causes: string[] = [];
+  const reading = (async () => {
+    for await (const { cause } of baton.events({ last })) causes.push(cause);
+  })();
+  await expect.poll(() => followers.size, PATIENCE).toBe(1);
+  await server.close();
+  write('three', '2020-01-01T00:00:00.000Z');
+  await open();
+  await expect.poll(() => causes.at(-1), PATIENCE).toBe('three');
+  write('four');
+  await expect.poll(() => causes, PATIENCE).toEqual(['one', 'two', 'three', 'four'].slice(-2 - last));
+  baton.close();
+  await reading;
+});
+
+test('when batond ends before it has answered, `ok` is said to the next one, but no order and no `failed`', async () => {
+  hangs = true;
+  const outcomes = Promise.allSettled([baton.report('web', 'ok'), baton.report('web', 'failed'), baton.ask(MOVE)]);
+  await expect.poll(() => asked.length, PATIENCE).toBe(3);
+  await server.close();
+  hangs = false;
+  await open();
+  const lost = { reason: new NoDaemon('batond hung up') };
+  expect(await outcomes).toMatchObject([{ status: 'fulfilled' }, lost, lost]);
+  expect(asked.slice(3)).toEqual([{ ask: 'agent-report', package: 'web', state: 'ok' }]);
+});
+
+test('whenMoved refuses what it cannot follow', async () => {
+  await expect(baton.whenMoved('wep', {})).rejects.toThrow(new Refused('there is no package wep; there is web, db, mail'));
+  await expect(baton.whenMoved('web', { readyWithinMs: 60_000 })).rejects.toThrow(/readyWithinMs: .* up to 30000/);
+  await expect(baton.whenMoved('web', { lookEveryMs: 0 })).rejects.toThrow(RangeError);
+  await expect(baton.callsTo('web', { withinMs: Infinity })).rejects.toThrow(RangeError);
+});
+
+test('a listener that throws is ready, and its error is handed on', async () => {
+  const onError = vi.fn();
+  const failure = new Error('no pool');
+  await baton.whenMoved('web', { before: () => Promise.reject(failure), onError, readyWithinMs: 30_000 });
+  expect(await baton.ask(MOVE)).toEqual({ ok: true, text: 'done' });
+  expect(onError.mock.calls).toEqual([[failure]]);
+});
+
+test('calls that are stopped in the middle of a move hold up neither the move nor themselves', async () => {
+  const before = vi.fn(() => new Promise(() => {}));
+  const calls = await baton.callsTo('web', { before, readyWithinMs: 30_000 });
+  const answer = baton.ask(MOVE);
+  await expect.poll(() => before.mock.calls.length, PATIENCE).toBe(1);
+  const held = calls.once(async () => 'answer');
+  calls.stop();
+  expect([await answer, await held]).toEqual([{ ok: true, text: 'done' }, 'answer']);
+});
