@@ -6,7 +6,15 @@ import { join } from 'node:path';
 import type { OperatorAnswer, OperatorRequest } from '../request.js';
 import type { ClusterFileText, DaemonStatus, JournalLine, Note } from './document.js';
 import { Lines } from './lines.js';
-import { PASS_NAME, SOCKET_NAME, type ControlAnswer, type ControlRequest, type EventsWanted, type FileOrder, type MoveNews } from './protocol.js';
+import {
+  PASS_NAME,
+  SOCKET_NAME,
+  type ControlAnswer,
+  type ControlRequest,
+  type EventsWanted,
+  type FileOrder,
+  type MoveNews,
+} from './protocol.js';
 
 /** Nobody answers on the control socket; the message says where it was looked for and what to do. */
 export class NoDaemon extends Error {

@@ -38,7 +38,8 @@ export type MoveNews =
   | { is: 'listening' }
   /** `to` is null where the coordinator has not named the node. */
   | { is: 'warning'; warning: number; order: MoveOrder; from: string; to: string | null }
-  | { is: 'over'; warning: number; done: boolean };
+  /** `to`: where it runs now, if the order was carried out and its answer says so. */
+  | { is: 'over'; warning: number; done: boolean; to: string | null };
 
 /** The longest time for which a listener may hold an order back. */
 export const READY_WITHIN_MAX_MS = 30_000;

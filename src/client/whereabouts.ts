@@ -32,7 +32,7 @@ interface Told {
 
 const PLANNED: readonly PlacementCause[] = ['operator', 'failback', 'node-leaving', 'node-halted', 'node-removed'];
 
-/** The answer to an order may reach this node before the heartbeats that show what it did. They are waited for so long. */
+/** The answer to an order may reach this node before the heartbeats that show what it did. So long may the status lag. */
 const LAG_MAX_MS = 2000;
 
 export class Whereabouts {
@@ -40,8 +40,10 @@ export class Whereabouts {
   readonly #tell: Told;
   /** Where it was last seen running. */
   #node: string | null = null;
-  /** `before` was told, `after` not yet. Until `lagsUntil` a status that shows it on `from` is taken to be old. */
-  #open: { from: string; warned: boolean; lagsUntil: number } | null = null;
+  /** `before` was told, `after` not yet. */
+  #open: { from: string; warned: boolean } | null = null;
+  /** Until then a status that contradicts the answer to an order is taken to be old. */
+  #lagsUntil = -Infinity;
   /** Numbers of the warnings whose orders have not been answered. */
   readonly #orders = new Set<number>();
 
@@ -57,19 +59,21 @@ export class Whereabouts {
       this.#leave(news.from, news.to, news.order);
     } else if (news.is === 'over') {
       this.#orders.delete(news.warning);
-      if (news.done && this.#open !== null) this.#open.lagsUntil = now + LAG_MAX_MS;
+      if (news.done) this.#lagsUntil = now + LAG_MAX_MS;
+      if (news.to !== null && this.#orders.size === 0) this.#arrive(news.to, 'operator');
     }
   }
 
   see(status: NodeStatus, now: number): void {
     const seen = status.packages.find(({ name }) => name === this.#package);
     if (seen === undefined) return;
+    const isOld = this.#open ? seen.node === this.#open.from : seen.node !== this.#node || seen.state !== 'running';
+    if (isOld && now < this.#lagsUntil) return;
+    this.#lagsUntil = -Infinity;
     if (this.#node !== null && hasLeft(this.#node, seen, status))
       this.#leave(this.#node, seen.node === this.#node ? null : seen.node, null);
-    if (seen.state !== 'running' || this.#orders.size > 0) return;
-    if (seen.node === this.#open?.from && now < this.#open.lagsUntil) return;
-    this.#node = seen.node;
-    this.#arrive(seen.node, seen.reasons?.at(-1)?.cause ?? null);
+    if (seen.state === 'running' && this.#orders.size === 0)
+      this.#arrive(seen.node, seen.reasons?.at(-1)?.cause ?? null);
   }
 
   /** batond has gone. Nobody may be left waiting for the end of a move that it can no longer tell of. */
@@ -80,11 +84,12 @@ export class Whereabouts {
 
   #leave(from: string, to: string | null, order: MoveOrder | null): void {
     if (this.#open !== null) return;
-    this.#open = { from, warned: order !== null, lagsUntil: -Infinity };
+    this.#open = { from, warned: order !== null };
     this.#tell.before({ package: this.#package, from, to, order });
   }
 
   #arrive(to: string | null, whyThere: string | null): void {
+    this.#node = to ?? this.#node;
     if (this.#open === null) return;
     const { from, warned } = this.#open;
     this.#open = null;

@@ -97,7 +97,12 @@ export class ControlServer {
 }
 
 /** Returns the function that ends a following of events or moves, if the line asked for one. */
-function answer(line: string, handler: ControlHandler, warnings: MoveWarnings, say: (answer: ControlAnswer) => void): (() => void) | undefined {
+function answer(
+  line: string,
+  handler: ControlHandler,
+  warnings: MoveWarnings,
+  say: (answer: ControlAnswer) => void,
+): (() => void) | undefined {
   let id = 0;
   let parsed: unknown;
   try {

@@ -4,6 +4,7 @@
  */
 import type { DaemonStatus } from '../client/document.js';
 import { MOVING_ORDERS, type MoveNews, type MoveOrder } from '../client/protocol.js';
+import type { Task } from '../package/state.js';
 import type { OperatorAnswer, OperatorRequest } from '../request.js';
 import type { NodeStatus } from '../status.js';
 
@@ -58,9 +59,10 @@ export class MoveWarnings {
     const dry = await this.#engine.ask({ ...request, dryRun: true });
     // The want of a quorum takes seconds to find out. Any other refusal is asked for again, so that the journal has it.
     if (!dry.ok) return dry.why === 'no-quorum' ? dry : this.#engine.ask(request);
-    const warned = await this.#warn(request.ask, waysOf(request, (await this.#engine.status()).status, dry.data));
+    const warned = await this.#warn(request.ask, waysOf(request, (await this.#engine.status()).status, dry));
     const answer = await this.#engine.ask(request);
-    for (const { listener, warning } of warned) listener.tell({ is: 'over', warning, done: answer.ok });
+    for (const { listener, warning } of warned)
+      listener.tell({ is: 'over', warning, done: answer.ok, to: targetOf(answer, listener.package)?.to ?? null });
     const late = warned
       .filter(({ isLate }) => isLate)
       .map(({ listener: it }) => `a program that uses ${it.package} was not ready within ${it.readyWithinMs} ms`);
@@ -104,17 +106,22 @@ function isMoving(request: OperatorRequest): request is MovingRequest {
 }
 
 /**
- * `dryRun`: the data of the order's dry run. It names no targets for `node-halt`, and is lost when it is too long for a
+ * `dryRun`: the answer to the order's dry run. It names no targets for `node-halt`, nor when they are too many for a
  * heartbeat, so what the order itself names counts too.
  */
-function waysOf(request: MovingRequest, status: NodeStatus, dryRun?: unknown): Ways {
-  const { targets = {} } = (dryRun ?? {}) as { targets?: Record<string, { to: string }> };
+function waysOf(request: MovingRequest, status: NodeStatus, dryRun?: OperatorAnswer): Ways {
   const emptied = 'node' in request ? request.node : status.node;
   const ways: Ways = new Map();
   for (const { name, node, state } of status.packages) {
     const isNamed = 'package' in request ? request.package === name && request.to !== node : node === emptied;
-    const to = Object.hasOwn(targets, name) ? targets[name]!.to : null;
-    if (node !== null && (to !== null || (isNamed && state !== 'halted'))) ways.set(name, { from: node, to });
+    const target = dryRun && targetOf(dryRun, name);
+    if (target?.from) ways.set(name, { from: target.from, to: target.to });
+    else if (isNamed && node !== null && state !== 'halted') ways.set(name, { from: node, to: null });
   }
   return ways;
+}
+
+function targetOf({ ok, data }: OperatorAnswer, name: string): Task['targets'][string] | undefined {
+  const { targets = {} } = (data ?? {}) as Partial<Pick<Task, 'targets'>>;
+  return ok && Object.hasOwn(targets, name) ? targets[name] : undefined;
 }

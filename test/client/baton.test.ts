@@ -64,25 +64,30 @@ test('it looks for batond where the commands do', () => {
 });
 
 test('it says where no batond came', async () => {
-  await expect(new Baton({ runDir: join(runDir, 'none'), waitMs: 1 }).status()).rejects.toThrow(/none\/control\.sock does not exist/);
+  await expect(new Baton({ runDir: join(runDir, 'none'), waitMs: 1 }).status()).rejects.toThrow(
+    /none\/control\.sock does not exist/,
+  );
 });
 
-test.each([0, 1, 5])('events: the last %i, and what came during a restart in which the clock was set back', async (last) => {
-  for (const cause of ['one', 'two']) write(cause);
-  const causes: string[] = [];
-  const reading = (async () => {
-    for await (const { cause } of baton.events({ last })) causes.push(cause);
-  })();
-  await expect.poll(() => followers.size, PATIENCE).toBe(1);
-  await server.close();
-  write('three', '2020-01-01T00:00:00.000Z');
-  await open();
-  await expect.poll(() => causes.at(-1), PATIENCE).toBe('three');
-  write('four');
-  await expect.poll(() => causes, PATIENCE).toEqual(['one', 'two', 'three', 'four'].slice(-2 - last));
-  baton.close();
-  await reading;
-});
+test.each([0, 1, 5])(
+  'events: the last %i, and what came during a restart in which the clock was set back',
+  async (last) => {
+    for (const cause of ['one', 'two']) write(cause);
+    const causes: string[] = [];
+    const reading = (async () => {
+      for await (const { cause } of baton.events({ last })) causes.push(cause);
+    })();
+    await expect.poll(() => followers.size, PATIENCE).toBe(1);
+    await server.close();
+    write('three', '2020-01-01T00:00:00.000Z');
+    await open();
+    await expect.poll(() => causes.at(-1), PATIENCE).toBe('three');
+    write('four');
+    await expect.poll(() => causes, PATIENCE).toEqual(['one', 'two', 'three', 'four'].slice(-2 - last));
+    baton.close();
+    await reading;
+  },
+);
 
 test('when batond ends before it has answered, `ok` is said to the next one, but no order and no `failed`', async () => {
   hangs = true;
@@ -97,7 +102,9 @@ test('when batond ends before it has answered, `ok` is said to the next one, but
 });
 
 test('whenMoved refuses what it cannot follow', async () => {
-  await expect(baton.whenMoved('wep', {})).rejects.toThrow(new Refused('there is no package wep; there is web, db, mail'));
+  await expect(baton.whenMoved('wep', {})).rejects.toThrow(
+    new Refused('there is no package wep; there is web, db, mail'),
+  );
   await expect(baton.whenMoved('web', { readyWithinMs: 60_000 })).rejects.toThrow(/readyWithinMs: .* up to 30000/);
   await expect(baton.whenMoved('web', { lookEveryMs: 0 })).rejects.toThrow(RangeError);
   await expect(baton.callsTo('web', { withinMs: Infinity })).rejects.toThrow(RangeError);

@@ -10,7 +10,10 @@ const never = () => new Promise<string>(() => {});
 
 test('a move waits for the calls under way, and new ones wait for the move and for `after`', async () => {
   const story: string[] = [];
-  const calls = new HeldCalls({ before: () => story.push('before'), after: () => turn().then(() => story.push('after')) });
+  const calls = new HeldCalls({
+    before: () => story.push('before'),
+    after: () => turn().then(() => story.push('after')),
+  });
   const first = calls.run(() => turn().then(() => story.push('first')), false);
   const ready = calls.before(LEAVING);
   const second = calls.run(async () => story.push('second'), false);
@@ -42,18 +45,25 @@ test.each<[string, Error, { repeatable: boolean; once: boolean }]>([
 ])('what is repeated after %s', async (_, error, wanted) => {
   const calls = new HeldCalls({ isBroken: (it) => (it as { code?: string }).code === '57P01' });
   const outcome = (mayRepeat: boolean) =>
-    calls.run(vi.fn<Call<boolean>>().mockRejectedValueOnce(error).mockResolvedValue(true), mayRepeat).catch((it: unknown) => it);
+    calls
+      .run(vi.fn<Call<boolean>>().mockRejectedValueOnce(error).mockResolvedValue(true), mayRepeat)
+      .catch((it: unknown) => it);
   expect([await outcome(true), await outcome(false)]).toEqual([wanted.repeatable || error, wanted.once || error]);
 });
 
 test('of two calls that hang on a dead node the repeatable one is repeated, and the other times out', async () => {
   const calls = new HeldCalls({ withinMs: 200 });
-  const [read, order] = [0, 1].map(() => vi.fn<Call<string>>().mockImplementationOnce(never).mockResolvedValue('answer'));
+  const [read, order] = [0, 1].map(() =>
+    vi.fn<Call<string>>().mockImplementationOnce(never).mockResolvedValue('answer'),
+  );
   const outcomes = Promise.allSettled([calls.run(read!, true), calls.run(order!, false)]);
   await calls.before({ ...LEAVING, order: null });
   await calls.after(MOVED);
   expect(await outcomes).toMatchObject([{ value: 'answer' }, { reason: { name: 'CallTimedOut' } }]);
-  expect([read!, order!].map(({ mock }) => mock.calls.map(([signal]) => signal.aborted))).toEqual([[true, false], [true]]);
+  expect([read!, order!].map(({ mock }) => mock.calls.map(([signal]) => signal.aborted))).toEqual([
+    [true, false],
+    [true],
+  ]);
 });
 
 test('a call gives up on a package that stays away, and names the last error', async () => {

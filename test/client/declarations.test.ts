@@ -6,7 +6,8 @@ import { afterAll, expect, test } from 'vitest';
 import { makeProject, ROOT } from './project.js';
 
 const project = makeProject();
-const node = (code: string) => execFileSync(process.execPath, ['--input-type=module', '-e', code], { cwd: project, encoding: 'utf8' });
+const node = (code: string) =>
+  execFileSync(process.execPath, ['--input-type=module', '-e', code], { cwd: project, encoding: 'utf8' });
 afterAll(() => rmSync(project, { recursive: true }));
 
 test('by its name, by its path, and by a deep import it is the same client', () => {

@@ -17,7 +17,7 @@ function withEngine(dry: OperatorAnswer = { ok: true, text: '', data: TARGETS })
     ask: async (request) => {
       const isDry = 'dryRun' in request;
       asked.push(isDry ? 'dry' : 'order');
-      return isDry ? dry : { ok: true, text: 'done' };
+      return isDry ? dry : { ok: true, text: 'done', data: dry.data };
     },
   });
   const listen = (name: string, withinMs = 1000) =>
@@ -46,8 +46,9 @@ test('the order waits until every listener is ready or gone', async () => {
   await vi.advanceTimersByTimeAsync(499);
   expect(asked).toEqual(['dry']);
   hangUp();
-  expect(await answer).toEqual({ ok: true, text: 'done' });
+  expect(await answer).toEqual({ ok: true, text: 'done', data: TARGETS });
   expect(news.map(({ is }) => is)).toEqual(['warning', 'warning', 'over', 'over']);
+  expect(news.at(-1)).toMatchObject({ done: true, to: 'beta' });
 });
 
 test('listeners that hang are waited for side by side, each for its own time, and the operator is told', async () => {
@@ -63,12 +64,12 @@ test('listeners that hang are waited for side by side, each for its own time, an
 
 test.each<[OperatorRequest, object | undefined, string[]]>([
   [MOVE, TARGETS, ['web beta']],
-  [MOVE, { targets: { ...TARGETS.targets, db: { to: 'beta' } } }, ['web beta', 'db beta']],
+  [MOVE, { targets: { ...TARGETS.targets, db: { from: 'alpha', to: 'beta' } } }, ['web beta', 'db beta']],
   [{ ...MOVE, to: 'alpha' }, undefined, []],
   [{ ...MOVE, dryRun: true }, TARGETS, []],
   [{ ask: 'node-halt', node: 'alpha' }, { targets: {} }, ['web null', 'db null']],
   [{ ask: 'takeover', node: 'alpha' }, undefined, ['web null', 'db null']],
-  [{ ask: 'surrender' }, { targets: { mail: { to: 'beta' } } }, ['mail beta']],
+  [{ ask: 'surrender' }, { targets: { mail: { from: 'gamma', to: 'beta' } } }, ['mail beta']],
   [{ ask: 'package-disable', package: 'web' }, TARGETS, []],
 ])('%j with the dry run %j warns of %j', async (request, data, wanted) => {
   const { warnings, news, listen } = withEngine({ ok: true, text: '', data });

@@ -111,7 +111,10 @@ describe.skipIf(reason)(`an application, and the package that it calls ${reason 
     const before = said.length;
     expect(await on('gamma').ask({ ask: 'node-halt', node: 'alpha' })).toMatchObject({ ok: true });
     await servedBy('beta');
-    expect(told(before)).toEqual(['before: node-halt waits for us', 'after: from alpha to beta, planned (node-halted)']);
+    expect(told(before)).toEqual([
+      'before: node-halt waits for us',
+      'after: from alpha to beta, planned (node-halted)',
+    ]);
     expect(errors()).toEqual([]);
     await on('gamma').ask({ ask: 'node-run', node: 'alpha' });
 
@@ -146,7 +149,10 @@ describe.skipIf(reason)(`an application, and the package that it calls ${reason 
     await until('it is told the end', () => seen.length === 3);
     watch.stop();
     expect(seen).toMatchObject([{ order: 'stop', from: 'alpha' }, 'running', { to: null, warned: true }]);
-    await until('the application is told', () => told(0).at(-1) === 'after: from alpha to beta, planned (node-leaving)');
+    await until(
+      'the application is told',
+      () => told(0).at(-1) === 'after: from alpha to beta, planned (node-leaving)',
+    );
     await lab.heal(stop);
     await isStandbyReady();
   });
@@ -156,7 +162,10 @@ describe.skipIf(reason)(`an application, and the package that it calls ${reason 
     await lab.inflict({ fault: 'power-off', node: 'beta' });
     await answered('read', 'alpha');
     await until('it is told', () => told(since).length === 2);
-    expect(told(since)).toEqual(['before: it has left beta', 'after: from beta to alpha, not planned (node-lost)']);
+    // A coordinator that lives on may miss its answers before it gives the node up.
+    expect(told(since).join('; ')).toMatch(
+      /^before: it has left beta; after: from beta to alpha, not planned \((?:node-lost|no-answer)\)$/,
+    );
     expect(errors().filter((line) => line.startsWith('read'))).toEqual([]);
     const orders = stored();
     expect(orders).toEqual([...new Set(orders)]);

@@ -30,7 +30,10 @@ test.each([
   [[], 'a request is an object'],
   [{ ask: 'status' }, 'id: a number is wanted'],
   [{ id: 1 }, 'ask: one of status, cluster-file, events, moves, ready, operator, note, file is wanted'],
-  [{ id: 1, ask: 'constructor' }, 'ask: one of status, cluster-file, events, moves, ready, operator, note, file is wanted'],
+  [
+    { id: 1, ask: 'constructor' },
+    'ask: one of status, cluster-file, events, moves, ready, operator, note, file is wanted',
+  ],
   [{ id: 1, ask: 'status', more: 1 }, 'status knows no more'],
   [{ id: 1, ask: 'status', request: {} }, 'status knows no request'],
   [{ id: 1, ask: 'events' }, 'follow: true or false is wanted'],
