@@ -7,6 +7,7 @@
  *   node bin/setup.js --demo     also the arbiter of `baton demo`, which as root runs on the kernel
  *   node bin/setup.js --tests    also the tools that only tests use
  *   node bin/setup.js --build    compile alone, whether stale or not
+ *   node bin/setup.js --types    also the client's declarations, which only packages need
  *   node bin/setup.js --install  the native addons and V8's code alone: what npm runs where the package is installed
  *   node bin/setup.js --prepare  all that belongs into the package: what npm runs before it packs
  *
@@ -31,6 +32,7 @@ import { delimiter, dirname, join, relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { stripVTControlCharacters } from 'node:util';
 import { bundle, precompile } from './bundle.js';
+import { declare } from './declarations.js';
 
 const root = dirname(dirname(fileURLToPath(import.meta.url)));
 const forTests = process.argv.includes('--tests');
@@ -346,7 +348,7 @@ function built() {
 function removeStaleOutputs() {
   const kept = new Set(SOURCES.flatMap((folder) => [...filesBelow(from(folder))]).map(outputOf));
   const stale = SOURCES.flatMap((folder) => [...filesBelow(from(join('dist', folder)))]).filter(
-    (path) => !kept.has(path.replace(/\.map$/, '')),
+    (path) => !kept.has(path.replace(/\.map$/, '').replace(/\.d\.ts$/, '.js')),
   );
   for (const path of stale) rmSync(path);
   return stale.length;
@@ -449,4 +451,6 @@ if (!buildOnly) checkSystem();
 const installed = !buildOnly && !addonsOnly && installPackages();
 const linked = buildAddons();
 const compiled = !addonsOnly && (await compile());
+const withTypes = (forPackage || process.argv.includes('--types')) && existsSync(from('node_modules/typescript'));
+if (withTypes) await declare(root, from('dist'));
 if (installed || linked || compiled) say(`ready after ${((Date.now() - begun) / 1000).toFixed(1)} s`);
