@@ -133,14 +133,16 @@ export interface NicStatus {
   poller: boolean;
   rxPackets: number;
   txPackets: number;
+  /** Polls of other NICs since batond's start: those that came, and those lost between two that came. Absent: an older batond. */
+  polls?: { heard: number; lost: number };
   /** Whom it heard in the last window: `beta/eth0` → milliseconds ago. */
   hears: Record<string, Ms>;
   /** Who says that it heard it, in the same form. */
   heardBy: Record<string, Ms>;
   /** Of a bond or team, or a VLAN on one. */
   ports?: LagPort[];
-  /** Target → answered, how long ago. */
-  targets: Record<string, { answers: boolean; agoMs?: Ms; note?: 'probe-blocked' }>;
+  /** Target → answered, how long ago, and how long its newest timely answer took. */
+  targets: Record<string, { answers: boolean; agoMs?: Ms; roundTripMs?: Ms; note?: 'probe-blocked' }>;
   /** Fit to take over now? If not, why not, in words. Standbys only. */
   ready?: { ok: boolean; why: string[] };
   locked?: { owner: string; reason: string; until?: Ms };
@@ -194,6 +196,8 @@ export interface PeerStatus {
   isRestarting?: true;
   /** NIC → `up`, `down carrier`: as it last said; absent: it has not said yet. */
   nics?: Record<string, string>;
+  /** Of a heartbeat and its answer, measured every two seconds. Absent: not yet, or it is not alive. */
+  roundTripMs?: Ms;
 }
 
 export interface ProgramStatus {

@@ -58,6 +58,7 @@ export function takeClock(
   if (clock.heard === null || word.time > clock.heard.time) clock.heard = { time: word.time, at: now };
   const heldMs = word.held / 1000;
   if (!answersUs || word.heard === 0 || heldMs > HELD_MAX_MS) return;
+  clock.roundTripMs = Math.max(0, now - word.heard / 1000 - heldMs);
   // By its clock, which may be fast, that is how old its word can be at most.
   const roundTripMs = (1 + FASTER_MAX) * Math.max(0, now - word.heard / 1000 - (1 - FASTER_MAX) * heldMs) + ROUNDED_MS;
   keep(clock, { at: now, aheadMs: now - word.time / 1000, roundTripMs });

@@ -16,7 +16,14 @@ export function bookFrame({ world, now }: Moment, nic: NicState, key: NicKey, po
   const heard = (nic.hears[key] ??= { at: NEVER, sequence: 0, round: 0, lossNow: 0, lossHeld: 0 });
   const isNew = now - heard.at > 2 * (pollMs + graceMs(world));
   if (poll.kind !== 'answer') {
-    if (heard.round > 0 && poll.round > heard.round) countLoss(heard, poll.round - heard.round - 1, 2 * pollMisses);
+    const polls = (nic.polls ??= { heard: 0, lost: 0 });
+    polls.heard++;
+    if (heard.round > 0 && poll.round > heard.round) {
+      const lost = poll.round - heard.round - 1;
+      const lostMax = 2 * pollMisses;
+      countLoss(heard, lost, lostMax);
+      if (lost <= lostMax) polls.lost += lost;
+    }
     heard.round = poll.round;
   }
   heard.sequence = poll.sequence;

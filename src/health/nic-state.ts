@@ -58,6 +58,8 @@ export interface TargetState extends Loss {
   since: Ms;
   askedAt: Ms;
   answeredAt: Ms;
+  /** Of the newest answer that came in time; for status only. */
+  roundTripMs?: Ms;
   /** Probes since the last answer that had their time and got none. */
   missed: number;
   /** Probed by ARP or neighbour discovery, for want of an address. */
@@ -93,6 +95,8 @@ export interface NicState {
   /** The last frame it sent, one character a byte, and what it says apart from rows and sessions. */
   sent: { text: string; poll: Poll } | null;
   hears: Record<NicKey, Heard>;
+  /** As `NicStatus.polls`; for status only. Absent in the state of an older recording. */
+  polls?: { heard: number; lost: number };
   /** Light polling: when the next frame of that NIC is overdue. */
   expects: Record<NicKey, Ms>;
   targets: Record<string, TargetState>;

@@ -17,6 +17,8 @@ export interface ClockState {
   heard: { time: number; at: Ms } | null;
   /** The best of each span, oldest first. */
   samples: ClockSample[];
+  /** The newest, without the allowance for clocks that differ which a sample has; for status only. */
+  roundTripMs?: Ms;
 }
 
 /** Numbers of a rising sequence that were seen: the highest, and which of the 64 up to it; bit i of `low` is highest − i, of `high` highest − 32 − i. */

@@ -105,6 +105,7 @@ function startNic(world: World, net: string, nic: string, primary: boolean, now:
     round: 0,
     sent: null,
     hears: {},
+    polls: { heard: 0, lost: 0 },
     expects: {},
     targets: {},
     rxPackets: -1,

@@ -50,7 +50,7 @@ function netStatus(context: Moment, name: string): HealthNetStatus {
   return { name, polling: net.polling, hearing: matrix(context, net) };
 }
 
-function peerStatus(world: World, { node, health, since, nics }: PeerState): PeerStatus {
+function peerStatus(world: World, { node, health, since, nics, clock }: PeerState): PeerStatus {
   const self = world.cluster.nodes.find(({ name }) => name === node);
   const names = self === undefined ? [] : nicNames(self);
   const said = names.flatMap((nic, i): [string, string][] => {
@@ -59,7 +59,14 @@ function peerStatus(world: World, { node, health, since, nics }: PeerState): Pee
     const reason = reasonIn(packed);
     return [[nic, reason === undefined ? healthIn(packed) : `${healthIn(packed)} ${reason}`]];
   });
-  return { node, health, since, ...(said.length > 0 && { nics: Object.fromEntries(said) }) };
+  const { roundTripMs } = clock;
+  return {
+    node,
+    health,
+    since,
+    ...(said.length > 0 && { nics: Object.fromEntries(said) }),
+    ...(health === 'alive' && roundTripMs !== undefined && { roundTripMs }),
+  };
 }
 
 function pathStatus(state: HealthState, { peer, net, kind, state: is }: PathState): PathStatus {
@@ -93,6 +100,7 @@ function nicStatus(context: Moment, net: NetState, nic: NicState): HealthNicStat
     poller: nic.nic === net.poller,
     rxPackets: Math.max(0, nic.rxPackets),
     txPackets: Math.max(0, nic.txPackets),
+    polls: { heard: 0, lost: 0, ...nic.polls },
     hears: Object.fromEntries(hears) as Record<string, Ms>,
     heardBy: Object.fromEntries(heardBy) as Record<string, Ms>,
     ...(nic.ports === null ? {} : { ports: nic.ports }),
@@ -109,6 +117,7 @@ function targetsStatus(context: Moment, nic: NicState): NicStatus['targets'] {
     shown[address] = {
       answers: nic.link === 'up' && answers(world, target, now),
       ...(everAnswered ? { agoMs: now - target.answeredAt } : {}),
+      ...(target.roundTripMs === undefined ? {} : { roundTripMs: target.roundTripMs }),
       ...(isProbeBlocked(context, nic, target) ? { note: 'probe-blocked' as const } : {}),
     };
   }

@@ -125,6 +125,8 @@ export function answered({ world, state, now }: Moment, nic: NicState, address: 
   const { missed } = target;
   if (target.answeredAt !== NEVER) countLoss(target, missed, LOST_MAX);
   const isNews = missed >= world.cluster.timing.pollMisses || target.answeredAt === NEVER;
+  // After a miss nobody knows which of the questions this answers.
+  if (missed === 0 && target.askedAt > target.answeredAt) target.roundTripMs = now - target.askedAt;
   target.answeredAt = now;
   target.missed = 0;
   if (to === 'echo') target.shunsEchoes = false;
