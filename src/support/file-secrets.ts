@@ -1,0 +1,82 @@
+/**
+ * Finds the secrets of a cluster file, so that they can be hidden wherever else they have got to: a program may print its password, and
+ * an error may quote it.
+ */
+import type { Cluster } from '../config/cluster.js';
+import { DocumentError, readDocument } from '../config/document.js';
+import { parseCluster } from '../config/parse.js';
+import { ClusterFileError, type Problem } from '../config/problem.js';
+import { textWithoutSecrets } from '../daemon/shown-file.js';
+import { isSecret, secretValues, secretWords } from '../secret.js';
+
+export interface Examined {
+  /** Absent: it is not valid. */
+  cluster?: Cluster;
+  /** The text without secrets; null: it is not valid, so nobody can tell which of its words are none. */
+  shown: string | null;
+  problems: Problem[];
+  secrets: string[];
+}
+
+/** The shown file hides every argument of a command. These tell nothing, and a journal without them could not be read. */
+const PLAIN_ARGUMENT = /^(?:.{0,5}|--?[a-z][a-z-]*|\/[\w./-]*|[\d.:/]+|status|restart|reload|monitor)$/;
+
+export function examine(text: string): Examined {
+  try {
+    const cluster = parseCluster(text);
+    const shown = textWithoutSecrets(text);
+    return { cluster, shown, problems: [], secrets: secretsOfValue(valueOf(text), valueOf(shown)) };
+  } catch (error) {
+    if (!(error instanceof ClusterFileError)) throw error;
+    return { shown: null, problems: error.problems, secrets: secretsOfInvalid(text, error.problems) };
+  }
+}
+
+function valueOf(text: string): unknown {
+  try {
+    return readDocument(text, { asWritten: true }).value;
+  } catch (error) {
+    if (error instanceof DocumentError) return null;
+    throw error;
+  }
+}
+
+/** What has a telling name, line by line in case it is no YAML, and all that the complaints of batond quote of it. */
+function secretsOfInvalid(text: string, problems: readonly Problem[]): string[] {
+  const pairs = [...text.matchAll(/([\w-]+) *: *(?:"([^"\n]*)|'([^'\n]*)|([^\s,{}[\]]+))/g)];
+  const named = pairs.flatMap(([, name, ...forms]) => secretsOfText(name!, forms.join('')));
+  const quoted = problems.flatMap((problem) => [...problem.text.matchAll(/"(.+?)(?:\.\.\.)?"/g)].map((it) => it[1]!));
+  const value = valueOf(text);
+  return [...named, ...quoted, ...secretsOfValue(value, value)];
+}
+
+/** `shown`: the same file as it is shown. What differs there is a secret, whatever it is called. */
+function secretsOfValue(file: unknown, shown: unknown): string[] {
+  const found: string[] = [];
+  const keys = new Set<string>();
+  const visit = (key: string, value: unknown, open: unknown): void => {
+    if (typeof value === 'string') {
+      found.push(...secretsOfText(key, value));
+      if (value !== open && !PLAIN_ARGUMENT.test(value)) found.push(value);
+    } else if (typeof value === 'object' && value !== null) {
+      const isList = Array.isArray(value);
+      if (isList) found.push(...value.filter((word) => typeof word === 'string').flatMap(secretWords));
+      for (const [name, inner] of Object.entries(value)) {
+        if (!isList) keys.add(name);
+        visit(isList ? key : name, inner, (open as Record<string, unknown> | undefined)?.[name]);
+      }
+    }
+  };
+  visit('', file, shown);
+  // To hide the name of a net everywhere because an SNMP community is "public" too would give the community away.
+  return found.filter((secret) => !keys.has(secret));
+}
+
+function secretsOfText(key: string, value: string): string[] {
+  const inQuery = [...value.matchAll(/[?&]([\w-]+)=([^&#\s]+)/g)].filter(([, name]) => isSecretInQuery(name!));
+  return [...secretValues({ [key]: value }), ...inQuery.map((match) => match[2]!)];
+}
+
+function isSecretInQuery(name: string): boolean {
+  return isSecret(name) || /^(?:key|auth|sig|signature)$/i.test(name);
+}
