@@ -32,7 +32,8 @@ export function openMetrics(charge: Charge): Metrics {
     const registry = Registry.merge([tally.registry]);
     registry.setDefaultLabels({ cluster: charge.cluster.name, node: charge.node });
     register(registry, 'baton_up', 'Whether batond answered for this scrape.', [[{}, daemon !== null]]);
-    if (daemon !== null) for (const { name, help, samples } of READINGS) register(registry, name, help, samples(daemon));
+    if (daemon !== null)
+      for (const { name, help, samples } of READINGS) register(registry, name, help, samples(daemon));
     return registry.metrics();
   };
   return { contentType: Registry.PROMETHEUS_CONTENT_TYPE, text };

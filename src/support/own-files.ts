@@ -65,7 +65,9 @@ export function recordingParts({ stateDir }: Places): Part[] {
     throw new Error(`there are none in ${stateDir} that this user may read; batond writes them with record: true`);
   };
   if (names.length === 0) return [{ name: 'recordings', read: none }];
-  return names.sort().map((name) => ({ name: `recordings/${name}`, read: () => readFile(join(stateDir, name), 'utf8') }));
+  return names
+    .sort()
+    .map((name) => ({ name: `recordings/${name}`, read: () => readFile(join(stateDir, name), 'utf8') }));
 }
 
 /** As which node the daemon last ran here, by its journal. */

@@ -1,0 +1,140 @@
+/** Each alert fires where it should and is quiet where it should be, by `promtool test rules`. */
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { describe, expect, onTestFinished, test } from 'vitest';
+import { stringify } from 'yaml';
+import { CLUSTER_TILE, NO_PROMETHEUS, promtool, RULES, RULES_FILE } from './samples.js';
+
+/** Series → its values, one a minute, in promtool's notation. `@` stands for the labels of a node's own series. */
+type Series = Record<string, string>;
+
+const OWN = 'job="baton",instance="alpha:7780",cluster="shop",node="alpha"';
+const OTHER = OWN.replaceAll('alpha', 'beta');
+const UP = 'up{job="baton",instance="alpha:7780"}';
+const [ON, OFF] = ['1x20', '0x20'];
+const RUNNING = 'baton_package_state{@,package="web",state="running"}';
+const WANTED = 'baton_package_wanted{@,package="web"}';
+const ALIVE = 'baton_peer_health{@,peer="gamma",health="alive"}';
+const PATH = 'baton_path_up{@,peer="gamma",net="heart"}';
+const polls = (lost: string): Series => ({
+  'baton_nic_polls_heard_total{@,nic="eth0"}': '0+600x20',
+  'baton_nic_polls_lost_total{@,nic="eth0"}': lost,
+});
+const moves = (cause: string): Series => ({
+  [`baton_package_moves_total{@,package="web",cause="${cause}"}`]: '0x14 1x5',
+});
+
+const CASES: [alert: string, fires: Series[], quiet: Series[], atMinute?: number][] = [
+  [
+    'BatonDaemonSilent',
+    [
+      { [UP]: '1x10 0x10', 'baton_up{@}': '1x10 stale' },
+      { [UP]: ON, 'baton_up{@}': OFF },
+    ],
+    [{ [UP]: ON, 'baton_up{@}': ON }, { [UP]: '1x19 0' }, { 'up{job="other",instance="a"}': OFF }],
+  ],
+  ['BatonNotScraped', [{ [UP]: '1x5 stale' }], [{ [UP]: OFF }]],
+  ['BatonStalls', [{ 'baton_stalls_total{@}': '0+1x20' }], [{ 'baton_stalls_total{@}': '50x15 51x5' }]],
+  ['BatonAlarm', [{ 'baton_alarms{@,alarm="cabling"}': ON }], [{ 'baton_alarms{@,alarm="no-quorum"}': ON }]],
+  ['BatonNoQuorum', [{ 'baton_quorum{@}': OFF }], [{ 'baton_quorum{@}': '1x19 0' }]],
+  [
+    'BatonNodeLost',
+    [{ [ALIVE]: OFF, 'baton_peer_halted{@,peer="gamma"}': OFF }],
+    [
+      { [ALIVE]: OFF, 'baton_peer_halted{@,peer="gamma"}': ON },
+      { [ALIVE]: OFF, [ALIVE.replace('@', OTHER)]: ON },
+    ],
+  ],
+  ['BatonArbiterUnreachable', [{ 'baton_arbiter_reachable{@}': OFF }], [{ 'baton_arbiter_reachable{@}': '1x17 0x3' }]],
+  [
+    'BatonHeldStill',
+    [
+      { 'baton_maintenance{@}': '1x250' },
+      { 'baton_maintenance{@}': '0x250', 'baton_package_locked{@,package="web"}': '1x250' },
+    ],
+    [{ 'baton_maintenance{@}': '0x100 1x150' }],
+    250,
+  ],
+  [
+    'BatonPackageDown',
+    [{ [RUNNING]: OFF, [WANTED]: ON }],
+    [
+      { [RUNNING]: OFF, [WANTED]: OFF },
+      { [RUNNING]: OFF, [WANTED]: ON, [RUNNING.replace('@', OTHER)]: ON },
+    ],
+  ],
+  [
+    'BatonPackageWithoutSecondPlace',
+    [{ 'baton_package_ready{@,package="web"}': OFF }],
+    [{ 'baton_package_ready{@,package="web"}': '1x15 0x5' }],
+  ],
+  ['BatonPackageMoved', [moves('node-lost')], [moves('operator')]],
+  [
+    'BatonChecksFail',
+    [{ 'baton_package_checks_pass{@,package="web"}': OFF }],
+    [{ 'baton_package_checks_pass{@,package="web"}': ON }],
+  ],
+  [
+    'BatonProgramRestarted',
+    [{ 'baton_program_restarts{@,package="web",program="nginx"}': ON }],
+    [{ 'baton_program_restarts{@,package="web",program="nginx"}': OFF }],
+  ],
+  [
+    'BatonNicDown',
+    [{ 'baton_nic_health{@,nic="eth0",health="down"}': ON }],
+    [{ 'baton_nic_health{@,nic="eth0",health="down"}': OFF, 'baton_nic_health{@,nic="eth0",health="up"}': ON }],
+  ],
+  ['BatonPollsLost', [polls('0+12x20')], [polls('0+3x20')]],
+  ['BatonPathDown', [{ [PATH]: OFF, [ALIVE]: ON }], [{ [PATH]: OFF, [ALIVE]: OFF }]],
+];
+
+function promtoolTest(name: string, series: Series, expr: string, value: number, atMinute = 20): object {
+  return {
+    name,
+    interval: '1m',
+    input_series: Object.entries(series).map(([text, values]) => ({ series: text.replace('@', OWN), values })),
+    promql_expr_test: [{ expr, eval_time: `${atMinute}m`, exp_samples: [{ labels: '{}', value }] }],
+  };
+}
+
+function complaintsOf(tests: object[]): string {
+  const folder = mkdtempSync(join(tmpdir(), 'baton-rules-'));
+  onTestFinished(() => rmSync(folder, { recursive: true }));
+  writeFileSync(join(folder, 'tests.yml'), stringify({ rule_files: [RULES_FILE], tests }));
+  return promtool(['test', 'rules', join(folder, 'tests.yml')]);
+}
+
+test('every alert has its cases', () => {
+  expect(CASES.map(([alert]) => alert)).toEqual(RULES.map(({ alert }) => alert));
+});
+
+describe.skipIf(NO_PROMETHEUS)(`promtool ${NO_PROMETHEUS}`, () => {
+  test('takes the rules', () => {
+    expect(promtool(['check', 'rules', '--lint-fatal', RULES_FILE])).toBe('');
+  });
+
+  test('sees each alert fire, and keep quiet', () => {
+    const tests = CASES.flatMap(([alert, fires, quiet, atMinute]) => {
+      const firing = `count(ALERTS{alertname="${alert}",alertstate="firing"}) or vector(0)`;
+      return [
+        ...fires.map((series, i) => promtoolTest(`${alert} fires ${i}`, series, firing, 1, atMinute)),
+        ...quiet.map((series, i) => promtoolTest(`${alert} is quiet ${i}`, series, firing, 0, atMinute)),
+      ];
+    });
+    expect(complaintsOf(tests)).toBe('');
+  });
+
+  test('sees the first tile of the dashboard green only while every daemon answers and is well', () => {
+    const well = { [UP]: ON, 'baton_up{@}': ON, 'baton_degradations{@}': OFF };
+    const other = UP.replace('alpha', 'beta');
+    const tests = [
+      promtoolTest('well', well, CLUSTER_TILE, 0),
+      promtoolTest('degraded', { ...well, 'baton_degradations{@}': '3x20' }, CLUSTER_TILE, 1),
+      promtoolTest('one is dead', { ...well, [other]: OFF }, CLUSTER_TILE, 1),
+      promtoolTest('one hangs', { ...well, [other]: ON, [`baton_up{${OTHER}}`]: OFF }, CLUSTER_TILE, 1),
+      promtoolTest('all are dead', { [UP]: OFF, [other]: OFF }, CLUSTER_TILE, 1),
+    ];
+    expect(complaintsOf(tests)).toBe('');
+  });
+});
