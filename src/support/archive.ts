@@ -32,7 +32,7 @@ export interface Contents {
   baton: string;
   node: string;
   made: string;
-  /** False: the cluster file could not be read, so its passwords are hidden only where they look like one. */
+  /** False: the cluster file is not valid or cannot be read, so a password of it may have been missed. */
   secretsKnown: boolean;
   files: { name: string; bytes: number }[];
   missing: { name: string; why: string }[];
@@ -59,7 +59,7 @@ export async function writeArchive(order: Order): Promise<Contents & { path: str
     baton: packageVersion(),
     node: node ?? hostname(),
     made: new Date().toISOString(),
-    secretsKnown: !(own.file instanceof Error),
+    secretsKnown: !(own.file instanceof Error) && own.file.shown !== null,
     files: [],
     missing: [],
   };

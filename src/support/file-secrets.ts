@@ -2,7 +2,6 @@
  * Finds the secrets of a cluster file, so that they can be hidden wherever else they have got to: a program may print its password, and
  * an error may quote it.
  */
-import type { Cluster } from '../config/cluster.js';
 import { DocumentError, readDocument } from '../config/document.js';
 import { parseCluster } from '../config/parse.js';
 import { ClusterFileError, type Problem } from '../config/problem.js';
@@ -10,8 +9,9 @@ import { textWithoutSecrets } from '../daemon/shown-file.js';
 import { isSecret, secretValues, secretWords } from '../secret.js';
 
 export interface Examined {
-  /** Absent: it is not valid. */
-  cluster?: Cluster;
+  /** Paths of the key file and the log, as far as it can be told. */
+  key: string | undefined;
+  log: string | undefined;
   /** The text without secrets; null: it is not valid, so nobody can tell which of its words are none. */
   shown: string | null;
   problems: Problem[];
@@ -23,12 +23,14 @@ const PLAIN_ARGUMENT = /^(?:.{0,5}|--?[a-z][a-z-]*|\/[\w./-]*|[\d.:/]+|status|re
 
 export function examine(text: string): Examined {
   try {
-    const cluster = parseCluster(text);
+    const { key, log } = parseCluster(text);
     const shown = textWithoutSecrets(text);
-    return { cluster, shown, problems: [], secrets: secretsOfValue(valueOf(text), valueOf(shown)) };
+    return { key, log: log.file, shown, problems: [], secrets: secretsOfValue(valueOf(text), valueOf(shown)) };
   } catch (error) {
     if (!(error instanceof ClusterFileError)) throw error;
-    return { shown: null, problems: error.problems, secrets: secretsOfInvalid(text, error.problems) };
+    const { problems } = error;
+    const key = /^key: *["']?([^\s"']+)/m.exec(text)?.[1];
+    return { key, log: undefined, shown: null, problems, secrets: secretsOfInvalid(text, problems) };
   }
 }
 
@@ -41,13 +43,21 @@ function valueOf(text: string): unknown {
   }
 }
 
-/** What has a telling name, line by line in case it is no YAML, and all that the complaints of batond quote of it. */
+/**
+ * What has a telling name or follows a program in a list, read off the text in case it is no YAML; and all that the complaints of
+ * batond quote of it.
+ */
 function secretsOfInvalid(text: string, problems: readonly Problem[]): string[] {
   const pairs = [...text.matchAll(/([\w-]+) *: *(?:"([^"\n]*)|'([^'\n]*)|([^\s,{}[\]]+))/g)];
   const named = pairs.flatMap(([, name, ...forms]) => secretsOfText(name!, forms.join('')));
+  const commands = text.match(/\[\s*["']?\/[^\]]*|^ *- ["']?\/.*(?:\n *- .*)*/gm) ?? [];
+  const words = commands.flatMap((command) => {
+    const all = command.split(/,|\n *- /).map((word) => word.trim().replace(/^(["'])(.*)\1$/, '$2'));
+    return [...all.slice(1).filter((word) => !PLAIN_ARGUMENT.test(word)), ...all.flatMap(secretWords)];
+  });
   const quoted = problems.flatMap((problem) => [...problem.text.matchAll(/"(.+?)(?:\.\.\.)?"/g)].map((it) => it[1]!));
   const value = valueOf(text);
-  return [...named, ...quoted, ...secretsOfValue(value, value)];
+  return [...named, ...words, ...quoted, ...secretsOfValue(value, value)];
 }
 
 /** `shown`: the same file as it is shown. What differs there is a secret, whatever it is called. */

@@ -2,6 +2,7 @@
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { readClusterText } from '../config/parse.js';
+import { readTextFile } from '../config/text-file.js';
 import { namesIn, readIfAny } from '../daemon/host-files.js';
 import { examine, type Examined } from './file-secrets.js';
 import { tailOf, type Part } from './part.js';
@@ -24,9 +25,9 @@ const JOURNAL = 'journal.jsonl';
 
 /**
  * The texts that batond has kept count too. The journal may be older than the cluster file, and the passwords of then may still open
- * something. And where the file on the disk is broken, one of them says where key and log are.
+ * something. And where the file on the disk is broken, the one that ran last still tells its secrets and its log.
  */
-export function readOwnFiles({ config, stateDir }: Places): OwnFiles {
+export function readOwnFiles({ config, runDir, stateDir }: Places): OwnFiles {
   const shelf = join(stateDir, 'files');
   const kept = namesIn(shelf).flatMap((name) => (name.endsWith('.yaml') ? (readIfAny(join(shelf, name)) ?? []) : []));
   let file: OwnFiles['file'];
@@ -35,10 +36,29 @@ export function readOwnFiles({ config, stateDir }: Places): OwnFiles {
   } catch (error) {
     file = error as Error;
   }
-  const all = [...(file instanceof Error ? [] : [file]), ...kept.map(examine)];
-  const clusters = all.flatMap(({ cluster }) => cluster ?? []);
-  const keys = clusters.flatMap(({ key }) => readIfAny(key)?.match(/\b[0-9a-f]{64}\b/gi) ?? []);
-  return { file, log: clusters[0]?.log.file, secrets: [...all.flatMap(({ secrets }) => secrets), ...keys] };
+  const all = [...(file instanceof Error ? [] : [file]), ...[...lastRead(runDir), ...kept].map(examine)];
+  const keys = all.flatMap(({ key }) => (key === undefined ? [] : keysIn(key)));
+  const log = all.find(({ shown }) => shown !== null)?.log;
+  return { file, log, secrets: [...all.flatMap(({ secrets }) => secrets), ...keys] };
+}
+
+/** The text with which batond last started (src/daemon/last-reading.ts). */
+function lastRead(runDir: string): string[] {
+  try {
+    const { text } = JSON.parse(readTextFile(join(runDir, 'reading.json'))) as { text?: unknown };
+    return typeof text === 'string' ? [text] : [];
+  } catch {
+    return [];
+  }
+}
+
+/** Also of a key file that batond refuses. */
+function keysIn(path: string): string[] {
+  try {
+    return readTextFile(path).match(/\b[0-9a-f]{64}\b/gi) ?? [];
+  } catch {
+    return [];
+  }
 }
 
 /** The text of a valid cluster file without its secrets. Throws with what is wrong, in words that quote nothing of the file. */

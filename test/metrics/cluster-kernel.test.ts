@@ -150,7 +150,8 @@ describe.skipIf(reason)(`a cluster tells of itself ${reason}`, () => {
     appendFileSync(onAlpha('cluster.yaml'), 'port: planted-7\n');
     const broken = await support('broken.tar.gz');
     expect(broken['contents.json']).toMatch(/"cluster.yaml",\s+"why": "the cluster file is not valid at line \d+/);
-    expect(broken['journal.jsonl']).toContain('logs in with');
+    expect(broken['journal.jsonl']).toContain('logs in with *** and ***');
+    expect(broken['log.jsonl']).toContain('batond starts');
   });
 
   test('each query of the dashboard is answered with numbers', async () => {

@@ -101,7 +101,7 @@ function promtoolTest(name: string, series: Series, expr: string, value: number,
 function complaintsOf(tests: object[]): string {
   const folder = mkdtempSync(join(tmpdir(), 'baton-rules-'));
   onTestFinished(() => rmSync(folder, { recursive: true }));
-  writeFileSync(join(folder, 'tests.yml'), stringify({ rule_files: [RULES_FILE], tests }));
+  writeFileSync(join(folder, 'tests.yml'), stringify({ rule_files: [RULES_FILE], evaluation_interval: '5m', tests }));
   return promtool(['test', 'rules', join(folder, 'tests.yml')]);
 }
 

@@ -60,6 +60,8 @@ describe('the secrets of a cluster file', () => {
 
   test.each([
     ['is no YAML', 'cluster: [\nparameters: { password: "hush-hush" }'],
+    ['is no YAML and has it in a command', 'cluster: "\ncommand: [/bin/db, hush-hush]'],
+    ['has a wrong port and has it in a command', 'port: x\ncommand:\n  - /bin/db\n  - "hush-hush"'],
     ['has it under a wrong key', reference.replace('port: 7789', 'port: hush-hush')],
   ])('are found in a file that %s, which is not shown', (_, text) => {
     const { shown, secrets } = examine(text);

@@ -57,7 +57,7 @@ export default class Support extends BatonCommand {
       this.log(`${paint.warn('without')} ${names.join(', ')}: ${reason}`);
     }
     if (!secretsKnown)
-      this.log(paint.warn('the passwords of the cluster file are not known, so only what looks like one is hidden'));
+      this.log(paint.warn('without a valid cluster file not all its passwords may be known, and hidden'));
     this.log(paint.dim('it holds the names and addresses of your network; read it before you pass it on'));
   }
 }
