@@ -12,6 +12,8 @@ const LOOKS: readonly RegExp[] = [
   /(:\/\/[^/@\s:"\\]*:)[^/@\s"\\]+(?=@)/g,
   /((?:passw(?:or)?d|passphrase|secret|token|community|api[-_]?key)=(?:\\"|'|"(?![,:}\]]))?)[^\s"'\\,&]+/gi,
   /(\b(?:Bearer|Authorization: Basic) )[\w.~+/=-]+/g,
+  // The tokens of the live page.
+  /((?:watch|steer)-)[0-9a-f]{40}/g,
   /(-----BEGIN [A-Z ]*PRIVATE KEY-----)(?:[\w\s+/=]|\\n)+/g,
 ];
 

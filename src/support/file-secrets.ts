@@ -84,7 +84,9 @@ function secretsOfValue(file: unknown, shown: unknown): string[] {
 
 function secretsOfText(key: string, value: string): string[] {
   const inQuery = [...value.matchAll(/[?&]([\w-]+)=([^&#\s]+)/g)].filter(([, name]) => isSecretInQuery(name!));
-  return [...secretValues({ [key]: value }), ...inQuery.map((match) => match[2]!)];
+  // Many services have their token in the path of the URL.
+  const inPath = /^https?:/.test(value) ? (value.match(/(?<=\/)\w{20,}/g) ?? []) : [];
+  return [...secretValues({ [key]: value }), ...inQuery.map((match) => match[2]!), ...inPath];
 }
 
 function isSecretInQuery(name: string): boolean {

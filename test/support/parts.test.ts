@@ -24,6 +24,7 @@ describe('the censor', () => {
     [[], 'smtp://ann:hush@mail:25/ https://host:80/a@b', 'smtp://ann:***@mail:25/ https://host:80/a@b'],
     [[], '{"text":"PGPASSWORD=\\"hush\\" /?token=abc&n=1"}', '{"text":"PGPASSWORD=\\"***\\" /?token=***&n=1"}'],
     [[], 'secret="hush" {"text":"password="}', 'secret="***" {"text":"password="}'],
+    [[], `curl -u steer-${'a1'.repeat(20)}`, 'curl -u steer-***'],
     [[], 'Authorization: Bearer ab.c-d', 'Authorization: Bearer ***'],
     [[], '"-----BEGIN EC PRIVATE KEY-----\\nAB+/\\nc==\\n-----END"', '"-----BEGIN EC PRIVATE KEY-----***-----END"'],
   ])('that knows %j makes of %s: %s', (secrets, text, censored) => {
@@ -56,6 +57,11 @@ describe('the secrets of a cluster file', () => {
     const { problems, secrets } = examine(text);
     expect(problems).toEqual([]);
     expect(secrets).toContain('hush-hush');
+  });
+
+  test('are found in the path of a webhook', () => {
+    const token = 'T0k3n'.repeat(4);
+    expect(examine(notifying(`{ webhook: "https://b.example/hooks/${token}" }`)).secrets).toContain(token);
   });
 
   test.each([
