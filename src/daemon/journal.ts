@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import type { JournalLine } from '../client/document.js';
 import type { JournalEntry } from '../status.js';
 import { LastingFile } from './lasting-file.js';
+import { UptimeLog } from './uptime-log.js';
 
 const KEPT_IN_MEMORY = 5000;
 const FILE_NAME = 'journal.jsonl';
@@ -16,12 +17,14 @@ export class Journal {
   readonly #news = new EventEmitter().setMaxListeners(0);
   readonly #node: string;
   readonly #file: LastingFile;
+  readonly #uptime: UptimeLog;
 
   /** `onTrouble`: as that of `LastingFile`. Entries go on being kept in memory. */
   constructor(stateDir: string, node: string, onTrouble: (error: Error | null) => void) {
     this.#node = node;
     this.#lines.push(...tailOf(read(join(stateDir, FILE_NAME))));
     this.#file = new LastingFile(FILE_NAME, { path: stateDir, size: FILE_SIZE, maxFiles: FILES_KEPT }, onTrouble);
+    this.#uptime = new UptimeLog(stateDir);
   }
 
   add(entry: JournalEntry): JournalLine {
@@ -29,6 +32,7 @@ export class Journal {
     this.#lines.push(line);
     if (this.#lines.length > KEPT_IN_MEMORY) this.#lines.splice(0, this.#lines.length - KEPT_IN_MEMORY);
     this.#file.write(JSON.stringify(line) + '\n');
+    this.#uptime.add(line);
     this.#news.emit('line', line);
     return line;
   }
@@ -45,7 +49,7 @@ export class Journal {
   }
 
   async close(): Promise<void> {
-    await this.#file.close();
+    await Promise.all([this.#file.close(), this.#uptime.close()]);
   }
 }
 
