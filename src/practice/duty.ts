@@ -1,4 +1,9 @@
-import { once } from 'node:events';
+/** The companion's duty of drills. */
 import type { Duty } from '../companion/duty.js';
+import { keepSchedule } from './schedule.js';
+import { siteOf } from './site.js';
 
-export const duty: Duty = async ({ signal }) => void (await once(signal, 'abort'));
+export const duty: Duty = async ({ control, stateDir, cluster, node, alarm, signal }) => {
+  alarm(null);
+  await keepSchedule(siteOf(control, stateDir), cluster, node, signal);
+};
