@@ -46,14 +46,12 @@ export const drillPlan = mapping({
   days: days.optional(),
   hours: hours.optional(),
   zone: zone.default('UTC'),
-}).transform(
-  (given): DrillPlan => ({
-    everyMs: given.every,
-    ...(given.within !== undefined && { withinMs: given.within }),
-    noticeMs: given.notice,
-    stayMs: given.stay,
-    ...(given.days && { days: WEEKDAYS.filter((day) => given.days?.includes(day)) }),
-    ...(given.hours && { hours: given.hours }),
-    zone: given.zone,
-  }),
-);
+}).transform((given): DrillPlan => ({
+  everyMs: given.every,
+  ...(given.within !== undefined && { withinMs: given.within }),
+  noticeMs: given.notice,
+  stayMs: given.stay,
+  ...(given.days && { days: WEEKDAYS.filter((day) => given.days?.includes(day)) }),
+  ...(given.hours && { hours: given.hours }),
+  zone: given.zone,
+}));

@@ -115,20 +115,33 @@ export class Drill {
     const { package: name, stayMs } = this.#order;
     this.#onProgress(`${name} goes to ${standby}`);
     const there = await move(this.#site, name, home, standby);
-    if ('trouble' in there) return [there.trouble];
+    if ('trouble' in there) return [there.trouble, ...(await this.#revive(home))];
     this.#legs.push(there.leg);
     this.#onProgress(`${name} stays on ${standby} for ${showDuration(stayMs)}`);
     await this.#site.sleep(stayMs, signal);
     const status = await this.#site.status();
     // Where a fault or an operator has put it meanwhile, it is left.
     if (holderOf(status, name) !== standby || packageIn(status, name)?.epoch !== there.epoch)
-      return [`${name} did not keep running on ${standby}`];
+      return [`${name} did not keep running on ${standby}`, ...(await this.#revive(home))];
     const troubles = [...(signal.aborted ? ['it was called off'] : []), ...alarmsIn(status)];
     this.#onProgress(`${name} goes back to ${home}`);
     const back = await move(this.#site, name, standby, home);
-    if ('trouble' in back) return [...troubles, back.trouble];
+    if ('trouble' in back) return [...troubles, back.trouble, ...(await this.#revive(standby))];
     this.#legs.push(back.leg);
     return troubles;
+  }
+
+  /**
+   * A program that ends with exit code 1 has its package disabled, and then no node takes it. The drill has brought that about, so it
+   * starts the package again where it ran well a moment ago. Returns what it has to say of that.
+   */
+  async #revive(node: string): Promise<string[]> {
+    const { package: name } = this.#order;
+    const one = packageIn(await this.#site.status(), name);
+    if (one?.state !== 'failed' || one.enabled) return [];
+    const started = await this.#site.ask({ ask: 'package-start', package: name, to: node });
+    const { ok, text } = started.ok ? await this.#site.ask({ ask: 'package-enable', package: name }) : started;
+    return [ok ? `the drill has started it on ${node} and enabled it again` : `it did not start on ${node}: ${text}`];
   }
 
   /** After a move that failed the cluster finds the package a node by itself. The verdict waits for that, to say which. */

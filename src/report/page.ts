@@ -52,7 +52,11 @@ function tableMarkup({ title, columns, rows }: Table): Markup {
     const shown = column === 'verdict' ? markup`<span class="verdict ${VERDICTS[text] ?? ''}">${text}</span>` : text;
     return markup`<td class="${number ? 'number' : ''}">${shown}</td>`;
   };
-  return tableOf(title, columns, rows.map((row) => markup`<tr>${row.map(cell)}</tr>`));
+  return tableOf(
+    title,
+    columns,
+    rows.map((row) => markup`<tr>${row.map(cell)}</tr>`),
+  );
 }
 
 /** A strip of time for each package. An outage of milliseconds would have no width, so each has a least one. */

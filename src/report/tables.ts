@@ -68,13 +68,22 @@ export function detailsOf({ packages, switches, node }: Report): Table[] {
     (one) => one.outages,
     ({ ms, bound, cause, text, lasts }) => [BOUNDS[bound] + lengthText(ms), cause, lasts ? `it lasts: ${text}` : text],
   );
-  const moves = rowsOf((one) => one.moves, ({ from, to, cause }) => [from, to, cause]);
-  const avoided = rowsOf((one) => one.avoided, ({ cause, text }) => [cause, text]);
+  const moves = rowsOf(
+    (one) => one.moves,
+    ({ from, to, cause }) => [from, to, cause],
+  );
+  const avoided = rowsOf(
+    (one) => one.avoided,
+    ({ cause, text }) => [cause, text],
+  );
   const drills = rowsOf(
     (one) => one.drills,
     ({ verdict, text }) => [verdict, text.replace(/^drill of \S+ \w+: /, '')],
   );
-  const unknown = rowsOf((one) => one.unknown, ({ ms, cause }) => [lengthText(ms), WHY_UNKNOWN[cause] ?? cause]);
+  const unknown = rowsOf(
+    (one) => one.unknown,
+    ({ ms, cause }) => [lengthText(ms), WHY_UNKNOWN[cause] ?? cause],
+  );
   const switched = switches.map(({ time, net, from, to, cause }) => [momentText(time), net, from, to, cause]);
   return [
     tableWith('Outages', ['began', 'package', 'length', 'cause', 'detail'], outages, ['length']),
@@ -92,7 +101,8 @@ export function caveatsOf({ packages, unreadLines }: Report): string[] {
   return [
     packages.length > 0 && 'Uptime is of the time that is neither unknown nor halted on purpose.',
     has('at-most') && '≤ is counted from or to a heartbeat: clients were out for no longer.',
-    has('at-least') && '≥ is counted from when the fault was found, or was seen in part: clients may have been out for longer.',
+    has('at-least') &&
+      '≥ is counted from when the fault was found, or was seen in part: clients may have been out for longer.',
     unreadLines > 0 && `The uptime log has ${plural(unreadLines, 'line')} that cannot be read: events may be missing.`,
   ].filter((text) => text !== false);
 }

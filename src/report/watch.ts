@@ -141,7 +141,9 @@ export class ServiceWatch {
     const isSurelyDown = sight.downAlarm(this.#node, name) !== undefined && !isRestarting;
     // A package that starts after a halt, or is adopted by a daemon that has just begun, has no outage until an alarm says so.
     if (isOut(phase) && !isOut(track.phase) && !isSurelyDown) return;
-    const isUnheard = track.isUnheard && !isSurelyDown && sight.isSameEpoch(placement?.epoch, track.server?.epoch);
+    // The alarm of a restart lasts until the daemon that is back has adopted the package.
+    const isGone = isSurelyDown && sight.jobOn(this.#node, placement?.node ?? '', name) === undefined;
+    const isUnheard = track.isUnheard && !isGone && sight.isSameEpoch(placement?.epoch, track.server?.epoch);
     if (phase === track.phase && isUnheard === track.isUnheard) return;
     track.isUnheard = isUnheard;
     this.#tellUnserved(track, phase, this.#now);

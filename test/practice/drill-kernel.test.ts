@@ -42,7 +42,6 @@ describe.skipIf(reason)(`drills on the kernel ${reason ?? ''}`, () => {
     for (const { outageMs } of passed.legs) expect(outageMs).toBeGreaterThan(START_MS / 2);
     await allWell();
     const failed = await baton('alpha', 'drill web --stay 100ms --within 100ms');
-    process.stdout.write(failed.stdout); // DEBUG
     expect(failed.code).toBe(1);
     expect(failed.stdout).toMatch(/alpha → beta .*%[^]*failed: the move to beta was too slow.*web is served by alpha/);
   });
@@ -57,7 +56,13 @@ describe.skipIf(reason)(`drills on the kernel ${reason ?? ''}`, () => {
     // No further drill while the report is compared.
     await baton('alpha', 'node lock gamma --owner ann --reason report');
     await until('no drill is under way', () => drills().at(-1)!.cause !== 'announced');
-    expect(new Set(drills().filter(isScheduled).map(({ node }) => node))).toEqual(new Set(['alpha']));
+    expect(
+      new Set(
+        drills()
+          .filter(isScheduled)
+          .map(({ node }) => node),
+      ),
+    ).toEqual(new Set(['alpha']));
     writeFileSync(path('beta'), `${readFileSync(path('beta'), 'utf8')}record: true\n`);
     expect((await baton('beta', 'drill web --every never')).stderr).toMatch(/is not the cluster file in force/);
   });
@@ -66,14 +71,16 @@ describe.skipIf(reason)(`drills on the kernel ${reason ?? ''}`, () => {
     await allWell();
     await lab.inflict({ fault: 'kill', node: 'gamma' });
     const page = lab.pathOf('alpha', 'report.html');
-    const reports = await Promise.all([json<Report>('alpha', `report --html ${page}`), json<Report>('gamma', 'report')]);
+    const reports = await Promise.all([
+      json<Report>('alpha', `report --html ${page}`),
+      json<Report>('gamma', 'report'),
+    ]);
     expect(existsSync(page)).toBe(true);
     const gaps = lab.probes()[0]!.gaps.filter(({ fromMs, toMs }) => fromMs > 0 && toMs - fromMs > START_MS);
     const measuredMs = gaps.reduce((sum, { fromMs, toMs }) => sum + toMs - fromMs, 0);
     expect(gaps.length).toBeGreaterThanOrEqual(6);
     for (const { packages } of reports) {
       const { outages, outMs, moves } = packages[0]!;
-      process.stdout.write(`DEBUG ${measuredMs} ${outMs} ${gaps.map((g) => Math.round(g.toMs - g.fromMs)).join()} ${outages.map((o) => o.ms).join()}\n`);
       expect([outages.length, moves.length]).toEqual([gaps.length, gaps.length]);
       expect(Math.abs(outMs - measuredMs)).toBeLessThan(measuredMs / 3);
     }
@@ -81,4 +88,31 @@ describe.skipIf(reason)(`drills on the kernel ${reason ?? ''}`, () => {
     expect(reports[1].packages[0]!.unknown.at(-1)).toMatchObject({ cause: 'no-daemon' });
     expect(lab.overlaps()).toEqual([]);
   });
+
+  test.runIf(process.env['BATON_CUT_OFF'])(
+    'one that is cut off leaves the package served, and says where',
+    async () => {
+      await lab.heal({ fault: 'kill', node: 'gamma' });
+      await until('gamma is back', () => isWell('gamma'));
+      /** Signals the process of the next drill, once that has moved the package. Returns the drill's result in the journal. */
+      const cutOff = async (signal: NodeJS.Signals) => {
+        await until('it has moved', () => drills().at(-1)!.cause === 'announced' && lab.holder(ADDRESS) === 'beta');
+        process.kill(Number(drills().at(-1)!.evidence!['pid']), signal);
+        await until('it has a result', () => drills().at(-1)!.cause !== 'announced');
+        return drills().at(-1)!.evidence!['text'];
+      };
+      const schedule = async (words: string) =>
+        expect(await baton('alpha', `drill web --every ${words}`)).toMatchObject({ code: 0 });
+      await schedule('never');
+      await baton('alpha', 'node unlock gamma');
+      await allWell();
+      const command = baton('alpha', 'drill web --stay 1m');
+      expect(await cutOff('SIGINT')).toMatch(/it was called off; .*web is served by alpha$/);
+      expect((await command).code).toBe(1);
+      await schedule('10s --notice 0s --stay 1m');
+      expect(await cutOff('SIGKILL')).toMatch(/it was cut off; web is served by beta; to bring it back/);
+      expect(lab.overlaps()).toEqual([]);
+    },
+    180_000,
+  );
 });

@@ -56,10 +56,11 @@ describe('a drill', () => {
     expect((await end()).text).toMatch(/failed: web did not keep running on beta; .*web is served by alpha$/);
   });
 
-  test('fails if the standby cannot start it', async () => {
+  test.each(['1', '2'] as const)('fails if a start on the standby ends with %s, and leaves it served', async (code) => {
     const { cluster, end } = await begin();
-    await cluster.lab.inflict({ fault: 'program-fail', node: 'beta', package: 'web', command: 'start', code: '1' });
-    expect((await end()).text).toMatch(/failed: the move to beta failed: .*web is served by (alpha|gamma)$/);
+    await cluster.lab.inflict({ fault: 'program-fail', node: 'beta', package: 'web', command: 'start', code });
+    expect((await end()).text).toMatch(/failed: the move to beta failed: .*web is served by alpha$/);
+    expect((await cluster.lab.status('alpha'))!.packages[0]).toMatchObject({ state: 'running', enabled: true });
   });
 
   test('is refused with the reason, and a dry run notes nothing', async () => {

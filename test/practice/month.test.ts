@@ -75,8 +75,16 @@ describe('a month of drills', () => {
     // Two moves a drill but for the one that was cut off, two by the operator, and one for the lost power.
     expect(moves).toHaveLength(2 * 30 - 1 + 2 + 1);
     const sum = (all: number[]) => all.reduce((a, b) => a + b, 0);
-    process.stdout.write(`DEBUG ${node} ${sum(gaps)} ${outMs} ${gaps.length}\n${gaps.map(Math.round).join()}\n${outages.map((o) => Math.round(o.ms)).join()}\n`);
-    require('node:fs').writeFileSync(`/tmp/r/practice-${node}.json`, JSON.stringify(report)); // DEBUG
+    // The pulled cable cost less than the client notices.
+    const noticed = outages.filter(({ cause }) => cause !== 'local-switch');
+    expect(noticed).toHaveLength(gaps.length);
+    for (const [i, { ms, bound }] of noticed.entries()) {
+      expect(ms).toBeGreaterThan(gaps[i]! - 3);
+      // At most: counted from the last heartbeat of the node that lost its power.
+      expect(ms).toBeLessThan(gaps[i]! + (bound === 'about' ? 10 : 200));
+    }
+    expect(Math.abs(outMs - sum(gaps))).toBeLessThan(0.1 * sum(gaps));
+    expect(report.packages[0]!.avoided).toHaveLength(node === 'beta' ? 1 : 0);
     expect(servedMs + outMs + haltedMs + unknownMs).toBeCloseTo(Date.parse(report.to) - Date.parse(report.from), -1);
     expect(unknownMs).toBeLessThan(5000);
   });

@@ -18,7 +18,7 @@ import type { JournalEntry } from '../../src/status.js';
 /** A Monday, at noon. */
 export const BEGIN = Date.parse('2026-06-01T12:00:00Z');
 /** After anything was journalled the simulator runs on for so long before it may rest. */
-const STIRS_MS = 3000;
+const STIRS_MS = 1500;
 
 export class SimulatedCluster {
   readonly lab: SimulatorLab;
@@ -49,7 +49,7 @@ export class SimulatedCluster {
     const cluster = new SimulatedCluster();
     await cluster.lab.build(scenario);
     for (const node of Object.keys(scenario.topology.nodes)) await cluster.lab.startDaemon(node);
-    await cluster.lab.runUntil(cluster.lab.now() + 5000);
+    await cluster.lab.runUntil(cluster.lab.now() + 2500);
     cluster.lab.begin();
     return cluster;
   }
@@ -127,7 +127,7 @@ export class SimulatedCluster {
     await this.lab.inflict(fault);
     await this.pass(forMs, false);
     await this.lab.heal(fault);
-    await this.pass(10_000, false);
+    await this.pass(5000, false);
   }
 
   async pass(ms: number, mayRest = true): Promise<void> {

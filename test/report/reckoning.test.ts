@@ -29,10 +29,13 @@ const MOVING = [...SERVED, service(4000, 'halting', 'operator')];
 const web = (lines: UptimeLine[], now: number, from = -Infinity, to = Infinity) =>
   reckon(lines, { from: T + from, to: T + to, now: T + now }).packages[0]!;
 
-test.each([-DAY_MS, 0, DAY_MS])('a wall clock that is set by %i ms during an outage does not change its length', (by) => {
-  const lines = [...MOVING, served(5000, 'beta', 'operator', stamp(5000, 5000 + by)), alive(10_000, 10_000 + by)];
-  expect(web(lines, 10_000 + by)).toMatchObject({ servedMs: 9000, outMs: 1000, unknownMs: 0, uptime: 0.9 });
-});
+test.each([-DAY_MS, 0, DAY_MS])(
+  'a wall clock that is set by %i ms during an outage does not change its length',
+  (by) => {
+    const lines = [...MOVING, served(5000, 'beta', 'operator', stamp(5000, 5000 + by)), alive(10_000, 10_000 + by)];
+    expect(web(lines, 10_000 + by)).toMatchObject({ servedMs: 9000, outMs: 1000, unknownMs: 0, uptime: 0.9 });
+  },
+);
 
 test('the time between two runs is unknown, and is none if the clock was set back', () => {
   const again = (wall: number) => [started(0, wall), served(0, 'alpha', '', stamp(0, wall)), alive(1000, wall + 1000)];

@@ -106,7 +106,8 @@ export default class Drill extends BatonCommand {
     const calendar = Calendar.of(file.cluster, name);
     const due = calendar && new Date(calendar.nextDue(Date.now() - calendar.lateMs)).toISOString();
     const next = due === null ? {} : { next: due };
-    const text = due === null ? `${name} has no schedule` : `${name} is drilled every ${flags.every}, next due at ${due}`;
+    const text =
+      due === null ? `${name} has no schedule` : `${name} is drilled every ${flags.every}, next due at ${due}`;
     if (file.cluster.digest === before.cluster.digest) return { ok: true, text: `${text}, as before`, ...next };
     this.#progress.show('every node reads the file');
     const problems = problemsOf(await makePlan(control, flags['run-dir'], path, file, false));

@@ -41,7 +41,11 @@ export default class Report extends BatonCommand {
     const status = await this.statusIfAny(flags['run-dir']);
     const now = Date.now();
     if (status) lines.push({ event: 'alive', node: status.node, at: status.now, time: new Date(now).toISOString() });
-    const reckoned = reckon(lines, { from, to, now }, status?.packages.map(({ name }) => name));
+    const reckoned = reckon(
+      lines,
+      { from, to, now },
+      status?.packages.map(({ name }) => name),
+    );
     const packages = reckoned.packages.filter(({ name }) => name === (args.name ?? name));
     if (args.name !== undefined && packages.length === 0) {
       const known = reckoned.packages.map(({ name }) => name);
