@@ -57,6 +57,7 @@ export class Drill {
   readonly #order: DrillOrder;
   readonly #onProgress: (text: string) => void;
   readonly #legs: Leg[] = [];
+  #hasStandbyServed = false;
 
   constructor(site: Site, order: DrillOrder, onProgress: (text: string) => void = () => undefined) {
     this.#site = site;
@@ -91,7 +92,7 @@ export class Drill {
       if (outageMs > this.#order.withinMs) troubles.push(`the move to ${to} was too slow`);
     const times = this.#legs.map(({ to, outageMs }) => `${Math.round(outageMs)} ms to ${to}`).join(', ');
     const measured = times && `out for ${times} (promised: ${showDuration(this.#order.withinMs)})`;
-    const words = [...troubles, measured, await this.#whereabouts()];
+    const words = [...troubles, measured, ...(await this.#seeServed(this.#hasStandbyServed ? way.standby : way.home))];
     return this.#end(troubles.length === 0 ? 'passed' : 'failed', words.filter(Boolean).join('; '));
   }
 
@@ -115,43 +116,46 @@ export class Drill {
     const { package: name, stayMs } = this.#order;
     this.#onProgress(`${name} goes to ${standby}`);
     const there = await move(this.#site, name, home, standby);
-    if ('trouble' in there) return [there.trouble, ...(await this.#revive(home))];
+    if ('trouble' in there) return [there.trouble];
     this.#legs.push(there.leg);
     this.#onProgress(`${name} stays on ${standby} for ${showDuration(stayMs)}`);
     await this.#site.sleep(stayMs, signal);
     const status = await this.#site.status();
     // Where a fault or an operator has put it meanwhile, it is left.
     if (holderOf(status, name) !== standby || packageIn(status, name)?.epoch !== there.epoch)
-      return [`${name} did not keep running on ${standby}`, ...(await this.#revive(home))];
+      return [`${name} did not keep running on ${standby}`];
     const troubles = [...(signal.aborted ? ['it was called off'] : []), ...alarmsIn(status)];
+    this.#hasStandbyServed = true;
     this.#onProgress(`${name} goes back to ${home}`);
     const back = await move(this.#site, name, standby, home);
-    if ('trouble' in back) return [...troubles, back.trouble, ...(await this.#revive(standby))];
+    if ('trouble' in back) return [...troubles, back.trouble];
     this.#legs.push(back.leg);
     return troubles;
   }
 
   /**
-   * A program that ends with exit code 1 has its package disabled, and then no node takes it. The drill has brought that about, so it
-   * starts the package again where it ran well a moment ago. Returns what it has to say of that.
+   * After a move that failed the cluster finds the package a node by itself, and the verdict waits to say which. But a program that
+   * ends with exit code 1 has its package disabled, and then no node takes it. The drill has brought that about, so it starts the
+   * package on `proven`, where it ran well a moment ago. Returns what there is to say.
    */
-  async #revive(node: string): Promise<string[]> {
-    const { package: name } = this.#order;
-    const one = packageIn(await this.#site.status(), name);
-    if (one?.state !== 'failed' || one.enabled) return [];
-    const started = await this.#site.ask({ ask: 'package-start', package: name, to: node });
-    const { ok, text } = started.ok ? await this.#site.ask({ ask: 'package-enable', package: name }) : started;
-    return [ok ? `the drill has started it on ${node} and enabled it again` : `it did not start on ${node}: ${text}`];
-  }
-
-  /** After a move that failed the cluster finds the package a node by itself. The verdict waits for that, to say which. */
-  async #whereabouts(): Promise<string> {
+  async #seeServed(proven: string): Promise<string[]> {
     const { package: name, withinMs } = this.#order;
+    const said: string[] = [];
     for (let waitedMs = 0; ; waitedMs += LOOK_EACH_MS) {
       const status = await this.#site.status();
-      if (holderOf(status, name) !== null || waitedMs >= withinMs + RECOVERY_MS) return whereabouts(status, name);
+      if (holderOf(status, name) !== null || waitedMs >= withinMs + RECOVERY_MS)
+        return [...said, whereabouts(status, name)];
+      const one = packageIn(status, name);
+      if (one?.state === 'failed' && !one.enabled && said.length === 0) said.push(await this.#revive(proven));
       await this.#site.sleep(LOOK_EACH_MS);
     }
+  }
+
+  async #revive(node: string): Promise<string> {
+    const { package: name } = this.#order;
+    const started = await this.#site.ask({ ask: 'package-start', package: name, to: node });
+    const { ok, text } = started.ok ? await this.#site.ask({ ask: 'package-enable', package: name }) : started;
+    return ok ? `the drill has started it on ${node} and enabled it again` : `it did not start on ${node}: ${text}`;
   }
 
   #wayText({ home, standby, along }: Way): string {

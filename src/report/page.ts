@@ -10,6 +10,7 @@ const VERDICTS: Readonly<Record<string, Tone>> = { passed: 'good', failed: 'bad'
 const STYLE = trusted(`<style>
 td:first-child { white-space: nowrap; font-variant-numeric: tabular-nums; }
 td.number + td:not(.number), th.number + th:not(.number) { padding-left: 12px; }
+p.muted { margin: 2px 0; max-width: none; font-size: 13px; }
 tr { break-inside: avoid; }
 h2 { break-after: avoid; }
 .strips { display: grid; grid-template-columns: max-content 1fr; gap: 4px 12px; align-items: center; margin-top: 16px; }
@@ -74,5 +75,5 @@ function strips({ packages, from, to }: Report): Markup {
     markup`</svg>`,
   ];
   return markup`<figure><div class="strips">${packages.map(strip)}<span></span><div class="ends muted"><span>${momentText(from)}</span><span>${momentText(to)}</span></div></div>
-<figcaption>Red strokes are outages, grey is time that is unknown, circles are drills (dark: failed).</figcaption></figure>`;
+<figcaption>Red strokes are outages, grey is time that is unknown, circles are drills (red: failed).</figcaption></figure>`;
 }

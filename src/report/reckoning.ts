@@ -69,7 +69,8 @@ function packageReport(name: string, spells: Spell[], drills: JournalLine[], per
     outages: all.flatMap((spell, i): Outage[] => {
       if (spell.kind !== 'out' || (lengthOf(spell) === 0 && !isWithin(spell.from, period))) return [];
       const outage = outageOf(all[i - 1]!, spell, all[i + 1]);
-      return [{ time: timeOf(spell), ms: rounded(lengthOf(spell)), ...outage, cause: named(outage.cause, spell.from) }];
+      const ofDrill = named(outage.cause, spell.from) === 'drill' && { cause: 'drill', text: '' };
+      return [{ time: timeOf(spell), ms: rounded(lengthOf(spell)), ...outage, ...ofDrill }];
     }),
     moves: served.flatMap(({ at, node = '', cause }, i): Move[] => {
       const from = served[i - 1]?.node ?? node;
