@@ -6,7 +6,7 @@ const ROOT = fileURLToPath(new URL('.', import.meta.url));
 
 /** Pure code and the simulator: these tests only compute, mock no module, and leave nothing behind in their process. */
 const COMPUTING = [
-  'test/{change,config,drill,first-file,frame,health,mutants,package}/**/*.test.ts',
+  'test/{change,config,drill,first-file,frame,health,mutants,package,practice,report}/**/*.test.ts',
   'test/takeover/**/!(many-addresses).test.ts',
   'test/drivers/simulator/**/*.test.ts',
 ];

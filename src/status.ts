@@ -94,6 +94,8 @@ export type JournalEvent =
   | 'formed'
   /** A package here: from, to the state of its job. */
   | 'package'
+  /** Is a package served anywhere, as far as this node can tell? batond's, not the machine's: see report/service.ts. */
+  | 'service'
   /** The coordinator places a package: from, to node's name. */
   | 'placed'
   /** Of a package, on this node. from, to: `passes`, `fails`. */

@@ -169,6 +169,10 @@ packages:
     # `failover` or an operator's move keeps them.
     dependsOn: [store]
     excludes: [batch]
+    # Moved to a standby and back for practice (docs/drills.md). Default: never. `within`: the longest outage of each
+    # move; default 1s and the time-outs of its programs. `notice`: from the announcement to the first move, default 1m.
+    # `stay`: on the standby, default 5s. `days`, `hours`: when a drill may begin, default always; `zone`: default UTC.
+    drill: { every: 30d, within: 10s, notice: 1m, stay: 5s, days: [tue, wed], hours: 9-11, zone: UTC }
     # Looked at on every node that may run it: it goes where all pass (docs/checks.md). Default: none.
     # One of: tcp (a port, or address:port), http (a URL), command (a path, or a list), process (a name), file,
     # noFile (a path that is there, is not there). Defaults: every 2s, timeout 1s, fall 3, rise 2.

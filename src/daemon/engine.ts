@@ -16,6 +16,7 @@ import type { Cluster } from '../config/cluster.js';
 import { keyId } from '../config/key.js';
 import type { Input, Ms } from '../input.js';
 import { Node, selfIn } from '../node.js';
+import { ServiceWatch } from '../report/watch.js';
 import type { JournalEntry } from '../status.js';
 import { heardArp } from '../takeover/concern.js';
 import type { KeyId } from '../frame/seal.js';
@@ -31,6 +32,8 @@ class Engine {
   readonly #say: (message: FromEngine) => void;
   readonly #driver: LinuxDriver;
   readonly #node: Node;
+  /** Null in a shadow, which serves nothing. */
+  readonly #watch: ServiceWatch | null;
   #journal: JournalEntry[] = [];
   #agentExited: (input: AgentNews) => void = () => undefined;
   #arbiterAnswered: (input: ArbiterInput) => void = () => undefined;
@@ -70,6 +73,7 @@ class Engine {
     const keys = this.#hold(settings.keys);
     const { seal, cipher } = this.#calls.whileRecording(this.#keyring, () => this.#recording);
     this.#node = new Node({ cluster, file, version, node, incarnation, seed, seal, cipher, keys }, this.#startedAt);
+    this.#watch = settings.shadow ? null : new ServiceWatch(this.#node);
   }
 
   #placeIn(cluster: Cluster): Place {
@@ -177,6 +181,7 @@ class Engine {
         }),
       });
     }
+    if (this.#watch) this.#journal.push(...this.#watch.look(now, input, actions));
     if (this.#journal.length > 0) this.#say({ say: 'journal', entries: this.#journal.splice(0) });
     for (const { input: answer, afterMs } of answers) setTimeout(() => this.#take(answer), afterMs);
   }

@@ -26,6 +26,10 @@ export class Editor {
     this.#document.setIn(path, node);
   }
 
+  remove(path: readonly string[]): void {
+    this.#document.deleteIn(path);
+  }
+
   text(): string {
     return this.#document.toString({ lineWidth: 0, singleQuote: true, flowCollectionPadding: true });
   }
