@@ -1,0 +1,192 @@
+/** Real daemons copy with real rsync over real sshd. Each test goes on where the one before has ended. */
+import { execFileSync, spawn, spawnSync } from 'node:child_process';
+import { randomBytes } from 'node:crypto';
+import * as fs from 'node:fs';
+import { tmpdir } from 'node:os';
+import { dirname, join } from 'node:path';
+import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { batonProgram } from '../../drivers/namespaces/daemon-process.js';
+import { NamespacesLab, refusal } from '../../drivers/namespaces/lab.js';
+import { processesOf, signalAll } from '../../drivers/namespaces/power.js';
+import { attempt } from '../../drivers/namespaces/shell.js';
+import { Control } from '../../src/client/control.js';
+import { parseFault } from '../../src/drill/scenario.js';
+import { plainNetwork } from '../bench/network.js';
+import { hasSystemd, nameOf, Systemd, until } from '../daemon/systemd.js';
+import { sheltered } from './shelter.js';
+
+const NEEDED = { '/usr/bin/rsync': 'rsync', '/usr/sbin/sshd': 'openssh-server', '/usr/bin/ssh': 'openssh-client' };
+const missing = Object.entries(NEEDED).find(([path]) => !fs.existsSync(path))?.[1];
+const reason = refusal() ?? (missing && `(needs the Debian package ${missing})`);
+const NOBODY = 65_534;
+const ODD = 'odd \n\\#012 \u001b[2J $(name) ä';
+
+describe.skipIf(reason)(`copies to the standby ${reason ?? ''}`, () => {
+  const lab = new NamespacesLab();
+  let folder: string;
+  let systemd: Systemd | undefined;
+  const at = (...names: string[]): string => join(folder, ...names);
+  /** Each node finds its own files there, and its own state at `at('state')`. */
+  const site = (): string => at("the site's");
+  const mounts = (node: string): string =>
+    `mount --bind ${at(node)} "${site()}"; mount --bind ${lab.pathOf(node, 'state')} ${at('state')}`;
+  const inside = (node: string, script: string): string[] =>
+    ['netns', 'exec', lab.namespaceOf(node), 'sh', '-ec'].concat(`${mounts(node)}; ${script}`);
+  const places = (node: string): string =>
+    `--config ${lab.pathOf(node, 'cluster.yaml')} --run-dir ${lab.pathOf(node, 'run')} --state-dir ${at('state')}`;
+  const BATON = `${process.execPath} ${batonProgram()}`;
+  const baton = (node: string, words: string, before = ':') =>
+    attempt('ip', inside(node, `${before}; exec ${BATON} ${words} ${places(node)}`));
+
+  const write = (node: string, name: string, content: string | Buffer): void => {
+    fs.mkdirSync(dirname(at(node, name)), { recursive: true });
+    fs.writeFileSync(at(node, name), content);
+  };
+  const read = (node: string, name: string): string | null =>
+    fs.existsSync(at(node, name)) ? fs.readFileSync(at(node, name), 'utf8') : null;
+  async function ask<T>(node: string, use: (control: Control) => Promise<T>): Promise<T | undefined> {
+    const control = await Control.connect(lab.pathOf(node, 'run')).catch(() => undefined);
+    return control && use(control).finally(() => control.close());
+  }
+  const notes = async (node: string) =>
+    (await ask(node, async (control) => {
+      const found: string[] = [];
+      for await (const { event, cause, evidence } of control.events({ follow: false }))
+        if (event === 'copy') found.push(`${cause}: ${String(evidence?.['text']).replace(site(), 'SITE')}`);
+      return found;
+    })) ?? [];
+  const noted = (node: string, pattern: RegExp) =>
+    until(`${node} notes ${pattern}`, async () => pattern.test((await notes(node)).at(-1) ?? ''));
+  const statusOf = async (node: string) => (await ask(node, (control) => control.status()))?.status;
+  const hasAlarm = async (node: string) => (await statusOf(node))?.alarms.some(({ what }) => what === 'copy');
+  const runsOn = (node: string) =>
+    until(`web runs on ${node}`, async () => {
+      const web = (await statusOf(node))?.packages[0];
+      return web?.state === 'running' && web.node === node;
+    });
+  async function move(to: string): Promise<void> {
+    await until(`${to} may have web`, async () => {
+      await ask('beta', (control) => control.ask({ ask: 'package-move', package: 'web', to }));
+      return (await statusOf('beta'))?.packages[0]?.node === to;
+    });
+    await runsOn(to);
+  }
+  function isLocked(node: string): boolean {
+    const [job] = fs.readdirSync(lab.pathOf(node, 'state/copy'));
+    return spawnSync('flock', ['-n', lab.pathOf(node, `state/copy/${job}/lock`), 'true']).status === 1;
+  }
+  const rsyncsOn = async (node: string) =>
+    (await processesOf(lab.namespaceOf(node))).filter((pid) => nameOf(pid) === 'rsync');
+
+  /** One key serves for both hosts and for root. Returns the command that uses it. */
+  function makeKeys(): string[] {
+    execFileSync('ssh-keygen', ['-q', '-t', 'ed25519', '-N', '', '-f', at('the key')]);
+    fs.writeFileSync(at('known'), `10.77.0.* ${fs.readFileSync(at('the key.pub'), 'utf8')}`);
+    const keys = [`HostKey "${at('the key')}"`, `AuthorizedKeysFile "${at('the key.pub')}"`];
+    fs.writeFileSync(at('sshd.conf'), [...keys, 'StrictModes no', 'PidFile none', `SetEnv HOME=${folder}`].join('\n'));
+    const options = [`-oUserKnownHostsFile=${at('known')}`, '-oKexAlgorithms=curve25519-sha256'];
+    return ['/usr/bin/ssh', '-F', 'none', '-i', at('the key'), ...options];
+  }
+
+  async function boot(node: string): Promise<void> {
+    for (const name of ['run', 'state']) fs.mkdirSync(lab.pathOf(node, name), { mode: 0o700 });
+    const sshd = `mount -t tmpfs none /run; mkdir /run/sshd; exec /usr/sbin/sshd -D -f ${at('sshd.conf')}`;
+    spawn('ip', inside(node, sshd), { stdio: 'ignore' });
+    const daemon = `${BATON} daemon --node ${node} ${places(node)}`;
+    if (node === 'alpha' && hasSystemd) {
+      const prepare = `${sheltered([folder, lab.pathOf(node, '..')])}\n${mounts(node)}`;
+      systemd = new Systemd({ daemon, log: at('log'), namespace: lab.namespaceOf(node), prepare });
+      await systemd.booted();
+    } else spawn('ip', inside(node, `exec ${daemon}`), { stdio: 'ignore' });
+  }
+
+  beforeAll(async () => {
+    folder = fs.mkdtempSync(join(tmpdir(), 'baton-copies-'));
+    for (const path of [site(), at('state'), at('beta')]) fs.mkdirSync(path);
+    for (const name of ['index', 'old', 'own/secret', 'access.log', ODD]) write('alpha', name, 'one');
+    for (const name of ['own/secret', 'own']) {
+      fs.chownSync(at('alpha', name), NOBODY, NOBODY);
+      fs.chmodSync(at('alpha', name), 0o700);
+    }
+    const when = ['/usr/bin/test', '!', '-e', at('deploying')];
+    const job = { path: site(), exclude: '*.log', delete: true, every: '1h', bandwidth: '200K', net: 'public', when };
+    const resources = [{ address: '10.77.0.100', net: 'public' }];
+    const web = { nodes: ['alpha', 'beta'], movesMax: 100, copy: [{ ...job, ssh: makeKeys() }], resources };
+    await lab.build(plainNetwork(['alpha', 'beta', 'gamma'], [], { timing: { nodeTimeout: '2s' }, packages: { web } }));
+    await Promise.all([boot('alpha'), boot('beta'), lab.startDaemon('gamma')]);
+  });
+  afterAll(async () => {
+    await systemd?.end();
+    for (const node of ['alpha', 'beta']) signalAll(await processesOf(lab.namespaceOf(node)), 'SIGKILL');
+    await lab.destroy();
+    fs.rmSync(folder, { recursive: true, force: true });
+  });
+
+  test(`the holder copies by itself, also other users' files${hasSystemd ? ', under docs/batond.service' : ''}`, async () => {
+    await noted('alpha', /./);
+    expect(await notes('alpha')).toEqual(['done: SITE of web: beta got 5 new']);
+    expect(['own/secret', ODD, 'access.log'].map((name) => read('beta', name))).toEqual(['one', 'one', null]);
+    expect(fs.statSync(at('beta', 'own/secret'))).toMatchObject({ uid: NOBODY, mode: 0o100700 });
+  });
+
+  test('a dry run lists what the run then does', async () => {
+    write('alpha', ODD, 'two');
+    fs.rmSync(at('alpha', 'old'));
+    write('beta', 'error.log', 'its own');
+    const { stdout } = await baton('alpha', 'copy run web --dry-run');
+    expect(stdout).toMatch(/beta would get 1 changed, 1 deleted\n {2}deleted +old\n {2}changed +odd .*\n$/);
+    expect(read('beta', 'old')).toBe('one');
+    expect(await baton('alpha', 'copy run web')).toMatchObject({ code: 0 });
+    expect([ODD, 'old', 'error.log'].map((name) => read('beta', name))).toEqual(['two', null, 'its own']);
+  });
+
+  test('nothing goes from the standby, or from a folder that is not mounted', async () => {
+    const [standby, unmounted] = await Promise.all([
+      baton('beta', 'copy run web'),
+      baton('alpha', 'copy run web', `umount "${site()}"; touch "${site()}/stray"`),
+    ]);
+    expect([standby.code, standby.stderr]).toEqual([1, expect.stringContaining('web runs on alpha, and only that')]);
+    expect([unmounted.code, unmounted.stdout]).toEqual([1, expect.stringContaining('was on the file system at')]);
+    expect([read('beta', 'index'), read('beta', 'stray')]).toEqual(['one', null]);
+  });
+
+  test('a copy locks both ends, and ends with the lease', async () => {
+    write('alpha', 'index', 'two');
+    write('alpha', 'large', randomBytes(20_000_000));
+    const copy = baton('alpha', 'copy run web');
+    await until('beta receives', () => fs.readdirSync(at('beta')).some((name) => name.startsWith('.large')));
+    expect([isLocked('alpha'), isLocked('beta')]).toEqual([true, true]);
+    const cut = parseFault('cut alpha.eth0');
+    await lab.inflict(cut);
+    expect(await copy).toMatchObject({ code: 1, stdout: expect.stringContaining('the copy was ended') as string });
+    expect([await rsyncsOn('alpha'), isLocked('alpha')]).toEqual([[], false]);
+    await runsOn('beta');
+    // The small file has arrived, but nothing is put in place before all has.
+    expect(read('beta', 'index')).toBe('one');
+    write('beta', 'index', 'written while alpha was away');
+    await lab.heal(cut);
+  });
+
+  test('the node that was failed over gets the package again, and does not overwrite the other', async () => {
+    await until('beta is free', () => !isLocked('beta'));
+    await move('alpha');
+    const drift = await baton('alpha', 'copy drift web --json');
+    await noted('alpha', /^refused: SITE of web: beta has files .* so nothing is copied/);
+    await until('alpha has the alarm', () => hasAlarm('alpha'));
+    expect(read('beta', 'index')).toBe('written while alpha was away');
+    const changes = expect.arrayContaining([{ kind: 'changed', name: 'index' }]) as unknown;
+    expect([drift.code, JSON.parse(drift.stdout)]).toMatchObject([1, { copies: [{ result: 'drift', changes }] }]);
+  });
+
+  test('an operator decides, and what is overwritten is kept', async () => {
+    await move('beta');
+    await until('beta has the alarm', () => hasAlarm('beta'));
+    const { code, stdout } = await baton('beta', 'copy run web --to alpha --overwrite');
+    const [kept = ''] = /\.baton-kept\/\S+/.exec(stdout) ?? [];
+    expect([code, read('alpha', 'index'), read('alpha', 'large')]).toEqual([0, 'written while alpha was away', null]);
+    expect([read('alpha', `${kept}/index`), fs.statSync(at('alpha', kept, 'large')).size]).toEqual(['two', 20_000_000]);
+    expect(fs.statSync(at('alpha', '.baton-kept')).mode & 0o777).toBe(0o700);
+    expect((await baton('beta', 'copy status')).stdout).toMatch(/every 1h +alpha +\d+ m?s ago /);
+    await until('the alarms are over', async () => !(await hasAlarm('alpha')) && !(await hasAlarm('beta')));
+  });
+});
