@@ -73,9 +73,16 @@ async function tasksInForce(control: Control, choice: Choice): Promise<Task[]> {
   const tasks = tasksOf(readClusterFile(choice.config).cluster, node, choice['state-dir']);
   const inForce = tasksOf(parseCluster((await control.clusterFile()).text), node, choice['state-dir']);
   const shown = (all: Task[]): object[] =>
-    all.map(({ job, ...rest }) => ({ ...rest, ...job, ssh: programOf(job.ssh), when: job.when && programOf(job.when) }));
+    all.map(({ job, ...rest }) => ({
+      ...rest,
+      ...job,
+      ssh: programOf(job.ssh),
+      when: job.when && programOf(job.when),
+    }));
   if (isSame(shown(tasks), shown(inForce))) return tasks;
-  throw new Failure(`the copy jobs of ${choice.config} are not those in force\nsee: baton file diff; then: baton apply`);
+  throw new Failure(
+    `the copy jobs of ${choice.config} are not those in force\nsee: baton file diff; then: baton apply`,
+  );
 }
 
 function chosen(all: readonly Task[], name: string, { path, to }: Choice): Task[] {

@@ -47,7 +47,12 @@ export class End {
     const found = told.get('found');
     const [, fingerprint = '', files = '0'] = /^([0-9a-f]{64}) +-(\d+)$/.exec(found ?? '') ?? [];
     if (found !== undefined && fingerprint === '') throw new Error(`the files ${this.#where} cannot be listed`);
-    return { mark: readMark(told.get('mark') ?? ''), fingerprint, mount: told.get('mount') ?? '', files: Number(files) };
+    return {
+      mark: readMark(told.get('mark') ?? ''),
+      fingerprint,
+      mount: told.get('mount') ?? '',
+      files: Number(files),
+    };
   }
 
   /** It is on the disk when this resolves. */

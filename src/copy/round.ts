@@ -86,7 +86,9 @@ function hindranceIn(look: Look, { task, does, trustSource }: Round): Delivered 
   const doubt = doubtAbout(look);
   const exists = look.mount !== '';
   if (doubt === null || (exists && (trustSource === true || does === 'compare'))) return null;
-  const cure = exists ? `; if that is right: baton copy run ${task.package} --path ${task.job.path} --trust-source` : '';
+  const cure = exists
+    ? `; if that is right: baton copy run ${task.package} --path ${task.job.path} --trust-source`
+    : '';
   return { result: 'refused', text: `gets nothing: ${doubt}${cure}` };
 }
 

@@ -71,9 +71,9 @@ describe.skipIf(reason)(`copies to the standby ${reason ?? ''}`, () => {
     });
     await runsOn(to);
   }
-  function isLocked(node: string): boolean {
+  function isLocked(node: string, lock = 'lock'): boolean {
     const [job] = fs.readdirSync(lab.pathOf(node, 'state/copy'));
-    return spawnSync('flock', ['-n', lab.pathOf(node, `state/copy/${job}/lock`), 'true']).status === 1;
+    return spawnSync('flock', ['-n', lab.pathOf(node, `state/copy/${job}/${lock}`), 'true']).status === 1;
   }
   const rsyncsOn = async (node: string) =>
     (await processesOf(lab.namespaceOf(node))).filter((pid) => nameOf(pid) === 'rsync');
@@ -168,7 +168,7 @@ describe.skipIf(reason)(`copies to the standby ${reason ?? ''}`, () => {
   });
 
   test('the node that was failed over gets the package again, and does not overwrite the other', async () => {
-    await until('beta is free', () => !isLocked('beta'));
+    await until('beta is free', () => !isLocked('beta') && !isLocked('beta', 'receiver.lock'));
     await move('alpha');
     const drift = await baton('alpha', 'copy drift web --json');
     await noted('alpha', /^refused: SITE of web: beta has files .* so nothing is copied/);

@@ -84,7 +84,12 @@ describe.skipIf(!mayIsolate() || !fs.existsSync('/usr/bin/rsync'))('a round (nee
     const { at, write, run, web } = pair({}, ['a']);
     await run();
     const [here, there] = [dirname(at('here')), dirname(at('there'))];
-    for (const [from, to] of [[here, `${here}~`], [there, here], [`${here}~`, there]]) fs.renameSync(from!, to!);
+    for (const [from, to] of [
+      [here, `${here}~`],
+      [there, here],
+      [`${here}~`, there],
+    ])
+      fs.renameSync(from!, to!);
     web.epoch = '1.2';
     write('here', 'a', 'two');
     // The mount that stands for ssh has left its name in the mark.

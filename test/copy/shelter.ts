@@ -3,7 +3,7 @@ import { fileURLToPath } from 'node:url';
 import { packageRoot } from '../../src/version.js';
 
 /** A unit with default dependencies starts the first, and that the others, which empty /tmp. Masked, such a unit fails instead. */
-export const MASKED = [
+const MASKED = [
   'sysinit.target',
   'systemd-tmpfiles-setup.service',
   'systemd-tmpfiles-setup-dev.service',

@@ -11,7 +11,8 @@ import type { Paint } from './paint.js';
 export function outcomeLines(task: Task, outcome: Outcome, does: Wishes['does'], paint: Paint): string[] {
   const sentence = visible(sentenceOf(task, outcome));
   const extra = does === 'dry-run' && task.job.delete ? 'deleted' : 'only there';
-  const line = ({ kind, name }: Change): string => `  ${(kind === 'extra' ? extra : kind).padEnd(10)}  ${visible(name)}`;
+  const line = ({ kind, name }: Change): string =>
+    `  ${(kind === 'extra' ? extra : kind).padEnd(10)}  ${visible(name)}`;
   const listed = does === 'copy' ? [] : (outcome.changes ?? []);
   return [isTrouble(outcome) ? paint.bad(sentence) : sentence, ...listed.map(line)];
 }
