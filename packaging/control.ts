@@ -26,7 +26,7 @@ Maintainer: ${release.maintainer}
 Installed-Size: ${sizeKiB}
 Depends: ${[libraries, ...DEPENDS].join(', ')}
 Recommends: openssh-client
-Suggests: bash-completion, etcd-server, fence-agents, resource-agents
+Suggests: bash-completion, etcd-server, fence-agents, resource-agents, rsync
 Section: admin
 Priority: optional
 Description: network-layer failover and link monitor

@@ -3,6 +3,7 @@ import { leaseMs } from '../membership/span.js';
 import { contains, isSingle, oneOfEach, unfitBeside } from './address.js';
 import { bonds, tooHeavy } from './bonds.js';
 import type { Cluster, ClusterNode, NodeNet, Package, Prefix } from './cluster.js';
+import { copyFindings } from './copy-rules.js';
 import { showDuration } from './duration.js';
 import { floatingEndpoints } from './etcd-hosts.js';
 import { fenceAgents } from './fence-parameters.js';
@@ -343,6 +344,7 @@ export function inconsistencies(cluster: Cluster): Finding[] {
     ...packages(cluster),
     ...programFindings(cluster),
     ...storageFindings(cluster),
+    ...copyFindings(cluster),
     ...serialLines(cluster),
     ...fenceAgents(cluster),
     ...switches(cluster),

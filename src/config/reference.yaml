@@ -179,6 +179,27 @@ packages:
     checks:
       - { http: 'http://127.0.0.1/health', every: 2s, timeout: 1s, fall: 3, rise: 2 }
       - command: [/usr/local/bin/check-web, --quick]
+    # Folders that go from the holder to the package's other nodes, by rsync over ssh (docs/copies.md). Default: none.
+    copy:
+      - path: /srv/www
+        # Only these paths below it; never what fits these patterns of rsync. Defaults: all of it, [].
+        include: [htdocs, 'sites/*/uploads']
+        exclude: ['*.log', cache/]
+        # Delete there what the holder does not have. Default: false.
+        delete: false
+        # When it is due: copy (default); compare, and only tell of drift.
+        does: copy
+        # So often, and at these local times. Default: every 5m, unless there is an `at`.
+        every: 5m
+        at: ['02:30']
+        # Nothing is copied unless this command ends with 0. Default: none.
+        when: [/usr/bin/test, '!', -e, /srv/www/deploying]
+        # How other nodes are reached, as root. Defaults: /usr/bin/ssh; by their names, not their address on a net.
+        ssh: [/usr/bin/ssh, -i, /etc/baton/copy.key]
+        net: public
+        # Bytes a second, and the time for each node. Defaults: no limit, 1h.
+        bandwidth: 20M
+        timeout: 1h
     # A package with programs must say whether they do harm on two nodes at once (docs/programs.md).
     exclusive: false
     # When addresses answer: whole (default), once all programs run; in-order, each as soon as it is there.

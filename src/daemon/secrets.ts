@@ -9,6 +9,7 @@ import { HIDDEN, isSecret, secretValues } from '../secret.js';
 export function withoutSecrets(cluster: Cluster): Cluster {
   const packages = cluster.packages.map((one) => ({
     ...withHiddenChecks(one),
+    ...(one.copy && { copy: one.copy.map(withHiddenCopy) }),
     resources: one.resources.map(withHiddenWords),
   }));
   return { ...cluster, fenceAgents: cluster.fenceAgents.map(hidden), packages };
@@ -34,6 +35,12 @@ function withHiddenWords(resource: Resource): Resource {
   const { commands, ocf } = resource;
   if (ocf) return { ...resource, ocf: { ...ocf, parameters: masked(ocf.parameters) } };
   return { ...resource, commands: withHiddenCommands(commands) };
+}
+
+/** Of a copy job, as it is written or composed. Its other lists are no commands. */
+export function withHiddenCopy<T extends { ssh?: string | string[]; when?: string | string[] }>(job: T): T {
+  const { ssh, when } = job;
+  return { ...job, ...withHiddenCommands({ ...(ssh && { ssh }), ...(when && { when }) }) };
 }
 
 /** Each list among its values is a command. */

@@ -1,6 +1,6 @@
 /** The cluster file as the control socket shows it: without secrets. */
 import { readDocument, writeDocument } from '../config/document.js';
-import { masked, programOf, withHiddenCommands } from './secrets.js';
+import { masked, programOf, withHiddenCommands, withHiddenCopy } from './secrets.js';
 
 interface AgentOfFile {
   parameters?: Record<string, string>;
@@ -9,6 +9,7 @@ interface AgentOfFile {
 
 interface PackageOfFile {
   checks?: object[];
+  copy?: object[];
   resources: Record<string, unknown>[];
 }
 
@@ -40,5 +41,10 @@ function withHiddenWords(one: PackageOfFile): PackageOfFile {
     if (ocf?.parameters) ocf.parameters = masked(ocf.parameters);
     return resource;
   });
-  return { ...one, ...(Array.isArray(one.checks) && { checks: one.checks.map(withHiddenCommands) }), resources };
+  return {
+    ...one,
+    ...(Array.isArray(one.checks) && { checks: one.checks.map(withHiddenCommands) }),
+    ...(Array.isArray(one.copy) && { copy: one.copy.map(withHiddenCopy) }),
+    resources,
+  };
 }

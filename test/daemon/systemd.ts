@@ -23,6 +23,10 @@ export interface Machine {
 
 const bootScript = ({ daemon, log, prepare }: Machine): string => `
 mount -t tmpfs none /run; mkdir -p /run/systemd/system/batond.service.d
+# A unit with default dependencies would start these, and they would empty the host's /tmp. Masked, such a unit fails instead.
+for unit in sysinit.target systemd-tmpfiles-setup.service systemd-tmpfiles-setup-dev.service systemd-tmpfiles-clean.service; do
+  ln -s /dev/null /run/systemd/system/$unit || exit
+done
 mount -t tmpfs none /sys/fs/cgroup; mount -t cgroup2 none /sys/fs/cgroup
 cp '${fileURLToPath(new URL('docs/batond.service', packageRoot()))}' /run/systemd/system/
 cat > /run/systemd/system/batond.service.d/test.conf <<END
