@@ -1,7 +1,85 @@
-/** An entry of `notify`: who is told of what. */
+/** An entry of `notify`: who is told of what. What has its default is absent, so that naming a default makes no other cluster file. */
+import type { Ms } from '../input.js';
+import type { NotifyEvent, Severity, Topic } from './notify-events.js';
 
-export type Notification =
-  | { kind: 'webhook'; url: string }
-  | { kind: 'mail'; to: string[]; from: string; server: string }
-  | { kind: 'snmp'; host: string; port: number; community: string }
-  | { kind: 'exec'; command: string[] };
+export interface Webhook {
+  kind: 'webhook';
+  url: string;
+  /** Each request is signed with it. */
+  secret?: string;
+  headers?: Record<string, string>;
+}
+
+export interface Mail {
+  kind: 'mail';
+  to: string[];
+  from: string;
+  /** As it is written: `serverUrl` reads it. */
+  server: string;
+  user?: string;
+  password?: string;
+}
+
+export interface Syslog {
+  kind: 'syslog';
+  /** `udp://host:port`, `tcp://host:port`, or the path of a local socket. */
+  server: string;
+  /** Absent: `daemon`. */
+  facility?: Facility;
+}
+
+export interface Snmp {
+  kind: 'snmp';
+  host: string;
+  port: number;
+  community: string;
+  /** Informs are sent instead of traps: the receiver acknowledges them. */
+  inform?: true;
+}
+
+export interface Exec {
+  kind: 'exec';
+  command: string[];
+}
+
+export type Destination = Webhook | Mail | Syslog | Snmp | Exec;
+
+export interface Wishes {
+  /** The least that is told. Absent: `info`. */
+  severity?: Severity;
+  /** Absent: all. */
+  events?: (NotifyEvent | Topic)[];
+  except?: (NotifyEvent | Topic)[];
+  /** Absent: DEFAULT_LIMIT. */
+  limit?: Limit;
+  /** What is not critical is gathered for so long. Absent: all is told at once. */
+  digestMs?: Ms;
+}
+
+export interface Limit {
+  messages: number;
+  perMs: Ms;
+}
+
+export type Notification = Destination & Wishes;
+
+export const DEFAULT_LIMIT: Limit = { messages: 20, perMs: 300_000 };
+
+/** Their numbers are those of RFC 5424 section 6.2.1. */
+export const FACILITIES = { user: 1, daemon: 3, local0: 16, local1: 17, local2: 18, local3: 19, local4: 20, local5: 21, local6: 22, local7: 23 };
+export type Facility = keyof typeof FACILITIES;
+
+/** The schemes that a kind's `server` may have. The first one is meant where none is written. */
+const SCHEMES = { mail: ['smtp:', 'smtps:'], syslog: ['udp:', 'tcp:'] };
+
+/** Reads `host`, `host:port` or `scheme://user:password@host:port`. Null: it is none of these. */
+export function serverUrl(kind: keyof typeof SCHEMES, server: string): URL | null {
+  const text = server.includes('://') ? server : `${SCHEMES[kind][0]}//${server}`;
+  if (!URL.canParse(text)) return null;
+  const url = new URL(text);
+  const isBare = url.hostname !== '' && url.pathname.length <= 1 && url.search === '' && url.hash === '';
+  return isBare && SCHEMES[kind].includes(url.protocol) ? url : null;
+}
+
+/** As a socket wants it: an IPv6 address has no brackets. */
+export const hostOf = (url: URL): string => url.hostname.replace(/^\[|\]$/g, '');

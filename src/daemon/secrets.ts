@@ -1,9 +1,11 @@
 /** Passwords in the cluster file: hides them in recordings, archives and answers, and warns if other users can read the file. */
 import { statSync } from 'node:fs';
+import { unescape } from 'node:querystring';
 import type { Check, Cluster, FenceAgent, Package, Resource } from '../config/cluster.js';
+import type { Destination } from '../config/notification.js';
 import { agentName, secretsOf } from '../membership/fence-agent.js';
 import { programsOf } from '../package/programs.js';
-import { HIDDEN, isSecret, secretValues } from '../secret.js';
+import { HIDDEN, isSecret, secretValues, secretWords } from '../secret.js';
 
 /** The machine decides the same with it: nothing that an agent is told decides anything. */
 export function withoutSecrets(cluster: Cluster): Cluster {
@@ -11,7 +13,7 @@ export function withoutSecrets(cluster: Cluster): Cluster {
     ...withHiddenChecks(one),
     resources: one.resources.map(withHiddenWords),
   }));
-  return { ...cluster, fenceAgents: cluster.fenceAgents.map(hidden), packages };
+  return { ...cluster, fenceAgents: cluster.fenceAgents.map(hidden), packages, notify: cluster.notify.map(hiddenReceiver) };
 }
 
 function hidden(agent: FenceAgent): FenceAgent {
@@ -53,6 +55,48 @@ export function programOf([program, ...words]: readonly string[]): string[] {
   return [program!, ...words.map(() => HIDDEN)];
 }
 
+/** Of an entry of `notify`, or of the mapping that is written after its kind: both have the same keys. */
+export function hiddenReceiver<T extends object>(receiver: T): T {
+  const entries = Object.entries(receiver).map(([key, value]) => [key, HIDE[key]?.(value as never) ?? value] as const);
+  return Object.fromEntries(entries) as T;
+}
+
+const HIDE: Readonly<Record<string, (value: never) => unknown>> = {
+  url: hiddenUrl,
+  server: (server: string) => server.replace(/^(\w+:\/\/)?.*@/, `$1${HIDDEN}@`),
+  headers: (headers: object) => Object.fromEntries(Object.keys(headers).map((name) => [name, HIDDEN])),
+  command: programOf,
+  secret: () => HIDDEN,
+  password: () => HIDDEN,
+  community: () => HIDDEN,
+};
+
+/** Only the host is left: many services have their token in the path. */
+export function hiddenUrl(url: string): string {
+  const { origin, href } = new URL(url);
+  return href === `${origin}/` ? url : `${origin}/${HIDDEN}`;
+}
+
+/** What a receiver may repeat in an error, and nobody is to read there; the longest first. */
+export function secretsOfReceiver(to: Destination): string[] {
+  // To hide each `-v` would garble the error.
+  const words = to.kind === 'exec' ? to.command.slice(1).filter((it) => it.length >= 4) : [];
+  return [...passwordsOf(to), ...words].sort((a, b) => b.length - a.length);
+}
+
+function passwordsOf(to: Destination): string[] {
+  const inUrl = (url: string): string[] => /^(?:\w+:\/\/)?[^:/]*:([^/]+)@/.exec(url)?.slice(1) ?? [];
+  // A long random word in a URL is taken for a token.
+  const tokens = (url: string): string[] => url.match(/(?<=[/=])\w{20,}/g) ?? [];
+  const found: (string | undefined)[] = [];
+  if (to.kind === 'webhook')
+    found.push(to.secret, ...Object.values(to.headers ?? {}), ...inUrl(to.url), ...tokens(to.url));
+  if (to.kind === 'mail') found.push(to.password, ...inUrl(to.server).flatMap((it) => [it, unescape(it)]));
+  if (to.kind === 'snmp' && to.community !== 'public') found.push(to.community);
+  if (to.kind === 'exec') found.push(...to.command.flatMap(secretWords));
+  return found.filter((it) => it !== undefined);
+}
+
 export interface SecretFinding {
   severity: 'warning';
   text: string;
@@ -64,6 +108,7 @@ export function openSecrets(path: string, cluster: Cluster): SecretFinding[] {
   const agents = cluster.fenceAgents.filter((agent) => secretsOf(agent).length > 0).map(agentName);
   for (const { name, ocf } of cluster.packages.flatMap((one) => programsOf(one)))
     if (secretValues(ocf?.parameters ?? {}).length > 0) agents.push(name);
+  for (const to of cluster.notify) if (passwordsOf(to).length > 0) agents.push(`notify by ${to.kind}`);
   if (agents.length === 0 || ((statSync(path, { throwIfNoEntry: false })?.mode ?? 0) & 0o004) === 0) return [];
   const text = `every user of this host may read ${path}, and in it the password for ${[...new Set(agents)].join(', ')}`;
   return [{ severity: 'warning', text, fix: `do: chmod o= ${path}` }];

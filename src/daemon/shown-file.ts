@@ -1,6 +1,7 @@
 /** The cluster file as the control socket shows it: without secrets. */
 import { readDocument, writeDocument } from '../config/document.js';
-import { masked, programOf, withHiddenCommands } from './secrets.js';
+import { HIDDEN } from '../secret.js';
+import { hiddenReceiver, hiddenUrl, masked, programOf, withHiddenCommands } from './secrets.js';
 
 interface AgentOfFile {
   parameters?: Record<string, string>;
@@ -12,11 +13,19 @@ interface PackageOfFile {
   resources: Record<string, unknown>[];
 }
 
+interface ReceiverOfFile {
+  webhook?: string | object;
+  mail?: object;
+  snmp?: object;
+  exec?: string[];
+}
+
 /** Hides the secrets in the text of a valid cluster file, and removes its comments. */
 export function textWithoutSecrets(text: string): string {
   const file = readDocument(text, { asWritten: true }).value as {
     fenceAgents?: AgentOfFile[];
     packages?: Record<string, PackageOfFile>;
+    notify?: ReceiverOfFile[];
   };
   const fenceAgents = file.fenceAgents?.map((agent) => ({
     ...agent,
@@ -28,6 +37,7 @@ export function textWithoutSecrets(text: string): string {
     ...file,
     ...(fenceAgents && { fenceAgents }),
     ...(file.packages && { packages: Object.fromEntries(packages) }),
+    ...(file.notify && { notify: file.notify.map(withHiddenReceiver) }),
   });
 }
 
@@ -41,4 +51,30 @@ function withHiddenWords(one: PackageOfFile): PackageOfFile {
     return resource;
   });
   return { ...one, ...(Array.isArray(one.checks) && { checks: one.checks.map(withHiddenCommands) }), resources };
+}
+
+function withHiddenReceiver(written: ReceiverOfFile): ReceiverOfFile {
+  const { webhook, mail, snmp, exec } = written;
+  return {
+    ...written,
+    ...(webhook && { webhook: typeof webhook === 'string' ? hiddenUrl(webhook) : hiddenReceiver(webhook) }),
+    ...(mail && { mail: hiddenReceiver(mail) }),
+    ...(snmp && { snmp: hiddenReceiver(snmp) }),
+    ...(exec && { exec: programOf(exec) }),
+  };
+}
+
+/** The key `notify` with all its lines. Comments and empty lines after its end are not among them. */
+const NOTIFY_LINES = /^["']?notify["']? *:.*(?:(?:\r?\n(?:#.*)?)+?(?<=\n)[ \t\]-].*)*/m;
+
+/** Hides the secrets of `notify` alone, and leaves all other lines as they are written. The text need not be a valid cluster file. */
+export function textWithHiddenReceivers(text: string): string {
+  try {
+    const { notify } = readDocument(text, { asWritten: true }).value as { notify?: ReceiverOfFile[] };
+    if (!notify) return text;
+    if (!NOTIFY_LINES.test(text)) return textWithoutSecrets(text);
+    return text.replace(NOTIFY_LINES, () => writeDocument({ notify: notify.map(withHiddenReceiver) }).trimEnd());
+  } catch {
+    return text.replace(NOTIFY_LINES, `notify: ${HIDDEN}`);
+  }
 }

@@ -1,0 +1,48 @@
+/** All that a receiver of `notify` can be told of, by topic, each with its severity. Most are the names of alarms. */
+
+export const SEVERITIES = ['info', 'warning', 'critical'] as const;
+export type Severity = (typeof SEVERITIES)[number];
+
+export const TOPICS = {
+  nodes: {
+    critical: ['node-lost', 'node-copied'],
+    warning: ['node-crashed', 'node-fenced', 'node-slow', 'node-removed', 'clock-rate', 'watchdog'],
+    info: ['node-stopped', 'node-started'],
+  },
+  packages: {
+    critical: ['package-down', 'unclean', 'stale-storage', 'net-down-nowhere-to-go', 'check-failed-nowhere-to-go'],
+    warning: ['package-failed-over', 'too-many-moves', 'adoptive-not-ready', 'check-failed', 'program-died', 'program-failed', 'program-degraded'],
+    info: ['package-moved', 'package-started'],
+  },
+  network: {
+    critical: ['address-conflict', 'switch-failed', 'unsuitable', 'gate-refused'],
+    warning: ['nic-down', 'nic-failed-over', 'standby-unfit', 'locked', 'flapping', 'cabling', 'no-way-out', 'path-down', 'rerouted', 'heartbeats-blocked', 'announce-unconfirmed', 'mac-refused', 'rival-manager', 'gate-flushed'],
+    info: ['nic-switched'],
+  },
+  cluster: {
+    critical: ['no-quorum', 'dual', 'fencing-failed', 'state-not-stored'],
+    warning: ['arbiter-unreachable', 'arbiter-lost', 'arbiter-foreign', 'arbiter-restored', 'unfencing-failed', 'state-lost', 'other-cluster', 'other-file', 'other-key', 'key-file', 'key-old', 'key-newer', 'file-went-back', 'file-not-taken', 'file-stays', 'file-not-written'],
+    info: ['file-applied'],
+  },
+  daemon: {
+    critical: ['port-taken'],
+    warning: ['state-directory', 'log', 'recording', 'group', 'keeper', 'companion', 'console', 'notify'],
+    info: [],
+  },
+  operators: { critical: [], warning: [], info: ['operator', 'console-action'] },
+  drills: {
+    critical: [],
+    warning: ['drill-failed', 'drill-skipped', 'drill'],
+    info: ['drill-announced', 'drill-passed'],
+  },
+  copies: { critical: [], warning: ['copy-failed', 'copy-refused', 'copy-drift', 'copy'], info: ['copy-done'] },
+} as const;
+
+export type Topic = keyof typeof TOPICS;
+export type NotifyEvent = (typeof TOPICS)[Topic][Severity][number];
+
+export const EVENTS = Object.fromEntries(
+  Object.entries(TOPICS).flatMap(([topic, events]) =>
+    SEVERITIES.flatMap((severity) => events[severity].map((event) => [event, { topic, severity }])),
+  ),
+) as Readonly<Record<NotifyEvent, { topic: Topic; severity: Severity }>>;
