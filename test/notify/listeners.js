@@ -1,0 +1,32 @@
+// An HTTP server on port 9000 and an SMTP server on port 2525, to be run in the client's namespace of the lab.
+// Arguments: the address to listen on, and the folder in which each keeps what it gets, as a line of JSON a message.
+import { once } from 'node:events';
+import { appendFileSync } from 'node:fs';
+import { createServer } from 'node:http';
+import { text } from 'node:stream/consumers';
+import { SMTPServer } from 'smtp-server';
+
+const [address, folder] = process.argv.slice(2);
+const keep = (name, value) => appendFileSync(`${folder}/${name}`, `${JSON.stringify(value)}\n`);
+
+const http = createServer(async (request, response) => {
+  keep('http', { headers: request.headers, body: await text(request) });
+  response.end();
+}).listen(9000, address);
+
+// It offers STARTTLS with the library's own certificate, which nobody has signed.
+const smtp = new SMTPServer({
+  authOptional: true,
+  disableReverseLookup: true,
+  onAuth: (auth, _session, done) => {
+    keep('logins', auth.username);
+    done(null, { user: auth.username });
+  },
+  onData: async (stream, { secure, envelope }, done) => {
+    keep('smtp', { secure, to: envelope.rcptTo.map((it) => it.address), mail: await text(stream) });
+    done();
+  },
+}).on('error', () => {});
+
+await Promise.all([once(http, 'listening'), once(smtp.listen(2525, address), 'listening')]);
+keep('ready', true);
