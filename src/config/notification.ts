@@ -66,7 +66,18 @@ export type Notification = Destination & Wishes;
 export const DEFAULT_LIMIT: Limit = { messages: 20, perMs: 300_000 };
 
 /** Their numbers are those of RFC 5424 section 6.2.1. */
-export const FACILITIES = { user: 1, daemon: 3, local0: 16, local1: 17, local2: 18, local3: 19, local4: 20, local5: 21, local6: 22, local7: 23 };
+export const FACILITIES = {
+  user: 1,
+  daemon: 3,
+  local0: 16,
+  local1: 17,
+  local2: 18,
+  local3: 19,
+  local4: 20,
+  local5: 21,
+  local6: 22,
+  local7: 23,
+};
 export type Facility = keyof typeof FACILITIES;
 
 /** The schemes that a kind's `server` may have. The first one is meant where none is written. */

@@ -13,7 +13,12 @@ export function withoutSecrets(cluster: Cluster): Cluster {
     ...withHiddenChecks(one),
     resources: one.resources.map(withHiddenWords),
   }));
-  return { ...cluster, fenceAgents: cluster.fenceAgents.map(hidden), packages, notify: cluster.notify.map(hiddenReceiver) };
+  return {
+    ...cluster,
+    fenceAgents: cluster.fenceAgents.map(hidden),
+    packages,
+    notify: cluster.notify.map(hiddenReceiver),
+  };
 }
 
 function hidden(agent: FenceAgent): FenceAgent {

@@ -73,7 +73,7 @@ export class PostOffice {
     const outbox = this.#outboxOf(receiver);
     const { signal } = this.#closed;
     let failures = 0;
-    for (let message; (message = next(outbox, receiver, Date.now())) !== null; ) {
+    for (let message; (message = next(outbox, receiver, Date.now())) !== null;) {
       await this.#store();
       if (signal.aborted) return;
       const failure = await deliver(receiver, message, signal);

@@ -18,7 +18,29 @@ export interface Trouble extends News {
 }
 
 /** Alarms that several nodes raise for one cause. */
-const SHARED: readonly AlarmName[] = ['no-quorum', 'package-down', 'net-down-nowhere-to-go', 'check-failed-nowhere-to-go', 'too-many-moves', 'adoptive-not-ready', 'fencing-failed', 'unfencing-failed', 'path-down', 'rerouted', 'cabling', 'arbiter-unreachable', 'arbiter-lost', 'arbiter-foreign', 'arbiter-restored', 'other-cluster', 'other-file', 'other-key', 'key-old', 'key-newer', 'clock-rate'];
+const SHARED: readonly AlarmName[] = [
+  'no-quorum',
+  'package-down',
+  'net-down-nowhere-to-go',
+  'check-failed-nowhere-to-go',
+  'too-many-moves',
+  'adoptive-not-ready',
+  'fencing-failed',
+  'unfencing-failed',
+  'path-down',
+  'rerouted',
+  'cabling',
+  'arbiter-unreachable',
+  'arbiter-lost',
+  'arbiter-foreign',
+  'arbiter-restored',
+  'other-cluster',
+  'other-file',
+  'other-key',
+  'key-old',
+  'key-newer',
+  'clock-rate',
+];
 /** Alarms that are one trouble, whatever their texts name. */
 const SINGLE = /^(?:no-quorum|rerouted|cabling|arbiter-.*|(?:un)?fencing-failed|notify|companion)$/;
 

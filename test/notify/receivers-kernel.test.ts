@@ -31,7 +31,8 @@ describe.skipIf(reason)(`notifications ${reason ?? ''}`, () => {
   let folder = '';
   const at = (name: string): string => join(folder, name);
   const linesOf = (name: string): string[] => (readIfAny(at(name)) ?? '').split('\n').slice(0, -1);
-  const requests = () => linesOf('http').map((it) => JSON.parse(it) as { headers: Record<string, string>; body: string });
+  const requests = () =>
+    linesOf('http').map((it) => JSON.parse(it) as { headers: Record<string, string>; body: string });
   const told = (event: string): Message[] =>
     requests()
       .map(({ body }) => JSON.parse(body) as Message)
@@ -121,7 +122,7 @@ describe.skipIf(reason)(`notifications ${reason ?? ''}`, () => {
     for (const node of NODES.filter((it) => it !== dead))
       process.kill((await processesOf(lab.namespaceOf(node))).find(isCompanion)!, 'SIGKILL');
     const hadWeb = lab.holder('10.77.0.100') === dead;
-    await lab.inflict({ kind: 'power-off', node: dead });
+    await lab.inflict({ fault: 'power-off', node: dead });
     await until('the loss is told', () => told('node-lost').length > 0);
     const [lost] = told('node-lost') as [Message];
     await allHave(lost.id);

@@ -32,7 +32,9 @@ export async function toldIn(name: string, moreMs = 8000): Promise<(Message & { 
         one.teller = new Teller(one.book, { cluster: 'shop', sender: one.node }, nodeTimeoutMs);
       }
       const { teller } = one;
-      const read = lines.flatMap((line) => teller.read({ ...line, time: new Date(EPOCH + line.at).toISOString() }, status));
+      const read = lines.flatMap((line) =>
+        teller.read({ ...line, time: new Date(EPOCH + line.at).toISOString() }, status),
+      );
       told.push(...[...read, ...teller.look(status, EPOCH + at)].map((message) => ({ ...message, at })));
     }
   };

@@ -24,7 +24,10 @@ export default class NotifyTest extends BatonCommand {
     'Sends one message from this host to each receiver of the cluster file, whatever its severity, events and limit, and says who took it. No daemon is needed, so a file can be tried before it is applied. Any node may be the one that has to tell something: run it on each.';
   static override examples = [
     '<%= config.bin %> <%= command.id %>',
-    { description: 'Only the mail, as an urgent one:', command: '<%= config.bin %> <%= command.id %> mail --severity critical' },
+    {
+      description: 'Only the mail, as an urgent one:',
+      command: '<%= config.bin %> <%= command.id %> mail --severity critical',
+    },
     { description: 'Before a file is applied:', command: '<%= config.bin %> <%= command.id %> --config next.yaml' },
   ];
   static override enableJsonFlag = true;
