@@ -40,9 +40,11 @@ const SHARED: readonly AlarmName[] = [
   'key-old',
   'key-newer',
   'clock-rate',
+  'node-copied',
 ];
 /** Alarms that are one trouble, whatever their texts name. */
-const SINGLE = /^(?:no-quorum|rerouted|cabling|arbiter-.*|(?:un)?fencing-failed|notify|companion)$/;
+const SINGLE =
+  /^(?:no-quorum|node-copied|heartbeats-blocked|rerouted|cabling|arbiter-.*|(?:un)?fencing-failed|notify|companion)$/;
 
 /** After a power cut servers take different times to boot. */
 const UNHEARD_MS = 60_000;
