@@ -1,5 +1,5 @@
 /** An entry of `notify`: who is told of what. What has its default is absent, so that naming a default makes no other cluster file. */
-import type { Ms } from '../input.js';
+import type { Ms } from '../time.js';
 import type { NotifyEvent, Severity, Topic } from './notify-events.js';
 
 export interface Webhook {
@@ -79,18 +79,3 @@ export const FACILITIES = {
   local7: 23,
 };
 export type Facility = keyof typeof FACILITIES;
-
-/** The schemes that a kind's `server` may have. The first one is meant where none is written. */
-const SCHEMES = { mail: ['smtp:', 'smtps:'], syslog: ['udp:', 'tcp:'] };
-
-/** Reads `host`, `host:port` or `scheme://user:password@host:port`. Null: it is none of these. */
-export function serverUrl(kind: keyof typeof SCHEMES, server: string): URL | null {
-  const text = server.includes('://') ? server : `${SCHEMES[kind][0]}//${server}`;
-  if (!URL.canParse(text)) return null;
-  const url = new URL(text);
-  const isBare = url.hostname !== '' && url.pathname.length <= 1 && url.search === '' && url.hash === '';
-  return isBare && SCHEMES[kind].includes(url.protocol) ? url : null;
-}
-
-/** As a socket wants it: an IPv6 address has no brackets. */
-export const hostOf = (url: URL): string => url.hostname.replace(/^\[|\]$/g, '');

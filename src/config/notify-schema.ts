@@ -1,15 +1,9 @@
 /** The form of `notify`. */
 import * as z from 'zod';
-import {
-  DEFAULT_LIMIT,
-  FACILITIES,
-  serverUrl,
-  type Destination,
-  type Facility,
-  type Notification,
-} from './notification.js';
+import { DEFAULT_LIMIT, FACILITIES, type Destination, type Facility, type Notification } from './notification.js';
 import { EVENTS, SEVERITIES, TOPICS, type NotifyEvent, type Topic } from './notify-events.js';
 import { closest, oneOf } from './problem.js';
+import { serverUrl } from './server-url.js';
 import * as word from './words.js';
 import { byForm, choice, mapping, oneOrMore, read, whole } from './words.js';
 

@@ -1,7 +1,8 @@
 /** The entries of `notify` with their names, and the sending of one message to one of them. */
 import { basename } from 'node:path';
 import { visible } from '../config/characters.js';
-import { serverUrl, type Destination, type Notification } from '../config/notification.js';
+import type { Destination, Notification } from '../config/notification.js';
+import { serverUrl } from '../config/server-url.js';
 import { secretsOfReceiver } from '../daemon/secrets.js';
 import type { Ms } from '../input.js';
 import { HIDDEN } from '../secret.js';

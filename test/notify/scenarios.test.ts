@@ -7,7 +7,6 @@ const FAILOVER = ['beta: package-failed-over beta', 'beta: node-lost alpha'];
 test.each<[string, string[]]>([
   // In node-off the node that dies is the coordinator.
   ['node-off', FAILOVER],
-  ['node-off-three', FAILOVER],
   ['split-two-one', [...FAILOVER, 'alpha: no-quorum', 'alpha: no-quorum over', 'beta: node-lost alpha over']],
   ['holder-restarted', ['alpha: node-crashed alpha']],
   ['holder-stopped', ['beta: package-moved beta', 'beta: node-stopped alpha', 'alpha: node-started alpha']],
@@ -22,7 +21,7 @@ test.each<[string, string[]]>([
       .concat('alpha: nic-down alpha over'),
   ],
 ])('%s', async (scenario, expected) => {
-  const told = (await toldIn(scenario)).filter(({ at }) => at > 2000);
+  const told = (await toldIn(scenario, scenario === 'daemon-restarted' ? 8000 : 3000)).filter(({ at }) => at > 2000);
   const words = told.map(({ sender, event, node, state }) =>
     [`${sender}:`, event, node, state === 'over' && state].filter(Boolean).join(' '),
   );

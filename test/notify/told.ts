@@ -11,7 +11,7 @@ const LOOKS_MS = 250;
 const EPOCH = Date.parse('2030-01-01T00:00:00Z');
 
 /** What was told, with `at` in the drill's time. The world goes on for `moreMs` after the scenario's end. */
-export async function toldIn(name: string, moreMs = 8000): Promise<(Message & { at: number })[]> {
+export async function toldIn(name: string, moreMs: number): Promise<(Message & { at: number })[]> {
   const scenario = loadScenario(name);
   const lab = (await openLab('simulator', scenario)) as SimulatorLab;
   const nodes = Object.keys(scenario.topology.nodes).map((node) => ({

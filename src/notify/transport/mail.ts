@@ -2,7 +2,8 @@
 import { Socket } from 'node:net';
 import { unescape } from 'node:querystring';
 import { createTransport } from 'nodemailer';
-import { hostOf, serverUrl, type Mail } from '../../config/notification.js';
+import type { Mail } from '../../config/notification.js';
+import { hostOf, serverUrl } from '../../config/server-url.js';
 import { headline, shortened, type Message } from '../message.js';
 import { Rejected } from './rejected.js';
 

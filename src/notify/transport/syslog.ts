@@ -3,7 +3,8 @@ import { createSocket } from 'node:dgram';
 import { lookup } from 'node:dns/promises';
 import { once } from 'node:events';
 import { connect } from 'node:net';
-import { FACILITIES, hostOf, serverUrl, type Syslog } from '../../config/notification.js';
+import { FACILITIES, type Syslog } from '../../config/notification.js';
+import { hostOf, serverUrl } from '../../config/server-url.js';
 import { headline, shortened, type Message } from '../message.js';
 
 const LEVELS = { critical: 2, warning: 4, notice: 5, info: 6 };
