@@ -9,6 +9,7 @@ const COMPUTING = [
   'test/{change,config,drill,first-file,frame,health,mutants,package,practice,report}/**/*.test.ts',
   'test/takeover/**/!(many-addresses).test.ts',
   'test/drivers/simulator/**/*.test.ts',
+  'test/notify/scenarios.test.ts',
 ];
 
 /** `npm test` has just compiled. Node runs that much faster than vitest runs the sources, where each use of an import is a call. */

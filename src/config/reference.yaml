@@ -282,11 +282,25 @@ record: false
 # (not yet) The web page. Default: off. It changes nothing unless `control: true`.
 console: { listen: '127.0.0.1:7780', control: false }
 
-# (not yet) Who is told of alarms. Default: [].
+# Who is told of failures, moves, drills and copies (docs/notifications.md). Default: [].
 notify:
-  - webhook: 'http://127.0.0.1:9000/alert'
+  # A URL alone will do. `secret` signs each request. Default: no secret, no headers.
+  - webhook: { url: 'http://127.0.0.1:9000/alert', secret: change-me, headers: { X-Team: ops } }
+    # Any receiver may have the following keys. The least that is told: info, warning or critical. Default: info.
+    severity: info
+    # Only these events or topics (default: all), and not those (default: []).
+    events: [nodes, packages, no-quorum]
+    except: [node-started]
+    # What is more waits, and goes as one digest. Critical messages are counted apart. This is the default.
+    limit: { messages: 20, per: 5m }
+    # Gather what is not critical for so long. Default: none, each is told at once.
+    digest: 1h
+  # smtp:// or smtps://. Default: no `user` and `password`.
   - mail: { to: [admin@example.com], from: baton@example.com, server: 'smtp://127.0.0.1:25' }
-  - snmp: { host: 10.79.0.30, port: 162, community: public }
+  # udp://HOST:514, tcp://HOST:514 or a local socket; that alone will do. Default facility: daemon.
+  - syslog: { server: /dev/log, facility: daemon }
+  # SNMPv2c. An inform is acknowledged, a trap is not. All but the host are the defaults.
+  - snmp: { host: 10.79.0.30, port: 162, community: public, inform: false }
   - exec: [/usr/local/sbin/page-somebody]
 
 # Which NICs hang on which switch: hints for `baton audit` and `baton links --matrix`. Default: none, they are learnt.

@@ -1,7 +1,7 @@
 import { Args } from '@oclif/core';
 import { createTwoFilesPatch } from 'diff';
 import { withKeyOf } from '../../../daemon/file-record.js';
-import { textWithoutSecrets } from '../../../daemon/shown-file.js';
+import { textWithHiddenReceivers, textWithoutSecrets } from '../../../daemon/shown-file.js';
 import { readClusterText } from '../../../config/parse.js';
 import { BatonCommand } from '../../command.js';
 import { History } from '../../history.js';
@@ -36,12 +36,13 @@ export default class FileDiff extends BatonCommand {
         ? await this.beforeAnyRevision(flags['run-dir'], onDisk(flags.config))
         : [await sideOf(args.from), args.to === undefined ? onDisk(flags.config) : await sideOf(args.to)];
     const before = withKeyOf(to.text, from.text);
-    const patch =
-      before === to.text ? '' : createTwoFilesPatch(from.name, to.name, before, to.text).replace(/^=+\n/, '');
+    const [was, is] = [textWithHiddenReceivers(before), textWithHiddenReceivers(to.text)];
+    const patch = was === is ? '' : createTwoFilesPatch(from.name, to.name, was, is).replace(/^=+\n/, '');
     const paint = paintFor(process.stdout);
     const paints: Record<string, (text: string) => string> = { '+': paint.good, '-': paint.bad, '@': paint.dim };
     for (const line of patch.split('\n').slice(0, -1)) this.log(paints[line.charAt(0)]?.(line) ?? line);
-    if (patch === '') this.log(`${from.name} and ${to.name} are the same`);
+    const but = before === to.text ? '' : ', but for secrets, comments or spacing in notify';
+    if (patch === '') this.log(`${from.name} and ${to.name} are the same${but}`);
     return { from: from.name, to: to.name, patch };
   }
 
