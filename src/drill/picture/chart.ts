@@ -3,7 +3,6 @@ import type { Ms } from '../../input.js';
 import type { Lane, LaneGroup, Segment } from './lane.js';
 import { markup, type Markup } from './markup.js';
 import type { Act } from './part.js';
-import { moment } from './span.js';
 import { flagRows, timeAxis, type TimeAxis } from './time-axis.js';
 
 export interface ChartData {
@@ -13,6 +12,8 @@ export interface ChartData {
   groups: LaneGroup[];
   /** Numbered from 1 in this order. */
   acts: readonly Act[];
+  /** Absent: seconds of the drill, `PLOT_PX` wide. */
+  axis?: TimeAxis;
 }
 
 export const PLOT_PX = 1000;
@@ -37,7 +38,7 @@ interface Placed {
 }
 
 export function chart(data: ChartData): Markup {
-  const axis = timeAxis(data.fromMs, data.toMs, PLOT_PX);
+  const axis = data.axis ?? timeAxis(data.fromMs, data.toMs, PLOT_PX);
   const shown = data.acts
     .map((act, i) => ({ ...act, number: i + 1, x: axis.x(act.at) }))
     .filter(({ at }) => at >= axis.fromMs && at <= axis.toMs);
@@ -49,11 +50,11 @@ export function chart(data: ChartData): Markup {
   const top = flagsPx + TICKS_PX;
   const placed = place(data.groups, top);
   const height = (placed.at(-1)?.endY ?? top) + 6;
-  const flags = shown.map((act, i) => flag(act, flagsPx - 10 - rows[i]! * FLAG_PX, height));
+  const flags = shown.map((act, i) => flag(act, flagsPx - 10 - rows[i]! * FLAG_PX, height, axis));
   return markup`<div class="chart">
 <svg class="labels" width="${LABELS_PX}" height="${height}" viewBox="0 0 ${LABELS_PX} ${height}" preserveAspectRatio="xMinYMin slice" aria-hidden="true">${placed.map(labels)}</svg>
-<div class="plot" tabindex="0" role="region" aria-label="${data.title}"><svg width="${PLOT_PX}" height="${height}" viewBox="0 0 ${PLOT_PX} ${height}" role="img" aria-label="${data.title}" data-from="${axis.fromMs}" data-to="${axis.toMs}">
-<g class="axis">${axis.ticks.map((tick) => tickMark(tick, flagsPx, top, height))}</g>
+<div class="plot" tabindex="0" role="region" aria-label="${data.title}"><svg width="${axis.widthPx}" height="${height}" viewBox="0 0 ${axis.widthPx} ${height}" role="img" aria-label="${data.title}" data-from="${axis.fromMs}" data-to="${axis.toMs}">
+<g class="axis">${axis.ticks.map((tick) => tickMark(tick, flagsPx, height, axis))}</g>
 ${placed.map((one) => bars(one, axis))}
 <g class="flags">${flags}</g>
 </svg></div></div>`;
@@ -81,27 +82,27 @@ ${lanes.map(
 )}</g>`;
 }
 
-function tickMark({ x, text }: TimeAxis['ticks'][number], flagsPx: number, top: number, height: number): Markup {
-  const anchor = x < 12 ? 'start' : x > PLOT_PX - 14 ? 'end' : 'middle';
-  return markup`<line x1="${x}" x2="${x}" y1="${top - 4}" y2="${height}"/><text x="${x}" y="${flagsPx + 12}" text-anchor="${anchor}">${text}</text>`;
+function tickMark({ x, text }: TimeAxis['ticks'][number], flagsPx: number, height: number, axis: TimeAxis): Markup {
+  const anchor = x < 12 ? 'start' : x > axis.widthPx - 14 ? 'end' : 'middle';
+  return markup`<line x1="${x}" x2="${x}" y1="${flagsPx + TICKS_PX - 4}" y2="${height}"/><text x="${x}" y="${flagsPx + 12}" text-anchor="${anchor}">${text}</text>`;
 }
 
 /** A blow is a pointed flag, what heals it a round one, a command a square one. */
-function flag(act: Act & { number: number; x: number }, y: number, height: number): Markup {
-  const x = Math.min(PLOT_PX - 9, Math.max(9, act.x));
+function flag(act: Act & { number: number; x: number }, y: number, height: number, axis: TimeAxis): Markup {
+  const x = Math.min(axis.widthPx - 9, Math.max(9, act.x));
   const shape =
     act.kind === 'fault'
       ? markup`<path d="M${x - 9} ${y - 8}h18v11l-9 8l-9 -8z"/>`
       : act.kind === 'heal'
         ? markup`<circle cx="${x}" cy="${y}" r="9"/>`
         : markup`<rect x="${x - 9}" y="${y - 8}" width="18" height="16"/>`;
-  return markup`<g class="flag ${act.kind}"><title>${act.number}: ${act.kind} ${act.what} at ${moment(act.at)}</title>
+  return markup`<g class="flag ${act.kind}"><title>${act.number}: ${act.kind} ${act.what} at ${axis.moment(act.at)}</title>
 <line x1="${act.x}" x2="${act.x}" y1="${y + 8}" y2="${height}"/>${shape}<text x="${x}" y="${y + 4}" text-anchor="middle">${act.number}</text></g>`;
 }
 
 function bars({ group, y, lanes, endY }: Placed, axis: TimeAxis): Markup {
   const away = group.away.filter((segment) => visible(segment, axis));
-  return markup`<g class="lanes" role="group" aria-label="${group.title}"><line class="rule" x1="0" x2="${PLOT_PX}" y1="${y + 2}" y2="${y + 2}"/>
+  return markup`<g class="lanes" role="group" aria-label="${group.title}"><line class="rule" x1="0" x2="${axis.widthPx}" y1="${y + 2}" y2="${y + 2}"/>
 ${lanes.map(({ lane, y: top }) => laneBars(lane, top, axis))}
 ${away.map((segment) => awayBar(segment, y + 4, endY - 2, axis))}</g>`;
 }
@@ -110,26 +111,29 @@ function laneBars(lane: Lane, top: number, axis: TimeAxis): Markup {
   const shown = lane.segments.filter((segment) => visible(segment, axis));
   let free = -Infinity;
   const sum = lane.sum ?? null;
-  const sumFrom = PLOT_PX - (sum === null ? 0 : wordsPx(sum) + 8);
+  const sumFrom = axis.widthPx - (sum === null ? 0 : wordsPx(sum) + 8);
   const drawn = shown.map((segment, i) => {
     const [from, to] = ends(segment, axis);
     const next = shown[i + 1];
-    const room = Math.min(next ? axis.x(next.fromMs) : PLOT_PX, sumFrom) - to - 8;
+    const room = Math.min(next ? axis.x(next.fromMs) : axis.widthPx, sumFrom) - to - 8;
     const beside =
       segment.loud === true && !fits(segment.text, to - from) && wordsPx(segment.text) <= room && to >= free;
     if (beside) free = to + wordsPx(segment.text) + 6;
-    return bar(segment, top, from, to, beside);
+    return bar(segment, top, axis, beside);
   });
   const end =
-    sum === null ? null : markup`<text class="sum" x="${PLOT_PX - 4}" y="${top + 14}" text-anchor="end">${sum}</text>`;
-  return markup`<g class="track"><line class="base" x1="0" x2="${PLOT_PX}" y1="${top + 10}" y2="${top + 10}"/>${drawn}${end}</g>`;
+    sum === null
+      ? null
+      : markup`<text class="sum" x="${axis.widthPx - 4}" y="${top + 14}" text-anchor="end">${sum}</text>`;
+  return markup`<g class="track"><line class="base" x1="0" x2="${axis.widthPx}" y1="${top + 10}" y2="${top + 10}"/>${drawn}${end}</g>`;
 }
 
-function bar(segment: Segment, top: number, from: number, to: number, beside: boolean): Markup {
+function bar(segment: Segment, top: number, axis: TimeAxis, beside: boolean): Markup {
+  const [from, to] = ends(segment, axis);
   const height = segment.thin ? THIN_PX : BAR_PX;
   const y = top + (LANE_PX - height) / 2;
   const told = segment.detail ?? segment.text;
-  const title = `${told}, ${moment(segment.fromMs)} to ${moment(segment.toMs)}`;
+  const title = `${told}, ${axis.moment(segment.fromMs)} to ${axis.moment(segment.toMs)}`;
   const room = to - from - 8;
   const onBar = !beside && !segment.thin && room >= WORD_PX ? clip(segment.text, room) : '';
   const hatch =
@@ -152,7 +156,7 @@ function awayBar(segment: Segment, top: number, bottom: number, axis: TimeAxis):
     to - from >= words
       ? markup`<rect class="plate" x="${from + 2}" y="${top + 1}" width="${words}" height="16" rx="3"/><text x="${from + 7}" y="${top + 13}">${segment.text}</text>`
       : null;
-  return markup`<g class="away"><title>${segment.text}, ${moment(segment.fromMs)} to ${moment(segment.toMs)}</title><rect x="${from}" y="${top}" width="${to - from}" height="${bottom - top}"/>${label}</g>`;
+  return markup`<g class="away"><title>${segment.text}, ${axis.moment(segment.fromMs)} to ${axis.moment(segment.toMs)}</title><rect x="${from}" y="${top}" width="${to - from}" height="${bottom - top}"/>${label}</g>`;
 }
 
 function visible({ fromMs, toMs }: Segment, axis: TimeAxis): boolean {
@@ -161,7 +165,7 @@ function visible({ fromMs, toMs }: Segment, axis: TimeAxis): boolean {
 
 function ends({ fromMs, toMs }: Segment, axis: TimeAxis): [number, number] {
   const from = axis.x(fromMs);
-  const to = Math.min(PLOT_PX, Math.max(axis.x(toMs), from + BAR_MIN_PX));
+  const to = Math.min(axis.widthPx, Math.max(axis.x(toMs), from + BAR_MIN_PX));
   return [Math.min(from, to - BAR_MIN_PX), to];
 }
 

@@ -61,7 +61,7 @@ ${body}
 }
 
 /** Hatching, so that a bar that is bad and one that nobody vouches for differ by more than their colour. */
-const PATTERNS = markup`<svg class="patterns" aria-hidden="true"><defs>
+export const PATTERNS = markup`<svg class="patterns" aria-hidden="true"><defs>
 <pattern id="hatch" width="6" height="6" patternUnits="userSpaceOnUse" patternTransform="rotate(45)"><path d="M0 0v6" stroke-width="4"/></pattern>
 <pattern id="away" width="8" height="8" patternUnits="userSpaceOnUse" patternTransform="rotate(-45)"><rect width="8" height="8"/><path d="M0 0v8" stroke-width="3"/></pattern>
 </defs></svg>`;

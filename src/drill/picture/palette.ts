@@ -77,7 +77,8 @@ export function toneOfNode(names: readonly string[], node: string): Tone {
   return at < 0 ? 'quiet' : NODE_TONES[at % NODE_TONES.length]!;
 }
 
-function variables({ tones, ...plain }: Scheme): string {
+/** A scheme as declarations of CSS variables. */
+export function variables({ tones, ...plain }: Scheme): string {
   const all = Object.entries(plain).map(([name, colour]) => `--${name}:${colour}`);
   for (const tone of TONES)
     for (const [part, colour] of Object.entries(tones[tone])) all.push(`--${tone}-${part}:${String(colour)}`);

@@ -1,5 +1,5 @@
 /** The cluster as SVG: its parts, its cables, and marks on what failed. */
-import type { Setting } from '../setting.js';
+import type { Setting, SettingNic } from '../setting.js';
 import { clip, wordsPx } from './chart.js';
 import { markup, type Markup } from './markup.js';
 import type { Tone } from './palette.js';
@@ -14,6 +14,13 @@ export interface TopologyData {
   toneOf: (node: string) => Tone;
   /** Node → words under its name. */
   notes: Readonly<Record<string, string>>;
+  /** The colour of a NIC, and the words under its name. Absent: none, and its role. */
+  nicState?: (node: string, nic: SettingNic) => NicState;
+}
+
+export interface NicState {
+  tone: Tone;
+  text: string;
 }
 
 type Point = readonly [number, number];
@@ -24,7 +31,7 @@ export function topology(data: TopologyData): Markup {
   const badges: Markup[] = [];
   const told = (at: Point, part: Part, crossed = false): void => {
     const found = mark(part);
-    if (found) badges.push(badge(at, found, crossed));
+    if (found && (crossed || found.badges.length > 0)) badges.push(badge(at, found, crossed));
   };
   for (const { node, card, from, to } of plan.cables) told(middle(from, to), { kind: 'cable', node, nic: card }, true);
   for (const { name, from, to, bend } of plan.trunks)
@@ -118,7 +125,7 @@ function switchBox(
 
 function nodeBox(
   { x, y, width, height, name, nics }: TopologyLayout['nodes'][number],
-  { toneOf, notes }: TopologyData,
+  { toneOf, notes, nicState }: TopologyData,
   mark: (part: Part) => PartMark | undefined,
 ): Markup {
   const own = mark({ kind: 'node', name });
@@ -127,17 +134,17 @@ function nodeBox(
 <rect class="box" x="${x}" y="${y}" width="${width}" height="${height}" rx="8"/>
 <text class="name" x="${x + width / 2}" y="${y + (note === undefined ? 66 : 60)}" text-anchor="middle">${clip(name, (width - 12) / 1.25)}</text>
 ${note === undefined ? null : markup`<text class="small" x="${x + width / 2}" y="${y + 76}" text-anchor="middle">${clip(note, width - 12)}</text>`}</g>
-${nics.map((box) => nicBox(box, mark({ kind: 'nic', node: name, nic: box.nic.name })))}`;
+${nics.map((box) => nicBox(box, mark({ kind: 'nic', node: name, nic: box.nic.name }), nicState?.(name, box.nic)))}`;
 }
 
-function nicBox({ x, y, width, height, nic, node }: NicBox, mark: PartMark | undefined): Markup {
+function nicBox({ x, y, width, height, nic, node }: NicBox, mark: PartMark | undefined, state?: NicState): Markup {
   const words = [nic.net === null ? null : `net ${nic.net}`, nic.role].filter((word) => word !== null);
   const made = nic.cables.some(({ card }) => card !== nic.name)
     ? ` of ${nic.cables.map(({ card }) => card).join(', ')}`
     : '';
-  return markup`<g class="nic ${nic.role ?? 'alone'} ${stateOf(mark)}"><title>NIC ${nic.name}${made} of ${node}, ${words.join(', ') || 'not in the cluster file'}${mark ? `: ${mark.text}` : ''}</title>
+  return markup`<g class="nic ${nic.role ?? 'alone'} ${stateOf(mark)}${state ? ` ${state.tone}` : ''}"><title>NIC ${nic.name}${made} of ${node}, ${words.join(', ') || 'not in the cluster file'}${mark ? `: ${mark.text}` : ''}</title>
 <rect class="box" x="${x}" y="${y}" width="${width}" height="${height}" rx="4"/>
-<text class="name" x="${x + width / 2}" y="${y + 15}" text-anchor="middle">${clip(nic.name, width - 6)}</text><text class="small" x="${x + width / 2}" y="${y + 28}" text-anchor="middle">${nic.role ?? 'unused'}</text></g>`;
+<text class="name" x="${x + width / 2}" y="${y + 15}" text-anchor="middle">${clip(nic.name, width - 6)}</text><text class="small" x="${x + width / 2}" y="${y + 28}" text-anchor="middle">${state?.text ?? nic.role ?? 'unused'}</text></g>`;
 }
 
 /** At most so many on one part; the tooltip has all. */
@@ -147,6 +154,7 @@ function badge([x, y]: Point, { state, badges, text }: PartMark, crossed: boolea
   const words = badges.length > BADGES_MAX ? `${badges.slice(0, BADGES_MAX - 1).join(' ')} …` : badges.join(' ');
   const width = Math.max(18, wordsPx(words) * 1.12 + 9);
   const cross = crossed ? markup`<path class="cross" d="M${x - 6} ${y - 6}l12 12m0 -12l-12 12"/>` : null;
+  if (badges.length === 0) return markup`<g class="badge ${state}"><title>${text}</title>${cross}</g>`;
   const left = crossed ? x + 10 : x - width / 2 - 4;
   return markup`<g class="badge ${state}"><title>${text}</title>${cross}<rect x="${left}" y="${y - 9}" width="${width}" height="18" rx="${state === 'single' ? 0 : 9}"/><text x="${left + width / 2}" y="${y + 4}" text-anchor="middle">${words}</text></g>`;
 }

@@ -1,0 +1,43 @@
+/** `baton what-if` and `baton audit` for the page. They take a processor of a server that has other work, so only one runs at a time. */
+import { runBaton } from './child-command.js';
+import type { Outcome } from './wire.js';
+
+const WITHIN_MS = 10 * 60_000;
+
+export class Foresight {
+  readonly #runDir: string;
+  #isBusy = false;
+
+  constructor(runDir: string) {
+    this.#runDir = runDir;
+  }
+
+  /** `faults`: as in scenarios, parted by semicolons. */
+  async whatIf(faults: string, signal: AbortSignal): Promise<Outcome> {
+    const words = faults.split(';').flatMap((fault) => fault.trim() || []);
+    // One that begins otherwise could be taken for an option of the command.
+    if (words.length === 0 || !words.every((fault) => /^[a-z][ -~]*$/.test(fault)))
+      return { ok: false, text: 'name a fault such as "power-off alpha", or several with semicolons between them' };
+    return this.#run(['what-if', ...words], signal);
+  }
+
+  audit(signal: AbortSignal): Promise<Outcome> {
+    return this.#run(['audit', '--jobs', '1'], signal);
+  }
+
+  async #run(words: string[], signal: AbortSignal): Promise<Outcome> {
+    if (this.#isBusy) return { ok: false, text: 'another what-if or audit runs on this node; ask again when it is done' };
+    this.#isBusy = true;
+    const ending = new AbortController();
+    const end = (): void => ending.abort();
+    const timer = setTimeout(end, WITHIN_MS);
+    signal.addEventListener('abort', end);
+    try {
+      const { ok, stdout, stderr } = await runBaton([...words, '--run-dir', this.#runDir], { signal: ending.signal, isHumble: true });
+      return { ok, text: `${stdout}${stderr}`.trimEnd() };
+    } finally {
+      clearTimeout(timer);
+      this.#isBusy = false;
+    }
+  }
+}

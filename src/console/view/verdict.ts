@@ -1,0 +1,78 @@
+/** The head of the page: whether all is well, and if not, the worst first. */
+import { degradations } from '../../cli/output/status-document.js';
+import { plural, span } from '../../cli/output/words.js';
+import { markup, type Markup } from '../../drill/picture/markup.js';
+import type { NodeStatus } from '../../status.js';
+import { isHeard, nicState, nodeState, NOT_KNOWN, packageState, type Sight, type State } from '../sight.js';
+import { clock, sign } from './piece.js';
+
+export interface Verdict extends State {
+  troubles: string[];
+}
+
+/** More are behind a click. */
+const TROUBLES_SHOWN = 4;
+
+export function verdictOf({ daemon }: Sight): Verdict {
+  const { status } = daemon;
+  const theirNics = status.peers
+    .filter(({ node }) => isHeard(status, node))
+    .flatMap(({ node, nics = {} }) => Object.entries(nics).map(([nic, said]) => ({ name: `${nic} of ${node}`, ...nicState(said) })))
+    .filter(({ text }) => !text.startsWith('up'));
+  const unknown = status.packages.filter((one) => packageState(status, one).text === NOT_KNOWN);
+  const troubles = [
+    ...new Set([
+      ...unknown.map(({ name, node }) => `${name} was on ${node}, which is not heard`),
+      ...degradations(daemon),
+      ...theirNics.map(({ name, text }) => `${name} is ${text}`),
+    ]),
+  ];
+  if (troubles.length === 0) return { tone: 'good', text: 'All is well', troubles };
+  const downNics = [
+    ...status.nics.filter(({ health }) => health === 'down').map(({ name }) => `${name} of ${status.node}`),
+    ...theirNics.filter(({ tone }) => tone === 'bad').map(({ name }) => name),
+  ];
+  return { ...worstOf(status, downNics), troubles };
+}
+
+function worstOf(status: NodeStatus, downNics: string[]): State {
+  const told = (names: string[], kind: string, state: string): string =>
+    names.length === 1 ? `${names[0]} is ${state}` : `${names.length} ${kind} are ${state}`;
+  const down = status.packages.filter((one) => packageState(status, one).tone === 'bad').map(({ name }) => name);
+  const lost = status.peers.map(({ node }) => node).filter((node) => nodeState(status, node).tone === 'bad');
+  if (status.membership?.quorum === false) return { tone: 'bad', text: `${status.node} has no quorum` };
+  if (down.length > 0) return { tone: 'bad', text: told(down, 'packages', 'down') };
+  if (lost.length > 0) return { tone: 'bad', text: told(lost, 'nodes', 'lost') };
+  if (downNics.length > 0) return { tone: 'warn', text: told(downNics, 'NICs', 'down') };
+  if (status.alarms.length > 0) return { tone: 'warn', text: plural(status.alarms.length, 'alarm') };
+  return { tone: 'warn', text: status.maintenance ? 'In maintenance' : 'Not all is as it should be' };
+}
+
+export function verdictView({ tone, text, troubles }: Verdict): Markup {
+  const list = (texts: string[]): Markup => markup`<ul>${texts.map((one) => markup`<li>${one}</li>`)}</ul>`;
+  const more = troubles.slice(TROUBLES_SHOWN);
+  const below = troubles.length === 0 ? markup`<p>No alarm, nothing is down, nothing is locked.</p>` : list(troubles.slice(0, TROUBLES_SHOWN));
+  return markup`<div class="banner ${tone}">${sign(tone)}<div><h2>${text}</h2>${below}${more.length === 0 ? null : markup`<details><summary>${more.length} more</summary>${list(more)}</details>`}</div></div>`;
+}
+
+export function silenceView({ daemon: { status } }: Sight): Markup {
+  return markup`<div class="banner bad">${sign('bad')}<div><h2>batond on ${status.node} does not answer</h2><p>What stands below is what it said at ${clock(status.now)}. The page of another node may know more.</p></div></div>`;
+}
+
+export function factsView({ cluster, daemon: { status } }: Sight): Markup {
+  const { membership, packages, gate } = status;
+  const alive = cluster.nodes.filter(({ name }) => isHeard(status, name)).length;
+  const running = packages.filter((one) => packageState(status, one).tone === 'good').length;
+  const facts = [['nodes heard', `${alive} of ${cluster.nodes.length}`]];
+  if (membership !== null) {
+    const { coordinator, term, leaseLeftMs, arbiter } = membership;
+    facts.push(
+      ['packages run', `${running} of ${packages.length}`],
+      [`coordinator, term ${term}`, coordinator ?? 'none'],
+      [`lease of ${status.node}`, leaseLeftMs === null ? 'none' : leaseLeftMs < 10_000 ? `${(leaseLeftMs / 1000).toFixed(1)} s` : span(leaseLeftMs)],
+      [`gate of ${status.node}`, gate],
+    );
+    if (arbiter) facts.push(['arbiter', arbiter.reachable ? 'answers' : 'silent']);
+  }
+  return markup`${facts.map(([name = '', value = '']) => markup`<div><dt>${name}</dt><dd>${value}</dd></div>`)}`;
+}
