@@ -40,6 +40,7 @@ describe.skipIf(lacks !== null)(`the live page on the kernel lab (${lacks ?? 'ro
     for (const [id, value] of Object.entries(fields))
       await (id === '#to' ? ann.selectOption(id, value) : ann.fill(id, value));
     await shown(ann, '#outcome', dryRun);
+    await picture(ann, 'x-deed', 900);
     await ann.click('#confirm');
     await shown(ann, '#step', 'Done');
     await ann.keyboard.press('Escape');
@@ -47,7 +48,7 @@ describe.skipIf(lacks !== null)(`the live page on the kernel lab (${lacks ?? 'ro
 
   beforeAll(async () => {
     const server = { service: { command: ['/bin/sleep', 'infinity'] }, name: 'httpd' };
-    const web = { ...packageOf(NODES, 0, server), exclusive: false, checks: { file: '/etc/passwd' } };
+    const web = { ...packageOf(NODES, 0, server), exclusive: false, checks: [{ file: '/etc/passwd' }] };
     const packages = { web, mail: packageOf(['beta', 'gamma', 'alpha'], 1) };
     await lab.build(
       networkOf(NODES, { timing: { nodeTimeout: '2s' }, console: { listen: '0.0.0.0:7780', control: true }, packages }),
@@ -81,6 +82,8 @@ describe.skipIf(lacks !== null)(`the live page on the kernel lab (${lacks ?? 'ro
     expect(await bob.locator('.deed:visible').count()).toBe(0);
     await ann.fill('#name', 'Ann');
     await ann.locator('#name').blur();
+    // So that the lanes of the pictures are filled.
+    if (PICTURES) await lab.runUntil(55_000);
     await picture(ann, 'all-well');
   });
 
@@ -97,7 +100,7 @@ describe.skipIf(lacks !== null)(`the live page on the kernel lab (${lacks ?? 'ro
     // A busy machine keeps no promise of time.
     expect(Math.max(...afterMs)).toBeLessThan(loadavg()[0]! < 2 ? 1000 : 10_000);
     await verdict(bob, 'eth0 of alpha is down');
-    await shown(ann, '.culprit', 'alpha/eth0 neither hears nor is heard');
+    await shown(ann, '.culprit', 'alpha/eth0 is down: there is no signal on the cable');
     await picture(ann, 'dead-card');
     await ann.getByRole('button', { name: 'alpha has switched public from eth0 to eth1' }).click();
     await shown(ann, '#answer', /Just before.*eth0 of alpha is down/s);
@@ -111,7 +114,7 @@ describe.skipIf(lacks !== null)(`the live page on the kernel lab (${lacks ?? 'ro
     expect([...(await complaintsOfAxe(ann)), ...(await complaintsOfAxe(bob))]).toEqual([]);
     await ann.setViewportSize(PHONE);
     expect(await overflowPx(ann)).toBeLessThanOrEqual(0);
-    await picture(ann, 'phone', 1300);
+    await picture(ann, 'phone', 1100);
     await ann.setViewportSize(DESK);
     await lab.heal(parseFault('cut alpha.eth0'));
   });
@@ -125,7 +128,7 @@ describe.skipIf(lacks !== null)(`the live page on the kernel lab (${lacks ?? 'ro
     expect(await bob.locator('main img').count()).toBe(0);
     await steer('Unlock web', /would/);
     await verdict(bob, 'All is well');
-    await steer('Switch public to another NIC', /would/);
+    await steer('Switch public to another NIC', /goes from eth. to eth./);
     expect(lab.journal()).toContainEqual(
       expect.objectContaining({ node: 'alpha', event: 'switch-done', cause: 'operator' }),
     );

@@ -8,7 +8,7 @@ const HOUR_MS = 3_600_000;
 /** While nothing happens the lanes move on in steps of this share of their length, and not more often than this. */
 const STEP = { share: 1 / 150, minMs: 1000 };
 const ANSWER_WITHIN_MS = 5000;
-const LABELS_PX = 176;
+const LABELS_PX = 132;
 
 /** Null: it follows the present. */
 let until: number | null = null;

@@ -27,10 +27,13 @@ function table({ net, nics, heard, polling, suspicions }: Matrix): Markup {
   const accused = new Set(suspicions.flatMap(({ what, nics: named }) => (what.startsWith('trunk') ? [] : named)));
   const head = (nic: string, scope: string): Markup =>
     markup`<th scope="${scope}" class="${accused.has(nic) ? 'accused' : ''}"><span>${nic}</span></th>`;
+  /** Of a deaf NIC only the column is to blame, of a mute one only the row. */
+  const isBlamed = (nic: string, unless: string): boolean =>
+    accused.has(nic) && suspicions.some(({ what, nics: named }) => what !== unless && named.includes(nic));
   const cell = (from: string, to: string): Markup => {
     if (from === to) return markup`<td></td>`;
     if (pairs.has(`${from} ${to}`)) return markup`<td class="good">✓</td>`;
-    return polling === 'full' ? markup`<td class="bad">✕</td>` : markup`<td class="quiet">·</td>`;
+    return polling === 'full' || isBlamed(from, 'deaf') || isBlamed(to, 'mute') ? markup`<td class="bad">✕</td>` : markup`<td class="quiet">·</td>`;
   };
   return markup`<div class="table" tabindex="0" role="group" aria-label="Hearing of ${net}"><table class="matrix"><thead><tr><td class="axes">hears →<br>sends ↓</td>${nics.map((nic) => head(nic, 'col'))}</tr></thead>
 <tbody>${nics.map((from) => markup`<tr>${head(from, 'row')}${nics.map((to) => cell(from, to))}</tr>`)}</tbody></table></div>`;

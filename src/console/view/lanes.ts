@@ -38,29 +38,28 @@ export function groupsOf(sight: Sight, past: readonly Told[]): LaneGroup[] {
   const setting = settingOf(sight);
   const toneOf = (node: string): Tone => nodeTone(sight, node);
   const away = absences(past, self);
-  const kinds = new Map<string, Told[]>();
-  for (const line of past) if (!kinds.get(line.event)?.push(line)) kinds.set(line.event, [line]);
+  const lines = past.filter(({ event }) => event === 'package' || event === 'peer-health' || event === 'coordinator');
   /** `stateOf` undefined: that line changes nothing. */
-  const lane = (label: string, event: Told['event'], stateOf: (line: Told) => State | null | undefined): Lane => {
-    const changes = (kinds.get(event) ?? []).map((line) => ({ at: line.at, state: stateOf(line) })).filter(({ state }) => state !== undefined);
+  const lane = (label: string, stateOf: (line: Told) => State | null | undefined): Lane => {
+    const changes = lines.map((line) => ({ at: line.at, state: stateOf(line) })).filter(({ state }) => state !== undefined);
     // What this node knew ends with its daemon.
     changes.push(...away.map(({ fromMs }) => ({ at: fromMs, state: null })));
     const track = new Track();
     for (const { at, state } of changes.sort((a, b) => a.at - b.at)) track.set(at, state ?? null);
     return { label, segments: track.segments(now) };
   };
-  const coordinator = lane('coordinator', 'coordinator', ({ to }) => (to === undefined ? { tone: 'warn', text: 'none' } : { tone: toneOf(to), text: to }));
+  const coordinator = lane('coordinator', ({ event, to }) => (event !== 'coordinator' ? undefined : to === undefined ? { tone: 'warn', text: 'none' } : { tone: toneOf(to), text: to }));
   const nodes = setting.nodes.map((node): LaneGroup => {
     const isSelf = node.name === self;
-    const gone = isSelf ? away : [...away.map((one) => ({ ...one, toMs: one.fromMs })), ...silences(kinds.get('peer-health') ?? [], node.name, now)];
+    const gone = isSelf ? away : [...away.map((one) => ({ ...one, toMs: one.fromMs })), ...silences(lines, node.name, now)];
     const group = nodeGroup(setting, node, past, gone.sort((a, b) => a.fromMs - b.fromMs), toneOf, now);
     // Packages, nodes and the coordinator have lanes of their own.
     const lanes = group.lanes.filter(({ label }) => !/^(?:runs |hears |role$)/.test(label));
     if (isSelf) return { ...group, lanes };
-    const health = lane('heartbeats', 'peer-health', ({ peer, to }) => (peer === node.name && to !== undefined ? healthState(to) : undefined));
+    const health = lane('heartbeats', ({ event, peer, to }) => (event === 'peer-health' && peer === node.name && to !== undefined ? healthState(to) : undefined));
     return { ...group, lanes: [health, ...lanes], away: [] };
   });
-  const holders = packages.map(({ name }) => lane(name, 'package', holderOf(name, toneOf)));
+  const holders = packages.map(({ name }) => lane(name, holderOf(name, toneOf)));
   return [
     { title: 'Packages', lanes: holders, away: [] },
     { title: 'Cluster', lanes: membership === null ? [] : [coordinator], away: [] },
@@ -71,12 +70,16 @@ export function groupsOf(sight: Sight, past: readonly Told[]): LaneGroup[] {
 /** That a package has halted on one node says nothing once another one has it. */
 function holderOf(name: string, toneOf: (node: string) => Tone): (line: Told) => State | undefined {
   let holder: string | null = null;
-  return ({ package: about, node, to = '' }) => {
+  let said: State | undefined;
+  return ({ event, package: about, node, peer, to = '' }) => {
+    if (event === 'peer-health' && peer === holder)
+      return to === 'lost' ? { tone: 'bad', text: NOT_KNOWN, detail: `${peer} is lost` } : said;
     if (about !== name || (to === 'halted' && holder !== null && holder !== node)) return undefined;
     holder = to === 'halted' ? null : node;
-    if (to === 'running') return { tone: toneOf(node), text: node, detail: `${name} runs on ${node}` };
     const isBad = to === 'failed' || to === 'unclean' || to === NOT_KNOWN;
-    return { tone: isBad ? 'bad' : to === 'halted' ? 'quiet' : 'warn', text: to, detail: `${name} is ${to} on ${node}` };
+    const tone = to === 'running' ? toneOf(node) : isBad ? 'bad' : to === 'halted' ? 'quiet' : 'warn';
+    said = { tone, text: to === 'running' ? node : to, detail: `${name} is ${to} on ${node}` };
+    return said;
   };
 }
 
@@ -90,8 +93,8 @@ function absences(past: readonly Told[], node: string): Absence[] {
 }
 
 /** What another node said of its NICs holds until it falls silent. */
-function silences(healths: readonly Told[], node: string, now: Ms): Absence[] {
-  return healths
-    .filter(({ peer, to }) => peer === node && (to === 'lost' || to === 'left'))
+function silences(lines: readonly Told[], node: string, now: Ms): Absence[] {
+  return lines
+    .filter(({ event, peer, to }) => event === 'peer-health' && peer === node && (to === 'lost' || to === 'left'))
     .map(({ at }) => ({ node, fromMs: at, toMs: now, text: 'nothing recorded' }));
 }

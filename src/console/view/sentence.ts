@@ -7,8 +7,8 @@ export interface Sentence extends State {
   isMinor: boolean;
 }
 
-const GRAVE = /^(?:switch-failed|switch-refused|clash|cabling|stalled|address-conflict|rival|state-lost)$/;
-const NOTABLE = /^(?:fencing|unfencing|formed|file|keys|mended|port|link-locked|link-unlocked|drill|copy|node-stopping)$/;
+const GRAVE = /^(?:switch-failed|switch-refused|clash|cabling|stalled|address-conflict|rival)$/;
+const NOTABLE = /^(?:fencing|unfencing|file|keys|mended|port|link-locked|link-unlocked|drill|copy|node-stopping)$/;
 
 export function sentenceOf(line: Told): Sentence {
   const { event, node, peer = '', net = '', nic = '', package: name = '', from = '', to = '' } = line;
@@ -17,9 +17,13 @@ export function sentenceOf(line: Told): Sentence {
   switch (event) {
     case 'node-started':
       return say('quiet', `batond has started on ${node}`);
+    case 'formed':
+      return say('good', 'the cluster has formed');
+    case 'state-lost':
+      return say('quiet', `${node} begins without a record of the cluster`);
     case 'nic-health': {
       const state = nicState(to);
-      const isRoutine = state.tone === 'good' && (from === NOT_KNOWN || from === 'suspect missed');
+      const isRoutine = to === 'up unproven' || (to === 'up' && [NOT_KNOWN, 'up unproven', 'suspect missed'].includes(from));
       return say(state.tone, `${nic} of ${node} is ${state.text}`, isRoutine || to.startsWith('suspect'));
     }
     case 'switch-done':
@@ -27,7 +31,8 @@ export function sentenceOf(line: Told): Sentence {
     case 'peer-health':
       return say(healthState(to).tone, `${peer} ${to === 'left' ? 'has' : 'is'} ${to}`, to === 'suspect' || (from === 'suspect' && to === 'alive'));
     case 'path':
-      return say(to === 'up' ? 'good' : 'warn', `the path to ${peer} over ${net} is ${to}`, to === 'up');
+      // One that stays down raises an alarm.
+      return say(to === 'up' ? 'good' : 'warn', `the path to ${peer} over ${net} is ${to}`, true);
     case 'coordinator':
       return to === '' ? say('warn', 'no coordinator is heard') : say('quiet', `${to} coordinates`);
     case 'lease':
@@ -48,8 +53,9 @@ export function sentenceOf(line: Told): Sentence {
     case 'console':
       return steered(line, text);
     default: {
+      const by = typeof line.evidence?.['by'] === 'string' ? `, by ${line.evidence['by']}` : '';
       const isGrave = GRAVE.test(event) || to === 'failed';
-      return say(isGrave ? 'bad' : 'quiet', plainly(line) + (text === null ? '' : `: ${text}`), !isGrave && !NOTABLE.test(event));
+      return say(isGrave ? 'bad' : 'quiet', plainly(line) + by + (text === null ? '' : `: ${text}`), !isGrave && !NOTABLE.test(event));
     }
   }
 }

@@ -2,8 +2,8 @@
 import { degradations } from '../../cli/output/status-document.js';
 import { plural, span } from '../../cli/output/words.js';
 import { markup, type Markup } from '../../drill/picture/markup.js';
-import type { NodeStatus } from '../../status.js';
-import { isHeard, nicState, nodeState, NOT_KNOWN, packageState, type Sight, type State } from '../sight.js';
+import type { NicStatus, NodeStatus } from '../../status.js';
+import { isHeard, nicState, nicVerdict, nodeState, NOT_KNOWN, packageState, type Sight, type State } from '../sight.js';
 import { clock, sign } from './piece.js';
 
 export interface Verdict extends State {
@@ -15,27 +15,33 @@ const TROUBLES_SHOWN = 4;
 
 export function verdictOf({ daemon }: Sight): Verdict {
   const { status } = daemon;
-  const theirNics = status.peers
-    .filter(({ node }) => isHeard(status, node))
-    .flatMap(({ node, nics = {} }) => Object.entries(nics).map(([nic, said]) => ({ name: `${nic} of ${node}`, ...nicState(said) })))
-    .filter(({ text }) => !text.startsWith('up'));
+  const nics = [
+    ...status.nics.map(({ name }) => [status.node, name] as const),
+    ...status.peers.flatMap(({ node, nics: said = {} }) => Object.keys(said).map((nic) => [node, nic] as const)),
+  ]
+    .map(([node, nic]) => ({ name: `${nic} of ${node}`, ...nicState(nicVerdict(status, node, nic)) }))
+    // A NIC that has nobody to hear, as on a lone server, is up for all that can be known.
+    .filter(({ tone, short }) => (tone === 'bad' || tone === 'warn') && short !== 'unproven' && short !== 'isolated');
   const unknown = status.packages.filter((one) => packageState(status, one).text === NOT_KNOWN);
   const troubles = [
     ...new Set([
       ...unknown.map(({ name, node }) => `${name} was on ${node}, which is not heard`),
-      ...degradations(daemon),
-      ...theirNics.map(({ name, text }) => `${name} is ${text}`),
+      ...nics.map(({ name, text }) => `${name} is ${text}`),
+      // Its own NICs that are not up were just named, with their node.
+      ...degradations({ ...daemon, status: { ...status, nics: status.nics.map(withoutVerdict) } }),
     ]),
   ];
   if (troubles.length === 0) return { tone: 'good', text: 'All is well', troubles };
-  const downNics = [
-    ...status.nics.filter(({ health }) => health === 'down').map(({ name }) => `${name} of ${status.node}`),
-    ...theirNics.filter(({ tone }) => tone === 'bad').map(({ name }) => name),
-  ];
-  return { ...worstOf(status, downNics), troubles };
+  const worst = worstOf(status, nics);
+  return { ...worst, troubles: troubles.length > 1 ? troubles.filter((text) => text !== worst.text) : troubles };
 }
 
-function worstOf(status: NodeStatus, downNics: string[]): State {
+function withoutVerdict(nic: NicStatus): NicStatus {
+  return nic.health === 'up' ? nic : { ...nic, health: 'up', ready: { ok: true, why: [] } };
+}
+
+function worstOf(status: NodeStatus, nics: readonly (State & { name: string; short: string })[]): State {
+  const downNics = nics.filter(({ tone }) => tone === 'bad').map(({ name }) => name);
   const told = (names: string[], kind: string, state: string): string =>
     names.length === 1 ? `${names[0]} is ${state}` : `${names.length} ${kind} are ${state}`;
   const down = status.packages.filter((one) => packageState(status, one).tone === 'bad').map(({ name }) => name);
@@ -43,6 +49,7 @@ function worstOf(status: NodeStatus, downNics: string[]): State {
   if (status.membership?.quorum === false) return { tone: 'bad', text: `${status.node} has no quorum` };
   if (down.length > 0) return { tone: 'bad', text: told(down, 'packages', 'down') };
   if (lost.length > 0) return { tone: 'bad', text: told(lost, 'nodes', 'lost') };
+  if (nics.some(({ short }) => short === 'split')) return { tone: 'warn', text: 'A net is split' };
   if (downNics.length > 0) return { tone: 'warn', text: told(downNics, 'NICs', 'down') };
   if (status.alarms.length > 0) return { tone: 'warn', text: plural(status.alarms.length, 'alarm') };
   return { tone: 'warn', text: status.maintenance ? 'In maintenance' : 'Not all is as it should be' };

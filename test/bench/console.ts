@@ -1,0 +1,100 @@
+/** What the live page costs: batond and its companion without `console`, with it and no watcher, and with watchers. */
+import { spawn, spawnSync } from 'node:child_process';
+import { once } from 'node:events';
+import { readFileSync } from 'node:fs';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { fileURLToPath } from 'node:url';
+import { NamespacesLab } from '../../drivers/namespaces/lab.js';
+import { networkOf, packageOf } from '../console/network.js';
+import { count, optionsIn, type Bench } from './bench.js';
+import { cpuSeconds, rssMb } from './idle.js';
+import { standing, takeDown } from './outage.js';
+
+const NODES = ['alpha', 'beta', 'gamma'];
+const WATCHERS = fileURLToPath(new URL('console-watchers.js', import.meta.url));
+
+interface Cost {
+  cpuPercent: number;
+  rssMb: number;
+}
+
+interface Row {
+  what: string;
+  batond: Cost;
+  /** Null: none runs. */
+  companion: Cost | null;
+}
+
+/** Of the processes on alpha. */
+function pidOf(lab: NamespacesLab, command: RegExp): number | null {
+  const { stdout } = spawnSync('ip', ['netns', 'pids', lab.namespaceOf('alpha')], { encoding: 'utf8' });
+  const pid = stdout.split('\n').find((one) => one !== '' && command.test(readFileSync(`/proc/${one}/cmdline`, 'utf8').replaceAll('\0', ' ')));
+  return pid === undefined ? null : Number(pid);
+}
+
+/** It waits as long before as it measures, for V8 to compile what runs. */
+async function measure(lab: NamespacesLab, what: string, seconds: number): Promise<Row> {
+  await sleep(seconds * 1000);
+  const costOf = async (pid: number): Promise<Cost> => {
+    const [cpu, at] = [cpuSeconds(pid), performance.now()];
+    await sleep(seconds * 1000);
+    return { cpuPercent: ((cpuSeconds(pid) - cpu) / (performance.now() - at)) * 100_000, rssMb: rssMb(pid) };
+  };
+  const beside = pidOf(lab, /^baton-companion/);
+  const [batond, companion] = await Promise.all([costOf(pidOf(lab, /baton\.js daemon/)!), beside === null ? null : costOf(beside)]);
+  return { what, batond, companion };
+}
+
+async function onCluster(more: object, use: (lab: NamespacesLab) => Promise<void>): Promise<void> {
+  const lab = new NamespacesLab();
+  standing.add(lab);
+  try {
+    await lab.build(networkOf(NODES, { packages: { web: packageOf(NODES, 0), mail: packageOf(NODES.toReversed(), 1) }, ...more }));
+    await Promise.all(NODES.map((node) => lab.startDaemon(node)));
+    await use(lab);
+  } finally {
+    await takeDown(lab);
+  }
+}
+
+async function watched(lab: NamespacesLab, watchers: number, seconds: number): Promise<Row> {
+  const token = (await lab.operate('alpha', ['console', '--token'])).stdout.trim();
+  const words = ['netns', 'exec', lab.namespaceOf('alpha'), process.execPath, WATCHERS, 'http://127.0.0.1:7780/', token, String(watchers)];
+  const child = spawn('ip', words, { stdio: 'inherit' });
+  const ended = once(child, 'exit');
+  try {
+    const row = await measure(lab, `${watchers} watchers`, seconds);
+    if (child.exitCode !== null) throw new Error('the watchers did not stay');
+    return row;
+  } finally {
+    child.kill();
+    await ended;
+  }
+}
+
+export const livePage: Bench = {
+  usage: '[--seconds 60] [--watchers 10] [--json]',
+  async run(words, say) {
+    const given = optionsIn(words, { seconds: { type: 'string' }, watchers: { type: 'string' }, json: { type: 'boolean' } });
+    const [seconds, watchers] = [count('seconds', given.seconds, 60), count('watchers', given.watchers, 10)];
+    const rows: Row[] = [];
+    const keep = (row: Row): void => say(`measured ${rows.push(row)} of 3: ${row.what}`);
+    await onCluster({}, async (lab) => keep(await measure(lab, 'no console', seconds)));
+    await onCluster({ console: {} }, async (lab) => {
+      keep(await measure(lab, 'no watcher', seconds));
+      keep(await watched(lab, watchers, seconds));
+    });
+    const shown = (cost: Cost | null): string => (cost === null ? 'none runs' : `${cost.cpuPercent.toFixed(2)} %, ${cost.rssMb.toFixed(0)} MB`);
+    return {
+      figures: { seconds, rows },
+      text: [
+        `Three nodes of three NICs, two packages; share of a core over ${seconds} s, and resident memory`,
+        '',
+        '| | batond | companion |',
+        '| --- | --- | --- |',
+        ...rows.map(({ what, batond, companion }) => `| ${what} | ${shown(batond)} | ${shown(companion)} |`),
+      ],
+      missed: rows[0]!.companion === null ? [] : ['a companion runs though nothing asks for it'],
+    };
+  },
+};

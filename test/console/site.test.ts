@@ -1,0 +1,168 @@
+/** The page's server as an HTTP client meets it: tokens, bad input, confirmations, a silent daemon, its port. */
+import { execFileSync } from 'node:child_process';
+import { once } from 'node:events';
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { get } from 'node:https';
+import { createServer } from 'node:net';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
+import type { SimulatorLab } from '../../drivers/simulator/lab.js';
+import { addKey, dropOldKey } from '../../src/config/key.js';
+import type { WebPage } from '../../src/config/web-page.js';
+import type { Frame, Outcome } from '../../src/console/wire.js';
+import { networkOf, packageOf } from './network.js';
+import { freePort, simulated, simulatedPage, type SimulatedPage } from './simulated-page.js';
+
+const NODES = ['alpha', 'beta', 'gamma'];
+const MOVE = { kind: 'package-move', name: 'web', by: 'Ann', to: 'beta' };
+const PATIENTLY = { timeout: 20_000 };
+
+let lab: SimulatorLab;
+let page: SimulatedPage;
+
+beforeAll(async () => {
+  lab = await simulated(networkOf(NODES, { packages: { web: packageOf(NODES, 0) } }));
+  await lab.runUntil(3000);
+  page = await simulatedPage(lab, 'alpha');
+});
+afterAll(() => page.close());
+
+async function another(settings: Partial<WebPage> = {}): Promise<SimulatedPage> {
+  const one = await simulatedPage(lab, 'alpha', settings);
+  onTestFinished(() => one.close());
+  return one;
+}
+
+function post(path: string, token: string, body: object | string, { url } = page): Promise<Response> {
+  const headers = { authorization: `Bearer ${token}` };
+  return fetch(url + path, { method: 'POST', headers, body: typeof body === 'string' ? body : JSON.stringify(body) });
+}
+
+async function outcomeOf(path: string, body: object): Promise<Outcome> {
+  return (await (await post(path, page.token('steer'), body)).json()) as Outcome;
+}
+
+async function watch(of: SimulatedPage, name: string): Promise<{ frames: Frame[]; ended: Promise<unknown> }> {
+  const { body } = await post('live', of.token('watch'), { name }, of);
+  const frames: Frame[] = [];
+  const read = async (): Promise<void> => {
+    let rest = '';
+    for await (const piece of body!.pipeThrough(new TextDecoderStream())) {
+      const lines = (rest + piece).split('\n');
+      rest = lines.pop()!;
+      frames.push(...lines.map((line) => JSON.parse(line) as Frame));
+    }
+  };
+  return { frames, ended: read().catch(() => undefined) };
+}
+
+describe('who gets what', () => {
+  test('without a token: the empty page under a strict policy, and no word of the cluster', async () => {
+    const response = await fetch(page.url);
+    expect(response.headers.get('content-security-policy')).toMatch(/^default-src 'none'; .*frame-ancestors 'none'$/);
+    expect(response.headers.get('content-security-policy')).not.toMatch(/unsafe|http|\*/);
+    expect(await response.text()).not.toMatch(/alpha|shop/);
+    for (const path of ['live', 'past', 'cause', 'hearing', 'what-if', 'audit', 'dry-run', 'confirm'])
+      expect((await post(path, `steer-${'0'.repeat(40)}`, MOVE)).status, path).toBe(401);
+  });
+
+  test('metrics want a token, in the header and nowhere else', async () => {
+    const token = page.token('watch');
+    expect((await fetch(`${page.url}metrics?token=${token}`, { headers: { cookie: `token=${token}` } })).status).toBe(401);
+    const response = await fetch(`${page.url}metrics`, { headers: { authorization: `Bearer ${token}` } });
+    expect([response.status, response.headers.get('content-type')]).toEqual([200, expect.stringContaining('text')]);
+  });
+
+  test('the token that watches does not steer, and without control none does', async () => {
+    const still = await another({ control: false });
+    for (const path of ['dry-run', 'confirm']) {
+      expect((await post(path, page.token('watch'), MOVE)).status).toBe(403);
+      expect(await (await post(path, still.token('steer'), MOVE, still)).text()).toContain('control: true');
+    }
+    expect([...page.seen.asked, ...still.seen.asked]).toEqual([]);
+  });
+
+  test('a token ends with its key, also for who watches already', async () => {
+    const one = await another();
+    const old = one.token('watch');
+    const { ended } = await watch(one, 'Ann');
+    const statusOf = async (token: string): Promise<number> => (await post('cause', token, { id: 1 }, one)).status;
+    addKey(one.key);
+    await expect.poll(() => statusOf(one.token('watch')), PATIENTLY).toBe(200);
+    expect(await statusOf(old)).toBe(200);
+    dropOldKey(one.key);
+    await ended;
+    expect(await statusOf(old)).toBe(401);
+  });
+
+  test.each([
+    ['dry-run', '{', 400, 'a JSON object'],
+    ['dry-run', { ...MOVE, kind: 'cluster-halt' }, 400, 'kind: one of'],
+    ['dry-run', { ...MOVE, by: ' ' }, 400, 'Give your name'],
+    ['dry-run', { ...MOVE, by: 'a\u001b[2J' }, 400, 'by: one line'],
+    ['dry-run', { ...MOVE, kind: 'package-lock', lasts: 'soon' }, 200, 'expected a duration'],
+    ['dry-run', { ...MOVE, kind: 'drill', name: '--help' }, 200, 'there is no package'],
+    ['dry-run', { reason: 'x'.repeat(20_000) }, 413, 'at most'],
+    ['what-if', { faults: 'kill alpha; --json' }, 200, 'name a fault'],
+    ['past', { spanMs: 1e12 }, 400, 'spanMs: a number'],
+    ['cause', { id: 1e9 }, 200, 'no longer kept'],
+    ['console/site.js', {}, 404, 'no such page'],
+  ])('bad input %#: %s', async (path, body, status, words) => {
+    const response = await post(path, page.token('steer'), body);
+    expect([response.status, await response.text()]).toEqual([status, expect.stringContaining(words)]);
+  });
+});
+
+test('only what a dry run has shown is done, once, and the journal says by whom', async () => {
+  expect((await outcomeOf('confirm', { ...MOVE, confirmation: 'made up' })).ok).toBe(false);
+  const { confirmation } = await outcomeOf('dry-run', MOVE);
+  expect(page.seen.notes).toEqual([]);
+  const both = await Promise.all([1, 2].map(() => outcomeOf('confirm', { confirmation, to: 'gamma' })));
+  expect(both.map(({ ok }) => ok).sort()).toEqual([false, true]);
+  const move = { ask: 'package-move', package: 'web', to: 'beta' };
+  expect(page.seen.asked).toEqual([true, false].map((dryRun) => ({ ...move, dryRun })));
+  const evidence = { by: 'Ann', address: '127.0.0.1', to: 'beta' };
+  expect(page.seen.notes).toMatchObject(['asked', 'done'].map((to) => ({ event: 'console', package: 'web', to, evidence })));
+});
+
+test('watchers see each other, get only what has changed, and are told when batond is silent', async () => {
+  const one = await another();
+  const [{ frames }] = await Promise.all([watch(one, 'Ann'), watch(one, '<Bob>')]);
+  await expect.poll(() => frames.length, PATIENTLY).toBeGreaterThan(2);
+  expect(frames[0]!.title).toBe('All is well · shop');
+  expect(frames.findLast(({ regions }) => regions.watchers)!.regions.watchers).toMatch(/^2 watching: .*&lt;Bob&gt;/);
+  expect(frames.at(-1)!.regions).not.toHaveProperty('packages');
+  one.seen.hangs = true;
+  await expect.poll(() => frames.at(-1)!.isSilent, PATIENTLY).toBe(true);
+  expect(frames.findLast(({ regions }) => regions.verdict)!.regions.verdict).toContain('batond on alpha does not answer');
+  one.seen.hangs = false;
+  await expect.poll(() => frames.at(-1)!.title, PATIENTLY).toBe('All is well · shop');
+  // Nobody has watched the other page all this time.
+  expect(page.seen.looks).toBeLessThanOrEqual(2 + process.uptime() / 10);
+});
+
+describe('the port', () => {
+  test('one that is taken raises the alarm, until it is free', async () => {
+    const port = await freePort();
+    const rival = createServer().listen(port, '127.0.0.1');
+    await once(rival, 'listening');
+    const { seen } = await another({ listen: `127.0.0.1:${port}` });
+    expect(seen.alarms).toEqual([`page and metrics cannot be served on 127.0.0.1:${port}: another program has that port`]);
+    rival.close();
+    await expect.poll(() => seen.alarms.at(-1), PATIENTLY).toBeNull();
+  });
+
+  test('with cert and key it speaks TLS, and says what is wrong with them', async () => {
+    const folder = mkdtempSync(join(tmpdir(), 'baton-tls-'));
+    onTestFinished(() => rmSync(folder, { recursive: true }));
+    const [cert, key] = [join(folder, 'cert.pem'), join(folder, 'key.pem')];
+    const request = 'req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=page -addext subjectAltName=IP:127.0.0.1';
+    execFileSync('openssl', [...request.split(' '), '-out', cert, '-keyout', key], { stdio: 'ignore' });
+    const { url } = await another({ cert, key });
+    const [response] = (await once(get(url, { ca: readFileSync(cert) }), 'response')) as [{ statusCode: number }];
+    expect(response.statusCode).toBe(200);
+    expect((await another({ cert: key, key })).seen.alarms[0]).toContain('no pair of PEM files');
+    expect((await another({ cert: `${cert}x`, key })).seen.alarms[0]).toContain('no such file');
+  });
+});
