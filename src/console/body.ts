@@ -52,7 +52,14 @@ export function deedIn(body: Body): Deed {
   if (kind === undefined) throw new Rejection(400, `kind: one of ${DEED_KINDS.join(', ')} is wanted`);
   const by = textIn(body, 'by', NAME_MAX);
   if (by === '') throw new Rejection(400, 'Give your name first: the journal says who did what.');
-  return { kind, by, name: textIn(body, 'name'), to: textIn(body, 'to'), reason: textIn(body, 'reason'), lasts: textIn(body, 'lasts') };
+  return {
+    kind,
+    by,
+    name: textIn(body, 'name'),
+    to: textIn(body, 'to'),
+    reason: textIn(body, 'reason'),
+    lasts: textIn(body, 'lasts'),
+  };
 }
 
 export function stretchIn(body: Body): Stretch {

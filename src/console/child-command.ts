@@ -1,6 +1,6 @@
 /** Runs a command of this package in a process of its own, so that the page stays live meanwhile. */
 import { execFile } from 'node:child_process';
-import { constants, setPriority } from 'node:os';
+
 import { fileURLToPath } from 'node:url';
 import { packageRoot } from '../version.js';
 
@@ -14,14 +14,16 @@ export interface Ended {
   stderr: string;
 }
 
-/** `isHumble`: it gets the processor only when nobody else wants it. */
-export function runBaton(words: string[], { signal, isHumble }: { signal?: AbortSignal; isHumble?: true } = {}): Promise<Ended> {
+export function runBaton(words: string[], signal?: AbortSignal): Promise<Ended> {
   return new Promise((resolve) => {
     const options = { signal, maxBuffer: OUTPUT_MAX, env: { ...process.env, NO_COLOR: '1' } };
-    const { pid } = execFile(process.execPath, [BATON, ...words], options, (error, stdout, stderr) => {
+    execFile(process.execPath, [BATON, ...words], options, (error, stdout, stderr) => {
       const isCutShort = error !== null && typeof error.code !== 'number';
-      resolve({ ok: error === null, stdout, stderr: isCutShort ? `baton ${words[0]} did not finish: ${error.signal ?? error.message}` : stderr });
+      resolve({
+        ok: error === null,
+        stdout,
+        stderr: isCutShort ? `baton ${words[0]} did not finish: ${error.signal ?? error.message}` : stderr,
+      });
     });
-    if (isHumble && pid !== undefined) setPriority(pid, constants.priority.PRIORITY_LOW);
   });
 }

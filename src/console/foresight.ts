@@ -26,14 +26,15 @@ export class Foresight {
   }
 
   async #run(words: string[], signal: AbortSignal): Promise<Outcome> {
-    if (this.#isBusy) return { ok: false, text: 'another what-if or audit runs on this node; ask again when it is done' };
+    if (this.#isBusy)
+      return { ok: false, text: 'another what-if or audit runs on this node; ask again when it is done' };
     this.#isBusy = true;
     const ending = new AbortController();
     const end = (): void => ending.abort();
     const timer = setTimeout(end, WITHIN_MS);
     signal.addEventListener('abort', end);
     try {
-      const { ok, stdout, stderr } = await runBaton([...words, '--run-dir', this.#runDir], { signal: ending.signal, isHumble: true });
+      const { ok, stdout, stderr } = await runBaton([...words, '--run-dir', this.#runDir], ending.signal);
       return { ok, text: `${stdout}${stderr}`.trimEnd() };
     } finally {
       clearTimeout(timer);

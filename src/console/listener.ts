@@ -18,21 +18,27 @@ const REASONS: Readonly<Record<string, string>> = {
 export async function listen(page: WebPage, answer: RequestListener): Promise<Server> {
   try {
     const { cert, key } = page;
-    const server = cert !== undefined && key !== undefined ? await secureServer(cert, key, answer) : createServer(TIMES, answer);
+    const server =
+      cert !== undefined && key !== undefined ? await secureServer(cert, key, answer) : createServer(TIMES, answer);
     server.maxConnections = CONNECTIONS_MAX;
     await once(server.listen(hostAndPort(page.listen)), 'listening');
     // Later errors are connections that could not be accepted, for want of descriptors.
     return server.on('error', () => undefined);
   } catch (error) {
     const { code = '', syscall, message } = error as NodeJS.ErrnoException;
-    const reason = (syscall === 'listen' && REASONS[code]) || (code.startsWith('ERR_OSSL') ? `cert and key are no pair of PEM files (${message})` : message);
+    const reason =
+      (syscall === 'listen' && REASONS[code]) ||
+      (code.startsWith('ERR_OSSL') ? `cert and key are no pair of PEM files (${message})` : message);
     throw new Error(`page and metrics cannot be served on ${page.listen}: ${reason}`, { cause: error });
   }
 }
 
 async function secureServer(cert: string, key: string, answer: RequestListener): Promise<Server> {
   const read = () => ({ cert: readFileSync(cert), key: readFileSync(key) });
-  const server = (await import('node:https')).createServer({ ...TIMES, ...read(), handshakeTimeout: TIMES.headersTimeout }, answer);
+  const server = (await import('node:https')).createServer(
+    { ...TIMES, ...read(), handshakeTimeout: TIMES.headersTimeout },
+    answer,
+  );
   const renew = (): void => {
     try {
       server.setSecureContext(read());

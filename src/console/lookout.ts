@@ -1,14 +1,13 @@
 /** Asks batond for its status: often while somebody watches, else seldom, and soon after each line of its journal. */
 import { hintsOf, nicsByNet, windowMs } from '../cli/full-polling.js';
-import type { Suspicion } from '../cli/output/culprit.js';
+import { culprits } from '../cli/output/culprit.js';
 import { matrices, type Matrix } from '../cli/output/links-text.js';
 import type { DaemonStatus } from '../client/document.js';
 import type { Charge } from '../companion/duty.js';
 import { wiringOf, type Hearing } from '../drill/foresight/wiring.js';
-import type { NodeStatus } from '../status.js';
+import { splitOf, verdictsOn } from './accused.js';
 import { Past } from './past.js';
-import { isHeard, nicVerdict, type Sight } from './sight.js';
-import { causeText } from './view/cause.js';
+import { isHeard, type Sight } from './sight.js';
 
 /** From one look to the next, and from a line of the journal to the look that it causes. */
 const WATCHED = { eachMs: 400, afterLineMs: 40 };
@@ -101,25 +100,13 @@ export class Lookout {
       return status.now - (since.get(matrix.net) ?? Infinity);
     };
     const isWhole = lastedMs(this.#fullSince, matrix.polling === 'full') >= windowMs(this.#charge.cluster.timing);
+    const split = splitOf(matrix, status);
     // With a node missing, the sides may as well be those of a firewall.
-    const isSplit = matrix.suspicions.some(({ what }) => what === 'trunk') && status.peers.every(({ node }) => isHeard(status, node));
+    const isSplit = split.length > 0 && status.peers.every(({ node }) => isHeard(status, node));
     if (lastedMs(this.#splitSince, isSplit) >= LEARNT_AFTER_MS) this.#learnt.set(matrix.net, matrix.heard);
-    return isWhole ? matrix : { ...matrix, polling: 'light', suspicions: verdictsOn(matrix.nics, status) };
+    if (isWhole) return matrix;
+    // On both sides of a broken trunk every NIC goes on speaking.
+    if (isSplit) return { ...matrix, polling: 'full', suspicions: culprits(matrix.nics, matrix.heard) };
+    return { ...matrix, polling: 'light', suspicions: [...split, ...verdictsOn(matrix.nics, status)] };
   }
-}
-
-/** Full polling ends when the culprit is found. What it has found stands in the verdicts on NICs and nodes. */
-function verdictsOn(nics: readonly string[], status: NodeStatus): Suspicion[] {
-  const lost = status.peers.flatMap(({ node }): Suspicion[] => {
-    const theirs = nics.filter((nic) => nic.startsWith(`${node}/`));
-    if (theirs.length === 0 || isHeard(status, node)) return [];
-    return [{ what: 'node', nics: theirs, text: `${node} is not heard at all: it is off, stopped or cut off` }];
-  });
-  const down = nics.flatMap((name): Suspicion[] => {
-    const [node = '', nic = ''] = name.split('/');
-    const [health, reason = ''] = nicVerdict(status, node, nic).split(' ');
-    const what = reason === 'deaf' || reason === 'mute' ? reason : 'silent';
-    return health === 'down' ? [{ what, nics: [name], text: `${name} is down: ${causeText(reason)}` }] : [];
-  });
-  return [...lost, ...down];
 }

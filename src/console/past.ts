@@ -48,7 +48,8 @@ export class Past {
 
   #add(told: Told & { time?: string }): void {
     // Lines of the journal keep their order among themselves, whatever their clocks said.
-    const isBefore = (one: Happening): boolean => one.at <= told.at || (one.time !== undefined && told.time !== undefined);
+    const isBefore = (one: Happening): boolean =>
+      one.at <= told.at || (one.time !== undefined && told.time !== undefined);
     const place = this.#all.findLastIndex(isBefore) + 1;
     this.#all.splice(place, 0, { ...told, id: ++this.#count });
     if (this.#all.length >= this.#trimAt) this.#trim();

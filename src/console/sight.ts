@@ -33,7 +33,9 @@ export function hasFewNodes({ nodes }: Cluster): boolean {
 }
 
 export function isHeard({ node, peers }: NodeStatus, name: string): boolean {
-  return name === node || peers.some((peer) => peer.node === name && (peer.health === 'alive' || peer.health === 'suspect'));
+  return (
+    name === node || peers.some((peer) => peer.node === name && (peer.health === 'alive' || peer.health === 'suspect'))
+  );
 }
 
 export function healthState(health: string): State {
@@ -51,7 +53,9 @@ export function nodeState({ node, peers, halted }: NodeStatus, name: string): St
 /** `up`, `down carrier`. What a node said before it fell silent is not known to be true any more. */
 export function nicVerdict(status: NodeStatus, node: string, nic: string): string {
   if (node !== status.node)
-    return (isHeard(status, node) ? status.peers.find((peer) => peer.node === node)?.nics?.[nic] : undefined) ?? NOT_KNOWN;
+    return (
+      (isHeard(status, node) ? status.peers.find((peer) => peer.node === node)?.nics?.[nic] : undefined) ?? NOT_KNOWN
+    );
   const own = status.nics.find(({ name }) => name === nic);
   return own === undefined ? NOT_KNOWN : [own.health, own.reason ?? []].flat().join(' ');
 }
@@ -60,7 +64,7 @@ export function nicVerdict(status: NodeStatus, node: string, nic: string): strin
 export function nicState(verdict: string): State & { short: string } {
   if (verdict === NOT_KNOWN) return { tone: 'quiet', text: verdict, short: verdict };
   const [health = '', reason] = verdict.split(' ');
-  const short = reason === 'carrier' ? 'no carrier' : (reason ?? health);
+  const short = reason === 'carrier' ? 'no carrier' : reason === 'unreachable' ? 'no target' : (reason ?? health);
   const tone = health === 'down' ? 'bad' : verdict === 'up' ? 'good' : 'warn';
   return { tone, text: reason === undefined ? health : `${health}: ${short}`, short };
 }

@@ -38,7 +38,11 @@ function ofPackages(before: NodeStatus | null, after: NodeStatus): Told[] {
         from,
         to,
         cause: to === NOT_KNOWN ? 'node-lost' : (reason?.cause ?? 'document'),
-        evidence: { ...(reason?.text && { text: reason.text }), ...(reason?.from && { 'was on': reason.from }), epoch: one.epoch },
+        evidence: {
+          ...(reason?.text && { text: reason.text }),
+          ...(reason?.from && { 'was on': reason.from }),
+          epoch: one.epoch,
+        },
       },
     ];
   });
@@ -56,7 +60,11 @@ function ofLocks(before: NodeStatus, after: NodeStatus): Told[] {
     evidence: { text },
   });
   return [
-    ...onlyIn(after, before).map(({ what, name, owner, reason }) => told(`${what}-lock`, what, name, `${owner} has locked ${name}: ${reason}`)),
-    ...onlyIn(before, after).map(({ what, name, owner }) => told(`${what}-unlock`, what, name, `the lock of ${owner} on ${name} is over`)),
+    ...onlyIn(after, before).map(({ what, name, owner, reason }) =>
+      told(`${what}-lock`, what, name, `${owner} has locked ${name}: ${reason}`),
+    ),
+    ...onlyIn(before, after).map(({ what, name, owner }) =>
+      told(`${what}-unlock`, what, name, `the lock of ${owner} on ${name} is over`),
+    ),
   ];
 }

@@ -76,11 +76,15 @@ export class Site {
     if (path === '/live') return this.#admit(body, token, hasControl && right === 'steer', response);
     if (path === '/dry-run' || path === '/confirm') {
       if (!hasControl) throw new Rejection(403, 'the page changes nothing unless the cluster file says control: true');
-      if (right !== 'steer') throw new Rejection(403, 'this token only watches; baton console prints the one that steers');
+      if (right !== 'steer')
+        throw new Rejection(403, 'this token only watches; baton console prints the one that steers');
     }
     const gone = new AbortController();
     response.once('close', () => gone.abort());
-    send('application/json', JSON.stringify(await this.#reply(path, body, request.socket.remoteAddress ?? '', gone.signal)));
+    send(
+      'application/json',
+      JSON.stringify(await this.#reply(path, body, request.socket.remoteAddress ?? '', gone.signal)),
+    );
   }
 
   #admit(body: Body, token: string, maySteer: boolean, response: ServerResponse): void {
@@ -100,7 +104,10 @@ export class Site {
         const [sight, stretch] = [this.#sight(), stretchIn(body)];
         const { now } = sight.daemon.status;
         const until = Math.min(stretch.until ?? now, now);
-        return { lanes: lanesView(sight, all, { ...stretch, until }).source, events: eventsView(all, stretch, until).source };
+        return {
+          lanes: lanesView(sight, all, { ...stretch, until }).source,
+          events: eventsView(all, stretch, until).source,
+        };
       }
       case '/cause':
         return { html: causeView(all, numberIn(body, 'id', 1, Number.MAX_SAFE_INTEGER)).source };

@@ -34,7 +34,8 @@ export class Steering {
   /** `address`: the browser's. Throws, and does nothing, if the journal cannot be told. */
   async confirm(confirmation: string, address: string): Promise<Outcome> {
     const deed = this.#shown.get(confirmation);
-    if (deed === undefined) return { ok: false, text: 'this dry run is too old, or was confirmed already; nothing was done' };
+    if (deed === undefined)
+      return { ok: false, text: 'this dry run is too old, or was confirmed already; nothing was done' };
     this.#shown.delete(confirmation);
     const { kind, name, by, to } = deed;
     const note = (step: string, more: object = {}): Promise<void> =>
@@ -63,7 +64,14 @@ export class Steering {
     const { cluster, runDir, stateDir, config } = this.#charge;
     if (!cluster.packages.some((one) => one.name === name)) return { ok: false, text: `there is no package "${name}"` };
     const places = ['--run-dir', runDir, '--state-dir', stateDir, '--config', config];
-    const { stdout, stderr } = await runBaton(['drill', name, ...(dryRun ? ['--dry-run'] : []), '--json', `--by=${by}`, ...places]);
+    const { stdout, stderr } = await runBaton([
+      'drill',
+      name,
+      ...(dryRun ? ['--dry-run'] : []),
+      '--json',
+      `--by=${by}`,
+      ...places,
+    ]);
     try {
       const { ok, text, error } = JSON.parse(stdout) as Partial<Outcome> & { error?: { message?: string } };
       return { ok: ok === true, text: text ?? error?.message ?? stderr };
@@ -73,7 +81,11 @@ export class Steering {
   }
 }
 
-function requestOf(ask: Exclude<Deed['kind'], 'drill'>, { name, by, to, reason, lasts }: Deed, dryRun: boolean): OperatorRequest {
+function requestOf(
+  ask: Exclude<Deed['kind'], 'drill'>,
+  { name, by, to, reason, lasts }: Deed,
+  dryRun: boolean,
+): OperatorRequest {
   const forMs = parseDuration(lasts);
   const lock = { owner: by, reason: reason || 'no reason given', ...(forMs ? { forMs } : {}), dryRun };
   const move = { ...(to !== '' && { to }), dryRun };

@@ -33,12 +33,16 @@ export class Tokens {
       }
     }
     const given = Buffer.from(token);
-    return this.#known.find((one) => one.token.length === given.length && timingSafeEqual(one.token, given))?.right ?? null;
+    return (
+      this.#known.find((one) => one.token.length === given.length && timingSafeEqual(one.token, given))?.right ?? null
+    );
   }
 
   #read(): void {
     this.#readAt = performance.now();
     const { name, key: path } = this.#cluster;
-    this.#known = readKeys(path).flatMap((key) => RIGHTS.map((right) => ({ right, token: Buffer.from(tokenOf(key, name, right)) })));
+    this.#known = readKeys(path).flatMap((key) =>
+      RIGHTS.map((right) => ({ right, token: Buffer.from(tokenOf(key, name, right)) })),
+    );
   }
 }

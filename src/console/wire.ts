@@ -4,7 +4,8 @@
 export type Right = 'watch' | 'steer';
 
 /** Ids of the elements that the server fills. */
-export type RegionName = 'title' | 'watchers' | 'verdict' | 'facts' | 'drawing' | 'nodes' | 'packages' | 'hearing' | 'faults';
+export type RegionName =
+  'title' | 'watchers' | 'verdict' | 'facts' | 'drawing' | 'nodes' | 'packages' | 'hearing' | 'faults';
 
 /** One line of the answer to `POST /live`. One comes at least each second. */
 export interface Frame {

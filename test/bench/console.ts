@@ -28,7 +28,9 @@ interface Row {
 /** Of the processes on alpha. */
 function pidOf(lab: NamespacesLab, command: RegExp): number | null {
   const { stdout } = spawnSync('ip', ['netns', 'pids', lab.namespaceOf('alpha')], { encoding: 'utf8' });
-  const pid = stdout.split('\n').find((one) => one !== '' && command.test(readFileSync(`/proc/${one}/cmdline`, 'utf8').replaceAll('\0', ' ')));
+  const pid = stdout
+    .split('\n')
+    .find((one) => one !== '' && command.test(readFileSync(`/proc/${one}/cmdline`, 'utf8').replaceAll('\0', ' ')));
   return pid === undefined ? null : Number(pid);
 }
 
@@ -41,7 +43,10 @@ async function measure(lab: NamespacesLab, what: string, seconds: number): Promi
     return { cpuPercent: ((cpuSeconds(pid) - cpu) / (performance.now() - at)) * 100_000, rssMb: rssMb(pid) };
   };
   const beside = pidOf(lab, /^baton-companion/);
-  const [batond, companion] = await Promise.all([costOf(pidOf(lab, /baton\.js daemon/)!), beside === null ? null : costOf(beside)]);
+  const [batond, companion] = await Promise.all([
+    costOf(pidOf(lab, /baton\.js daemon/)!),
+    beside === null ? null : costOf(beside),
+  ]);
   return { what, batond, companion };
 }
 
@@ -49,7 +54,9 @@ async function onCluster(more: object, use: (lab: NamespacesLab) => Promise<void
   const lab = new NamespacesLab();
   standing.add(lab);
   try {
-    await lab.build(networkOf(NODES, { packages: { web: packageOf(NODES, 0), mail: packageOf(NODES.toReversed(), 1) }, ...more }));
+    await lab.build(
+      networkOf(NODES, { packages: { web: packageOf(NODES, 0), mail: packageOf(NODES.toReversed(), 1) }, ...more }),
+    );
     await Promise.all(NODES.map((node) => lab.startDaemon(node)));
     await use(lab);
   } finally {
@@ -59,7 +66,16 @@ async function onCluster(more: object, use: (lab: NamespacesLab) => Promise<void
 
 async function watched(lab: NamespacesLab, watchers: number, seconds: number): Promise<Row> {
   const token = (await lab.operate('alpha', ['console', '--token'])).stdout.trim();
-  const words = ['netns', 'exec', lab.namespaceOf('alpha'), process.execPath, WATCHERS, 'http://127.0.0.1:7780/', token, String(watchers)];
+  const words = [
+    'netns',
+    'exec',
+    lab.namespaceOf('alpha'),
+    process.execPath,
+    WATCHERS,
+    'http://127.0.0.1:7780/',
+    token,
+    String(watchers),
+  ];
   const child = spawn('ip', words, { stdio: 'inherit' });
   const ended = once(child, 'exit');
   try {
@@ -75,7 +91,11 @@ async function watched(lab: NamespacesLab, watchers: number, seconds: number): P
 export const livePage: Bench = {
   usage: '[--seconds 60] [--watchers 10] [--json]',
   async run(words, say) {
-    const given = optionsIn(words, { seconds: { type: 'string' }, watchers: { type: 'string' }, json: { type: 'boolean' } });
+    const given = optionsIn(words, {
+      seconds: { type: 'string' },
+      watchers: { type: 'string' },
+      json: { type: 'boolean' },
+    });
     const [seconds, watchers] = [count('seconds', given.seconds, 60), count('watchers', given.watchers, 10)];
     const rows: Row[] = [];
     const keep = (row: Row): void => say(`measured ${rows.push(row)} of 3: ${row.what}`);
@@ -84,7 +104,8 @@ export const livePage: Bench = {
       keep(await measure(lab, 'no watcher', seconds));
       keep(await watched(lab, watchers, seconds));
     });
-    const shown = (cost: Cost | null): string => (cost === null ? 'none runs' : `${cost.cpuPercent.toFixed(2)} %, ${cost.rssMb.toFixed(0)} MB`);
+    const shown = (cost: Cost | null): string =>
+      cost === null ? 'none runs' : `${cost.cpuPercent.toFixed(2)} %, ${cost.rssMb.toFixed(0)} MB`;
     return {
       figures: { seconds, rows },
       text: [

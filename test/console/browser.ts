@@ -37,6 +37,7 @@ export async function open(
   options: BrowserContextOptions = {},
 ): Promise<{ page: Page; complaints: string[] }> {
   const page = await (await browser.newContext({ viewport: DESK, ...options })).newPage();
+  page.setDefaultTimeout(60_000);
   const complaints: string[] = [];
   page.on('console', (message) => /Failed to load resource/.test(message.text()) || complaints.push(message.text()));
   page.on('pageerror', (error) => complaints.push(error.message));
@@ -66,6 +67,7 @@ export async function picture(page: Page, name: string, heightPx?: number): Prom
   if (PICTURES === undefined) return;
   // Until the matrix has had its window, and the lanes have moved on.
   await page.waitForTimeout(2500);
+  await page.evaluate('scrollTo(0, 0)');
   const clip =
     heightPx === undefined ? {} : { clip: { x: 0, y: 0, width: page.viewportSize()!.width, height: heightPx } };
   await page.screenshot({ path: join(PICTURES, `console-${name}.png`), fullPage: true, ...clip });

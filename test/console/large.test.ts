@@ -20,7 +20,7 @@ test.skipIf(CHROMIUM === undefined)(
     ]);
     const switches = { left: NODES.map((node) => `${node}.eth0`), right: NODES.map((node) => `${node}.eth1`) };
     const lab = await simulated(networkOf(NODES, { timing: 'calm', switches, packages: Object.fromEntries(packages) }));
-    await lab.runUntil(6000);
+    await lab.runUntil(4000);
     const served = await simulatedPage(lab, 'node01');
     onTestFinished(() => served.close());
     const browser = await launch();
@@ -33,7 +33,7 @@ test.skipIf(CHROMIUM === undefined)(
 
     await lab.inflict(parseFault('power-off node07'));
     await lab.inflict(parseFault('cut node12.eth0'));
-    await lab.runUntil(15_000);
+    await lab.runUntil(11_000);
     await shown(page, '#verdict', 'node07 is lost');
     await shown(page, '#nodes [data-key=node12]', 'eth0 no carrier');
     await shown(page, '#events', 'web-7 is running on node08');

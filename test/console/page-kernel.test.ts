@@ -2,6 +2,7 @@
  * The live page in a real browser, against three daemons on the kernel lab. The tests are one story. With BATON_PICTURES=docs/pictures
  * they make the screenshots, and try what takes longer.
  */
+import { existsSync } from 'node:fs';
 import { loadavg } from 'node:os';
 import type { Browser, Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
@@ -40,7 +41,7 @@ describe.skipIf(lacks !== null)(`the live page on the kernel lab (${lacks ?? 'ro
     for (const [id, value] of Object.entries(fields))
       await (id === '#to' ? ann.selectOption(id, value) : ann.fill(id, value));
     await shown(ann, '#outcome', dryRun);
-    await picture(ann, 'x-deed', 900);
+
     await ann.click('#confirm');
     await shown(ann, '#step', 'Done');
     await ann.keyboard.press('Escape');
@@ -106,7 +107,7 @@ describe.skipIf(lacks !== null)(`the live page on the kernel lab (${lacks ?? 'ro
     await shown(ann, '#answer', /Just before.*eth0 of alpha is down/s);
     await ann.locator('#answer').getByRole('button', { name: 'eth0 of alpha is down' }).click();
     await shown(ann, '#answer', 'there is no signal on the cable');
-    await picture(ann, 'x-cause', 900);
+
     await ann.keyboard.press('Escape');
   });
 
@@ -134,11 +135,21 @@ describe.skipIf(lacks !== null)(`the live page on the kernel lab (${lacks ?? 'ro
     );
   });
 
+  test.runIf(existsSync(new URL('../../src/cli/commands/drill.ts', import.meta.url)))(
+    'the drill shows the dry run of its command',
+    async () => {
+      await ann.getByRole('button', { name: 'Drill mail' }).click();
+      const { stdout } = await lab.operate('alpha', ['drill', 'mail', '--dry-run', '--json']);
+      await shown(ann, '#outcome', (JSON.parse(stdout) as { text: string }).text.split('\n')[0]!);
+      await ann.keyboard.press('Escape');
+    },
+  );
+
   test('what-if is asked from the keyboard, and the past is searched and scrolled', async () => {
     await bob.keyboard.press('w');
     await bob.keyboard.type('power-off alpha\n');
     await shown(bob, '#answer pre', /web.*beta/s);
-    await picture(bob, 'x-whatif', 900);
+
     await bob.keyboard.press('Escape');
     await bob.fill('#find', 'eth0 alpha down');
     await expect.poll(() => bob.locator('#events li').count(), { timeout: 10_000 }).toBe(1);
@@ -159,9 +170,11 @@ describe.skipIf(lacks !== null)(`the live page on the kernel lab (${lacks ?? 'ro
     await lab.inflict(parseFault('trunk left-right'));
     await shown(bob, '.culprit', 'the trunk between their switches');
     await bob.locator('.topology .trunk.broken').waitFor({ state: 'attached' });
+    await verdict(bob, 'Net public is split');
     await picture(bob, 'split');
     await lab.heal(parseFault('trunk left-right'));
     await bob.locator('.topology .trunk.whole').waitFor({ state: 'attached' });
+    await verdict(bob, /All is well|Not all/);
   });
 
   test('a node loses its power: the others show the takeover, and its own page is not green', async () => {
@@ -172,7 +185,7 @@ describe.skipIf(lacks !== null)(`the live page on the kernel lab (${lacks ?? 'ro
     expect(await ann.locator('#verdict').isVisible()).toBe(false);
     expect(await ann.evaluate(`getComputedStyle(document.getElementById('board')).filter`)).toBe('grayscale(1)');
     await picture(bob, 'dead-node');
-    await picture(ann, 'x-cut', 900);
+
     expect(complaints.flat()).toEqual([]);
   });
 });

@@ -18,7 +18,15 @@ import { simulated } from './simulated-page.js';
 const NODES = ['alpha', 'beta', 'gamma'];
 
 function sightOf(cluster: Cluster, status: NodeStatus): Sight {
-  const daemon = { version: '', pid: 0, uptimeMs: 0, lateness: { p99Ms: 0, maxMs: 0 }, shadow: false, inputs: 0, status };
+  const daemon = {
+    version: '',
+    pid: 0,
+    uptimeMs: 0,
+    lateness: { p99Ms: 0, maxMs: 0 },
+    shadow: false,
+    inputs: 0,
+    status,
+  };
   return { cluster, daemon, wallMs: 0, wiring: wiringOf(cluster), matrices: [] };
 }
 
@@ -35,7 +43,8 @@ describe('a story that gamma only watches', () => {
       await lab.runUntil(lab.now() + 4000);
       const status = (await lab.status('gamma'))!;
       const journal = lab.journal().filter(({ node }) => node === 'gamma');
-      for (const line of journal.slice(told)) past.takeLine({ ...line, at: line.at + status.now - lab.now(), time: '2030-01-01T00:00:00Z' });
+      for (const line of journal.slice(told))
+        past.takeLine({ ...line, at: line.at + status.now - lab.now(), time: '2030-01-01T00:00:00Z' });
       told = journal.length;
       past.takeStatus(status);
       sights.push(sightOf(lab.clusterOf('gamma'), status));
@@ -53,8 +62,13 @@ describe('a story that gamma only watches', () => {
 
   test('its lanes have the packages and NICs of the others, and nothing of a node that is lost', () => {
     const groups = groupsOf(sights.at(-1)!, past.all);
-    const lane = (title: string, label: string) => groups.find((one) => one.title === title)!.lanes.find((one) => one.label === label)!.segments;
-    expect(lane('Packages', 'web').map(({ text }) => text).join()).toMatch(/^alpha,(not known,)*beta(,not known)+$/);
+    const lane = (title: string, label: string) =>
+      groups.find((one) => one.title === title)!.lanes.find((one) => one.label === label)!.segments;
+    expect(
+      lane('Packages', 'web')
+        .map(({ text }) => text)
+        .join(),
+    ).toMatch(/^alpha,(not known,)*beta(,not known)+$/);
     expect(lane('beta', 'eth1, standby').map(({ text }) => text)).toEqual(['up, waits', 'down deaf']);
     expect(lane('beta', 'eth0, primary').at(-1)!.toMs).toBe(lane('beta', 'heartbeats').at(-1)!.fromMs);
   });
@@ -68,7 +82,8 @@ describe('the journal', () => {
 
   test('lines from before a boot are placed by the wall clock, and later ones are not moved by it', () => {
     const past = new Past();
-    for (const one of [line(900_000, 100), line(5000, 160, { event: 'node-started' }), line(6000, 20)]) past.takeLine(one);
+    for (const one of [line(900_000, 100), line(5000, 160, { event: 'node-started' }), line(6000, 20)])
+      past.takeLine(one);
     expect(past.all.map(({ at }) => at)).toEqual([-55_000, 5000, 6000]);
   });
 

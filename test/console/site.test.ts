@@ -69,7 +69,9 @@ describe('who gets what', () => {
 
   test('metrics want a token, in the header and nowhere else', async () => {
     const token = page.token('watch');
-    expect((await fetch(`${page.url}metrics?token=${token}`, { headers: { cookie: `token=${token}` } })).status).toBe(401);
+    expect((await fetch(`${page.url}metrics?token=${token}`, { headers: { cookie: `token=${token}` } })).status).toBe(
+      401,
+    );
     const response = await fetch(`${page.url}metrics`, { headers: { authorization: `Bearer ${token}` } });
     expect([response.status, response.headers.get('content-type')]).toEqual([200, expect.stringContaining('text')]);
   });
@@ -123,7 +125,9 @@ test('only what a dry run has shown is done, once, and the journal says by whom'
   const move = { ask: 'package-move', package: 'web', to: 'beta' };
   expect(page.seen.asked).toEqual([true, false].map((dryRun) => ({ ...move, dryRun })));
   const evidence = { by: 'Ann', address: '127.0.0.1', to: 'beta' };
-  expect(page.seen.notes).toMatchObject(['asked', 'done'].map((to) => ({ event: 'console', package: 'web', to, evidence })));
+  expect(page.seen.notes).toMatchObject(
+    ['asked', 'done'].map((to) => ({ event: 'console', package: 'web', to, evidence })),
+  );
 });
 
 test('watchers see each other, get only what has changed, and are told when batond is silent', async () => {
@@ -135,7 +139,9 @@ test('watchers see each other, get only what has changed, and are told when bato
   expect(frames.at(-1)!.regions).not.toHaveProperty('packages');
   one.seen.hangs = true;
   await expect.poll(() => frames.at(-1)!.isSilent, PATIENTLY).toBe(true);
-  expect(frames.findLast(({ regions }) => regions.verdict)!.regions.verdict).toContain('batond on alpha does not answer');
+  expect(frames.findLast(({ regions }) => regions.verdict)!.regions.verdict).toContain(
+    'batond on alpha does not answer',
+  );
   one.seen.hangs = false;
   await expect.poll(() => frames.at(-1)!.title, PATIENTLY).toBe('All is well · shop');
   // Nobody has watched the other page all this time.
@@ -148,7 +154,9 @@ describe('the port', () => {
     const rival = createServer().listen(port, '127.0.0.1');
     await once(rival, 'listening');
     const { seen } = await another({ listen: `127.0.0.1:${port}` });
-    expect(seen.alarms).toEqual([`page and metrics cannot be served on 127.0.0.1:${port}: another program has that port`]);
+    expect(seen.alarms).toEqual([
+      `page and metrics cannot be served on 127.0.0.1:${port}: another program has that port`,
+    ]);
     rival.close();
     await expect.poll(() => seen.alarms.at(-1), PATIENTLY).toBeNull();
   });
@@ -157,7 +165,8 @@ describe('the port', () => {
     const folder = mkdtempSync(join(tmpdir(), 'baton-tls-'));
     onTestFinished(() => rmSync(folder, { recursive: true }));
     const [cert, key] = [join(folder, 'cert.pem'), join(folder, 'key.pem')];
-    const request = 'req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=page -addext subjectAltName=IP:127.0.0.1';
+    const request =
+      'req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=page -addext subjectAltName=IP:127.0.0.1';
     execFileSync('openssl', [...request.split(' '), '-out', cert, '-keyout', key], { stdio: 'ignore' });
     const { url } = await another({ cert, key });
     const [response] = (await once(get(url, { ca: readFileSync(cert) }), 'response')) as [{ statusCode: number }];

@@ -43,7 +43,10 @@ function switchChips({ wiring, daemon: { status } }: Sight): Markup[] {
       const dot = nic.indexOf('.');
       return nicVerdict(status, nic.slice(0, dot), nic.slice(dot + 1)).startsWith('up');
     }).length;
-    return chip({ tone: up === nics.length ? 'good' : up === 0 ? 'bad' : 'warn', text: `switch ${name}: ${up} of ${nics.length} NICs up` });
+    return chip({
+      tone: up === nics.length ? 'good' : up === 0 ? 'bad' : 'warn',
+      text: `switch ${name}: ${up} of ${nics.length} NICs up`,
+    });
   });
 }
 
@@ -64,12 +67,18 @@ function marksOf({ daemon: { status }, matrices, wiring }: Sight, setting: Setti
   for (const { net, suspicions, heard } of matrices) {
     const split = suspicions.find(({ what }) => what.startsWith('trunk'));
     const isOn = (name: string, nic: string): boolean => wiring.switches[name]!.nics.includes(nic.replace('/', '.'));
-    const passes = (one: string, other: string): boolean => heard.some(({ from, to }) => isOn(one, from) && isOn(other, to));
-    for (const { name, ends: [one, other] } of setting.trunks)
-      if (split && wiring.switches[one]!.nets.includes(net) && !(passes(one, other) && passes(other, one))) mark({ kind: 'trunk', name }, split.text);
+    const passes = (one: string, other: string): boolean =>
+      heard.some(({ from, to }) => isOn(one, from) && isOn(other, to));
+    for (const {
+      name,
+      ends: [one, other],
+    } of setting.trunks)
+      if (split && wiring.switches[one]!.nets.includes(net) && !(passes(one, other) && passes(other, one)))
+        mark({ kind: 'trunk', name }, split.text);
   }
   const arbiter = status.membership?.arbiter;
   if (arbiter?.reachable === false) mark({ kind: 'arbiter' }, arbiter.trouble ?? 'does not answer', ['silent']);
-  if (status.paths.some(({ kind, state }) => kind === 'serial' && state === 'down')) mark({ kind: 'serial' }, 'no heartbeats');
+  if (status.paths.some(({ kind, state }) => kind === 'serial' && state === 'down'))
+    mark({ kind: 'serial' }, 'no heartbeats');
   return marks;
 }

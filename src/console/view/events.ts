@@ -27,7 +27,8 @@ export function eventsView(all: readonly Happening[], { spanMs, isAll, find }: S
     if (words.length === 0) return isAll || !isMinor;
     return words.every((word) => `${text} ${one.event} ${one.cause}`.toLowerCase().includes(word));
   });
-  if (shown.length === 0) return markup`<p class="muted">${words.length === 0 ? 'Nothing happened in this time.' : 'No event of this time has these words.'}</p>`;
+  if (shown.length === 0)
+    return markup`<p class="muted">${words.length === 0 ? 'Nothing happened in this time.' : 'No event of this time has these words.'}</p>`;
   const more = shown.length - LINES_MAX;
   return markup`${list(shown.slice(0, LINES_MAX))}${more > 0 ? markup`<p class="muted">${more} earlier ones: scroll back, or search.</p>` : null}`;
 }
@@ -45,7 +46,9 @@ export function causeView(all: readonly Happening[], id: number): Markup {
   if (one === undefined) return markup`<p>This event is no longer kept; <code>baton events</code> may have it.</p>`;
   const { tone, text } = sentenceOf(one);
   const words = causeText(one.cause);
-  const evidence = Object.entries(one.evidence ?? {}).map(([name, value]) => row(name, [evidenceText({ '': value }).trim()]));
+  const evidence = Object.entries(one.evidence ?? {}).map(([name, value]) =>
+    row(name, [evidenceText({ '': value }).trim()]),
+  );
   const before = between(all.slice(0, place), one.at - BEFORE_MS, one.at).filter((other) => !sentenceOf(other).isMinor);
   return markup`<p class="sentence">${sign(tone)}<b>${text}</b></p>
 <dl>${row('cause', [words === one.cause ? null : `${words} `, markup`<code>${one.cause}</code>`])}${row('when', [markup`<time data-at="${Math.round(one.at)}" data-exact></time>`])}

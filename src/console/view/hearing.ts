@@ -15,9 +15,16 @@ export function hearingView(matrices: readonly Matrix[], isAllOpen = false): Mar
     const state =
       suspicions.length > 0
         ? chip({ tone: 'bad', text: 'not all are heard' })
-        : chip(polling === 'full' ? { tone: 'good', text: 'all hear all' } : { tone: 'quiet', text: 'only pollers speak' });
-    const culprits = suspicions.slice(0, SUSPICIONS_SHOWN).map(({ text }) => markup`<p class="culprit">${sign('bad')}<span>${text}</span></p>`);
-    const drawn = nics.length > DRAWN_MAX ? markup`<p class="muted">Too many NICs to draw; see <code>baton links --matrix</code>.</p>` : table(matrix);
+        : chip(
+            polling === 'full' ? { tone: 'good', text: 'all hear all' } : { tone: 'quiet', text: 'only pollers speak' },
+          );
+    const culprits = suspicions
+      .slice(0, SUSPICIONS_SHOWN)
+      .map(({ text }) => markup`<p class="culprit">${sign('bad')}<span>${text}</span></p>`);
+    const drawn =
+      nics.length > DRAWN_MAX
+        ? markup`<p class="muted">Too many NICs to draw; see <code>baton links --matrix</code>.</p>`
+        : table(matrix);
     return markup`<div class="net" data-key="${net}"><details${openIf(isAllOpen || (i === 0 && nics.length <= OPEN_MAX))}><summary><b>${net}</b> ${state}</summary>${drawn}</details>${culprits}</div>`;
   })}`;
 }
@@ -33,7 +40,9 @@ function table({ net, nics, heard, polling, suspicions }: Matrix): Markup {
   const cell = (from: string, to: string): Markup => {
     if (from === to) return markup`<td></td>`;
     if (pairs.has(`${from} ${to}`)) return markup`<td class="good">✓</td>`;
-    return polling === 'full' || isBlamed(from, 'deaf') || isBlamed(to, 'mute') ? markup`<td class="bad">✕</td>` : markup`<td class="quiet">·</td>`;
+    return polling === 'full' || isBlamed(from, 'deaf') || isBlamed(to, 'mute')
+      ? markup`<td class="bad">✕</td>`
+      : markup`<td class="quiet">·</td>`;
   };
   return markup`<div class="table" tabindex="0" role="group" aria-label="Hearing of ${net}"><table class="matrix"><thead><tr><td class="axes">hears →<br>sends ↓</td>${nics.map((nic) => head(nic, 'col'))}</tr></thead>
 <tbody>${nics.map((from) => markup`<tr>${head(from, 'row')}${nics.map((to) => cell(from, to))}</tr>`)}</tbody></table></div>`;

@@ -41,22 +41,41 @@ export function groupsOf(sight: Sight, past: readonly Told[]): LaneGroup[] {
   const lines = past.filter(({ event }) => event === 'package' || event === 'peer-health' || event === 'coordinator');
   /** `stateOf` undefined: that line changes nothing. */
   const lane = (label: string, stateOf: (line: Told) => State | null | undefined): Lane => {
-    const changes = lines.map((line) => ({ at: line.at, state: stateOf(line) })).filter(({ state }) => state !== undefined);
+    const changes = lines
+      .map((line) => ({ at: line.at, state: stateOf(line) }))
+      .filter(({ state }) => state !== undefined);
     // What this node knew ends with its daemon.
     changes.push(...away.map(({ fromMs }) => ({ at: fromMs, state: null })));
     const track = new Track();
     for (const { at, state } of changes.sort((a, b) => a.at - b.at)) track.set(at, state ?? null);
     return { label, segments: track.segments(now) };
   };
-  const coordinator = lane('coordinator', ({ event, to }) => (event !== 'coordinator' ? undefined : to === undefined ? { tone: 'warn', text: 'none' } : { tone: toneOf(to), text: to }));
+  const coordinator = lane('coordinator', ({ event, to }) =>
+    event !== 'coordinator'
+      ? undefined
+      : to === undefined
+        ? { tone: 'warn', text: 'none' }
+        : { tone: toneOf(to), text: to },
+  );
   const nodes = setting.nodes.map((node): LaneGroup => {
     const isSelf = node.name === self;
-    const gone = isSelf ? away : [...away.map((one) => ({ ...one, toMs: one.fromMs })), ...silences(lines, node.name, now)];
-    const group = nodeGroup(setting, node, past, gone.sort((a, b) => a.fromMs - b.fromMs), toneOf, now);
+    const gone = isSelf
+      ? away
+      : [...away.map((one) => ({ ...one, toMs: one.fromMs })), ...silences(lines, node.name, now)];
+    const group = nodeGroup(
+      setting,
+      node,
+      past,
+      gone.sort((a, b) => a.fromMs - b.fromMs),
+      toneOf,
+      now,
+    );
     // Packages, nodes and the coordinator have lanes of their own.
     const lanes = group.lanes.filter(({ label }) => !/^(?:runs |hears |role$)/.test(label));
     if (isSelf) return { ...group, lanes };
-    const health = lane('heartbeats', ({ event, peer, to }) => (event === 'peer-health' && peer === node.name && to !== undefined ? healthState(to) : undefined));
+    const health = lane('heartbeats', ({ event, peer, to }) =>
+      event === 'peer-health' && peer === node.name && to !== undefined ? healthState(to) : undefined,
+    );
     return { ...group, lanes: [health, ...lanes], away: [] };
   });
   const holders = packages.map(({ name }) => lane(name, holderOf(name, toneOf)));

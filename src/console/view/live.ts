@@ -22,7 +22,9 @@ export function liveView(sight: Sight, isSilent: boolean, watchers: readonly str
   return {
     title: `${isSilent ? 'No answer' : verdict.text} · ${cluster.name}`,
     regions: {
-      title: markup`${cluster.name} <small>as ${daemon.status.node} sees it${daemon.shadow ? ', a shadow that only watches' : ''}</small>`.source,
+      title:
+        markup`${cluster.name} <small>as ${daemon.status.node} sees it${daemon.shadow ? ', a shadow that only watches' : ''}</small>`
+          .source,
       watchers: markup`${watchers.length} watching${names.length === 0 ? '' : `: ${names.join(', ')}`}`.source,
       verdict: (isSilent ? silenceView(sight) : verdictView(verdict)).source,
       facts: factsView(sight).source,

@@ -33,21 +33,32 @@ function card(sight: Sight, node: ClusterNode): Markup {
   const paths = status.paths
     .filter((path) => path.peer === name)
     .map(({ net, state: up, rerouted }) =>
-      chip({ tone: up === 'down' ? 'bad' : rerouted ? 'warn' : 'good', text: `${net}${up === 'down' ? ' down' : rerouted ? ' rerouted' : ''}` }),
+      chip({
+        tone: up === 'down' ? 'bad' : rerouted ? 'warn' : 'good',
+        text: `${net}${up === 'down' ? ' down' : rerouted ? ' rerouted' : ''}`,
+      }),
     );
   const fence = status.membership?.fences.filter((one) => one.node === name) ?? [];
   return markup`<details class="card ${nodeTone(sight, name)} is-${state.tone}" data-key="${name}"${openIf(hasFewNodes(sight.cluster))}>
 <summary><span class="head"><b>${name}</b>${chip(state)}</span><span class="note">${notes.filter(Boolean).join(' · ')}</span><span class="glance">${glance}</span></summary>
 <dl>${nics.map((nic) => row(nic.name, nicLine(sight, name, nic)))}${row('paths', paths)}
 ${row('since', peer === undefined || peer.health === 'unheard' ? [] : [markup`${peer.health} for ${since(peer.since)}`])}
-${row('fence', fence.map(({ state: step, text }) => `${step}${text === undefined ? '' : `: ${text}`}`))}${lockRow(sight, 'node', name)}</dl>
+${row(
+  'fence',
+  fence.map(({ state: step, text }) => `${step}${text === undefined ? '' : `: ${text}`}`),
+)}${lockRow(sight, 'node', name)}</dl>
 <div class="buttons"><button type="button" data-faults="power-off ${name}">What if it dies?</button>${status.membership === null ? null : lockButton('node', name, isLocked)}${name === status.node ? linkButtons(node, status.nics) : null}</div></details>`;
 }
 
 function nicLine({ daemon: { status } }: Sight, node: string, { name, net, role }: SettingNic): Content[] {
   const own = node === status.node ? status.nics.find((nic) => nic.name === name) : undefined;
   const remarks = [
-    own?.carrying.length ? `carries ${own.carrying.map((address) => address.split('/')[0]).slice(0, 4).join(', ')}${own.carrying.length > 4 ? ', …' : ''}` : '',
+    own?.carrying.length
+      ? `carries ${own.carrying
+          .map((address) => address.split('/')[0])
+          .slice(0, 4)
+          .join(', ')}${own.carrying.length > 4 ? ', …' : ''}`
+      : '',
     own?.ready?.ok === false && own.health === 'up' ? `not ready: ${own.ready.why.join(', ')}` : '',
     own?.locked ? `locked by ${own.locked.owner}: ${own.locked.reason}` : '',
     ...(own?.ports ?? []).map(({ nic, state }) => `port ${nic} ${state}`),
@@ -64,7 +75,11 @@ function linkButtons({ nets }: ClusterNode, nics: readonly NicStatus[]): Content
   const switchable = nets.filter(({ standby }) => standby.length > 0);
   const names = new Set(switchable.flatMap(({ primary, standby }) => [primary, ...standby]));
   return [
-    switchable.map(({ net, primary, standby }) => deedButton('link-switch', net, `Switch ${net}`, `Switch ${net} to another NIC`, [primary, ...standby])),
-    nics.filter(({ name }) => names.has(name)).map(({ name, locked }) => lockButton('link', name, locked !== undefined)),
+    switchable.map(({ net, primary, standby }) =>
+      deedButton('link-switch', net, `Switch ${net}`, `Switch ${net} to another NIC`, [primary, ...standby]),
+    ),
+    nics
+      .filter(({ name }) => names.has(name))
+      .map(({ name, locked }) => lockButton('link', name, locked !== undefined)),
   ];
 }

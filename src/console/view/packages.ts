@@ -2,7 +2,7 @@
 import { plural } from '../../cli/output/words.js';
 import { markup, type Markup } from '../../drill/picture/markup.js';
 import type { PackageStatus, ProgramStatus } from '../../status.js';
-import { isLarge, packageState, type Sight, type State } from '../sight.js';
+import { isHeard, isLarge, packageState, type Sight, type State } from '../sight.js';
 import { causeText } from './cause.js';
 import { chip, deedButton, lockButton, lockRow, nodeTone, openIf, row, sign, since } from './piece.js';
 
@@ -31,16 +31,49 @@ function card(sight: Sight, one: PackageStatus): Markup {
   const others = sight.cluster.packages.find((it) => it.name === name)?.nodes.filter((it) => it !== node) ?? [];
   const more = addresses.length > ADDRESSES_SHOWN ? ` and ${addresses.length - ADDRESSES_SHOWN} more` : '';
   const checked = Object.entries(checks).map(([where, { passes, fails }]) =>
-    chip(passes === null ? { tone: 'quiet', text: `${where} not known` } : passes ? { tone: 'good', text: where } : { tone: 'bad', text: `${where} fails ${fails ?? ''}` }),
+    chip(
+      passes === null || !isHeard(sight.daemon.status, where)
+        ? { tone: 'quiet', text: `${where} not known` }
+        : passes
+          ? { tone: 'good', text: where }
+          : { tone: 'bad', text: `${where} fails ${fails ?? ''}` },
+    ),
   );
-  const standby = ready === undefined ? [] : ready.ok ? [chip({ tone: 'good', text: 'ready' })] : [chip({ tone: 'warn', text: 'none' }), ready.why.join(', ')];
-  const moves = others.length === 0 ? null : [deedButton('package-move', name, 'Move', `Move ${name}`, others), deedButton('drill', name, 'Drill', `Drill ${name}`)];
+  const standby =
+    ready === undefined
+      ? []
+      : ready.ok
+        ? [chip({ tone: 'good', text: 'ready' })]
+        : [chip({ tone: 'warn', text: 'none' }), ready.why.join(', ')];
+  const moves =
+    others.length === 0
+      ? null
+      : [
+          deedButton('package-move', name, 'Move', `Move ${name}`, others),
+          deedButton('drill', name, 'Drill', `Drill ${name}`),
+        ];
   return markup`<details class="card package is-${tone}" data-key="${name}"${openIf(!isLarge(sight.cluster))}>
 <summary><span class="head">${sign(tone)}<b>${name}</b>${node === null ? null : markup`<span class="holder ${nodeTone(sight, node)}">${node}</span>`}</span><span class="note">${text === state.text ? markup`${text} for ${since(one.since)}` : `${state.text}, ${text}`}</span></summary>
-<dl>${row('addresses', addresses.length === 0 ? [] : [addresses.slice(0, ADDRESSES_SHOWN).map((it) => it.replace(/\/(?:32|128)$/, '')).join(', ') + more])}
+<dl>${row(
+    'addresses',
+    addresses.length === 0
+      ? []
+      : [
+          addresses
+            .slice(0, ADDRESSES_SHOWN)
+            .map((it) => it.replace(/\/(?:32|128)$/, ''))
+            .join(', ') + more,
+        ],
+  )}
 ${row('programs', programChips(sight, one))}${row('checks', checked)}${row('standby', standby)}
-${row('barred on', barred.map((where) => chip({ tone: 'warn', text: where })))}${lockRow(sight, 'package', name)}
-${row('because', reasons.slice(0, 1).map((reason) => reason.text || causeText(reason.cause)))}</dl>
+${row(
+  'barred on',
+  barred.map((where) => chip({ tone: 'warn', text: where })),
+)}${lockRow(sight, 'package', name)}
+${row(
+  'because',
+  reasons.slice(0, 1).map((reason) => reason.text || causeText(reason.cause)),
+)}</dl>
 <div class="buttons">${moves}${lockButton('package', name, one.locked)}</div></details>`;
 }
 
@@ -57,6 +90,9 @@ function programChips({ daemon: { status } }: Sight, { programs = [], node }: Pa
   if (node !== null && node !== status.node && programs.every(({ state }) => state === 'halted'))
     return programs.map(({ name }) => chip({ tone: 'quiet', text: name }, `the page of ${node} has its state`));
   return programs.map(({ name, state, restarts }) =>
-    chip({ tone: PROGRAM_TONES[state], text: `${name} ${state}${restarts > 0 ? `, ${plural(restarts, 'restart')}` : ''}` }, `on ${status.node}`),
+    chip(
+      { tone: PROGRAM_TONES[state], text: `${name} ${state}${restarts > 0 ? `, ${plural(restarts, 'restart')}` : ''}` },
+      `on ${status.node}`,
+    ),
   );
 }

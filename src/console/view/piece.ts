@@ -18,7 +18,10 @@ export function chip({ tone, text }: State, tooltip?: string): Markup {
 }
 
 export function nodeTone({ cluster }: Sight, node: string): Tone {
-  return toneOfNode(cluster.nodes.map(({ name }) => name), node);
+  return toneOfNode(
+    cluster.nodes.map(({ name }) => name),
+    node,
+  );
 }
 
 /** The browser counts on, so that a region need not be sent each second. */
@@ -41,7 +44,13 @@ export function openIf(isOpen: boolean): Markup | null {
 }
 
 /** `title`: of the dialog, and for those who do not see which card the button is on. `choices`: where it may go. */
-export function deedButton(kind: Deed['kind'], name: string, label: string, title: string, choices: string[] = []): Markup {
+export function deedButton(
+  kind: Deed['kind'],
+  name: string,
+  label: string,
+  title: string,
+  choices: string[] = [],
+): Markup {
   return markup`<button type="button" class="deed" data-deed="${kind}" data-name="${name}" data-choices="${choices.join(' ')}" aria-label="${title}">${label}</button>`;
 }
 
@@ -54,5 +63,9 @@ export function lockButton(what: 'package' | 'node' | 'link', name: string, isLo
 export function lockRow({ daemon }: Sight, what: 'package' | 'node', name: string): Markup | null {
   const lock = daemon.status.locks?.find((one) => one.what === what && one.name === name);
   if (lock === undefined) return null;
-  return row('lock', [chip({ tone: 'warn', text: lock.owner }), lock.reason, lock.until === undefined ? null : markup`, until ${clock(lock.until)}`]);
+  return row('lock', [
+    chip({ tone: 'warn', text: lock.owner }),
+    lock.reason,
+    lock.until === undefined ? null : markup`, until ${clock(lock.until)}`,
+  ]);
 }

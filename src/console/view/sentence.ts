@@ -23,13 +23,18 @@ export function sentenceOf(line: Told): Sentence {
       return say('quiet', `${node} begins without a record of the cluster`);
     case 'nic-health': {
       const state = nicState(to);
-      const isRoutine = to === 'up unproven' || (to === 'up' && [NOT_KNOWN, 'up unproven', 'suspect missed'].includes(from));
+      const isRoutine =
+        to === 'up unproven' || (to === 'up' && [NOT_KNOWN, 'up unproven', 'suspect missed'].includes(from));
       return say(state.tone, `${nic} of ${node} is ${state.text}`, isRoutine || to.startsWith('suspect'));
     }
     case 'switch-done':
       return say('good', `${node} has switched ${net} from ${from} to ${to}`);
     case 'peer-health':
-      return say(healthState(to).tone, `${peer} ${to === 'left' ? 'has' : 'is'} ${to}`, to === 'suspect' || (from === 'suspect' && to === 'alive'));
+      return say(
+        healthState(to).tone,
+        `${peer} ${to === 'left' ? 'has' : 'is'} ${to}`,
+        to === 'suspect' || (from === 'suspect' && to === 'alive'),
+      );
     case 'path':
       // One that stays down raises an alarm.
       return say(to === 'up' ? 'good' : 'warn', `the path to ${peer} over ${net} is ${to}`, true);
@@ -39,7 +44,11 @@ export function sentenceOf(line: Told): Sentence {
       return say(to === 'valid' ? 'good' : 'warn', `the lease of ${node} is ${to}`, to === 'valid');
     case 'package':
       if (to === NOT_KNOWN) return say('bad', `${name} was on ${node}, which is not heard`);
-      return say(to === 'running' ? 'good' : /failed|unclean/.test(to) ? 'bad' : 'quiet', `${name} is ${to} on ${node}`, /starting|halting/.test(to));
+      return say(
+        to === 'running' ? 'good' : /failed|unclean/.test(to) ? 'bad' : 'quiet',
+        `${name} is ${to} on ${node}`,
+        /starting|halting/.test(to),
+      );
     case 'check':
       return say(to === 'fails' ? 'bad' : 'good', `the check of ${name} ${to} on ${node}`);
     case 'program':
@@ -55,7 +64,11 @@ export function sentenceOf(line: Told): Sentence {
     default: {
       const by = typeof line.evidence?.['by'] === 'string' ? `, by ${line.evidence['by']}` : '';
       const isGrave = GRAVE.test(event) || to === 'failed';
-      return say(isGrave ? 'bad' : 'quiet', plainly(line) + by + (text === null ? '' : `: ${text}`), !isGrave && !NOTABLE.test(event));
+      return say(
+        isGrave ? 'bad' : 'quiet',
+        plainly(line) + by + (text === null ? '' : `: ${text}`),
+        !isGrave && !NOTABLE.test(event),
+      );
     }
   }
 }
@@ -66,9 +79,15 @@ function plainly({ event, package: name, peer, net, nic, address, from, to }: To
 }
 
 function steered({ cause, to: step, evidence = {} }: Told, answer: string | null): Sentence {
-  const [by, name, to] = [evidence['by'], evidence['name'], evidence['to']].map((it) => (typeof it === 'string' ? it : ''));
+  const [by, name, to] = [evidence['by'], evidence['name'], evidence['to']].map((it) =>
+    typeof it === 'string' ? it : '',
+  );
   const deed = `${cause.split('-').at(-1)} ${name}${to ? ` to ${to}` : ''}`;
   if (step === 'asked') return { tone: 'quiet', text: `${by} asks to ${deed}`, isMinor: false };
   const isDone = step === 'done';
-  return { tone: isDone ? 'good' : 'bad', text: isDone ? `Done for ${by}: ${deed}` : `Failed for ${by}: ${deed}: ${answer?.split('\n')[0]}`, isMinor: false };
+  return {
+    tone: isDone ? 'good' : 'bad',
+    text: isDone ? `Done for ${by}: ${deed}` : `Failed for ${by}: ${deed}: ${answer?.split('\n')[0]}`,
+    isMinor: false,
+  };
 }

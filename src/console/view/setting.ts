@@ -6,8 +6,13 @@ import type { Sight } from '../sight.js';
 export function settingOf(sight: Sight): Setting {
   const { cluster, wiring, daemon } = sight;
   const arbiter = typeof cluster.quorum === 'object' ? cluster.quorum.arbiter : undefined;
-  const switches = Object.entries(wiring.switches).map(([name, { nets }]) => ({ name, private: nets.every((net) => isPrivate(sight, net)) }));
-  const targets = cluster.nets.flatMap(({ name, targets: all }) => all.map(({ address }) => targetOf(sight, name, address)));
+  const switches = Object.entries(wiring.switches).map(([name, { nets }]) => ({
+    name,
+    private: nets.every((net) => isPrivate(sight, net)),
+  }));
+  const targets = cluster.nets.flatMap(({ name, targets: all }) =>
+    all.map(({ address }) => targetOf(sight, name, address)),
+  );
   const front = switches.find((one) => !one.private)?.name ?? '';
   const etcd = arbiter?.kind === 'etcd' ? arbiter.endpoints.map((url) => new URL(url).hostname) : null;
   // That switches of one net are joined is known, but not how.
@@ -40,15 +45,13 @@ function switchOf({ wiring }: Sight, node: string, nic: string): string {
 /** A standby of several nets is there once. */
 export function nicsOf(sight: Sight, { name: node, nets }: ClusterNode): SettingNic[] {
   const all = nets.flatMap(({ net, primary, standby }) =>
-    [primary, ...standby].map(
-      (name): SettingNic => ({
-        name,
-        cables: [{ card: name, switch: switchOf(sight, node, name) }],
-        net,
-        role: name === primary ? 'primary' : 'standby',
-        private: isPrivate(sight, net),
-      }),
-    ),
+    [primary, ...standby].map((name): SettingNic => ({
+      name,
+      cables: [{ card: name, switch: switchOf(sight, node, name) }],
+      net,
+      role: name === primary ? 'primary' : 'standby',
+      private: isPrivate(sight, net),
+    })),
   );
   return all.filter(({ name }, i) => all.findIndex((one) => one.name === name) === i);
 }
@@ -58,5 +61,10 @@ function targetOf(sight: Sight, net: string, address: string): Setting['clients'
   const { node, nics } = sight.daemon.status;
   const near = nics.find(({ targets }) => targets[address]?.answers);
   const first = sight.wiring.segments.find(({ nets }) => nets.includes(net))?.bridges[0]?.switch ?? '';
-  return { name: 'target', switch: near ? switchOf(sight, node, near.name) : first, addresses: [address], arbiter: false };
+  return {
+    name: 'target',
+    switch: near ? switchOf(sight, node, near.name) : first,
+    addresses: [address],
+    arbiter: false,
+  };
 }

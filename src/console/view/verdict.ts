@@ -13,7 +13,7 @@ export interface Verdict extends State {
 /** More are behind a click. */
 const TROUBLES_SHOWN = 4;
 
-export function verdictOf({ daemon }: Sight): Verdict {
+export function verdictOf({ daemon, matrices }: Sight): Verdict {
   const { status } = daemon;
   const nics = [
     ...status.nics.map(({ name }) => [status.node, name] as const),
@@ -26,13 +26,20 @@ export function verdictOf({ daemon }: Sight): Verdict {
   const troubles = [
     ...new Set([
       ...unknown.map(({ name, node }) => `${name} was on ${node}, which is not heard`),
-      ...nics.map(({ name, text }) => `${name} is ${text}`),
-      // Its own NICs that are not up were just named, with their node.
+
+      // Its own NICs that are not up are named below, with their node.
       ...degradations({ ...daemon, status: { ...status, nics: status.nics.map(withoutVerdict) } }),
+      ...nics.map(({ name, text }) => `${name} is ${text}`),
     ]),
   ];
   if (troubles.length === 0) return { tone: 'good', text: 'All is well', troubles };
-  const worst = worstOf(status, nics);
+  const downNics = nics.filter(({ tone }) => tone === 'bad').map(({ name }) => name);
+  const split = matrices.filter(({ suspicions }) => suspicions.some(({ what }) => what === 'trunk'));
+  const worst = worstOf(
+    status,
+    split.map(({ net }) => `Net ${net}`),
+    downNics,
+  );
   return { ...worst, troubles: troubles.length > 1 ? troubles.filter((text) => text !== worst.text) : troubles };
 }
 
@@ -40,8 +47,7 @@ function withoutVerdict(nic: NicStatus): NicStatus {
   return nic.health === 'up' ? nic : { ...nic, health: 'up', ready: { ok: true, why: [] } };
 }
 
-function worstOf(status: NodeStatus, nics: readonly (State & { name: string; short: string })[]): State {
-  const downNics = nics.filter(({ tone }) => tone === 'bad').map(({ name }) => name);
+function worstOf(status: NodeStatus, splitNets: string[], downNics: string[]): State {
   const told = (names: string[], kind: string, state: string): string =>
     names.length === 1 ? `${names[0]} is ${state}` : `${names.length} ${kind} are ${state}`;
   const down = status.packages.filter((one) => packageState(status, one).tone === 'bad').map(({ name }) => name);
@@ -49,7 +55,7 @@ function worstOf(status: NodeStatus, nics: readonly (State & { name: string; sho
   if (status.membership?.quorum === false) return { tone: 'bad', text: `${status.node} has no quorum` };
   if (down.length > 0) return { tone: 'bad', text: told(down, 'packages', 'down') };
   if (lost.length > 0) return { tone: 'bad', text: told(lost, 'nodes', 'lost') };
-  if (nics.some(({ short }) => short === 'split')) return { tone: 'warn', text: 'A net is split' };
+  if (splitNets.length > 0) return { tone: 'warn', text: told(splitNets, 'nets', 'split') };
   if (downNics.length > 0) return { tone: 'warn', text: told(downNics, 'NICs', 'down') };
   if (status.alarms.length > 0) return { tone: 'warn', text: plural(status.alarms.length, 'alarm') };
   return { tone: 'warn', text: status.maintenance ? 'In maintenance' : 'Not all is as it should be' };
@@ -58,7 +64,10 @@ function worstOf(status: NodeStatus, nics: readonly (State & { name: string; sho
 export function verdictView({ tone, text, troubles }: Verdict): Markup {
   const list = (texts: string[]): Markup => markup`<ul>${texts.map((one) => markup`<li>${one}</li>`)}</ul>`;
   const more = troubles.slice(TROUBLES_SHOWN);
-  const below = troubles.length === 0 ? markup`<p>No alarm, nothing is down, nothing is locked.</p>` : list(troubles.slice(0, TROUBLES_SHOWN));
+  const below =
+    troubles.length === 0
+      ? markup`<p>No alarm, nothing is down, nothing is locked.</p>`
+      : list(troubles.slice(0, TROUBLES_SHOWN));
   return markup`<div class="banner ${tone}">${sign(tone)}<div><h2>${text}</h2>${below}${more.length === 0 ? null : markup`<details><summary>${more.length} more</summary>${list(more)}</details>`}</div></div>`;
 }
 
@@ -76,7 +85,14 @@ export function factsView({ cluster, daemon: { status } }: Sight): Markup {
     facts.push(
       ['packages run', `${running} of ${packages.length}`],
       [`coordinator, term ${term}`, coordinator ?? 'none'],
-      [`lease of ${status.node}`, leaseLeftMs === null ? 'none' : leaseLeftMs < 10_000 ? `${(leaseLeftMs / 1000).toFixed(1)} s` : span(leaseLeftMs)],
+      [
+        `lease of ${status.node}`,
+        leaseLeftMs === null
+          ? 'none'
+          : leaseLeftMs < 10_000
+            ? `${(leaseLeftMs / 1000).toFixed(1)} s`
+            : span(leaseLeftMs),
+      ],
       [`gate of ${status.node}`, gate],
     );
     if (arbiter) facts.push(['arbiter', arbiter.reachable ? 'answers' : 'silent']);
