@@ -18,7 +18,8 @@ export class Foresight {
     // One that begins otherwise could be taken for an option of the command.
     if (words.length === 0 || !words.every((fault) => /^[a-z][ -~]*$/.test(fault)))
       return { ok: false, text: 'name a fault such as "power-off alpha", or several with semicolons between them' };
-    return this.#run(['what-if', ...words], signal);
+    // Only the first rehearsal is told; more of them add just the spread of the outage.
+    return this.#run(['what-if', ...words, '--rehearsals', '1'], signal);
   }
 
   audit(signal: AbortSignal): Promise<Outcome> {

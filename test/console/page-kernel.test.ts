@@ -141,7 +141,13 @@ describe.skipIf(lacks !== null)(`the live page on the kernel lab (${lacks ?? 'ro
       await ann.getByRole('button', { name: 'Drill mail' }).click();
       const { stdout } = await lab.operate('alpha', ['drill', 'mail', '--dry-run', '--json']);
       await shown(ann, '#outcome', (JSON.parse(stdout) as { text: string }).text.split('\n')[0]!);
-      await ann.keyboard.press('Escape');
+    if (PICTURES) {
+      await ann.click('#confirm');
+      await shown(ann, '#events', /(Done|Failed) for Ann: drill mail/);
+      expect(lab.journal()).toContainEqual(expect.objectContaining({ event: 'drill', package: 'mail' }));
+      console.log(await ann.locator('#outcome').textContent());
+    }
+    await ann.keyboard.press('Escape');
     },
   );
 
@@ -160,11 +166,7 @@ describe.skipIf(lacks !== null)(`the live page on the kernel lab (${lacks ?? 'ro
     await shown(bob, '#events', 'mail is running on gamma');
   });
 
-  test.runIf(PICTURES)('the audit finds the switch', async () => {
-    await bob.click('#audit');
-    await shown(bob, '#answer pre', /switch-off public/);
-    await bob.keyboard.press('Escape');
-  });
+  
 
   test('a broken trunk is named, and the two switches are learnt from it', async () => {
     await lab.inflict(parseFault('trunk left-right'));

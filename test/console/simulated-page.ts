@@ -32,8 +32,8 @@ export async function freePort(): Promise<number> {
   return port;
 }
 
-/** The simulator stands still meanwhile. Orders are kept in `asked` and not carried out. */
-export async function simulatedPage(lab: SimulatorLab, node: string, page: Partial<WebPage> = {}) {
+/** The simulator stands still meanwhile. Orders are kept in `asked` and not carried out. `file`: the text of the cluster file. */
+export async function simulatedPage(lab: SimulatorLab, node: string, page: Partial<WebPage> = {}, file = '') {
   const folder = mkdtempSync(join(tmpdir(), 'baton-page-'));
   const key = join(folder, 'cluster.key');
   writeNewKey(key);
@@ -72,7 +72,7 @@ export async function simulatedPage(lab: SimulatorLab, node: string, page: Parti
     note: (note) => void seen.notes.push(note),
     last: () => journal,
     follow: () => () => undefined,
-    clusterFile: () => ({ path: '', text: '' }),
+    clusterFile: () => ({ path: 'cluster.yaml', text: file }),
     file: () => Promise.reject(new Error('the page applies no file')),
   });
   const control = await Control.connect(folder);

@@ -11,7 +11,7 @@ import type { SimulatorLab } from '../../drivers/simulator/lab.js';
 import { addKey, dropOldKey } from '../../src/config/key.js';
 import type { WebPage } from '../../src/config/web-page.js';
 import type { Frame, Outcome } from '../../src/console/wire.js';
-import { networkOf, packageOf } from './network.js';
+import { GATEWAY, networkOf, packageOf } from './network.js';
 import { freePort, simulated, simulatedPage, type SimulatedPage } from './simulated-page.js';
 
 const NODES = ['alpha', 'beta', 'gamma'];
@@ -146,6 +146,21 @@ test('watchers see each other, get only what has changed, and are told when bato
   await expect.poll(() => frames.at(-1)!.title, PATIENTLY).toBe('All is well · shop');
   // Nobody has watched the other page all this time.
   expect(page.seen.looks).toBeLessThanOrEqual(2 + process.uptime() / 10);
+});
+
+test('the audit runs as a command of its own, one at a time', async () => {
+  const scenario = networkOf(['alpha'], {
+    nets: { public: { targets: [GATEWAY] } },
+    nodes: { alpha: { public: { primary: 'eth0', address: '10.77.0.1/24' } } },
+  });
+  const lone = await simulated(scenario);
+  await lone.runUntil(2000);
+  const one = await simulatedPage(lone, 'alpha', {}, JSON.stringify({ key: '/k', ...scenario.cluster }));
+  onTestFinished(() => one.close());
+  const audit = async (): Promise<string> => ((await (await post('audit', one.token('watch'), {}, one)).json()) as Outcome).text;
+  expect(await Promise.all([audit(), audit()])).toEqual(
+    expect.arrayContaining([expect.stringMatching(/single points? of failure.*alpha\.eth0/is), expect.stringContaining('another what-if or audit runs')]),
+  );
 });
 
 describe('the port', () => {
