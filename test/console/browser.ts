@@ -67,7 +67,7 @@ export async function picture(page: Page, name: string, heightPx?: number): Prom
   if (PICTURES === undefined) return;
   // Until the matrix has had its window, and the lanes have moved on.
   await page.waitForTimeout(2500);
-  await page.evaluate('scrollTo(0, 0)');
+  await page.evaluate('document.activeElement.blur(), scrollTo(0, 0)');
   const clip =
     heightPx === undefined ? {} : { clip: { x: 0, y: 0, width: page.viewportSize()!.width, height: heightPx } };
   await page.screenshot({ path: join(PICTURES, `console-${name}.png`), fullPage: true, ...clip });

@@ -1,15 +1,15 @@
-/** 16 nodes and 64 packages in a real browser. Status and journal are the simulator's. */
+/** 16 nodes and 64 packages in a real browser. Status and journal are the simulator's, which takes too long for each run of the tests. */
 import { expect, test } from 'vitest';
 import { parseFault } from '../../src/drill/fault.js';
-import { CHROMIUM, launch, open, overflowPx, PHONE, picture, shown, WALL } from './browser.js';
+import { CHROMIUM, launch, open, overflowPx, PHONE, picture, PICTURES, shown, WALL } from './browser.js';
 import { networkOf, packageOf } from './network.js';
 import { simulated, simulatedPage } from './simulated-page.js';
 
 const NODES = Array.from({ length: 16 }, (_, i) => `node${String(i + 1).padStart(2, '0')}`);
 const KINDS = ['web', 'api', 'db', 'mail', 'dns', 'cache', 'queue', 'files'];
 
-test.skipIf(CHROMIUM === undefined)(
-  '16 nodes and 64 packages fit one wall screen, and a phone (needs chromium)',
+test.skipIf(CHROMIUM === undefined || PICTURES === undefined)(
+  '16 nodes and 64 packages fit one wall screen, and a phone (needs chromium, and BATON_PICTURES)',
   async ({ onTestFinished }) => {
     const packages = Array.from({ length: 64 }, (_, i): [string, object] => [
       `${KINDS[i >> 3]}-${(i % 8) + 1}`,

@@ -88,6 +88,21 @@ describe.skipIf(lacks !== null)(`the live page on the kernel lab (${lacks ?? 'ro
     await picture(ann, 'all-well');
   });
 
+  test('a wrong token hides the cluster and asks for another; all NICs are asked; the theme changes', async () => {
+    await bob.evaluate(`location.hash = 'watch-0'`);
+    await shown(bob, '#refused', 'no token of this cluster');
+    expect(await bob.locator('#board').isVisible()).toBe(false);
+    await bob.fill('#token', urls.watch.urls[0]!);
+    await bob.keyboard.press('Enter');
+    await bob.click('#poll');
+    await bob.locator('#answer .matrix').first().waitFor();
+    await bob.keyboard.press('Escape');
+    for (const ground of ['#ffffff', '#14171c']) {
+      await bob.keyboard.press('t');
+      expect(await bob.evaluate(`getComputedStyle(document.body).getPropertyValue('--ground')`)).toBe(ground);
+    }
+  });
+
   test('a dead card shows within a second, on its own node and on another, with culprit and cause', async () => {
     const seenAt = (page: Page): Promise<number> =>
       page.evaluate<number>(`new Promise((resolve) => new MutationObserver(() => {
@@ -141,13 +156,13 @@ describe.skipIf(lacks !== null)(`the live page on the kernel lab (${lacks ?? 'ro
       await ann.getByRole('button', { name: 'Drill mail' }).click();
       const { stdout } = await lab.operate('alpha', ['drill', 'mail', '--dry-run', '--json']);
       await shown(ann, '#outcome', (JSON.parse(stdout) as { text: string }).text.split('\n')[0]!);
-    if (PICTURES) {
-      await ann.click('#confirm');
-      await shown(ann, '#events', /(Done|Failed) for Ann: drill mail/);
-      expect(lab.journal()).toContainEqual(expect.objectContaining({ event: 'drill', package: 'mail' }));
-      console.log(await ann.locator('#outcome').textContent());
-    }
-    await ann.keyboard.press('Escape');
+      if (PICTURES) {
+        await ann.click('#confirm');
+        await shown(ann, '#events', /(Done|Failed) for Ann: drill mail/);
+        expect(lab.journal()).toContainEqual(expect.objectContaining({ event: 'drill', package: 'mail' }));
+        console.log(await ann.locator('#outcome').textContent());
+      }
+      await ann.keyboard.press('Escape');
     },
   );
 
@@ -165,8 +180,6 @@ describe.skipIf(lacks !== null)(`the live page on the kernel lab (${lacks ?? 'ro
     await bob.keyboard.press('.');
     await shown(bob, '#events', 'mail is running on gamma');
   });
-
-  
 
   test('a broken trunk is named, and the two switches are learnt from it', async () => {
     await lab.inflict(parseFault('trunk left-right'));

@@ -157,9 +157,13 @@ test('the audit runs as a command of its own, one at a time', async () => {
   await lone.runUntil(2000);
   const one = await simulatedPage(lone, 'alpha', {}, JSON.stringify({ key: '/k', ...scenario.cluster }));
   onTestFinished(() => one.close());
-  const audit = async (): Promise<string> => ((await (await post('audit', one.token('watch'), {}, one)).json()) as Outcome).text;
+  const audit = async (): Promise<string> =>
+    ((await (await post('audit', one.token('watch'), {}, one)).json()) as Outcome).text;
   expect(await Promise.all([audit(), audit()])).toEqual(
-    expect.arrayContaining([expect.stringMatching(/single points? of failure.*alpha\.eth0/is), expect.stringContaining('another what-if or audit runs')]),
+    expect.arrayContaining([
+      expect.stringMatching(/single points? of failure.*alpha\.eth0/is),
+      expect.stringContaining('another what-if or audit runs'),
+    ]),
   );
 });
 

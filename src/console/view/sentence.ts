@@ -57,8 +57,12 @@ export function sentenceOf(line: Told): Sentence {
       return say('bad', `Alarm: ${text ?? line.cause}`);
     case 'alarm-cleared':
       return say('good', `Alarm is over: ${text ?? line.cause}`);
-    case 'operator':
-      return say('quiet', text ?? plainly(line));
+    case 'operator': {
+      // The coordinator notes where each order was given. A lock has a line of its own, on every node.
+      const asked = line.evidence?.['asked'];
+      if (typeof asked !== 'string') return say('quiet', text ?? plainly(line));
+      return say('quiet', `Asked on ${asked}: ${text}`, line.cause.endsWith('lock'));
+    }
     case 'console':
       return steered(line, text);
     default: {
