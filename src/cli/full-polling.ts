@@ -9,11 +9,11 @@ import type { OperatorRequest } from '../request.js';
 import { matrices, type Matrix } from './output/links-text.js';
 
 /** A window of full polls (four times the rate of light ones) and one more for frames on their way. */
-function windowMs({ pollMs, pollMisses }: Timing): Ms {
+export function windowMs({ pollMs, pollMisses }: Timing): Ms {
   return ((pollMisses + 1) * pollMs) / 4;
 }
 
-function nicsByNet(cluster: Cluster | null): Record<string, string[]> {
+export function nicsByNet(cluster: Cluster | null): Record<string, string[]> {
   const known: Record<string, string[]> = {};
   for (const node of cluster?.nodes ?? []) {
     for (const { net, primary, standby } of node.nets) {
@@ -23,7 +23,7 @@ function nicsByNet(cluster: Cluster | null): Record<string, string[]> {
   return known;
 }
 
-function hintsOf(cluster: Cluster | null): Record<string, string[]> {
+export function hintsOf(cluster: Cluster | null): Record<string, string[]> {
   const switches = Object.entries(cluster?.switches ?? {});
   return Object.fromEntries(switches.map(([name, ports]) => [name, ports.map((port) => port.replace('.', '/'))]));
 }

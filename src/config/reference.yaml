@@ -279,7 +279,9 @@ group: baton
 # Write every input to the state directory: `baton scenario replay FILE` plays it again. Default: false.
 record: false
 
-# (not yet) The web page. Default: off. It changes nothing unless `control: true`.
+# The live page and the metrics (docs/console.md); `baton console` prints the address with its token. Default: off.
+# The page changes nothing unless `control: true`. With `cert` and `key`, the paths of two PEM files, it speaks HTTPS;
+# default: none, plain HTTP.
 console: { listen: '127.0.0.1:7780', control: false }
 
 # Who is told of failures, moves, drills and copies (docs/notifications.md). Default: [].

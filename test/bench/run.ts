@@ -8,6 +8,7 @@ import { availableParallelism, loadavg, release } from 'node:os';
 import { refusal as refusalOfLab } from '../../drivers/namespaces/lab.js';
 import { UsageError, type Bench } from './bench.js';
 import { change } from './change.js';
+import { livePage } from './console.js';
 import { footprint } from './footprint.js';
 import { foresight } from './foresight-bench.js';
 import { gate } from './gate-bench.js';
@@ -25,6 +26,7 @@ const BENCHES: Record<string, Bench> = {
   takeover,
   change,
   footprint,
+  console: livePage,
   programs,
   storage,
   mac,

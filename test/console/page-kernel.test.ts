@@ -2,7 +2,6 @@
  * The live page in a real browser, against three daemons on the kernel lab. The tests are one story. With BATON_PICTURES=docs/pictures
  * they make the screenshots, and try what takes longer.
  */
-import { existsSync } from 'node:fs';
 import { loadavg } from 'node:os';
 import type { Browser, Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
@@ -150,21 +149,18 @@ describe.skipIf(lacks !== null)(`the live page on the kernel lab (${lacks ?? 'ro
     );
   });
 
-  test.runIf(existsSync(new URL('../../src/cli/commands/drill.ts', import.meta.url)))(
-    'the drill shows the dry run of its command',
-    async () => {
-      await ann.getByRole('button', { name: 'Drill mail' }).click();
-      const { stdout } = await lab.operate('alpha', ['drill', 'mail', '--dry-run', '--json']);
-      await shown(ann, '#outcome', (JSON.parse(stdout) as { text: string }).text.split('\n')[0]!);
-      if (PICTURES) {
-        await ann.click('#confirm');
-        await shown(ann, '#events', /(Done|Failed) for Ann: drill mail/);
-        expect(lab.journal()).toContainEqual(expect.objectContaining({ event: 'drill', package: 'mail' }));
-        console.log(await ann.locator('#outcome').textContent());
-      }
-      await ann.keyboard.press('Escape');
-    },
-  );
+  test('the drill shows the dry run of its command', async () => {
+    await ann.getByRole('button', { name: 'Drill mail' }).click();
+    const { stdout } = await lab.operate('alpha', ['drill', 'mail', '--dry-run', '--json']);
+    await shown(ann, '#outcome', (JSON.parse(stdout) as { text: string }).text.split('\n')[0]!);
+    if (PICTURES) {
+      await ann.click('#confirm');
+      await shown(ann, '#events', /(Done|Failed) for Ann: drill mail/);
+      expect(lab.journal()).toContainEqual(expect.objectContaining({ event: 'drill', package: 'mail' }));
+      console.log(await ann.locator('#outcome').textContent());
+    }
+    await ann.keyboard.press('Escape');
+  });
 
   test('what-if is asked from the keyboard, and the past is searched and scrolled', async () => {
     await bob.keyboard.press('w');
