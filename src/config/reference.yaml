@@ -4,8 +4,6 @@
 # 200ms, 1s, 5m, 2h. Unknown keys are errors. `baton check FILE` tells everything that is wrong, with line and column;
 # `baton check --host` compares the file with the NICs of this host.
 #
-# Keys marked (not yet) have their place, but `baton check` refuses them in this version, and so does batond.
-#
 # The shortest useful file is one node with two cards (no quorum, no packages):
 #
 #   cluster: lone

@@ -1,10 +1,11 @@
 /** A cluster on the kernel whose file is changed as an operator does it: by the commands, and by editing and reloading. */
+import { execFileSync } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { parse, stringify } from 'yaml';
 import { NamespacesLab, refusal } from '../../drivers/namespaces/lab.js';
 import { plainNetwork } from '../bench/network.js';
-import { until } from './systemd.js';
+import { nameOf, until } from './systemd.js';
 
 const NODES = ['alpha', 'beta', 'gamma'];
 const at = (last: number) => `10.77.0.${last}`;
@@ -75,5 +76,28 @@ describe.skipIf(reason)(`another cluster file ${reason ?? ''}`, () => {
     expect(log).toMatchObject({ revisions: [{ number: 3, by: 'alpha' }, { number: 2 }, { number: 1 }] });
     expect((await baton('beta', 'file show 2')).stdout).toContain(at(101));
     expect(lab.overlaps()).toEqual([]);
+  });
+
+  test('with a console brings a companion, which is back after its death and ends with batond', async () => {
+    const pidsOfBeta = () => execFileSync('ip', ['netns', 'pids', lab.namespaceOf('beta')], { encoding: 'utf8' });
+    const companion = () =>
+      pidsOfBeta()
+        .split('\n')
+        .find((pid) => nameOf(pid) === 'baton-companion');
+    const alarms = async () => (await lab.status('beta'))?.alarms.map(({ what }) => what);
+    expect(companion()).toBeUndefined();
+    const next = write('beta', 'next.yaml', { console: { listen: '127.0.0.1:7780' } });
+    expect(await baton('beta', `apply ${next} --no-rehearsal`)).toMatchObject({ code: 0 });
+    await until('beta has written it', () => fileOn('beta').includes('7780'));
+    process.kill(Number(companion()), 'SIGKILL');
+    await until('the alarm', async () => (await alarms())?.includes('companion'));
+
+    const headers = { authorization: `Bearer ${(await baton('beta', 'console --token')).stdout.trim()}` };
+    const scrape = `fetch('http://127.0.0.1:7780/metrics', ${JSON.stringify({ headers })}).then((it) => it.text()).then(console.log, () => {})`;
+    const inBeta = ['netns', 'exec', lab.namespaceOf('beta'), process.execPath, '-e', scrape];
+    await until('it serves metrics', () => /^baton_up.* 1$/m.test(execFileSync('ip', inBeta, { encoding: 'utf8' })));
+
+    await lab.inflict({ fault: 'kill', node: 'beta' });
+    await until('it ends', () => companion() === undefined);
   });
 });
