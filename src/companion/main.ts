@@ -3,6 +3,8 @@
  * It is apart so that no browser, mail server or library can hold up the daemon, and so that it costs nothing where none of this is
  * asked for.
  */
+import { readdirSync, writeFileSync } from 'node:fs';
+import { setPriority } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { DutyName } from '../cause.js';
 import { Control } from '../client/control.js';
@@ -44,6 +46,17 @@ async function serve(assignment: Assignment, signal: AbortSignal): Promise<void>
   );
 }
 
+/** It has inherited batond's greater share of the processor, and its shelter when memory runs out. The programs of packages come first. */
+function becomeOrdinary(): void {
+  try {
+    writeFileSync('/proc/self/oom_score_adj', '0');
+    for (const task of readdirSync('/proc/self/task')) setPriority(Number(task), 0);
+  } catch {
+    // batond was started with less than that, and may not give more.
+  }
+}
+
+becomeOrdinary();
 const ending = new AbortController();
 process.title = 'baton-companion';
 // Ctrl+C reaches the whole group of processes. The companion goes on until batond has ended, to tell of that, too.

@@ -1,6 +1,5 @@
 /** batond's side of the companion (src/companion): it runs while the cluster file has a duty for it, and is started again if it dies. */
 import { fork, type ChildProcess } from 'node:child_process';
-import { setPriority } from 'node:os';
 import { fileURLToPath } from 'node:url';
 import { DUTIES } from '../cause.js';
 import { dutiesOf, type Assignment, type Trouble } from '../companion/assignment.js';
@@ -70,8 +69,6 @@ export class Companion {
     child.on('exit', (code, signal) => ended(`ended with ${signal ?? code}`));
     child.on('error', (error) => child.pid === undefined && ended(`cannot be started: ${error.message}`));
     if (child.pid === undefined) return;
-    // It has inherited batond's greater share of the processor.
-    setPriority(child.pid, 0);
     child.on('message', ({ duty, text }: Trouble) =>
       text === null ? this.#alarms.clear(duty) : this.#alarms.raise(duty, text),
     );
