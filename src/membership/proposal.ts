@@ -188,7 +188,8 @@ function replaced(
   if (present?.node === node && present.state === ordered) return present;
   // C7: the halt keeps the epoch, so that the holder knows what it is to let go of.
   if (present !== undefined && present.node === node && ordered === 'halt') return { ...present, state: 'halt' };
-  if (present?.node === node || isFree(context, name))
+  // The receiver of a prepared move is not its holder yet: a new placement there would forget the giver.
+  if ((present?.node === node && present.giver === undefined) || isFree(context, name))
     return { node, epoch, state: ordered, ...watchdogFor(context, name, present) };
   if (present?.node == null || ordered === 'halt') return null;
   if (giver?.node === present.node && present.state === 'run' && present.giver === undefined)

@@ -357,11 +357,14 @@ function nextOf(
 ): Placements[string] | null {
   if (verdict.to === 'as-is') return null;
   const { name } = candidate;
-  const { node, state } = placements[name] ?? { node: null, state: 'halt' };
+  const { node, state, giver } = placements[name] ?? { node: null, state: 'halt' };
   const goes = verdict.to === 'node' ? verdict.node : null;
   if (node === null) return goes === null ? null : { node: goes, state: 'run' };
-  if (goes === node)
-    return state === 'run' || storageHindrance(picture, candidate, node) !== null ? null : { node, state: 'run' };
+  if (goes === node) {
+    const mayBeWithGiver = giver !== undefined && picture.released[name] !== true;
+    if (state === 'run' || mayBeWithGiver || storageHindrance(picture, candidate, node) !== null) return null;
+    return { node, state: 'run' };
+  }
   // From a move that has not come to its node yet, the way elsewhere is the way back.
   const back = picture.givers[name] ?? null;
   if (back !== null && picture.nodes[back]?.health === 'alive') return { node: back, state: 'run' };

@@ -95,6 +95,19 @@ describe('the coordinator', () => {
     expect(member.isReleased(stand.world, stand.state, stand.now, 'web')).toBe(false);
   });
 
+  test('resumes a move that was halted half way only when the giver has let go', () => {
+    const stand = coordinator();
+    const resume = () => propose(stand, { placements: { web: { node: 'gamma', state: 'run' } } });
+    move(stand, 'gamma');
+    stand.hearAnswer('gamma', 3, E1);
+    const halt = propose(stand, { placements: { web: { node: 'gamma', state: 'halt' } } })!;
+    stand.hearAnswer('gamma', 4, halt);
+    expect(resume()).toBeNull();
+    stand.hearAnswer('beta', 4, halt);
+    expect(resume()).not.toBeNull();
+    expect(placed(stand)).toEqual({ node: 'gamma', epoch: v(1, 5), state: 'run' });
+  });
+
   test('takes the giver out of the document when the receiver runs it', () => {
     const stand = coordinator();
     move(stand, 'gamma');

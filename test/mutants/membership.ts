@@ -286,4 +286,23 @@ export const MEMBERSHIP: readonly Mutant[] = [
     aim: 'ill-in-a-move',
     seed: 1,
   },
+  {
+    name: 'giver-forgotten',
+    plants: 'a prepared move that was halted half way goes on without a thought of the old node',
+    edits: [
+      {
+        file: 'src/membership/proposal.ts',
+        find: 'node === node && present.giver === undefined)',
+        replace: 'node === node)',
+      },
+      {
+        file: 'src/package/placement.ts',
+        find: 'giver !== undefined && picture.released[name] !== true',
+        replace: 'false',
+      },
+    ],
+    caughtBy: ['S1', 'S9', 'S11'],
+    aim: 'move-countermanded',
+    seed: 17,
+  },
 ];

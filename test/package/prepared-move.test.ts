@@ -16,6 +16,11 @@ describe('C7: a move that can be prepared is one change', () => {
       wishes,
       change: ['web@beta from alpha'],
     },
+    {
+      what: 'one that was halted half way waits for its giver',
+      ...{ placements: ['web@beta halt from alpha'], wishes, prepares },
+      change: [],
+    },
     { what: 'there is nothing to do until it has come', prepares, ...moving, change: [] },
     {
       what: 'its holder is not heard: a halt could only be late',

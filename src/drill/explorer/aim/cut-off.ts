@@ -110,6 +110,24 @@ function movesWithStops(random: Random): Aimed {
   };
 }
 
+/** The giver of a prepared move falls silent, and the next coordinator gets other orders while that one's lease still runs. */
+function moveCountermanded(random: Random): Aimed {
+  const drawn = drawGround('move-countermanded', { nodes: pick(random, [3, 3, 4]) });
+  const giver = pick(random, ['first', 'first', 'second']);
+  const asks = ['package-move', 'package-move', 'package-halt', 'package-start'] as const;
+  const blows = [
+    moveTo(FORMED_MS, giver),
+    moveTo(BLOW_MS, 'third'),
+    strike(BLOW_MS + Math.round(random.between(0, 8)), `${pick(random, ['freeze', 'isolate'])} ${giver}`, 2000),
+  ];
+  for (let n = pick(random, [1, 2, 3]); n > 0; n--) {
+    const ask = pick(random, asks);
+    const request = { ask, package: 'web', ...(ask === 'package-move' && { to: giver }) };
+    blows.push({ at: BLOW_MS + random.between(20, 900), do: 'ask', node: 'third', request });
+  }
+  return { drawn, schedule: schedule(blows) };
+}
+
 /** Nothing is wrong, and operators move packages. */
 function plainMoves(random: Random): Aimed {
   const drawn = drawGround('plain-moves', { nodes: 3, packages: TWO });
@@ -260,6 +278,11 @@ export const CUT_OFF: Record<string, Aim> = {
   'late-word': { tries: 'grants come late, then no more', draw: lateWord },
   'late-answers': { tries: 'answers come late, then nobody hears the coordinator', draw: lateAnswers },
   'moves-with-stops': { tries: 'planned moves while kernels and processes are slow', draw: movesWithStops },
+  'move-countermanded': {
+    tries: 'other orders come while the giver of a prepared move is silent',
+    isLater: true,
+    draw: moveCountermanded,
+  },
   'plain-moves': { tries: 'planned moves in a well cluster', draw: plainMoves },
   'split-through-arbiter': { tries: 'two halves that both reach the arbiter', draw: splitThroughArbiter },
   'blind-holder': {
