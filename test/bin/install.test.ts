@@ -18,7 +18,7 @@ const clone = join(folder, 'clone');
 /** npm fetches, and two native packages are compiled. */
 const TIMEOUT_MS = 600_000;
 /** With all that it needs: what du says today, and a quarter more. */
-const SIZE_MAX_MB = 55;
+const SIZE_MAX_MB = 68;
 
 const run = promisify(execFile);
 

@@ -4,7 +4,7 @@
  * `BATON_FREEZES=200 npx vitest run test/daemon/frozen-holder` stops it so often.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, onTestFailed, vi } from 'vitest';
 import { NamespacesLab, refusal } from '../../drivers/namespaces/lab.js';
 import { parseScenario } from '../../src/drill/load.js';
 import { draw } from '../../src/random.js';
@@ -57,6 +57,15 @@ describe.skipIf(reason !== null)(`the holder frozen ${reason ?? ''}`, () => {
   it(
     `${FREEZES} times, from ${SHORTEST_MS} to ${LONGEST_MS} ms: two holders never`,
     async () => {
+      onTestFailed(() =>
+        console.log(
+          lab
+            .journal()
+            .slice(-60)
+            .map((line) => JSON.stringify(line))
+            .join('\n'),
+        ),
+      );
       let moves = 0;
       for (let round = 0; round < FREEZES; round++) {
         await vi.waitFor(() => expect(lab.holder(ADDRESS)).not.toBeNull(), patience);
