@@ -68,7 +68,7 @@ function asFailure(error: NodeJS.ErrnoException): never {
 }
 
 /** batond tells the cluster file without the words of commands, so the jobs are read from the disk, and compared with those in force. */
-async function tasksInForce(control: Control, choice: Choice): Promise<Task[]> {
+export async function tasksInForce(control: Control, choice: Choice): Promise<Task[]> {
   const { node } = (await control.status()).status;
   const tasks = tasksOf(readClusterFile(choice.config).cluster, node, choice['state-dir']);
   const inForce = tasksOf(parseCluster((await control.clusterFile()).text), node, choice['state-dir']);

@@ -2,6 +2,9 @@
 import { DUTIES, type DutyName } from '../cause.js';
 import type { Cluster } from '../config/cluster.js';
 
+/** When batond has hung up, the companion has so long to put its things away. */
+export const MAKES_WAY_WITHIN_MS = 5000;
+
 /** It holds for the companion's whole life: under another cluster file batond starts another. */
 export interface Assignment {
   /** With its passwords. */

@@ -8,12 +8,10 @@ import { setPriority } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { DutyName } from '../cause.js';
 import { Control } from '../client/control.js';
-import { dutiesOf, type Assignment, type Trouble } from './assignment.js';
+import { dutiesOf, MAKES_WAY_WITHIN_MS, type Assignment, type Trouble } from './assignment.js';
 import type { Charge, Duty } from './duty.js';
 
 const AGAIN_MS = 5000;
-/** Without batond nobody else ends a duty that hangs. */
-const ENDS_WITHIN_MS = 3000;
 
 /** Each is loaded only where it is asked for. */
 const LOAD: Readonly<Record<DutyName, () => Promise<{ duty: Duty }>>> = {
@@ -63,6 +61,7 @@ process.title = 'baton-companion';
 process.on('SIGINT', () => undefined).on('SIGHUP', () => undefined);
 process.once('disconnect', () => {
   ending.abort();
-  setTimeout(() => process.exit(1), ENDS_WITHIN_MS).unref();
+  // Without batond nobody else ends a duty that hangs.
+  setTimeout(() => process.exit(1), MAKES_WAY_WITHIN_MS).unref();
 });
 process.once('message', (assignment: Assignment) => void serve(assignment, ending.signal).then(() => process.exit()));

@@ -38,6 +38,3 @@ export function start(command: readonly string[], signal: AbortSignal, cwd = '/'
   const lines = createInterface({ input: child.stdout })[Symbol.asyncIterator]();
   return { pid: child.pid, input: child.stdin, lines, ended };
 }
-
-/** For a POSIX shell. */
-export const quoted = (word: string): string => `'${word.replaceAll("'", `'\\''`)}'`;

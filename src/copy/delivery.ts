@@ -2,7 +2,7 @@
 import { plural } from '../cli/output/words.js';
 import { KEPT } from './end-script.js';
 import { End } from './end.js';
-import { NO_FOLDER, standingOf, type Look, type Mark, type Standing } from './mark.js';
+import { NO_FOLDER, standingOf, type Look, type Mark, type Sight, type Standing } from './mark.js';
 import { rsync } from './rsync.js';
 import type { Change, Outcome, Target, Task } from './task.js';
 import type { TenureWatch } from './tenure.js';
@@ -32,6 +32,8 @@ const CONFLICTS: Partial<Record<Standing, string>> = {
   unmarked: 'has files of unknown origin',
   changed: 'has files that were changed there since the last copy',
   ahead: 'has files with changes that never came here',
+  'cut-off': 'has files that were changed there, by a copy that was cut off or by somebody else',
+  displaced: 'has lost the folder, or has it on another file system than before',
 };
 
 /** `2 new, 1 changed, 3 deleted`. */
@@ -46,6 +48,13 @@ const replaces = ({ kind }: Change): boolean => kind === 'changed' || kind === '
 
 /** Would a copy with these changes undo what somebody did there? On a node with a mark a missing file was deleted on purpose. */
 export function losesSomething(standing: Standing, changes: readonly Change[]): boolean {
+  if (standing === 'cut-off') {
+    // An rsync that is killed leaves the file that it was receiving, as `.NAME.XXXXXX`.
+    const coming = new Set(changes.filter(({ kind }) => kind === 'new').map(({ name }) => name));
+    const isLeftover = ({ kind, name }: Change): boolean =>
+      kind === 'extra' && coming.has(name.replace(/(^|\/)\.([^/]+)\.[A-Za-z0-9]{6}$/, '$1$2'));
+    return changes.some((it) => replaces(it) && !isLeftover(it));
+  }
   return standing === 'unmarked' ? changes.some(replaces) : standing in CONFLICTS && changes.length > 0;
 }
 
@@ -84,16 +93,26 @@ async function underMarks(
   copy: () => Promise<Change[]>,
 ): Promise<Change[]> {
   if (keeps) await there.makeRoomToKeep();
-  await there.mark({ version: 1, descent: {}, ...NO_FOLDER, ...before.mark, open: { tenure, keeps } });
+  const old: Mark = { version: 1, descent: {}, ...NO_FOLDER, ...before.mark };
+  await there.mark({ ...old, open: { tenure, keeps, sight: sightIn(before) } });
   await watch.confirm();
-  const changes = await copy();
-  await there.flush();
-  const { fingerprint, mount, files } = await there.look();
-  // Had the package gone there meanwhile, what it wrote would pass for a part of this copy, and be overwritten by the next.
-  await watch.confirm();
-  await there.mark({ version: 1, descent: mark.descent, fingerprint, mount, files });
+  const markAsLeft = async (markOf: (sight: Sight) => Mark): Promise<void> => {
+    await there.flush();
+    const sight = sightIn(await there.look());
+    // Had the package gone there meanwhile, what it wrote would pass for a part of this copy, and be overwritten by the next.
+    await watch.confirm();
+    await there.mark(markOf(sight));
+  };
+  const changes = await copy().catch(async (error: unknown) => {
+    // So the next round can tell this copy's work from an edit. Where the node is gone, the mark says that the copy was cut off.
+    await markAsLeft((sight) => ({ ...old, open: { tenure, keeps, sight, hasEnded: true } })).catch(() => undefined);
+    throw error;
+  });
+  await markAsLeft((sight) => ({ version: 1, descent: mark.descent, ...sight }));
   return changes;
 }
+
+const sightIn = ({ fingerprint, mount, files }: Look): Sight => ({ fingerprint, mount, files });
 
 function compared(changes: Change[], conflict: string | undefined): Delivered {
   if (changes.length === 0) return SAME;
@@ -101,9 +120,14 @@ function compared(changes: Change[], conflict: string | undefined): Delivered {
 }
 
 function refusal({ package: name, job }: Task, { node }: Target, standing: Standing, changes: Change[]): Delivered {
+  const overwrite = `baton copy run ${name} --path ${job.path} --to ${node} --overwrite`;
+  if (standing === 'displaced') {
+    const text = `${CONFLICTS[standing]}, so nothing is copied; mount its disk, or if all is right: ${overwrite}`;
+    return { result: 'refused', text, changes };
+  }
   const text = [
     `${CONFLICTS[standing]}, so nothing is copied (${plural(changes.length, 'difference')}: baton copy drift ${name})`,
-    `if those here are the right ones: baton copy run ${name} --path ${job.path} --to ${node} --overwrite`,
+    `if those here are the right ones: ${overwrite}`,
     `else: baton package move ${name} --to ${node}`,
   ];
   return { result: 'refused', text: text.join('; '), changes };

@@ -3,6 +3,7 @@ import { rmSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Duty } from '../companion/duty.js';
+import { STAY_MS } from '../config/drill-plan.js';
 import type { NodeStatus } from '../status.js';
 import { launch, socketFolder } from './launch.js';
 import { resultsOf, sentenceOf } from './results.js';
@@ -11,15 +12,19 @@ import { isTrouble, messageOf, tasksOf, type Task } from './task.js';
 import { isAlive, tenureIn } from './tenure.js';
 
 const LOOK_EACH_MS = 1000;
+/** After its stay a drill has so long to take the package away again. */
+const LEAVES_WITHIN_MS = 30_000;
 
 class ScheduledTask {
   readonly #task: Task;
   readonly #schedule: Schedule;
+  readonly #visitMs: number;
   #isRunning = false;
   /** Why the last round has left no results. */
   #error: string | null = null;
 
-  constructor(task: Task) {
+  constructor(task: Task, visitMs: number) {
+    this.#visitMs = visitMs;
     this.#task = task;
     this.#schedule = new Schedule(task.job);
   }
@@ -42,8 +47,9 @@ class ScheduledTask {
     let isOwed = true;
     this.#isRunning = true;
     try {
-      const results = await launch({ task: this.#task, runDir }, signal);
-      isOwed = results.some((result) => result === 'failed' || result === 'waits');
+      const task = this.#task;
+      const results = await launch({ task, does: task.job.does, visitMs: this.#visitMs, runDir }, signal);
+      isOwed = results.some(({ result }) => result === 'failed' || result === 'waits');
       this.#error = null;
     } catch (error) {
       this.#error = messageOf(error);
@@ -56,9 +62,11 @@ class ScheduledTask {
 export const duty: Duty = async ({ cluster, node, runDir, stateDir, control, alarm, signal }) => {
   // A companion that was killed has left its sockets.
   rmSync(socketFolder(runDir), { recursive: true, force: true });
+  // A package also goes along in the drill of one that it depends on.
+  const stayMs = Math.max(STAY_MS, ...cluster.packages.map(({ drill }) => drill?.stayMs ?? 0));
   const tasks = tasksOf(cluster, node, stateDir)
     .filter(({ targets }) => targets.length > 0)
-    .map((task) => new ScheduledTask(task));
+    .map((task) => new ScheduledTask(task, stayMs + LEAVES_WITHIN_MS));
   let told: string | null | undefined;
   while (!signal.aborted) {
     const { status } = await control.status();

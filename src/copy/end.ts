@@ -1,5 +1,6 @@
 /** One end of a copy, on this node or by ssh on another. While it is open, no other copy reads or writes the job's folder there. */
-import { quoted, start, type Child } from './child.js';
+import { quoted } from '../shell-word.js';
+import { start, type Child } from './child.js';
 import { END_SCRIPT, LOCKED } from './end-script.js';
 import { readMark, type Look, type Mark } from './mark.js';
 import { filterOptions, sshOf } from './rsync.js';

@@ -12,7 +12,8 @@ import { text } from 'node:stream/consumers';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { packageRoot } from '../version.js';
-import type { Outcome, Task } from './task.js';
+import type { Round } from './round.js';
+import type { Outcome } from './task.js';
 
 const WORKER = fileURLToPath(new URL('dist/src/copy/worker.js', packageRoot()));
 const STARTS_WITHIN_MS = 30_000;
@@ -25,13 +26,12 @@ const UNIT_PROPERTIES = [
 ];
 
 /** One line to the worker. It calls the round off when the connection ends. */
-export interface Order {
-  task: Task;
+export interface Order extends Pick<Round, 'task' | 'does' | 'visitMs'> {
   runDir: string;
 }
 
 /** All that the worker says. */
-export type Answer = { results: Outcome['result'][] } | { error: string };
+export type Answer = { results: Omit<Outcome, 'changes'>[] } | { error: string };
 
 /** The folder of the sockets, for root alone: an order has the words of commands in it. */
 export const socketFolder = (runDir: string): string => resolve(runDir, 'copy');
@@ -51,7 +51,7 @@ async function startWorker(id: string, socket: string): Promise<void> {
 }
 
 /** Throws an Error that says why there was no round, or why it has not come to its end. */
-export async function launch(order: Order, signal: AbortSignal): Promise<Outcome['result'][]> {
+export async function launch(order: Order, signal: AbortSignal): Promise<Omit<Outcome, 'changes'>[]> {
   const id = randomBytes(4).toString('hex');
   const path = join(socketFolder(order.runDir), id);
   mkdirSync(socketFolder(order.runDir), { recursive: true, mode: 0o700 });

@@ -23,8 +23,19 @@ export interface Mark extends Sight {
   descent: Record<string, number>;
   /** This node's entry in `descent`. Absent: it has changed nothing since it got the files. */
   writer?: string;
-  /** A copy to this node was begun and not finished: by which holder and epoch, and whether it kept what it replaced. */
-  open?: { tenure: string; keeps: boolean };
+  open?: OpenCopy;
+}
+
+/** A copy to this node that was begun and not finished. */
+export interface OpenCopy {
+  /** By which holder and epoch. */
+  tenure: string;
+  /** It kept what it replaced. */
+  keeps: boolean;
+  /** The files as it left them if it `hasEnded`, else as it found them. Absent: the mark does not say. */
+  sight?: Sight;
+  /** It failed, and could still look at the files. Absent: it was cut off. */
+  hasEnded?: true;
 }
 
 /** What is on a node now. */
@@ -73,13 +84,22 @@ export function doubtAbout({ mark, mount, files }: Look): string | null {
 /**
  * How another node's files stand to the holder's. A copy loses nothing of those that are `current`, `behind` or `half-copied`.
  * `changed`: on that node, since its mark. `ahead`: as its mark says, with changes that the holder never got.
+ * `cut-off`: changed since a copy began, and nobody knows whether by that alone. `displaced`: gone, or on another file system.
  */
-export type Standing = 'current' | 'behind' | 'half-copied' | 'unmarked' | 'changed' | 'ahead';
+export type Standing =
+  'current' | 'behind' | 'half-copied' | 'unmarked' | 'changed' | 'ahead' | 'cut-off' | 'displaced';
 
-export function standingOf({ mark, fingerprint }: Look, holder: Mark, tenure: string): Standing {
+export function standingOf({ mark, fingerprint, mount, files }: Look, holder: Mark, tenure: string): Standing {
   if (mark === null) return 'unmarked';
-  // Within one epoch no other node has run the package, so what differs there is the work of that copy.
-  if (mark.open?.tenure === tenure) return 'half-copied';
+  const { open } = mark;
+  const lastMount = open?.sight?.mount || mark.mount;
+  // Files that are all there have been moved on purpose. An empty folder may be the bare mount point.
+  const isWhole = open === undefined && mark.fingerprint === fingerprint && files > 0;
+  if (lastMount !== '' && lastMount !== mount && !isWhole) return 'displaced';
+  if (open?.tenure === tenure) {
+    if (open.sight?.fingerprint === fingerprint) return 'half-copied';
+    return open.hasEnded ? 'changed' : 'cut-off';
+  }
   if (mark.fingerprint !== fingerprint || fingerprint === '') return 'changed';
   if (!contains(holder, mark)) return 'ahead';
   return contains(mark, holder) ? 'current' : 'behind';

@@ -53,7 +53,11 @@ export async function record(
     const last = results.get(to);
     const before = last?.tenure === tenure ? last : undefined;
     const cause = newsIn(outcome, before?.told);
-    const evidence = { text: sentenceOf(task, outcome), path: task.job.path };
+    const evidence = {
+      text: sentenceOf(task, outcome),
+      path: task.job.path,
+      ...(cause === 'done' && before?.told && { ends: before.told }),
+    };
     // A copy that was ended because batond is gone is still recorded here.
     if (cause !== null)
       await control.note({ event: 'copy', cause, package: task.package, peer: to, evidence }).catch(() => undefined);

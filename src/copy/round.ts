@@ -8,7 +8,7 @@ import { Busy, End } from './end.js';
 import { advanced, doubtAbout, type Look } from './mark.js';
 import { record } from './results.js';
 import { messageOf, type Outcome, type Target, type Task } from './task.js';
-import { isAlive, tenureIn, TenureWatch } from './tenure.js';
+import { isAlive, isVisiting, PackageLeft, tenureIn, TenureWatch } from './tenure.js';
 
 export interface Round extends Wishes {
   task: Task;
@@ -16,12 +16,19 @@ export interface Round extends Wishes {
   trustSource?: boolean;
   /** What comes of it goes into the journal and the job's results. */
   isRecorded: boolean;
+  /** For so long after an order has brought the package here, files that differ on another node are no trouble. */
+  visitMs?: number;
 }
 
 /** This node may not copy the files of that package. */
 export class NotHolder extends Error {
   override readonly name = 'NotHolder';
 }
+
+const VISITING: Delivered = { result: 'waits', text: 'has other files, and the package may be here only for a drill' };
+
+const differs = ({ result, changes }: Delivered): boolean =>
+  (result === 'refused' || result === 'drift') && changes !== undefined;
 
 /** One outcome for each target. Throws NotHolder, NoDaemon, and an Error if the results cannot be stored. */
 export async function runRound(
@@ -45,6 +52,8 @@ export async function runRound(
       if ('result' in source) outcome = source;
       else if (!isAlive(status, target.node)) outcome = { result: 'waits', text: 'is not heard' };
       else outcome = await inTime(round, source, target, AbortSignal.any([signal, here.closed]));
+      // During a drill the node that the package has left has the better files, and nobody must be advised to overwrite them.
+      if (differs(outcome) && isVisiting(status, task.package, round.visitMs ?? 0)) outcome = VISITING;
       outcomes.push({ to: target.node, ...outcome });
     }
     // The results belong to the round that has the lock.
@@ -109,5 +118,6 @@ async function inTime(round: Round, source: Source, target: Target, ended: Abort
 /** A process that was killed does not know why, but the signal does. */
 function failure(error: unknown, signal: AbortSignal): Delivered {
   if (error instanceof Busy) return { result: 'waits', text: `gets nothing: ${error.message}` };
-  return { result: 'failed', text: `is not up to date: ${messageOf(signal.aborted ? signal.reason : error)}` };
+  const why: unknown = signal.aborted ? signal.reason : error;
+  return { result: why instanceof PackageLeft ? 'waits' : 'failed', text: `is not up to date: ${messageOf(why)}` };
 }

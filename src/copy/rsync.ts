@@ -1,7 +1,8 @@
 /** The command lines of rsync and ssh for a job, and what rsync's output means. */
 import { join } from 'node:path';
 import type { CopyJob } from '../config/copy-job.js';
-import { quoted, start } from './child.js';
+import { quoted } from '../shell-word.js';
+import { start } from './child.js';
 import { KEPT, RECEIVER_LOCK } from './end-script.js';
 import type { Change, Task } from './task.js';
 

@@ -1,4 +1,4 @@
-/** The process that does one scheduled round for the companion (launch.ts). Its argument is the socket that has the order. */
+/** The process that does one round for the schedule or a drill (launch.ts). Its argument is the socket that has the order. */
 import { once } from 'node:events';
 import { connect } from 'node:net';
 import { createInterface } from 'node:readline';
@@ -7,13 +7,15 @@ import type { Answer, Order } from './launch.js';
 import { NotHolder, runRound } from './round.js';
 import { messageOf } from './task.js';
 
-async function answerTo({ task, runDir }: Order, signal: AbortSignal): Promise<Answer> {
+async function answerTo({ runDir, ...round }: Order, signal: AbortSignal): Promise<Answer> {
   try {
     const control = await Control.connect(runDir);
-    const outcomes = await runRound({ task, does: task.job.does, isRecorded: true }, control, signal);
-    return { results: outcomes.map(({ result }) => result) };
+    const outcomes = await runRound({ ...round, isRecorded: round.does !== 'dry-run' }, control, signal);
+    return { results: outcomes.map(({ to, result, text }) => ({ to, result, text })) };
   } catch (error) {
-    return error instanceof NotHolder ? { results: ['waits'] } : { error: messageOf(error) };
+    if (!(error instanceof NotHolder)) return { error: messageOf(error) };
+    const text = `gets nothing: ${error.message}`;
+    return { results: round.task.targets.map(({ node }) => ({ to: node, result: 'waits', text })) };
   }
 }
 

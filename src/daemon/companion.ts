@@ -2,7 +2,7 @@
 import { fork, type ChildProcess } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import { DUTIES } from '../cause.js';
-import { dutiesOf, type Assignment, type Trouble } from '../companion/assignment.js';
+import { dutiesOf, MAKES_WAY_WITHIN_MS, type Assignment, type Trouble } from '../companion/assignment.js';
 import { packageRoot } from '../version.js';
 import type { Alarms } from './alarms.js';
 
@@ -12,8 +12,6 @@ const AGAIN_MS = 2000;
 const WELL_AFTER_MS = 10_000;
 /** A restart of batond waits for it, and may have only its lease. */
 const ENDS_WITHIN_MS = 300;
-/** Under another cluster file nobody waits but the next companion. */
-const MAKES_WAY_WITHIN_MS = 5000;
 
 export class Companion {
   readonly #alarms: Alarms;

@@ -9,6 +9,7 @@ import { programsOf } from '../package/programs.js';
 import { closeCutOff, openDrill } from './cut-off.js';
 import { alarmsIn, hindrancesOf, holderOf, packageIn, whereabouts } from './hindrance.js';
 import { move, type Leg } from './leg.js';
+import { seeServed } from './recovery.js';
 import type { Site } from './site.js';
 
 export interface DrillOrder {
@@ -42,9 +43,6 @@ interface Way {
 
 /** A note in the journal has bounded room. */
 const TEXT_MAX = 1500;
-/** So much longer than promised a package is waited for after a move that failed. */
-const RECOVERY_MS: Ms = 10_000;
-const LOOK_EACH_MS: Ms = 100;
 
 /** What is promised if nobody has said: a second, and the time-out of each program that has to start first. */
 export function promiseOf(one: Package): Ms {
@@ -57,6 +55,8 @@ export class Drill {
   readonly #order: DrillOrder;
   readonly #onProgress: (text: string) => void;
   readonly #legs: Leg[] = [];
+  /** What was done to have packages served again. */
+  readonly #mended: string[] = [];
   #hasStandbyServed = false;
 
   constructor(site: Site, order: DrillOrder, onProgress: (text: string) => void = () => undefined) {
@@ -67,7 +67,7 @@ export class Drill {
 
   /** Changes nothing, and notes nothing. */
   async dryRun(): Promise<DrillResult> {
-    const way = await this.#way();
+    const way = await this.#way(new AbortController().signal);
     if (typeof way === 'string') return this.#result('skipped', `no drill of ${this.#order.package}: ${way}`);
     return this.#result('ready', `would be done: ${this.#wayText(way)}`);
   }
@@ -76,28 +76,33 @@ export class Drill {
   async run(signal: AbortSignal): Promise<DrillResult> {
     const { package: name, noticeMs, by } = this.#order;
     await closeCutOff(this.#site, name);
-    const way = await this.#way();
+    const way = await this.#way(signal);
     if (typeof way === 'string') return this.#end('skipped', way);
     const when = noticeMs > 0 ? `in ${showDuration(noticeMs)}` : 'now';
     const text = `drill ${when}, by ${by}: ${this.#wayText(way)}`;
     await this.#note('announced', { text, pid: this.#site.pid }, { from: way.home, to: way.standby });
     this.#onProgress(text);
     await this.#site.sleep(noticeMs, signal);
-    const status = await this.#site.status();
-    const hindrances = holderOf(status, name) === way.home ? hindrancesOf(status, name) : [`it has left ${way.home}`];
-    if (signal.aborted) hindrances.unshift('it was called off');
+    const hindrances = await this.#hindrances(way, signal);
     if (hindrances.length > 0) return this.#end('skipped', hindrances.join('; '));
     const troubles = await this.#thereAndBack(way, signal);
     for (const { to, outageMs } of this.#legs)
       if (outageMs > this.#order.withinMs) troubles.push(`the move to ${to} was too slow`);
     const times = this.#legs.map(({ to, outageMs }) => `${Math.round(outageMs)} ms to ${to}`).join(', ');
     const measured = times && `out for ${times} (promised: ${showDuration(this.#order.withinMs)})`;
-    const words = [...troubles, measured, ...(await this.#seeServed(this.#hasStandbyServed ? way.standby : way.home))];
+    await this.#seeServed(way);
+    const status = await this.#site.status();
+    const words = [
+      ...troubles,
+      measured,
+      ...this.#mended,
+      ...[name, ...way.along].map((it) => whereabouts(status, it)),
+    ];
     return this.#end(troubles.length === 0 ? 'passed' : 'failed', words.filter(Boolean).join('; '));
   }
 
   /** Where it would go, or why not. */
-  async #way(): Promise<Way | string> {
+  async #way(signal: AbortSignal): Promise<Way | string> {
     const { package: name, to } = this.#order;
     const status = await this.#site.status();
     const hindrances = hindrancesOf(status, name);
@@ -108,15 +113,41 @@ export class Drill {
     const { targets = {} } = (answer.data ?? {}) as { targets?: Record<string, { to: string }> };
     const standby = targets[name]?.to;
     if (!answer.ok || standby === undefined) return answer.text;
-    return { home: holderOf(status, name)!, standby, along: Object.keys(targets).filter((it) => it !== name) };
+    const way = { home: holderOf(status, name)!, standby, along: Object.keys(targets).filter((it) => it !== name) };
+    return (await this.#copy(way, true, signal)) ?? way;
+  }
+
+  /** After the notice. Empty: it may go. */
+  async #hindrances(way: Way, signal: AbortSignal): Promise<string[]> {
+    const { package: name } = this.#order;
+    const look = async (): Promise<string[]> => {
+      const status = await this.#site.status();
+      const found = holderOf(status, name) === way.home ? hindrancesOf(status, name) : [`it has left ${way.home}`];
+      return signal.aborted ? ['it was called off', ...found] : found;
+    };
+    const before = await look();
+    if (before.length > 0) return before;
+    const uncopied = await this.#copy(way, false, signal);
+    // A copy may take long.
+    return uncopied === null || signal.aborted ? look() : [uncopied];
+  }
+
+  #copy({ home, standby, along }: Way, dryRun: boolean, signal: AbortSignal): Promise<string | null> {
+    return this.#site.copy({ packages: [this.#order.package, ...along], from: home, to: standby, dryRun }, signal);
   }
 
   /** Returns what went wrong. */
-  async #thereAndBack({ home, standby }: Way, signal: AbortSignal): Promise<string[]> {
+  async #thereAndBack(way: Way, signal: AbortSignal): Promise<string[]> {
+    const { home, standby, along } = way;
     const { package: name, stayMs } = this.#order;
     this.#onProgress(`${name} goes to ${standby}`);
     const there = await move(this.#site, name, home, standby);
-    if ('trouble' in there) return [there.trouble];
+    if ('trouble' in there) {
+      // The move also fails if only what depends on the package does not start, or if the package comes late.
+      await this.#recover(name, [home]);
+      this.#hasStandbyServed = holderOf(await this.#site.status(), name) === standby;
+      return [there.trouble, ...(this.#hasStandbyServed ? await this.#goBack(way) : [])];
+    }
     this.#legs.push(there.leg);
     this.#onProgress(`${name} stays on ${standby} for ${showDuration(stayMs)}`);
     await this.#site.sleep(stayMs, signal);
@@ -124,38 +155,36 @@ export class Drill {
     // Where a fault or an operator has put it meanwhile, it is left.
     if (holderOf(status, name) !== standby || packageIn(status, name)?.epoch !== there.epoch)
       return [`${name} did not keep running on ${standby}`];
-    const troubles = [...(signal.aborted ? ['it was called off'] : []), ...alarmsIn(status)];
+    const missing = along.filter((it) => holderOf(status, it) !== standby);
     this.#hasStandbyServed = true;
+    return [
+      ...(signal.aborted ? ['it was called off'] : []),
+      ...missing.map((it) => `${it} did not keep running on ${standby}`),
+      ...alarmsIn(status),
+      ...(await this.#goBack(way)),
+    ];
+  }
+
+  async #goBack({ home, standby }: Way): Promise<string[]> {
+    const { package: name } = this.#order;
     this.#onProgress(`${name} goes back to ${home}`);
     const back = await move(this.#site, name, standby, home);
-    if ('trouble' in back) return [...troubles, back.trouble];
+    if ('trouble' in back) return [back.trouble];
     this.#legs.push(back.leg);
-    return troubles;
+    return [];
   }
 
-  /**
-   * After a move that failed the cluster finds the package a node by itself, and the verdict waits to say which. But a program that
-   * ends with exit code 1 has its package disabled, and then no node takes it. The drill has brought that about, so it starts the
-   * package on `proven`, where it ran well a moment ago. Returns what there is to say.
-   */
-  async #seeServed(proven: string): Promise<string[]> {
-    const { package: name, withinMs } = this.#order;
-    const said: string[] = [];
-    for (let waitedMs = 0; ; waitedMs += LOOK_EACH_MS) {
-      const status = await this.#site.status();
-      if (holderOf(status, name) !== null || waitedMs >= withinMs + RECOVERY_MS)
-        return [...said, whereabouts(status, name)];
-      const one = packageIn(status, name);
-      if (one?.state === 'failed' && !one.enabled && said.length === 0) said.push(await this.#revive(proven));
-      await this.#site.sleep(LOOK_EACH_MS);
-    }
-  }
-
-  async #revive(node: string): Promise<string> {
+  /** Also what depends on it, which can only start where it runs. */
+  async #seeServed({ home, standby, along }: Way): Promise<void> {
     const { package: name } = this.#order;
-    const started = await this.#site.ask({ ask: 'package-start', package: name, to: node });
-    const { ok, text } = started.ok ? await this.#site.ask({ ask: 'package-enable', package: name }) : started;
-    return ok ? `the drill has started it on ${node} and enabled it again` : `it did not start on ${node}: ${text}`;
+    await this.#recover(name, this.#hasStandbyServed ? [standby, home] : [home]);
+    const holder = holderOf(await this.#site.status(), name);
+    if (holder !== null) for (const other of along) await this.#recover(other, [holder]);
+  }
+
+  async #recover(name: string, nodes: string[]): Promise<void> {
+    const done = await seeServed(this.#site, name, nodes, this.#order.withinMs);
+    if (done !== null && !this.#mended.includes(done)) this.#mended.push(done);
   }
 
   #wayText({ home, standby, along }: Way): string {

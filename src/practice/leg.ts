@@ -1,7 +1,7 @@
 /** One of the two moves of a drill: asked for, waited for, and measured by the journal's `service` lines. */
 import type { JournalLine } from '../client/document.js';
 import type { Ms } from '../input.js';
-import { beganAt, isOut, isService } from '../report/service.js';
+import { beganAt, isOut, isService, rounded } from '../report/service.js';
 import { holderOf, packageIn } from './hindrance.js';
 import type { Site } from './site.js';
 
@@ -21,8 +21,6 @@ const LOOK_EACH_MS: Ms = 50;
 const LOOKS_MAX = 200;
 /** A note in the journal has bounded room. */
 const PROGRAMS_MAX = 12;
-
-const rounded = (ms: Ms): Ms => Math.round(ms * 10) / 10;
 
 /** The leg and the epoch that it ends in, or why the package has not arrived. */
 export async function move(

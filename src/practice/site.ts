@@ -2,12 +2,16 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Control } from '../client/control.js';
 import type { JournalLine, Note } from '../client/document.js';
+import type { Cluster } from '../config/cluster.js';
+import type { Copier } from '../copy/before-drill.js';
 import type { Ms } from '../input.js';
 import { readUptimeLog, type UptimeLine } from '../report/uptime-file.js';
 import type { OperatorAnswer, OperatorRequest } from '../request.js';
 import type { NodeStatus } from '../status.js';
 
 export interface Site {
+  cluster: Cluster;
+  copy: Copier;
   status(): Promise<NodeStatus>;
   ask(request: OperatorRequest): Promise<OperatorAnswer>;
   note(note: Note): Promise<void>;
@@ -23,8 +27,10 @@ export interface Site {
   lives(pid: number): boolean;
 }
 
-export function siteOf(control: Control, stateDir: string): Site {
+export function siteOf(control: Control, stateDir: string, cluster: Cluster, copy: Copier): Site {
   return {
+    cluster,
+    copy,
     status: async () => (await control.status()).status,
     ask: (request) => control.ask(request),
     note: (note) => control.note(note),

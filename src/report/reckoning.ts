@@ -3,7 +3,7 @@ import type { JournalLine } from '../client/document.js';
 import type { Ms } from '../input.js';
 import { MENDING_CAUSES } from './mending.js';
 import type { DrillEntry, Move, Outage, PackageReport, Report } from './report.js';
-import { isService } from './service.js';
+import { isService, rounded } from './service.js';
 import { isRemoval, spellsOf, type Spell } from './spells.js';
 import { runsOf } from './timeline.js';
 import type { UptimeLine } from './uptime-file.js';
@@ -19,7 +19,6 @@ export interface Period {
 const FOUND_LATE = /^(?:net-down|check-failed|program-failed|local-switch|restart)/;
 
 const iso = (at: Ms): string => new Date(at).toISOString();
-const rounded = (ms: Ms): Ms => Math.round(ms * 10) / 10;
 
 /** `lines`: at least one. `names`: packages that are listed even if no line speaks of them. */
 export function reckon(

@@ -37,3 +37,6 @@ export function isOut(phase: Phase): boolean {
 export function beganAt({ at, evidence }: ServiceEntry): Ms {
   return at - (evidence.agoMs ?? 0);
 }
+
+/** Lengths are told to a tenth of a millisecond. */
+export const rounded = (ms: Ms): Ms => Math.round(ms * 10) / 10;

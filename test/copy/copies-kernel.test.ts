@@ -171,6 +171,8 @@ describe.skipIf(reason)(`copies to the standby ${reason ?? ''}`, () => {
     await until('beta is free', () => !isLocked('beta') && !isLocked('beta', 'receiver.lock'));
     await move('alpha');
     const drift = await baton('alpha', 'copy drift web --json');
+    // So soon after a move the schedule takes it for a drill, and does not ask for a decision yet.
+    await baton('alpha', 'copy run web');
     await noted('alpha', /^refused: SITE of web: beta has files .* so nothing is copied/);
     await until('alpha has the alarm', () => hasAlarm('alpha'));
     expect(read('beta', 'index')).toBe('written while alpha was away');
@@ -180,6 +182,7 @@ describe.skipIf(reason)(`copies to the standby ${reason ?? ''}`, () => {
 
   test('an operator decides, and what is overwritten is kept', async () => {
     await move('beta');
+    await baton('beta', 'copy run web');
     await until('beta has the alarm', () => hasAlarm('beta'));
     const { code, stdout } = await baton('beta', 'copy run web --to alpha --overwrite');
     const [kept = ''] = /\.baton-kept\/\S+/.exec(stdout) ?? [];

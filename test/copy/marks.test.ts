@@ -6,7 +6,7 @@ import { advanced, doubtAbout, NO_FOLDER, readMark, standingOf, type Look, type 
 const sight = (fingerprint: string) => ({ fingerprint, mount: '/srv', files: 3 });
 const mark = (descent: Mark['descent'], more = {}): Mark => ({ version: 1, descent, ...sight('f'), ...more });
 const look = (had: Mark | null, more = {}): Look => ({ mark: had, ...sight('f'), ...more });
-const open = (tenure: string) => ({ open: { tenure, keeps: false } });
+const open = (tenure: string, more = {}) => ({ open: { tenure, keeps: false, sight: sight('g'), ...more } });
 
 test.each([
   ['current', look(mark({ a: 2 }))],
@@ -14,7 +14,13 @@ test.each([
   ['ahead', look(mark({ a: 3 }))],
   ['ahead', look(mark({ a: 1, b: 1 }))],
   ['changed', look(mark({ a: 1 }), sight('g'))],
-  ['changed', look(mark({ a: 1 }), NO_FOLDER)],
+  ['displaced', look(mark({ a: 1 }), NO_FOLDER)],
+  ['displaced', look(mark({ a: 1 }, { files: 0 }), { mount: '/', files: 0 })],
+  ['behind', look(mark({ a: 1 }), { mount: '/' })],
+  ['displaced', look(mark({ a: 1 }, open('alpha 1.5')), { ...sight('g'), mount: '/' })],
+  ['displaced', look(mark({}, { ...NO_FOLDER, ...open('alpha 1.5') }), NO_FOLDER)],
+  ['cut-off', look(mark({ a: 1 }, open('alpha 1.5')), sight('h'))],
+  ['changed', look(mark({ a: 1 }, open('alpha 1.5', { hasEnded: true })), sight('h'))],
   ['unmarked', look(null)],
   ['half-copied', look(mark({ a: 1 }, open('alpha 1.5')), sight('g'))],
   ['changed', look(mark({ a: 1 }, open('alpha 1.2')), sight('g'))],
@@ -27,6 +33,10 @@ test.each([
   ['unmarked', ['new', 'attributes'], false],
   ['unmarked', ['changed'], true],
   ['unmarked', ['extra'], true],
+  ['cut-off', ['new'], false],
+  ['cut-off', ['changed'], true],
+  ['cut-off', ['extra'], true],
+  ['displaced', ['new'], true],
   ['changed', [], false],
   ['changed', ['new'], true],
   ['ahead', ['attributes'], true],

@@ -22,12 +22,22 @@ function pair(keys: object, files: string[]) {
   fs.mkdirSync(join(folder, 'there'));
   for (const name of files) write('here', name);
   // The six words of ssh's options and the host come before the command.
-  const script = `mount --bind ${folder}/there ${folder}/here && shift 7 && exec sh -c "$*"`;
+  const enter = `mount --bind ${folder}/there ${folder}/here && shift 7`;
+  const broken = join(folder, 'broken');
+  // While that file is there, rsync does its work and ends as if a file had been left out.
+  const script = `${enter} && if [ -e ${broken} ] && [ "\${1%% *}" = flock ]; then sh -c "$*"; exit 23; fi; exec sh -c "$*"`;
   const job = { path: at('here'), ssh: ['/usr/bin/unshare', '-m', 'sh', '-c', script, 'sh'], ...keys };
   const task = tasksOf(parseCluster(fileWith(JSON.stringify(job))), 'alpha', join(folder, 'here/state'))[0]!;
-  const web = { name: 'web', state: 'running', node: 'alpha', epoch: '1.1' };
+  const web = {
+    name: 'web',
+    state: 'running',
+    node: 'alpha',
+    epoch: '1.1',
+    since: 0,
+    reasons: [{ cause: 'operator' }],
+  };
   const peer = { node: 'beta', health: 'alive' };
-  const status = { node: 'alpha', membership: { leaseLeftMs: 60_000 }, packages: [web], peers: [peer] };
+  const status = { node: 'alpha', now: 1000, membership: { leaseLeftMs: 60_000 }, packages: [web], peers: [peer] };
   const causes: string[] = [];
   const control = {
     status: () => Promise.resolve({ status } as unknown as DaemonStatus),
@@ -39,7 +49,7 @@ function pair(keys: object, files: string[]) {
     return `${outcome!.result}: ${outcome!.text}`;
   };
   const there = () => (fs.readdirSync(at('there'), { recursive: true }) as string[]).sort();
-  return { at, write, run, there, causes, task, web, peer };
+  return { at, write, run, there, causes, task, web, peer, broken };
 }
 
 describe.skipIf(!mayIsolate() || !fs.existsSync('/usr/bin/rsync'))('a round (needs root and the package rsync)', () => {
@@ -80,6 +90,27 @@ describe.skipIf(!mayIsolate() || !fs.existsSync('/usr/bin/rsync'))('a round (nee
     expect(await run()).toMatch(/^refused: has files that were changed there/);
   });
 
+  test('goes on after an rsync that failed, but not over what was edited there since', async () => {
+    const { at, write, run, broken } = pair({}, ['a']);
+    await run();
+    write('here', 'b');
+    fs.writeFileSync(broken, '');
+    expect(await run()).toMatch(/^failed: .*rsync ended with 23/);
+    write('here', 'a', 'two');
+    expect(await run()).toMatch(/^failed: .*rsync ended with 23/);
+    fs.rmSync(broken);
+    write('there', 'a', 'edited');
+    expect(await run()).toMatch(/^refused: has files that were changed there since/);
+    expect(fs.readFileSync(at('there', 'a'), 'utf8')).toBe('edited');
+  });
+
+  test('asks for no decision while the package may be here for a drill', async () => {
+    const { write, run, causes } = pair({}, ['a']);
+    write('there', 'a', 'newer');
+    expect([await run({ visitMs: 2000 }), causes]).toEqual([expect.stringMatching(/^waits: /), []]);
+    expect(await run({ visitMs: 1000 })).toMatch(/^refused: /);
+  });
+
   test('copies back to the former holder if all its changes had arrived', async () => {
     const { at, write, run, web } = pair({}, ['a']);
     await run();
@@ -112,10 +143,10 @@ describe.skipIf(!mayIsolate() || !fs.existsSync('/usr/bin/rsync'))('a round (nee
     const first = run();
     await until('it receives', () => fs.existsSync(at('there')));
     web.state = 'halting';
-    expect(await first).toBe('failed: is not up to date: the copy was ended: web does not run');
+    expect(await first).toBe('waits: is not up to date: the copy was ended: web does not run');
     web.state = 'running';
     delete task.job.bandwidth;
     expect(await run()).toMatch(/^done: got /);
-    expect([there(), causes]).toEqual([expect.arrayContaining(['a', 'large']), ['failed', 'done']]);
+    expect([there(), causes]).toEqual([expect.arrayContaining(['a', 'large']), ['done']]);
   });
 });

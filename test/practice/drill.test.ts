@@ -6,8 +6,8 @@ import { SimulatedCluster } from './simulated-cluster.js';
 
 const ORDER: DrillOrder = { package: 'web', by: 'ann', withinMs: 1000, noticeMs: 1000, stayMs: 3000 };
 
-async function begin(order: Partial<DrillOrder> = {}) {
-  const cluster = await SimulatedCluster.start(network(WITH_PROGRAM));
+async function begin(order: Partial<DrillOrder> = {}, scenario = network(WITH_PROGRAM)) {
+  const cluster = await SimulatedCluster.start(scenario);
   const calledOff = new AbortController();
   const site = cluster.site('gamma');
   const result = new Drill(site, { ...ORDER, ...order }).run(calledOff.signal);
@@ -61,6 +61,37 @@ describe('a drill', () => {
     await cluster.lab.inflict({ fault: 'program-fail', node: 'beta', package: 'web', command: 'start', code });
     expect((await end()).text).toMatch(/failed: the move to beta failed: .*web is served by alpha$/);
     expect((await cluster.lab.status('alpha'))!.packages[0]).toMatchObject({ state: 'running', enabled: true });
+  });
+
+  test.each(['fails to start it', 'dies'])('starts a manual package at home if the standby %s', async (what) => {
+    const { cluster, arrival, end } = await begin({}, network({ ...WITH_PROGRAM, failover: 'manual' }));
+    if (what === 'dies') await arrival().then(() => cluster.lab.inflict({ fault: 'power-off', node: 'beta' }));
+    else
+      await cluster.lab.inflict({ fault: 'program-fail', node: 'beta', package: 'web', command: 'start', code: '2' });
+    expect((await end()).text).toMatch(/failed: .*the drill has started web on alpha; web is served by alpha$/);
+  });
+
+  test('does not start what an operator has halted meanwhile', async () => {
+    const { cluster, arrival, end } = await begin({}, network({ ...WITH_PROGRAM, failover: 'manual' }));
+    await arrival();
+    await cluster.lab.operate('alpha', ['package', 'halt', 'web']);
+    expect((await end()).text).toMatch(/web is NOT served \(halted\)/);
+  });
+
+  test.each(['1', '2'] as const)('goes back if what depends on the package ends with %s there', async (code) => {
+    const shop = { nodes: NODES, dependsOn: ['web'], exclusive: false, resources: [{ script: '/lab/shop' }] };
+    const packages = { web: { nodes: NODES, ...WITH_PROGRAM }, shop };
+    const { cluster, end } = await begin({}, network({}, { packages }));
+    await cluster.lab.inflict({ fault: 'program-fail', node: 'beta', package: 'shop', command: 'start', code });
+    expect((await end()).text).toMatch(/failed: .*web is served by alpha; shop is served by alpha$/);
+    expect((await cluster.lab.status('alpha'))!.packages).toMatchObject([{ enabled: true }, { enabled: true }]);
+  });
+
+  test('moves nothing unless the files have been copied', async () => {
+    const { cluster, site, end } = await begin();
+    site.copy = ({ to, dryRun }) => Promise.resolve(dryRun ? null : `${to} is not up to date`);
+    expect((await end()).text).toBe('drill of web skipped: beta is not up to date');
+    expect(cluster.gaps()).toEqual([]);
   });
 
   test('is refused with the reason, and a dry run notes nothing', async () => {

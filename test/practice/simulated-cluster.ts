@@ -107,6 +107,8 @@ export class SimulatedCluster {
           signal?.addEventListener('abort', wake);
           if (signal?.aborted) wake();
         }),
+      cluster: this.lab.clusterOf(node),
+      copy: () => Promise.resolve(null),
       pid: ++this.#pids,
       lives: () => false,
     };

@@ -1,11 +1,13 @@
 import { Args, Flags, type Interfaces } from '@oclif/core';
 import { userInfo } from 'node:os';
+import { resolve } from 'node:path';
 import { NoDaemon, type Control } from '../../client/control.js';
-import type { Package } from '../../config/cluster.js';
+import type { Cluster, Package } from '../../config/cluster.js';
 import { STAY_MS } from '../../config/drill-plan.js';
 import { drillPlan, drillTimes } from '../../config/drill-schema.js';
 import { parseClusterFile, readClusterFile } from '../../config/parse.js';
 import { unknownWord } from '../../config/problem.js';
+import { copierOf } from '../../copy/before-drill.js';
 import { Calendar } from '../../practice/calendar.js';
 import { Drill as LiveDrill, promiseOf, type DrillResult } from '../../practice/drill.js';
 import { withDrill } from '../../practice/plan-text.js';
@@ -13,6 +15,7 @@ import { resultText } from '../../practice/result-text.js';
 import { siteOf } from '../../practice/site.js';
 import { dryRunFlag } from '../cluster-command.js';
 import { BatonCommand, EXIT, Failure } from '../command.js';
+import { tasksInForce } from '../copy-command.js';
 import { interruptible } from '../interruption.js';
 import { unlessRefused } from '../operate.js';
 import { paintFor } from '../output/paint.js';
@@ -66,18 +69,21 @@ export default class Drill extends BatonCommand {
     checkFlags(flags);
     const result = await this.withDaemon(flags['run-dir'], async (control) => {
       const { text, path } = await control.clusterFile();
-      const { packages } = parseClusterFile(text, path).cluster;
+      const { cluster } = parseClusterFile(text, path);
+      const { packages } = cluster;
       const one = packages.find(({ name }) => name === args.name);
       const known = packages.map(({ name }) => name);
       if (one === undefined) throw new Failure(unknownWord('package', args.name, known), EXIT.usage);
-      return flags.every === undefined ? this.drill(control, one, flags) : this.schedule(control, one, path, flags);
+      return flags.every === undefined
+        ? this.drill(control, cluster, one, flags)
+        : this.schedule(control, one, path, flags);
     }).finally(() => this.#progress.end());
     for (const line of 'legs' in result ? resultText(result, paintFor(process.stdout)) : [result.text]) this.log(line);
     if (!result.ok) process.exitCode = EXIT.refused;
     return result;
   }
 
-  private async drill(control: Control, one: Package, flags: Given): Promise<DrillResult> {
+  private async drill(control: Control, cluster: Cluster, one: Package, flags: Given): Promise<DrillResult> {
     const given = (flag: keyof typeof drillTimes): number | undefined => drillTimes[flag].optional().parse(flags[flag]);
     const order = {
       package: one.name,
@@ -87,7 +93,11 @@ export default class Drill extends BatonCommand {
       noticeMs: given('notice') ?? 0,
       stayMs: given('stay') ?? one.drill?.stayMs ?? STAY_MS,
     };
-    const drill = new LiveDrill(siteOf(control, flags['state-dir']), order, (text) => this.#progress.show(text));
+    const { node } = (await control.status()).status;
+    const copy = copierOf(cluster, node, resolve(flags['run-dir']), () => tasksInForce(control, flags));
+    const drill = new LiveDrill(siteOf(control, flags['state-dir'], cluster, copy), order, (text) =>
+      this.#progress.show(text),
+    );
     if (flags['dry-run']) return drill.dryRun();
     return interruptible((signal) => drill.run(signal)).catch((error: unknown) => {
       if (error instanceof NoDaemon)

@@ -6,6 +6,7 @@ import { dirname, resolve } from 'node:path';
 import { parseCluster } from '../../config/parse.js';
 import { textOf } from '../../config/text-file.js';
 import { withNode, type Draft } from '../../first-file/draft.js';
+import { quoted } from '../../shell-word.js';
 import { EXIT, Failure } from '../command.js';
 import { DraftingCommand, nodeFlag, replaceFile, type Drafted } from '../drafting-command.js';
 
@@ -67,8 +68,6 @@ function takeKey(path: string, key: string): void {
   else if (readFileSync(path, 'utf8') !== key)
     throw new Failure(`${path} is another key than that of the cluster; remove it if no cluster needs it`);
 }
-
-const quoted = (word: string): string => `'${word.replaceAll("'", `'\\''`)}'`;
 
 /** A script that prints the file, or says what to do about it. `maker`: the command that makes it. */
 function reading(path: string, maker: string): string {
