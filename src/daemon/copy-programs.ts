@@ -2,10 +2,9 @@
 import { runOnce } from '../../drivers/agent/run-once.js';
 import { distrust } from '../../drivers/agent/trust.js';
 import type { CopyJob } from '../config/copy-job.js';
+import { secretArguments } from './secrets.js';
 
 const WHEN_WITHIN_MS = 60_000;
-/** Shorter words are options, and hiding them would garble what the command says. */
-const SECRET_LENGTH_MIN = 4;
 
 /** Null: the job may go on. Else why not, and whether that is a fault and not just the answer of its `when`. */
 export async function objectionTo(
@@ -16,11 +15,7 @@ export async function objectionTo(
   const doubt = distrust(ssh[0]!);
   if (doubt !== null) return { text: `its ssh is not run: ${doubt}`, isFault: true };
   if (when === undefined) return null;
-  const secrets = when
-    .slice(1)
-    .flatMap((word) => [word, word.slice(word.indexOf('=') + 1)])
-    .filter((word) => word.length >= SECRET_LENGTH_MIN);
-  const { outcome, output } = await runOnce(when, '', WHEN_WITHIN_MS, secrets, signal, variables);
+  const { outcome, output } = await runOnce(when, '', WHEN_WITHIN_MS, secretArguments(when), signal, variables);
   const whose = `its precondition ${when[0]}`;
   if (outcome.how === 'refused') return { text: `${whose} is not run: ${outcome.text}`, isFault: true };
   if (outcome.how !== 'exited') return { text: `${whose} gave no answer: ${outcome.how}`, isFault: true };

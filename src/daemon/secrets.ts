@@ -32,6 +32,7 @@ function withHiddenChecks(one: Package): Package {
   if (one.checks === undefined) return one;
   const checks = one.checks.map((check): Check => {
     const { target } = check;
+    if (target.kind === 'http') return { ...check, target: { ...target, url: withHiddenQuery(target.url) } };
     return target.kind === 'command' ? { ...check, target: { ...target, command: programOf(target.command) } } : check;
   });
   return { ...one, checks };
@@ -89,20 +90,36 @@ export function hiddenUrl(url: string): string {
   return href === `${origin}/` ? url : `${origin}/${HIDDEN}`;
 }
 
+/** Of a check. Its path tells which check it is; a token would be in its query. */
+export const withHiddenQuery = (url: string): string => url.replace(/\?.+/s, `?${HIDDEN}`);
+
+/** What a command may repeat in its output. To hide each `-v` would garble that. */
+export function secretArguments(command: readonly string[]): string[] {
+  const words = command.slice(1).flatMap((word) => [word, word.slice(word.indexOf('=') + 1)]);
+  return [...new Set(words)].filter((word) => word.length >= 4);
+}
+
+/** What has a telling name in a query, and each long random word after the host of a URL. */
+export function tokensIn(text: string): string[] {
+  const isTelling = (name: string): boolean => isSecret(name) || /^(?:key|auth|sig|signature)$/i.test(name);
+  const named = [...text.matchAll(/[?&]([\w-]+)=([^&#\s]+)/g)].filter(([, name]) => isTelling(name!));
+  const [, afterHost = ''] = /^https?:\/\/[^/?]*(.*)/s.exec(text) ?? [];
+  // Small letters with hyphens between them are words of a language.
+  const long = (afterHost.match(/(?<=[/=:])[\w-]{20,}/g) ?? []).filter((word) => !/^[a-z]+(?:-[a-z]+)+$/.test(word));
+  return [...named.map((match) => match[2]!), ...long];
+}
+
 /** What a receiver may repeat in an error, and nobody is to read there; the longest first. */
 export function secretsOfReceiver(to: Destination): string[] {
-  // To hide each `-v` would garble the error.
-  const words = to.kind === 'exec' ? to.command.slice(1).filter((it) => it.length >= 4) : [];
+  const words = to.kind === 'exec' ? secretArguments(to.command) : [];
   return [...passwordsOf(to), ...words].sort((a, b) => b.length - a.length);
 }
 
 function passwordsOf(to: Destination): string[] {
   const inUrl = (url: string): string[] => /^(?:\w+:\/\/)?[^:/]*:([^/]+)@/.exec(url)?.slice(1) ?? [];
-  // A long random word in a URL is taken for a token.
-  const tokens = (url: string): string[] => url.match(/(?<=[/=])\w{20,}/g) ?? [];
   const found: (string | undefined)[] = [];
   if (to.kind === 'webhook')
-    found.push(to.secret, ...Object.values(to.headers ?? {}), ...inUrl(to.url), ...tokens(to.url));
+    found.push(to.secret, ...Object.values(to.headers ?? {}), ...inUrl(to.url), ...tokensIn(to.url));
   if (to.kind === 'mail') found.push(to.password, ...inUrl(to.server).flatMap((it) => [it, unescape(it)]));
   if (to.kind === 'snmp' && to.community !== 'public') found.push(to.community);
   if (to.kind === 'exec') found.push(...to.command.flatMap(secretWords));

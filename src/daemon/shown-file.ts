@@ -1,7 +1,15 @@
 /** The cluster file as the control socket shows it: without secrets. */
 import { readDocument, writeDocument } from '../config/document.js';
 import { HIDDEN } from '../secret.js';
-import { hiddenReceiver, hiddenUrl, masked, programOf, withHiddenCommands, withHiddenCopy } from './secrets.js';
+import {
+  hiddenReceiver,
+  hiddenUrl,
+  masked,
+  programOf,
+  withHiddenCommands,
+  withHiddenCopy,
+  withHiddenQuery,
+} from './secrets.js';
 
 interface AgentOfFile {
   parameters?: Record<string, string>;
@@ -9,7 +17,7 @@ interface AgentOfFile {
 }
 
 interface PackageOfFile {
-  checks?: object[];
+  checks?: { http?: string }[];
   copy?: object[];
   resources: Record<string, unknown>[];
 }
@@ -53,10 +61,14 @@ function withHiddenWords(one: PackageOfFile): PackageOfFile {
   });
   return {
     ...one,
-    ...(Array.isArray(one.checks) && { checks: one.checks.map(withHiddenCommands) }),
+    ...(Array.isArray(one.checks) && { checks: one.checks.map(withHiddenCheck) }),
     ...(Array.isArray(one.copy) && { copy: one.copy.map(withHiddenCopy) }),
     resources,
   };
+}
+
+function withHiddenCheck(written: { http?: string }): { http?: string } {
+  return { ...withHiddenCommands(written), ...(written.http && { http: withHiddenQuery(written.http) }) };
 }
 
 function withHiddenReceiver(written: ReceiverOfFile): ReceiverOfFile {

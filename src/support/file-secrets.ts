@@ -5,8 +5,9 @@
 import { DocumentError, readDocument } from '../config/document.js';
 import { parseCluster } from '../config/parse.js';
 import { ClusterFileError, type Problem } from '../config/problem.js';
+import { tokensIn } from '../daemon/secrets.js';
 import { textWithoutSecrets } from '../daemon/shown-file.js';
-import { isSecret, secretValues, secretWords } from '../secret.js';
+import { secretValues, secretWords } from '../secret.js';
 
 export interface Examined {
   /** Paths of the key file and the log, as far as it can be told. */
@@ -83,12 +84,5 @@ function secretsOfValue(file: unknown, shown: unknown): string[] {
 }
 
 function secretsOfText(key: string, value: string): string[] {
-  const inQuery = [...value.matchAll(/[?&]([\w-]+)=([^&#\s]+)/g)].filter(([, name]) => isSecretInQuery(name!));
-  // Many services have their token in the path of the URL.
-  const inPath = /^https?:/.test(value) ? (value.match(/(?<=\/)\w{20,}/g) ?? []) : [];
-  return [...secretValues({ [key]: value }), ...inQuery.map((match) => match[2]!), ...inPath];
-}
-
-function isSecretInQuery(name: string): boolean {
-  return isSecret(name) || /^(?:key|auth|sig|signature)$/i.test(name);
+  return [...secretValues({ [key]: value }), ...tokensIn(value)];
 }

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { parseCluster } from '../../src/config/parse.js';
-import { openSecrets, withoutSecrets } from '../../src/daemon/secrets.js';
+import { openSecrets, tokensIn, withoutSecrets } from '../../src/daemon/secrets.js';
 import { textWithoutSecrets } from '../../src/daemon/shown-file.js';
 import { secretsOf } from '../../src/membership/fence-agent.js';
 import { TWO_NODES } from '../config/two-nodes.js';
@@ -80,4 +80,20 @@ test('of the commands of programs only the program is told', () => {
     { name: 'web#2' },
     { name: 'web#3' },
   ]);
+});
+
+test('the query of a check is told nobody', () => {
+  const text = TWO_NODES.replace('web: { ', "web: { checks: [{ http: 'http://127.0.0.1/health?t=Hunter2' }], ");
+  const [recorded, shown] = [withoutSecrets(parseCluster(text)), parseCluster(textWithoutSecrets(text))];
+  for (const { packages } of [recorded, shown])
+    expect(packages[0]!.checks![0]!.target).toEqual({ kind: 'http', url: 'http://127.0.0.1/health?***' });
+});
+
+test.each([
+  ['https://example.com/hooks/abcdefghijKLMNOPQRST', ['abcdefghijKLMNOPQRST']],
+  ['https://example.com/ping/5bf66975-d4c7-4bf5-bcc8-b8d8a82ea278', ['5bf66975-d4c7-4bf5-bcc8-b8d8a82ea278']],
+  ['https://example.com/?id=0123456789-0123456789&key=short', ['short', '0123456789-0123456789']],
+  ['https://the-hooks-of-our-shop-2.example.com/messages-of-the-cluster', []],
+])('the tokens in %s', (url, tokens) => {
+  expect(tokensIn(url)).toEqual(tokens);
 });
