@@ -51,6 +51,45 @@ export type PlacementCause =
   | 'never-placed'
   | 'settled';
 
+/** `planned`: by an order, an orderly stop or the cluster file. `for-another`: for the sake of another package. */
+export type MoveKind = 'planned' | 'for-another' | 'failure';
+
+const MOVE_KINDS: Readonly<Record<PlacementCause, MoveKind>> = {
+  'first-placement': 'planned',
+  'node-left': 'planned',
+  'node-leaving': 'planned',
+  'node-halted': 'planned',
+  'node-removed': 'planned',
+  locked: 'planned',
+  kept: 'planned',
+  failback: 'planned',
+  operator: 'planned',
+  resumed: 'planned',
+  'cluster-halted': 'planned',
+  'package-halted': 'planned',
+  disabled: 'planned',
+  'never-placed': 'planned',
+  settled: 'planned',
+  follows: 'for-another',
+  'gives-way': 'for-another',
+  rallies: 'for-another',
+  'depends-on': 'for-another',
+  'node-lost': 'failure',
+  'net-down': 'failure',
+  'check-failed': 'failure',
+  'program-failed': 'failure',
+  unclean: 'failure',
+  'not-started': 'failure',
+  'cannot-store': 'failure',
+  'no-answer': 'failure',
+  'loses-lease': 'failure',
+};
+
+/** A cause that only another version of baton knows is taken for a failure. */
+export function moveKindOf(cause: string): MoveKind {
+  return Object.hasOwn(MOVE_KINDS, cause) ? MOVE_KINDS[cause as PlacementCause] : 'failure';
+}
+
 export type PlacementAlarm = 'net-down-nowhere-to-go' | 'check-failed-nowhere-to-go' | 'too-many-moves';
 
 /** NICs, paths, nodes and keys, as frames and heartbeats tell. */

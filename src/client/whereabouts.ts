@@ -1,5 +1,5 @@
 /** Makes pairs of "it leaves" and "it has arrived" out of batond's warnings and of looks at its status. It does no I/O. */
-import type { PlacementCause } from '../cause.js';
+import { moveKindOf } from '../cause.js';
 import type { NodeStatus, PackageStatus } from '../status.js';
 import type { MoveNews, MoveOrder } from './protocol.js';
 
@@ -29,8 +29,6 @@ interface Told {
   before(leaving: Leaving): void;
   after(moved: Moved): void;
 }
-
-const PLANNED: readonly PlacementCause[] = ['operator', 'failback', 'node-leaving', 'node-halted', 'node-removed'];
 
 /** The answer to an order may reach this node before the heartbeats that show what it did. So long may the status lag. */
 const LAG_MAX_MS = 2000;
@@ -95,7 +93,7 @@ export class Whereabouts {
     this.#open = null;
     const cause = to === from ? null : whyThere;
     // A package that follows another one has no cause of its own.
-    const planned = cause === null || cause === 'follows' ? warned : PLANNED.some((one) => one === cause);
+    const planned = cause === null || cause === 'follows' ? warned : moveKindOf(cause) === 'planned';
     this.#tell.after({ package: this.#package, from, to, cause, planned, warned });
   }
 }

@@ -81,6 +81,9 @@ export const TOPICS = {
 export type Topic = keyof typeof TOPICS;
 export type NotifyEvent = (typeof TOPICS)[Topic][Severity][number];
 
+/** The forms of the alarm `copy`. Who names the alarm means these, too. */
+export const COPY_TROUBLES: readonly string[] = ['copy-failed', 'copy-refused', 'copy-drift'] satisfies NotifyEvent[];
+
 export const EVENTS = Object.fromEntries(
   Object.entries(TOPICS).flatMap(([topic, events]) =>
     SEVERITIES.flatMap((severity) => events[severity].map((event) => [event, { topic, severity }])),

@@ -5,7 +5,7 @@ import type { Charge, Duty } from '../companion/duty.js';
 import { Feed } from './feed.js';
 import { PostOffice } from './post-office.js';
 import { receiversOf } from './receiver.js';
-import { cursorAt, linesAfter, Store } from './store.js';
+import { isRecent, Store } from './store.js';
 import { Teller } from './teller.js';
 
 const BUSY_LOOKS_MS = 250;
@@ -32,7 +32,7 @@ export const duty: Duty = async (charge) => {
 async function watch({ cluster, node, control, signal }: Charge, { state }: Store, office: PostOffice): Promise<void> {
   const teller = new Teller(state.book, { cluster: cluster.name, sender: node }, cluster.timing.nodeTimeoutMs);
   const feed = new Feed(control, signal);
-  await feed.open((past) => linesAfter(state.cursor, past, Date.now()));
+  await feed.open(state.cursor, ({ time }) => isRecent(time, state.cursor, Date.now()));
   let { status } = await control.status();
   for (;;) {
     const lines = feed.take();
@@ -40,8 +40,8 @@ async function watch({ cluster, node, control, signal }: Charge, { state }: Stor
     const fresh = await feed.unlessEnded(control.status().catch(() => null));
     status = fresh?.status ?? status;
     const messages = lines.flatMap((line) => teller.read(line, status));
-    if (lines.length > 0) state.cursor = cursorAt(lines.at(-1)!);
-    state.cursor ??= { time: new Date().toISOString(), mark: '' };
+    if (lines.length > 0) state.cursor = lines.at(-1)!;
+    state.cursor ??= { time: new Date().toISOString() };
     if (fresh !== null) messages.push(...teller.look(status, Date.now()));
     office.post(messages);
     if (feed.isOver) return;

@@ -1,7 +1,8 @@
 /** The lines of this node's journal that were not taken yet. */
-import { setTimeout as sleep } from 'node:timers/promises';
+import { setImmediate as turn, setTimeout as sleep } from 'node:timers/promises';
 import type { Control } from '../client/control.js';
 import type { JournalLine } from '../client/document.js';
+import type { Cursor } from './store.js';
 
 /** Lines come in bursts, and one status serves a whole burst. */
 const GATHERS_MS = 30;
@@ -24,13 +25,14 @@ export class Feed {
     return this.#hasEnded && this.#lines.length === 0;
   }
 
-  /** Follows first and then asks for the past, so that no line falls between the two. `unread` picks from the past. */
-  async open(unread: (past: JournalLine[]) => JournalLine[]): Promise<void> {
-    void this.#follow().then(this.#end, this.#end);
-    const past: JournalLine[] = [];
-    for await (const line of this.#control.events({ follow: false })) past.push(line);
-    const known = new Set(past.map((line) => JSON.stringify(line)));
-    this.#lines = [...unread(past), ...this.#lines.filter((line) => !known.has(JSON.stringify(line)))];
+  /** Resolves when the past lines after that one are there to be taken. `isWorth` picks from them. */
+  async open(after: Cursor | null, isWorth: (line: JournalLine) => boolean): Promise<void> {
+    void this.#follow(after).then(this.#end, this.#end);
+    // batond answers in order: with a status that was asked for later the past has come, and a turn after that it has been read.
+    await turn();
+    await this.#control.status();
+    await turn();
+    this.#lines = this.#lines.filter(isWorth);
   }
 
   take(): JournalLine[] {
@@ -62,8 +64,8 @@ export class Feed {
     this.#giveUp();
   };
 
-  async #follow(): Promise<void> {
-    for await (const line of this.#control.events({ follow: true, last: 0 })) {
+  async #follow(after: Cursor | null): Promise<void> {
+    for await (const line of this.#control.events({ follow: true, ...(after && { after: after as JournalLine }) })) {
       // What programs write is never told, and may be much.
       if (line.event === 'output' || this.#hasEnded) continue;
       this.#lines.push(line);

@@ -1,4 +1,5 @@
 /** The journal lines that are worth a message. Each of them is written on one node only, or names the node that is to tell it. */
+import { moveKindOf } from '../cause.js';
 import type { JournalLine } from '../client/document.js';
 import { EVENTS, type NotifyEvent } from '../config/notify-events.js';
 import type { NodeStatus } from '../status.js';
@@ -12,9 +13,6 @@ export interface Past {
   epochs: Record<string, string>;
 }
 
-/** Reasons for a move that are no failure. */
-const PLANNED =
-  /^(?:operator|failback|first-placement|resumed|follows|rallies|gives-way|node-(?:leaving|left|halted|removed))$/;
 /** The move that follows from these orders is told by the package's new node. */
 const MOVES = /^(?:package-(?:move|start)|takeover|surrender)$/;
 
@@ -38,7 +36,9 @@ function read(line: JournalLine, status: NodeStatus, past: Past): News | null {
     return { event, text: `by an operator on ${said(line, 'asked') ?? node}: ${said(line, 'text') ?? cause}` };
   if (event === 'link-locked' || event === 'link-unlocked')
     return { event: 'operator', text: `an operator has ${event.slice('link-'.length)} ${line.nic} of ${node}` };
-  if (event === 'console') return noted(line, 'console-action');
+  if (event === 'console') return to === 'asked' ? null : steered(line);
+  // A job may copy something each minute. That is news only as the end of a trouble.
+  if (event === 'copy' && cause === 'done' && said(line, 'ends') === undefined) return null;
   if (event === 'drill' || event === 'copy') return noted(line, `${event}-${cause}`);
   return null;
 }
@@ -75,7 +75,7 @@ function arrived(line: JournalLine, { packages }: NodeStatus, past: Past): News 
   const { from = node } = reason;
   const why = reason.text === '' ? '' : `: ${reason.text}`;
   if (from === node) return { event: 'package-started', text: `${name} runs on ${node}${why}` };
-  return PLANNED.test(reason.cause)
+  return moveKindOf(reason.cause) !== 'failure'
     ? { event: 'package-moved', text: `${name} has moved from ${from} to ${node}${why}` }
     : { event: 'package-failed-over', text: `${name} has failed over from ${from} to ${node}, and runs there${why}` };
 }
@@ -106,6 +106,13 @@ function changed(line: JournalLine): News | null {
   if (cause === 'went-back')
     return { event: 'file-went-back', text: `the cluster file has gone back, as ${revision}: ${said(line, 'why')}` };
   return { event: 'file-applied', text: `another cluster file was applied on ${node}: ${revision}` };
+}
+
+/** The page notes an action when it is asked for, and again with what came of it. */
+function steered(line: JournalLine): News {
+  const by = said(line, 'by');
+  const who = by === undefined ? '' : `by ${by} on the page of ${line.node}: `;
+  return { event: 'console-action', text: `${who}${said(line, 'text') ?? line.cause}` };
 }
 
 /** Of another duty of the companion, which has put it in words. */

@@ -1,6 +1,6 @@
 /** What waits for one receiver, and when it may go: its wishes, its rate limit and its digest. Plain data; times are the wall clock's. */
 import { DEFAULT_LIMIT, type Wishes } from '../config/notification.js';
-import { SEVERITIES } from '../config/notify-events.js';
+import { COPY_TROUBLES, SEVERITIES } from '../config/notify-events.js';
 import { digestOf, type Message } from './message.js';
 
 export interface Outbox {
@@ -11,36 +11,41 @@ export interface Outbox {
   /** How many found no room since the last digest. */
   dropped: number;
   /** When messages went out, as far back as the limit looks. */
-  sentAt: Record<Lane, number[]>;
+  sentAt: Partial<Record<Lane, number[]>>;
   /** Why the receiver is not reached. Null: it is. */
   trouble: string | null;
 }
 
-/** Each has the limit for itself, so that a flood of small news cannot hold back a critical one. */
-const LANES = ['critical', 'other'] as const;
+/** Each has the limit for itself, so that a flood of small news cannot hold back a graver one. */
+const LANES = ['critical', 'warning', 'other'] as const;
 type Lane = (typeof LANES)[number];
 
 export const WAITING_MAX = 200;
 
 export function emptyOutbox(): Outbox {
-  return { sending: null, waiting: [], dropped: 0, sentAt: { critical: [], other: [] }, trouble: null };
+  return { sending: null, waiting: [], dropped: 0, sentAt: {}, trouble: null };
 }
 
-const laneOf = ({ severity }: Message): Lane => (severity === 'critical' ? 'critical' : 'other');
+/** A receiver with a digest has asked to get its warnings together with the infos. */
+function laneOf({ severity }: Message, hasDigest: boolean): Lane {
+  return severity === 'info' || (severity === 'warning' && hasDigest) ? 'other' : severity;
+}
 
 export function isWanted({ severity = 'info', events, except = [] }: Wishes, message: Message): boolean {
-  const names = (word: string): boolean => word === message.event || word === message.topic;
+  const names = (word: string): boolean =>
+    word === message.event || word === message.topic || (word === 'copy' && COPY_TROUBLES.includes(message.event));
   const isGrave = SEVERITIES.indexOf(message.severity) >= SEVERITIES.indexOf(severity);
   return isGrave && (events?.some(names) ?? true) && !except.some(names);
 }
 
-/** In a full outbox the oldest message makes room; a critical one only if all are critical. */
+/** In a full outbox the oldest of the least grave messages makes room. */
 export function post(outbox: Outbox, message: Message): void {
   const { waiting } = outbox;
   waiting.push(message);
   if (waiting.length <= WAITING_MAX) return;
-  const oldest = waiting.findIndex((it) => laneOf(it) === 'other');
-  waiting.splice(Math.max(0, oldest), 1);
+  const least = SEVERITIES.find((severity) => waiting.some((it) => it.severity === severity));
+  const oldest = waiting.findIndex((it) => it.severity === least);
+  waiting.splice(oldest, 1);
   outbox.dropped++;
 }
 
@@ -50,8 +55,8 @@ export function next(outbox: Outbox, { limit = DEFAULT_LIMIT, digestMs }: Wishes
   const isWithin = (at: number, ms: number): boolean => at <= now && now - at < ms;
   for (const lane of LANES) {
     if (outbox.sending !== null) break;
-    const sentAt = (outbox.sentAt[lane] = outbox.sentAt[lane].filter((at) => isWithin(at, limit.perMs)));
-    const due = outbox.waiting.filter((it) => laneOf(it) === lane);
+    const sentAt = (outbox.sentAt[lane] = (outbox.sentAt[lane] ?? []).filter((at) => isWithin(at, limit.perMs)));
+    const due = outbox.waiting.filter((it) => laneOf(it, digestMs !== undefined) === lane);
     const [oldest] = due;
     const room = limit.messages - sentAt.length;
     const gathers = lane === 'other' && digestMs !== undefined;

@@ -47,6 +47,7 @@ export class PostOffice {
 
   /** Puts them into the outboxes, stores all, and sends what is due. To be called without any, too, as time passes. */
   post(messages: readonly Message[]): void {
+    if (messages.length > 0) this.#around.store.passNews();
     for (const receiver of this.#receivers) {
       const outbox = this.#outboxOf(receiver);
       // A receiver that is not reached cannot be told so.

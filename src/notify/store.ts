@@ -15,10 +15,8 @@ export interface Stored {
   outboxes: Record<string, Outbox>;
 }
 
-export interface Cursor {
-  time: string;
-  mark: string;
-}
+/** A line, or only a time while none has been read. batond finds a line that it has not kept by its time. */
+export type Cursor = Pick<JournalLine, 'time'>;
 
 const FORMAT = 1;
 /** Without a cursor the past is not told, except for the start of the daemon, which comes a moment before its companion's. */
@@ -26,13 +24,9 @@ const FIRST_LOOKS_BACK_MS = 15_000;
 /** `notify` may have been out of the cluster file for months. */
 const LOOKS_BACK_MS = 24 * 3_600_000;
 
-export const cursorAt = (line: JournalLine): Cursor => ({ time: line.time, mark: idOf(JSON.stringify(line)) });
-
-/** The lines after the cursor. A loss of power may have taken its own line from the journal: then they are found by their time. */
-export function linesAfter(cursor: Cursor | null, lines: readonly JournalLine[], now: number): JournalLine[] {
-  const index = lines.findLastIndex((it) => it.time === cursor?.time && cursorAt(it).mark === cursor.mark);
-  const later = index >= 0 ? lines.slice(index + 1) : lines.filter(({ time }) => time > (cursor?.time ?? ''));
-  return later.filter(({ time }) => now - Date.parse(time) < (cursor === null ? FIRST_LOOKS_BACK_MS : LOOKS_BACK_MS));
+/** Is a line of that time, from before the companion began, still worth telling? */
+export function isRecent(time: string, cursor: Cursor | null, now: number): boolean {
+  return now - Date.parse(time) < (cursor === null ? FIRST_LOOKS_BACK_MS : LOOKS_BACK_MS);
 }
 
 export class Store {
@@ -41,6 +35,7 @@ export class Store {
   trouble: string | null = null;
   readonly #path: string;
   #written = '';
+  #news = 0;
   #writing = Promise.resolve();
 
   constructor(stateDir: string) {
@@ -61,14 +56,16 @@ export class Store {
     }
   }
 
-  /**
-   * Never throws. A cursor that has moved is no reason to write: lines that changed nothing else will change nothing when they are
-   * read again.
-   */
+  /** The cursor has passed news. Even if no receiver wanted that, it must not be read again: one that is added later might. */
+  passNews(): void {
+    this.#news++;
+  }
+
+  /** Never throws. A cursor that has passed no news is no reason to write: those lines will change nothing when they are read again. */
   save(): Promise<void> {
     this.#writing = this.#writing.then(async () => {
       const { state } = this;
-      const content = JSON.stringify([state.cursor === null, state.book, state.outboxes]);
+      const content = JSON.stringify([state.cursor === null, this.#news, state.book, state.outboxes]);
       if (content === this.#written && this.trouble === null) return;
       try {
         await replaceFile(this.#path, JSON.stringify({ format: FORMAT, sum: idOf(JSON.stringify(state)), state }));

@@ -5,6 +5,7 @@
  */
 import { span } from '../cli/output/words.js';
 import type { JournalLine } from '../client/document.js';
+import { COPY_TROUBLES, type NotifyEvent } from '../config/notify-events.js';
 import type { Ms } from '../input.js';
 import type { NodeStatus } from '../status.js';
 import { newsOf, type Past } from './happening.js';
@@ -64,8 +65,8 @@ export class Teller {
   readonly #timers = new Map<string, Timers>();
   /** Key → the slot in which it last began, and how often it had begun there before. */
   readonly #slots = new Map<string, { slot: number; before: number }>();
-  /** Duty → its last line that told of a failure. */
-  readonly #failures = new Map<string, { id: string; at: Ms }>();
+  /** The last line that told of a trouble of a copy. */
+  #copyTrouble: { id: string; at: Ms; event: NotifyEvent } | null = null;
   #speaker = { name: '', isLed: false, since: 0 };
   #firstLookAt: Ms | null = null;
 
@@ -90,7 +91,7 @@ export class Teller {
     if (news === null) return [];
     const id = idOf(this.#origin.cluster, JSON.stringify(line));
     const message = messageOf(this.#origin, news, { id, time: line.time, state: 'happened' });
-    if (message.severity !== 'info') this.#failures.set(line.event, { id, at: line.at });
+    if (COPY_TROUBLES.includes(news.event)) this.#copyTrouble = { id, at: line.at, event: news.event };
     return [message];
   }
 
@@ -120,10 +121,12 @@ export class Teller {
     const beganAt = known?.beganAt ?? Math.round(wallAtZero + since);
     const id = known?.id ?? this.#newId(key, isShared, beganAt);
     const entry: Entry = { id, beganAt, news, isShared, teller: null, ...(over !== undefined && { over }) };
-    // A drill or a copy that fails may both note that and raise its alarm. The note has told it then.
-    const noted = this.#failures.get(news.event);
-    const isTold = noted !== undefined && Math.abs(noted.at - since) < SETTLES_MS;
-    this.#book.troubles[key] = isTold ? { ...entry, id: noted.id, teller: this.#origin.sender } : entry;
+    // A copy that fails both notes that and raises its alarm. The note has told it then, and the end goes to those who got the note.
+    const noted = news.event === 'copy' ? this.#copyTrouble : null;
+    const isTold = noted !== null && Math.abs(noted.at - since) < SETTLES_MS;
+    this.#book.troubles[key] = isTold
+      ? { ...entry, id: noted.id, news: { ...news, event: noted.event }, teller: this.#origin.sender }
+      : entry;
   }
 
   #newId(key: string, isShared: boolean, beganAt: number): string {

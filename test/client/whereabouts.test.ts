@@ -58,6 +58,9 @@ test.each<[string, Step[], string[]]>([
     ['running beta failback'],
     ['leaves alpha for beta', 'on beta: failback planned'],
   ],
+  ['an orderly stop', ['running beta node-left'], ['leaves alpha for beta', 'on beta: node-left planned']],
+  ['a lock of its node', ['running beta locked'], ['leaves alpha for beta', 'on beta: locked planned']],
+  ['for the sake of another', ['running beta gives-way'], ['leaves alpha for beta', 'on beta: gives-way']],
   [
     'a lost node',
     [statusWith('halted alpha', { health: 'lost' }), 'starting beta', 'running beta node-lost'],

@@ -1,11 +1,10 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import type { JournalLine } from '../../src/client/document.js';
 import type { Wishes } from '../../src/config/notification.js';
 import type { Message } from '../../src/notify/message.js';
 import { emptyOutbox, isWanted, next, post, WAITING_MAX, type Outbox } from '../../src/notify/outbox.js';
-import { cursorAt, linesAfter, Store } from '../../src/notify/store.js';
+import { isRecent, Store } from '../../src/notify/store.js';
 import { message, scratchFolder } from './samples.js';
 
 function sent(outbox: Outbox, wishes: Wishes, now: number, ...messages: Message[]): string[] {
@@ -37,6 +36,13 @@ test('what is over the limit goes as one digest when there is room, and holds ba
   expect(sent(outbox, wishes, 1000)).toEqual(['c+d+e']);
 });
 
+test('no info holds back a warning, or takes its room', () => {
+  const [outbox, wishes] = [emptyOutbox(), { limit: { messages: 1, perMs: 1000 } }];
+  expect(sent(outbox, wishes, 0, small('a'))).toEqual(['a']);
+  const flood = Array.from({ length: WAITING_MAX }, () => small('b'));
+  expect(sent(outbox, wishes, 1, message('package-failed-over'), ...flood)).toEqual(['package-failed-over']);
+});
+
 test('a digest gathers from its first message on, and a clock that is set back does not hold it', () => {
   const [outbox, wishes] = [emptyOutbox(), { digestMs: 1000 }];
   expect(sent(outbox, wishes, 500, small('a'), message('node-lost'), small('b', 500))).toEqual(['node-lost']);
@@ -52,14 +58,10 @@ test('a full outbox drops the oldest small news, and says so', () => {
   expect(outbox.waiting[0]!.text).toBe('n3');
 });
 
-test('the cursor finds its line whatever the clock did, and goes by time when the line is gone', () => {
-  const lineAt = (at: number): JournalLine => {
-    return { at, time: new Date(at).toISOString(), node: 'alpha', event: 'stalled', cause: 'own-stall' };
-  };
-  const [a, b, c] = [50_000, 90_000, 60_000].map(lineAt) as [JournalLine, JournalLine, JournalLine];
-  expect(linesAfter(cursorAt(b), [a, b, c], 61_000)).toEqual([c]);
-  expect(linesAfter(cursorAt(lineAt(55_000)), [a, c], 61_000)).toEqual([c]);
-  expect(linesAfter(null, [a, c], 70_000)).toEqual([c]);
+test('without a cursor only the last seconds are told, and with one the last day', () => {
+  const time = new Date(0).toISOString();
+  expect([10_000, 20_000].map((now) => isRecent(time, null, now))).toEqual([true, false]);
+  expect([20_000, 86_400_000].map((now) => isRecent(time, { time }, now))).toEqual([true, false]);
 });
 
 test.each([

@@ -1,7 +1,7 @@
 /** Sending, with a real HTTP server that is ill in several ways. */
 import { once } from 'node:events';
 import { createServer } from 'node:http';
-import type { AddressInfo } from 'node:net';
+import { createServer as createTcpServer, type AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { json } from 'node:stream/consumers';
 import { expect, onTestFinished, test, vi } from 'vitest';
@@ -9,6 +9,7 @@ import type { Message } from '../../src/notify/message.js';
 import { PostOffice } from '../../src/notify/post-office.js';
 import { deliver } from '../../src/notify/receiver.js';
 import { Store } from '../../src/notify/store.js';
+import { send } from '../../src/notify/transport/mail.js';
 import { message, receivers, scratchFolder } from './samples.js';
 
 const soon = (check: () => void): Promise<void> => vi.waitFor(check, { timeout: 30_000, interval: 10 });
@@ -40,7 +41,7 @@ async function officeIn(folder: string, ...entries: string[]) {
     [20],
   );
   onTestFinished(() => office.close());
-  return { office, alarms, notes };
+  return { office, alarms, notes, store };
 }
 
 test('a message is tried under one id until it is taken, in order and over a restart, with an alarm meanwhile', async () => {
@@ -90,4 +91,35 @@ test.each([
   const [to] = receivers(`exec: [/bin/sh, -c, 'echo "bad token $0"; exit ${code}', Hunter2]`);
   const text = `/bin/sh ended with exit code ${code}: bad token ***`;
   expect(await deliver(to!, message('node-lost'))).toEqual({ text, isFinal });
+});
+
+test('news that nobody wanted is not read again for a receiver that is added later', async () => {
+  const [folder, entry] = [scratchFolder(), '{ exec: [/bin/true], severity: critical }'];
+  const { office, store } = await officeIn(folder, entry);
+  store.state.cursor = { time: 'before' };
+  await store.save();
+  store.state.cursor = { time: 'after' };
+  office.post([message('nic-down')]);
+  await office.close();
+  expect((await officeIn(folder, entry)).store.state.cursor).toEqual({ time: 'after' });
+});
+
+test('a mail that was given up before its server was found is not sent after all', async () => {
+  let heard = '';
+  const server = createTcpServer((socket) => {
+    socket.on('error', () => undefined).write('220 here\r\n');
+    socket.on('data', (words) => socket.end('554 no\r\n', () => (heard += String(words))));
+  }).listen(0, '127.0.0.1');
+  onTestFinished(() => void server.close());
+  await once(server, 'listening');
+  const ending = new AbortController();
+  const url = `smtp://127.0.0.1:${(server.address() as AddressInfo).port}`;
+  const sent = send(
+    { kind: 'mail', to: ['a@example.com'], from: 'b@example.com', server: url },
+    message('nic-down'),
+    ending.signal,
+  );
+  ending.abort();
+  await expect(sent).rejects.toThrow();
+  expect(heard).toBe('');
 });

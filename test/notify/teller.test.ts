@@ -1,6 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import type { JournalLine } from '../../src/client/document.js';
 import type { Message } from '../../src/notify/message.js';
+import { isWanted } from '../../src/notify/outbox.js';
 import { emptyBook, Teller, type Book } from '../../src/notify/teller.js';
 import type { NodeStatus } from '../../src/status.js';
 
@@ -33,8 +34,13 @@ function nodeCalled(node: string, book: Book = emptyBook()) {
     for (; now < since + forMs; now += 250) told.push(...teller.look(statusOf(node, now, since, sight), now));
     return told;
   };
-  const reads = (event: JournalLine['event'], cause: string, text: string): Message[] => {
-    const line = { at: now, time: new Date(now).toISOString(), node, event, cause, evidence: { text } };
+  const reads = (
+    event: JournalLine['event'],
+    cause: string,
+    text: string,
+    more: Partial<JournalLine> = {},
+  ): Message[] => {
+    const line = { at: now, time: new Date(now).toISOString(), node, event, cause, evidence: { text }, ...more };
     return teller.read(line, statusOf(node, now, 0, {}));
   };
   sees({ coordinator: 'alpha' }, Object.keys(book.troubles).length > 0 ? 0 : 1000);
@@ -114,6 +120,7 @@ test.each([
   ['drill', 'failed', ['drill-failed warning']],
   ['copy', 'drift', ['copy-drift warning']],
   ['console', 'package-move', ['console-action info']],
+  ['copy', 'done', []],
   ['copy', 'unknown', []],
   ['notify', 'sent', []],
 ] as const)('a line of the duty %s with the cause %s', (event, cause, expected) => {
@@ -126,5 +133,16 @@ test('a copy that both notes its failure and raises its alarm is told once, and 
   const beta = nodeCalled('beta');
   const [failed] = beta.reads('copy', 'failed', 'web is not copied');
   expect(beta.sees({ alarms: [['copy', 'web is not copied']] }, 5000)).toEqual([]);
-  expect(beta.sees({}, 5000)).toMatchObject([{ state: 'over', ends: failed!.id }]);
+  const ended = beta.sees({}, 5000);
+  expect(ended).toMatchObject([{ state: 'over', ends: failed!.id }]);
+  for (const event of ['copy', 'copy-failed'] as const)
+    expect([failed!, ...ended].map((it) => isWanted({ events: [event] }, it))).toEqual([true, true]);
+  expect(beta.reads('copy', 'done', '', { evidence: { ends: 'failed' } })).toMatchObject([{ event: 'copy-done' }]);
+});
+
+test('an action on the page is told once, with who did it', () => {
+  const beta = nodeCalled('beta');
+  expect(beta.reads('console', 'package-move', '', { to: 'asked', evidence: { by: 'ann' } })).toEqual([]);
+  const told = beta.reads('console', 'package-move', '', { to: 'done', evidence: { by: 'ann', text: 'it goes' } });
+  expect(told).toMatchObject([{ text: 'by ann on the page of beta: it goes' }]);
 });

@@ -13,6 +13,8 @@ const LOOPBACK = /^(?:localhost|127(?:\.\d+){3}|::1)$/;
 export async function send(mail: Mail, message: Message, signal: AbortSignal): Promise<void> {
   const socket = new Socket();
   signal.addEventListener('abort', () => socket.destroy());
+  // nodemailer connects when it has found the server, however late that is, and that revives a socket that was destroyed.
+  socket.on('connect', () => signal.aborted && socket.destroy());
   const mailId = (id: string): string => `<${id}@${message.cluster}.baton>`;
   try {
     await createTransport({ ...connectionOf(mail), socket }).sendMail({
