@@ -65,3 +65,6 @@ export function withoutValues(line: string, secrets: readonly string[], before =
   }
   return line;
 }
+
+/** Of a check. Its path tells which check it is; a token would be in its query. */
+export const withHiddenQuery = (url: string): string => url.replace(/\?.+/s, `?${HIDDEN}`);

@@ -5,7 +5,7 @@ import type { Check, Cluster, FenceAgent, Package, Resource } from '../config/cl
 import type { Destination } from '../config/notification.js';
 import { agentName, secretsOf } from '../membership/fence-agent.js';
 import { programsOf } from '../package/programs.js';
-import { HIDDEN, isSecret, secretValues, secretWords } from '../secret.js';
+import { HIDDEN, isSecret, secretValues, secretWords, withHiddenQuery } from '../secret.js';
 
 /** The machine decides the same with it: nothing that an agent is told decides anything. */
 export function withoutSecrets(cluster: Cluster): Cluster {
@@ -89,9 +89,6 @@ export function hiddenUrl(url: string): string {
   const { origin, href } = new URL(url);
   return href === `${origin}/` ? url : `${origin}/${HIDDEN}`;
 }
-
-/** Of a check. Its path tells which check it is; a token would be in its query. */
-export const withHiddenQuery = (url: string): string => url.replace(/\?.+/s, `?${HIDDEN}`);
 
 /** What a command may repeat in its output. To hide each `-v` would garble that. */
 export function secretArguments(command: readonly string[]): string[] {

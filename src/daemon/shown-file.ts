@@ -1,15 +1,7 @@
 /** The cluster file as the control socket shows it: without secrets. */
 import { readDocument, writeDocument } from '../config/document.js';
-import { HIDDEN } from '../secret.js';
-import {
-  hiddenReceiver,
-  hiddenUrl,
-  masked,
-  programOf,
-  withHiddenCommands,
-  withHiddenCopy,
-  withHiddenQuery,
-} from './secrets.js';
+import { HIDDEN, withHiddenQuery } from '../secret.js';
+import { hiddenReceiver, hiddenUrl, masked, programOf, withHiddenCommands, withHiddenCopy } from './secrets.js';
 
 interface AgentOfFile {
   parameters?: Record<string, string>;

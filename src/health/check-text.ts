@@ -1,5 +1,6 @@
-/** A check in words, for people. Of a command only the program: its arguments may hold a password. */
+/** A check in words, for people. Arguments of a command and the query of a URL are left out: they may hold a password. */
 import type { CheckTarget } from '../config/cluster.js';
+import { withHiddenQuery } from '../secret.js';
 
 export function checkText(check: CheckTarget): string {
   switch (check.kind) {
@@ -8,7 +9,7 @@ export function checkText(check: CheckTarget): string {
       return host === '127.0.0.1' ? `tcp ${port}` : `tcp ${host.includes(':') ? `[${host}]` : host}:${port}`;
     }
     case 'http':
-      return check.url;
+      return withHiddenQuery(check.url);
     case 'command':
       return `command ${check.command[0]!}`;
     case 'process':
