@@ -16,10 +16,13 @@ const JOURNAL = [
   line({ event: 'peer-health', peer: 'beta', from: 'alive', to: 'lost', cause: 'silent' }),
   line({ event: 'node-started', cause: 'started' }),
   line({ event: 'alarm-raised', cause: 'arbiter-unreachable' }),
+  line({ event: 'service', package: 'mail', peer: 'beta', to: 'served' }),
+  line({ event: 'copy', package: 'mail', peer: 'beta', cause: 'done' }),
 ];
 
 it.each([
   ['web', ['placed']],
+  ['mail', ['service', 'copy']],
   ['eth0', ['nic-health', 'switch-done']],
   ['public', ['switch-done']],
   ['beta', ['peer-health']],

@@ -1,6 +1,6 @@
 /** One line per journal entry, and the decisions behind `why`. */
 import type { JournalLine } from '../../client/document.js';
-import type { Decision, JournalEvent } from '../../status.js';
+import type { Decision, JournalEntry, JournalEvent } from '../../status.js';
 import type { Paint } from './paint.js';
 import { span } from './words.js';
 
@@ -16,11 +16,25 @@ const GRAVE: readonly JournalEvent[] = [
   'state-lost',
 ];
 const GOOD: readonly JournalEvent[] = ['alarm-cleared', 'switch-done', 'adopted', 'mended', 'announce-confirmed'];
+/** The notes of these duties have their verdict in the cause. */
+const GRAVE_CAUSES: Readonly<Partial<Record<JournalEvent, readonly string[]>>> = {
+  drill: ['failed'],
+  copy: ['failed', 'refused', 'drift'],
+  notify: ['rejected', 'begun-anew'],
+};
 
-function paintEvent(event: JournalEvent, paint: Paint): string {
-  const text = event.padEnd(15);
-  if (GRAVE.includes(event)) return paint.bad(text);
-  return GOOD.includes(event) ? paint.good(text) : text;
+/** Is the line red, in `baton events` and on the live page? */
+export function isGrave({ event, cause, to }: Pick<JournalEntry, 'event' | 'cause' | 'to'>): boolean {
+  // The `to` of a drill is the name of a node.
+  const causes = GRAVE_CAUSES[event];
+  if (causes !== undefined) return causes.includes(cause);
+  return GRAVE.includes(event) || to === 'failed' || (event === 'service' && to === 'down');
+}
+
+function paintEvent(line: JournalLine, paint: Paint): string {
+  const text = line.event.padEnd(15);
+  if (isGrave(line)) return paint.bad(text);
+  return GOOD.includes(line.event) ? paint.good(text) : text;
 }
 
 /** Fractions of a microsecond and brackets tell nobody anything. */
@@ -48,7 +62,7 @@ export function eventText(line: JournalLine, paint: Paint): string {
   const evidence = line.evidence === undefined ? '' : evidenceText(line.evidence);
   const why = [line.cause, evidence].filter((it) => it !== '').join('; ');
   const what = [subject, change].filter((it) => it !== '').join(': ');
-  return `${paint.dim(line.time)} ${line.node} ${paintEvent(line.event, paint)} ${what}${what === '' ? '' : ' '}${paint.dim(`(${why})`)}`;
+  return `${paint.dim(line.time)} ${line.node} ${paintEvent(line, paint)} ${what}${what === '' ? '' : ' '}${paint.dim(`(${why})`)}`;
 }
 
 /** One decision: what was decided, when, on what evidence. */
