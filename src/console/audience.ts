@@ -37,7 +37,7 @@ export class Audience {
   admit(watcher: Watcher): void {
     this.#watchers.set(watcher, {});
     this.#lookout.setWatched(true);
-    if (this.#lookout.isSilent) this.#show();
+    if (this.#lookout.isSilent) this.#lookout.tell();
     watcher.response.once('close', () => {
       this.#watchers.delete(watcher);
       if (this.#watchers.size > 0) return;
@@ -50,7 +50,7 @@ export class Audience {
     clearTimeout(this.#timer);
     const { sight, isSilent, past } = this.#lookout;
     if (this.#watchers.size === 0 || sight === null) return;
-    if (isSilent) this.#timer = setTimeout(() => this.#show(), SIGN_OF_LIFE_MS);
+    if (isSilent) this.#timer = setTimeout(() => this.#lookout.tell(), SIGN_OF_LIFE_MS);
     const names = [...this.#watchers.keys()].map(({ name }) => name);
     const { title, regions } = liveView(sight, isSilent, names);
     const silentMs = isSilent ? Math.max(0, Date.now() - sight.wallMs) : 0;

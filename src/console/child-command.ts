@@ -1,6 +1,5 @@
 /** Runs a command of this package in a process of its own, so that the page stays live meanwhile. */
 import { execFile } from 'node:child_process';
-
 import { fileURLToPath } from 'node:url';
 import { packageRoot } from '../version.js';
 
@@ -14,10 +13,13 @@ export interface Ended {
   stderr: string;
 }
 
+/** `signal` kills it: a rehearsal computes without a pause, and so would not look at a SIGTERM before its end. */
 export function runBaton(words: string[], signal?: AbortSignal): Promise<Ended> {
   return new Promise((resolve) => {
-    const options = { signal, maxBuffer: OUTPUT_MAX, env: { ...process.env, NO_COLOR: '1' } };
-    execFile(process.execPath, [BATON, ...words], options, (error, stdout, stderr) => {
+    const options = { maxBuffer: OUTPUT_MAX, env: { ...process.env, NO_COLOR: '1' } };
+    const kill = (): void => void child.kill('SIGKILL');
+    const child = execFile(process.execPath, [BATON, ...words], options, (error, stdout, stderr) => {
+      signal?.removeEventListener('abort', kill);
       const isCutShort = error !== null && typeof error.code !== 'number';
       resolve({
         ok: error === null,
@@ -25,5 +27,7 @@ export function runBaton(words: string[], signal?: AbortSignal): Promise<Ended> 
         stderr: isCutShort ? `baton ${words[0]} did not finish: ${error.signal ?? error.message}` : stderr,
       });
     });
+    if (signal?.aborted) kill();
+    else signal?.addEventListener('abort', kill);
   });
 }

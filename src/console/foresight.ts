@@ -1,15 +1,16 @@
 /** `baton what-if` and `baton audit` for the page. They take a processor of a server that has other work, so only one runs at a time. */
+import type { Charge } from '../companion/duty.js';
 import { runBaton } from './child-command.js';
 import type { Outcome } from './wire.js';
 
 const WITHIN_MS = 10 * 60_000;
 
 export class Foresight {
-  readonly #runDir: string;
+  readonly #charge: Pick<Charge, 'runDir' | 'signal'>;
   #isBusy = false;
 
-  constructor(runDir: string) {
-    this.#runDir = runDir;
+  constructor(charge: Pick<Charge, 'runDir' | 'signal'>) {
+    this.#charge = charge;
   }
 
   /** `faults`: as in scenarios, parted by semicolons. */
@@ -33,12 +34,16 @@ export class Foresight {
     const ending = new AbortController();
     const end = (): void => ending.abort();
     const timer = setTimeout(end, WITHIN_MS);
-    signal.addEventListener('abort', end);
+    // The companion exits before its connections have told that they are closed.
+    const reasons = [signal, this.#charge.signal];
+    for (const reason of reasons) reason.addEventListener('abort', end);
+    if (reasons.some(({ aborted }) => aborted)) end();
     try {
-      const { ok, stdout, stderr } = await runBaton([...words, '--run-dir', this.#runDir], ending.signal);
+      const { ok, stdout, stderr } = await runBaton([...words, '--run-dir', this.#charge.runDir], ending.signal);
       return { ok, text: `${stdout}${stderr}`.trimEnd() };
     } finally {
       clearTimeout(timer);
+      for (const reason of reasons) reason.removeEventListener('abort', end);
       this.#isBusy = false;
     }
   }

@@ -1,13 +1,16 @@
 /** Asks batond for its status: often while somebody watches, else seldom, and soon after each line of its journal. */
+import { setTimeout as sleep } from 'node:timers/promises';
 import { hintsOf, nicsByNet, windowMs } from '../cli/full-polling.js';
 import { culprits } from '../cli/output/culprit.js';
 import { matrices, type Matrix } from '../cli/output/links-text.js';
-import type { DaemonStatus } from '../client/document.js';
+import type { DaemonStatus, JournalLine } from '../client/document.js';
 import type { Charge } from '../companion/duty.js';
 import { wiringOf, type Hearing } from '../drill/foresight/wiring.js';
 import { splitOf, verdictsOn } from './accused.js';
+import { Inquiry } from './inquiry.js';
 import { Past } from './past.js';
 import { isHeard, type Sight } from './sight.js';
+import type { Troubles } from './troubles.js';
 
 /** From one look to the next, and from a line of the journal to the look that it causes. */
 const WATCHED = { eachMs: 400, afterLineMs: 40 };
@@ -15,7 +18,9 @@ const ALONE = { eachMs: 10_000, afterLineMs: 1000 };
 const SILENT_AFTER_MS = 1500;
 /** Hearing that is split for so long is no accident of one window. */
 const LEARNT_AFTER_MS = 1000;
+const FOLLOW_AGAIN_MS = 2000;
 
+/** It runs on timers, where a throw would end the whole companion. So what fails raises the alarm, and the next look is made. */
 export class Lookout {
   readonly past = new Past();
   /** The last one; null before the first. */
@@ -23,7 +28,9 @@ export class Lookout {
   /** batond has not answered the last question. */
   isSilent = false;
   onChange = (): void => {};
-  readonly #charge: Pick<Charge, 'cluster' | 'control' | 'signal'>;
+  readonly #charge: Charge;
+  readonly #troubles: Troubles;
+  readonly #inquiry: Inquiry;
   #pace = ALONE;
   #timer: NodeJS.Timeout | undefined;
   #dueAt = Infinity;
@@ -34,8 +41,10 @@ export class Lookout {
   /** Net → its hearing when a trunk was last broken: only then do switches show. */
   readonly #learnt = new Map<string, Hearing[]>();
 
-  constructor(charge: Pick<Charge, 'cluster' | 'control' | 'signal'>) {
+  constructor(charge: Charge, troubles: Troubles) {
     this.#charge = charge;
+    this.#troubles = troubles;
+    this.#inquiry = new Inquiry(charge, this.past);
   }
 
   /** It goes on until the charge's signal. */
@@ -50,11 +59,27 @@ export class Lookout {
     if (isWatched) this.#lookIn(0);
   }
 
+  /** Has the page drawn. If that fails no frame goes out, and the browser says that it is cut off. */
+  tell(): void {
+    this.#troubles.attempt('drawing', () => this.onChange());
+  }
+
   async #follow(): Promise<void> {
-    for await (const line of this.#charge.control.events({ follow: true })) {
-      if (this.#charge.signal.aborted) return;
-      this.past.takeLine(line);
-      this.#lookIn(this.#pace.afterLineMs);
+    const { control, signal } = this.#charge;
+    let after: JournalLine | undefined;
+    while (!signal.aborted) {
+      try {
+        for await (const line of control.events({ follow: true, ...(after && { after }) })) {
+          if (signal.aborted) return;
+          after = line;
+          this.#troubles.attempt('journal', () => this.past.takeLine(line));
+          this.#lookIn(this.#pace.afterLineMs);
+        }
+        return;
+      } catch (error) {
+        this.#troubles.fail('journal', error);
+        await sleep(FOLLOW_AGAIN_MS, undefined, { signal }).catch(() => undefined);
+      }
     }
   }
 
@@ -74,14 +99,14 @@ export class Lookout {
     const daemon = await this.#charge.control.status().catch(() => null);
     clearTimeout(patience);
     this.#isAsking = false;
-    if (daemon !== null) this.#take(daemon);
-    this.#tell(daemon === null);
+    const isTaken = daemon !== null && this.#troubles.attempt('status', () => this.#take(daemon));
+    this.#tell(!isTaken);
     this.#lookIn(this.#pace.eachMs);
   }
 
   #tell(isSilent: boolean): void {
     this.isSilent = isSilent;
-    this.onChange();
+    this.tell();
   }
 
   #take(daemon: DaemonStatus): void {
@@ -89,7 +114,9 @@ export class Lookout {
     this.past.takeStatus(daemon.status);
     const judged = matrices(daemon, nicsByNet(cluster), hintsOf(cluster)).map((matrix) => this.#judge(matrix, daemon));
     const wiring = wiringOf(cluster, [...this.#learnt.values()].flat());
-    this.sight = { cluster, daemon, wallMs: Date.now(), wiring, matrices: judged };
+    if (this.#pace === WATCHED) this.#inquiry.askAround(daemon.status);
+    const accounts = this.#inquiry.accounts(daemon.status);
+    this.sight = { cluster, daemon, wallMs: Date.now(), wiring, matrices: judged, accounts };
   }
 
   /** Until a whole window of full polling has passed, an empty place in the matrix accuses nobody. */

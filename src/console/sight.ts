@@ -5,6 +5,9 @@ import type { Cluster } from '../config/cluster.js';
 import type { Wiring } from '../drill/foresight/wiring.js';
 import type { NodeStatus, PackageStatus } from '../status.js';
 
+/** What another node has said of itself, or why it has not: a sentence with the remedy. */
+export type Account = { status: NodeStatus } | { trouble: string };
+
 export interface Sight {
   cluster: Cluster;
   daemon: DaemonStatus;
@@ -12,6 +15,8 @@ export interface Sight {
   wallMs: number;
   wiring: Wiring;
   matrices: Matrix[];
+  /** Of the other nodes that are heard. One that is missing is being asked. Its times are those of its own clock. */
+  accounts: ReadonlyMap<string, Account>;
 }
 
 export interface State {
@@ -36,6 +41,24 @@ export function isHeard({ node, peers }: NodeStatus, name: string): boolean {
   return (
     name === node || peers.some((peer) => peer.node === name && (peer.health === 'alive' || peer.health === 'suspect'))
   );
+}
+
+/** What that node, this one or another, says of itself. Undefined: not known. */
+export function statusOf({ daemon: { status }, accounts }: Sight, node: string): NodeStatus | undefined {
+  if (node === status.node) return status;
+  const account = accounts.get(node);
+  return account && 'status' in account ? account.status : undefined;
+}
+
+/** Why a node that lives tells nothing of itself. */
+export function troubleOf({ accounts }: Sight, node: string): string | undefined {
+  const account = accounts.get(node);
+  return account && 'trouble' in account ? account.trouble : undefined;
+}
+
+/** Is it an alarm that each node raises alike, so that it is shown once and without a node's name? */
+export function isClusterWide(alarm: string): boolean {
+  return alarm === 'node-lost' || alarm === 'package-down';
 }
 
 export function healthState(health: string): State {

@@ -47,7 +47,7 @@ export class Site {
     this.#tokens = new Tokens(charge.cluster);
     this.#audience = new Audience(lookout);
     this.#steering = new Steering(charge);
-    this.#foresight = new Foresight(charge.runDir);
+    this.#foresight = new Foresight(charge);
   }
 
   answer(request: IncomingMessage, response: ServerResponse): void {
@@ -98,14 +98,14 @@ export class Site {
 
   async #reply(path: string, body: Body, address: string, gone: AbortSignal): Promise<PastAnswer | Fragment | Outcome> {
     const { control, cluster } = this.#charge;
-    const { all } = this.#lookout.past;
+    const { own, all } = this.#lookout.past;
     switch (path) {
       case '/past': {
         const [sight, stretch] = [this.#sight(), stretchIn(body)];
         const { now } = sight.daemon.status;
         const until = Math.min(stretch.until ?? now, now);
         return {
-          lanes: lanesView(sight, all, { ...stretch, until }).source,
+          lanes: lanesView(sight, own, { ...stretch, until }).source,
           events: eventsView(all, stretch, until).source,
         };
       }

@@ -1,6 +1,6 @@
 /**
  * The live page in a real browser, against three daemons on the kernel lab. The tests are one story. With BATON_PICTURES=docs/pictures
- * they make the screenshots, and try what takes longer.
+ * they make the screenshots, and try what takes longer. BATON_AUDIT=1 adds the audit, which takes some 20 s of a processor.
  */
 import { loadavg } from 'node:os';
 import type { Browser, Page } from 'playwright-core';
@@ -49,7 +49,8 @@ describe.skipIf(lacks !== null)(`the live page on the kernel lab (${lacks ?? 'ro
   beforeAll(async () => {
     const server = { service: { command: ['/bin/sleep', 'infinity'] }, name: 'httpd' };
     const web = { ...packageOf(NODES, 0, server), exclusive: false, checks: [{ file: '/etc/passwd' }] };
-    const packages = { web, mail: packageOf(['beta', 'gamma', 'alpha'], 1) };
+    const smtpd = { ...server, name: 'smtpd', service: { command: ['/bin/sleep', '1d'] } };
+    const packages = { web, mail: { ...packageOf(['beta', 'gamma', 'alpha'], 1, smtpd), exclusive: false } };
     await lab.build(
       networkOf(NODES, { timing: { nodeTimeout: '2s' }, console: { listen: '0.0.0.0:7780', control: true }, packages }),
     );
@@ -86,6 +87,23 @@ describe.skipIf(lacks !== null)(`the live page on the kernel lab (${lacks ?? 'ro
     if (PICTURES) await lab.runUntil(55_000);
     await picture(ann, 'all-well');
   });
+
+  test.runIf(process.env['BATON_AUDIT'])(
+    'the audit is asked from the page, which stays live meanwhile',
+    async () => {
+      const askedAt = Date.now();
+      await bob.click('#audit');
+      await shown(bob, '#answer pre', /simulator.* 2 s/);
+      expect(await bob.locator('body').getAttribute('data-state')).toBe('live');
+      await bob.locator('#answer pre', { hasNotText: 'Trying every' }).waitFor({ timeout: 600_000 });
+      const text = await bob.locator('#answer pre').textContent();
+      console.log(`${text}\nafter ${Date.now() - askedAt} ms; load ${loadavg()[0]}`);
+      expect(text).toMatch(/power-off alpha/);
+      expect(text).toMatch(/single points? of failure/i);
+      await bob.keyboard.press('Escape');
+    },
+    660_000,
+  );
 
   test('a wrong token hides the cluster and asks for another; all NICs are asked; the theme changes', async () => {
     await bob.evaluate(`location.hash = 'watch-0'`);
@@ -134,10 +152,24 @@ describe.skipIf(lacks !== null)(`the live page on the kernel lab (${lacks ?? 'ro
     await lab.heal(parseFault('cut alpha.eth0'));
   });
 
+  test('a program, an alarm and an action of beta show on the page of alpha', async () => {
+    await shown(ann, '#packages [data-key=mail]', 'smtpd running');
+    await shown(ann, '#nodes [data-key=beta]', /carries 10\.77\.0\.2.*valid.*gate open/s);
+    await lab.inflict(parseFault('cut beta.eth1'));
+    await lab.operate('beta', ['link', 'lock', 'eth1', '--reason', 'new cable']);
+    await shown(ann, '#verdict', 'beta: standby eth1 is not fit');
+    await shown(ann, '#nodes [data-key=beta]', /standby eth1 is not fit.*locked by .*new cable/s);
+    await shown(ann, '#events', 'Alarm on beta: standby eth1 is not fit');
+    await shown(ann, '#events', /link-locked.*eth1 on beta/);
+    await lab.heal(parseFault('cut beta.eth1'));
+    await lab.operate('beta', ['link', 'unlock', 'eth1']);
+    await shown(ann, '#events', 'Alarm on beta is over');
+  });
+
   test('move, lock and switch are done after their dry run, and others see who did it', async () => {
     await steer('Move mail', /gamma/, { '#to': 'gamma' });
     await shown(bob, '#packages [data-key=mail] .holder', 'gamma');
-    await shown(ann, '#events', 'Done for Ann: move mail to gamma');
+    for (const page of [ann, bob]) await shown(page, '#events', 'Done for Ann: move mail to gamma');
     await steer('Lock web', /would/, { '#reason': PICTURES ? 'new index' : HOSTILE });
     await shown(bob, '#events', `Ann has locked web: ${PICTURES ? 'new index' : HOSTILE}`);
     expect(await bob.locator('main img').count()).toBe(0);

@@ -1,5 +1,7 @@
 /** What the page makes of status and journal: the verdict, the past of other nodes, the lanes. */
 import { beforeAll, describe, expect, test } from 'vitest';
+import { eventText } from '../../src/cli/output/events-text.js';
+import { colour } from '../../src/cli/output/paint.js';
 import type { JournalLine } from '../../src/client/document.js';
 import type { Cluster } from '../../src/config/cluster.js';
 import { parseCluster } from '../../src/config/parse.js';
@@ -7,11 +9,13 @@ import { pageAddresses } from '../../src/console/address.js';
 import { Past } from '../../src/console/past.js';
 import type { Sight } from '../../src/console/sight.js';
 import { groupsOf } from '../../src/console/view/lanes.js';
+import { sentenceOf } from '../../src/console/view/sentence.js';
 import { verdictOf } from '../../src/console/view/verdict.js';
 import { parseFault } from '../../src/drill/fault.js';
 import { wiringOf } from '../../src/drill/foresight/wiring.js';
 import { clockAxis } from '../../src/drill/picture/time-axis.js';
 import type { NodeStatus } from '../../src/status.js';
+import { bareStatus } from '../cli/bare-status.js';
 import { networkOf, packageOf } from './network.js';
 import { simulated } from './simulated-page.js';
 
@@ -27,7 +31,9 @@ function sightOf(cluster: Cluster, status: NodeStatus): Sight {
     inputs: 0,
     status,
   };
-  return { cluster, daemon, wallMs: 0, wiring: wiringOf(cluster), matrices: [] };
+  const calm = { ...status, alarms: [], nics: [], nets: [] };
+  const accounts = new Map(status.peers.map(({ node }) => [node, { status: { ...calm, node } }]));
+  return { cluster, daemon, wallMs: 0, wiring: wiringOf(cluster), matrices: [], accounts };
 }
 
 describe('a story that gamma only watches', () => {
@@ -60,6 +66,19 @@ describe('a story that gamma only watches', () => {
     ]);
   });
 
+  test('it does not say that all is well before the others have, and names what is halted', () => {
+    const [well] = sights as [Sight];
+    expect(verdictOf({ ...well, accounts: new Map() })).toMatchObject({
+      tone: 'quiet',
+      calm: 'No word yet from alpha, beta.',
+    });
+    const { status } = well.daemon;
+    const packages = status.packages.map((one) => ({ ...one, state: 'halted' as const, enabled: false }));
+    expect(verdictOf(sightOf(well.cluster, { ...status, packages })).calm).toBe(
+      'No alarm, nothing is locked. Halted on purpose: web.',
+    );
+  });
+
   test('its lanes have the packages and NICs of the others, and nothing of a node that is lost', () => {
     const groups = groupsOf(sights.at(-1)!, past.all);
     const lane = (title: string, label: string) =>
@@ -85,6 +104,34 @@ describe('the journal', () => {
     for (const one of [line(900_000, 100), line(5000, 160, { event: 'node-started' }), line(6000, 20)])
       past.takeLine(one);
     expect(past.all.map(({ at }) => at)).toEqual([-55_000, 5000, 6000]);
+  });
+
+  test('a node’s own word on its NIC takes the place of what its heartbeats showed', () => {
+    const past = new Past();
+    const down = { node: 'beta', event: 'nic-health', nic: 'eth0', to: 'down carrier' } as const;
+    const peer = { node: 'beta', health: 'alive', since: 0, nics: { eth0: down.to } } as const;
+    past.takeStatus({ ...bareStatus, now: 9000, peers: [peer] });
+    past.takeNews('beta', [line(1000, 0, down)], true);
+    expect(past.all.filter(({ node }) => node === 'beta').map(({ at }) => at)).toEqual([1000]);
+  });
+
+  test.each([
+    ['drill', 'failed', 'beta', true],
+    ['drill', 'passed', 'beta', false],
+    ['copy', 'failed', '', true],
+    ['copy', 'refused', '', true],
+    ['copy', 'drift', '', true],
+    ['copy', 'done', '', false],
+    ['notify', 'rejected', '', true],
+    ['notify', 'begun-anew', '', true],
+    ['notify', 'sent', '', false],
+    ['service', 'node-lost', 'down', true],
+    ['service', 'placed', 'served', false],
+    ['program', 'failed', 'failed', true],
+  ] as const)('%s, %s, to "%s" is red on the page and in baton events: %s', (event, cause, to, isRed) => {
+    const one = line(0, 0, { event, cause, to });
+    const { tone, isMinor } = sentenceOf(one);
+    expect([tone === 'bad' && !isMinor, eventText(one, colour).includes('[31m')]).toEqual([isRed, isRed]);
   });
 
   test('a flood of lines is bounded, and leaves the last word on each subject', () => {

@@ -10,7 +10,8 @@ import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vit
 import type { SimulatorLab } from '../../drivers/simulator/lab.js';
 import { addKey, dropOldKey } from '../../src/config/key.js';
 import type { WebPage } from '../../src/config/web-page.js';
-import type { Frame, Outcome } from '../../src/console/wire.js';
+import { Foresight } from '../../src/console/foresight.js';
+import type { Frame, Outcome, PastAnswer, RegionName } from '../../src/console/wire.js';
 import { GATEWAY, networkOf, packageOf } from './network.js';
 import { freePort, simulated, simulatedPage, type SimulatedPage } from './simulated-page.js';
 
@@ -133,8 +134,10 @@ test('only what a dry run has shown is done, once, and the journal says by whom'
 test('watchers see each other, get only what has changed, and are told when batond is silent', async () => {
   const one = await another();
   const [{ frames }] = await Promise.all([watch(one, 'Ann'), watch(one, '<Bob>')]);
-  await expect.poll(() => frames.length, PATIENTLY).toBeGreaterThan(2);
-  expect(frames[0]!.title).toBe('All is well · shop');
+  await expect.poll(() => frames.length, PATIENTLY).toBeGreaterThan(0);
+  await expect.poll(() => frames.at(-1)!.title, PATIENTLY).toBe('All is well · shop');
+  const count = frames.length;
+  await expect.poll(() => frames.length, PATIENTLY).toBeGreaterThan(count);
   expect(frames.findLast(({ regions }) => regions.watchers)!.regions.watchers).toMatch(/^2 watching: .*&lt;Bob&gt;/);
   expect(frames.at(-1)!.regions).not.toHaveProperty('packages');
   one.seen.hangs = true;
@@ -144,8 +147,63 @@ test('watchers see each other, get only what has changed, and are told when bato
   );
   one.seen.hangs = false;
   await expect.poll(() => frames.at(-1)!.title, PATIENTLY).toBe('All is well · shop');
-  // Nobody has watched the other page all this time.
-  expect(page.seen.looks).toBeLessThanOrEqual(2 + process.uptime() / 10);
+  // Nobody has watched the other page all this time. It looked at its start, after the journal's lines, and for a scrape.
+  expect(page.seen.looks).toBeLessThanOrEqual(3 + process.uptime() / 10);
+  expect(page.others['beta']!.questions).toBe(0);
+});
+
+describe.concurrent('while somebody watches', () => {
+  const last = (frames: Frame[], region: RegionName): string =>
+    frames.findLast(({ regions }) => regions[region])?.regions[region] ?? '';
+
+  test('another node tells its alarms and its own lines, each once and on this clock; one that does not is named', async (context) => {
+    const one = await simulatedPage(lab, 'alpha');
+    context.onTestFinished(() => one.close());
+    const { beta, gamma } = one.others as Record<'beta' | 'gamma', (typeof one.others)[string]>;
+    const now = 7e9;
+    beta.adds = { now, alarms: [{ since: now, what: 'log', text: 'the disk is full' }] };
+    const line = { node: 'beta', time: '2030-01-01T00:00:00Z', cause: 'log', evidence: { text: 'the disk is full' } };
+    beta.past.takeLine({ ...line, at: now - 120_000, event: 'alarm-cleared' });
+    beta.past.takeLine({ ...line, at: now - 1000, event: 'alarm-raised' });
+    beta.past.takeLine({ ...line, at: now - 1000, event: 'coordinator', to: 'somebody' });
+    gamma.stop();
+    const { frames } = await watch(one, 'Ann');
+    await context.expect.poll(() => beta.questions, PATIENTLY).toBeGreaterThan(1);
+    beta.past.takeLine({ ...line, at: now - 900, event: 'drill', cause: 'failed' });
+    const stretch = { spanMs: 60_000, until: null, widthPx: 500, zoneMs: 0, isAll: true };
+    const events = async () =>
+      ((await (await post('past', one.token('watch'), stretch, one)).json()) as PastAnswer).events;
+    await context.expect.poll(events, PATIENTLY).toContain('drill on beta');
+    expect((await events()).match(/Alarm[^<]*|somebody/g)).toEqual(['Alarm on beta: the disk is full']);
+    expect(last(frames, 'verdict')).toMatch(
+      /1 alarm.*beta: the disk is full.*gamma: no answer.*TCP port \d+ is closed/,
+    );
+    expect(last(frames, 'nodes')).toMatch(/"beta".*the disk is full.*"gamma".*no answer.*firewall/s);
+    expect(frames.map(({ title }) => title)).not.toContain('All is well · shop');
+  });
+
+  test.for([
+    ['read the status', { peers: null }],
+    ['be drawn', { alarms: [null] }],
+  ] as const)('a page that cannot %s raises the alarm, and goes on', async ([words, adds], context) => {
+    const one = await simulatedPage(lab, 'alpha');
+    context.onTestFinished(() => one.close());
+    await context.expect.poll(() => one.seen.looks, PATIENTLY).toBeGreaterThan(0);
+    await post('cause', one.token('watch'), { id: 1 }, one);
+    one.seen.adds = adds as object;
+    const { frames } = await watch(one, 'Ann');
+    await context.expect.poll(() => one.seen.alarms.at(-1), PATIENTLY).toContain(`the live page cannot ${words}`);
+    one.seen.adds = {};
+    await context.expect.poll(() => frames.at(-1)?.title, PATIENTLY).toBe('All is well · shop');
+    expect(one.seen.alarms.at(-1)).toBeNull();
+  });
+});
+
+test('an audit ends with the companion', async () => {
+  const ending = new AbortController();
+  const outcome = new Foresight({ runDir: tmpdir(), signal: ending.signal }).audit(new AbortController().signal);
+  ending.abort();
+  expect(await outcome).toEqual({ ok: false, text: 'baton audit did not finish: SIGKILL' });
 });
 
 test('the audit runs as a command of its own, one at a time', async () => {
@@ -178,6 +236,17 @@ describe('the port', () => {
     ]);
     rival.close();
     await expect.poll(() => seen.alarms.at(-1), PATIENTLY).toBeNull();
+  });
+
+  test('the page is served also if the port for the other nodes is taken', async () => {
+    const port = await freePort();
+    const rival = createServer().listen(port, '127.78.0.1');
+    await once(rival, 'listening');
+    onTestFinished(() => void rival.close());
+    const one = await simulatedPage(lab, 'alpha', {}, '', port);
+    onTestFinished(() => one.close());
+    await expect.poll(() => one.seen.alarms.at(-1), PATIENTLY).toContain(`port ${port} of 127.78.0.1: another program`);
+    await expect.poll(async () => (await fetch(one.url)).status, PATIENTLY).toBe(200);
   });
 
   test('with cert and key it speaks TLS, and says what is wrong with them', async () => {

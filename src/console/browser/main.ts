@@ -29,7 +29,8 @@ const BUTTONS: Readonly<Record<string, () => void>> = {
   theme: changeTheme,
   keys: showKeys,
   poll: () => void showQuestion('Who hears whom', 'Every NIC sends poll frames …', 'hearing', {}),
-  audit: () => void showQuestion('Audit', 'Trying every single fault in the simulator …', 'audit', {}),
+  audit: () =>
+    void showQuestion('Audit', 'Trying every single fault in the simulator. That may take minutes …', 'audit', {}),
 };
 
 const FORMS: Readonly<Record<string, () => void>> = {

@@ -1,10 +1,19 @@
-/** A card for each node: its NICs with health and reason, and the paths of the heartbeats to it. */
+/** A card for each node: its alarms, its NICs with health and reason, lease and gate, and the paths of the heartbeats to it. */
 import { plural } from '../../cli/output/words.js';
 import type { ClusterNode } from '../../config/cluster.js';
 import { markup, type Content, type Markup } from '../../drill/picture/markup.js';
 import type { SettingNic } from '../../drill/setting.js';
-import type { NicStatus } from '../../status.js';
-import { hasFewNodes, nicState, nicVerdict, nodeState, type Sight } from '../sight.js';
+import type { NicStatus, NodeStatus } from '../../status.js';
+import {
+  hasFewNodes,
+  isClusterWide,
+  nicState,
+  nicVerdict,
+  nodeState,
+  statusOf,
+  troubleOf,
+  type Sight,
+} from '../sight.js';
 import { chip, deedButton, lockButton, lockRow, nodeTone, openIf, row, since } from './piece.js';
 import { nicsOf } from './setting.js';
 
@@ -20,6 +29,14 @@ function card(sight: Sight, node: ClusterNode): Markup {
   const peer = status.peers.find((one) => one.node === name);
   const isLocked = status.locks?.some((lock) => lock.what === 'node' && lock.name === name) ?? false;
   const held = status.packages.filter((one) => one.node === name && one.state !== 'halted').length;
+  const said = statusOf(sight, name);
+  const trouble = troubleOf(sight, name);
+  const alarms = said?.alarms.filter(({ what }) => !isClusterWide(what)) ?? [];
+  const worries = [
+    trouble === undefined ? null : chip({ tone: 'warn', text: 'no answer' }),
+    alarms.length === 0 ? null : chip({ tone: 'warn', text: plural(alarms.length, 'alarm') }),
+  ];
+  const tone = state.tone === 'good' && worries.some(Boolean) ? 'warn' : state.tone;
   const notes = [
     name === status.node && 'this node',
     status.membership?.coordinator === name && 'coordinates',
@@ -39,9 +56,10 @@ function card(sight: Sight, node: ClusterNode): Markup {
       }),
     );
   const fence = status.membership?.fences.filter((one) => one.node === name) ?? [];
-  return markup`<details class="card ${nodeTone(sight, name)} is-${state.tone}" data-key="${name}"${openIf(hasFewNodes(sight.cluster))}>
-<summary><span class="head"><b>${name}</b>${chip(state)}</span><span class="note">${notes.filter(Boolean).join(' · ')}</span><span class="glance">${glance}</span></summary>
-<dl>${nics.map((nic) => row(nic.name, nicLine(sight, name, nic)))}${row('paths', paths)}
+  return markup`<details class="card ${nodeTone(sight, name)} is-${tone}" data-key="${name}"${openIf(hasFewNodes(sight.cluster))}>
+<summary><span class="head"><b>${name}</b>${chip(state)}</span><span class="note">${notes.filter(Boolean).join(' · ')}</span><span class="glance">${worries}${glance}</span></summary>
+<dl>${row('no answer', trouble === undefined ? [] : [trouble])}${alarms.map(({ what, text }) => row('alarm', [chip({ tone: 'warn', text: what }), markup`<small>${text}</small>`]))}
+${nics.map((nic) => row(nic.name, nicLine(sight, name, nic)))}${row('lease', said ? leaseLine(said) : [])}${row('paths', paths)}
 ${row('since', peer === undefined || peer.health === 'unheard' ? [] : [markup`${peer.health} for ${since(peer.since)}`])}
 ${row(
   'fence',
@@ -50,8 +68,18 @@ ${row(
 <div class="buttons"><button type="button" data-faults="power-off ${name}">What if it dies?</button>${status.membership === null ? null : lockButton('node', name, isLocked)}${name === status.node ? linkButtons(node, status.nics) : null}</div></details>`;
 }
 
-function nicLine({ daemon: { status } }: Sight, node: string, { name, net, role }: SettingNic): Content[] {
-  const own = node === status.node ? status.nics.find((nic) => nic.name === name) : undefined;
+function leaseLine({ membership, gate }: NodeStatus): Content[] {
+  if (membership === null) return [];
+  const isValid = (membership.leaseLeftMs ?? 0) > 0;
+  return [
+    chip(isValid ? { tone: 'good', text: 'valid' } : { tone: 'quiet', text: 'none' }),
+    markup`<span class="muted">gate ${gate}</span>`,
+  ];
+}
+
+function nicLine(sight: Sight, node: string, { name, net, role }: SettingNic): Content[] {
+  const { status } = sight.daemon;
+  const own = statusOf(sight, node)?.nics.find((nic) => nic.name === name);
   const remarks = [
     own?.carrying.length
       ? `carries ${own.carrying

@@ -2,7 +2,7 @@
 import { plural } from '../../cli/output/words.js';
 import { markup, type Markup } from '../../drill/picture/markup.js';
 import type { PackageStatus, ProgramStatus } from '../../status.js';
-import { isHeard, isLarge, packageState, type Sight, type State } from '../sight.js';
+import { isHeard, isLarge, packageState, statusOf, type Sight, type State } from '../sight.js';
 import { causeText } from './cause.js';
 import { chip, deedButton, lockButton, lockRow, nodeTone, openIf, row, sign, since } from './piece.js';
 
@@ -26,7 +26,8 @@ export function packagesView(sight: Sight): Markup {
 function card(sight: Sight, one: PackageStatus): Markup {
   const { name, node, addresses, ready, checks = {}, reasons = [], barred = [] } = one;
   const state = packageState(sight.daemon.status, one);
-  const worry = worryOf(one);
+  const programs = programsOf(sight, one);
+  const worry = worryOf(one, programs ?? []);
   const { tone, text } = state.tone === 'good' && worry !== null ? ({ tone: 'warn', text: worry } as const) : state;
   const others = sight.cluster.packages.find((it) => it.name === name)?.nodes.filter((it) => it !== node) ?? [];
   const more = addresses.length > ADDRESSES_SHOWN ? ` and ${addresses.length - ADDRESSES_SHOWN} more` : '';
@@ -65,7 +66,7 @@ function card(sight: Sight, one: PackageStatus): Markup {
             .join(', ') + more,
         ],
   )}
-${row('programs', programChips(sight, one))}${row('checks', checked)}${row('standby', standby)}
+${row('programs', programChips(one, programs))}${row('checks', checked)}${row('standby', standby)}
 ${row(
   'barred on',
   barred.map((where) => chip({ tone: 'warn', text: where })),
@@ -78,21 +79,28 @@ ${row(
 }
 
 /** What is amiss with a package that runs. */
-function worryOf({ locked, ready, checks = {}, programs = [], node }: PackageStatus): string | null {
+function worryOf(
+  { locked, ready, checks = {}, node }: PackageStatus,
+  programs: readonly ProgramStatus[],
+): string | null {
   if (node !== null && checks[node]?.passes === false) return 'its check fails';
   if (programs.some(({ state }) => state === 'degraded' || state === 'failed')) return 'degraded';
   if (ready?.ok === false) return 'no standby';
   return locked ? 'locked' : null;
 }
 
-/** A node knows the single programs only of itself. */
-function programChips({ daemon: { status } }: Sight, { programs = [], node }: PackageStatus): Markup[] {
-  if (node !== null && node !== status.node && programs.every(({ state }) => state === 'halted'))
-    return programs.map(({ name }) => chip({ tone: 'quiet', text: name }, `the page of ${node} has its state`));
-  return programs.map(({ name, state, restarts }) =>
-    chip(
-      { tone: PROGRAM_TONES[state], text: `${name} ${state}${restarts > 0 ? `, ${plural(restarts, 'restart')}` : ''}` },
-      `on ${status.node}`,
-    ),
+/** As its holder says; without a holder, as they are on this node. Undefined: the holder has not said. */
+function programsOf(sight: Sight, { name, node, programs }: PackageStatus): ProgramStatus[] | undefined {
+  return node === null ? programs : statusOf(sight, node)?.packages.find((one) => one.name === name)?.programs;
+}
+
+function programChips({ programs = [], node }: PackageStatus, known: readonly ProgramStatus[] | undefined): Markup[] {
+  if (known === undefined)
+    return programs.map(({ name }) => chip({ tone: 'quiet', text: `${name} not known` }, `${node} has not said`));
+  return known.map(({ name, state, restarts }) =>
+    chip({
+      tone: PROGRAM_TONES[state],
+      text: `${name} ${state}${restarts > 0 ? `, ${plural(restarts, 'restart')}` : ''}`,
+    }),
   );
 }

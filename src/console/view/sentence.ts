@@ -1,19 +1,20 @@
 /** A line of the journal as a sentence, with its colour. */
+import { isGrave } from '../../cli/output/events-text.js';
 import type { Told } from '../../drill/picture/absence.js';
-import { healthState, nicState, NOT_KNOWN, type State } from '../sight.js';
+import { healthState, isClusterWide, nicState, NOT_KNOWN, type State } from '../sight.js';
 
 export interface Sentence extends State {
   /** A step on the way, which is shown only on request. */
   isMinor: boolean;
 }
 
-const GRAVE = /^(?:switch-failed|switch-refused|clash|cabling|stalled|address-conflict|rival)$/;
 const NOTABLE = /^(?:fencing|unfencing|file|keys|mended|port|link-locked|link-unlocked|drill|copy|node-stopping)$/;
 
 export function sentenceOf(line: Told): Sentence {
   const { event, node, peer = '', net = '', nic = '', package: name = '', from = '', to = '' } = line;
   const text = typeof line.evidence?.['text'] === 'string' ? line.evidence['text'] : null;
   const say = (tone: State['tone'], words: string, isMinor = false): Sentence => ({ tone, text: words, isMinor });
+  const where = isClusterWide(line.cause) ? '' : ` on ${node}`;
   switch (event) {
     case 'node-started':
       return say('quiet', `batond has started on ${node}`);
@@ -52,11 +53,17 @@ export function sentenceOf(line: Told): Sentence {
     case 'check':
       return say(to === 'fails' ? 'bad' : 'good', `the check of ${name} ${to} on ${node}`);
     case 'program':
-      return say(to === 'failed' ? 'bad' : 'quiet', plainly(line), to !== 'failed');
+      return say(isGrave(line) ? 'bad' : 'quiet', plainly(line), !isGrave(line));
+    case 'service':
+      return say(
+        isGrave(line) ? 'bad' : 'quiet',
+        `${name} is ${to}${text === null ? '' : `: ${text}`}`,
+        !isGrave(line),
+      );
     case 'alarm-raised':
-      return say('bad', `Alarm: ${text ?? line.cause}`);
+      return say('bad', `Alarm${where}: ${text ?? line.cause}`);
     case 'alarm-cleared':
-      return say('good', `Alarm is over: ${text ?? line.cause}`);
+      return say('good', `Alarm${where} is over: ${text ?? line.cause}`);
     case 'operator': {
       // The coordinator notes where each order was given. A lock has a line of its own, on every node.
       const asked = line.evidence?.['asked'];
@@ -67,27 +74,27 @@ export function sentenceOf(line: Told): Sentence {
       return steered(line, text);
     default: {
       const by = typeof line.evidence?.['by'] === 'string' ? `, by ${line.evidence['by']}` : '';
-      const isGrave = GRAVE.test(event) || to === 'failed';
       return say(
-        isGrave ? 'bad' : 'quiet',
+        isGrave(line) ? 'bad' : 'quiet',
         plainly(line) + by + (text === null ? '' : `: ${text}`),
-        !isGrave && !NOTABLE.test(event),
+        !isGrave(line) && !NOTABLE.test(event),
       );
     }
   }
 }
 
-function plainly({ event, package: name, peer, net, nic, address, from, to }: Told): string {
-  const subject = [event, name, peer, net, nic, address].filter(Boolean).join(' ');
+function plainly({ node, event, package: name, peer, net, nic, address, from, to, evidence }: Told): string {
+  const program = event === 'program' && typeof evidence?.['program'] === 'string' && `${evidence['program']} of`;
+  const subject = [event, program, name, peer, net, nic, address, `on ${node}`].filter(Boolean).join(' ');
   return [subject, [from, to].filter(Boolean).join(' → ')].filter(Boolean).join(': ');
 }
 
-function steered({ cause, to: step, evidence = {} }: Told, answer: string | null): Sentence {
+function steered({ node, cause, to: step, evidence = {} }: Told, answer: string | null): Sentence {
   const [by, name, to] = [evidence['by'], evidence['name'], evidence['to']].map((it) =>
     typeof it === 'string' ? it : '',
   );
   const deed = `${cause.split('-').at(-1)} ${name}${to ? ` to ${to}` : ''}`;
-  if (step === 'asked') return { tone: 'quiet', text: `${by} asks to ${deed}`, isMinor: false };
+  if (step === 'asked') return { tone: 'quiet', text: `${by} asks on ${node} to ${deed}`, isMinor: false };
   const isDone = step === 'done';
   return {
     tone: isDone ? 'good' : 'bad',
