@@ -58,7 +58,7 @@ export function troubleOf({ accounts }: Sight, node: string): string | undefined
 
 /** Is it an alarm that each node raises alike, so that it is shown once and without a node's name? */
 export function isClusterWide(alarm: string): boolean {
-  return alarm === 'node-lost' || alarm === 'package-down';
+  return /^(?:node-lost|package-down|too-many-moves|adoptive-not-ready|.*-nowhere-to-go)$/.test(alarm);
 }
 
 export function healthState(health: string): State {

@@ -55,6 +55,8 @@ export function sentenceOf(line: Told): Sentence {
     case 'program':
       return say(isGrave(line) ? 'bad' : 'quiet', plainly(line), !isGrave(line));
     case 'service':
+      // Else the last word on a package that is back would be that it is down.
+      if (from === 'down' && to === 'served') return say('good', `${name} is served again`);
       return say(
         isGrave(line) ? 'bad' : 'quiet',
         `${name} is ${to}${text === null ? '' : `: ${text}`}`,
