@@ -10,7 +10,8 @@ export interface Draft {
   notes: string[];
 }
 
-const HEADER = `# The cluster file of baton, the same on every node. Every key with its default: src/config/reference.yaml of the package.`;
+const HEADER = `# The cluster file of baton, the same on every node. Every key with its default: src/config/reference.yaml
+# of baton, which the Debian package has below /usr/share/doc/baton.`;
 const NEXT = `
 # Two nodes with packages need a third vote; three or more need none.
 # quorum: { arbiter: { etcd: { endpoints: ['http://ADDRESS:2379'] } } }

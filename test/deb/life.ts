@@ -70,7 +70,8 @@ export const STEPS: Record<string, Step> = {
     assert.match(beta.try('baton join alpha').text, /do there: baton discover --write$/);
     alpha.run('baton discover --cluster shop --write; baton keygen');
     assert.match(beta.try('baton join admin@alpha').text, /log in as root, or add --sudo$/);
-    beta.run('baton join admin@alpha --sudo');
+    assert.match(beta.try('baton join admin@alpha --sudo').text, /a password is required/);
+    beta.run("echo secret | script -eqc 'baton join admin@alpha --sudo' /dev/null");
     alpha.run(`echo '${PACKAGES}' >> /etc/baton/cluster.yaml; baton arbiter init`);
     beta.run('baton join alpha');
     for (const on of [alpha, beta]) on.run('touch /tmp/well; baton check --host; systemctl enable --now batond');

@@ -13,7 +13,7 @@ import { Site } from './site.js';
 
 const BUILDER = fileURLToPath(new URL('../../packaging/run.js', import.meta.url));
 /** Beside apt and what the package depends on. */
-const ON_A_SERVER = ['systemd-sysv', 'dbus', 'openssh-server', 'sudo', 'man-db', 'zsh'];
+const ON_A_SERVER = ['systemd-sysv', 'dbus', 'openssh-server', 'sudo', 'bsdutils', 'man-db', 'zsh'];
 
 async function timed(name: string, step: () => Promise<string | void> | string | void): Promise<void> {
   const begun = performance.now();

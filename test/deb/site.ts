@@ -39,7 +39,7 @@ export class Site {
     const key = this.beta.run('ssh-keygen -q -t ed25519 -N "" -f .ssh/id_ed25519; cat .ssh/id_ed25519.pub');
     this.alpha.run(`mkdir -p .ssh; echo '${key}' > .ssh/authorized_keys`);
     this.alpha.run('useradd -m admin; cp -r .ssh ~admin; chown -R admin ~admin');
-    this.alpha.run('echo "admin ALL=NOPASSWD: ALL" > /etc/sudoers.d/admin; echo 10.77.0.1 alpha >> /etc/hosts');
+    this.alpha.run('usermod -aG sudo admin; echo admin:secret | chpasswd; echo 10.77.0.1 alpha >> /etc/hosts');
     this.beta.run('echo 10.77.0.1 alpha >> /etc/hosts; ssh-keyscan alpha > .ssh/known_hosts');
   }
 

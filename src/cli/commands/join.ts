@@ -1,5 +1,4 @@
 import { Args, Flags } from '@oclif/core';
-import { spawnSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { existsSync, readFileSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
@@ -9,6 +8,7 @@ import { withNode, type Draft } from '../../first-file/draft.js';
 import { quoted } from '../../shell-word.js';
 import { EXIT, Failure } from '../command.js';
 import { DraftingCommand, nodeFlag, replaceFile, type Drafted } from '../drafting-command.js';
+import { shellOn } from '../other-host.js';
 
 export default class Join extends DraftingCommand {
   static override summary = 'make this host a node of the cluster that another host has';
@@ -25,7 +25,7 @@ export default class Join extends DraftingCommand {
   static override flags = {
     node: nodeFlag,
     ssh: Flags.string({ description: 'the command that reaches it, with its options', default: 'ssh' }),
-    sudo: Flags.boolean({ description: 'become root there by sudo, which must ask for no password', default: false }),
+    sudo: Flags.boolean({ description: 'become root there by sudo', default: false }),
     'dry-run': Flags.boolean({ description: 'print the file, and write nothing', default: false }),
   };
 
@@ -34,8 +34,7 @@ export default class Join extends DraftingCommand {
     const { host } = args;
     if (host.startsWith('-')) throw new Failure(`${host} is no name of a host`, EXIT.usage);
     const path = resolve(flags.config);
-    const there = (script: string, input = ''): Buffer =>
-      runThere(flags.ssh, host, flags.sudo ? `sudo -n sh -c ${quoted(script)}` : script, input);
+    const there = shellOn(host, flags);
     const theirs = there(reading(path, 'baton discover --write'));
     const text = textOf(theirs);
     const cluster = parseCluster(text, `${host}:${path}`);
@@ -93,19 +92,4 @@ function replacing(path: string, before: Buffer): string {
     'cat > "$f.new"',
     'mv "$f.new" "$f"',
   ].join(' && ');
-}
-
-/** Every other exit code is that of the script. */
-const SSH_FAILED = 255;
-
-/** ssh asks for passwords on the terminal by itself. Throws Failure. */
-function runThere(ssh: string, host: string, script: string, input: string): Buffer {
-  const [program = '', ...options] = ssh.trim().split(/\s+/);
-  const { error, status, stdout, stderr } = spawnSync(program, [...options, host, script], { input });
-  if (status === 0) return stdout;
-  const why = status === null ? `${program} cannot be run: ${error?.message ?? 'killed'}` : stderr.toString().trim();
-  if (status !== null && status !== SSH_FAILED) throw new Failure(`${host}: ${why}`);
-  throw new Failure(
-    `${host}: ${why}\nwithout ssh, copy cluster file and key by hand, and add this host as baton discover shows it`,
-  );
 }
