@@ -264,7 +264,7 @@ packages:
     resources:
       - { address: 10.77.0.101/24, net: public }
 
-# UDP port of heartbeats. Default: 7789.
+# UDP port of heartbeats. With `console` the pages of the nodes ask each other on the same port by TCP. Default: 7789.
 port: 7789
 
 # Level: trace, debug, info (default), warn, error. Without `file` the log goes to standard output; with it, it is

@@ -1,4 +1,5 @@
 /** Tries many faults: here one after the other, or side by side in processes of their own. */
+import { setImmediate } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { serve, sideBySide } from '../side-by-side.js';
 import type { Situation } from './situation.js';
@@ -43,7 +44,12 @@ export async function tryAll(
   if (jobs > 1) {
     const script = fileURLToPath(import.meta.url);
     await sideBySide<Order, Answer>({ script, name: JOB, jobs, next, onAnswer: book, ...(signal && { signal }) });
-  } else for (let order = next(); order !== null && !signal?.aborted; order = next()) book(await carryOut(order));
+  } else
+    for (let order = next(); order !== null && !signal?.aborted; order = next()) {
+      book(await carryOut(order));
+      // The simulator never waits, so without this the process would not hear of Ctrl+C.
+      await setImmediate();
+    }
   signal?.throwIfAborted();
   return trials;
 }
