@@ -8,7 +8,6 @@ import { isSame } from '../equality.js';
 import { packagesWithPrograms } from '../package/programs.js';
 import type { Alarms } from './alarms.js';
 import { Companion } from './companion.js';
-import { chooseCompiler } from './compiler.js';
 import type { ControlServer } from './control-server.js';
 import type { EngineHandle } from './engine-handle.js';
 import { watchEquipment } from './equipment.js';
@@ -51,7 +50,6 @@ export class Attendants {
     }
     if (!shadow && packagesWithPrograms(cluster).some(({ nodes }) => nodes.includes(node))) runners.openKeeper();
     if (!isSame(before?.fenceAgents, cluster.fenceAgents)) this.#describeAgents(cluster);
-    chooseCompiler(cluster);
     if (before?.group !== cluster.group) this.#share();
     this.#assign();
     this.#endEquipment();
