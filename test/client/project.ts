@@ -10,7 +10,7 @@ export const ROOT = fileURLToPath(new URL('../..', import.meta.url));
 export function makeProject(): string {
   const folder = mkdtempSync(join(tmpdir(), 'baton-project-'));
   writeFileSync(join(folder, 'package.json'), '{ "type": "module" }');
-  for (const path of ['package.json', 'dist/src/client'])
+  for (const path of ['package.json', 'dist/src/client', 'dist/src/cause.js'])
     cpSync(join(ROOT, path), join(folder, 'node_modules/baton', path), { recursive: true });
   return folder;
 }

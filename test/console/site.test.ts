@@ -133,6 +133,7 @@ test('only what a dry run has shown is done, once, and the journal says by whom'
 
 test('watchers see each other, get only what has changed, and are told when batond is silent', async () => {
   const one = await another();
+  const before = { looks: page.seen.looks, at: performance.now() };
   const [{ frames }] = await Promise.all([watch(one, 'Ann'), watch(one, '<Bob>')]);
   await expect.poll(() => frames.length, PATIENTLY).toBeGreaterThan(0);
   await expect.poll(() => frames.at(-1)!.title, PATIENTLY).toBe('All is well · shop');
@@ -147,8 +148,8 @@ test('watchers see each other, get only what has changed, and are told when bato
   );
   one.seen.hangs = false;
   await expect.poll(() => frames.at(-1)!.title, PATIENTLY).toBe('All is well · shop');
-  // Nobody has watched the other page all this time. It looked at its start, after the journal's lines, and for a scrape.
-  expect(page.seen.looks).toBeLessThanOrEqual(3 + process.uptime() / 10);
+  // Nobody has watched the other page all this time. It looks each 10 s, and once for the lines of the test before.
+  expect(page.seen.looks - before.looks).toBeLessThanOrEqual(2 + (performance.now() - before.at) / 10_000);
   expect(page.others['beta']!.questions).toBe(0);
 });
 

@@ -167,14 +167,20 @@ describe.skipIf(reason)(`copies to the standby ${reason ?? ''}`, () => {
     await lab.heal(cut);
   });
 
+  /** So soon after a move the schedule takes it for a drill, and asks for no decision. Its first round may meet the one by hand. */
+  const copyUntilRefused = (node: string) =>
+    until(`${node} has the alarm`, async () => {
+      await baton(node, 'copy run web');
+      await new Promise((resolve) => setTimeout(resolve, 1500));
+      return hasAlarm(node);
+    });
+
   test('the node that was failed over gets the package again, and does not overwrite the other', async () => {
     await until('beta is free', () => !isLocked('beta') && !isLocked('beta', 'receiver.lock'));
     await move('alpha');
     const drift = await baton('alpha', 'copy drift web --json');
-    // So soon after a move the schedule takes it for a drill, and does not ask for a decision yet.
-    await baton('alpha', 'copy run web');
+    await copyUntilRefused('alpha');
     await noted('alpha', /^refused: SITE of web: beta has files .* so nothing is copied/);
-    await until('alpha has the alarm', () => hasAlarm('alpha'));
     expect(read('beta', 'index')).toBe('written while alpha was away');
     const changes = expect.arrayContaining([{ kind: 'changed', name: 'index' }]) as unknown;
     expect([drift.code, JSON.parse(drift.stdout)]).toMatchObject([1, { copies: [{ result: 'drift', changes }] }]);
@@ -182,8 +188,7 @@ describe.skipIf(reason)(`copies to the standby ${reason ?? ''}`, () => {
 
   test('an operator decides, and what is overwritten is kept', async () => {
     await move('beta');
-    await baton('beta', 'copy run web');
-    await until('beta has the alarm', () => hasAlarm('beta'));
+    await copyUntilRefused('beta');
     const { code, stdout } = await baton('beta', 'copy run web --to alpha --overwrite');
     const [kept = ''] = /\.baton-kept\/\S+/.exec(stdout) ?? [];
     expect([code, read('alpha', 'index'), read('alpha', 'large')]).toEqual([0, 'written while alpha was away', null]);
