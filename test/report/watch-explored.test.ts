@@ -19,7 +19,7 @@ test.each(SEEDS)('seed %i: it throws nothing, and changes nothing of the story',
     lines += watches.get(this)!.look(now, input, actions).length;
     return actions;
   };
-  const { violations, traceHash } = await exploreSeed(seed, aim);
+  const { violations, traceHash, text } = await exploreSeed(seed, aim);
   expect({ violations, traceHash }).toEqual({ violations: [], traceHash: alone.traceHash });
-  expect(lines).toBeGreaterThan(0);
+  expect(lines > 0).toBe(text.includes('"to":"running"'));
 });
