@@ -1,9 +1,7 @@
 /** Runs a command of this package in a process of its own, so that the page stays live meanwhile. */
 import { execFile } from 'node:child_process';
-import { fileURLToPath } from 'node:url';
-import { packageRoot } from '../version.js';
+import { batonProgram } from '../version.js';
 
-const BATON = fileURLToPath(new URL('bin/baton.js', packageRoot()));
 const OUTPUT_MAX = 16 * 1024 * 1024;
 
 export interface Ended {
@@ -18,7 +16,7 @@ export function runBaton(words: string[], signal?: AbortSignal): Promise<Ended> 
   return new Promise((resolve) => {
     const options = { maxBuffer: OUTPUT_MAX, env: { ...process.env, NO_COLOR: '1' } };
     const kill = (): void => void child.kill('SIGKILL');
-    const child = execFile(process.execPath, [BATON, ...words], options, (error, stdout, stderr) => {
+    const child = execFile(process.execPath, [batonProgram(), ...words], options, (error, stdout, stderr) => {
       signal?.removeEventListener('abort', kill);
       const isCutShort = error !== null && typeof error.code !== 'number';
       resolve({

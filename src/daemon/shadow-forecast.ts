@@ -3,14 +3,13 @@
  * and cannot know why. So the simulator is asked for both usual reasons, by `baton what-if` in a process of its own.
  */
 import { execFile } from 'node:child_process';
-import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { monotonicMs } from '../../drivers/linux/wake.js';
 import type { Cluster } from '../config/cluster.js';
 import type { Prediction } from '../drill/foresight/prediction.js';
 import type { Ms } from '../input.js';
 import type { JournalEntry } from '../status.js';
-import { packageRoot } from '../version.js';
+import { batonProgram } from '../version.js';
 
 /** All addresses of a package arrive together, and are found again for as long as they stay. */
 const SAME_FAILOVER_MS: Ms = 60_000;
@@ -52,8 +51,7 @@ async function forecast(options: ForecastOptions, name: string, net: string | un
 }
 
 async function outcomeOf({ config, signal }: ForecastOptions, name: string, fault: string): Promise<string> {
-  const program = fileURLToPath(new URL('bin/baton.js', packageRoot()));
-  const words = [program, 'what-if', fault, '--config', config, '--rehearsals', '1', '--json'];
+  const words = [batonProgram(), 'what-if', fault, '--config', config, '--rehearsals', '1', '--json'];
   const limits = { signal, timeout: WITHIN_MS, maxBuffer: OUTPUT_MAX };
   const { stdout } = await promisify(execFile)(process.execPath, words, limits);
   const { before, after, outage } = (JSON.parse(stdout) as Prediction).packages.find((it) => it.package === name)!;

@@ -5,9 +5,8 @@
 import { statSync } from 'node:fs';
 import { hostname } from 'node:os';
 import { join, resolve } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { jsonOf } from '../config/characters.js';
-import { packageRoot, packageVersion } from '../version.js';
+import { batonProgram, packageVersion } from '../version.js';
 import { censorOf } from './censor.js';
 import { askDaemon, daemonParts } from './daemon-parts.js';
 import { hostParts } from './host-parts.js';
@@ -93,7 +92,7 @@ async function contentOf(part: Part, censor: (text: string) => string, contents:
 
 /** In a process of its own, which can be ended if the host keeps it waiting. */
 function doctorPart({ config, runDir, stateDir, signal }: Order, own: OwnFiles, node: string | undefined): Part {
-  const baton = [process.execPath, fileURLToPath(new URL('bin/baton.js', packageRoot()))];
+  const baton = [process.execPath, batonProgram()];
   const flags = [`--config=${config}`, `--run-dir=${runDir}`, `--state-dir=${stateDir}`];
   if (node !== undefined) flags.push(`--node=${node}`);
   const read = (): Promise<string> => {

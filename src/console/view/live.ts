@@ -1,4 +1,5 @@
 /** All regions of the page that show the present. */
+import { arbiterOf } from '../../config/arbiter.js';
 import { markup } from '../../drill/picture/markup.js';
 import type { Sight } from '../sight.js';
 import type { RegionName } from '../wire.js';
@@ -39,11 +40,11 @@ export function liveView(sight: Sight, isSilent: boolean, watchers: readonly str
 
 /** What the field of what-if suggests. */
 function faultsOf(sight: Sight): string[] {
-  const { nodes, switches = {}, quorum } = sight.cluster;
+  const { nodes, switches = {} } = sight.cluster;
   return [
     ...nodes.flatMap(({ name }) => [`power-off ${name}`, `kill ${name}`]),
     ...nodes.flatMap((node) => nicsOf(sight, node).map((nic) => `cut ${node.name}.${nic.name}`)),
     ...Object.keys(switches).map((name) => `switch-off ${name}`),
-    ...(typeof quorum === 'object' && quorum.arbiter ? ['arbiter-off'] : []),
+    ...(arbiterOf(sight.cluster) ? ['arbiter-off'] : []),
   ];
 }

@@ -1,11 +1,12 @@
 /** The running cluster in the terms of the drills' pictures. */
+import { arbiterOf } from '../../config/arbiter.js';
 import type { ClusterNode } from '../../config/cluster.js';
 import type { Setting, SettingNic } from '../../drill/setting.js';
 import type { Sight } from '../sight.js';
 
 export function settingOf(sight: Sight): Setting {
   const { cluster, wiring, daemon } = sight;
-  const arbiter = typeof cluster.quorum === 'object' ? cluster.quorum.arbiter : undefined;
+  const arbiter = arbiterOf(cluster);
   const switches = Object.entries(wiring.switches).map(([name, { nets }]) => ({
     name,
     private: nets.every((net) => isPrivate(sight, net)),
