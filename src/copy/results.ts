@@ -52,6 +52,8 @@ export async function record(
     const { to, result, text } = outcome;
     const last = results.get(to);
     const before = last?.tenure === tenure ? last : undefined;
+    // A round that waits has not looked at the files, so what was found of them stands, and its alarm with it.
+    if (result === 'waits' && (before?.result === 'refused' || before?.result === 'drift')) continue;
     const cause = newsIn(outcome, before?.told);
     const evidence = {
       text: sentenceOf(task, outcome),

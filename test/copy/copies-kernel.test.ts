@@ -167,13 +167,11 @@ describe.skipIf(reason)(`copies to the standby ${reason ?? ''}`, () => {
     await lab.heal(cut);
   });
 
-  /** So soon after a move the schedule takes it for a drill, and asks for no decision. Its first round may meet the one by hand. */
-  const copyUntilRefused = (node: string) =>
-    until(`${node} has the alarm`, async () => {
-      await baton(node, 'copy run web');
-      await new Promise((resolve) => setTimeout(resolve, 1500));
-      return hasAlarm(node);
-    });
+  /** So soon after a move the schedule takes it for a drill, and asks for no decision. Its first round may have the lock. */
+  const copyUntilRefused = async (node: string) => {
+    await until(`${node} refuses`, async () => (await baton(node, 'copy run web --json')).stdout.includes('"refused"'));
+    await until(`${node} has the alarm`, () => hasAlarm(node));
+  };
 
   test('the node that was failed over gets the package again, and does not overwrite the other', async () => {
     await until('beta is free', () => !isLocked('beta') && !isLocked('beta', 'receiver.lock'));

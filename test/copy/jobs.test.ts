@@ -1,6 +1,9 @@
-import { describe, expect, test } from 'vitest';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { describe, expect, onTestFinished, test } from 'vitest';
 import { parseCluster } from '../../src/config/parse.js';
-import { newsIn } from '../../src/copy/results.js';
+import { newsIn, record, resultsOf } from '../../src/copy/results.js';
 import { changeOf } from '../../src/copy/rsync.js';
 import { Schedule } from '../../src/copy/schedule.js';
 import { tasksOf } from '../../src/copy/task.js';
@@ -87,6 +90,21 @@ test.each([
   ['waits', 'failed', null],
 ] as const)('%s after %s is noted as %s', (result, told, cause) => {
   expect(newsIn({ result }, told)).toBe(cause);
+});
+
+test.each([
+  ['refused', 'one', 'refused'],
+  ['drift', 'one', 'drift'],
+  ['failed', 'one', 'waits'],
+  ['refused', 'another', 'waits'],
+] as const)('after %s in one tenure, a round that waits in %s leaves %s', async (first, tenure, wanted) => {
+  const stateDir = mkdtempSync(join(tmpdir(), 'baton-copy-'));
+  onTestFinished(() => rmSync(stateDir, { recursive: true }));
+  const task = tasksOf(parseCluster(fileWith('{ path: /a }')), 'alpha', stateDir)[0]!;
+  const control = { note: async () => {} };
+  await record(task, 'one', [{ to: 'beta', result: first, text: '' }], control);
+  await record(task, tenure, [{ to: 'beta', result: 'waits', text: '' }], control);
+  expect(resultsOf(task)).toMatchObject([{ result: wanted }]);
 });
 
 describe('the schedule', () => {
