@@ -7,7 +7,7 @@ import type { CheckTarget, Program } from './config/cluster.js';
 import type { Address, Ms, Neighbour, ProgramRun, Route } from './input.js';
 import type { ArbiterRequest } from './membership/arbiter-record.js';
 import type { JournalEntry } from './status.js';
-import type { OperatorAnswer } from './request.js';
+import type { OperatorAnswer, WarningNews } from './request.js';
 import type { RunningFile, TextId } from './revision.js';
 
 /** One change of the kernel's state. Each is idempotent: done twice it is done once (the driver takes EEXIST on add, ENOENT, ESRCH and EADDRNOTAVAIL on delete for done). */
@@ -142,6 +142,8 @@ export type Action =
   | { kind: 'observe'; nics: string[] }
   | { kind: 'journal'; entry: JournalEntry & { cause: Cause } }
   | { kind: 'answer-operator'; id: number; answer: OperatorAnswer }
+  /** Result of a warning: `listeners-ready`, also where nobody listens any more. */
+  | { kind: 'tell-listeners'; package: string; news: WarningNews }
   /** The last action ever: all before it that went to the hands are done when the process exits. */
   | { kind: 'exit'; code: number };
 

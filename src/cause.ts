@@ -363,7 +363,8 @@ export type PackageDrop =
   | 'errand-too-many'
   | 'errand-unknown-name'
   | 'outcome-damaged'
-  | 'outcome-unasked';
+  | 'outcome-unasked'
+  | 'warning-damaged';
 
 export type TakeoverDrop =
   | 'host-changed-unknown'

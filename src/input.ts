@@ -269,6 +269,7 @@ export type Input =
    */
   | { kind: 'check-answered'; id: number; result: 'passes' | 'fails' | 'unknown'; text: string }
   | KeeperInput
+  | ListenersInput
   /** After the first `feed-watchdog`, and whenever a later one ends otherwise. `trouble`: why it is not armed; null: it is. */
   | { kind: 'watchdog-changed'; trouble: string | null }
   /** Package → what this host has of all that its programs need. At the start, and when that changes. */
@@ -294,6 +295,13 @@ export type Input =
   | { kind: 'stalled'; forMs: Ms }
   /** The deadline has come, and every socket was drained first. */
   | { kind: 'woke' };
+
+/** Of the programs on this node that want to be warned before a package moves. */
+export type ListenersInput =
+  /** Package → the longest time that one of its listeners may take to get ready. */
+  | { kind: 'listeners-changed'; packages: Record<string, Ms> }
+  /** Answers the warning of a `tell-listeners`. `lateMs`: the time that one of them let pass; null: all have answered. */
+  | { kind: 'listeners-ready'; warning: number; lateMs: Ms | null };
 
 /** Most of what comes is such. To the stages after health it matters by the verdicts that follow from it. */
 export function tellsOfNics({ kind }: Input): boolean {

@@ -61,3 +61,17 @@ export type ClusterRequest =
 /** `no-quorum`: nobody may decide now. */
 export type OperatorAnswer =
   { ok: true; text: string; data?: unknown } | { ok: false; text: string; why?: 'no-quorum'; data?: unknown };
+
+/** The moves that wait for listeners: operators' orders, an automatic failback, and the `stop` of the holder's batond. */
+export const MOVE_ORDERS = ['package-move', 'takeover', 'surrender', 'node-halt', 'failback', 'stop'] as const;
+export type MoveOrder = (typeof MOVE_ORDERS)[number];
+
+/** The longest time for which a listener may hold a move back, in milliseconds. */
+export const READY_WITHIN_MAX_MS = 30_000;
+
+/** What listeners are told of one move: a `warning`, and then `over` with the same number. */
+export type WarningNews =
+  /** `to` is null where no node can receive the package. */
+  | { is: 'warning'; warning: number; order: MoveOrder; from: string; to: string | null }
+  /** `done`: it has left. `to`: it runs there, as the warning said; null: the status tells where it is. */
+  | { is: 'over'; warning: number; done: boolean; to: string | null };

@@ -1,7 +1,7 @@
 // The application of docs/client.md. It reads and orders without a pause, while the package `shop` is moved under it:
 //
 //   node shop-application.mjs http://10.77.0.100:8080     on a node of the cluster
-//   baton package move shop                               on the same node
+//   baton package move shop                               on any node
 import { Agent, request } from 'node:http';
 import { text } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';

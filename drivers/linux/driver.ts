@@ -30,7 +30,8 @@ import { type Persisted, StateStore } from './state-store.js';
 import { monotonicMs, Wake } from './wake.js';
 import { Wire, type Wiring } from './wire.js';
 
-export type LocalAction = Extract<Action, { kind: 'journal' | 'answer-operator' | 'exit' }> | FileAction;
+export type LocalAction =
+  Extract<Action, { kind: 'journal' | 'answer-operator' | 'tell-listeners' | 'exit' }> | FileAction;
 
 /** All that follows from the cluster file. */
 export interface OfFile {
@@ -297,6 +298,7 @@ export class LinuxDriver implements Driver {
       case 'note-file':
       case 'journal':
       case 'answer-operator':
+      case 'tell-listeners':
         return this.#options.local(action);
       case 'exit':
         this.#exiting = true;

@@ -3,7 +3,7 @@ import type { Action, FileAction, Step } from '../../src/action.js';
 import { changeBetween } from '../../src/config/change.js';
 import type { Cluster } from '../../src/config/cluster.js';
 import { etcdHosts } from '../../src/config/etcd-hosts.js';
-import type { Input, Ms } from '../../src/input.js';
+import type { Input, ListenersInput, Ms } from '../../src/input.js';
 import { KeyedCalls, RECORDING_FORMAT, type RecordedInput, type RecordingStart } from '../../src/daemon/recording.js';
 import { Node } from '../../src/node.js';
 import type { JournalEntry, NodeStatus } from '../../src/status.js';
@@ -294,6 +294,11 @@ export class Daemon {
     const id = ++this.#asked;
     this.#run?.answers.set(id, answered);
     this.#take({ kind: 'operator-asked', id, request });
+  }
+
+  /** What programs on its host say that listen for moves. */
+  hearListeners(input: ListenersInput): void {
+    this.#take(input);
   }
 
   status(): NodeStatus | null {

@@ -272,6 +272,7 @@ export class SimulatorDriver implements Driver {
         case 'note-file':
         case 'journal':
         case 'answer-operator':
+        case 'tell-listeners':
         case 'exit':
           break;
       }

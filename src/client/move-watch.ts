@@ -13,7 +13,7 @@ export interface MoveListener {
   after?(moved: Moved): unknown;
   /** What the two above throw, and what a restarted batond refuses. Default: a warning of the process. */
   onError?(error: unknown): void;
-  /** How long an order waits for `before`. Default 1000, at most 30000. */
+  /** How long a planned move waits for `before`. Default 1000, at most 30000. */
   readyWithinMs?: number;
   /** How often the status is read while nothing happens. Default 250. */
   lookEveryMs?: number;

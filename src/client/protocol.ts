@@ -2,7 +2,7 @@
  * The control socket's language: one JSON object a line, both ways. Each request carries an `id`; answers carry it back.
  * `moves`, and `events` with `follow`, answer with lines until the client hangs up; every other request has one answer.
  */
-import type { OperatorAnswer, OperatorRequest } from '../request.js';
+import type { OperatorAnswer, OperatorRequest, WarningNews } from '../request.js';
 import type { ClusterFileText, DaemonStatus, JournalLine, Note } from './document.js';
 
 export type ControlRequest =
@@ -10,7 +10,7 @@ export type ControlRequest =
   /** The cluster file under which the daemon runs, without passwords. */
   | { id: number; ask: 'cluster-file' }
   | ({ id: number; ask: 'events' } & EventsWanted)
-  /** Warn of each order given on this node that moves the package, and hold it back until `ready`, but no longer than this. */
+  /** Warn of each planned move of the package, and hold it back until `ready`, but no longer than this. */
   | { id: number; ask: 'moves'; package: string; readyWithinMs: number }
   /** The number of a warning. Answered by `end`. */
   | { id: number; ask: 'ready'; warning: number }
@@ -28,21 +28,8 @@ export interface EventsWanted {
   after?: JournalLine;
 }
 
-/** The orders that are warned of. */
-export const MOVING_ORDERS = ['package-move', 'takeover', 'surrender', 'node-halt'] as const;
-/** `stop`: batond of this node is being stopped, and gives up what it runs. No `over` follows, since it ends. */
-export type MoveOrder = (typeof MOVING_ORDERS)[number] | 'stop';
-
-/** The answers to `moves`: first `listening`, then for each order a `warning`, and `over` once the order has been answered. */
-export type MoveNews =
-  | { is: 'listening' }
-  /** `to` is null where the coordinator has not named the node. */
-  | { is: 'warning'; warning: number; order: MoveOrder; from: string; to: string | null }
-  /** `to`: where it runs now, if the order was carried out and its answer says so. */
-  | { is: 'over'; warning: number; done: boolean; to: string | null };
-
-/** The longest time for which a listener may hold an order back. */
-export const READY_WITHIN_MAX_MS = 30_000;
+/** The answers to `moves`: first `listening`, then two for each planned move. */
+export type MoveNews = { is: 'listening' } | WarningNews;
 
 /** `text`: of a cluster file. `rewrite` replaces an old file on this node's disk by the one in force. */
 export type FileOrder =

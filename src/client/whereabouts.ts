@@ -1,14 +1,15 @@
 /** Makes pairs of "it leaves" and "it has arrived" out of batond's warnings and of looks at its status. It does no I/O. */
-import { moveKindOf } from '../cause.js';
+import { moveKindOf, type PlacementCause } from '../cause.js';
+import type { MoveOrder } from '../request.js';
 import type { NodeStatus, PackageStatus } from '../status.js';
-import type { MoveNews, MoveOrder } from './protocol.js';
+import type { MoveNews } from './protocol.js';
 
 export interface Leaving {
   package: string;
   from: string;
   /** Null: not known yet. */
   to: string | null;
-  /** The order that waits for the listener. Null: nothing waits, the package has stopped answering on `from` already. */
+  /** The planned move that waits for the listener. Null: nothing waits, the package has stopped answering on `from` already. */
   order: MoveOrder | null;
 }
 
@@ -30,8 +31,15 @@ interface Told {
   after(moved: Moved): void;
 }
 
-/** The answer to an order may reach this node before the heartbeats that show what it did. So long may the status lag. */
+/** The end of a warning may reach this node before the heartbeats that show the move. So long may the status lag. */
 const LAG_MAX_MS = 2000;
+
+/** As the journal has them; that of any other order is `operator`. */
+const CAUSES: Partial<Record<MoveOrder, PlacementCause>> = {
+  'node-halt': 'node-halted',
+  failback: 'failback',
+  stop: 'node-leaving',
+};
 
 export class Whereabouts {
   readonly #package: string;
@@ -40,10 +48,10 @@ export class Whereabouts {
   #node: string | null = null;
   /** `before` was told, `after` not yet. */
   #open: { from: string; warned: boolean } | null = null;
-  /** Until then a status that contradicts the answer to an order is taken to be old. */
+  /** Until then a status that contradicts the end of a warning is taken to be old. */
   #lagsUntil = -Infinity;
-  /** Numbers of the warnings whose orders have not been answered. */
-  readonly #orders = new Set<number>();
+  /** By the numbers of the warnings that are not over. */
+  readonly #orders = new Map<number, MoveOrder>();
 
   constructor(name: string, tell: Told) {
     this.#package = name;
@@ -53,12 +61,13 @@ export class Whereabouts {
   /** `now`, here and below: monotonic milliseconds. */
   hear(news: MoveNews, now: number): void {
     if (news.is === 'warning') {
-      this.#orders.add(news.warning);
+      this.#orders.set(news.warning, news.order);
       this.#leave(news.from, news.to, news.order);
     } else if (news.is === 'over') {
+      const cause = CAUSES[this.#orders.get(news.warning) ?? 'package-move'] ?? 'operator';
       this.#orders.delete(news.warning);
       if (news.done) this.#lagsUntil = now + LAG_MAX_MS;
-      if (news.to !== null && this.#orders.size === 0) this.#arrive(news.to, 'operator');
+      if (news.to !== null && this.#orders.size === 0) this.#arrive(news.to, cause);
     }
   }
 

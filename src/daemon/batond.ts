@@ -84,7 +84,6 @@ class Daemon {
   readonly #files: FileKeeper;
   #logging: ReturnType<typeof openLog> & { settings: Cluster['log'] };
   #keys: readonly Uint8Array[];
-  #server: ControlServer | null = null;
   /** What follows the engine's end. `anew`: this process begins again, under a cluster file that it could not follow. */
   #ending: 'exit' | 'anew' | null = null;
 
@@ -136,7 +135,7 @@ class Daemon {
   async run(): Promise<number> {
     const { runDir, shadow } = this.#options;
     const engine = this.#engine;
-    const server = (this.#server = await this.#openSocket());
+    const server = await this.#openSocket();
     const endWatch = watchKeyFile(this.#cluster.key, this.#keys, (found) => {
       if (found.keys.length > 0) this.#keys = found.keys;
       engine.send({ ask: 'keys', ...found });
@@ -215,10 +214,12 @@ class Daemon {
       clusterFile: () => ({ path: config, text: this.#files.reading.shown }),
       ask: (request) => this.#engine.ask(request),
       file: shadow ? NO_FILE_ORDERS : takeFileOrders(runDir, this.#files, this.#engine),
+      listeners: (input) => this.#engine.send({ ask: 'listeners', input }),
       note: (note) => this.#tell({ ...note, at: monotonicMs() }),
       last: (count) => this.#journal.last(count),
       follow: (onLine) => this.#journal.follow(onLine),
     });
+    this.#engine.onListeners = (name, news) => server.warnings.hear(name, news);
     this.#attendants.attend(server);
     return server;
   }
@@ -234,7 +235,6 @@ class Daemon {
     // A signal has the last word.
     if (this.#ending !== 'exit') this.#ending = then;
     this.#log.info({ how }, 'asked to end');
-    await this.#server?.warnings.beforeEnd(how);
     const withinMs = Math.min(stopLatestMs(this.#cluster) + STOP_SLACK_MS, TIMER_MAX_MS);
     if (then === 'exit') tellService('STOPPING=1');
     // Programs may take longer to halt than the unit's TimeoutStopSec.

@@ -3,8 +3,8 @@
  * library, which would take more memory than everything else in this thread.
  */
 import { DUTIES } from '../cause.js';
-import { READY_WITHIN_MAX_MS, type ControlRequest } from '../client/protocol.js';
-import { REPORTED_STATES, type FileRequest, type OperatorRequest } from '../request.js';
+import type { ControlRequest } from '../client/protocol.js';
+import { READY_WITHIN_MAX_MS, REPORTED_STATES, type FileRequest, type OperatorRequest } from '../request.js';
 
 type Kind = 'text' | 'switch' | 'duration' | 'bound' | 'count' | 'state' | 'deed' | 'duty' | 'evidence' | 'object';
 /** Field → its kind; one that ends with `?` may be left out. */

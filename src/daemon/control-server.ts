@@ -6,6 +6,7 @@ import { isDeepStrictEqual } from 'node:util';
 import type { ClusterFileText, DaemonStatus, JournalLine, Note } from '../client/document.js';
 import { Lines } from '../client/lines.js';
 import { LINE_MAX, SOCKET_NAME, type ControlAnswer, type FileOrder } from '../client/protocol.js';
+import type { ListenersInput } from '../input.js';
 import type { OperatorAnswer, OperatorRequest } from '../request.js';
 import { readRequest } from './control-request.js';
 import { MoveWarnings } from './move-warnings.js';
@@ -16,6 +17,7 @@ export interface ControlHandler {
   ask(request: OperatorRequest): Promise<OperatorAnswer>;
   /** Throws unless `pass` is right. */
   file(pass: string, order: FileOrder): Promise<OperatorAnswer>;
+  listeners(input: ListenersInput): void;
   note(note: Note): void;
   last(count?: number): readonly JournalLine[];
   follow(onLine: (line: JournalLine) => void): () => void;
@@ -32,7 +34,7 @@ export class ControlServer {
 
   private constructor(runDir: string, handler: ControlHandler) {
     this.#path = join(runDir, SOCKET_NAME);
-    this.warnings = new MoveWarnings(handler);
+    this.warnings = new MoveWarnings((input) => handler.listeners(input));
     this.#server = createServer((socket) => this.#serve(socket, handler));
   }
 
@@ -127,7 +129,7 @@ function answer(
       say({ id, clusterFile: handler.clusterFile() });
       return undefined;
     case 'operator':
-      warnings.order(request.request).then((operator) => say({ id, operator }), failed);
+      handler.ask(request.request).then((operator) => say({ id, operator }), failed);
       return undefined;
     case 'file':
       handler.file(request.pass, request).then((operator) => say({ id, operator }), failed);

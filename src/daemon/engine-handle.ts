@@ -5,7 +5,7 @@ import type { AgentAction } from '../../drivers/agent/agent-port.js';
 import type { ArbiterAction } from '../../drivers/arbiter/arbiter-port.js';
 import type { FileAction } from '../action.js';
 import type { DaemonStatus } from '../client/document.js';
-import type { OperatorAnswer, OperatorRequest } from '../request.js';
+import type { OperatorAnswer, OperatorRequest, WarningNews } from '../request.js';
 import type { JournalEntry } from '../status.js';
 import { startThread } from './bundled.js';
 import type { EngineSettings, FromEngine, ToEngine } from './engine-port.js';
@@ -20,6 +20,7 @@ export class EngineHandle {
   onAgent: (action: AgentAction) => void = () => {};
   onArbiter: (action: ArbiterAction) => void = () => {};
   onFile: (action: FileAction) => void = () => {};
+  onListeners: (name: string, news: WarningNews) => void = () => {};
   onPortTaken: (addresses: string[]) => void = () => {};
   readonly #worker: Worker;
   readonly #settings: EngineSettings;
@@ -111,6 +112,9 @@ export class EngineHandle {
         break;
       case 'file':
         this.onFile(message.action);
+        break;
+      case 'listeners':
+        this.onListeners(message.package, message.news);
         break;
       case 'exit':
         this.#end(message.code);

@@ -4,10 +4,10 @@ import type { ArbiterAction, ArbiterInput } from '../../drivers/arbiter/arbiter-
 import type { FileAction } from '../action.js';
 import type { Cluster } from '../config/cluster.js';
 import type { Lateness } from '../client/document.js';
-import type { Input, ProgramRun } from '../input.js';
+import type { Input, ListenersInput, ProgramRun } from '../input.js';
 import type { FoundKeys } from './key-file.js';
 import type { JournalEntry, NodeStatus } from '../status.js';
-import type { OperatorAnswer, OperatorRequest } from '../request.js';
+import type { OperatorAnswer, OperatorRequest, WarningNews } from '../request.js';
 import type { RunningFile } from '../revision.js';
 
 export interface EngineSettings {
@@ -37,6 +37,7 @@ export type ToEngine =
   | { ask: 'stop'; how: 'stop' | 'restart'; asksForTime?: true }
   /** What came of `read-file` and `take-file`. */
   | { ask: 'file'; input: Input & { kind: 'file-read' | 'file-taken' } }
+  | { ask: 'listeners'; input: ListenersInput }
   | { ask: 'take'; input: AgentNews }
   | { ask: 'take-answer'; input: ArbiterInput }
   /** A recording goes on in a new file. */
@@ -46,6 +47,7 @@ export type FromEngine =
   | { say: 'ready' }
   | { say: 'status'; id: number; status: NodeStatus; lateness: Lateness; inputs: number }
   | { say: 'operator'; id: number; answer: OperatorAnswer }
+  | { say: 'listeners'; package: string; news: WarningNews }
   | { say: 'agent'; action: AgentAction }
   | { say: 'arbiter'; action: ArbiterAction }
   | { say: 'file'; action: FileAction }

@@ -146,6 +146,9 @@ class Engine {
         if (message.input.kind === 'file-taken') this.#follow(message.input);
         else this.#take(message.input);
         break;
+      case 'listeners':
+        this.#take(message.input);
+        break;
       case 'take':
         this.#agentExited(message.input);
         break;
@@ -193,6 +196,9 @@ class Engine {
         break;
       case 'answer-operator':
         this.#say({ say: 'operator', id: action.id, answer: action.answer });
+        break;
+      case 'tell-listeners':
+        this.#say({ say: 'listeners', package: action.package, news: action.news });
         break;
       case 'read-file':
       case 'take-file':

@@ -29,6 +29,7 @@ export function shadowed(now: Ms, actions: readonly Action[], answers: ShadowAns
         return isEcho(action.entry) ? [] : [action];
       case 'observe':
       case 'answer-operator':
+      case 'tell-listeners':
       case 'exit':
         return [action];
       case 'send-frame':

@@ -33,6 +33,8 @@ export const PART = {
   outcome: 33,
   /** Package: what the speaker's host has of all that one package needs. */
   equipment: 34,
+  /** Package: programs that listen for moves, the warning before a planned one, and their answer. */
+  warning: 35,
   /** Takeover: who has that address? and what the net said. */
   inquiry: 40,
   sighting: 41,

@@ -182,6 +182,8 @@ export function take(world: World, state: HealthState, now: Ms, input: Input, ou
     case 'program-unsent':
     case 'watchdog-changed':
     case 'equipment-seen':
+    case 'listeners-changed':
+    case 'listeners-ready':
     case 'agents-described':
     case 'gate-written':
     case 'gate-lost':

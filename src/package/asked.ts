@@ -9,7 +9,7 @@ import type { Ms } from '../input.js';
 import * as membership from '../membership/member.js';
 import type { OperatorAnswer, ClusterRequest, OperatorRequest } from '../request.js';
 import { withSteps } from './dry-run.js';
-import { openTask, taskKey, taskMs, tellOutcome, unknownName } from './task.js';
+import { listenersTime, openTask, taskKey, taskMs, tellOutcome, unknownName } from './task.js';
 import type { Asked, Context as Context } from './state.js';
 
 const askedMs = (context: Context, asked: Asked): Ms => taskMs(context, asked) + 1000;
@@ -60,6 +60,7 @@ export function ask(context: Context, id: number, request: ClusterRequest): void
     since: now,
     sentAt: NEVER,
     aloneSince: now,
+    ...listenersTime(context),
   };
   state.asked.push(asked);
 }

@@ -5,7 +5,7 @@
  *   operator-asked ─▶ asked ──errand──▶ task ─▶ order ─┐
  *                                                      ▼
  *   health, membership ─▶ picture ─▶ candidate ─▶ placement ─▶ steering ──one change──▶ membership
- *                                        └▶ report (status, alarms)
+ *                                        └▶ report (status, alarms)  └▶ warning ◀──▶ listeners, on every node
  */
 import type { Action } from '../action.js';
 import { keepOnly } from '../gone.js';
@@ -19,6 +19,7 @@ import type { World } from '../world.js';
 import { ask, askedDeadline, clusterRequestOf, isCoordinator, pursue, takeErrands } from './asked.js';
 import { depart, leave } from './departure.js';
 import { takeEquipment } from './equipment.js';
+import { takeListeners } from './listeners.js';
 import { locksStatus, withLocksAged } from './locks.js';
 import { gather, type Holding } from './picture.js';
 import { decide } from './placement.js';
@@ -27,6 +28,7 @@ import type { PackagesState, Context } from './state.js';
 import { isAsLooked, isIdle, restFrom, rests } from './rest.js';
 import { steer } from './steering.js';
 import { dropTasks, expireTasks } from './task.js';
+import { followWarnings } from './warning.js';
 
 export type { PackagesState } from './state.js';
 
@@ -65,7 +67,8 @@ export function followFile(world: World, state: PackagesState): void {
   const packages = world.cluster.packages.map(({ name }) => name);
   const nodes = world.cluster.nodes.map(({ name }) => name);
   const ofEquipment = state.equipment?.of ?? {};
-  for (const byPackage of [state.wishes, state.moves, state.seen, ofEquipment])
+  const ofListeners = [state.listeners?.of ?? {}, state.warnings ?? {}];
+  for (const byPackage of [state.wishes, state.moves, state.seen, ofEquipment, ...ofListeners])
     keepOnly<unknown>(byPackage, (name) => packages.includes(name));
   keepOnly(state.wishes, (_, node) => nodes.includes(node));
   keepOnly(state.failed, (key) => packages.includes(key.split('@')[0]!) && nodes.includes(key.split('@')[1]!));
@@ -95,6 +98,7 @@ export function take(
   } else if (input.kind === 'stop-asked') {
     if (input.how === 'stop') leave(context);
   }
+  takeListeners(context, input);
   if (world.cluster.packages.length === 0) return;
   takeEquipment(context, input);
   if (rests(context, looked)) return;
@@ -109,7 +113,9 @@ export function take(
   pursue(context);
   depart(context);
   const { heartbeatMs } = world.cluster.timing;
-  const isBusy = state.leaving?.mayGo === false || Object.values(state.tasks).some(({ answer }) => answer === null);
+  const isWarning = Object.keys(state.warnings ?? {}).length > 0;
+  const isBusy =
+    isWarning || state.leaving?.mayGo === false || Object.values(state.tasks).some(({ answer }) => answer === null);
   state.dueAt = Math.min(askedDeadline(context), holding.dueAt, isBusy ? now + heartbeatMs : FAR);
   // What was just proposed is to be looked at as well, and so is what a request leaves that was just answered.
   state.rest = wasIdle && membership.document(met) === document ? restFrom(context) : null;
@@ -127,7 +133,10 @@ function mayRest(context: Context, input: Input): boolean {
 /** Decides, if this node is coordinator and may; else only looks, so that every node has the alarms. */
 function look(context: Context, holding: Holding): void {
   const { state } = context;
-  if (!isCoordinator(context)) dropTasks(context);
+  if (!isCoordinator(context)) {
+    dropTasks(context);
+    if (state.warnings !== undefined) delete state.warnings;
+  }
   const steered = isCoordinator(context) ? steer(context, holding) : null;
   const document = membership.document(context.membership);
   // Without a coordinator nothing can start either, however long: it counts anew from the next one on.
@@ -137,6 +146,7 @@ function look(context: Context, holding: Holding): void {
   if (document?.digest !== context.world.cluster.digest) return void (state.since = {});
   const picture = steered?.picture ?? gather(context, document, holding);
   observe(context, picture);
+  followWarnings(context, picture);
   // Every node counts the time of locks, for its status and for the day that it coordinates.
   if (steered === null) withLocksAged(picture, document.orders);
   reviewAlarms(context, picture, steered?.decided ?? decide(picture, picture.document.orders));

@@ -55,8 +55,8 @@ export interface Decided {
   change: Placements;
 }
 
-/** `orders`: as they are about to be. */
-export function decide(picture: Picture, orders: Orders): Decided {
+/** `orders`: as they are about to be. `held`: packages whose placements must not change yet, whatever their verdicts. */
+export function decide(picture: Picture, orders: Orders, held?: ReadonlySet<string>): Decided {
   const placements: Placements = { ...picture.document.placements };
   const verdicts: Record<string, Verdict> = {};
   const change: Placements = {};
@@ -65,7 +65,7 @@ export function decide(picture: Picture, orders: Orders): Decided {
     const { name } = candidate;
     const verdict = judge({ picture, orders, placements, candidate, yields }, verdicts);
     verdicts[name] = verdict;
-    const next = nextOf(picture, placements, candidate, verdict);
+    const next = held?.has(name) ? null : nextOf(picture, placements, candidate, verdict);
     if (next !== null) change[name] = next;
     const now = next ?? placements[name];
     if (now === undefined) continue;

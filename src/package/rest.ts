@@ -13,8 +13,9 @@ import type { PackagesState, Context, Rest } from './state.js';
 import { keptUntil } from './task.js';
 
 /** Nobody has asked for anything that is not done yet. */
-export function isIdle({ leaving, asked, tasks }: PackagesState): boolean {
+export function isIdle({ leaving, asked, tasks, warnings }: PackagesState): boolean {
   if (leaving !== null || asked.length > 0) return false;
+  for (const _ in warnings) return false;
   for (const key in tasks) if (tasks[key]!.answer === null) return false;
   return true;
 }

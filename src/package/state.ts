@@ -8,7 +8,7 @@ import type { Equipment, Ms } from '../input.js';
 import type { Document, Orders } from '../membership/document.js';
 import type { MembershipState, NodeView } from '../membership/member.js';
 import type { Alarm, Decision, PackageStatus } from '../status.js';
-import type { OperatorAnswer, ClusterRequest } from '../request.js';
+import type { OperatorAnswer, ClusterRequest, MoveOrder } from '../request.js';
 import type { World } from '../world.js';
 
 /** A request that this node was asked and has not answered yet. */
@@ -22,6 +22,8 @@ export interface Asked {
   sentAt: Ms;
   /** Since when no coordinator is known; null: one is. */
   aloneSince: Ms | null;
+  /** As in `Task`. */
+  waitMs?: Ms;
 }
 
 /** A request that the coordinator carries out. */
@@ -39,8 +41,60 @@ export interface Task {
   targets: Record<string, { to: string; from: string | null }>;
   /** Packages that are up again before it is done, wherever. */
   awaits: string[];
+  /** How long listeners may hold it back, beyond its own time. Absent: there were none when it was asked. */
+  waitMs?: Ms;
+  /** The listeners that were not ready in time, in words. */
+  late?: string[];
   answer: OperatorAnswer | null;
   answeredAt: Ms;
+}
+
+/** The programs that want to be warned before a package moves. */
+export interface Listeners {
+  /** Of this node: package → the longest time that one of them may take to get ready; and when that is told again. */
+  own: Record<string, Ms>;
+  sayAt: Ms;
+  /** Node → the incarnation of its daemon that was told last. */
+  runs: Record<string, string>;
+  /** Package → node → what that node has told, this one included. */
+  of: Record<string, Record<string, Listening>>;
+  /** Package → the newest warning that this node's listeners were given; and how many there were. */
+  warned: Record<string, Warned>;
+  warnings: number;
+}
+
+export interface Listening {
+  withinMs: Ms;
+  /** Forgotten then, unless it is told again. */
+  until: Ms;
+  /** Its newest answer to this node as coordinator. */
+  ready?: { id: string; lateMs: Ms | null };
+}
+
+export interface Warned {
+  /** The coordinator, and its name for the warning. */
+  by: string;
+  id: string;
+  /** This node's number for it. */
+  warning: number;
+  heardAt: Ms;
+  ready: { lateMs: Ms | null } | null;
+  isOver: boolean;
+}
+
+/** What the coordinator has warned of, until the package runs again. */
+export interface Warning {
+  id: string;
+  order: MoveOrder;
+  from: string;
+  to: string | null;
+  /** Of the placement that is to end. */
+  epoch: string;
+  /** Nodes that are told; those of them that are not ready yet, and until when they are waited for. */
+  nodes: string[];
+  awaited: string[];
+  until: Ms;
+  saidAt: Ms;
 }
 
 /** As in `Task`. */
@@ -77,6 +131,10 @@ export interface PackagesState {
   leaving: { since: Ms; packages: string[]; mayGo: boolean } | null;
   /** Package → node → what that host has of all that the package needs; and when this node tells its own again. */
   equipment?: { of: Record<string, Record<string, Equipment>>; sayAt: Ms };
+  /** Absent: no node has told of any. */
+  listeners?: Listeners;
+  /** By package; only a coordinator has any. */
+  warnings?: Record<string, Warning>;
   alarms: Record<string, Alarm>;
   decisions: Decision[];
   /** A node that does not coordinate looks once a heartbeat: for alarms, that is soon enough. */

@@ -12,6 +12,7 @@ import { decide, type Decided } from './placement.js';
 import type { Picture, Context } from './state.js';
 import { followTasks, planTasks, postpone } from './task.js';
 import { countsAsMove, type Verdict } from './verdict.js';
+import { holdBack } from './warning.js';
 
 /** Null: the document cannot be changed now. */
 export function steer(context: Context, holding: Holding): { picture: Picture; decided: Decided } | null {
@@ -21,7 +22,9 @@ export function steer(context: Context, holding: Holding): { picture: Picture; d
   forgetFailures(context, picture);
   followTasks(context, picture);
   const beginning = planTasks(context, picture);
-  const decided = decide(picture, beginning.orders);
+  const wished = decide(picture, beginning.orders);
+  const held = holdBack(context, picture, wished, holding);
+  const decided = held.size === 0 ? wished : decide(picture, beginning.orders, held);
   const wanted = withoutStale(withFailedDisabled(picture, withLocksAged(picture, beginning.orders)), decided.change);
   const orders = sameOrders(wanted, document.orders) ? null : wanted;
   if (orders === null && Object.keys(decided.change).length === 0) {

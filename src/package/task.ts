@@ -13,6 +13,7 @@ import * as membership from '../membership/member.js';
 import { waysOf } from './dry-run.js';
 import { disabledText, mustBeDisabled, uncleanWherePlaced } from './failed-programs.js';
 import { groupOf } from './group.js';
+import { longestWaitMs } from './listeners.js';
 import { missing } from './missing.js';
 import { planOf } from './order.js';
 import { failure } from './placement.js';
@@ -24,10 +25,16 @@ const KEPT_MS: Ms = 30_000;
 const TASKS_MAX = 256;
 
 /** How long a request may take. The asking node gives up a little later. */
-export function taskMs({ world }: Context, { request }: Pick<Task, 'request'>): Ms {
+export function taskMs({ world }: Context, { request, waitMs = 0 }: Pick<Task, 'request' | 'waitMs'>): Ms {
   const { packages } = world.cluster;
   const named = 'package' in request ? packages.find(({ name }) => name === request.package) : undefined;
-  return (named ? groupOf(packages, named) : packages).reduce((sum, one) => sum + programsMs(one), 9000);
+  return (named ? groupOf(packages, named) : packages).reduce((sum, one) => sum + programsMs(one), 9000 + waitMs);
+}
+
+/** As `Task.waitMs`, for a request that is made now. */
+export function listenersTime(context: Context): Pick<Task, 'waitMs'> {
+  const waitMs = longestWaitMs(context);
+  return waitMs > 0 ? { waitMs } : {};
 }
 
 /** In words; null: the cluster file has all that the request names. */
@@ -62,6 +69,7 @@ export function openTask(context: Context, key: string, task: Pick<Task, 'node' 
     text: '',
     targets: {},
     awaits: [],
+    ...listenersTime(context),
     answer: null,
     answeredAt: now,
   };
@@ -139,9 +147,9 @@ export function followTasks(context: Context, picture: Picture): void {
   }
 }
 
-function doneText({ targets, text }: Task): string {
+function doneText({ targets, text, late = [] }: Task): string {
   const moved = Object.entries(targets).map(([name, { to }]) => `${name} runs on ${to}`);
-  return moved.length === 0 ? text : moved.join(', ');
+  return [moved.length === 0 ? text : moved.join(', '), ...late].join('\n');
 }
 
 /** Nobody is kept waiting for a halt that has failed. */

@@ -141,6 +141,8 @@ function absorb(context: Context, input: Input): void {
     case 'program-unsent':
     case 'watchdog-changed':
     case 'equipment-seen':
+    case 'listeners-changed':
+    case 'listeners-ready':
     case 'keys-read':
     case 'file-read':
     case 'file-taken':

@@ -10,6 +10,7 @@ import type { OperatorRequest } from '../../src/request.js';
 import { statusWith } from './statuses.js';
 
 const MOVE: OperatorRequest = { ask: 'package-move', package: 'web' };
+const WARNING = { is: 'warning', warning: 1, order: 'package-move', from: 'alpha', to: 'beta' } as const;
 const PATIENCE = { timeout: 20_000, interval: 10 };
 let runDir: string;
 let server: ControlServer;
@@ -17,6 +18,7 @@ let baton: Baton;
 let journal: JournalLine[];
 let asked: OperatorRequest[];
 let hangs: boolean;
+let readied: (number | null)[];
 const followers = new Set<(line: JournalLine) => void>();
 
 async function open(): Promise<void> {
@@ -28,6 +30,9 @@ async function open(): Promise<void> {
     },
     clusterFile: () => ({ path: '', text: '' }),
     file: () => Promise.reject(new Error('no files')),
+    listeners: (input) => {
+      if (input.kind === 'listeners-ready') readied.push(input.lateMs);
+    },
     note: () => undefined,
     last: (count = Infinity) => journal.slice(Math.max(0, journal.length - count)),
     follow: (onLine) => {
@@ -44,7 +49,7 @@ function write(cause: string, time = '2026-01-01T00:00:00.000Z'): void {
 
 beforeEach(async () => {
   runDir = mkdtempSync(join(tmpdir(), 'baton-client-'));
-  [journal, asked, hangs] = [[], [], false];
+  [journal, asked, hangs, readied] = [[], [], false, []];
   followers.clear();
   baton = new Baton({ runDir });
   await open();
@@ -114,16 +119,18 @@ test('a listener that throws is ready, and its error is handed on', async () => 
   const onError = vi.fn();
   const failure = new Error('no pool');
   await baton.whenMoved('web', { before: () => Promise.reject(failure), onError, readyWithinMs: 30_000 });
-  expect(await baton.ask(MOVE)).toEqual({ ok: true, text: 'done' });
+  server.warnings.hear('web', WARNING);
+  await expect.poll(() => readied, PATIENCE).toEqual([null]);
   expect(onError.mock.calls).toEqual([[failure]]);
 });
 
 test('calls that are stopped in the middle of a move hold up neither the move nor themselves', async () => {
   const before = vi.fn(() => new Promise(() => {}));
   const calls = await baton.callsTo('web', { before, readyWithinMs: 30_000 });
-  const answer = baton.ask(MOVE);
+  server.warnings.hear('web', WARNING);
   await expect.poll(() => before.mock.calls.length, PATIENCE).toBe(1);
   const held = calls.once(async () => 'answer');
   calls.stop();
-  expect([await answer, await held]).toEqual([{ ok: true, text: 'done' }, 'answer']);
+  expect(await held).toBe('answer');
+  await expect.poll(() => readied, PATIENCE).toEqual([null]);
 });

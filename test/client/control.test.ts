@@ -32,6 +32,7 @@ describe('control socket', () => {
       if (request.ask === 'poll-now') throw new Error('no such net');
       return { ok: true, text: 'done' };
     },
+    listeners: () => undefined,
     note: (note) => noted.push(note),
     last: (count = Infinity) => [line('one'), line('two'), line('three')].slice(Math.max(0, 3 - count)),
     follow: (onLine) => {

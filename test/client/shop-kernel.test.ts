@@ -74,7 +74,7 @@ describe.skipIf(reason)(`an application, and the package that it calls ${reason 
     for (let n = 0; n < MOVES; n++) {
       const [from, to] = n % 2 === 0 ? ['alpha', 'beta'] : ['beta', 'alpha'];
       const since = said.length;
-      expect(await move('gamma', to)).toMatchObject({ ok: true, text: `shop runs on ${to}` });
+      expect(await move(NODES[n % 3]!, to)).toMatchObject({ ok: true, text: `shop runs on ${to}` });
       await servedBy(to);
       const pair = ['before: package-move waits for us', `after: from ${from} to ${to}, planned (operator)`];
       expect(told(since)).toEqual(pair);
@@ -126,18 +126,19 @@ describe.skipIf(reason)(`an application, and the package that it calls ${reason 
     expect(heard.slice(0, kept.length).map(withoutAt)).toEqual(kept.map(withoutAt));
   });
 
-  test('an order on another node is told, but does not wait; a listener there that hangs is left behind', async () => {
+  test('a listener on another node that hangs is left behind, and the application is warned all the same', async () => {
     const since = said.length;
     const watch = await on('beta').whenMoved('shop', { before: () => new Promise(() => {}), readyWithinMs: 200 });
-    const { text } = await move('beta', 'alpha');
+    const { text } = await move('alpha', 'alpha');
     watch.stop();
-    expect(text).toBe('shop runs on alpha\na program that uses shop was not ready within 200 ms');
+    expect(text).toBe('shop runs on alpha\na program that uses shop was not ready within 200 ms, on beta');
     await until('it is told', () => told(since).length === 2);
-    expect(told(since)).toEqual(['before: it has left beta', 'after: from beta to alpha, planned (operator)']);
+    expect(told(since)).toEqual(['before: package-move waits for us', 'after: from beta to alpha, planned (operator)']);
     await answered('read', 'alpha');
   });
 
-  test('a batond that is stopped warns its own listeners while the package still runs', async () => {
+  test('a batond that is stopped warns its own listeners and those of others while the package still runs', async () => {
+    const since = said.length;
     const seen: unknown[] = [];
     const watch = await on('alpha').whenMoved('shop', {
       readyWithinMs: 3000,
@@ -148,11 +149,12 @@ describe.skipIf(reason)(`an application, and the package that it calls ${reason 
     await lab.inflict(stop);
     await until('it is told the end', () => seen.length === 3);
     watch.stop();
-    expect(seen).toMatchObject([{ order: 'stop', from: 'alpha' }, 'running', { to: null, warned: true }]);
+    expect(seen).toMatchObject([{ order: 'stop', from: 'alpha' }, 'running', { warned: true }]);
     await until(
       'the application is told',
       () => told(0).at(-1) === 'after: from alpha to beta, planned (node-leaving)',
     );
+    expect(told(since)[0]).toBe('before: stop waits for us');
     await lab.heal(stop);
     await isStandbyReady();
   });

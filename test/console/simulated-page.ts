@@ -111,6 +111,7 @@ export async function simulatedPage(
       };
     },
     ask: async (request) => ({ ok: seen.asked.push(request) > 0, text: request.ask }),
+    listeners: () => undefined,
     note: (note) => void seen.notes.push(note),
     last: () => journal,
     follow: () => () => undefined,

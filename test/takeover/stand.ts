@@ -302,6 +302,7 @@ export class Stand {
       case 'read-file':
       case 'take-file':
       case 'note-file':
+      case 'tell-listeners':
       case 'end-agent':
       case 'write-gate':
         return;
