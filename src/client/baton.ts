@@ -128,8 +128,7 @@ export class Baton {
 }
 
 async function lastLines(control: Control, last: number): Promise<JournalLine[]> {
-  const lines: JournalLine[] = [];
-  for await (const line of control.events({ follow: false, last })) lines.push(line);
+  const lines = await control.journal(last);
   // A list that was cut off ends as a whole one does. Only a batond that has sent all of it answers this.
   await control.status();
   return lines;

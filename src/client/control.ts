@@ -132,7 +132,14 @@ export class Control {
       if ('event' in answer) yield this.#shown(answer.event);
   }
 
-  /** Warnings of orders that move the package, until the daemon ends. Each order waits for `ready`, at most for that time. */
+  /** The `last` entries of the journal as one list; without it, all that are kept. */
+  async journal(last?: number): Promise<JournalLine[]> {
+    const lines: JournalLine[] = [];
+    for await (const line of this.events({ follow: false, ...(last !== undefined && { last }) })) lines.push(line);
+    return lines;
+  }
+
+  /** Warnings of the package's planned moves, until the daemon ends. Each move waits for `ready`, at most for that time. */
   async *moves(name: string, readyWithinMs: number): AsyncIterable<MoveNews> {
     for await (const answer of this.#many({ ask: 'moves', package: name, readyWithinMs }))
       if ('move' in answer) yield answer.move;

@@ -1,8 +1,9 @@
 /** Who is to blame on a net that polls lightly. Full polling ends when the culprit is found, but the page has to go on naming it. */
 import { culprits, type Suspicion } from '../cli/output/culprit.js';
 import type { Matrix } from '../cli/output/links-text.js';
+import { isHeard } from '../client/heard.js';
 import type { NodeStatus } from '../status.js';
-import { isHeard, nicVerdict } from './sight.js';
+import { nicVerdict } from './sight.js';
 import { causeText } from './view/cause.js';
 
 /** `name`: `node/nic`. */

@@ -1,10 +1,11 @@
 /** Asks the other nodes what only they know: alarms, programs, lease, gate, what their NICs carry, and their own lines of the journal. */
+import { isHeard } from '../client/heard.js';
 import type { Charge } from '../companion/duty.js';
 import type { NodeStatus } from '../status.js';
 import { ask, NoAnswer, type Way } from './exchange.js';
 import { keysIn, waysBetween, type Cursor, type News, type Question } from './news.js';
 import type { Past } from './past.js';
-import { isHeard, type Account } from './sight.js';
+import type { Account } from './sight.js';
 
 /** Questions go with the looks at the status, which are 400 ms apart. */
 const EACH_MS = 750;

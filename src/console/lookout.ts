@@ -4,12 +4,13 @@ import { hintsOf, nicsByNet, windowMs } from '../cli/full-polling.js';
 import { culprits } from '../cli/output/culprit.js';
 import { matrices, type Matrix } from '../cli/output/links-text.js';
 import type { DaemonStatus, JournalLine } from '../client/document.js';
+import { isHeard } from '../client/heard.js';
 import type { Charge } from '../companion/duty.js';
 import { wiringOf, type Hearing } from '../drill/foresight/wiring.js';
 import { splitOf, verdictsOn } from './accused.js';
 import { Inquiry } from './inquiry.js';
 import { Past } from './past.js';
-import { isHeard, type Sight } from './sight.js';
+import type { Sight } from './sight.js';
 import type { Troubles } from './troubles.js';
 
 /** From one look to the next, and from a line of the journal to the look that it causes. */

@@ -1,6 +1,7 @@
 /** The cluster at one moment, as this node sees it, and the state of each part in a word and a colour. */
 import type { Matrix } from '../cli/output/links-text.js';
 import type { DaemonStatus } from '../client/document.js';
+import { isHeard } from '../client/heard.js';
 import type { Cluster } from '../config/cluster.js';
 import type { Wiring } from '../drill/foresight/wiring.js';
 import type { NodeStatus, PackageStatus } from '../status.js';
@@ -35,12 +36,6 @@ export function isLarge({ nodes, packages }: Cluster): boolean {
 
 export function hasFewNodes({ nodes }: Cluster): boolean {
   return nodes.length <= FEW.nodes;
-}
-
-export function isHeard({ node, peers }: NodeStatus, name: string): boolean {
-  return (
-    name === node || peers.some((peer) => peer.node === name && (peer.health === 'alive' || peer.health === 'suspect'))
-  );
 }
 
 /** What that node, this one or another, says of itself. Undefined: not known. */

@@ -2,6 +2,7 @@
 import { rmSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { isHeard } from '../client/heard.js';
 import type { Duty } from '../companion/duty.js';
 import { STAY_MS } from '../config/drill-plan.js';
 import type { NodeStatus } from '../status.js';
@@ -9,7 +10,7 @@ import { launch, socketFolder } from './launch.js';
 import { resultsOf, sentenceOf } from './results.js';
 import { Schedule } from './schedule.js';
 import { isTrouble, messageOf, tasksOf, type Task } from './task.js';
-import { isAlive, tenureIn } from './tenure.js';
+import { tenureIn } from './tenure.js';
 
 const LOOK_EACH_MS = 1000;
 /** After its stay a drill has so long to take the package away again. */
@@ -33,7 +34,7 @@ class ScheduledTask {
   attend(status: NodeStatus, runDir: string, signal: AbortSignal): string[] {
     const task = this.#task;
     const { tenure } = tenureIn(status, task.package);
-    const situation = tenure && JSON.stringify([tenure, task.targets.map(({ node }) => isAlive(status, node))]);
+    const situation = tenure && JSON.stringify([tenure, task.targets.map(({ node }) => isHeard(status, node))]);
     if (!this.#isRunning && this.#schedule.isDue(situation, performance.now(), Date.now()))
       void this.#run(runDir, signal);
     if (tenure === null) return [];

@@ -1,5 +1,6 @@
 /** One run of a job: its preconditions, then each other node in turn. The schedule and the commands both come here. */
 import type { Control } from '../client/control.js';
+import { isHeard } from '../client/heard.js';
 import { liesIn } from '../config/copy-rules.js';
 import { showDuration } from '../config/duration.js';
 import { objectionTo } from '../daemon/copy-programs.js';
@@ -8,7 +9,7 @@ import { Busy, End } from './end.js';
 import { advanced, doubtAbout, type Look } from './mark.js';
 import { record } from './results.js';
 import { messageOf, type Outcome, type Target, type Task } from './task.js';
-import { isAlive, isVisiting, PackageLeft, tenureIn, TenureWatch } from './tenure.js';
+import { isVisiting, PackageLeft, tenureIn, TenureWatch } from './tenure.js';
 
 export interface Round extends Wishes {
   task: Task;
@@ -50,7 +51,7 @@ export async function runRound(
     for (const target of task.targets) {
       let outcome: Delivered;
       if ('result' in source) outcome = source;
-      else if (!isAlive(status, target.node)) outcome = { result: 'waits', text: 'is not heard' };
+      else if (!isHeard(status, target.node)) outcome = { result: 'waits', text: 'is not heard' };
       else outcome = await inTime(round, source, target, AbortSignal.any([signal, here.closed]));
       // During a drill the node that the package has left has the better files, and nobody must be advised to overwrite them.
       if (differs(outcome) && isVisiting(status, task.package, round.visitMs ?? 0)) outcome = VISITING;

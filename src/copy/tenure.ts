@@ -31,10 +31,6 @@ export function isVisiting({ packages, now }: NodeStatus, name: string, visitMs:
   return (cause === 'operator' || cause === 'follows') && now - one!.since < visitMs;
 }
 
-export function isAlive({ peers }: NodeStatus, node: string): boolean {
-  return peers.some((it) => it.node === node && (it.health === 'alive' || it.health === 'suspect'));
-}
-
 /** Keeps asking batond whether a tenure lasts. */
 export class TenureWatch {
   readonly #control: Pick<Control, 'status'>;

@@ -5,6 +5,7 @@
  */
 import { span } from '../cli/output/words.js';
 import type { JournalLine } from '../client/document.js';
+import { heardNodes } from '../client/heard.js';
 import { COPY_TROUBLES, type NotifyEvent } from '../config/notify-events.js';
 import type { Ms } from '../input.js';
 import type { NodeStatus } from '../status.js';
@@ -51,10 +52,10 @@ const SLOT_MS = 10_000;
 const ARBITER_REMINDER_MS = 600_000;
 
 /** The coordinator. Where there is none, the first by name of the nodes that hear each other. */
-function speakerOf({ node, peers, membership }: NodeStatus): { name: string; isLed: boolean } {
+function speakerOf(status: NodeStatus): { name: string; isLed: boolean } {
+  const { membership } = status;
   if (membership?.quorum && membership.coordinator !== null) return { name: membership.coordinator, isLed: true };
-  const heard = peers.filter(({ health }) => health === 'alive' || health === 'suspect').map((it) => it.node);
-  return { name: [node, ...heard].sort()[0]!, isLed: membership === null };
+  return { name: heardNodes(status).sort()[0]!, isLed: membership === null };
 }
 
 export class Teller {

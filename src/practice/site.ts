@@ -34,11 +34,7 @@ export function siteOf(control: Control, stateDir: string, cluster: Cluster, cop
     status: async () => (await control.status()).status,
     ask: (request) => control.ask(request),
     note: (note) => control.note(note),
-    journal: async () => {
-      const lines: JournalLine[] = [];
-      for await (const line of control.events({ follow: false })) lines.push(line);
-      return lines;
-    },
+    journal: () => control.journal(),
     uptimeLog: async () => (await readUptimeLog(stateDir)).lines,
     now: () => Date.now(),
     sleep: (ms, signal) => sleep(ms, undefined, { signal }).catch(() => undefined),

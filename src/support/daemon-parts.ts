@@ -26,9 +26,7 @@ export async function askDaemon(runDir: string): Promise<Answers | Error> {
   const timer = setTimeout(() => control.close(), ANSWERS_WITHIN_MS);
   try {
     const [daemon, { text }] = await Promise.all([control.status(), control.clusterFile()]);
-    const journal: JournalLine[] = [];
-    for await (const line of control.events({ follow: false })) journal.push(line);
-    return { daemon, file: text, journal };
+    return { daemon, file: text, journal: await control.journal() };
   } catch (error) {
     return error as Error;
   } finally {

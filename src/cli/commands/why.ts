@@ -48,12 +48,10 @@ export default class Why extends BatonCommand {
     const { args, flags } = await this.parse(Why);
     const { subject } = args;
     const paint = paintFor(process.stdout);
-    const { daemon, journal } = await this.withDaemon(flags['run-dir'], async (control) => {
-      const lines: JournalLine[] = [];
-      const seen = await control.status();
-      for await (const line of control.events({ follow: false })) lines.push(line);
-      return { daemon: seen, journal: lines };
-    });
+    const { daemon, journal } = await this.withDaemon(flags['run-dir'], async (control) => ({
+      daemon: await control.status(),
+      journal: await control.journal(),
+    }));
     const { status } = daemon;
     const moment = momentsOf(daemon, Date.now());
     const nic = status.nics.find(({ name }) => name === subject);

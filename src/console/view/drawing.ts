@@ -1,10 +1,11 @@
 /** The topology of the drills' pictures, with marks on what is broken now. */
 import { plural } from '../../cli/output/words.js';
+import { isHeard } from '../../client/heard.js';
 import { markup, type Markup } from '../../drill/picture/markup.js';
 import { partKey, type Part, type PartMark } from '../../drill/picture/part.js';
 import { topology } from '../../drill/picture/topology.js';
 import type { Setting } from '../../drill/setting.js';
-import { hasFewNodes, isHeard, nicState, nicVerdict, nodeState, type Sight } from '../sight.js';
+import { hasFewNodes, nicState, nicVerdict, nodeState, type Sight } from '../sight.js';
 import { chip, nodeTone } from './piece.js';
 import { settingOf } from './setting.js';
 

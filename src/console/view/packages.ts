@@ -1,8 +1,9 @@
 /** A card for each package: where it runs and why, its programs and checks, and whether another node could take it. */
 import { plural } from '../../cli/output/words.js';
+import { isHeard } from '../../client/heard.js';
 import { markup, type Markup } from '../../drill/picture/markup.js';
 import type { PackageStatus, ProgramStatus } from '../../status.js';
-import { isHeard, isLarge, packageState, statusOf, type Sight, type State } from '../sight.js';
+import { isLarge, packageState, statusOf, type Sight, type State } from '../sight.js';
 import { causeText } from './cause.js';
 import { chip, deedButton, lockButton, lockRow, nodeTone, openIf, row, sign, since } from './piece.js';
 

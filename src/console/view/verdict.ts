@@ -1,11 +1,11 @@
 /** The head of the page: whether all is well, and if not, the worst first. */
 import { degradations } from '../../cli/output/status-document.js';
 import { plural, span } from '../../cli/output/words.js';
+import { isHeard } from '../../client/heard.js';
 import { markup, type Markup } from '../../drill/picture/markup.js';
 import type { NicStatus, NodeStatus } from '../../status.js';
 import {
   isClusterWide,
-  isHeard,
   nicState,
   nicVerdict,
   nodeState,
