@@ -13,6 +13,8 @@ const FORMED_WITHIN_MS = 20_000;
 const TAKEN_OVER_WITHIN_MS = 10_000;
 /** Until polling is light again. */
 const SETTLED_AFTER_MS = 4000;
+/** A poll that is filled up to the MTU on purpose, to test the cable (`health/long-frame.ts`). */
+const LONG_FRAME = 1514;
 
 interface ScaleFigures {
   nodes: number;
@@ -76,7 +78,7 @@ async function measure(nodes: number, seconds: number): Promise<ScaleFigures> {
           sent.longestBeat = Math.max(sent.longestBeat, action.bytes.length);
         } else if (action.kind === 'send-frame') {
           sent.polls++;
-          sent.longestPoll = Math.max(sent.longestPoll, action.bytes.length);
+          if (action.bytes.length !== LONG_FRAME) sent.longestPoll = Math.max(sent.longestPoll, action.bytes.length);
         }
     },
   });
