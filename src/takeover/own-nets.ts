@@ -1,7 +1,7 @@
 /** The nets and NICs of this node, as the cluster file has them. */
 import { computedOnce } from '../computed-once.js';
 import type { ClusterNode, Net, NodeNet } from '../config/cluster.js';
-import type { NicObservation } from '../input.js';
+import type { Input, NicObservation } from '../input.js';
 import type { World } from '../world.js';
 
 export const nicsOf = computedOnce((own: NodeNet): readonly string[] => [own.primary, ...own.standby]);
@@ -14,6 +14,11 @@ const netsByNic = computedOnce(({ nets }: ClusterNode) => {
 /** The nets that a NIC belongs to; two nets may share a standby. */
 export function netsOfNic(self: ClusterNode, nic: string): readonly NodeNet[] {
   return netsByNic(self).get(nic) ?? [];
+}
+
+/** The nets that an input may concern. Frames and answers are many, and tell of the nets of their NIC only. */
+export function netsConcerned(self: ClusterNode, input: Input): readonly NodeNet[] {
+  return input.kind === 'frame-received' || input.kind === 'echo-answered' ? netsOfNic(self, input.nic) : self.nets;
 }
 
 export function homesOf(self: ClusterNode): string[] {

@@ -16,6 +16,7 @@ import { concerns } from './concern.js';
 import type { Mandate, Peers } from './context.js';
 import { startJobs } from './floating/job.js';
 import { isSameMandate, isInForce } from './floating/last-mandate.js';
+import { netsConcerned } from './own-nets.js';
 import { startState, type TakeoverState } from './state.js';
 import { isQuiet } from './switch/net-switch.js';
 import { nextTurnAt, takeTurn } from './turn.js';
@@ -41,7 +42,7 @@ export function take(
   out: Action[],
   looked: boolean,
 ): void {
-  const isIdle = mayBeIgnored(world, state, input) && hasNothingDue(world, state, now, health);
+  const isIdle = mayBeIgnored(world, state, input) && hasNothingDue(world, state, now, health, input);
   if (isIdle && !looked && (tellsOfNics(input) || isMandateKnown(world, state, now))) return;
   const mandate = mandateOf(world, now, membership, packages, state.stopping !== null || input.kind === 'stop-asked');
   if (isIdle && looked && isMandateKnown(world, state, now, mandate)) return noteLeaseEnd(state, mandate);
@@ -101,11 +102,11 @@ function noteLeaseEnd({ floating }: TakeoverState, { leaseEnd }: Mandate): void 
   if (floating.lastMandate !== null) floating.lastMandate.leaseEnd = leaseEnd;
 }
 
-/** Nothing is due, and every net is as at its last look. */
-function hasNothingDue(world: World, state: TakeoverState, now: Ms, health: HealthState): boolean {
+/** Nothing is due, and every net that the input may concern is as at its last look. */
+function hasNothingDue(world: World, state: TakeoverState, now: Ms, health: HealthState, input: Input): boolean {
   if (!state.ready || state.stopping !== null || state.restartBy !== undefined || now >= deadline(world, state))
     return false;
-  for (const own of world.self.nets) {
+  for (const own of netsConcerned(world.self, input)) {
     const net = state.nets[own.net];
     if (net && !isQuiet(now, own, net, verdict(health, net.active))) return false;
   }

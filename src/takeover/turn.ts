@@ -25,7 +25,7 @@ import { withoutNic } from './ledger.js';
 import { clearMacvlans, macvlanChanged } from './mac/macvlan.js';
 import { rightPlaceOf } from './mac/right-place.js';
 import { absorbMacTests } from './mac/mac-test.js';
-import { netsOfNic, nicsOf } from './own-nets.js';
+import { netsConcerned, nicsOf } from './own-nets.js';
 import { answered, isAwaited } from './pending-changes.js';
 import { placesOf } from './places.js';
 import { absorbPrograms } from './program/told.js';
@@ -94,10 +94,8 @@ function look(context: Context, input: Input): boolean {
   if (input.kind === 'stalled') state.stalledAt = context.now;
   if (input.kind === 'woke') state.stalledAt = null;
   if (state.stalledAt !== null) return false;
-  // Frames and answers are many: they concern the nets of their NIC only.
-  const single = input.kind === 'frame-received' || input.kind === 'echo-answered';
   let looked = false;
-  for (const own of single ? netsOfNic(world.self, input.nic) : world.self.nets) {
+  for (const own of netsConcerned(world.self, input)) {
     const net = state.nets[own.net];
     if (!net || isQuiet(context.now, own, net, context.verdict(net.active))) continue;
     lookAtNet(context, own, net);
