@@ -16,7 +16,7 @@ export interface Leaving {
 export interface Moved {
   package: string;
   from: string;
-  /** Where it runs now; `from` if it has stayed or come back. Null: batond has ended meanwhile, and cannot tell. */
+  /** Where it runs now; `from` if it has stayed or come back. Null: batond has ended meanwhile, or the package is gone. */
   to: string | null;
   /** Why it came there, as in the journal: `operator`, `failback`, `node-lost`. Null: it did not come to another node, or batond cannot tell. */
   cause: string | null;
@@ -73,7 +73,7 @@ export class Whereabouts {
 
   see(status: NodeStatus, now: number): void {
     const seen = status.packages.find(({ name }) => name === this.#package);
-    if (seen === undefined) return;
+    if (seen === undefined) return this.lose();
     const isOld = this.#open ? seen.node === this.#open.from : seen.node !== this.#node || seen.state !== 'running';
     if (isOld && now < this.#lagsUntil) return;
     this.#lagsUntil = -Infinity;
@@ -83,7 +83,7 @@ export class Whereabouts {
       this.#arrive(seen.node, seen.reasons?.at(-1)?.cause ?? null);
   }
 
-  /** batond has gone. Nobody may be left waiting for the end of a move that it can no longer tell of. */
+  /** batond has gone, or the package has left the cluster file. Nobody may be left waiting for the end of a move. */
   lose(): void {
     this.#orders.clear();
     this.#arrive(null, null);

@@ -110,12 +110,14 @@ function hearWarning(context: Context, by: string, word: WarningWord & { is: 'wa
   const { package: name, id, order, from, to } = word;
   const listeners = listenersOf(context);
   const known = listeners.warned[name];
-  if (known?.id === id) {
-    known.heardAt = now;
+  const way = `${order} ${from} ${to}`;
+  // The next coordinator warns of the same move again. The listeners get their time only once.
+  if (known !== undefined && (known.id === id || (known.way === way && !known.isOver))) {
+    Object.assign(known, { by, id, heardAt: now });
     return answer(context, name, known);
   }
   const warning = ++listeners.warnings;
-  listeners.warned[name] = { by, id, warning, heardAt: now, ready: null, isOver: false };
+  listeners.warned[name] = { by, id, way, warning, heardAt: now, ready: null, isOver: false };
   out.push({ kind: 'tell-listeners', package: name, news: { is: 'warning', warning, order, from, to } });
   // After the new one, so that no listener takes the move to be over in between.
   if (known !== undefined) end(context, name, known, false, null);

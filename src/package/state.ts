@@ -75,6 +75,8 @@ export interface Warned {
   /** The coordinator, and its name for the warning. */
   by: string;
   id: string;
+  /** Its order, and from where to where. */
+  way: string;
   /** This node's number for it. */
   warning: number;
   heardAt: Ms;
@@ -90,6 +92,10 @@ export interface Warning {
   to: string | null;
   /** Of the placement that is to end. */
   epoch: string;
+  /** The packages that leave together, and so wait together: a dependent that went first would be out for the whole wait. */
+  group: string[];
+  /** One of them failed during the wait, so the move may have another cause by now. */
+  isOvertaken?: true;
   /** Nodes that are told; those of them that are not ready yet, and until when they are waited for. */
   nodes: string[];
   awaited: string[];

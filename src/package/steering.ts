@@ -25,7 +25,8 @@ export function steer(context: Context, holding: Holding): { picture: Picture; d
   const wished = decide(picture, beginning.orders);
   const held = holdBack(context, picture, wished, holding);
   const decided = held.size === 0 ? wished : decide(picture, beginning.orders, held);
-  const wanted = withoutStale(withFailedDisabled(picture, withLocksAged(picture, beginning.orders)), decided.change);
+  const placed = { ...unwished(context, picture), ...decided.change };
+  const wanted = withoutStale(withFailedDisabled(picture, withLocksAged(picture, beginning.orders)), placed);
   const orders = sameOrders(wanted, document.orders) ? null : wanted;
   if (orders === null && Object.keys(decided.change).length === 0) {
     for (const task of beginning.tasks) task.begun = true;
@@ -48,6 +49,12 @@ export function steer(context: Context, holding: Holding): { picture: Picture; d
     book(context, picture, decided, showVersion(version));
   }
   return { picture, decided };
+}
+
+/** A move that waits for listeners may be given up before any placement has changed. Its target must not outlive it. */
+function unwished({ state }: Context, { document }: Picture): Placements {
+  if (state.listeners === undefined) return {};
+  return Object.fromEntries(Object.entries(document.placements).filter(([name]) => !(name in state.wishes)));
 }
 
 /** A node that comes back may start what it did not start before, and what runs there did start. */

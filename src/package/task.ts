@@ -13,6 +13,7 @@ import * as membership from '../membership/member.js';
 import { waysOf } from './dry-run.js';
 import { disabledText, mustBeDisabled, uncleanWherePlaced } from './failed-programs.js';
 import { groupOf } from './group.js';
+import { stillnessRefusal } from './holding-still.js';
 import { longestWaitMs } from './listeners.js';
 import { missing } from './missing.js';
 import { planOf } from './order.js';
@@ -135,7 +136,7 @@ export function postpone({ state }: Context, { tasks }: Beginning): void {
 export function followTasks(context: Context, picture: Picture): void {
   for (const task of Object.values(context.state.tasks)) {
     if (task.answer !== null || !task.begun) continue;
-    const lost = uncleanAmong(picture, task) ?? lostTarget(picture, task);
+    const lost = uncleanAmong(picture, task) ?? lostTarget(picture, task) ?? lockedMeanwhile(context, picture, task);
     const open = missing(picture, task);
     if (open.length === 0) finish(context, task, { ok: true, text: doneText(task), data: { targets: task.targets } });
     else if (lost !== null) finish(context, task, { ok: false, text: lost });
@@ -157,6 +158,12 @@ function uncleanAmong(picture: Picture, { request, targets, awaits }: Task): str
   const all = request.ask === 'cluster-halt' ? picture.packages.map(({ name }) => name) : [];
   const names = [...all, ...Object.keys(targets), ...awaits, ...('package' in request ? [request.package] : [])];
   return names.flatMap((name) => uncleanWherePlaced(picture, name) ?? [])[0] ?? null;
+}
+
+/** A lock counts until the move has begun. */
+function lockedMeanwhile({ state }: Context, picture: Picture, task: Task): string | null {
+  const isWaiting = Object.keys(task.targets).some((name) => (state.warnings?.[name]?.awaited.length ?? 0) > 0);
+  return isWaiting ? stillnessRefusal(picture, task) : null;
 }
 
 function lostTarget(picture: Picture, { targets }: Task): string | null {

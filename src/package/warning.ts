@@ -12,7 +12,7 @@ import { showVersion } from '../membership/document.js';
 import { MOVE_ORDERS, type MoveOrder } from '../request.js';
 import { netsWithout } from './candidate.js';
 import { checkFailure } from './checked.js';
-import { failureWherePlaced } from './failed-programs.js';
+import { failureWherePlaced, uncleanWherePlaced } from './failed-programs.js';
 import { groupOf, inOrder } from './group.js';
 import { listeningTo, say } from './listeners.js';
 import { isUp } from './order.js';
@@ -35,19 +35,35 @@ export function holdBack(context: Context, picture: Picture, decided: Decided, h
   const held = new Set<string>();
   if (state.listeners === undefined) return held;
   const ways = plannedWays(context, picture, decided);
-  for (const [name, warning] of Object.entries(state.warnings ?? {}))
-    if (isAsWarned(picture, name, warning) && stays(decided.verdicts[name]!, warning.from))
-      end(context, name, false, null);
-  for (const one of picture.packages.filter(({ name }) => ways.has(name))) {
-    const warning = state.warnings?.[one.name] ?? warn(context, picture, one.name, ways.get(one.name)!);
+  for (const one of picture.packages) {
+    const { name } = one;
+    const warning = state.warnings?.[name] ?? warn(context, picture, one, ways);
     if (warning === null) continue;
-    takeAnswers(context, picture, one.name, warning);
+    if (isAsWarned(picture, name, warning) && (stays(decided.verdicts[name]!, warning.from) || isStuck(picture, one))) {
+      end(context, name, false, null);
+      continue;
+    }
+    cutShort(context, picture, warning, ways);
+    takeAnswers(context, picture, name, warning);
     if (warning.awaited.length === 0) continue;
     holding.dueAt = Math.min(holding.dueAt, warning.until);
-    // What hangs together leaves together: a dependent that went first would be out for the whole wait.
-    for (const { name } of groupOf(picture.packages, one)) if (ways.has(name)) held.add(name);
+    for (const member of warning.group) held.add(member);
   }
   return held;
+}
+
+/** A daemon that stops has little time, and what is out of service has none. */
+function cutShort({ now }: Context, picture: Picture, warning: Warning, ways: Map<string, Way>): void {
+  if (warning.awaited.length === 0) return;
+  if (picture.nodes[warning.from]?.leaving) warning.until = Math.min(warning.until, now + BEFORE_STOP_MAX_MS);
+  if (warning.group.every((name) => ways.has(name))) return;
+  warning.awaited = [];
+  warning.isOvertaken = true;
+}
+
+/** What depends on it is halted first, and a halt that has failed waits for an operator. */
+function isStuck(picture: Picture, one: Package): boolean {
+  return groupOf(picture.packages, one).some(({ name }) => uncleanWherePlaced(picture, name) !== null);
 }
 
 /** Ends the warnings whose packages have arrived, and repeats the others. */
@@ -58,7 +74,7 @@ export function followWarnings(context: Context, picture: Picture): void {
     const hasLeft = !isAsWarned(picture, name, warning);
     const latestMs = taskMs(context, { request: { ask: 'package-move', package: name } });
     if (hasLeft && node !== null && isUp(picture, name, node))
-      end(context, name, true, node === warning.to ? node : null);
+      end(context, name, true, node === warning.to && !warning.isOvertaken ? node : null);
     else if (hasLeft && now - warning.until >= latestMs) end(context, name, true, null);
     else if (now - warning.saidAt >= world.cluster.timing.heartbeatMs) repeat(context, name, warning);
   }
@@ -69,7 +85,7 @@ function plannedWays(context: Context, picture: Picture, { verdicts }: Decided):
   const ways = new Map<string, Way>();
   for (const one of inOrder(picture.packages)) {
     const from = picture.document.placements[one.name]?.node ?? null;
-    if (from === null || !isInService(picture, one, from)) continue;
+    if (from === null || !isInService(picture, one, from) || isStuck(picture, one)) continue;
     const verdict = verdicts[one.name]!;
     const to = verdict.to === 'node' ? verdict.node : null;
     const order = stays(verdict, from) ? null : orderOf(context, one.name, verdict.cause);
@@ -115,11 +131,13 @@ function isAsWarned({ document }: Picture, name: string, warning: Warning): bool
   return placement?.state === 'run' && showVersion(placement.epoch) === warning.epoch;
 }
 
-/** Null: nobody listens. */
-function warn(context: Context, picture: Picture, name: string, way: Way): Warning | null {
+/** Null: it is not to leave, or nobody listens. */
+function warn(context: Context, picture: Picture, one: Package, ways: Map<string, Way>): Warning | null {
   const { world, state, now } = context;
+  const { name } = one;
+  const way = ways.get(name);
   const listening = listeningTo(context, name);
-  if (listening.length === 0) return null;
+  if (way === undefined || listening.length === 0) return null;
   const longestMs = Math.max(...listening.map(([, { withinMs }]) => withinMs));
   const waitMs = longestMs + SLACK_HEARTBEATS * world.cluster.timing.heartbeatMs;
   const nodes = listening.map(([node]) => node);
@@ -127,9 +145,10 @@ function warn(context: Context, picture: Picture, name: string, way: Way): Warni
     ...way,
     id: `${world.incarnation} ${now}`,
     epoch: showVersion(picture.document.placements[name]!.epoch),
+    group: groupOf(picture.packages, one).flatMap((member) => (ways.has(member.name) ? member.name : [])),
     nodes,
     awaited: nodes,
-    until: now + (way.order === 'stop' ? Math.min(waitMs, BEFORE_STOP_MAX_MS) : waitMs),
+    until: now + waitMs,
     saidAt: now,
   };
   (state.warnings ??= {})[name] = warning;

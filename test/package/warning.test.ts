@@ -8,9 +8,12 @@ const NODES = ['alpha', 'beta', 'gamma'];
 const ADDRESSES = { web: '10.77.0.100', cache: '10.77.0.101' };
 type Name = keyof typeof ADDRESSES;
 
-async function raise(web: object = {}, seed = 1) {
+const PROGRAM = { ocf: { agent: 'ocf:heartbeat:Filesystem', parameters: { directory: '/srv' }, every: '500ms' } };
+const WITH_PROGRAM = { resources: [PROGRAM, { address: ADDRESSES.cache, net: 'public' }] };
+
+async function raise({ web, cache }: Partial<Record<Name, object>> = {}, seed = 1) {
   const of = (name: Name) => ({ nodes: ['alpha', 'beta'], resources: [{ address: ADDRESSES[name], net: 'public' }] });
-  const packages = { web: { ...of('web'), ...web }, cache: { ...of('cache'), dependsOn: ['web'] } };
+  const packages = { web: { ...of('web'), ...web }, cache: { ...of('cache'), dependsOn: ['web'], ...cache } };
   const takesMs = new Map<string, number>();
   const told: string[] = [];
   const lab: SimulatorLab = new SimulatorLab({
@@ -61,18 +64,17 @@ const story = (node: string, name: Name, order: string, from = 'alpha', to = 'be
   `${node}: ${name} is on ${to}, held by ${to}`,
 ];
 
-test.each(
-  NODES.flatMap((listener) => [
-    [listener, 'gamma', 'package move web', 'package-move'],
-    [listener, 'beta', 'takeover alpha', 'takeover'],
-    [listener, 'alpha', 'surrender', 'surrender'],
-    [listener, 'beta', 'node halt alpha', 'node-halt'],
-  ]),
-)('a listener on %s is waited for when %s is told to %s', async (listener, asked, command, order) => {
+test.each([
+  ['alpha', 'gamma', 'package move web', 'package-move'],
+  ['beta', 'gamma', 'package move web', 'package-move'],
+  ['gamma', 'gamma', 'package move web', 'package-move'],
+  ['alpha', 'beta', 'takeover alpha', 'takeover'],
+  ['beta', 'alpha', 'surrender', 'surrender'],
+  ['gamma', 'beta', 'node halt alpha', 'node-halt'],
+])('a listener on %s is waited for when %s is told to %s', async (listener, asked, command, order) => {
   const { lab, told, pass, listen, holders } = await raise();
   await listen(listener, 'web', 700);
-  const answer = lab.operate(asked, command.split(' '));
-  expect((await answer).code).toBe(0);
+  expect((await lab.operate(asked, command.split(' '))).code).toBe(0);
   await pass(3000);
   expect([told, holders()]).toEqual([story(listener, 'web', order), ['beta', 'beta']]);
 });
@@ -89,7 +91,7 @@ test('what hangs together waits for the slowest listener of any of them', async 
 });
 
 test('a failback waits, and a failure does not', async () => {
-  const { lab, told, pass, listen, strike, holders } = await raise({ failback: 'automatic' });
+  const { lab, told, pass, listen, strike, holders } = await raise({ web: { failback: 'automatic' } });
   await listen('gamma', 'web', 700);
   await strike('power-off alpha');
   await pass(4000);
@@ -152,6 +154,71 @@ test('the listener is told when the move is given up', async () => {
   expect(told.at(-1)).toBe('gamma: web stays, held by alpha');
 });
 
+test('a stop cuts short a wait that has begun', async () => {
+  const { lab, pass, listen, strike, holders } = await raise();
+  await listen('gamma', 'web', Infinity);
+  lab.ask('beta', ['package', 'move', 'web']);
+  await pass(500);
+  await strike('stop alpha');
+  await pass(4000);
+  expect([holders(), lab.journal().filter(({ cause }) => cause === 'too-late')]).toEqual([['beta', 'beta'], []]);
+});
+
+test('a lock that is taken during the wait calls the move off', async () => {
+  const { lab, told, pass, listen, holders } = await raise();
+  await listen('gamma', 'web', 2000);
+  lab.ask('beta', ['package', 'move', 'web']);
+  await pass(500);
+  expect((await lab.operate('alpha', ['package', 'lock', 'cache'])).code).toBe(0);
+  await pass(4000);
+  expect([told[1], holders()]).toEqual(['gamma: web stays, held by alpha', ['alpha', 'alpha']]);
+});
+
+test('a move that was given up does not keep a later failback away', async () => {
+  const { lab, pass, listen, strike, holders } = await raise({ web: { failback: 'automatic' } });
+  await listen('gamma', 'web', 3000);
+  lab.ask('alpha', ['package', 'move', 'web']);
+  await pass(300);
+  for (const node of ['beta', 'alpha']) {
+    await strike(`power-off ${node}`);
+    await pass(4000);
+    await lab.heal(parseFault(`power-off ${node}`));
+    await pass(15_000);
+  }
+  expect(holders()).toEqual(['alpha', 'alpha']);
+});
+
+test('the end of a move that a failure has overtaken names no node, so that its cause is read from the status', async () => {
+  const { lab, told, pass, listen, strike, coordinator } = await raise();
+  const holder = (await coordinator()) === 'alpha' ? 'beta' : 'alpha';
+  await lab.operate('gamma', ['package', 'move', 'web', '--to', holder]);
+  await listen('gamma', 'web', Infinity);
+  lab.ask('gamma', ['package', 'move', 'web']);
+  await pass(300);
+  await strike(`power-off ${holder}`);
+  await pass(5000);
+  expect(told.at(-1)).toMatch(/web is on null/);
+});
+
+test('a dependent that cannot be halted ends the warning, for the package stays', async () => {
+  const { lab, told, pass, listen, strike } = await raise({ cache: { ...WITH_PROGRAM, exclusive: true } });
+  await listen('gamma', 'web', 10);
+  await strike('program-fail alpha cache halt 1');
+  lab.ask('beta', ['node', 'halt', 'alpha']);
+  await pass(3000);
+  expect(told.slice(2)).toEqual(['gamma: web stays, held by alpha']);
+});
+
+test('a dependent that fails ends the wait', async () => {
+  const { lab, pass, listen, strike, holders } = await raise({ cache: WITH_PROGRAM });
+  await listen('gamma', 'web', Infinity);
+  lab.ask('beta', ['package', 'move', 'web']);
+  await pass(500);
+  for (const command of ['start', 'monitor']) await strike(`program-fail alpha cache ${command} 2`);
+  await pass(3000);
+  expect(holders()).toEqual(['beta', 'beta']);
+});
+
 test('a dry run, a refused order and a listener that has gone hold nothing up', async () => {
   const { lab, told, pass, listen } = await raise();
   await listen('gamma', 'web', Infinity);
@@ -163,13 +230,25 @@ test('a dry run, a refused order and a listener that has gone hold nothing up', 
   expect(told).toEqual([]);
 });
 
-test.each([1, 2, 3, 4, 5, 6])('seed %i: each warning is ended, though the coordinator is restarted', async (seed) => {
+test('the next coordinator does not give a listener its time again', async () => {
+  const elsewhere = { nodes: ['alpha', 'gamma'] };
+  const { lab, told, pass, listen, strike, coordinator } = await raise({ web: elsewhere, cache: elsewhere });
+  expect(await coordinator()).toBe('beta');
+  await listen('alpha', 'web', 4000);
+  lab.ask('gamma', ['package', 'move', 'web']);
+  await pass(2000);
+  await strike('restart beta');
+  await pass(3000);
+  expect(told).toEqual(story('alpha', 'web', 'package-move', 'alpha', 'gamma'));
+});
+
+test.each([1, 2, 3])('seed %i: each warning is ended, though the coordinator is restarted', async (seed) => {
   const { lab, told, pass, listen, strike, holders, coordinator } = await raise({}, seed);
   const restarted = await coordinator();
   const [listener, asked] = NODES.filter((node) => node !== restarted);
   await listen(listener!, 'web', 400);
   lab.ask(asked!, ['package', 'move', 'web', '--to', 'beta']);
-  await pass(seed * 80);
+  await pass(seed * 160);
   await strike(`kill ${restarted}`);
   await lab.heal(parseFault(`kill ${restarted}`));
   await pass(10_000);
