@@ -40,6 +40,8 @@ export class GateHand {
   #held: (() => void)[] = [];
   #key = 0;
   #floating: ReadonlySet<string>;
+  /** Those of former cluster files, until the first write under this one. */
+  #former: string[] = [];
   /** Ids of the newest order, of the one that is being written, and of the newest one under a former cluster file. */
   #posted = 0;
   #writing = 0;
@@ -56,6 +58,7 @@ export class GateHand {
   /** The list grows at once, and shrinks with the first write that is ordered from now on. */
   follow(floating: readonly string[], tokenMs: Ms): void {
     this.#options = { ...this.#options, floating, tokenMs };
+    this.#former.push(...this.#floating);
     this.#floating = new Set(floating);
     this.#ofFormerFile = this.#posted;
     if (this.#options.host.gate.stands) this.#options.host.gate.raise(floating);
@@ -140,7 +143,9 @@ export class GateHand {
 
   /** With the first write the gate forgets the addresses of a former cluster file. */
   #done<T extends string>(outcome: T): T {
-    if (outcome === 'done' && this.#writing > this.#ofFormerFile) this.#options.host.gate.mind(this.#floating);
+    if (outcome !== 'done' || this.#writing <= this.#ofFormerFile) return outcome;
+    this.#former = [];
+    this.#options.host.gate.mind(this.#floating);
     return outcome;
   }
 
@@ -160,7 +165,7 @@ export class GateHand {
   #putBack(): void {
     const { host, lost } = this.#options;
     this.#commit(
-      () => host.gate.raise(this.#floating),
+      () => host.gate.raise([...this.#floating, ...this.#former]),
       () => lost('the rules of the gate were flushed'),
     );
   }

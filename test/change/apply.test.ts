@@ -281,3 +281,23 @@ test('recordings of a change are replayed', async () => {
   expect(replayed.timeline.filter(({ entry }) => entry.event === 'file')).toHaveLength(6);
   expect(replayed.violation).toBeUndefined();
 });
+
+test.each([[[]], [['flush-firewall alpha']]])(
+  'N7: the gate forgets no address that still lies on a NIC, when the holder stands still during their removal: %j',
+  async (faults) => {
+    const dropped = Array.from({ length: 60 }, (_, i) => 101 + i);
+    const cluster = { packages: { web: on(THREE, 100, ...dropped) } };
+    const stand = await standOf({ fewer: { packages: { web: on(THREE, 100) } } }, { cluster });
+    await stand.do('beta', 'plan fewer');
+    // Each step takes so long that grants come while the hands are at work.
+    await stand.inflict('kernel-slow alpha 10ms');
+    stand.ask('beta', 'apply fewer');
+    await stand.pass(250);
+    for (const fault of faults) await stand.inflict(fault);
+    await stand.pass(200);
+    await stand.inflict('freeze alpha');
+    expect((await stand.lab.truth('alpha')).addresses['eth0']!.length).toBeGreaterThan(2);
+    await stand.pass(1500);
+    expect(dropped.flatMap((last) => stand.lab.holder(at(last)) ?? [])).toEqual([]);
+  },
+);

@@ -41,7 +41,17 @@ import { advancePrograms, programMoments } from '../program/course.js';
 import { reviewPrograms, takeOffHalted } from '../program/review.js';
 import { areProgramsSettled, mayAnswer, withheldAddresses } from '../program/turns.js';
 import { drop } from '../state.js';
-import { CLOSED, endGateAlarm, gateDeadline, gateLost, gateWritten, hasGate, lets, orderGate } from './gate-order.js';
+import {
+  CLOSED,
+  endGateAlarm,
+  gateDeadline,
+  gateLost,
+  gateWritten,
+  hasGate,
+  isUnwritten,
+  lets,
+  orderGate,
+} from './gate-order.js';
 import {
   areReady,
   awaitsStart,
@@ -216,6 +226,8 @@ function prolong(context: Context): void {
   if (hasJob(context.world, (job) => isShutOut(context, job))) return lookAtAll(context);
   // The kernel's lifetimes are prolonged along with the lease; what an earlier run left open is not closed while it waits.
   if (lifetimeDeadline(context) <= context.now || context.state.floating.adopting.length > 0) return lookAtAll(context);
+  // N7: nor may a longer lease be the first write, by which the gate forgets addresses that the hands are still removing.
+  if (hasGate(context.world.cluster) && isUnwritten(context.state.floating.gate)) return lookAtAll(context);
   tellGate(
     context,
     Object.keys(jobs).filter((name) => hasAddresses(jobs[name]!)),
@@ -260,7 +272,7 @@ function lookAtAll(context: Context): void {
   takeOffHalted(context);
   const served = Object.keys(world.jobs).filter((name) => hasAddresses(world.jobs[name]!));
   const spared = floating.adopting.filter((name) => !served.includes(name));
-  const waits = floating.gate.known === null && floating.gate.pending.length === 0;
+  const waits = isUnwritten(floating.gate);
   if (!waits) tellGate(context, served);
   followMacTests(context, new Set(served));
   takeMacTests(context);

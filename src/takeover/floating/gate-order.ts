@@ -27,6 +27,11 @@ export function hasGate(cluster: Cluster): boolean {
 
 export const CLOSED: GateWish = { held: [], leaseEnd: null };
 
+/** Nothing was ordered since the start, or under this cluster file. With the first write the gate forgets a former file's addresses. */
+export function isUnwritten({ known, pending }: GateState): boolean {
+  return known === null && pending.length === 0;
+}
+
 /** Orders what is wished, if it is not ordered already. */
 export function orderGate(context: Context, wish: GateWish): void {
   const { state, now, out } = context;
@@ -116,7 +121,8 @@ function stateOf({ held, leaseEnd }: GateWish): 'open' | 'closed' {
 /** Somebody flushed the rules; they are there again, closed. */
 export function gateLost(context: Context, text: string): void {
   const { gate } = context.state.floating;
-  gate.known = { ...CLOSED };
+  // N7: the first write goes on waiting for what the hands remove.
+  if (!isUnwritten(gate)) gate.known = { ...CLOSED };
   gate.doubtful = [];
   gate.again = gate.pending.length > 0;
   gate.lostAt = context.now;
