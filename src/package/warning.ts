@@ -29,7 +29,7 @@ const SLACK_HEARTBEATS = 2;
 
 type Way = Pick<Warning, 'order' | 'from' | 'to'>;
 
-/** Warns of the moves that these verdicts begin. Returns the packages that must stay as they are for now. */
+/** Warns of the moves that these verdicts begin. Returns the packages that have to wait. */
 export function holdBack(context: Context, picture: Picture, decided: Decided, holding: Holding): Set<string> {
   const { state } = context;
   const held = new Set<string>();

@@ -50,7 +50,7 @@ async function raise({ web, cache }: Partial<Record<Name, object>> = {}, seed = 
     holders: () => Object.values(ADDRESSES).map((address) => lab.holder(address)),
     strike: (fault: string) => lab.inflict(parseFault(fault)),
     coordinator: async () => (await lab.status('gamma'))!.membership!.coordinator!,
-    async listen(node: string, name: Name, ms: number, withinMs = 30_000) {
+    listen: async (node: string, name: Name, ms: number, withinMs = 30_000) => {
       takesMs.set(`${node} ${name}`, ms);
       daemon(node).hearListeners({ kind: 'listeners-changed', packages: { [name]: withinMs } });
       await pass(10);
