@@ -3,10 +3,11 @@
  * would have to find out: it looks at all NICs, removes what only the file before had, and writes the gate when that is gone.
  * What stands in both files is not touched.
  */
-import type { Action } from '../action.js';
+import type { Action, Step } from '../action.js';
 import type { Cluster, NodeNet } from '../config/cluster.js';
 import { isSame } from '../equality.js';
 import { goneFrom, keepOnly } from '../gone.js';
+import { nicNames } from '../health/place.js';
 import type { Ms } from '../input.js';
 import { clear, clearAbout } from '../journal.js';
 import { barredIn } from '../membership/cluster-file.js';
@@ -17,6 +18,8 @@ import { floatingOf, floatingTexts } from './floating-address.js';
 import { hasGate, lets, mayPass } from './floating/gate-order.js';
 import { startJobs } from './floating/job.js';
 import { mayBeThere } from './floating/placing.js';
+import { addressOnNic, routeOnNic } from './identity.js';
+import { booked } from './ledger.js';
 import { alarmOf } from './mac/mac-test.js';
 import { nicsOf } from './own-nets.js';
 import { placesOf } from './places.js';
@@ -57,14 +60,17 @@ export function followFile(turn: Turn, before: Cluster): void {
   out.push({ kind: 'observe', nics: [...places] });
 }
 
-/** A net with another primary begins anew, and is found where its addresses lie. */
-function followNets({ world, state, now }: Turn, former: readonly NodeNet[]): void {
+/** A net with another primary begins anew, and is found where its addresses lie, unless nobody will look there. */
+function followNets(turn: Turn, former: readonly NodeNet[]): void {
+  const { world, state, now } = turn;
   const nets: Record<string, NetState> = {};
   const newNets = state.newNets ?? [];
   for (const own of world.self.nets) {
     const known = state.nets[own.net];
     const was = former.find(({ net }) => net === own.net);
     if (known !== undefined && was?.primary === own.primary) nets[own.net] = keptNet(known, own);
+    else if (known !== undefined && was !== undefined && isStranded(world, known))
+      nets[own.net] = keptNet(rehomed(turn, known, was.primary, own.primary), own);
     else {
       nets[own.net] = startNet(own.net, own.primary, now);
       newNets.push(own.net);
@@ -76,11 +82,38 @@ function followNets({ world, state, now }: Turn, former: readonly NodeNet[]): vo
   if (state.ready || state.newNets !== undefined) state.newNets = newNets;
 }
 
+/** The NICs that have the net's addresses, or are getting them. */
+function nicsInUse({ active, change, unfinished }: NetState): string[] {
+  return [active, change?.from, change?.to, unfinished].filter((nic) => nic != null);
+}
+
+/** Do its addresses lie on a NIC that leaves the file? `plan` refuses that, but the node may be away, or a switch may come in between. */
+function isStranded(world: World, net: NetState): boolean {
+  return nicsInUse(net).some((nic) => nic in world.host && !nicNames(world.self).includes(nic));
+}
+
+/** With its portfolio in terms of the next primary. What lies on a former one that leaves the file is booked, and so will be removed. */
+function rehomed({ world, state }: Turn, net: NetState, from: string, to: string): NetState {
+  const { addresses, routes } = net.portfolio;
+  if (!nicNames(world.self).includes(from)) {
+    const steps = [
+      ...addresses.map((address): Step => ({ do: 'add-address', nic: from, address })),
+      ...routes.filter(({ nic }) => nic === from).map((route): Step => ({ do: 'append-route', route })),
+    ];
+    state.ledger = booked(state.ledger, steps, []);
+  }
+  net.portfolio = {
+    ...net.portfolio,
+    addresses: addresses.map((address) => addressOnNic(address, from, to)),
+    routes: routes.map((route) => routeOnNic(route, from, to)),
+  };
+  return net;
+}
+
 function keptNet(net: NetState, own: NodeNet): NetState {
   const nics = nicsOf(own);
-  const isGone = (nic: string | null | undefined): boolean => nic != null && !nics.includes(nic);
-  // `plan` refuses this, but a switch may come in between: the addresses are put on the primary anew.
-  if ([net.active, net.change?.from, net.change?.to, net.unfinished].some(isGone))
+  // Stranded addresses are put on the primary anew.
+  if (nicsInUse(net).some((nic) => !nics.includes(nic)))
     Object.assign(net, { active: own.primary, unfinished: own.primary, change: null, following: null, retries: 0 });
   net.unseen = net.unseen.filter((nic) => nics.includes(nic));
   net.portfolio = withFile(net.portfolio, own);

@@ -154,6 +154,31 @@ describe('nodes and voters', () => {
     expect((await stand.do('alpha', 'apply plain')).stderr).toMatch(/^beta: eth1 has the addresses of net public/);
   });
 
+  test.each([
+    ['primary', null],
+    ['standby', 'link switch --net public'],
+  ])(
+    'a node was away while the %s with its addresses left the file: they move, with their routes',
+    async (_, words) => {
+      const cluster = { nodes: nodesOf(THREE, { standby: ['eth1'] }) };
+      const beta = nodesOf(THREE, { primary: 'eth2' })['beta'];
+      const nics = { eth0: 'left', eth1: 'left', eth2: 'left' };
+      const routes = { beta: [`default via ${at(254)} dev eth0`] };
+      const stand = await standOf({ other: { nodes: { ...cluster.nodes, beta } } }, { cluster, nics, routes });
+      if (words) await stand.do('beta', words);
+      await stand.inflict('kill beta');
+      await stand.pass(3000);
+      expect(await stand.do('alpha', 'apply other')).toMatchObject({ code: 0 });
+      await stand.pass(3000);
+      await stand.heal('kill beta');
+      await stand.pass(5000);
+      expect(await stand.lab.truth('beta')).toEqual({
+        addresses: { eth0: [], eth1: [], eth2: [`${at(2)}/24`] },
+        routes: [`default via ${at(254)} dev eth2`],
+      });
+    },
+  );
+
   test('with quorum: none', async () => {
     const stand = await standOf(
       { more: { packages: { web: on(TWO, 100, 101) } } },
@@ -192,6 +217,7 @@ describe('nodes and voters', () => {
 test.each([
   [9_000_043, 'a standby that is unfit becomes the primary'],
   [9_200_277, 'a MAC that the net has refused leaves the node with its package'],
+  [9_854_974, 'a primary leaves the file just after the addresses have come back to it'],
   [9_000_123, 'a package leaves the file while its move is asked for'],
 ])('seed %i: %s', (seed) => {
   const words = ['bin/baton.js', 'scenario', 'explore', '--aim', 'apply', '--seeds', `${seed}`, '--shrink', '0'];

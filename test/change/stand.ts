@@ -23,13 +23,14 @@ interface Options {
   /** More keys of the scenario. */
   story?: object;
   nics?: object;
+  routes?: object;
   record?: string;
 }
 
 /** `files`: as in a scenario. */
 export async function standOf(
   files: object,
-  { nodes = THREE, cluster = {}, story = {}, nics = { eth0: 'left' }, record = '' }: Options = {},
+  { nodes = THREE, cluster = {}, story = {}, nics = { eth0: 'left' }, routes = {}, record = '' }: Options = {},
 ) {
   const scenario = scenarioSchema.parse({
     title: 'change',
@@ -41,6 +42,7 @@ export async function standOf(
         etcd: { switch: 'left', addresses: [`${at(9)}/24`] },
       },
       arbiter: 'etcd',
+      routes,
     },
     cluster: {
       nets: { public: { heartbeat: 'public', upDelay: '200ms' } },
