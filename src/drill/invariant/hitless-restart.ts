@@ -161,6 +161,8 @@ export class HitlessRestart implements Invariant {
   #isTakenAway(node: string, { floating, machine }: Kept): boolean {
     const { membership, takeover } = machine.state;
     const placement = membership.record.document?.placements[floating.package];
+    // F4: it has gone to another package in a file that was taken just before the restart.
+    if (membership.record.document?.file?.barred?.includes(floating.prefix.address)) return true;
     return takeover.stopping !== null || placement?.node !== node || placement.state !== 'run';
   }
 }
