@@ -170,7 +170,9 @@ function reviewAlarm(context: Context, peer: PeerState, path: PathState): void {
   const { net, peer: node } = path;
   if (path.state === 'up' || peer.health !== 'alive') return clear(context, key, { net, peer: node });
   const sinceMs = now - Math.max(path.since, peer.since);
-  if (sinceMs <= TOLD_AFTER * world.cluster.timing.heartbeatMs) return;
+  // A peer that found it up first says so with its next check only.
+  const awaitsCheck = path.echoedAt === NEVER && path.heardAt !== NEVER && !isCarrying(peer, path);
+  if (sinceMs <= (TOLD_AFTER + (awaitsCheck ? CHECK_EVERY : 0)) * world.cluster.timing.heartbeatMs) return;
   const text =
     path.kind === 'serial'
       ? lineTrouble(context, path)

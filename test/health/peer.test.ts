@@ -241,6 +241,20 @@ describe('silence', () => {
 });
 
 describe('paths', () => {
+  test('a public path that the peer found up first is no alarm while its next check is awaited', () => {
+    for (let lostMs = 0; lostMs <= 600; lostMs += 50) {
+      const wire = new Wire({ nets: TWO_PRIVATE });
+      // As while the kernel still asks for the peer's MAC.
+      wire.loses = (from, _to, net) => from === 'alpha' && net === 'public';
+      wire.run(lostMs);
+      wire.loses = () => false;
+      wire.run(3000);
+      const { alpha, beta } = pair(wire);
+      expect([lostMs, alpha.events('alarm-raised'), beta.events('alarm-raised')]).toEqual([lostMs, [], []]);
+      expect([alpha.path('beta', 'public'), beta.path('alpha', 'public')]).toEqual(['up', 'up']);
+    }
+  });
+
   test('a path that works one way only is down at both ends', () => {
     const wire = settled({ nets: TWO_PRIVATE });
     const { alpha, beta } = pair(wire);
