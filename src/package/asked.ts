@@ -1,5 +1,4 @@
 /** Operators' requests at the node that was asked: on to the coordinator, again and again, until there is an answer. */
-import type { PackageDrop } from '../cause.js';
 import { decodeErrand, decodeOutcome, encodeErrand } from '../frame/errand.js';
 import { PART } from '../frame/part.js';
 import * as health from '../health/monitor.js';
@@ -10,7 +9,7 @@ import * as membership from '../membership/member.js';
 import type { OperatorAnswer, ClusterRequest, OperatorRequest } from '../request.js';
 import { withSteps } from './dry-run.js';
 import { listenersTime, openTask, taskKey, taskMs, tellOutcome, unknownName } from './task.js';
-import type { Asked, Context as Context } from './state.js';
+import { drop, type Asked, type Context } from './state.js';
 
 const askedMs = (context: Context, asked: Asked): Ms => taskMs(context, asked) + 1000;
 const ASKED_MAX = 32;
@@ -119,10 +118,6 @@ export function takeErrands(context: Context): void {
 
 export function isCoordinator({ world, membership: met }: Context): boolean {
   return membership.coordinator(met) === world.self.name;
-}
-
-function drop({ state }: Context, reason: PackageDrop): void {
-  state.dropped[reason] = (state.dropped[reason] ?? 0) + 1;
 }
 
 function takeErrand(context: Context, node: string, incarnation: string, bytes: Uint8Array): void {

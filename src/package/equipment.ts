@@ -5,7 +5,7 @@ import { PART } from '../frame/part.js';
 import { speak } from '../health/monitor.js';
 import { NEVER } from '../health/state.js';
 import type { Equipment, Input, Ms } from '../input.js';
-import type { Context, Picture } from './state.js';
+import { drop, type Context, type Picture } from './state.js';
 
 /** Nobody acknowledges it, and a daemon that has restarted knows nothing. */
 const SAY_EACH_MS: Ms = 5000;
@@ -22,10 +22,10 @@ export function takeEquipment(context: Context, input: Input): void {
 }
 
 function hear(context: Context, node: string, bytes: Uint8Array): void {
-  const { world, state } = context;
+  const { world } = context;
   const told = decodeEquipment(bytes);
   if (told !== null && world.cluster.packages.some(({ name }) => name === told[0])) note(context, node, ...told);
-  else state.dropped['equipment-damaged'] = (state.dropped['equipment-damaged'] ?? 0) + 1;
+  else drop(context, 'equipment-damaged');
 }
 
 function note({ state, now }: Context, node: string, name: string, equipment: Equipment): void {

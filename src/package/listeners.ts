@@ -9,7 +9,7 @@ import { decodeWarning, encodeWarning, type WarningWord } from '../frame/warning
 import { speak } from '../health/monitor.js';
 import { NEVER } from '../health/state.js';
 import type { Input, Ms } from '../input.js';
-import type { Context, Listeners, Listening, Warned } from './state.js';
+import { drop, type Context, type Listeners, type Listening, type Warned } from './state.js';
 
 const SAY_EACH_MS: Ms = 1000;
 /** `listening` counts until so many repeats of it are missing. */
@@ -73,10 +73,10 @@ function sayListening(context: Context): void {
 }
 
 function takePart(context: Context, node: string, bytes: Uint8Array): void {
-  const { world, state } = context;
+  const { world } = context;
   const word = decodeWarning(bytes);
   if (word !== null && world.cluster.packages.some(({ name }) => name === word.package)) hear(context, node, word);
-  else state.dropped['warning-damaged'] = (state.dropped['warning-damaged'] ?? 0) + 1;
+  else drop(context, 'warning-damaged');
 }
 
 function hear(context: Context, node: string, word: WarningWord): void {

@@ -3,6 +3,7 @@ import type { Action } from '../action.js';
 import type { Package } from '../config/cluster.js';
 import type { Facts } from '../equality.js';
 import type { CheckVerdict } from '../health/monitor.js';
+import type { PackageDrop } from '../cause.js';
 import type { HealthState } from '../health/state.js';
 import type { Equipment, Ms } from '../input.js';
 import type { Document, Orders } from '../membership/document.js';
@@ -213,4 +214,8 @@ export interface Rest {
   /** What may change without a word of the membership, and all there is. */
   own: Facts;
   all: Facts;
+}
+
+export function drop({ state }: Context, reason: PackageDrop): void {
+  state.dropped[reason] = (state.dropped[reason] ?? 0) + 1;
 }
