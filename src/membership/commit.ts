@@ -1,7 +1,15 @@
 /** The next document of the coordinator, and when it is committed: when a quorum has stored it. */
 import type { Cause } from '../cause.js';
 import type { Ms } from '../input.js';
-import { BLANK, compareVersions, newerVersion, showVersion, type Document, type Version } from './document.js';
+import {
+  BLANK,
+  compareVersions,
+  newerVersion,
+  showVersion,
+  type Document,
+  type Placement,
+  type Version,
+} from './document.js';
 import { change } from './durable.js';
 import { isQuorum, namesOf } from './quorum.js';
 import { versionOf, type Coordinatorship, type VoterKey, type Context } from './state.js';
@@ -40,17 +48,24 @@ export function advance({ state, now, out }: Context, post: Coordinatorship): vo
   const has = (voter: VoterKey): boolean => compareVersions(post.acked[voter]?.version ?? BLANK, document.version) >= 0;
   if (!isQuorum(document.voters, has)) return;
   post.committed = document.version;
-  // Said at once: the new holder may start only when told.
-  post.roundWanted = true;
+  // Said at once: the new holder may start only when told. The two nodes of a prepared move are told each in its turn (C7).
+  const placed = placedAnew(post.before, document);
+  const isPrepared = ({ giver, epoch }: Placement): boolean =>
+    giver !== undefined && compareVersions(epoch, document.version) === 0;
+  if (placed.length === 0 || !placed.every(([, placement]) => isPrepared(placement))) post.roundWanted = true;
   const evidence = { version: showVersion(document.version), ...differences(post.before, document) };
   out.push({ kind: 'journal', entry: { at: now, event: 'committed', cause: post.cause, evidence } });
 }
 
+function placedAnew(before: Document | null, after: Document): [string, Placement][] {
+  return Object.entries(after.placements).filter(
+    ([name, placement]) => JSON.stringify(before?.placements[name]) !== JSON.stringify(placement),
+  );
+}
+
 function differences(before: Document | null, after: Document): Record<string, unknown> {
   const placed: Record<string, string> = {};
-  for (const [name, placement] of Object.entries(after.placements)) {
-    if (JSON.stringify(before?.placements[name]) === JSON.stringify(placement)) continue;
-    const { node, state, epoch } = placement;
+  for (const [name, { node, state, epoch }] of placedAnew(before, after)) {
     placed[name] = `${node ?? 'nowhere'} ${state} ${showVersion(epoch)}`;
   }
   const isOtherVoters = JSON.stringify(before?.voters) !== JSON.stringify(after.voters);

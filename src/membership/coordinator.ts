@@ -120,8 +120,11 @@ function grant(
   });
 }
 
-/** One round: an append to every node, and the own lease and age counted from it (Q2). */
-export function sendRound(context: Moment, post: Coordinatorship): void {
+/**
+ * One round: an append to every node, and the own lease and age counted from it (Q2). Nodes that are not among `first` get theirs
+ * when it is repeated.
+ */
+export function sendRound(context: Moment, post: Coordinatorship, first = others(context.world)): void {
   const { world, state, now } = context;
   if (state.record.document === null || !mayLead(context)) return;
   post.roundAt = now;
@@ -130,7 +133,7 @@ export function sendRound(context: Moment, post: Coordinatorship): void {
   post.repeatAt = now + repeatMs(world);
   state.answeredAt = now;
   acked(post, selfKey(context), now, versionOf(state.durable));
-  for (const node of others(world)) append(context, post, node);
+  for (const node of first) append(context, post, node);
 }
 
 /** The same append once more to those who owe an answer: four lost frames in a row would end a lease, or begin an election. */
@@ -194,7 +197,7 @@ export function coordinate(context: Context, post: Coordinatorship): void {
   } else if (now >= post.repeatAt) repeat(context, post);
   if (isSynced(state)) acked(post, selfKey(context), NEVER, versionOf(state.durable));
   advance(context, post);
-  followHandovers(context, post, (name, giver) => isFreeAt(context, post, name, giver, 'halt'));
+  const due = followHandovers(context, post, (name, giver) => isFreeAt(context, post, name, giver, 'halt'));
   endHandovers(context, post);
   noteLetGo(context, post);
   followMaintenance(context, post);
@@ -202,6 +205,8 @@ export function coordinate(context: Context, post: Coordinatorship): void {
   takeOwnFile(context, post);
   finishVoters(context, post);
   if (post.roundWanted) sendRound(context, post);
+  // An address is dark meanwhile, and answers of the others would be in the way.
+  else if (due.length > 0) sendRound(context, post, due);
 }
 
 /** Once the new node runs it nobody need ask the old one any more. */

@@ -91,12 +91,12 @@ export function mayHaveStarted(post: Coordinatorship, document: Document, name: 
   return giver === undefined || epoch.term !== document.version.term || post.given.includes(keyOf(name, epoch));
 }
 
-/** Tells each of the two when it is its turn. `hasGiven`: C6, for the giver. */
+/** Returns the other nodes whose turn has come: they are to be told now. `hasGiven`: C6, for the giver. */
 export function followHandovers(
   context: Moment,
   post: Coordinatorship,
   hasGiven: (name: string, giver: string) => boolean,
-): void {
+): string[] {
   const { world, state } = context;
   const hasStored = (node: string | null, version: Version): boolean => {
     if (node === world.self.name) return isSynced(state);
@@ -110,16 +110,19 @@ export function followHandovers(
     post.prepared = post.prepared.filter(isPresent);
     post.given = post.given.filter(isPresent);
   }
+  const due: (string | null)[] = [];
   for (const { name, key, receiver, epoch, giver } of present) {
     if (compareVersions(post.committed, epoch) < 0) continue;
-    if (hasStored(receiver, epoch) && !post.prepared.includes(key)) tell(post, post.prepared, key);
-    if (!post.given.includes(key) && hasGiven(name, giver.node)) tell(post, post.given, key);
+    if (hasStored(receiver, epoch) && !post.prepared.includes(key)) {
+      post.prepared.push(key);
+      due.push(giver.node);
+    }
+    if (!post.given.includes(key) && hasGiven(name, giver.node)) {
+      post.given.push(key);
+      due.push(receiver);
+    }
   }
-}
-
-function tell(post: Coordinatorship, told: string[], key: string): void {
-  told.push(key);
-  post.roundWanted = true;
+  return due.length === 0 ? [] : others(world).filter((node) => due.includes(node));
 }
 
 /** The placement of a package that goes back to its giver. Who was not told to let go yet goes on without a gap. */

@@ -42,6 +42,30 @@ describe('the coordinator', () => {
     expect([told(stand, 'beta'), told(stand, 'gamma')]).toEqual([E1, E1]);
   });
 
+  test('asks only the node whose turn it is; the others, and one that did not answer, when the round is repeated', () => {
+    const stand = coordinator();
+    const rounds = () => ['beta', 'gamma'].map((node) => stand.last(node, 'append').sequence);
+    move(stand, 'gamma');
+    stand.hearAnswer('beta', 3, E1, ['web']);
+    const [before = 0] = rounds();
+    expect(rounds()).toEqual([before, before]);
+    stand.hearAnswer('gamma', 3, E1);
+    expect(rounds()).toEqual([before + 1, before]);
+    const first = stand.last('beta', 'append');
+    stand.wakeUntil(stand.now + stand.world.cluster.timing.heartbeatMs / 4);
+    expect(rounds()).toEqual([before + 1, before + 1]);
+    expect(stand.last('beta', 'append')).not.toBe(first);
+  });
+
+  test('tells all at once of a halt that comes in the middle of it', () => {
+    const stand = coordinator();
+    move(stand, 'gamma');
+    stand.hearAnswer('gamma', 3, E1);
+    const halt = propose(stand, { placements: { web: { node: 'gamma', state: 'halt' } } })!;
+    stand.hearAnswer('gamma', 4, halt);
+    expect(told(stand, 'beta')).toEqual(halt);
+  });
+
   test('starts itself, too, only when the giver has let go', () => {
     const stand = coordinator();
     move(stand, 'alpha');
