@@ -4,6 +4,8 @@
       "target_name": "socket",
       "sources": [
         "drivers/linux/socket.c",
+        "drivers/linux/courier.c",
+        "drivers/linux/crypto.c",
         "drivers/linux/later.c",
         "drivers/linux/spin.c",
         "drivers/linux/syscalls.c",

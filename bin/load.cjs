@@ -1,5 +1,5 @@
 /**
- * Runs one of the bundles that `bundle.js` made, with the code that V8 compiled of it beforehand. A thread or process of batond begins
+ * Runs one of the bundles that `bundle.mjs` made, with the code that V8 compiled of it beforehand. A thread or process of batond begins
  * with this file, and has the name of its bundle as its argument. It is CommonJS because Node's loader of ES modules would cost each of
  * them time and memory.
  */

@@ -13,7 +13,7 @@ export const HOME = 'usr/lib/baton/unpacked';
 
 /** Of npm's package: what only builds baton, and what is read by people. The lab's C stays, since its digest names its programs. */
 const NOT_RUN =
-  /^(?:bin\/(?:setup|bundle|declarations)\.js|binding\.gyp|drivers\/(?:linux|keeper)\/|build\/.*\/\.|docs\/|src\/|LICENSE)|\.md$/;
+  /^(?:bin\/(?:setup|bundle|declarations)\.mjs|binding\.gyp|drivers\/(?:linux|keeper)\/|build\/.*\/\.|docs\/|src\/|LICENSE)|\.md$/;
 
 /** Returns the paths of the binaries. Throws Refusal. */
 export async function addRuntime(tree: Tree, root: string, libraries: readonly Library[]): Promise<string[]> {

@@ -13,7 +13,7 @@ function filesBelow(folder: string): string[] {
   return readdirSync(join(root, folder), { withFileTypes: true, recursive: true })
     .filter((entry) => entry.isFile())
     .map((entry) => relative(root, join(entry.parentPath, entry.name)))
-    .filter((path) => /\.(?:ts|js|c|h)$/.test(path))
+    .filter((path) => /\.(?:ts|m?js|c|h)$/.test(path))
     .sort();
 }
 
@@ -231,7 +231,7 @@ describe('names and words', () => {
   function commentsOf(path: string): { line: number; text: string }[] {
     const text = textOf(path);
     const lineAt = (offset: number): number => text.slice(0, offset).split('\n').length;
-    if (!path.endsWith('.ts') && !path.endsWith('.js')) {
+    if (/\.[ch]$/.test(path)) {
       return [...text.matchAll(/\/\*[\s\S]*?\*\/|\/\/.*/g)].map((match) => ({
         line: lineAt(match.index),
         text: match[0],

@@ -55,11 +55,15 @@ static inline bool to_array(napi_env env, napi_value value, napi_typedarray_type
 /* Each puts what it has into the module's exports. */
 void define_socket(napi_env env, napi_value exports);
 void define_syscalls(napi_env env, napi_value exports);
+void define_courier(napi_env env, napi_value exports);
+void define_crypto(napi_env env, napi_value exports);
 void define_disk(napi_env env, napi_value exports);
 void define_spawn(napi_env env, napi_value exports);
 void define_spin(napi_env env, napi_value exports);
 void define_line(napi_env env, napi_value exports);
 
+/* Of a Socket; -1 if it is closed. */
+int descriptor_of(napi_env env, napi_value socket);
 /* 0, or the errno that kept it from being tried; at most 32 bytes. */
 int set_option_later(napi_env env, int fd, int level, int option, const void *data, size_t length);
 /* Takes the descriptor, and closes it on the pool. */

@@ -33,7 +33,7 @@ export function mayAskForRealTime(): boolean {
 
 /**
  * Gives every thread of this process, and those that it will start, a higher share of the processor: libuv's pool syncs records
- * that messages wait for, the gate's thread renews leases, the hands add addresses. They get no real-time priority: a thread
+ * that messages wait for, the hands add addresses. Neither they nor the gate's thread get real-time priority: a thread
  * that waits for nf_tables while a large firewall is loaded spins in the kernel, and would hold up the engine. Does nothing
  * without CAP_SYS_NICE.
  */

@@ -12,6 +12,7 @@
 #include <poll.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/epoll.h>
 #include <sys/socket.h>
 #include <sys/timerfd.h>
 #include <time.h>
@@ -165,6 +166,11 @@ static napi_value socket_close(napi_env env, napi_callback_info info) {
   shut(s, NULL);
   if (is_slow) close_later(env, fd);
   return NULL;
+}
+
+int descriptor_of(napi_env env, napi_value socket) {
+  Socket *s = NULL;
+  return napi_unwrap(env, socket, (void **)&s) == napi_ok ? s->fd : -1;
 }
 
 /* ---- set-up ---- */
@@ -331,6 +337,21 @@ static bool is_told(Beat *beat, int expirations) {
   return look(beat) > 0 || expirations > 1 || beat->beats >= beat->quiet_max;
 }
 
+/*
+ * Waits for the next beat while the event loop has nothing else to do. Returns the expirations; 0 if anything else came first.
+ * Most beats are not told, and a turn of Node's loop costs more than the look.
+ */
+static int await_beat(Socket *s) {
+  uv_loop_t *loop = s->poll->uv.loop;
+  uv_update_time(loop);
+  int timeout = uv_backend_timeout(loop);
+  /* libuv's events are level-triggered: those that are seen here stay for it. */
+  struct epoll_event ready[2];
+  if (timeout == 0 || epoll_wait(uv_backend_fd(loop), ready, 2, timeout) != 1 || ready[0].data.fd != s->fd) return 0;
+  uint64_t expirations;
+  return read(s->fd, &expirations, sizeof expirations) < 0 ? 0 : (int)expirations;
+}
+
 /* ---- sending ---- */
 
 /* send(bytes, address | null) -> bytes sent or -errno */
@@ -494,9 +515,9 @@ static void on_ready(uv_poll_t *handle, int status, int events) {
   Beat *beat = s->beat;
   int expirations = r;
   if (beat && r > 0) {
-    if (!is_told(beat, expirations)) {
+    while (!is_told(beat, expirations)) {
       beat->due[0] += expirations * beat->every;
-      return;
+      if ((expirations = await_beat(s)) == 0) return;
     }
     r = beat->beats;
     beat->beats = 0;

@@ -1,18 +1,14 @@
 /**
  * TypeScript interface of the native addon (`socket.c`, `syscalls.c`): packet, netlink, UDP, raw and Unix sockets and timerfds,
- * watched by libuv, and the few system calls that Node lacks. It may be loaded in any number of threads; what a thread opens
- * ends with it.
+ * watched by libuv, and the few system calls that Node lacks. What a thread opens ends with it.
  *
  * Errors: calls that set something up throw `NodeJS.ErrnoException` with `code` and `syscall`; calls of the hot path
  * (`send`, `sendBatch`, `receive`, `receiveWait`, and what `start` hands in) return -errno (see `ERRNO`) and never throw for
  * what the world does. ENETDOWN and ENOBUFS end nothing: the socket goes on, after ENOBUFS something was lost.
  */
-import { existsSync } from 'node:fs';
-import { createRequire } from 'node:module';
 import { endianness } from 'node:os';
-import { dirname, join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import type { Ms } from '../../src/input.js';
+import { nativeAddon } from './addon.js';
 
 export interface NativeSocket {
   /** `address` is a sockaddr as in memory: see `packetAddress`, `netlinkAddress`. */
@@ -70,7 +66,19 @@ export interface NativeSocket {
   close(): void;
 }
 
+/** A thread that carries requests of a netlink socket into the kernel. It keeps the event loop alive while one is under way. */
+export interface Courier {
+  /** Sends these bytes, if there are any, and fetches what the kernel says. Throws EBUSY before the last one is answered. */
+  ask(request: Uint8Array): void;
+  /** Waits for a request that is in the kernel; a second call does nothing. */
+  close(): void;
+}
+
+/** Whole messages, 64 KiB at most, or -errno. */
+type Answered = (answer: Buffer | number) => void;
+
 interface Addon {
+  Courier: new (socket: NativeSocket, name: string, answered: Answered) => Courier;
   Socket: {
     new (domain: number, type: number, protocol: number): NativeSocket;
     new (clock: number): NativeSocket;
@@ -100,20 +108,7 @@ interface Addon {
 /** Made and understood by the addon only. */
 export type LineWatch = object;
 
-const addon = load();
-
-/** The package root is two folders above the source, three above what is compiled into dist/. */
-function load(): Addon {
-  const here = dirname(fileURLToPath(import.meta.url));
-  const places = ['../..', '../../..'].map((up) => join(here, up, 'build/Release/socket.node'));
-  const path = places.find((place) => existsSync(place));
-  if (path === undefined) throw new Error(`the native socket is not built (${places[0]}): run \`npm run build\``);
-  try {
-    return createRequire(import.meta.url)(path) as Addon;
-  } catch (error) {
-    throw new Error(`the native socket does not load (${String(error)}): run \`npm run build\``, { cause: error });
-  }
-}
+const addon = nativeAddon as Addon;
 
 export const AF = { unix: 1, inet: 2, inet6: 10, netlink: 16, packet: 17 } as const;
 export const SOCK = { stream: 1, datagram: 2, raw: 3 } as const;
@@ -157,6 +152,11 @@ export const ERRNO = {
 
 export function openSocket(domain: number, type: number, protocol: number): NativeSocket {
   return new addon.Socket(domain, type, protocol);
+}
+
+/** `name`: of the thread, as ps shows it. */
+export function startCourier(socket: NativeSocket, name: string, answered: Answered): Courier {
+  return new addon.Courier(socket, name, answered);
 }
 
 /** A timerfd. CLOCK_MONOTONIC is also the clock of `process.hrtime`, and the same for every process of the machine. */

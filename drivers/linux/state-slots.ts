@@ -11,7 +11,7 @@
  * nothing was said by the newer one. A sector that is not good was damaged afterwards, perhaps in the newest record: then
  * nothing is believed (rule P2), since going back to the record before would be a disk rolled back.
  */
-import { createHash } from 'node:crypto';
+import { sha256 } from './crypto.js';
 
 /** Every disk writes so many bytes whole or not at all. */
 export const SECTOR = 512;
@@ -146,5 +146,5 @@ export function readSlots(bytes: Buffer): SlotsRead {
 }
 
 function sumOf(bytes: Buffer): Buffer {
-  return createHash('sha256').update(bytes).digest().subarray(0, SUM);
+  return Buffer.from(sha256(bytes)).subarray(0, SUM);
 }

@@ -10,6 +10,7 @@
 #include <string.h>
 #include <sys/ioctl.h>
 #include <sys/prctl.h>
+#include <sys/random.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
@@ -63,6 +64,15 @@ static napi_value ifindex(napi_env env, napi_callback_info info) {
   unsigned index = if_nametoindex(name);
   if (!index && errno != ENODEV && errno != ENXIO) return throw_errno(env, "ioctl", errno);
   return from_int(env, (int)index);
+}
+
+/* fillRandomly(bytes): the kernel gives up to 256 whole or not at all */
+static napi_value fill_randomly(napi_env env, napi_callback_info info) {
+  ARGUMENTS(1);
+  void *bytes;
+  size_t length;
+  if (!to_bytes(env, argv[0], &bytes, &length) || length > 256) return throw_errno(env, "getrandom", EINVAL);
+  return getrandom(bytes, length, 0) < 0 ? throw_errno(env, "getrandom", errno) : NULL;
 }
 
 static napi_value set_thread_name(napi_env env, napi_callback_info info) {
@@ -139,6 +149,7 @@ void define_syscalls(napi_env env, napi_value exports) {
       ENTRY("readNames", read_names),
       ENTRY("isAnyReady", is_any_ready),
       ENTRY("ifindex", ifindex),
+      ENTRY("fillRandomly", fill_randomly),
       ENTRY("setThreadName", set_thread_name),
       ENTRY("setScheduler", set_scheduler),
       ENTRY("setWatchdog", set_watchdog),
@@ -151,6 +162,8 @@ void define_syscalls(napi_env env, napi_value exports) {
 NAPI_MODULE_INIT() {
   define_socket(env, exports);
   define_syscalls(env, exports);
+  define_courier(env, exports);
+  define_crypto(env, exports);
   define_disk(env, exports);
   define_spawn(env, exports);
   define_spin(env, exports);

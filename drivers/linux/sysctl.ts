@@ -18,7 +18,7 @@ export function readSettings(nic: string, names: readonly string[]): Record<stri
   const settings: Record<string, string> = {};
   for (const name of names) {
     try {
-      settings[name] = readFileSync(`/proc/sys/net/${name.replace('{nic}', nic)}`, 'latin1').trim();
+      settings[name] = readFileSync(`/proc/sys/net/${name.replace('{nic}', nic)}`, 'utf8').trim();
     } catch {
       continue;
     }

@@ -1,5 +1,5 @@
 /**
- * How the engine's thread talks to a thread that may block: hands, gate or serial line. Messages keep their order, both
+ * How the engine's thread talks to a thread that may block: hands or serial line. The gate has the same port. Messages keep their order, both
  * ways. What each of these threads is told and answers stands in its own `-port.ts`.
  *
  *   engine ──action───▶ thread    done one after the other

@@ -9,7 +9,8 @@ import type { NativeSocket } from './socket.js';
 
 /** CLOCK_MONOTONIC in milliseconds, the same on all processes of the machine. */
 export function monotonicMs(): Ms {
-  return Number(process.hrtime.bigint()) / 1e6;
+  const time = process.hrtime();
+  return time[0] * 1e3 + time[1] / 1e6;
 }
 
 export class Wake {

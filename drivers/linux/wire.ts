@@ -1,9 +1,9 @@
 /** All sockets and sysfs files of this node's NICs. Under a cluster file with other NICs or heartbeat addresses they are opened anew. */
-import { randomBytes } from 'node:crypto';
 import type { Input, Ms } from '../../src/input.js';
 import type { HeardArp } from '../../src/takeover/concern.js';
 import { Carrier } from './carrier.js';
 import { CounterReader } from './counters.js';
+import { randomBytes } from './crypto.js';
 import { Datagrams, type HeartbeatAddress } from './datagrams.js';
 import { Echo } from './echo.js';
 import { Nics } from './nics.js';

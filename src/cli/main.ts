@@ -1,4 +1,4 @@
-/** All commands, by oclif. They and oclif are compiled into few files (bin/bundle.js): hundreds of modules take longer to find than to load. */
+/** All commands, by oclif. They and oclif are compiled into few files (bin/bundle.mjs): hundreds of modules take longer to find than to load. */
 import { run, settings } from '@oclif/core';
 import { Exit, handle } from '@oclif/core/handle';
 import { fileURLToPath } from 'node:url';

@@ -5,9 +5,9 @@
  *   main (this) ── control socket, log, journal, recording, arbiter; fence agents, checks, the keeper   (runners.ts)
  *     ├─ a process that ends ── checks a cluster file that is to be applied   (file-keeper.ts, text-check.ts)
  *     ├─ the companion, a process ── live page, metrics, notifications, drills, copies; only if the file has any   (companion.ts)
- *     └─ engine ── the machine, packet and heartbeat sockets, timer, sysfs counters, state store   (engine.ts)
+ *     └─ engine ── the machine, packet and heartbeat sockets, timer, sysfs counters, state store, the gate's logic   (engine.ts)
  *          ├─ hands ── rtnetlink, sysctls, records of the run directory     (drivers/linux/hands-thread.ts)
- *          ├─ gate ── nftables; only with packages and `fence: gate`        (drivers/linux/gate/gate-thread.ts)
+ *          ├─ gate ── the system calls of nftables, without JavaScript      (drivers/linux/courier.c)
  *          └─ serial ── only with a serial line                             (drivers/linux/serial)
  */
 import type bunyan from 'bunyan';
@@ -21,6 +21,7 @@ import type { DaemonAlarm } from '../cause.js';
 import type { DaemonStatus } from '../client/document.js';
 import { SOCKET_NAME } from '../client/protocol.js';
 import type { Cluster } from '../config/cluster.js';
+import { keyId } from '../config/key.js';
 import { isSame } from '../equality.js';
 import { packagesWithPrograms } from '../package/programs.js';
 import type { JournalEntry } from '../status.js';
@@ -30,7 +31,7 @@ import { Alarms } from './alarms.js';
 import { Attendants } from './attendants.js';
 import { ControlServer } from './control-server.js';
 import { EngineHandle } from './engine-handle.js';
-import type { EngineSettings } from './engine-port.js';
+import type { EngineSettings, NamedKeys } from './engine-port.js';
 import { FileKeeper } from './file-keeper.js';
 import { NO_FILE_ORDERS, takeFileOrders } from './file-orders.js';
 import { Journal } from './journal.js';
@@ -138,7 +139,7 @@ class Daemon {
     const server = await this.#openSocket();
     const endWatch = watchKeyFile(this.#cluster.key, this.#keys, (found) => {
       if (found.keys.length > 0) this.#keys = found.keys;
-      engine.send({ ask: 'keys', ...found });
+      engine.send({ ask: 'keys', ...found, keys: named(found.keys) });
     });
     const endForecasts = shadow ? this.#forecast() : undefined;
     const onStop = (): void => void this.#stop('stop', 'exit');
@@ -274,7 +275,11 @@ function settingsOf(
   const { cluster, node, keys, record } = ready;
   const drawn = { incarnation: randomBytes(8).toString('hex'), seed: randomBytes(4).readInt32LE() };
   const host = { runDir, stateDir, shadow, runs, version: packageVersion(), ...bootOf() };
-  return { cluster, file: record.running, node, keys, ...drawn, ...host };
+  return { cluster, file: record.running, node, keys: named(keys), ...drawn, ...host };
+}
+
+function named(keys: readonly Uint8Array[]): NamedKeys {
+  return new Map(keys.map((key) => [keyId(key), key]));
 }
 
 /** The id of the kernel's boot: recordings from one boot share one clock. */

@@ -1,4 +1,4 @@
-/** Starts a thread or process of batond from its bundle (`bin/bundle.js` makes them, `bin/load.cjs` runs them). */
+/** Starts a thread or process of batond from its bundle (`bin/bundle.mjs` makes them, `bin/load.cjs` runs them). */
 import { fileURLToPath } from 'node:url';
 import { Worker, type WorkerOptions } from 'node:worker_threads';
 import { packageRoot } from '../version.js';

@@ -5,6 +5,7 @@
 import { MessageChannel, type MessagePort, type ResourceLimits, type Worker } from 'node:worker_threads';
 import type { GateData, GatePort } from '../../drivers/linux/gate-port.js';
 import { FormerGate } from '../../drivers/linux/gate/former.js';
+import { Gate } from '../../drivers/linux/gate/gate.js';
 import type { HandsData, HandsPort } from '../../drivers/linux/hands-port.js';
 import type { SerialData, SerialThreadPort } from '../../drivers/linux/serial-port.js';
 import { WorkerPort } from '../../drivers/linux/thread-port.js';
@@ -41,8 +42,8 @@ export function startThreads(
   };
   if (!hasGate(cluster) && !settings.shadow) threads.gate = new FormerGate();
   if (line) {
-    const data: GateData = { ...gateData(cluster, self), hands: line.port2 };
-    threads.gate = new WorkerPort(start('gate', data, limits, fail, [line.port2]));
+    const gate = (threads.gate = new Gate(gateData(cluster, self)));
+    line.port2.on('message', (addresses: string[]) => gate.serveFor(addresses));
   }
   // A shadow leaves the line to whom it belongs.
   if (self.serial !== undefined && !settings.shadow) {

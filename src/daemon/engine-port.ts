@@ -4,18 +4,20 @@ import type { ArbiterAction, ArbiterInput } from '../../drivers/arbiter/arbiter-
 import type { FileAction } from '../action.js';
 import type { Cluster } from '../config/cluster.js';
 import type { Lateness } from '../client/document.js';
+import type { KeyId } from '../frame/seal.js';
 import type { Input, ListenersInput, ProgramRun } from '../input.js';
-import type { FoundKeys } from './key-file.js';
 import type { JournalEntry, NodeStatus } from '../status.js';
 import type { OperatorAnswer, OperatorRequest, WarningNews } from '../request.js';
 import type { RunningFile } from '../revision.js';
+
+/** The keys in the key file by their ids, the newest last. */
+export type NamedKeys = ReadonlyMap<KeyId, Uint8Array>;
 
 export interface EngineSettings {
   cluster: Cluster;
   file: RunningFile;
   node: string;
-  /** The keys in the key file, the newest last. */
-  keys: Uint8Array[];
+  keys: NamedKeys;
   incarnation: string;
   seed: number;
   runDir: string;
@@ -33,7 +35,7 @@ export type ToEngine =
   | { ask: 'status'; id: number }
   | { ask: 'operator'; id: number; request: OperatorRequest }
   /** The key file has changed. */
-  | ({ ask: 'keys' } & FoundKeys)
+  | { ask: 'keys'; keys: NamedKeys; trouble?: string }
   | { ask: 'stop'; how: 'stop' | 'restart'; asksForTime?: true }
   /** What came of `read-file` and `take-file`. */
   | { ask: 'file'; input: Input & { kind: 'file-read' | 'file-taken' } }

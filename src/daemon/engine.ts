@@ -13,14 +13,13 @@ import { Keyring } from '../../drivers/keyring.js';
 import { sealWith } from '../../drivers/seal.js';
 import type { Action } from '../action.js';
 import type { Cluster } from '../config/cluster.js';
-import { keyId } from '../config/key.js';
 import type { Input, Ms } from '../input.js';
 import { Node, selfIn } from '../node.js';
 import { ServiceWatch } from '../report/watch.js';
 import type { JournalEntry } from '../status.js';
 import { heardArp } from '../takeover/concern.js';
 import type { KeyId } from '../frame/seal.js';
-import type { EngineSettings, FromEngine, ToEngine } from './engine-port.js';
+import type { EngineSettings, FromEngine, NamedKeys, ToEngine } from './engine-port.js';
 import { followThreads, startThreads, type DriverThreads, type Place } from './driver-threads.js';
 import { KeyedCalls, RECORDING_FORMAT, writeRecorded } from './recording.js';
 import { withoutSecrets } from './secrets.js';
@@ -99,9 +98,9 @@ class Engine {
   }
 
   /** Returns their ids. */
-  #hold(keys: readonly Uint8Array[]): KeyId[] {
-    for (const key of keys) this.#keyring.hold(keyId(key), () => ({ seal: sealWith(key), cipher: cipherWith(key) }));
-    return keys.map(keyId);
+  #hold(keys: NamedKeys): KeyId[] {
+    for (const [id, key] of keys) this.#keyring.hold(id, () => ({ seal: sealWith(key), cipher: cipherWith(key) }));
+    return [...keys.keys()];
   }
 
   async run(): Promise<void> {
@@ -219,7 +218,7 @@ class Engine {
   #startRecording(snapshot: boolean): void {
     const { node, incarnation, seed, version, boot, file } = this.#settings;
     const cluster = withoutSecrets(this.#node.cluster);
-    const keys = this.#settings.keys.map(keyId);
+    const keys = [...this.#settings.keys.keys()];
     const from = snapshot ? { at: this.#driver.now(), state: this.#node.state } : { at: this.#startedAt, state: null };
     this.#say({
       say: 'recording',

@@ -9,7 +9,7 @@ import { selfOf } from './own-node.js';
 import { Unready } from './unready.js';
 
 /** A line for the operator. A gate that is there already stays as it is, be it open. Throws Unready. */
-export function makeGate(config: string, node?: string): string {
+export async function makeGate(config: string, node?: string): Promise<string> {
   const cluster = readFile(config);
   const { fence } = cluster;
   if (fence !== 'gate') return `fence: ${fence} has no gate; nothing done`;
@@ -20,8 +20,8 @@ export function makeGate(config: string, node?: string): string {
   try {
     const keeper = new Gatekeeper({ addresses, nics, renewLateMaxMs: cluster.timing.renewLateMaxMs });
     try {
-      if (keeper.check() === null) return `the gate of ${count} is there already`;
-      keeper.establish();
+      if ((await keeper.check()) === null) return `the gate of ${count} is there already`;
+      await keeper.establish();
       return `the gate of ${count} is there, closed`;
     } finally {
       keeper.close();

@@ -3,7 +3,7 @@ import type { ResourceLimits } from 'node:worker_threads';
 import type { Cluster } from '../config/cluster.js';
 
 const ENGINE_MB = 4;
-/** For each thread of `driver-threads.ts`. */
+/** For the hands and the serial line. */
 const DRIVER_MB = 2;
 /** One megabyte more for so many NICs: each look and each poll makes objects for all NICs at once. */
 const NICS_A_MB = 20;

@@ -23,19 +23,19 @@ const WARM_UP = 50;
 
 const options = JSON.parse(process.argv[2]!) as WriterOptions;
 const keeper = new Gatekeeper({ addresses: options.addresses, nics: ['eth0'], renewLateMaxMs: RENEW_LATE_MAX_MS });
-keeper.establish();
+await keeper.establish();
 
-function write(): Write {
+async function write(): Promise<Write> {
   const begin = monotonicMs();
   const leaseEnd = begin + options.leaseMs;
-  const { ok } = keeper.write({ held: options.addresses, leaseEnd });
+  const { ok } = await keeper.write({ held: options.addresses, leaseEnd });
   return { tookMs: monotonicMs() - begin, ok, leaseEnd };
 }
 
 const written: Write[] = [];
 for (let i = -WARM_UP; i < options.writes; i++) {
   const next = monotonicMs() + options.everyMs;
-  const made = write();
+  const made = await write();
   if (i >= 0) written.push(made);
   await sleep(Math.max(0, next - monotonicMs()));
 }

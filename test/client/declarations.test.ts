@@ -21,7 +21,7 @@ test('by its name, by its path, and by a deep import it is the same client', () 
 
 test('its types are complete, need no other package, and catch mistakes', () => {
   node(`
-    import { declare } from '${ROOT}bin/declarations.js';
+    import { declare } from '${ROOT}bin/declarations.mjs';
     await declare('${ROOT}', '${project}/node_modules/baton/dist');`);
   const program = `
     import { Baton, type Moved } from 'baton';

@@ -1,28 +1,18 @@
-/**
- * Makes the gate, adopts it, writes it and puts it back: everything synchronous, in the order of rules G2 to G5. It
- * blocks its thread while the kernel holds it up.
- */
+/** Makes the gate, adopts it, writes it and puts it back, in the order of rules G2 to G5. Each call has to end before the next begins. */
 import type { GateOutcome, Ms } from '../../../src/input.js';
 import { gateWrite, type Answer, type Order, type Transaction } from '../../gate-write.js';
 import type { GateData } from '../gate-port.js';
-import { BatchSession, encodeBatch, Refused } from '../netlink/batch.js';
+import { encodeBatch, Refused } from '../netlink/batch.js';
 import { NetlinkError } from '../netlink/message.js';
-import {
-  deleteTable,
-  NETLINK_NETFILTER,
-  newTable,
-  NFT_TABLE_F_OWNER,
-  NFT_TABLE_F_PERSIST,
-  type Draft,
-} from '../netlink/nftables.js';
-import { Session } from '../netlink/session.js';
+import { deleteTable, newTable, NFT_TABLE_F_OWNER, NFT_TABLE_F_PERSIST, type Draft } from '../netlink/nftables.js';
+import { NftablesSession } from '../netlink/nftables-session.js';
 import { monotonicMs } from '../wake.js';
 import { holds, inspect, listed, opening, type Found } from './inspection.js';
 import { closing, expiry, Renewal } from './renewal.js';
 import { addTo, createTables, empty, INET, TABLES, type FileLists } from './rules.js';
 
-/** A few stand for all: what is compiled is the same. */
-const REHEARSED_MAX = 4;
+/** Of the thread that makes the system calls. */
+export const THREAD_NAME = 'baton-gate';
 /** Without PERSIST the tables go with their owner, and the gate stands open: both or none. */
 const OWNED = NFT_TABLE_F_OWNER | NFT_TABLE_F_PERSIST;
 const FILE_LISTS = ['floating', 'nic'] as const;
@@ -47,8 +37,7 @@ export class Gatekeeper {
    * the first write: before that it is taken off (rule N7).
    */
   #lists: FileLists;
-  readonly #batches = new BatchSession();
-  readonly #session = new Session(undefined, NETLINK_NETFILTER);
+  readonly #session = new NftablesSession(THREAD_NAME);
   readonly #renewal: Renewal;
   #renewLateMaxMs: Ms;
   readonly #now: () => Ms;
@@ -90,22 +79,24 @@ export class Gatekeeper {
    * Afterwards the tables are there with the right rules. `adopt`: an open gate runs on if its rules are right (N7); else, and
    * otherwise, whatever is there is replaced by a closed one in one transaction. Throws NetlinkError.
    */
-  establish(start: 'adopt' | 'closed' = 'adopt'): Standing {
-    const found = inspect(this.#session);
+  async establish(start: 'adopt' | 'closed' = 'adopt'): Promise<Standing> {
+    const found = await inspect(this.#session);
     this.#refuseForeignOwner(found);
-    if (start === 'adopt' && found.tables.some(({ table }) => table === INET)) this.#lists = this.#withFormer();
+    if (start === 'adopt' && found.tables.some(({ table }) => table === INET)) this.#lists = await this.#withFormer();
     if (start === 'adopt' && found.wrong.length === 0) return this.#adopt(found);
     const old = found.tables.map(({ table }) => deleteTable(table));
     this.#stands = false;
     const real = this.#real ?? [];
-    this.#withFlags((flags) => this.#commit([...old, ...createTables(this.#lists, flags), ...addTo('real', real)]));
+    await this.#withFlags((flags) =>
+      this.#commit([...old, ...createTables(this.#lists, flags), ...addTo('real', real)]),
+    );
     this.#stands = true;
     this.#held = textOf([]);
     return { is: old.length === 0 ? 'made' : 'replaced' };
   }
 
   /** Another cluster file: its lists are added now, and the others forgotten with the next write. Throws NetlinkError. */
-  mind({ addresses, nics, renewLateMaxMs }: GateData): void {
+  async mind({ addresses, nics, renewLateMaxMs }: GateData): Promise<void> {
     const before = this.#lists;
     const both = (list: keyof FileLists): string[] => [...new Set([...before[list], ...this.#file[list]])];
     this.#file = { floating: [...new Set(addresses)], nic: [...new Set(nics)] };
@@ -113,41 +104,38 @@ export class Gatekeeper {
     this.#renewLateMaxMs = renewLateMaxMs;
     const grown = FILE_LISTS.filter((list) => this.#lists[list].length > before[list].length);
     if (this.#stands && grown.length > 0)
-      this.#commit(grown.flatMap((list) => addTo(list, this.#lists[list].slice(before[list].length))));
-  }
-
-  /** Goes once through the encoding of a takeover, and sends nothing. */
-  rehearse(): void {
-    this.#renewal.rehearse(this.#file.floating.slice(0, REHEARSED_MAX));
+      await this.#commit(grown.flatMap((list) => addTo(list, this.#lists[list].slice(before[list].length))));
   }
 
   #refuseForeignOwner(found: Found): void {
     const owner = found.tables.find(
-      (table) => table.owner !== undefined && table.owner !== this.#batches.portId,
+      (table) => table.owner !== undefined && table.owner !== this.#session.portId,
     )?.owner;
     if (owner === undefined) return;
     throw new NetlinkError('EPERM', "the gate's tables belong to another process");
   }
 
-  #adopt(found: Found): Standing {
+  async #adopt(found: Found): Promise<Standing> {
     // An unflagged table cannot be given the flags; it is watched instead.
     const claimable = this.#offerOwner && found.tables.every(({ flags }) => (flags & OWNED) === NFT_TABLE_F_PERSIST);
     const mine = found.tables.every(({ flags }) => (flags & OWNED) === OWNED);
     const drafts = [
       ...(claimable ? TABLES.map((table) => newTable(table, OWNED)) : []),
-      ...this.#otherLists().flatMap((list) => this.#rewritten(list)),
+      ...(await this.#otherLists()).flatMap((list) => this.#rewritten(list)),
     ];
-    if (drafts.length > 0) this.#commit(drafts);
+    if (drafts.length > 0) await this.#commit(drafts);
     this.#isOwner = claimable || mine;
     this.#stands = true;
-    const { held, leftMs } = opening(this.#session);
+    const { held, leftMs } = await opening(this.#session);
     this.#held = textOf(held);
     return { is: 'adopted', held, leftMs };
   }
 
   /** Those that the kernel has otherwise than they should be. */
-  #otherLists(): (keyof FileLists)[] {
-    return FILE_LISTS.filter((list) => !holds(this.#session, list, this.#lists[list]));
+  async #otherLists(): Promise<(keyof FileLists)[]> {
+    const others: (keyof FileLists)[] = [];
+    for (const list of FILE_LISTS) if (!(await holds(this.#session, list, this.#lists[list]))) others.push(list);
+    return others;
   }
 
   #rewritten(list: keyof FileLists): Draft[] {
@@ -155,25 +143,24 @@ export class Gatekeeper {
   }
 
   /** Those of the cluster file, and what the kernel has in them besides. */
-  #withFormer(): FileLists {
-    const all = (list: keyof FileLists): string[] => [
-      ...new Set([...this.#file[list], ...listed(this.#session, list)]),
-    ];
+  async #withFormer(): Promise<FileLists> {
+    const there = await listed(this.#session);
+    const all = (list: keyof FileLists): string[] => [...new Set([...this.#file[list], ...there[list]])];
     return { floating: all('floating'), nic: all('nic') };
   }
 
-  #forgetFormer(): void {
+  async #forgetFormer(): Promise<void> {
     const former = FILE_LISTS.filter((list) => this.#lists[list].length > this.#file[list].length);
     if (former.length === 0) return;
     this.#lists = this.#file;
-    this.#commit(former.flatMap((list) => this.#rewritten(list)));
+    await this.#commit(former.flatMap((list) => this.#rewritten(list)));
   }
 
-  #withFlags(make: (flags: number) => void): void {
+  async #withFlags(make: (flags: number) => Promise<void>): Promise<void> {
     this.#isOwner = false;
     if (this.#offerOwner) {
       try {
-        make(OWNED);
+        await make(OWNED);
         this.#isOwner = true;
         return;
       } catch (error) {
@@ -181,32 +168,32 @@ export class Gatekeeper {
         this.#offerOwner = false;
       }
     }
-    make(0);
+    await make(0);
   }
 
-  #commit(drafts: Parameters<typeof encodeBatch>[0]): void {
-    this.#batches.commit(encodeBatch(drafts));
+  async #commit(drafts: readonly Draft[]): Promise<void> {
+    await this.#session.commit(encodeBatch(drafts));
     this.commits++;
   }
 
   /** Null: all is as it must be, else what is not. Throws NetlinkError. */
-  check(): string | null {
-    const { wrong } = inspect(this.#session);
-    if (wrong.length === 0) wrong.push(...this.#otherLists().map((list) => `the ${WORDS[list]} are others`));
-    if (wrong.length === 0 && this.#real !== null && !holds(this.#session, 'real', this.#real))
+  async check(): Promise<string | null> {
+    const { wrong } = await inspect(this.#session);
+    if (wrong.length === 0) wrong.push(...(await this.#otherLists()).map((list) => `the ${WORDS[list]} are others`));
+    if (wrong.length === 0 && this.#real !== null && !(await holds(this.#session, 'real', this.#real)))
       wrong.push('the addresses of a real server are others');
     // A renewal does not write them again.
-    if (wrong.length === 0 && this.#held !== null && !holds(this.#session, 'held', this.#held.split(' ')))
+    if (wrong.length === 0 && this.#held !== null && !(await holds(this.#session, 'held', this.#held.split(' '))))
       wrong.push('the held addresses are others');
     this.#stands = wrong.length === 0;
     return wrong.length === 0 ? null : wrong.join('; ');
   }
 
   /** This host is a real server for these addresses, and for no others. Throws what netlink does; it is not known then. */
-  serveFor(addresses: readonly string[]): void {
+  async serveFor(addresses: readonly string[]): Promise<void> {
     if (this.#real !== null && textOf(addresses) === textOf(this.#real)) return;
     this.#real = null;
-    if (this.#stands) this.#batches.commit(encodeBatch([...empty('real'), ...addTo('real', addresses)]));
+    if (this.#stands) await this.#session.commit(encodeBatch([...empty('real'), ...addTo('real', addresses)]));
     if (this.#stands && addresses.length > 0) this.commits++;
     this.#real = addresses;
   }
@@ -215,55 +202,54 @@ export class Gatekeeper {
    * Writes the order, or one that `newer` has when the lease is checked (G3), and again as long as the lease leaves time for
    * another attempt. Never throws for what the world does; `stands` is false afterwards if the tables turned out to be gone.
    */
-  write(order: Order, newer: () => Order | null = () => null): GateOutcome {
+  async write(order: Order, newer: () => Order | null = () => null): Promise<GateOutcome> {
     const write = gateWrite(order, { tokenMs: this.#renewLateMaxMs, now: this.#now, newer });
     try {
       let step = write.next();
-      while (!step.done) step = write.next(this.#transact(step.value));
+      while (!step.done) step = write.next(await this.#transact(step.value));
       return step.value;
     } catch (error) {
       return this.#failed(error);
     }
   }
 
-  #transact(asked: Transaction): Answer {
+  async #transact(asked: Transaction): Promise<Answer> {
     switch (asked.do) {
       case 'arm':
-        this.#prepare(asked.held);
-        this.#batches.commit(this.#renewal.arm(asked.forMs));
+        if (textOf(asked.held) !== this.#held) await this.#prepare(asked.held);
+        await this.#session.commit(this.#renewal.arm(asked.forMs));
         this.commits++;
         this.#between('armed');
         return 'done';
       case 'act': {
         this.#between('checked');
-        const answer = this.#act(asked.held, Math.floor(asked.forMs));
+        const answer = await this.#act(asked.held, Math.floor(asked.forMs));
         this.#between('acted');
         return answer;
       }
       case 'close':
-        this.#batches.commit(closing());
+        await this.#session.commit(closing());
         this.#held = textOf([]);
-        this.#forgetFormer();
+        await this.#forgetFormer();
         return 'done';
       case 'expire':
-        this.#batches.commit(expiry());
+        await this.#session.commit(expiry());
         return 'done';
     }
   }
 
-  #prepare(held: readonly string[]): void {
-    if (textOf(held) === this.#held) return;
+  async #prepare(held: readonly string[]): Promise<void> {
     // As their holder it answers under a lease, and not a moment longer.
     const others = this.#real?.filter((address) => !held.includes(address));
-    if (others !== undefined) this.serveFor(others);
+    if (others !== undefined) await this.serveFor(others);
     this.#renewal.prepare(held);
   }
 
-  #act(held: readonly string[], remainderMs: Ms): Answer {
+  async #act(held: readonly string[], remainderMs: Ms): Promise<Answer> {
     const wanted = textOf(held);
     const batch = this.#renewal.act(remainderMs, wanted === this.#held ? null : held);
     try {
-      this.#batches.commit(batch);
+      await this.#session.commit(batch);
     } catch (error) {
       if (!(error instanceof Refused) || !error.isOnly(0, 'ENOENT')) throw error;
       this.refusals++;
@@ -271,7 +257,7 @@ export class Gatekeeper {
     }
     this.commits++;
     this.#held = wanted;
-    this.#forgetFormer();
+    await this.#forgetFormer();
     return 'done';
   }
 
@@ -283,7 +269,6 @@ export class Gatekeeper {
 
   /** The tables stay, closed by time if by nothing else. */
   close(): void {
-    this.#batches.close();
     this.#session.close();
   }
 }

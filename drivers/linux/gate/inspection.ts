@@ -19,7 +19,7 @@ import {
   type FoundElement,
   type Table,
 } from '../netlink/nftables.js';
-import type { Session } from '../netlink/session.js';
+import type { NftablesSession } from '../netlink/nftables-session.js';
 import { ARP, INET, nicOfKey, PROTOCOL, setsOf, TABLES, type FileLists, type GateTable, type List } from './rules.js';
 
 export interface Found {
@@ -29,29 +29,29 @@ export interface Found {
   wrong: string[];
 }
 
-type Dumping = Pick<Session, 'dump'>;
+type Dumping = Pick<NftablesSession, 'dump'>;
 
 /** Throws NetlinkError. */
-export function inspect(session: Dumping): Found {
+export async function inspect(session: Dumping): Promise<Found> {
   const tables: Found['tables'] = [];
   const wrong: string[] = [];
   for (const table of TABLES) {
-    const [found] = session.dump(NFT_MSG_GETTABLE, dumpOf(table), (payload) => decodeTable(payload, table));
+    const [found] = await session.dump(NFT_MSG_GETTABLE, dumpOf(table), (payload) => decodeTable(payload, table));
     if (found === undefined) {
       wrong.push(`table ${table.family} ${table.name} is missing`);
       continue;
     }
     tables.push({ table, ...found });
-    wrong.push(...differences(session, table));
+    wrong.push(...(await differences(session, table)));
   }
   return { tables, wrong };
 }
 
-function differences(session: Dumping, table: GateTable): string[] {
+async function differences(session: Dumping, table: GateTable): Promise<string[]> {
   const name = `${table.family} ${table.name}`;
-  const sets = session.dump(NFT_MSG_GETSET, dumpOf(table), (payload) => decodeSet(payload, table));
-  const chains = session.dump(NFT_MSG_GETCHAIN, dumpOf(table), (payload) => decodeChain(payload, table));
-  const rules = session.dump(NFT_MSG_GETRULE, dumpOfRules(table), (payload) => decodeRule(payload, table));
+  const sets = await session.dump(NFT_MSG_GETSET, dumpOf(table), (payload) => decodeSet(payload, table));
+  const chains = await session.dump(NFT_MSG_GETCHAIN, dumpOf(table), (payload) => decodeChain(payload, table));
+  const rules = await session.dump(NFT_MSG_GETRULE, dumpOfRules(table), (payload) => decodeRule(payload, table));
   const wrong: string[] = [];
   if (text(sets.map(asLine)) !== text(table.sets.map(asLine))) wrong.push(`the sets of table ${name} are others`);
   const wanted = table.chains.map((chain) => ({ name: chain.name, form: formOfChain(chain) }));
@@ -67,31 +67,38 @@ function differences(session: Dumping, table: GateTable): string[] {
 const asLine = (thing: object): string => JSON.stringify(Object.entries(thing).sort());
 const text = (lines: string[]): string => lines.sort().join('\n');
 
-const elementsOf = (session: Dumping, table: Table, set: string): FoundElement[] =>
-  session.dump(NFT_MSG_GETSETELEM, dumpOfElements(table, set), decodeElements).flat();
-
-/** Is the list, in both tables, just these addresses or NICs? Throws NetlinkError. */
-export function holds(session: Dumping, list: List, names: readonly string[]): boolean {
-  return setsOf(list, names).every(({ table, set, keys }) => {
-    const found = elementsOf(session, table, set).map(({ key }) => key.toString('hex'));
-    return text(found) === text(keys.map((key) => key.toString('hex')));
-  });
+/** Of these sets of that table together. */
+async function elementsOf(session: Dumping, table: Table, ...sets: string[]): Promise<FoundElement[]> {
+  const found: FoundElement[][][] = [];
+  for (const set of sets)
+    found.push(await session.dump(NFT_MSG_GETSETELEM, dumpOfElements(table, set), decodeElements));
+  return found.flat(2);
 }
 
-/** What is in a list, whatever the rules around it are; nothing if there is none. Throws NetlinkError. */
-export function listed(session: Dumping, list: keyof FileLists): string[] {
-  const sets = list === 'nic' ? [list] : [`${list}4`, `${list}6`];
-  const there = session.dump(NFT_MSG_GETSET, dumpOf(INET), (payload) => decodeSet(payload, INET));
-  const found = sets
-    .filter((set) => there.some(({ name }) => name === set))
-    .flatMap((set) => elementsOf(session, INET, set));
-  return found.flatMap(({ key }) => (list === 'nic' ? nicOfKey(key) : (addressText(key) ?? [])));
+/** Is the list, in both tables, just these addresses or NICs? Throws NetlinkError. */
+export async function holds(session: Dumping, list: List, names: readonly string[]): Promise<boolean> {
+  for (const { table, set, keys } of setsOf(list, names)) {
+    const found = (await elementsOf(session, table, set)).map(({ key }) => key.toString('hex'));
+    if (text(found) !== text(keys.map((key) => key.toString('hex')))) return false;
+  }
+  return true;
+}
+
+/** What is in the lists, whatever the rules around them are; nothing where there is none. Throws NetlinkError. */
+export async function listed(session: Dumping): Promise<FileLists> {
+  const there = await session.dump(NFT_MSG_GETSET, dumpOf(INET), (payload) => decodeSet(payload, INET));
+  const elementsIn = (...sets: string[]): Promise<FoundElement[]> =>
+    elementsOf(session, INET, ...sets.filter((set) => there.some(({ name }) => name === set)));
+  return {
+    floating: (await elementsIn('floating4', 'floating6')).flatMap(({ key }) => addressText(key) ?? []),
+    nic: (await elementsIn('nic')).map(({ key }) => nicOfKey(key)),
+  };
 }
 
 /** What the gate lets speak at this moment, and for how long. Throws NetlinkError. */
-export function opening(session: Dumping): { held: string[]; leftMs: Ms } {
-  const held = [...elementsOf(session, INET, 'held4'), ...elementsOf(session, INET, 'held6')];
-  const leases = [...elementsOf(session, INET, 'lease'), ...elementsOf(session, ARP, 'lease')];
+export async function opening(session: Dumping): Promise<{ held: string[]; leftMs: Ms }> {
+  const held = await elementsOf(session, INET, 'held4', 'held6');
+  const leases = [...(await elementsOf(session, INET, 'lease')), ...(await elementsOf(session, ARP, 'lease'))];
   const left = leases.filter(({ key }) => Object.values(PROTOCOL).some((protocol) => protocol.equals(key)));
   return {
     held: held.flatMap(({ key }) => addressText(key) ?? []),

@@ -2,8 +2,8 @@
  * The two transactions of a renewal (rules G2, G4), made once and sent again and again: what changes are the token's key
  * and the time-out, so the cost does not depend on the number of addresses.
  */
-import { randomBytes } from 'node:crypto';
 import type { Ms } from '../../../src/input.js';
+import { randomBytes } from '../crypto.js';
 import { encodeBatch, type Batch } from '../netlink/batch.js';
 import { addElements, deleteElements, flushSet, type Draft } from '../netlink/nftables.js';
 import { addTo, ARP, empty, INET, PROTOCOL, TOKEN_BYTES } from './rules.js';
@@ -84,15 +84,6 @@ export class Renewal {
     if (this.#changing?.text !== text)
       this.#changing = { text, form: new Form(Renewal.#act(), [...empty('held'), ...addTo('held', held)]) };
     return this.#changing.form;
-  }
-
-  /** Encodes, and sends nothing: V8 has compiled it by the time that a takeover waits for it. */
-  rehearse(addresses: readonly string[]): void {
-    this.arm(1);
-    this.#changing = null;
-    this.act(1, addresses);
-    this.act(1, null);
-    closing();
   }
 
   /** A token that no one had before, and that lives for so long. */

@@ -166,12 +166,23 @@ function encoded(expression: Expression): [name: string, parts: Buffer[]] {
 
 /** Expressions of a NFTA_RULE_EXPRESSIONS. One that is not exactly as `encodeExpressions` makes them is `other`. */
 export function decodeExpressions(list: Buffer): Expression[] {
+  if (known.size > KNOWN_MAX) known.clear();
   return decodeAttributes(list).map(({ value }) => {
-    const attributes = attributeMap(value);
-    const name = asText(attributes.get(NFTA_EXPR.name)) ?? '';
-    const data = attributes.get(NFTA_EXPR.data) ?? Buffer.alloc(0);
-    return decoded(name, data) ?? { do: 'other', name, bytes: data.toString('hex') };
+    const bytes = value.toString('latin1');
+    if (!known.has(bytes)) known.set(bytes, decodeExpression(value));
+    return known.get(bytes)!;
   });
+}
+
+/** By their bytes. The gate's rules repeat a few expressions many times, and are read at each start and after others' transactions. */
+const known = new Map<string, Expression>();
+const KNOWN_MAX = 256;
+
+function decodeExpression(value: Buffer): Expression {
+  const attributes = attributeMap(value);
+  const name = asText(attributes.get(NFTA_EXPR.name)) ?? '';
+  const data = attributes.get(NFTA_EXPR.data) ?? Buffer.alloc(0);
+  return decoded(name, data) ?? { do: 'other', name, bytes: data.toString('hex') };
 }
 
 function decoded(name: string, data: Buffer): Expression | null {

@@ -1,21 +1,20 @@
 /**
- * One conversation with the kernel's rtnetlink, or another part of netlink: a request, its acknowledgement, the next one. It
+ * One conversation with the kernel's rtnetlink: a request, its acknowledgement, the next one. It
  * blocks its thread, for the kernel does the work within the system call itself, which may take 150 ms and more while somebody
  * else holds rtnl.
  */
-import { performance } from 'node:perf_hooks';
 import type { Ms } from '../../../src/input.js';
 import { AF, ERRNO, Inbox, netlinkAddress, openSocket, SOCK, SOL, type NativeSocket } from '../socket.js';
+import { monotonicMs } from '../wake.js';
+import { Dump, Interrupted } from './dump.js';
 import {
   decodeMessages,
   decodeOutcome,
   encodeMessage,
   NetlinkError,
-  NLMSG_DONE,
   NLMSG_ERROR,
   NLM_F_ACK,
   NLM_F_DUMP,
-  NLM_F_DUMP_INTR,
   NLM_F_REQUEST,
   type Message,
 } from './message.js';
@@ -31,7 +30,7 @@ const NETLINK_GET_STRICT_CHK = 12;
 /** The kernel fills at most 32 KiB for one read of a dump. */
 const DATAGRAM_BYTES = 32 * 1024;
 const DATAGRAMS = 4;
-const ANSWER_MS: Ms = 5000;
+export const ANSWER_MS: Ms = 5000;
 /** The acknowledgements of so many requests fit into the socket's buffer. */
 const REQUESTS_AT_ONCE = 64;
 
@@ -42,8 +41,14 @@ export interface Request {
   parts: readonly Uint8Array[];
 }
 
-/** A dump must be repeated from its start: a part was lost, or the table changed meanwhile. */
-class Interrupted extends Error {}
+/** Throws where the socket cannot be had. */
+export function openNetlink(protocol: number): NativeSocket {
+  const socket = openSocket(AF.netlink, SOCK.raw, protocol);
+  socket.bind(netlinkAddress());
+  socket.setOption(SOL.netlink, NETLINK_CAP_ACK, 1);
+  socket.setOption(SOL.netlink, NETLINK_EXT_ACK, 1);
+  return socket;
+}
 
 export class Session {
   readonly #socket: NativeSocket;
@@ -54,12 +59,9 @@ export class Session {
   readonly filters: boolean;
 
   /** `answerMs`: how long to wait for one answer, all repetitions included. Throws where the socket cannot be had. */
-  constructor(answerMs: Ms = ANSWER_MS, protocol = NETLINK_ROUTE) {
+  constructor(answerMs: Ms = ANSWER_MS) {
     this.#answerMs = answerMs;
-    this.#socket = openSocket(AF.netlink, SOCK.raw, protocol);
-    this.#socket.bind(netlinkAddress());
-    this.#socket.setOption(SOL.netlink, NETLINK_CAP_ACK, 1);
-    this.#socket.setOption(SOL.netlink, NETLINK_EXT_ACK, 1);
+    this.#socket = openNetlink(NETLINK_ROUTE);
     this.filters = this.#offer(NETLINK_GET_STRICT_CHK);
     this.#inbox = new Inbox(this.#socket, DATAGRAMS, DATAGRAM_BYTES);
   }
@@ -122,31 +124,21 @@ export class Session {
   dump<T>(type: number, parts: readonly Uint8Array[], decode: (payload: Buffer) => T | null): T[] {
     return this.#insist((deadline) => {
       this.#send(type, NLM_F_DUMP, parts);
-      const found: T[] = [];
-      let torn = false;
-      for (;;)
-        for (const message of this.#answers(deadline)) {
-          torn ||= (message.flags & NLM_F_DUMP_INTR) !== 0;
-          if (message.type === NLMSG_DONE || message.type === NLMSG_ERROR) {
-            const refusal = decodeOutcome(message);
-            if (refusal) throw refusal;
-            if (torn) throw new Interrupted('the table changed while it was dumped');
-            return found;
-          }
-          const item = decode(message.payload);
-          if (item !== null) found.push(item);
-        }
+      for (const dump = new Dump(decode); ;) {
+        const found = dump.take(this.#answers(deadline));
+        if (found !== null) return found;
+      }
     });
   }
 
   #insist<T>(attempt: (deadline: Ms) => T): T {
-    const deadline = performance.now() + this.#answerMs;
+    const deadline = monotonicMs() + this.#answerMs;
     for (;;) {
       try {
         return attempt(deadline);
       } catch (error) {
         if (!(error instanceof Interrupted)) throw error;
-        if (performance.now() >= deadline) throw new NetlinkError('EINTR', error.message);
+        if (monotonicMs() >= deadline) throw new NetlinkError('EINTR', error.message);
       }
     }
   }
@@ -171,7 +163,7 @@ export class Session {
 
   /** Messages of the next datagrams. */
   #received(deadline: Ms): Message[] {
-    const count = this.#socket.receiveWait(Math.max(1, deadline - performance.now()));
+    const count = this.#socket.receiveWait(Math.max(1, deadline - monotonicMs()));
     if (count === -ERRNO.ENOBUFS) throw new Interrupted('the answer was lost');
     if (count === -ERRNO.EINTR) return [];
     if (count === 0) throw new NetlinkError('ETIMEDOUT', `the kernel did not answer within ${this.#answerMs} ms`);

@@ -24,7 +24,7 @@ export default class Daemon extends BatonCommand {
     const { flags } = await this.parse(Daemon);
     if (flags['gate-only']) {
       const { makeGate } = await import('../../daemon/gate-only.js');
-      this.log(makeGate(flags.config, flags.node));
+      this.log(await makeGate(flags.config, flags.node));
       return;
     }
     // Loaded here, so that the other commands start without it.

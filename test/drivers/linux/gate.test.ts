@@ -8,8 +8,8 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import type { FromWriter, ToWriter, WriterSetting } from './inside/gate-process.js';
 import { ARP, INET } from '../../../drivers/linux/gate/rules.js';
 import { macvlanName } from '../../../src/frame/macvlan.js';
-import type { Expression } from '../../../drivers/linux/netlink/nftables-expression.js';
 import { asRoot, Namespace } from './inside.js';
+import { asNftShows } from './nft-shows.js';
 import { Process } from './process.js';
 
 const WRITER = new URL('./inside/gate-process.ts', import.meta.url);
@@ -151,40 +151,6 @@ function answers(address: string, from = b): boolean {
   } catch {
     return false;
   }
-}
-
-/** As `nft --debug=netlink` does. It shows a value by words of this machine. */
-function asNftShows(expression: Expression): string {
-  switch (expression.do) {
-    case 'meta':
-      return `[ meta load ${{ 1: 'protocol', 7: 'oifname', 15: 'nfproto', 16: 'l4proto' }[expression.key]} => reg 1 ]`;
-    case 'payload': {
-      const header = ['link', 'network', 'transport'][expression.base];
-      return `[ payload load ${expression.length}b @ ${header} header + ${expression.offset} => reg ${expression.into ?? 1} ]`;
-    }
-    case 'lookup':
-      return `[ lookup reg 1 set ${expression.set} 0x${expression.not ? 1 : 0} ]`;
-    case 'remember':
-      return `[ dynset update reg_key 1 set ${expression.set} timeout ${expression.forMs}ms ]`;
-    case 'equal':
-      return `[ cmp eq reg 1 ${wordsOf(expression.bytes).join(' ')} ]`;
-    case 'type-of-destination':
-      return '[ fib daddr type => reg 1 ]';
-    case 'count':
-      return '[ counter pkts 0 bytes 0 ]';
-    case 'drop':
-      return '[ immediate reg 0 drop ]';
-    case 'other':
-      return expression.name;
-  }
-}
-
-/** In words of four bytes, as numbers of this machine. */
-function wordsOf(hex: string): string[] {
-  return (hex.match(/.{1,8}/g) ?? []).map((word) => {
-    const number = Buffer.from(word.padEnd(8, '0'), 'hex').readUInt32LE();
-    return `0x${number.toString(16).padStart(8, '0')}`;
-  });
 }
 
 const nft = (ns: Namespace, text: string): string => ns.run('nft', text);
@@ -463,6 +429,16 @@ describe.skipIf(!asRoot)('gate on this kernel (needs root)', { timeout: TIMEOUT_
     expect(BOTH.map((address) => answers(address))).toEqual([false, false]);
     expect((await write(writer, BOTH, 60_000)).outcome).toEqual({ ok: true });
     expect(BOTH.map((address) => answers(address))).toEqual([true, true]);
+  });
+
+  it('without owners a change is found among thousands of chains of others, which take many answers', async () => {
+    const chains = Array.from({ length: 3000 }, (_, i) => `chain c${i} {}`);
+    const input = `table inet other {\n${chains.join('\n')}\n}\n`;
+    execFileSync('ip', ['netns', 'exec', a.name, 'nft', '-f', '-'], { input });
+    const writer = await startWriter({ owned: false });
+    expect((await write(writer, BOTH, 60_000)).outcome).toEqual({ ok: true });
+    nft(a, 'add chain inet baton more');
+    expect((await writer.next(is('gate-lost'))).text).toBe('the chains of table inet baton are others');
   });
 
   it('without owners the tables are put back after a flush, also where nothing was ever held', async () => {

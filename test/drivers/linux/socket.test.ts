@@ -1,6 +1,21 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type * as cases from './inside/socket.js';
-import { bpf, ERRNO, packetAddress, readBatch, readNames } from '../../../drivers/linux/socket.js';
+import {
+  AF,
+  bpf,
+  ERRNO,
+  openSocket,
+  openTimer,
+  packetAddress,
+  readBatch,
+  readNames,
+  SOCK,
+  startCourier,
+} from '../../../drivers/linux/socket.js';
+import { decodeMessages, encodeMessage, NLM_F_REQUEST } from '../../../drivers/linux/netlink/message.js';
+import { encodeLinkByName, RTM_GETLINK } from '../../../drivers/linux/netlink/link.js';
+import { stat } from 'node:fs/promises';
+import { setImmediate as turn, setTimeout as sleep } from 'node:timers/promises';
 import { openSync, writeFileSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -33,6 +48,40 @@ describe('readBatch', () => {
   ])('refuses room that is too small', (slab, slot, lengths) => {
     expect(() => readBatch(Int32Array.of(1, 2), slab, slot, lengths)).toThrow(/EINVAL/);
   });
+});
+
+it('a beat that has nothing to tell holds up neither timers, immediates nor the pool', async () => {
+  const timer = openTimer();
+  const due = new Float64Array(1);
+  timer.watch(Int32Array.of(-1), new Uint8Array(16), 16, 1, 1e9);
+  timer.start(() => undefined);
+  timer.setBeat(5, due);
+  const [first = 0] = due;
+  for (let round = 0; round < 5; round++) await Promise.all([sleep(20), turn(), stat('.')]);
+  timer.close();
+  expect(due[0]).toBeGreaterThan(first + 50);
+});
+
+it('a courier takes one request at a time, and brings its answer later', async () => {
+  const socket = openSocket(AF.netlink, SOCK.raw, 0);
+  const answers: (Buffer | number)[] = [];
+  const courier = startCourier(socket, 'courier', (answer) => answers.push(answer));
+  const request = encodeMessage(RTM_GETLINK, NLM_F_REQUEST, 7, encodeLinkByName('lo'));
+  courier.ask(request);
+  expect(() => courier.ask(request)).toThrow(/EBUSY/);
+  await expect.poll(() => answers.length).toBe(1);
+  expect(decodeMessages(answers[0] as Buffer).map(({ sequence }) => sequence)).toEqual([7]);
+  // More than the socket's buffer takes.
+  courier.ask(new Uint8Array(64 << 20));
+  await expect.poll(() => answers[1]).toBe(-ERRNO.EMSGSIZE);
+  courier.ask(request);
+  courier.close();
+  courier.close();
+  expect(() => courier.ask(request)).toThrow(/EBADF/);
+  await sleep(20);
+  expect(answers).toHaveLength(2);
+  socket.close();
+  expect(() => startCourier(socket, 'courier', () => undefined)).toThrow(/EBADF/);
 });
 
 it('names NICs by ifindex', () => {

@@ -1,11 +1,11 @@
 /** The gate's hand in a process of its own, led by the parent's messages. It can stop itself between arm, check and act. */
 import type { GatekeeperOptions } from '../../../../drivers/linux/gate/gatekeeper.js';
-import { GateThread } from '../../../../drivers/linux/gate/gate-thread.js';
+import { Gate } from '../../../../drivers/linux/gate/gate.js';
 import { inspect, opening } from '../../../../drivers/linux/gate/inspection.js';
-import { NETLINK_NETFILTER } from '../../../../drivers/linux/netlink/nftables.js';
-import { Session } from '../../../../drivers/linux/netlink/session.js';
+import { NftablesSession } from '../../../../drivers/linux/netlink/nftables-session.js';
 import { monotonicMs } from '../../../../drivers/linux/wake.js';
-import type { FromGate, GateData, ToGate } from '../../../../drivers/linux/gate-port.js';
+import type { GateAction, GateData, GateInput, MindFile } from '../../../../drivers/linux/gate-port.js';
+import type { FromThread, ToThread } from '../../../../drivers/linux/thread-port.js';
 
 type Place = Parameters<NonNullable<GatekeeperOptions['between']>>[0];
 
@@ -15,12 +15,12 @@ export interface WriterSetting extends GateData {
 /** `forMs`: the lease ends so long after the order is taken. `stopAt`: where the process stops itself once. */
 export type ToWriter =
   | { ask: 'write'; id: number; held: string[]; forMs: number | null; stopAt?: Place }
-  | { ask: 'burst'; orders: ToGate[] }
+  | { ask: 'burst'; orders: ToThread<GateAction | MindFile>[] }
   /** As the hands say for which addresses this host is a real server. */
   | { ask: 'serve-for'; addresses: string[] }
   | { ask: 'inspect' };
 export type FromWriter =
-  | FromGate
+  | FromThread<GateInput>
   | { kind: 'ready' }
   | { kind: 'stopping'; at: Place; leaseEnd: number }
   /** What the kernel had right after the write, and what the gate may have at most. */
@@ -30,7 +30,7 @@ export type FromWriter =
 const say = (message: unknown): void => void process.send?.(message);
 
 function writer({ owned, ...data }: WriterSetting): void {
-  const session = new Session(undefined, NETLINK_NETFILTER);
+  const session = new NftablesSession('looker');
   let stop: { at: Place; leaseEnd: number } | undefined;
   const between = (place: Place): void => {
     if (place !== stop?.at) return;
@@ -40,28 +40,35 @@ function writer({ owned, ...data }: WriterSetting): void {
     // The signal takes hold within this time, which the stop makes longer.
     Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 3);
   };
-  const waiting: ToGate[] = [];
-  const hand = new GateThread(data, say, () => waiting.shift(), { owned, between });
-  process.on('message', (message: ToWriter) => {
+  const gate = new Gate(data, { owned, between });
+  gate.onInput(say);
+  gate.onNote((text) => say({ kind: 'noted', text }));
+  const settled = (): Promise<void> => new Promise((resolve) => gate.settle(resolve));
+  const take = async (message: ToWriter): Promise<void> => {
     if (message.ask === 'inspect') {
-      const { wrong, tables } = inspect(session);
-      return say({ kind: 'inspected', wrong, flags: tables.map(({ flags }) => flags), ...opening(session) });
+      await settled();
+      const { wrong, tables } = await inspect(session);
+      return say({ kind: 'inspected', wrong, flags: tables.map(({ flags }) => flags), ...(await opening(session)) });
     }
-    if (message.ask === 'serve-for') return hand.serveFor(message.addresses);
+    if (message.ask === 'serve-for') return gate.serveFor(message.addresses);
     if (message.ask === 'burst') {
-      waiting.push(...message.orders.slice(1));
-      return hand.take(message.orders[0]!);
+      for (const order of message.orders)
+        if (order.kind === 'settle') gate.settle(() => say({ kind: 'settled', id: order.id }));
+        else gate.post(order);
+      return;
     }
     const { id, held, forMs, stopAt } = message;
     const leaseEnd = forMs === null ? null : monotonicMs() + forMs;
     if (stopAt !== undefined) stop = { at: stopAt, leaseEnd: leaseEnd ?? 0 };
-    hand.take({ kind: 'write-gate', id, held, leaseEnd });
+    gate.post({ kind: 'write-gate', id, held, leaseEnd });
     if (leaseEnd === null) return;
+    await settled();
     const before = monotonicMs();
-    const { leftMs } = opening(session);
+    const { leftMs } = await opening(session);
     say({ kind: 'wrote', id, leaseEnd, opensUntil: leftMs === 0 ? 0 : before + leftMs });
-  });
-  say({ kind: 'ready' });
+  };
+  let work = settled().then(() => say({ kind: 'ready' }));
+  process.on('message', (message: ToWriter) => void (work = work.then(() => take(message))));
 }
 
 process.on('disconnect', () => process.exit(0));

@@ -15,7 +15,6 @@ const PROGRAMS = {
   reader: 'src/daemon/reader-process.ts',
   engine: 'src/daemon/engine.ts',
   hands: 'drivers/linux/hands-thread.ts',
-  gate: 'drivers/linux/gate/gate-thread.ts',
   serial: 'drivers/linux/serial/serial-thread.ts',
   'at-once': 'src/cli/at-once.ts',
 };

@@ -3,13 +3,13 @@
  * Makes a fresh clone ready: system tools, npm packages, native addons, compiled TypeScript. Plain Node without
  * packages, for it runs before there are any. Does only what is missing or stale, and says what it does.
  *
- *   node bin/setup.js            everything that baton needs
- *   node bin/setup.js --demo     also the arbiter of `baton demo`, which as root runs on the kernel
- *   node bin/setup.js --tests    also the tools that only tests use
- *   node bin/setup.js --build    compile alone, whether stale or not
- *   node bin/setup.js --types    also the client's declarations, which only packages need
- *   node bin/setup.js --install  the native addons and V8's code alone: what npm runs where the package is installed
- *   node bin/setup.js --prepare  all that belongs into the package: what npm runs before it packs
+ *   node bin/setup.mjs            everything that baton needs
+ *   node bin/setup.mjs --demo     also the arbiter of `baton demo`, which as root runs on the kernel
+ *   node bin/setup.mjs --tests    also the tools that only tests use
+ *   node bin/setup.mjs --build    compile alone, whether stale or not
+ *   node bin/setup.mjs --types    also the client's declarations, which only packages need
+ *   node bin/setup.mjs --install  the native addons and V8's code alone: what npm runs where the package is installed
+ *   node bin/setup.mjs --prepare  all that belongs into the package: what npm runs before it packs
  *
  * The last two leave the system as it is: who installs a package does not expect it to install others by apt-get.
  */
@@ -31,8 +31,8 @@ import { homedir, tmpdir } from 'node:os';
 import { delimiter, dirname, join, relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { stripVTControlCharacters } from 'node:util';
-import { bundle, precompile } from './bundle.js';
-import { declare } from './declarations.js';
+import { bundle, precompile } from './bundle.mjs';
+import { declare } from './declarations.mjs';
 
 const root = dirname(dirname(fileURLToPath(import.meta.url)));
 const forTests = process.argv.includes('--tests');
@@ -292,8 +292,9 @@ function isMadeOf(stamp, digest) {
 // ── native addons ───────────────────────────────────────────────────────────────────────────────────────────────────
 
 const SOCKET = 'build/Release/socket.node';
-const SOCKET_SOURCES = ['socket.c', 'later.c', 'syscalls.c', 'disk.c', 'line.c', 'spawn.c', 'spin.c', 'native.h']
-  .map((name) => `drivers/linux/${name}`)
+const SOCKET_SOURCES = ['socket', 'courier', 'crypto', 'later', 'syscalls', 'disk', 'line', 'spawn', 'spin']
+  .map((name) => `drivers/linux/${name}.c`)
+  .concat('drivers/linux/native.h')
   .concat(['keeper.c', 'run.c', 'tree.c', 'news.c', 'keeper.h'].map((name) => `drivers/keeper/${name}`))
   .concat('binding.gyp');
 const KEEPER = 'build/Release/baton-keeper';
@@ -398,7 +399,7 @@ async function compile() {
     (path) => isSource(path) || isAsset(path),
   );
   if (!inputs.some(isSource)) return false;
-  inputs.push(...['tsconfig.json', 'package-lock.json', 'bin/setup.js', 'bin/bundle.js', 'bin/load.cjs'].map(from));
+  inputs.push(...['tsconfig.json', 'package-lock.json', 'bin/setup.mjs', 'bin/bundle.mjs', 'bin/load.cjs'].map(from));
   const complete = existsSync(from(MANIFEST)) && inputs.every((path) => !isSource(path) || existsSync(outputOf(path)));
   // What V8 has compiled is of use to its own version only.
   const digest = `${digestOf(inputs)} ${process.versions.v8}`;

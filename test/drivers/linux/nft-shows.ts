@@ -1,0 +1,35 @@
+import type { Expression } from '../../../drivers/linux/netlink/nftables-expression.js';
+
+/** As `nft --debug=netlink` does. It shows a value by words of this machine. */
+export function asNftShows(expression: Expression): string {
+  switch (expression.do) {
+    case 'meta':
+      return `[ meta load ${{ 1: 'protocol', 7: 'oifname', 15: 'nfproto', 16: 'l4proto' }[expression.key]} => reg 1 ]`;
+    case 'payload': {
+      const header = ['link', 'network', 'transport'][expression.base];
+      return `[ payload load ${expression.length}b @ ${header} header + ${expression.offset} => reg ${expression.into ?? 1} ]`;
+    }
+    case 'lookup':
+      return `[ lookup reg 1 set ${expression.set} 0x${expression.not ? 1 : 0} ]`;
+    case 'remember':
+      return `[ dynset update reg_key 1 set ${expression.set} timeout ${expression.forMs}ms ]`;
+    case 'equal':
+      return `[ cmp eq reg 1 ${wordsOf(expression.bytes).join(' ')} ]`;
+    case 'type-of-destination':
+      return '[ fib daddr type => reg 1 ]';
+    case 'count':
+      return '[ counter pkts 0 bytes 0 ]';
+    case 'drop':
+      return '[ immediate reg 0 drop ]';
+    case 'other':
+      return expression.name;
+  }
+}
+
+/** In words of four bytes, as numbers of this machine. */
+function wordsOf(hex: string): string[] {
+  return (hex.match(/.{1,8}/g) ?? []).map((word) => {
+    const number = Buffer.from(word.padEnd(8, '0'), 'hex').readUInt32LE();
+    return `0x${number.toString(16).padStart(8, '0')}`;
+  });
+}
