@@ -37,6 +37,7 @@ import { NO_FILE_ORDERS, takeFileOrders } from './file-orders.js';
 import { Journal } from './journal.js';
 import { watchKeyFile } from './key-file.js';
 import { openLog } from './log.js';
+import { OptimizerPace } from './optimizer.js';
 import { portFindings } from './port-holder.js';
 import { preflight, type DaemonOptions, type Ready } from './preflight.js';
 import { Recorder } from './recorder.js';
@@ -165,6 +166,9 @@ class Daemon {
 
   #listenToEngine(): void {
     const engine = this.#engine;
+    const pace = new OptimizerPace();
+    engine.onReady = () => pace.begin();
+    this.#journal.follow(() => pace.disturb());
     engine.onArbiter = (action) => void this.#attendants.askArbiter(action);
     engine.onAgent = (action) => this.#runners.perform(action);
     engine.onFile = (action) => this.#files.perform(action);

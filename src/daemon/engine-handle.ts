@@ -15,6 +15,7 @@ import { tellService } from './service.js';
 export class EngineHandle {
   readonly exited: Promise<number>;
   wasReady = false;
+  onReady: () => void = () => {};
   onRecording: (start: string) => void = () => {};
   onRecorded: (lines: string) => void = () => {};
   onAgent: (action: AgentAction) => void = () => {};
@@ -103,6 +104,7 @@ export class EngineHandle {
         log.info('ready');
         this.wasReady = true;
         tellService('READY=1');
+        this.onReady();
         break;
       case 'agent':
         this.onAgent(message.action);
