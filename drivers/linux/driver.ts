@@ -250,6 +250,9 @@ export class LinuxDriver implements Driver {
     if (input.kind === 'host-observed' && this.#begun) {
       this.#wire.carrier.hint([...input.nics.map(({ nic }) => nic), ...input.missing]);
     }
+    // That a package is gone has to be told now, while its address is dark: by the timer it would wait behind other inputs.
+    const isDone = input.kind === 'host-changed' || input.kind === 'gate-written';
+    if (isDone && this.#take !== null && this.#deadline <= monotonicMs()) this.#turn();
   }
 
   /** Gives it to the engine now, or after the one that it is busy with. */

@@ -24,6 +24,8 @@ import { type AddressStep, isAddressStep, performAddressSteps, performStep, type
 
 /** A burst of news is looked at once, this long after its first. */
 const COALESCE_MS: Ms = 1;
+/** A takeover goes on by the kernel's answer alone. The look that confirms it would be in its way, so it comes this much later. */
+const AFTER_ADDRESSES_MS: Ms = 8;
 /** A look that took longer than this is followed by as long a rest, so that a storm of news leaves half of the core. */
 const SLOW_LOOK_MS: Ms = 5;
 const RETRY_MS: Ms = 20;
@@ -127,7 +129,9 @@ export class HandsThread {
     this.#monitor.drain();
     const steps = [...action.steps, ...(action.undo ?? [])];
     this.#mirror.suspectAddresses6(steps.filter((step) => step.do === 'add-address').map(nicOf));
-    this.#lookNow(steps.map(nicOf));
+    if (action.undo !== undefined || !steps.every(isAddressStep)) return this.#lookNow(steps.map(nicOf));
+    this.#tellAgain(steps.map(nicOf));
+    this.#lookAfter(AFTER_ADDRESSES_MS);
   }
 
   /**
@@ -191,10 +195,14 @@ export class HandsThread {
     this.#look = setTimeout(() => this.#lookNow(), ms);
   }
 
+  #tellAgain(nics: readonly string[]): void {
+    for (const nic of nics) if (this.#mirror.isMonitored(nic)) this.#again.add(nic);
+  }
+
   #lookNow(again: readonly string[] = []): void {
     clearTimeout(this.#look);
     this.#look = undefined;
-    for (const nic of again) if (this.#mirror.isMonitored(nic)) this.#again.add(nic);
+    this.#tellAgain(again);
     const begin = performance.now();
     try {
       const news = this.#mirror.flush([...this.#again]);

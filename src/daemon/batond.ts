@@ -18,13 +18,12 @@ import { raiseProcess } from '../../drivers/linux/priority.js';
 import { replaceProcess, returnFreedMemory } from '../../drivers/linux/socket.js';
 import { monotonicMs } from '../../drivers/linux/wake.js';
 import type { DaemonAlarm } from '../cause.js';
-import type { DaemonStatus } from '../client/document.js';
+import type { DaemonStatus, JournalLine } from '../client/document.js';
 import { SOCKET_NAME } from '../client/protocol.js';
 import type { Cluster } from '../config/cluster.js';
 import { keyId } from '../config/key.js';
 import { isSame } from '../equality.js';
 import { packagesWithPrograms } from '../package/programs.js';
-import type { JournalEntry } from '../status.js';
 import { stopLatestMs } from '../takeover/stop-limits.js';
 import { packageVersion } from '../version.js';
 import { Alarms } from './alarms.js';
@@ -77,7 +76,7 @@ async function begin(options: DaemonOptions): Promise<Ready> {
 class Daemon {
   readonly #options: DaemonOptions;
   readonly #node: string;
-  readonly #alarms = new Alarms((entry) => this.#tell(entry));
+  readonly #alarms = new Alarms((entry) => this.#journal.add(entry));
   readonly #journal: Journal;
   readonly #runners: Runners;
   readonly #engine: EngineHandle;
@@ -100,17 +99,18 @@ class Daemon {
     raiseProcess();
     const unwritten = `the journal cannot be written to ${stateDir}, and waits in memory`;
     this.#journal = new Journal(stateDir, node, this.#trouble('state-directory', unwritten));
+    this.#journal.follow((line) => this.#writeToLog(line));
     this.#runners = new Runners({
       runDir,
       watchdog: cluster.watchdog,
       take: (input) => this.#engine.send({ ask: 'take', input }),
-      tell: (entry) => this.#tell(entry),
+      tell: (entry) => this.#journal.add(entry),
       trouble: this.#trouble('keeper', 'no program can be started or halted'),
     });
     const runs = shadow ? [] : this.#runners.keeper.runs;
     this.#engine = new EngineHandle(
       settingsOf(options, ready, runs),
-      (entry) => this.#tell(entry),
+      (entry) => this.#journal.add(entry),
       () => this.#log,
     );
     this.#recorder = new Recorder(
@@ -151,6 +151,7 @@ class Daemon {
 
     const code = await engine.exited;
     this.#runners.close();
+    this.#journal.flush();
     process.off('SIGTERM', onStop).off('SIGINT', onStop).off('SIGHUP', onRestart);
     this.#log.info({ code }, 'batond ends');
     endWatch();
@@ -190,7 +191,7 @@ class Daemon {
   #forecast(): () => void {
     const ending = new AbortController();
     const of = { config: this.#options.config, cluster: this.#cluster, node: this.#node };
-    this.#journal.follow(forecaster({ ...of, tell: (entry) => this.#tell(entry), signal: ending.signal }));
+    this.#journal.follow(forecaster({ ...of, tell: (entry) => this.#journal.add(entry), signal: ending.signal }));
     return () => ending.abort();
   }
 
@@ -214,13 +215,15 @@ class Daemon {
 
   async #openSocket(): Promise<ControlServer> {
     const { config, runDir, shadow } = this.#options;
+    // Whoever has an answer finds in journal and log what led to it.
+    const flush = (): void => this.#journal.flush();
     const server = await ControlServer.open(runDir, {
-      status: () => this.#status(),
+      status: () => this.#status().finally(flush),
       clusterFile: () => ({ path: config, text: this.#files.reading.shown }),
-      ask: (request) => this.#engine.ask(request),
+      ask: (request) => this.#engine.ask(request).finally(flush),
       file: shadow ? NO_FILE_ORDERS : takeFileOrders(runDir, this.#files, this.#engine),
       listeners: (input) => this.#engine.send({ ask: 'listeners', input }),
-      note: (note) => this.#tell({ ...note, at: monotonicMs() }),
+      note: (note) => this.#journal.add({ ...note, at: monotonicMs() }),
       last: (count) => this.#journal.last(count),
       follow: (onLine) => this.#journal.follow(onLine),
     });
@@ -264,10 +267,10 @@ class Daemon {
       error === null ? this.#alarms.clear(what) : this.#alarms.raise(what, `${text}: ${error.message}`);
   }
 
-  #tell({ at, event, ...rest }: JournalEntry): void {
+  #writeToLog({ time, at: _at, node: _node, ...entry }: JournalLine): void {
+    const { event } = entry;
     const grave = event === 'alarm-raised' || event === 'switch-failed' || event === 'clash';
-    this.#log[grave ? 'warn' : 'info']({ event, ...rest }, event);
-    this.#journal.add({ at, event, ...rest });
+    this.#log[grave ? 'warn' : 'info']({ ...entry, time: new Date(time) }, event);
   }
 }
 

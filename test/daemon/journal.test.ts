@@ -1,7 +1,7 @@
 import { appendFileSync, mkdirSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { Journal } from '../../src/daemon/journal.js';
 import type { JournalEntry } from '../../src/status.js';
 
@@ -63,10 +63,47 @@ describe('journal', () => {
     const heard: string[] = [];
     const leave = journal.follow((line) => heard.push(line.cause));
     journal.add(entry('one'));
+    journal.flush();
     leave();
     journal.add(entry('two'));
     expect(heard).toEqual(['one']);
     expect(journal.last(1).map((line) => line.cause)).toEqual(['two']);
+    await journal.close();
+  });
+
+  it.each([
+    ['until none has come for a while', 2, 10 + 15],
+    ['but not for long', 100, 60],
+  ])('holds entries back %s, and they keep their time', async (_, count, toldAtMs) => {
+    const journal = new Journal(stateDir, 'alpha', fail);
+    const heard: { time: string; atMs: number }[] = [];
+    vi.useFakeTimers({ now: 0, toFake: ['setTimeout', 'clearTimeout', 'Date', 'performance'] });
+    journal.follow(({ time }) => heard.push({ time, atMs: Date.now() }));
+    for (let i = 0; i < count; i++) {
+      journal.add(entry('one'));
+      vi.advanceTimersByTime(10);
+    }
+    vi.runAllTimers();
+    vi.useRealTimers();
+    expect(heard[0]).toEqual({ time: new Date(0).toISOString(), atMs: toldAtMs });
+    expect(heard).toHaveLength(count);
+    await journal.close();
+  });
+
+  it('has the entries of the run before once, even when their file has gone since', async () => {
+    const path = join(stateDir, 'journal.jsonl');
+    writeFileSync(path, `${JSON.stringify(entry('before'))}\n`);
+    const journal = new Journal(stateDir, 'alpha', fail);
+    journal.add(entry('after'));
+    await expect.poll(() => readFileSync(path, 'utf8')).toContain('after');
+    rmSync(path);
+    for (const [count, causes] of [
+      [0, []],
+      [1, ['after']],
+      [2, ['before', 'after']],
+      [undefined, ['before', 'after']],
+    ] as const)
+      expect(journal.last(count).map((line) => line.cause)).toEqual(causes);
     await journal.close();
   });
 
