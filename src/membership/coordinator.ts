@@ -130,7 +130,9 @@ export function sendRound(context: Moment, post: Coordinatorship, first = others
   post.roundAt = now;
   post.roundWanted = false;
   post.round = nextSequence(context);
-  post.repeatAt = now + repeatMs(world);
+  // Many moves in a row must not put the others off again and again.
+  const isWhole = first.length === others(world).length;
+  post.repeatAt = Math.min(isWhole ? FAR : post.repeatAt, now + repeatMs(world));
   state.answeredAt = now;
   acked(post, selfKey(context), now, versionOf(state.durable));
   for (const node of first) append(context, post, node);
