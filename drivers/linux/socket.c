@@ -12,7 +12,6 @@
 #include <poll.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/epoll.h>
 #include <sys/socket.h>
 #include <sys/timerfd.h>
 #include <time.h>
@@ -345,9 +344,9 @@ static int await_beat(Socket *s) {
   uv_loop_t *loop = s->poll->uv.loop;
   uv_update_time(loop);
   int timeout = uv_backend_timeout(loop);
-  /* libuv's events are level-triggered: those that are seen here stay for it. */
-  struct epoll_event ready[2];
-  if (timeout == 0 || epoll_wait(uv_backend_fd(loop), ready, 2, timeout) != 1 || ready[0].data.fd != s->fd) return 0;
+  /* Not epoll_wait, which would take edge-triggered events away from libuv. */
+  struct pollfd all = {uv_backend_fd(loop), POLLIN, 0};
+  if (timeout == 0 || poll(&all, 1, timeout) <= 0) return 0;
   uint64_t expirations;
   return read(s->fd, &expirations, sizeof expirations) < 0 ? 0 : (int)expirations;
 }
