@@ -126,12 +126,14 @@ export class HandsThread {
     const failed = this.#performAll(action.steps, action.undo === undefined);
     const undone = failed !== undefined && action.undo !== undefined && this.#undo(action.undo, failed.step);
     this.#post({ kind: 'host-changed', id: action.id, ...(failed && { failed }), undone });
-    this.#monitor.drain();
     const steps = [...action.steps, ...(action.undo ?? [])];
+    const mayWait = action.undo === undefined && steps.every(isAddressStep);
+    // Before the news of these steps, which would ask for an earlier look.
+    if (mayWait && this.#look === undefined) this.#lookAfter(AFTER_ADDRESSES_MS);
+    this.#monitor.drain();
     this.#mirror.suspectAddresses6(steps.filter((step) => step.do === 'add-address').map(nicOf));
-    if (action.undo !== undefined || !steps.every(isAddressStep)) return this.#lookNow(steps.map(nicOf));
     this.#tellAgain(steps.map(nicOf));
-    this.#lookAfter(AFTER_ADDRESSES_MS);
+    if (!mayWait) this.#lookNow();
   }
 
   /**

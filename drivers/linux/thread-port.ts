@@ -15,7 +15,7 @@ export type FromThread<I> = I | { kind: 'settled'; id: number } | { kind: 'noted
 export interface ThreadPort<A, I> {
   /** Never blocks. */
   post(action: A): void;
-  /** Once; what came before is kept until then. */
+  /** Once, before the next turn of the event loop. */
   onInput(take: (input: I) => void): void;
   /** Calls back when all that was posted so far is done. */
   settle(done: () => void): void;

@@ -100,6 +100,8 @@ class Daemon {
     const unwritten = `the journal cannot be written to ${stateDir}, and waits in memory`;
     this.#journal = new Journal(stateDir, node, this.#trouble('state-directory', unwritten));
     this.#journal.follow((line) => this.#writeToLog(line));
+    // At a crash of this thread, too.
+    process.once('exit', () => this.#journal.flush());
     this.#runners = new Runners({
       runDir,
       watchdog: cluster.watchdog,
@@ -170,6 +172,8 @@ class Daemon {
     const pace = new OptimizerPace();
     engine.onReady = () => pace.begin();
     this.#journal.follow(() => pace.disturb());
+    // Whoever has an answer finds in the log what led to it.
+    engine.beforeAnswer = () => this.#journal.flush();
     engine.onArbiter = (action) => void this.#attendants.askArbiter(action);
     engine.onAgent = (action) => this.#runners.perform(action);
     engine.onFile = (action) => this.#files.perform(action);
@@ -215,12 +219,10 @@ class Daemon {
 
   async #openSocket(): Promise<ControlServer> {
     const { config, runDir, shadow } = this.#options;
-    // Whoever has an answer finds in journal and log what led to it.
-    const flush = (): void => this.#journal.flush();
     const server = await ControlServer.open(runDir, {
-      status: () => this.#status().finally(flush),
+      status: () => this.#status(),
       clusterFile: () => ({ path: config, text: this.#files.reading.shown }),
-      ask: (request) => this.#engine.ask(request).finally(flush),
+      ask: (request) => this.#engine.ask(request),
       file: shadow ? NO_FILE_ORDERS : takeFileOrders(runDir, this.#files, this.#engine),
       listeners: (input) => this.#engine.send({ ask: 'listeners', input }),
       note: (note) => this.#journal.add({ ...note, at: monotonicMs() }),

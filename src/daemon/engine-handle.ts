@@ -16,6 +16,7 @@ export class EngineHandle {
   readonly exited: Promise<number>;
   wasReady = false;
   onReady: () => void = () => {};
+  beforeAnswer: () => void = () => {};
   onRecording: (start: string) => void = () => {};
   onRecorded: (lines: string) => void = () => {};
   onAgent: (action: AgentAction) => void = () => {};
@@ -85,6 +86,7 @@ export class EngineHandle {
         break;
       case 'status':
       case 'operator':
+        this.beforeAnswer();
         this.#waiting.get(message.id)?.(message);
         this.#waiting.delete(message.id);
         break;

@@ -194,7 +194,8 @@ class Engine {
         this.#journal.push(action.entry);
         break;
       case 'answer-operator':
-        this.#say({ say: 'operator', id: action.id, answer: action.answer });
+        // After the journal's entries of this step.
+        queueMicrotask(() => this.#say({ say: 'operator', id: action.id, answer: action.answer }));
         break;
       case 'tell-listeners':
         this.#say({ say: 'listeners', package: action.package, news: action.news });

@@ -45,14 +45,9 @@ export class FormerGate implements GatePort {
 }
 
 async function removed(): Promise<GateOutcome> {
-  let session: NftablesSession;
+  let session: NftablesSession | undefined;
   try {
     session = new NftablesSession(THREAD_NAME);
-  } catch {
-    // The kernel has no nf_tables.
-    return { ok: true };
-  }
-  try {
     const tables: GateTable[] = [];
     for (const table of TABLES) {
       const found = await session.dump(NFT_MSG_GETTABLE, dumpOf(table), (payload) => decodeTable(payload, table));
@@ -61,8 +56,11 @@ async function removed(): Promise<GateOutcome> {
     if (tables.length > 0) await session.commit(encodeBatch(tables.map(deleteTable)));
     return { ok: true };
   } catch (error) {
-    return { ok: false, why: 'failed', text: error instanceof Error ? error.message : String(error) };
+    const { code, message } = error as NodeJS.ErrnoException;
+    // The kernel has no netfilter.
+    return code === 'EPROTONOSUPPORT' ? { ok: true } : { ok: false, why: 'failed', text: message };
   } finally {
-    session.close();
+    // The kernel may hold this up while a firewall reloads, and the engine with it. That is once, at a start.
+    session?.close();
   }
 }

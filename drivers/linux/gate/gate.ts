@@ -33,7 +33,7 @@ export class Gate implements GatePort {
   /** As `commits` of the keeper, by what the watch heard: more than those, and others changed something, too. */
   #counted = 0;
   #isLookDue = false;
-  #restMs: Ms = LOOK_AFTER_MS;
+  #restUntil: Ms = 0;
   #real: readonly string[] = [];
   #serving: NodeJS.Timeout | undefined;
   #retryMs: Ms = RETRY_MS;
@@ -45,7 +45,6 @@ export class Gate implements GatePort {
     this.#add(() => this.#establish());
   }
 
-  /** Before the next turn of the event loop. */
   onInput(take: (input: GateInput) => void): void {
     this.#tell = take;
   }
@@ -166,7 +165,7 @@ export class Gate implements GatePort {
   #lookIfOthersWrote(): void {
     if (this.#counted <= this.#keeper.commits) return;
     this.#counted = this.#keeper.commits;
-    this.#lookAfter(this.#restMs);
+    this.#lookAfter(Math.max(LOOK_AFTER_MS, this.#restUntil - monotonicMs()));
   }
 
   #lookAfter(ms: Ms): void {
@@ -185,7 +184,8 @@ export class Gate implements GatePort {
       this.#lookAfter(RETRY_MAX_MS);
       return null;
     });
-    this.#restMs = Math.min(Math.max(LOOK_AFTER_MS, monotonicMs() - begin), REST_MAX_MS);
+    const end = monotonicMs();
+    this.#restUntil = end + Math.min(end - begin, REST_MAX_MS);
     if (wrong !== null) await this.#putBack(wrong);
   }
 
