@@ -39,6 +39,7 @@ export async function buildPackage(order: Order): Promise<string> {
     addDocs(tree, root, release);
     const architecture = runTool('dpkg', ['--print-architecture']).trim();
     addControl(tree, order, architecture, sharedLibraries(binaries, scratch));
+    if (order.compression === 'xz') console.error('package:deb: compressing, which takes a minute or two ...');
     return pack(tree, order, `baton_${release.version}_${architecture}.deb`);
   } finally {
     rmSync(scratch, { recursive: true, force: true });

@@ -212,7 +212,7 @@ function unreached(tried: string, error: unknown): string {
   const code = (error as NodeJS.ErrnoException).code;
   if (code === 'EACCES' || code === 'EPERM')
     return `${tried} may not be opened by this user\nrun this as root, or name a group of yours in the cluster file: group: NAME`;
-  return `${tried} ${reasonOf(error)}\nstart it with: baton daemon`;
+  return `${tried} ${reasonOf(error)}\nstart it with: baton daemon, or as a service: systemctl start batond`;
 }
 
 function reasonOf(error: unknown): string {

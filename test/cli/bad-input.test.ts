@@ -184,7 +184,8 @@ const plainCases: Case[] = [
     what: 'no daemon',
     args: ['status'],
     code: 3,
-    stderr: /^baton: no batond answers: .*\nbaton: start it with: baton daemon\n$/,
+    stderr:
+      /^baton: no batond answers: .*\nbaton: start it with: baton daemon, or as a service: systemctl start batond\n$/,
   },
   {
     what: 'a package that is not named',
@@ -203,7 +204,8 @@ const plainCases: Case[] = [
       what: `no daemon, at ${command}`,
       args: command.split(' '),
       code: 3,
-      stderr: /^baton: no batond answers: .*\nbaton: start it with: baton daemon\n$/,
+      stderr:
+        /^baton: no batond answers: .*\nbaton: start it with: baton daemon, or as a service: systemctl start batond\n$/,
     }),
   ),
   {

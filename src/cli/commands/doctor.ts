@@ -38,7 +38,8 @@ export default class Doctor extends BatonCommand {
     for (const { severity, text, fix } of found)
       this.log(`${colours[severity](severity.padEnd(7))} ${text}\n        ${paint.dim('fix:')} ${fix}`);
     if (found.length === 0) this.log(paint.good('nothing on this host fights baton'));
-    if (daemon === null) this.log(paint.dim('batond does not run here; to start it: systemctl start batond'));
+    if (daemon === null)
+      this.log(paint.dim('batond does not run here; to start it, and at each boot: systemctl enable --now batond'));
     if (found.some(({ severity }) => severity === 'error')) process.exitCode = EXIT.refused;
     return found;
   }
