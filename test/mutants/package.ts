@@ -137,6 +137,6 @@ export const PACKAGE: readonly Mutant[] = [
     ],
     caughtBy: ['L1'],
     aim: 'ill-in-a-move',
-    seed: 17,
+    seed: 1,
   },
 ];
