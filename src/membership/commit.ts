@@ -53,7 +53,7 @@ export function advance({ state, now, out }: Context, post: Coordinatorship): vo
   const isPrepared = ({ giver, epoch }: Placement): boolean =>
     giver !== undefined && compareVersions(epoch, document.version) === 0;
   if (placed.length === 0 || !placed.every(([, placement]) => isPrepared(placement))) post.roundWanted = true;
-  const evidence = { version: showVersion(document.version), ...differences(post.before, document) };
+  const evidence = { version: showVersion(document.version), ...differences(post.before, document, placed) };
   out.push({ kind: 'journal', entry: { at: now, event: 'committed', cause: post.cause, evidence } });
 }
 
@@ -63,9 +63,13 @@ function placedAnew(before: Document | null, after: Document): [string, Placemen
   );
 }
 
-function differences(before: Document | null, after: Document): Record<string, unknown> {
+function differences(
+  before: Document | null,
+  after: Document,
+  anew: readonly [string, Placement][],
+): Record<string, unknown> {
   const placed: Record<string, string> = {};
-  for (const [name, { node, state, epoch }] of placedAnew(before, after)) {
+  for (const [name, { node, state, epoch }] of anew) {
     placed[name] = `${node ?? 'nowhere'} ${state} ${showVersion(epoch)}`;
   }
   const isOtherVoters = JSON.stringify(before?.voters) !== JSON.stringify(after.voters);
