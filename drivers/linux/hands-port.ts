@@ -18,7 +18,7 @@ export type WatchFile = { kind: 'watch-file'; floating: readonly string[] } & Pi
 export type ToHands = ToThread<HandsAction | WatchFile>;
 export type FromHands = FromThread<HandsInput>;
 
-/** `workerData` of the hands' thread. */
+/** The first message to the hands. Their `workerData` is the port on which it comes. */
 export interface HandsData {
   /** NICs of the cluster file on this node, and macvlans of its floating addresses. */
   nics: string[];

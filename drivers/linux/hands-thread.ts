@@ -6,7 +6,7 @@
  *          ◀──host-changed, host-observed────       ◀──news─────
  */
 import { uptime } from 'node:os';
-import { parentPort, workerData } from 'node:worker_threads';
+import { parentPort, workerData, type MessagePort } from 'node:worker_threads';
 import type { Step } from '../../src/action.js';
 import type { Ms, SwitchFailure } from '../../src/input.js';
 import type { FromHands, HandsAction, HandsData, ToHands } from './hands-port.js';
@@ -21,6 +21,7 @@ import { readRecords, writeRecord } from './run-directory.js';
 import { setThreadName } from './socket.js';
 import { readState } from './state-store.js';
 import { type AddressStep, isAddressStep, performAddressSteps, performStep, type StepTools } from './step.js';
+import { monotonicMs } from './wake.js';
 
 /** A burst of news is looked at once, this long after its first. */
 const COALESCE_MS: Ms = 1;
@@ -205,7 +206,7 @@ export class HandsThread {
     clearTimeout(this.#look);
     this.#look = undefined;
     this.#tellAgain(again);
-    const begin = performance.now();
+    const begin = monotonicMs();
     try {
       const news = this.#mirror.flush([...this.#again]);
       this.#again.clear();
@@ -218,7 +219,7 @@ export class HandsThread {
       this.#lookAfter(this.#retryMs);
       this.#retryMs = Math.min(2 * this.#retryMs, RETRY_MAX_MS);
     }
-    this.#lookTookMs = performance.now() - begin;
+    this.#lookTookMs = monotonicMs() - begin;
   }
 
   #rehearse(): void {
@@ -261,9 +262,11 @@ function failureOf(error: unknown): Omit<SwitchFailure, 'step'> {
 }
 
 if (parentPort) {
-  const port = parentPort;
+  const engine = workerData as MessagePort;
   setThreadName('baton-hands');
-  const hands = new HandsThread(workerData as HandsData, (message) => port.postMessage(message));
-  process.on('uncaughtException', (error) => hands.note(`the hands slipped: ${error.stack ?? error.message}`));
-  port.on('message', (message: ToHands) => hands.take(message));
+  engine.once('message', (data: HandsData) => {
+    const hands = new HandsThread(data, (message) => engine.postMessage(message));
+    process.on('uncaughtException', (error) => hands.note(`the hands slipped: ${error.stack ?? error.message}`));
+    engine.on('message', (message: ToHands) => hands.take(message));
+  });
 }

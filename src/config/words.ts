@@ -4,6 +4,9 @@ import { parseAddress, parsePrefix } from './address.js';
 import { parseDuration } from './duration.js';
 import { oneOf } from './problem.js';
 
+// Zod would compile a checker for each mapping, which takes longer than to check one file without.
+z.config({ jitless: true });
+
 /** The forms behind each schema that `byForm` has made, which zod cannot see. */
 export const FORMS = new WeakMap<object, z.ZodType[]>();
 

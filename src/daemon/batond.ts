@@ -44,6 +44,7 @@ import { Runners } from './runners.js';
 import { isService, restBeforeEnd, tellService } from './service.js';
 import { forecaster } from './shadow-forecast.js';
 import { lockState } from './state-lock.js';
+import { Threads } from './threads.js';
 import { Unready } from './unready.js';
 
 /** So long after the engine should have stopped main ends the process, and the next start adopts what is there. */
@@ -54,7 +55,15 @@ const TIMER_MAX_MS = 2 ** 31 - 1;
 /** Runs until a signal ends it. Resolves with the process's exit code; throws what preflight finds. */
 export async function runDaemon(options: DaemonOptions): Promise<number> {
   returnFreedMemory();
-  return new Daemon(options, await begin(options)).run();
+  raiseProcess();
+  // This comes first, since it starts the reader of the cluster file, which takes longest.
+  const beginning = begin(options);
+  const threads = new Threads();
+  const ready = await beginning.catch((error: unknown) => {
+    threads.dismiss();
+    throw error;
+  });
+  return new Daemon(options, ready, threads.fitting(ready.cluster, ready.node)).run();
 }
 
 /**
@@ -88,7 +97,7 @@ class Daemon {
   /** What follows the engine's end. `anew`: this process begins again, under a cluster file that it could not follow. */
   #ending: 'exit' | 'anew' | null = null;
 
-  constructor(options: DaemonOptions, ready: Ready) {
+  constructor(options: DaemonOptions, ready: Ready, threads: Threads) {
     const { runDir, stateDir, shadow } = options;
     const { cluster, node } = ready;
     this.#options = options;
@@ -96,7 +105,6 @@ class Daemon {
     this.#keys = ready.keys;
     this.#logging = this.#openLog(cluster);
     for (const warning of ready.warnings) this.#log.warn(warning);
-    raiseProcess();
     const unwritten = `the journal cannot be written to ${stateDir}, and waits in memory`;
     this.#journal = new Journal(stateDir, node, this.#trouble('state-directory', unwritten));
     this.#journal.follow((line) => this.#writeToLog(line));
@@ -111,6 +119,7 @@ class Daemon {
     });
     const runs = shadow ? [] : this.#runners.keeper.runs;
     this.#engine = new EngineHandle(
+      threads,
       settingsOf(options, ready, runs),
       (entry) => this.#journal.add(entry),
       () => this.#log,
@@ -200,10 +209,10 @@ class Daemon {
   }
 
   #keepFiles(ready: Ready): FileKeeper {
-    const { config, stateDir } = this.#options;
+    const { config, runDir, stateDir } = this.#options;
     const unwritten = 'the cluster file in force is not written; when that is mended: baton apply --reload';
     return new FileKeeper({
-      ...{ config, stateDir, ready },
+      ...{ config, runDir, stateDir, ready },
       keys: () => this.#keys,
       take: (input) => this.#engine.send({ ask: 'file', input }),
       follow: ({ cluster }) => {

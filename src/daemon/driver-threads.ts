@@ -1,8 +1,8 @@
 /**
- * Starts the threads that work for the engine where a call may block: hands always; gate and serial line only if the cluster
- * file asks for them.
+ * The threads that work for the engine where a call may block. The hands run already, and are told what to watch. Gate and serial line are
+ * started here, if the cluster file asks for them.
  */
-import { MessageChannel, type MessagePort, type ResourceLimits, type Worker } from 'node:worker_threads';
+import { MessageChannel, type MessagePort } from 'node:worker_threads';
 import type { GateData, GatePort } from '../../drivers/linux/gate-port.js';
 import { FormerGate } from '../../drivers/linux/gate/former.js';
 import { Gate } from '../../drivers/linux/gate/gate.js';
@@ -16,7 +16,7 @@ import { placesOf } from '../takeover/places.js';
 import { OBSERVED_SETTINGS } from '../takeover/settings.js';
 import { startThread } from './bundled.js';
 import type { EngineSettings } from './engine-port.js';
-import { heapLimits } from './heap.js';
+import { heapLimits, nicsOf } from './heap.js';
 
 export interface DriverThreads {
   hands: HandsPort;
@@ -24,22 +24,20 @@ export interface DriverThreads {
   serial?: SerialThreadPort;
 }
 
-/** `note`: a line for the log. `fail`: a thread has died. */
+/** `note`: a line for the log. `fail`: the thread of the serial line has died, and the daemon has to end. */
 export function startThreads(
   settings: EngineSettings,
   self: ClusterNode,
+  hands: MessagePort,
   note: (text: string) => void,
   fail: (text: string) => void,
 ): DriverThreads {
   const { cluster } = settings;
-  const limits = heapLimits('driver', cluster, self.name);
   const line = hasGate(cluster) && !settings.shadow ? new MessageChannel() : null;
   const handsAre = handsData(settings, self);
   if (line) handsAre.realServer = { floating: floatingTexts(cluster), gate: line.port1 };
-  const ports = line ? [line.port1] : [];
-  const threads: DriverThreads = {
-    hands: new WorkerPort(start('hands', handsAre, limits, fail, ports)),
-  };
+  hands.postMessage(handsAre, line ? [line.port1] : []);
+  const threads: DriverThreads = { hands: new WorkerPort(hands) };
   if (!hasGate(cluster) && !settings.shadow) threads.gate = new FormerGate();
   if (line) {
     const gate = (threads.gate = new Gate(gateData(cluster, self)));
@@ -47,8 +45,11 @@ export function startThreads(
   }
   // A shadow leaves the line to whom it belongs.
   if (self.serial !== undefined && !settings.shadow) {
-    const data: SerialData = self.serial;
-    threads.serial = new WorkerPort(start('serial', data, limits, fail));
+    const workerData: SerialData = self.serial;
+    const resourceLimits = heapLimits('driver', nicsOf(cluster, self.name));
+    const worker = startThread('serial', { workerData, resourceLimits });
+    worker.on('error', (error: Error) => fail(`the thread serial failed: ${error.stack ?? error.message}`));
+    threads.serial = new WorkerPort(worker);
   }
   for (const thread of Object.values(threads) as DriverThreads[keyof DriverThreads][]) thread?.onNote?.(note);
   return threads;
@@ -102,17 +103,4 @@ function handsData(settings: EngineSettings, self: ClusterNode): HandsData {
 function peersOf(cluster: Cluster, self: ClusterNode): string[] {
   const others = cluster.nodes.filter((other) => other.name !== self.name);
   return others.flatMap((other) => other.nets.flatMap((net) => net.addresses.map((prefix) => prefix.address)));
-}
-
-/** If one of these threads dies, the whole daemon ends: the next start adopts what is there. */
-function start(
-  name: string,
-  workerData: unknown,
-  resourceLimits: ResourceLimits,
-  fail: (text: string) => void,
-  transferList: MessagePort[] = [],
-): Worker {
-  const worker = startThread(name, { workerData, resourceLimits, transferList });
-  worker.on('error', (error: Error) => fail(`the thread ${name} failed: ${error.stack ?? error.message}`));
-  return worker;
 }

@@ -3,14 +3,14 @@ import type bunyan from 'bunyan';
 import type { Worker } from 'node:worker_threads';
 import type { AgentAction } from '../../drivers/agent/agent-port.js';
 import type { ArbiterAction } from '../../drivers/arbiter/arbiter-port.js';
+import { monotonicMs } from '../../drivers/linux/wake.js';
 import type { FileAction } from '../action.js';
 import type { DaemonStatus } from '../client/document.js';
 import type { OperatorAnswer, OperatorRequest, WarningNews } from '../request.js';
 import type { JournalEntry } from '../status.js';
-import { startThread } from './bundled.js';
 import type { EngineSettings, FromEngine, ToEngine } from './engine-port.js';
-import { heapLimits } from './heap.js';
 import { tellService } from './service.js';
+import type { Threads } from './threads.js';
 
 export class EngineHandle {
   readonly exited: Promise<number>;
@@ -27,18 +27,19 @@ export class EngineHandle {
   readonly #worker: Worker;
   readonly #settings: EngineSettings;
   readonly #waiting = new Map<number, (message: FromEngine) => void>();
-  readonly #startedAt = performance.now();
+  readonly #startedAt = monotonicMs();
   #nextId = 1;
   #end: (code: number) => void = () => {};
 
-  constructor(settings: EngineSettings, tell: (entry: JournalEntry) => void, log: () => bunyan) {
+  constructor(threads: Threads, settings: EngineSettings, tell: (entry: JournalEntry) => void, log: () => bunyan) {
     this.#settings = settings;
-    const resourceLimits = heapLimits('engine', settings.cluster, settings.node);
-    this.#worker = startThread('engine', { workerData: settings, resourceLimits });
+    this.#worker = threads.engine;
+    this.#worker.postMessage(settings);
     this.exited = new Promise((resolve) => (this.#end = resolve));
     this.#worker.on('message', (message: FromEngine) => this.#hear(message, tell, log()));
-    this.#worker.on('error', (error) => {
-      log().fatal({ err: error }, 'the engine failed');
+    // The whole daemon ends: the next start adopts what is there.
+    void threads.failure.then(({ thread, error }) => {
+      log().fatal({ err: error }, `the ${thread} failed`);
       this.#end(1);
     });
     this.#worker.on('exit', (code) => this.#end(code));
@@ -58,7 +59,7 @@ export class EngineHandle {
     return {
       version: this.#settings.version,
       pid: process.pid,
-      uptimeMs: Math.round(performance.now() - this.#startedAt),
+      uptimeMs: Math.round(monotonicMs() - this.#startedAt),
       lateness: answer.lateness,
       shadow,
       inputs: answer.inputs,

@@ -13,6 +13,7 @@ import type { RunningFile } from '../revision.js';
 /** The keys in the key file by their ids, the newest last. */
 export type NamedKeys = ReadonlyMap<KeyId, Uint8Array>;
 
+/** The first message to the engine. */
 export interface EngineSettings {
   cluster: Cluster;
   file: RunningFile;

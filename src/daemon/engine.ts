@@ -2,7 +2,7 @@
  * The engine thread: the only loop that decides. It takes inputs from the driver, steps the machine, hands the actions back,
  * and sets one wake-up. Nothing here may block: calls that can are left to the driver threads or to main.
  */
-import { parentPort, workerData } from 'node:worker_threads';
+import { parentPort, workerData, type MessagePort } from 'node:worker_threads';
 import type { AgentNews } from '../../drivers/agent/agent-port.js';
 import type { ArbiterInput } from '../../drivers/arbiter/arbiter-port.js';
 import { heartbeatAddresses } from '../../drivers/linux/datagrams.js';
@@ -44,14 +44,14 @@ class Engine {
   #recording: boolean;
   readonly #startedAt: Ms;
 
-  constructor(settings: EngineSettings, say: (message: FromEngine) => void) {
+  constructor(settings: EngineSettings, hands: MessagePort, say: (message: FromEngine) => void) {
     this.#settings = settings;
     this.#say = say;
     const { cluster, file, version, node, incarnation, seed } = settings;
     this.#recording = cluster.record;
     this.#place = this.#placeIn(cluster);
     const note = (text: string): void => say({ say: 'note', text });
-    this.#threads = startThreads(settings, this.#place.self, note, (text) => this.#fail(text));
+    this.#threads = startThreads(settings, this.#place.self, hands, note, (text) => this.#fail(text));
     this.#driver = new LinuxDriver({
       ...this.#ofFile(),
       ...this.#threads,
@@ -242,7 +242,9 @@ class Engine {
 if (parentPort) {
   const port = parentPort;
   setThreadName('baton-engine');
-  const engine = new Engine(workerData as EngineSettings, (message) => port.postMessage(message));
-  port.on('message', (message: ToEngine) => engine.hear(message));
-  void engine.run();
+  port.once('message', (settings: EngineSettings) => {
+    const engine = new Engine(settings, workerData as MessagePort, (message) => port.postMessage(message));
+    // Main's messages wait until the node has started: whoever has a status from it finds `node-started` in the journal.
+    void engine.run().then(() => port.on('message', (message: ToEngine) => engine.hear(message)));
+  });
 }

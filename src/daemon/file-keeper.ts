@@ -18,6 +18,7 @@ import { textOf } from '../config/text-file.js';
 import { PARCEL_MAX } from '../frame/letter.js';
 import type { Input } from '../input.js';
 import type { FileReading, RunningFile, TextId } from '../revision.js';
+import { keepReading } from './last-reading.js';
 import type { Ready } from './preflight.js';
 import { askReader, type Reading } from './reader.js';
 
@@ -27,6 +28,7 @@ const LOOK_WITHIN_MS = 500;
 
 export interface FileKeeperOptions {
   config: string;
+  runDir: string;
   stateDir: string;
   ready: Ready;
   keys: () => readonly Uint8Array[];
@@ -188,6 +190,16 @@ export class FileKeeper {
     if (state === 'old') await replaceFile(this.#options.config, withKeyOf(found, reading.text));
     this.#record = { ...this.#record, onDisk: running.id };
     await this.#shelf.keep(this.#record);
+    this.#readAhead();
+  }
+
+  /** For the next start, which may have only the lease. If this fails, that start reads the file itself. */
+  #readAhead(): void {
+    const { config, runDir } = this.#options;
+    askReader({ ask: 'file', path: config }).then(
+      (reading) => keepReading(runDir, reading),
+      () => undefined,
+    );
   }
 
   #inTurn<T>(write: () => Promise<T>): Promise<T> {

@@ -12,8 +12,11 @@ const NICS_A_MB = 20;
  * V8 lets the young part of each thread's heap grow to 48 MB after a burst, the start for one, and gives little of it back;
  * nearly nothing lives long here.
  */
-export function heapLimits(thread: 'engine' | 'driver', cluster: Cluster, node: string): ResourceLimits {
-  const nets = cluster.nodes.find(({ name }) => name === node)?.nets ?? [];
-  const nics = nets.reduce((sum, { standby }) => sum + 1 + standby.length, 0);
+export function heapLimits(thread: 'engine' | 'driver', nics: number): ResourceLimits {
   return { maxYoungGenerationSizeMb: (thread === 'engine' ? ENGINE_MB : DRIVER_MB) + Math.floor(nics / NICS_A_MB) };
+}
+
+export function nicsOf(cluster: Cluster, node: string): number {
+  const nets = cluster.nodes.find(({ name }) => name === node)?.nets ?? [];
+  return nets.reduce((sum, { standby }) => sum + 1 + standby.length, 0);
 }

@@ -2,6 +2,7 @@
 import { EventEmitter } from 'node:events';
 import { closeSync, fstatSync, openSync, readSync } from 'node:fs';
 import { join } from 'node:path';
+import { monotonicMs } from '../../drivers/linux/wake.js';
 import type { JournalLine } from '../client/document.js';
 import type { Ms } from '../input.js';
 import type { JournalEntry } from '../status.js';
@@ -40,7 +41,7 @@ export class Journal {
   }
 
   add(entry: JournalEntry): void {
-    const now = performance.now();
+    const now = monotonicMs();
     if (this.#held.length === 0) this.#heldSince = now;
     this.#held.push({ time: new Date().toISOString(), node: this.#node, ...entry });
     clearTimeout(this.#release);

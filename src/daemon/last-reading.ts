@@ -1,8 +1,7 @@
 /**
  * Keeps in the run directory what was made of the cluster file. A restart has to be over within the lease, and reading the file is a
- * quarter of it. The same version of baton makes the same of the same text, so only then is it used.
+ * quarter of it. The same build of baton makes the same of the same text, so only then is it used.
  */
-import { createHash } from 'node:crypto';
 import { lstatSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { readTextFile } from '../config/text-file.js';
@@ -12,14 +11,15 @@ import type { Reading } from './reader.js';
 const FILE = 'reading.json';
 
 interface Kept extends Reading {
-  /** Digest of the code that has read it. */
+  /** Which code has read it. */
   reader: string;
 }
 
-const readerDigest = (): string =>
-  createHash('sha256')
-    .update(readFileSync(bundlePath('reader')))
-    .digest('hex');
+/** Changes with each installation and each build. */
+function readerStamp(): string {
+  const { ino, ctimeNs, size } = statSync(bundlePath('reader'), { bigint: true });
+  return [ino, ctimeNs, size].join();
+}
 
 /** Null: the file has to be read. */
 export function lastReading(runDir: string, clusterFile: string): Reading | null {
@@ -30,7 +30,7 @@ export function lastReading(runDir: string, clusterFile: string): Reading | null
     // A pipe can be read only once.
     if (uid !== process.geteuid?.() || (mode & 0o077) !== 0 || !statSync(clusterFile).isFile()) return null;
     const { reader, ...reading } = JSON.parse(readFileSync(path, 'utf8')) as Kept;
-    return reader === readerDigest() && reading.text === readTextFile(clusterFile) ? reading : null;
+    return reader === readerStamp() && reading.text === readTextFile(clusterFile) ? reading : null;
   } catch {
     return null;
   }
@@ -40,7 +40,7 @@ export function keepReading(runDir: string, reading: Reading): void {
   const path = join(runDir, FILE);
   try {
     rmSync(path, { force: true });
-    writeFileSync(path, JSON.stringify({ reader: readerDigest(), ...reading } satisfies Kept), {
+    writeFileSync(path, JSON.stringify({ reader: readerStamp(), ...reading } satisfies Kept), {
       mode: 0o600,
       flag: 'wx',
     });

@@ -19,7 +19,10 @@ export function openLog(
     bunyan.createLogger({
       name: 'batond',
       node,
-      streams: [{ stream, level: settings.level }],
+      // Bunyan describes each stream that it is given, for an error that may never come. With a real one that takes 4 ms.
+      streams: [
+        { stream: { write: (line: string) => stream.write(line) } as NodeJS.WritableStream, level: settings.level },
+      ],
       serializers: bunyan.stdSerializers,
     });
   if (settings.file === undefined) return { log: make(process.stdout), close: () => Promise.resolve() };

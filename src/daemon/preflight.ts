@@ -12,7 +12,7 @@ import { KeyError, readKeys } from '../config/key.js';
 import { arbiterFindings } from './arbiter-readiness.js';
 import { inForce } from './first-reading.js';
 import { makeFolder } from './folder.js';
-import { observeHost } from './host.js';
+import { observeHost, type HostNic } from './host.js';
 import { hostFindings } from './host-findings.js';
 import { keepReading, lastReading } from './last-reading.js';
 import type { NicFinding } from './nic-finding.js';
@@ -44,7 +44,10 @@ export interface Ready extends Reading {
 /** Throws Unready. */
 export async function preflight(options: DaemonOptions): Promise<Ready> {
   const known = lastReading(options.runDir, options.config);
-  const onDisk = known ?? (await askReader({ ask: 'file', path: options.config }));
+  const [onDisk, host] = await Promise.all([
+    known ?? askReader({ ask: 'file', path: options.config }),
+    observeHost().catch((error: Error) => error),
+  ]);
   const keys = keysOf(onDisk.cluster);
   const listed = selfOf(onDisk.cluster, options.node);
   const privileges = checkPrivileges(listed);
@@ -59,7 +62,7 @@ export async function preflight(options: DaemonOptions): Promise<Ready> {
   await checkNoOther(options.runDir);
   const arbiter = arbiterFindings(cluster).map(({ text, fix }) => `${text}; ${fix}`);
   const open = openSecrets(options.config, cluster).map(({ text, fix }) => `${text}; ${fix}`);
-  const warnings = [...privileges, ...open, ...arbiter, ...(await checkNics(cluster, self))];
+  const warnings = [...privileges, ...open, ...arbiter, ...checkNics(cluster, self, host)];
   if (known === null) keepReading(options.runDir, onDisk);
   return { ...reading, record, node: self.name, keys, warnings };
 }
@@ -121,13 +124,8 @@ const FATAL: readonly NicFinding['what'][] = [
   'only-address',
 ];
 
-async function checkNics(cluster: Cluster, self: ClusterNode): Promise<string[]> {
-  let host;
-  try {
-    host = await observeHost();
-  } catch (error) {
-    return [`NICs not checked: ${(error as Error).message}`];
-  }
+function checkNics(cluster: Cluster, self: ClusterNode, host: HostNic[] | Error): string[] {
+  if (host instanceof Error) return [`NICs not checked: ${host.message}`];
   const found = hostFindings(cluster, self, host);
   // A primary under an altname would count as missing: its addresses would go to a standby, and yet stay on it, too.
   const isPrimary = (name: string): boolean => self.nets.some(({ primary }) => primary === name);

@@ -77,7 +77,7 @@ describe('journal', () => {
   ])('holds entries back %s, and they keep their time', async (_, count, toldAtMs) => {
     const journal = new Journal(stateDir, 'alpha', fail);
     const heard: { time: string; atMs: number }[] = [];
-    vi.useFakeTimers({ now: 0, toFake: ['setTimeout', 'clearTimeout', 'Date', 'performance'] });
+    vi.useFakeTimers({ now: 0, toFake: ['setTimeout', 'clearTimeout', 'Date', 'hrtime', 'performance'] });
     journal.follow(({ time }) => heard.push({ time, atMs: Date.now() }));
     for (let i = 0; i < count; i++) {
       journal.add(entry('one'));

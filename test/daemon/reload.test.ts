@@ -4,6 +4,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { parse, stringify } from 'yaml';
 import { NamespacesLab, refusal } from '../../drivers/namespaces/lab.js';
+import { lastReading } from '../../src/daemon/last-reading.js';
 import { plainNetwork } from '../bench/network.js';
 import { nameOf, until } from './systemd.js';
 
@@ -70,6 +71,8 @@ describe.skipIf(reason)(`another cluster file ${reason ?? ''}`, () => {
     expect(await baton('alpha', 'apply --revision 1 --no-rehearsal')).toMatchObject({ code: 0 });
     await allRun(3);
     await until('beta has written it', () => !fileOn('beta').includes(at(101)));
+    const [runDir, config] = [lab.pathOf('beta', 'run'), lab.pathOf('beta', 'cluster.yaml')];
+    await until('a restart of beta need not read it', () => lastReading(runDir, config) !== null);
     expect(fileOn('gamma')).toContain(at(102));
     expect((await baton('gamma', 'apply --reload')).stderr).toMatch(/revision 3 came from alpha since/);
     const log: unknown = JSON.parse((await baton('beta', 'file log --json')).stdout);

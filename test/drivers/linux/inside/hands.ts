@@ -3,7 +3,7 @@ import { execFileSync } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { Worker } from 'node:worker_threads';
+import { MessageChannel, Worker, type MessagePort } from 'node:worker_threads';
 import type { Step } from '../../../../src/action.js';
 import type { Address, NicObservation, Route } from '../../../../src/input.js';
 import type { FromHands, HandsData, ToHands } from '../../../../drivers/linux/hands-port.js';
@@ -18,13 +18,17 @@ export class Bench {
   readonly runDir: string;
   readonly said: Said[] = [];
   readonly worker: Worker;
+  readonly port: MessagePort;
   #wake: () => void = () => undefined;
 
   constructor(nics: string[], peers: string[] = [], runDir = mkdtempSync(join(tmpdir(), 'bt-hands-'))) {
     this.runDir = runDir;
-    const workerData: HandsData = { nics, peers, settings: [...OBSERVED_SETTINGS], runDir };
-    this.worker = new Worker(new URL('../../../../drivers/linux/hands-thread.ts', import.meta.url), { workerData });
-    this.worker.on('message', (message: FromHands) => {
+    const { port1, port2 } = new MessageChannel();
+    const program = new URL('../../../../drivers/linux/hands-thread.ts', import.meta.url);
+    this.worker = new Worker(program, { workerData: port2, transferList: [port2] });
+    this.port = port1;
+    port1.postMessage({ nics, peers, settings: [...OBSERVED_SETTINGS], runDir } satisfies HandsData);
+    port1.on('message', (message: FromHands) => {
       this.said.push({ ...message, at: performance.now() });
       this.#wake();
     });
@@ -34,7 +38,7 @@ export class Bench {
   }
 
   post(message: ToHands): void {
-    this.worker.postMessage(message);
+    this.port.postMessage(message);
   }
 
   /** The first word that fits, said from `from` on. */
