@@ -21,6 +21,9 @@ export const CHANGES = [
 ] as const;
 type Change = (typeof CHANGES)[number];
 
+/** These give `MOVED` to another package. */
+export const MOVING: readonly string[] = ['address to another package', 'all taken back'] satisfies Change[];
+
 export function fileAfter(last: Change): object {
   const made = last === 'all taken back' ? [] : CHANGES.slice(0, CHANGES.indexOf(last) + 1);
   const given = <T>(change: Change, ...parts: T[]): T[] => (made.includes(change) ? parts : []);

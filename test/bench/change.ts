@@ -5,7 +5,7 @@ import { stringify } from 'yaml';
 import type { NamespacesLab } from '../../drivers/namespaces/lab.js';
 import { buildRelease } from '../release.js';
 import { choice, count, optionsIn, type Bench } from './bench.js';
-import { CHANGES, changeNetwork, fileAfter, KEPT, MOVED, THREE } from './change-network.js';
+import { CHANGES, changeNetwork, fileAfter, KEPT, MOVED, MOVING, THREE } from './change-network.js';
 import { raise, takeDown } from './outage.js';
 import { showSpread, table } from './table.js';
 import { storySince } from './takeover.js';
@@ -57,21 +57,22 @@ class Stand {
   async measure(what: string, work: () => Promise<void>, mayLose = false): Promise<void> {
     await this.untilWell();
     await sleep(TOLD_WITHIN_MS);
-    const [since, before] = [this.lab.now(), this.#unanswered()];
+    const staying = MOVING.includes(what) ? KEPT : [...KEPT, MOVED];
+    const [since, before] = [this.lab.now(), this.#unanswered(staying)];
     await work();
     await sleep(TOLD_WITHIN_MS);
     const row = this.rows.get(what) ?? { what, lost: [], movedMs: [], mayLose };
     this.rows.set(what, row);
     // A probe that is on its way at the moment of counting is no loss, and leaves no gap.
-    const wasDark = KEPT.some((address) => this.#longestGap(address, since) > 0);
-    const lost = this.#unanswered() - before;
-    row.lost.push(wasDark || lost > KEPT.length ? Math.max(0, lost) : 0);
+    const wasDark = staying.some((address) => this.#longestGap(address, since) > 0);
+    const lost = this.#unanswered(staying) - before;
+    row.lost.push(wasDark || lost > staying.length ? Math.max(0, lost) : 0);
     row.movedMs.push(this.#longestGap(MOVED, since));
     if (row.lost.at(-1)! > 0 && !mayLose) for (const line of storySince(this.lab, since)) this.say(line);
   }
 
-  #unanswered(): number {
-    const kept = this.lab.probes().filter(({ address }) => KEPT.includes(address));
+  #unanswered(addresses: readonly string[]): number {
+    const kept = this.lab.probes().filter(({ address }) => addresses.includes(address));
     return kept.reduce((sum, { sent, answered }) => sum + sent - answered, 0);
   }
 
@@ -145,7 +146,8 @@ function show(rows: readonly Row[]): string[] {
     `${Math.max(...lost)}`,
     showSpread(movedMs),
   ]);
-  return ['', `A client asks each millisecond for ${KEPT.join(' and ')}, which stay`, '', ...table([head, ...cells])];
+  const title = `A client asks each millisecond for three addresses. Losses of ${MOVED} count unless it changes its package`;
+  return ['', title, '', ...table([head, ...cells])];
 }
 
 export const change: Bench = {
