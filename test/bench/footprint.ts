@@ -2,20 +2,20 @@
  * What an administrator sees in the first minutes: CPU and memory of the daemon that holds the one package of two nodes, beside keepalived
  * with the same detection time; and the CPU of a start and of a command.
  */
-import { spawnSync } from 'node:child_process';
+import { execFileSync, spawnSync } from 'node:child_process';
 import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
-import { NamespacesLab } from '../../drivers/namespaces/lab.js';
+import type { NamespacesLab } from '../../drivers/namespaces/lab.js';
 import { count, UsageError, type Bench } from './bench.js';
 import { spreadOf } from './figures.js';
-import { cpuSeconds, timesIn } from './idle.js';
+import { timesIn } from './idle.js';
 import { Keepalived, missing } from './keepalived.js';
 import { floatingAddresses, takeoverNetwork } from './network.js';
-import { standing, takeDown } from './outage.js';
+import { raise, takeDown } from './outage.js';
 import { processesOf } from './steadiness.js';
 import { showSpread, table } from './table.js';
 import { timings, untilWell } from './takeover.js';
@@ -30,6 +30,7 @@ const OPTIONS = {
 const NODES = ['alpha', 'beta'];
 const TIMING = timings()[1]!;
 const BATON = fileURLToPath(new URL('../../../bin/baton.js', import.meta.url));
+const EMPTY = fileURLToPath(new URL('../../../test/bench/empty-daemon.cjs', import.meta.url));
 /** A command takes a few ticks of the clock that counts its CPU: so many in a row are counted together. */
 const IN_A_ROW = 10;
 const STARTS_WITHIN_MS = 30_000;
@@ -45,26 +46,36 @@ interface IdleCost {
   program: Program;
   /** Since it holds the package. */
   afterS: number;
-  cpuPercent: number;
-  /** Proportional: what processes share counts once. */
-  memoryMb: number;
+  /** Of windows that follow each other. */
+  cpuPercent: number[];
+  /** At the end of each. Proportional: what processes share counts once. */
+  memoryMb: number[];
 }
 
 interface Costs {
   idle: IdleCost[];
   /** CPU milliseconds until the first heartbeat, the short-lived process that reads the file included. */
   startMs: Record<string, number[]>;
+  /** The same of a program that has as many threads and processes, and does nothing. */
+  emptyMs: Record<string, number[]>;
   /** CPU milliseconds of one call, each of `IN_A_ROW`. */
   commandMs: Record<string, number[]>;
 }
 
-function read(words: readonly string[]) {
+interface Plan {
+  runs: number;
+  /** Seconds. */
+  after: number[];
+  overS: number;
+}
+
+function read(words: readonly string[]): Plan {
   try {
     const { values } = parseArgs({ args: [...words], options: OPTIONS });
     return {
       runs: count('runs', values.runs, 5),
       after: (values.after ?? '60,600').split(',').map((text) => count('after', text, 60)),
-      overS: count('over', values.over, 20),
+      overS: count('over', values.over, 10),
     };
   } catch (error) {
     throw error instanceof UsageError ? error : new UsageError((error as Error).message);
@@ -77,23 +88,21 @@ export function memoryMb(pid: number): number {
 
 const sum = (values: readonly number[]): number => values.reduce((all, each) => all + each, 0);
 
-async function measureIdle(
-  lab: NamespacesLab,
-  program: Program,
-  after: readonly number[],
-  overS: number,
-): Promise<IdleCost[]> {
+async function measureIdle(lab: NamespacesLab, program: Program, { runs, after, overS }: Plan): Promise<IdleCost[]> {
   await untilWell(lab, floatingAddresses(1));
   const from = performance.now();
   const costs: IdleCost[] = [];
   for (const afterS of after) {
     await sleep(Math.max(0, from + afterS * 1000 - performance.now()));
     const pids = processesOf(lab.namespaceOf('alpha'), program);
-    const before = { cpu: sum(pids.map(cpuSeconds)), at: performance.now() };
-    await sleep(overS * 1000);
-    const passedS = (performance.now() - before.at) / 1000;
-    const cpuPercent = ((sum(pids.map(cpuSeconds)) - before.cpu) / passedS) * 100;
-    costs.push({ program, afterS, cpuPercent, memoryMb: sum(pids.map(memoryMb)) });
+    const cost: IdleCost = { program, afterS, cpuPercent: [], memoryMb: [] };
+    for (let run = 0; run < runs; run++) {
+      const before = { cpuMs: sum(pids.map(ownCpuMs)), at: performance.now() };
+      await sleep(overS * 1000);
+      cost.cpuPercent.push(((sum(pids.map(ownCpuMs)) - before.cpuMs) / (performance.now() - before.at)) * 100);
+      cost.memoryMb.push(sum(pids.map(memoryMb)));
+    }
+    costs.push(cost);
   }
   return costs;
 }
@@ -105,15 +114,20 @@ function datagramsOut(pid: number): number {
   return Number(values.split(' ')[names.split(' ').indexOf('OutDatagrams')]);
 }
 
-/** With the processes that it waited for. */
-function allCpuMs(pid: number): number {
+/** Of its threads that live. Finer than the ticks of /proc/PID/stat. */
+function ownCpuMs(pid: number): number {
   const threads = readdirSync(`/proc/${pid}/task`).map((task) =>
     readFileSync(`/proc/${pid}/task/${task}/schedstat`, 'utf8'),
   );
-  return sum(threads.map(parseFloat)) / 1e6 + timesIn(readFileSync(`/proc/${pid}/stat`, 'utf8')).children * 1000;
+  return sum(threads.map(parseFloat)) / 1e6;
 }
 
-/** `isFirst`: as after a boot, or under another cluster file, when that has to be read. */
+/** With the processes that it waited for. */
+function allCpuMs(pid: number): number {
+  return ownCpuMs(pid) + timesIn(readFileSync(`/proc/${pid}/stat`, 'utf8')).children * 1000;
+}
+
+/** `isFirst`: as after a boot, an edit or an upgrade, when the cluster file has to be read. */
 async function measureStart(lab: NamespacesLab, isFirst: boolean): Promise<number> {
   const namespace = lab.namespaceOf('alpha');
   if (isFirst) rmSync(join(runDirectoryIn(namespace), 'reading.json'));
@@ -135,6 +149,12 @@ async function measureStart(lab: NamespacesLab, isFirst: boolean): Promise<numbe
   return cpuMs;
 }
 
+function measureEmptyStart(isFirst: boolean): number {
+  const told = execFileSync(process.execPath, [EMPTY, ...(isFirst ? ['reader'] : [])], { encoding: 'utf8' });
+  const { user, system, stat } = JSON.parse(told) as NodeJS.CpuUsage & { stat: string };
+  return (user + system) / 1000 + timesIn(stat).children * 1000;
+}
+
 /** As the daemon there was told. */
 function runDirectoryIn(namespace: string): string {
   const [pid] = processesOf(namespace, 'baton');
@@ -142,64 +162,59 @@ function runDirectoryIn(namespace: string): string {
   return words[words.indexOf('--run-dir') + 1]!;
 }
 
-function measureCommand(words: readonly string[], places: readonly string[]): number {
-  const command = [process.execPath, BATON, ...words, ...places].map((word) => `'${word}'`).join(' ');
+function measureCommand(...words: string[]): number {
+  const command = [process.execPath, BATON, ...words].map((word) => `'${word}'`).join(' ');
   const script = `for i in $(seq ${IN_A_ROW}); do ${command} > /dev/null || exit 1; done; cat /proc/$$/stat`;
   const { status, stdout, stderr } = spawnSync('sh', ['-c', script], { encoding: 'utf8' });
   if (status !== 0) throw new Error(`baton ${words.join(' ')}: ${stderr.trim()}`);
   return (timesIn(stdout).children * 1000) / IN_A_ROW;
 }
 
-async function measureBaton(
-  runs: number,
-  after: readonly number[],
-  overS: number,
-  say: (line: string) => void,
-): Promise<Costs> {
-  const lab = new NamespacesLab();
-  standing.add(lab);
-  try {
-    await lab.build(takeoverNetwork(TIMING, 1, undefined, NODES));
-    await Promise.all(NODES.map((node) => lab.startDaemon(node)));
-    lab.begin();
-    const idle = await measureIdle(lab, 'baton', after, overS);
-    say('baton: idle');
-    const commandMs: Costs['commandMs'] = { status: [], '--help': [] };
-    for (let run = 0; run < runs; run++) {
-      commandMs['status']!.push(measureCommand(['status'], ['--run-dir', runDirectoryIn(lab.namespaceOf('alpha'))]));
-      commandMs['--help']!.push(measureCommand(['--help'], []));
-    }
-    say('baton: commands');
-    const startMs: Costs['startMs'] = { 'a restart': [], 'a first start': [] };
-    for (let run = 0; run < runs; run++) {
-      startMs['a restart']!.push(await measureStart(lab, false));
-      startMs['a first start']!.push(await measureStart(lab, true));
-    }
-    say('baton: starts');
-    return { idle, startMs, commandMs };
-  } finally {
-    await takeDown(lab);
-  }
+function measureCommands(lab: NamespacesLab, runs: number): Costs['commandMs'] {
+  const each = (...words: string[]): number[] => Array.from({ length: runs }, () => measureCommand(...words));
+  return { status: each('status', '--run-dir', runDirectoryIn(lab.namespaceOf('alpha'))), '--help': each('--help') };
 }
 
-async function measureKeepalived(after: readonly number[], overS: number): Promise<IdleCost[]> {
-  const lab = new NamespacesLab();
-  standing.add(lab);
-  const folder = mkdtempSync(join(tmpdir(), 'baton-bench-keepalived-'));
-  const daemons: Keepalived[] = [];
-  try {
-    await lab.build(takeoverNetwork(TIMING, 1, undefined, NODES));
-    for (const [rank, node] of NODES.entries()) {
-      const place = { node, namespace: lab.namespaceOf(node), folder: join(folder, node), rank };
-      daemons.push(new Keepalived(place, TIMING.keepalivedS, floatingAddresses(1)));
+/** By turns, since the speed of a shared machine changes. */
+async function measureStarts(lab: NamespacesLab, runs: number): Promise<Pick<Costs, 'startMs' | 'emptyMs'>> {
+  const [startMs, emptyMs]: [Costs['startMs'], Costs['emptyMs']] = [{}, {}];
+  for (let run = 0; run < runs; run++)
+    for (const isFirst of [false, true]) {
+      const name = isFirst ? 'a first start' : 'a restart';
+      (startMs[name] ??= []).push(await measureStart(lab, isFirst));
+      (emptyMs[name] ??= []).push(measureEmptyStart(isFirst));
     }
-    lab.begin();
+  return { startMs, emptyMs };
+}
+
+async function measureKeepalived(plan: Plan): Promise<IdleCost[]> {
+  const lab = await raise(takeoverNetwork(TIMING, 1, undefined, NODES), false);
+  const folder = mkdtempSync(join(tmpdir(), 'baton-bench-keepalived-'));
+  const daemons = NODES.map((node, rank) => {
+    const place = { node, namespace: lab.namespaceOf(node), folder: join(folder, node), rank };
+    return new Keepalived(place, TIMING.keepalivedS, floatingAddresses(1));
+  });
+  try {
     for (const daemon of daemons) daemon.start();
-    return await measureIdle(lab, 'keepalived', after, overS);
+    return await measureIdle(lab, 'keepalived', plan);
   } finally {
     for (const daemon of daemons) await daemon.end('SIGKILL');
     await takeDown(lab);
     rmSync(folder, { recursive: true, force: true });
+  }
+}
+
+/** Both programs idle at the same time, each in a network of its own. */
+async function measure(plan: Plan, say: (line: string) => void): Promise<Costs> {
+  const lab = await raise(takeoverNetwork(TIMING, 1, undefined, NODES), true);
+  try {
+    const idle = await Promise.all([measureIdle(lab, 'baton', plan), measureKeepalived(plan)]);
+    say('idle: measured');
+    const commandMs = measureCommands(lab, plan.runs);
+    say('commands: measured');
+    return { idle: idle.flat(), commandMs, ...(await measureStarts(lab, plan.runs)) };
+  } finally {
+    await takeDown(lab);
   }
 }
 
@@ -212,8 +227,8 @@ function missedBy({ idle, startMs, commandMs }: Costs): string[] {
       program === 'keepalived'
         ? []
         : [
-            ...over(`idle after ${afterS} s`, cpuPercent, CPU_PERCENT, '% of a core'),
-            ...over(`memory after ${afterS} s`, mb, MEMORY_MB, 'MB'),
+            ...over(`idle after ${afterS} s`, median(cpuPercent), CPU_PERCENT, '% of a core'),
+            ...over(`memory after ${afterS} s`, median(mb), MEMORY_MB, 'MB'),
           ],
     ),
     ...Object.entries(startMs).flatMap(([name, ms]) => over(name, median(ms), START_MS, 'ms of CPU')),
@@ -224,24 +239,30 @@ function missedBy({ idle, startMs, commandMs }: Costs): string[] {
 export const footprint: Bench = {
   usage: '[--runs N] [--after 60,600] [--over S] [--json]',
   async run(words, say) {
-    const { runs, after, overS } = read(words);
+    const plan = read(words);
     const refusal = missing();
     if (refusal !== null) throw new UsageError(refusal);
-    const costs = await measureBaton(runs, after, overS, say);
-    costs.idle.push(...(await measureKeepalived(after, overS)));
+    const costs = await measure(plan, say);
     const idle = costs.idle.map(({ program, afterS, cpuPercent, memoryMb: mb }) => [
-      ...[program, `${afterS} s`, cpuPercent.toFixed(2), mb.toFixed(1)],
+      program,
+      `${afterS} s`,
+      showSpread(cpuPercent, 2),
+      showSpread(mb),
     ]);
-    const rows = Object.entries({ ...costs.startMs, ...costs.commandMs });
+    const rows = Object.entries({ ...costs.startMs, ...costs.commandMs }).map(([name, ms]) => [
+      name,
+      showSpread(ms),
+      showSpread(costs.emptyMs[name] ?? []),
+    ]);
     const text = [
       '',
-      'The holder of two nodes, idle',
+      `The holder of two nodes, idle: median (range) of ${plan.runs} windows of ${plan.overS} s`,
       '',
       ...table([['program', 'after', 'CPU % of a core', 'MB, proportional'], ...idle]),
       '',
       'CPU ms, of a start until the first heartbeat: median (range)',
       '',
-      ...table(rows.map(([name, ms]) => [name, showSpread(ms)])),
+      ...table([['', 'baton', 'an empty program of that shape'], ...rows]),
     ];
     return { figures: { footprint: costs }, text, missed: missedBy(costs) };
   },

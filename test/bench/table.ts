@@ -12,10 +12,10 @@ export function table(rows: string[][]): string[] {
   );
 }
 
-export function showSpread(values: readonly number[]): string {
+export function showSpread(values: readonly number[], digits = 1): string {
   const spread = spreadOf(values);
   if (spread === null) return '-';
-  return `${spread.median.toFixed(1)} (${spread.min.toFixed(1)} to ${spread.max.toFixed(1)})`;
+  return `${spread.median.toFixed(digits)} (${spread.min.toFixed(digits)} to ${spread.max.toFixed(digits)})`;
 }
 
 function switchRow(figures: SwitchFigures): string[] {
