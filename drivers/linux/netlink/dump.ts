@@ -1,8 +1,16 @@
 /** Gathers the kernel's answers to one request for a dump. */
-import { decodeOutcome, NLM_F_DUMP_INTR, NLMSG_DONE, NLMSG_ERROR, type Message } from './message.js';
+import type { Ms } from '../../../src/input.js';
+import { monotonicMs } from '../wake.js';
+import { decodeOutcome, NetlinkError, NLM_F_DUMP_INTR, NLMSG_DONE, NLMSG_ERROR, type Message } from './message.js';
 
 /** A request must be repeated: a part of its answer was lost, or the table changed meanwhile. */
 export class Interrupted extends Error {}
+
+/** An interrupted request is repeated until the deadline, and fails with EINTR then. */
+export function throwUnlessRepeatable(error: unknown, deadline: Ms): void {
+  if (!(error instanceof Interrupted)) throw error;
+  if (monotonicMs() >= deadline) throw new NetlinkError('EINTR', error.message);
+}
 
 export class Dump<T> {
   readonly #decode: (payload: Buffer) => T | null;

@@ -6,7 +6,7 @@ import { ERRNO, startCourier, type Courier, type NativeSocket } from '../socket.
 import { sizeBuffer } from '../socket-buffer.js';
 import { monotonicMs } from '../wake.js';
 import { Refused, type Batch, type Refusal } from './batch.js';
-import { Dump, Interrupted } from './dump.js';
+import { Dump, Interrupted, throwUnlessRepeatable } from './dump.js';
 import { readU32, writeU32 } from './host-order.js';
 import {
   decodeMessages,
@@ -67,8 +67,7 @@ export class NftablesSession {
       try {
         return await this.#dumpOnce(encodeMessage(type, NLM_F_DUMP | NLM_F_REQUEST, 0, parts), new Dump(decode));
       } catch (error) {
-        if (!(error instanceof Interrupted)) throw error;
-        if (monotonicMs() >= deadline) throw new NetlinkError('EINTR', error.message);
+        throwUnlessRepeatable(error, deadline);
       }
     }
   }

@@ -6,7 +6,7 @@
 import type { Ms } from '../../../src/input.js';
 import { AF, ERRNO, Inbox, netlinkAddress, openSocket, SOCK, SOL, type NativeSocket } from '../socket.js';
 import { monotonicMs } from '../wake.js';
-import { Dump, Interrupted } from './dump.js';
+import { Dump, Interrupted, throwUnlessRepeatable } from './dump.js';
 import {
   decodeMessages,
   decodeOutcome,
@@ -137,8 +137,7 @@ export class Session {
       try {
         return attempt(deadline);
       } catch (error) {
-        if (!(error instanceof Interrupted)) throw error;
-        if (monotonicMs() >= deadline) throw new NetlinkError('EINTR', error.message);
+        throwUnlessRepeatable(error, deadline);
       }
     }
   }

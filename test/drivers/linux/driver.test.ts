@@ -92,6 +92,13 @@ describe.skipIf(!asRoot)('the Linux driver in a namespace (needs root)', () => {
     expect(await call('heartbeat')).toEqual({ heard: [[7]], drops: {} });
   });
 
+  it.each([
+    [{ kind: 'host-changed', id: 1, undone: false }, ['host-changed', 'woke']],
+    [{ kind: 'host-observed', nics: [], missing: [] }, ['host-observed']],
+  ])('wakes without the timer only where an address may be dark: %o', async (input, heard) => {
+    expect(await call('following', input)).toEqual(heard);
+  });
+
   it('wakes when asked, never before', async () => {
     const { late } = await call('waking', 50);
     expect(late).toHaveLength(50);

@@ -223,6 +223,18 @@ export async function heartbeat() {
   };
 }
 
+/** What the machine hears, before the event loop turns, of an input from the hands that makes it want to wake at once. */
+export async function following(input: HandsInput) {
+  const { driver, hands, inputs, start, during } = open(1000);
+  await start();
+  during(({ kind }) => kind === input.kind && driver.wakeAt(driver.now()));
+  inputs.length = 0;
+  hands.say(input);
+  const heard = kinds(inputs).filter((kind) => kind === input.kind || kind === 'woke');
+  await driver.close();
+  return heard;
+}
+
 /** From the moment asked for to `woke`, for some moments in the future. */
 export async function waking(times: number) {
   const { driver, inputs, start, during } = open(1000);
