@@ -190,16 +190,14 @@ export class FileKeeper {
     if (state === 'old') await replaceFile(this.#options.config, withKeyOf(found, reading.text));
     this.#record = { ...this.#record, onDisk: running.id };
     await this.#shelf.keep(this.#record);
-    this.#readAhead();
+    await this.#readAhead();
   }
 
   /** For the next start, which may have only the lease. If this fails, that start reads the file itself. */
-  #readAhead(): void {
+  async #readAhead(): Promise<void> {
     const { config, runDir } = this.#options;
-    askReader({ ask: 'file', path: config }).then(
-      (reading) => keepReading(runDir, reading),
-      () => undefined,
-    );
+    const reading = await askReader({ ask: 'file', path: config }).catch(() => null);
+    if (reading !== null) keepReading(runDir, reading);
   }
 
   #inTurn<T>(write: () => Promise<T>): Promise<T> {
