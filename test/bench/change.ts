@@ -166,6 +166,7 @@ export const change: Bench = {
       const stand = new Stand(await raise(changeNetwork(), false), say);
       try {
         for (const node of part === 'apply' ? [...THREE, 'delta'] : THREE) await stand.lab.startDaemon(node);
+        await stand.untilWell();
         for (let run = 1; run <= runs; run++) {
           await (part === 'restart' && given.from ? replaceFrom(stand, given.from) : RUNS[part](stand, run));
           say(`${part}: run ${run} of ${runs}`);
