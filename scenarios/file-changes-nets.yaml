@@ -1,5 +1,5 @@
 # The new standby is of use at once: it gets the addresses when the primary's cable is pulled. A card that baton does not know
-# would answer for the host's addresses, so its cable is in only while the file has it.
+# would answer for the host's addresses, so its cable is out until the file has it.
 #
 #            client 10.77.0.254
 #              │
@@ -54,8 +54,6 @@ steps:
   - at: 11s
     heal: cut gamma.eth0
     expect: { within: 4s, carried: { 10.77.0.3: gamma.eth0 } }
-  - at: 14s
-    fault: cut gamma.eth1
   - at: 14s
     do: 'gamma: apply first'
     expect:

@@ -14,8 +14,11 @@ interface Setting {
   role: 'both' | 'standby';
 }
 
+/** Keeps a NIC from answering ARP for the addresses of the host's other NICs. */
+export const ARP_IGNORE = 'ipv4/conf/{nic}/arp_ignore';
+
 export const SETTINGS: readonly Setting[] = [
-  { name: 'ipv4/conf/{nic}/arp_ignore', value: '1', role: 'both' },
+  { name: ARP_IGNORE, value: '1', role: 'both' },
   { name: 'ipv4/conf/{nic}/arp_announce', value: '2', role: 'both' },
   { name: 'ipv4/conf/{nic}/rp_filter', value: '2', role: 'both' },
   { name: 'ipv6/conf/{nic}/keep_addr_on_down', value: '1', role: 'both' },

@@ -115,6 +115,7 @@ function freeNics({ world, state }: Context): string[] {
 }
 
 function clean(context: Context, stopping: Stopping): void {
+  releaseUnnamedNics(context);
   const free = freeNics(context);
   const settings = settingsToPutBack(context, free);
   const steps = [
@@ -124,6 +125,15 @@ function clean(context: Context, stopping: Stopping): void {
   ];
   stopping.phase = 'cleaning';
   askKernel(context, { for: 'stop', steps, free, settings }, { steps });
+}
+
+/** NICs that have left the cluster file still have one setting of baton's. Each by itself, since a card may be gone by now. */
+function releaseUnnamedNics(context: Context): void {
+  const { world, state } = context;
+  const unnamed = state.ledger.settings.filter(({ nic }) => !nicNames(world.self).includes(nic));
+  state.ledger = { ...state.ledger, settings: state.ledger.settings.filter((record) => !unnamed.includes(record)) };
+  for (const record of unnamed)
+    askKernel(context, { for: 'leftovers', of: 'unnamed-nics' }, { steps: [settingStep(record, record.original)] });
 }
 
 /** What the ledger still names on NICs that carry nothing of baton's any more. */

@@ -172,7 +172,6 @@ describe('restart', () => {
     next.pass(1000);
     expect(stand.addresses('eth1')).toEqual([]);
     expect(stand.addresses('eth0')).toEqual(expect.arrayContaining(['10.77.0.1', 'fd77::1']));
-    expect(stand.kernel.nics['eth1']!.settings['ipv4/conf/{nic}/arp_ignore']).toBe('0');
   });
 
   it('keeps locks with the time that is left', () => {
@@ -413,6 +412,36 @@ describe('records of an earlier run', () => {
     stand.start();
     expect(stand.events('adopted')).toContain(`adopted ${cause}`);
     expect(stand.addresses('eth0')).toEqual(ALL);
+  });
+});
+
+describe('a NIC that has left the cluster file', () => {
+  function withoutStandby(): Stand {
+    const first = new Stand().start();
+    first.give({ kind: 'stop-asked', how: 'restart' });
+    const stand = new Stand(first.kernel, { standby: [] });
+    stand.run = first.run;
+    return stand.start();
+  }
+
+  function stop(stand: Stand): void {
+    stand.give({ kind: 'stop-asked', how: 'stop' });
+    stand.pass(1000);
+  }
+
+  it('gets its settings back, and the one that keeps it from answering ARP only at the stop', () => {
+    const stand = withoutStandby();
+    expect(stand.kernel.nics['eth1']!.settings).toEqual({ ...SETTINGS_AT_BOOT, 'ipv4/conf/{nic}/arp_ignore': '1' });
+    stop(stand);
+    expect(stand.kernel.nics['eth1']!.settings).toEqual(SETTINGS_AT_BOOT);
+  });
+
+  it('does not keep the others from getting their settings back if the card is gone by then', () => {
+    const stand = withoutStandby();
+    delete stand.kernel.nics['eth1'];
+    stop(stand);
+    expect(stand.kernel.nics['eth0']!.settings).toEqual(SETTINGS_AT_BOOT);
+    expect(stand.state.ledger.settings).toEqual([]);
   });
 });
 

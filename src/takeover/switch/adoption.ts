@@ -13,7 +13,7 @@ import { booked } from '../ledger.js';
 import { homesOf, nicsOf } from '../own-nets.js';
 import { askKernel } from '../pending-changes.js';
 import { emptyPortfolio } from '../portfolio.js';
-import { settingStep } from '../settings.js';
+import { ARP_IGNORE, settingStep } from '../settings.js';
 import { nicOf } from './change.js';
 import { readCarrier, withFile } from './learning.js';
 import { type NetState, NO_RESIDENTS } from './state.js';
@@ -51,24 +51,26 @@ export function adopt(context: Context, own: NodeNet, net: NetState): void {
 
 /**
  * What an earlier run put on NICs that the cluster file names no more goes: they would answer for the addresses, too. Nobody
- * looks at them, so that a thing which is gone is found out by the hands.
+ * looks at them, so that a thing which is gone is found out by the hands. Only `arp_ignore` stays, until the daemon stops: the
+ * NIC may still have its cable, and would draw heartbeats to where no socket listens.
  */
 export function clearUnnamedNics(context: Context): void {
   const { world, state } = context;
   const { addresses, routes, neighbours, groups, settings } = state.ledger;
   const mine = nicNames(world.self);
   const isUnnamed = ({ nic }: { nic: string }): boolean => !mine.includes(nic);
+  const putBack = settings.filter((record) => isUnnamed(record) && record.name !== ARP_IGNORE);
   const steps: Step[] = [
     ...routes.filter(isUnnamed).map((route): Step => ({ do: 'delete-route', route })),
     ...addresses.filter(isUnnamed).map(({ nic, address }): Step => ({ do: 'delete-address', nic, address })),
     ...neighbours.filter(isUnnamed).map(({ nic, neighbour }): Step => ({ do: 'delete-neighbour', nic, neighbour })),
     ...groups.filter(isUnnamed).map(({ nic, group }): Step => ({ do: 'leave-group', nic, group })),
-    ...settings.filter(isUnnamed).map((record) => settingStep(record, record.original)),
+    ...putBack.map((record) => settingStep(record, record.original)),
   ];
   if (steps.length === 0) return;
   const nics = [...new Set(steps.map(nicOf))];
   state.ledger = booked(state.ledger, steps, homesOf(world.self));
-  state.ledger.settings = settings.filter((record) => !isUnnamed(record));
+  state.ledger.settings = settings.filter((record) => !putBack.includes(record));
   journal(context, { event: 'mended', cause: 'left-by-earlier-run', evidence: { nics, steps: steps.length } });
   askKernel(context, { for: 'leftovers', of: 'unnamed-nics' }, { steps });
 }
