@@ -10,7 +10,7 @@
  * discovery and announcements, which leave under it.
  */
 import type { Step } from '../../action.js';
-import { isMacvlanName, macvlanAlias } from '../../frame/macvlan.js';
+import { isMacvlanName, macvlanAlias, macvlanName } from '../../frame/macvlan.js';
 import { nicNames } from '../../health/place.js';
 import type { Ms, NicObservation } from '../../input.js';
 import { clear, journal, raise } from '../account.js';
@@ -50,10 +50,13 @@ export function isInUse({ world, state }: Context, name: string): boolean {
 
 /**
  * No NIC of this node but the one of `name` sends under that MAC: none has an address to speak from. One without carrier
- * counts too: that may be back at any moment, before the poll sees it.
+ * counts too: that may be back at any moment, before the poll sees it. So does one that has left the cluster file, until its
+ * macvlan is gone.
  */
 export function isSilentElsewhere(context: Context, mac: string, name: string): boolean {
   const { cluster, self } = context.world;
+  const { places } = context.state.former;
+  if (places.some((nic) => !nicNames(self).includes(nic) && places.includes(macvlanName(nic, mac)))) return false;
   const others = macvlansOf(cluster, self).filter((one) => one.mac === mac && one.name !== name);
   return !others.some((one) => isInUse(context, one.name));
 }
