@@ -270,6 +270,8 @@ function didNotStart(picture: Picture, name: string, node: string): boolean {
   if (placement?.node !== node || picture.nodes[node]?.jobs[name]?.state === 'running') return false;
   // Put there again since, it has its time again.
   if (placement.state === 'halt') return (picture.memory.failed[`${name}@${node}`] ?? 0) > picture.now;
+  // It waits for the end of that giver's lease (C6b), which is long after a restart that was given time.
+  if (picture.nodes[picture.givers[name] ?? '']?.stores === false) return false;
   // While a program starts or halts it has its own time-out.
   if (picture.nodes[node]?.jobs[name]?.isBusy) {
     const candidate = picture.packages.find((one) => one.name === name)!;
@@ -367,7 +369,8 @@ function nextOf(
   }
   // From a move that has not come to its node yet, the way elsewhere is the way back.
   const back = picture.givers[name] ?? null;
-  if (back !== null && picture.nodes[back]?.health === 'alive') return { node: back, state: 'run' };
+  const giving = picture.nodes[back ?? ''];
+  if (giving?.health === 'alive' && giving.stores) return { node: back, state: 'run' };
   if (dependents(picture, placements, candidate, node)) return null;
   // Where it was it can run again: it is not given to one that may have died meanwhile.
   const waits = goes !== null && takesOrders(picture, node) && owesWord(picture, goes);

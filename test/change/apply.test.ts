@@ -214,14 +214,16 @@ describe('nodes and voters', () => {
   });
 });
 
-test.each([
+test.each<[number, string, string?]>([
   [9_000_043, 'a standby that is unfit becomes the primary'],
   [9_200_277, 'a MAC that the net has refused leaves the node with its package'],
   [9_854_974, 'a primary leaves the file just after the addresses have come back to it'],
   [9_861_727, 'a daemon restarts just as an address goes to another of its packages'],
   [9_000_123, 'a package leaves the file while its move is asked for'],
-])('seed %i: %s', (seed) => {
-  const words = ['bin/baton.js', 'scenario', 'explore', '--aim', 'apply', '--seeds', `${seed}`, '--shrink', '0'];
+  [9_941_449, 'a standby leaves the file while a MAC speaks from it'],
+  [9_947_431, 'a package is moved away from a node that restarts with a full disk', 'given-time'],
+])('seed %i: %s', (seed, _, aim = 'apply') => {
+  const words = ['bin/baton.js', 'scenario', 'explore', '--aim', aim, '--seeds', `${seed}`, '--shrink', '0'];
   expect(spawnSync(process.execPath, words).status).toBe(0);
 });
 

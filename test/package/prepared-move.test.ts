@@ -63,6 +63,14 @@ describe('C7: a move that can be prepared is one change', () => {
       change: ['web@alpha'],
     },
     {
+      what: 'the new node dies, and the giver can store nothing: no way back',
+      ...moving,
+      nodes: { alpha: { stores: false }, beta: lost },
+      givers: { web: 'alpha' },
+      prepares,
+      change: [],
+    },
+    {
       what: 'the new node dies after it was told: it may have it until its lease is over',
       ...moving,
       nodes: { beta: lost },
