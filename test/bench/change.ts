@@ -24,7 +24,6 @@ interface Row {
   lost: number[];
   /** Of each run: the longest time without an answer for the address that moves; 0 for 5 ms and less. */
   movedMs: number[];
-  mayLose: boolean;
 }
 
 class Stand {
@@ -54,21 +53,21 @@ class Stand {
     throw new Error('the cluster did not get well');
   }
 
-  async measure(what: string, work: () => Promise<void>, mayLose = false): Promise<void> {
+  async measure(what: string, work: () => Promise<void>): Promise<void> {
     await this.untilWell();
     await sleep(TOLD_WITHIN_MS);
     const staying = MOVING.includes(what) ? KEPT : [...KEPT, MOVED];
     const [since, before] = [this.lab.now(), this.#unanswered(staying)];
     await work();
     await sleep(TOLD_WITHIN_MS);
-    const row = this.rows.get(what) ?? { what, lost: [], movedMs: [], mayLose };
+    const row = this.rows.get(what) ?? { what, lost: [], movedMs: [] };
     this.rows.set(what, row);
     // A probe that is on its way at the moment of counting is no loss, and leaves no gap.
     const wasDark = staying.some((address) => this.#longestGap(address, since) > 0);
     const lost = this.#unanswered(staying) - before;
     row.lost.push(wasDark || lost > staying.length ? Math.max(0, lost) : 0);
     row.movedMs.push(this.#longestGap(MOVED, since));
-    if (row.lost.at(-1)! > 0 && !mayLose) for (const line of storySince(this.lab, since)) this.say(line);
+    if (row.lost.at(-1)! > 0) for (const line of storySince(this.lab, since)) this.say(line);
   }
 
   #unanswered(addresses: readonly string[]): number {
@@ -94,21 +93,19 @@ async function applyAll(stand: Stand, run: number): Promise<void> {
   }
 }
 
-/** Node by node. `program` absent: today's. `halts`: each node's packages move away first. */
-async function replaceAll(stand: Stand, halts: boolean, program?: string): Promise<void> {
+/** Node by node. `program` absent: today's. */
+async function replaceAll(stand: Stand, program?: string): Promise<void> {
   for (const node of THREE) {
-    if (halts) await stand.operate(node, 'node', 'halt', node);
     stand.lab.install(node, program);
     await stand.lab.inflict({ fault: 'restart', node });
     await stand.untilWell();
-    if (halts) await stand.operate(node, 'node', 'run', node);
   }
 }
 
 /** `from`: the `baton` of an earlier build. */
-async function replaceFrom(stand: Stand, from: string): Promise<void> {
-  await replaceAll(stand, false, from);
-  await stand.measure('all upgraded in service', () => replaceAll(stand, false));
+async function replaceFrom(stand: Stand, from: string, what = 'all upgraded in service'): Promise<void> {
+  await replaceAll(stand, from);
+  await stand.measure(what, () => replaceAll(stand));
 }
 
 function restartAll(stand: Stand): Promise<void> {
@@ -121,19 +118,17 @@ function restartAll(stand: Stand): Promise<void> {
   });
 }
 
-/** As docs/upgrading.md says. Each `node halt` is a planned move, and that loses packets. */
-async function upgradeAll(stand: Stand): Promise<void> {
-  await replaceAll(stand, true, buildRelease());
-  await stand.measure('all upgraded from 0.1.0', () => replaceAll(stand, true), true);
-}
+const RUNS = {
+  apply: applyAll,
+  restart: restartAll,
+  release: (stand: Stand) => replaceFrom(stand, buildRelease(), 'all upgraded from 0.1.0'),
+};
 
-const RUNS = { apply: applyAll, restart: restartAll, release: upgradeAll };
-
-function missedIn({ what, lost, movedMs, mayLose }: Row): string[] {
+function missedIn({ what, lost, movedMs }: Row): string[] {
   const losing = lost.filter((it) => it > 0).length;
   const longest = Math.max(...movedMs);
   return [
-    ...(losing > 0 && !mayLose ? [`${what}: packets lost in ${losing} of ${lost.length} runs`] : []),
+    ...(losing > 0 ? [`${what}: packets lost in ${losing} of ${lost.length} runs`] : []),
     ...(longest >= MOVED_BUDGET_MS ? [`${what}: dark for ${longest.toFixed(0)} ms, budget ${MOVED_BUDGET_MS}`] : []),
   ];
 }

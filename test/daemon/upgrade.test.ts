@@ -1,5 +1,5 @@
 /** Daemons of the release and of today in one cluster on the kernel, upgraded node by node as docs/upgrading.md says. */
-import { readdirSync } from 'node:fs';
+import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { NamespacesLab, refusal } from '../../drivers/namespaces/lab.js';
@@ -74,9 +74,8 @@ describe.skipIf(reason)(`a cluster of baton 0.1.0 ${reason ?? ''}`, () => {
 
   test('is upgraded to the last node, and one goes back again', async () => {
     await restartWith('gamma');
-    await operate('alpha', 'node halt alpha');
     await restartWith('alpha');
-    await operate('alpha', 'node run alpha');
+    expect(readFileSync(lab.pathOf('alpha', 'log'), 'utf8')).not.toMatch(/gate cannot be made|is replaced, closed/);
     await restartWith('gamma', buildRelease());
     await operate('gamma', 'package move web --to gamma');
     await holds('gamma');

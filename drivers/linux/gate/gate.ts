@@ -132,7 +132,8 @@ export class Gate implements GatePort {
         const held = standing.held.length === 0 ? 'nothing' : standing.held.join(', ');
         this.#note(`the gate of an earlier run is taken over, open for ${Math.round(standing.leftMs)} ms for ${held}`);
       }
-      if (standing.is === 'replaced') this.#note('the gate that was there had other rules; it is replaced, closed');
+      if (standing.is === 'replaced')
+        this.#note('the gate that was there had other sets or chains; it is replaced, closed');
     } catch (error) {
       this.#complain(`the gate cannot be made: ${textOf(error)}`);
       this.#lookAfter(this.#retryMs);

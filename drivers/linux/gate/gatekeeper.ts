@@ -9,7 +9,7 @@ import { NftablesSession } from '../netlink/nftables-session.js';
 import { monotonicMs } from '../wake.js';
 import { holds, inspect, listed, opening, type Found } from './inspection.js';
 import { closing, expiry, Renewal } from './renewal.js';
-import { addTo, createTables, empty, INET, TABLES, type FileLists } from './rules.js';
+import { addTo, completeTable, createTables, empty, INET, TABLES, type FileLists } from './rules.js';
 
 /** Of the thread that makes the system calls. */
 export const THREAD_NAME = 'baton-gate';
@@ -76,14 +76,16 @@ export class Gatekeeper {
   }
 
   /**
-   * Afterwards the tables are there with the right rules. `adopt`: an open gate runs on if its rules are right (N7); else, and
-   * otherwise, whatever is there is replaced by a closed one in one transaction. Throws NetlinkError.
+   * Afterwards the tables are there with the right rules. `adopt`: an open gate runs on (N7), also one of an earlier version, unless
+   * it has sets or chains that are not ours. In all other cases whatever is there is replaced by a closed one in one transaction. Throws
+   * NetlinkError.
    */
   async establish(start: 'adopt' | 'closed' = 'adopt'): Promise<Standing> {
     const found = await inspect(this.#session);
     this.#refuseForeignOwner(found);
     if (start === 'adopt' && found.tables.some(({ table }) => table === INET)) this.#lists = await this.#withFormer();
-    if (start === 'adopt' && found.wrong.length === 0) return this.#adopt(found);
+    const fits = found.tables.length === TABLES.length && found.tables.every(({ lacks }) => lacks !== null);
+    if (start === 'adopt' && fits) return this.#adopt(found);
     const old = found.tables.map(({ table }) => deleteTable(table));
     this.#stands = false;
     const real = this.#real ?? [];
@@ -119,9 +121,12 @@ export class Gatekeeper {
     // An unflagged table cannot be given the flags; it is watched instead.
     const claimable = this.#offerOwner && found.tables.every(({ flags }) => (flags & OWNED) === NFT_TABLE_F_PERSIST);
     const mine = found.tables.every(({ flags }) => (flags & OWNED) === OWNED);
+    // By itself: the kernel adds no chain in a transaction that changes the table's flags.
+    if (claimable) await this.#commit(TABLES.map((table) => newTable(table, OWNED)));
+    const isRight = found.wrong.length === 0;
     const drafts = [
-      ...(claimable ? TABLES.map((table) => newTable(table, OWNED)) : []),
-      ...(await this.#otherLists()).flatMap((list) => this.#rewritten(list)),
+      ...(isRight ? [] : found.tables.flatMap(({ table, lacks }) => completeTable(table, lacks!))),
+      ...(isRight ? await this.#otherLists() : FILE_LISTS).flatMap((list) => this.#rewritten(list)),
     ];
     if (drafts.length > 0) await this.#commit(drafts);
     this.#isOwner = claimable || mine;

@@ -20,11 +20,22 @@ import {
   type Table,
 } from '../netlink/nftables.js';
 import type { NftablesSession } from '../netlink/nftables-session.js';
-import { ARP, INET, nicOfKey, PROTOCOL, setsOf, TABLES, type FileLists, type GateTable, type List } from './rules.js';
+import {
+  ARP,
+  INET,
+  nicOfKey,
+  PROTOCOL,
+  setsOf,
+  TABLES,
+  type FileLists,
+  type GateTable,
+  type List,
+  type Parts,
+} from './rules.js';
 
 export interface Found {
-  /** Null: there is no such table. */
-  tables: { table: GateTable; flags: number; owner?: number }[];
+  /** Those that are there. `lacks` null: it has a set or chain that it must not have, or in another form. */
+  tables: { table: GateTable; flags: number; owner?: number; lacks: Parts | null }[];
   /** What is not as it must be, in words; empty if all is, what the lists hold aside. */
   wrong: string[];
 }
@@ -41,27 +52,36 @@ export async function inspect(session: Dumping): Promise<Found> {
       wrong.push(`table ${table.family} ${table.name} is missing`);
       continue;
     }
-    tables.push({ table, ...found });
-    wrong.push(...(await differences(session, table)));
+    const { lacks, words } = await differences(session, table);
+    tables.push({ table, ...found, lacks });
+    wrong.push(...words);
   }
   return { tables, wrong };
 }
 
-async function differences(session: Dumping, table: GateTable): Promise<string[]> {
+async function differences(session: Dumping, table: GateTable): Promise<{ lacks: Parts | null; words: string[] }> {
   const name = `${table.family} ${table.name}`;
   const sets = await session.dump(NFT_MSG_GETSET, dumpOf(table), (payload) => decodeSet(payload, table));
   const chains = await session.dump(NFT_MSG_GETCHAIN, dumpOf(table), (payload) => decodeChain(payload, table));
   const rules = await session.dump(NFT_MSG_GETRULE, dumpOfRules(table), (payload) => decodeRule(payload, table));
-  const wrong: string[] = [];
-  if (text(sets.map(asLine)) !== text(table.sets.map(asLine))) wrong.push(`the sets of table ${name} are others`);
-  const wanted = table.chains.map((chain) => ({ name: chain.name, form: formOfChain(chain) }));
-  if (text(chains.map(asLine)) !== text(wanted.map(asLine))) wrong.push(`the chains of table ${name} are others`);
+  const lackedSets = lacking(table.sets, sets, (set) => set);
+  const lackedChains = lacking(table.chains, chains, (chain) => ({ name: chain.name, form: formOfChain(chain) }));
+  const words: string[] = [];
+  if (lackedSets?.length !== 0) words.push(`the sets of table ${name} are others`);
+  if (lackedChains?.length !== 0) words.push(`the chains of table ${name} are others`);
   for (const chain of table.chains) {
     const found = rules.filter((rule) => rule.chain === chain.name).map((rule) => rule.expressions);
     if (JSON.stringify(found) !== JSON.stringify(chain.rules))
-      wrong.push(`the rules of chain ${name} ${chain.name} are others`);
+      words.push(`the rules of chain ${name} ${chain.name} are others`);
   }
-  return wrong;
+  return { lacks: lackedSets && lackedChains && { sets: lackedSets, chains: lackedChains }, words };
+}
+
+/** Of `wanted` those that were not found. Null: something else was found. */
+function lacking<T>(wanted: readonly T[], found: readonly object[], formOf: (one: T) => object): T[] | null {
+  const lines = found.map(asLine);
+  const lacked = wanted.filter((one) => !lines.includes(asLine(formOf(one))));
+  return found.length + lacked.length === wanted.length ? lacked : null;
 }
 
 const asLine = (thing: object): string => JSON.stringify(Object.entries(thing).sort());

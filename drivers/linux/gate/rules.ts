@@ -26,6 +26,7 @@ import { MACVLAN_PREFIX } from '../../../src/frame/macvlan.js';
 import { addressBytes } from '../netlink/address-text.js';
 import {
   addElements,
+  flushRules,
   flushSet,
   newChain,
   newRule,
@@ -40,10 +41,12 @@ import {
 } from '../netlink/nftables.js';
 import { BASE, META, typeOfField, typeOfNames, type Expression, type Field } from '../netlink/nftables-expression.js';
 
-export interface GateTable extends Table {
+export interface Parts {
   sets: readonly Set[];
   chains: readonly Chain[];
 }
+
+export type GateTable = Table & Parts;
 
 /** EtherTypes, in network byte order: elements of the sets `lease`. */
 export const PROTOCOL = {
@@ -269,11 +272,20 @@ export function createTables({ floating, nic }: FileLists, tableFlags: number): 
     ]),
     ...addTo('floating', floating),
     ...addTo('nic', nic),
-    ...TABLES.flatMap((table) =>
-      table.chains.flatMap((chain) => [
-        newChain(table, chain),
-        ...chain.rules.map((rule) => newRule(table, chain.name, rule)),
-      ]),
-    ),
+    ...TABLES.flatMap((table) => [...table.chains.map((chain) => newChain(table, chain)), ...rulesOf(table)]),
   ];
+}
+
+/** Gives a table that is there what it lacks, and its rules anew. What its sets have stays, and a lease runs on. */
+export function completeTable(table: GateTable, { sets, chains }: Parts): Draft[] {
+  return [
+    ...sets.map((set, i) => newSet(table, set, i + 1)),
+    ...chains.map((chain) => newChain(table, chain)),
+    flushRules(table),
+    ...rulesOf(table),
+  ];
+}
+
+function rulesOf(table: GateTable): Draft[] {
+  return table.chains.flatMap(({ name, rules }) => rules.map((rule) => newRule(table, name, rule)));
 }

@@ -29,6 +29,7 @@ export const NFT_MSG_NEWCHAIN = nft(3);
 export const NFT_MSG_GETCHAIN = nft(4);
 export const NFT_MSG_NEWRULE = nft(6);
 export const NFT_MSG_GETRULE = nft(7);
+export const NFT_MSG_DELRULE = nft(8);
 export const NFT_MSG_NEWSET = nft(9);
 export const NFT_MSG_GETSET = nft(10);
 export const NFT_MSG_NEWSETELEM = nft(12);
@@ -162,6 +163,11 @@ export function newRule(table: Table, chain: string, rule: readonly Expression[]
     attributeText(NFTA_RULE.chain, chain),
     nest(NFTA_RULE.expressions, encodeExpressions(rule)),
   ]);
+}
+
+/** Those of all its chains. */
+export function flushRules(table: Table): Draft {
+  return draft(NFT_MSG_DELRULE, table, 0, [attributeText(NFTA_RULE.table, table.name)]);
 }
 
 /** `id`: any number, another one for each set of the transaction. */

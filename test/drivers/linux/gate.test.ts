@@ -448,7 +448,7 @@ describe.skipIf(!asRoot)('gate on this kernel (needs root)', { timeout: TIMEOUT_
     expect((await writer.next(is('gate-lost'))).text).toMatch(/is missing/);
   });
 
-  it('N7: a daemon killed and started anew finds its gate open; one with other rules is replaced, closed', async () => {
+  it('N7: a daemon killed and started anew finds its gate open; one with a set of others is replaced, closed', async () => {
     addAddresses();
     await startServer('echo');
     const first = await startWriter();
@@ -465,10 +465,22 @@ describe.skipIf(!asRoot)('gate on this kernel (needs root)', { timeout: TIMEOUT_
       expect(Math.max(...pauses)).toBeLessThan(500);
     }
     await second.end();
-    nft(a, 'add rule inet baton out accept');
+    nft(a, 'add set inet baton strange { type ipv4_addr; }');
     const third = await startWriter();
     third.send({ ask: 'inspect' });
     expect(await third.next(is('inspected'))).toMatchObject({ wrong: [], held: [], leftMs: 0 });
+  });
+
+  it('N7: a gate with fewer sets and other rules, as of an earlier version, gets ours and stays open', async () => {
+    addAddresses();
+    const first = await startWriter();
+    await write(first, [V4], 60_000);
+    await first.end();
+    nft(a, 'delete chain inet baton through; flush table inet baton; delete set inet baton passing4');
+    const second = await startWriter();
+    second.send({ ask: 'inspect' });
+    expect(await second.next(is('inspected'))).toMatchObject({ wrong: [], held: [V4] });
+    expect(BOTH.map((address) => answers(address))).toEqual([true, false]);
   });
 
   it('N7: another cluster file leaves an open gate open, and what only the former one has is shut until the first write', async () => {
@@ -495,7 +507,7 @@ describe.skipIf(!asRoot)('gate on this kernel (needs root)', { timeout: TIMEOUT_
   it('what a former cluster file had stays shut where rules are replaced, and where a daemon is killed before it wrote', async () => {
     addAddresses([V4, V6]);
     await (await startWriter({ addresses: [V4] })).end();
-    nft(a, 'add rule inet baton out accept');
+    nft(a, 'add chain inet baton strange');
     await (await startWriter({ addresses: [V6] })).end();
     const last = await startWriter({ addresses: [V6] });
     expect(BOTH.map((address) => answers(address))).toEqual([false, false]);
