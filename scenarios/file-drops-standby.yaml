@@ -43,7 +43,7 @@ steps:
   # The holder has asked for its address meanwhile.
   - at: 16s
     expect: { noAlarms: { alpha: [], beta: [], gamma: [] } }
-until: 17s
+until: 18s
 always:
   outage:
     10.77.0.100: { simulator: 0ms, kernel: 100ms }
