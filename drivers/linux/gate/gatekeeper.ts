@@ -132,7 +132,8 @@ export class Gatekeeper {
     this.#isOwner = claimable || mine;
     this.#stands = true;
     const { held, leftMs } = await opening(this.#session);
-    this.#held = textOf(held);
+    // A set that was lacking is empty, so the first write has to fill them all.
+    this.#held = isRight ? textOf(held) : null;
     return { is: 'adopted', held, leftMs };
   }
 
