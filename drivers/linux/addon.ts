@@ -1,6 +1,5 @@
 /** Loads the native addon, which is built from the C files beside this one. Any number of threads may load it. */
 import { existsSync } from 'node:fs';
-import { createRequire } from 'node:module';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
@@ -14,7 +13,9 @@ function load(): unknown {
   const path = places.find((place) => existsSync(place));
   if (path === undefined) throw new Error(`the native socket is not built (${places[0]}): run \`npm run build\``);
   try {
-    return createRequire(import.meta.url)(path);
+    const addon = { exports: {} };
+    process.dlopen(addon, path);
+    return addon.exports;
   } catch (error) {
     throw new Error(`the native socket does not load (${String(error)}): run \`npm run build\``, { cause: error });
   }

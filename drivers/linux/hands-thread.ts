@@ -29,6 +29,8 @@ const COALESCE_MS: Ms = 1;
 const AFTER_ADDRESSES_MS: Ms = 8;
 /** A look that took longer than this is followed by as long a rest, so that a storm of news leaves half of the core. */
 const SLOW_LOOK_MS: Ms = 5;
+/** By then the engine has sent its first heartbeat, for which a restart has only the lease. */
+const REHEARSE_AFTER_MS: Ms = 200;
 const RETRY_MS: Ms = 20;
 const RETRY_MAX_MS: Ms = 1000;
 /** What no news tell is read again: one NIC in five each time, within these bounds, for each costs 0.2 ms. */
@@ -91,7 +93,7 @@ export class HandsThread {
       hostUpMs: uptime() * 1000,
     });
     this.#lookNow();
-    this.#rehearse();
+    setTimeout(() => this.#rehearse(), REHEARSE_AFTER_MS).unref();
     setInterval(() => this.#readUntold(), UNTOLD_EVERY_MS).unref();
   }
 

@@ -1,5 +1,5 @@
 /**
- * Runs the code of a switch once at start, without changing anything. V8 compiles a function when it first runs, and without this
+ * Runs the code of a switch once after the start, without changing anything. V8 compiles a function when it first runs, and without this
  * the first switch of a daemon, often its only one, takes four times as long as the second.
  */
 import type { Step } from '../../src/action.js';

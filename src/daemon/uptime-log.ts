@@ -2,6 +2,7 @@
  * The few lines of the journal from which `baton report` is reckoned, in a file of their own: programs' output can push all else out
  * of the journal's files within hours, and these have to last for years.
  */
+import { monotonicMs } from '../../drivers/linux/wake.js';
 import type { JournalLine } from '../client/document.js';
 import { FILE_NAME, FILES_KEPT, FORMAT, isKept } from '../report/uptime-file.js';
 import { LastingFile } from './lasting-file.js';
@@ -24,7 +25,7 @@ export class UptimeLog {
   /** Takes every line of the journal, and keeps those that it needs. */
   add(line: JournalLine): void {
     if (!isKept(line)) return;
-    this.#newest = { line, seenAt: performance.now() };
+    this.#newest = { line, seenAt: monotonicMs() };
     this.#write(line);
   }
 
@@ -37,7 +38,7 @@ export class UptimeLog {
   #markAlive(): void {
     if (this.#newest === null) return;
     const { line, seenAt } = this.#newest;
-    const at = Math.round(line.at + performance.now() - seenAt);
+    const at = Math.round(line.at + monotonicMs() - seenAt);
     this.#write({ time: new Date().toISOString(), node: line.node, at, event: 'alive' });
   }
 
