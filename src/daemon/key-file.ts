@@ -1,6 +1,7 @@
 /** Watches the key file for changes, once a second, so that a rotation of the key needs no restart. */
 import { stat } from 'node:fs/promises';
 import { keyId, readKeys } from '../config/key.js';
+import { stampOf } from './file-stamp.js';
 
 const LOOK_EVERY_MS = 1000;
 
@@ -19,7 +20,7 @@ export function watchKeyFile(
   let told = present.map(keyId).join();
   let seen = '';
   const look = async (): Promise<void> => {
-    const now = await stampOf(path);
+    const now = await stat(path, { bigint: true }).then(stampOf, String);
     if (now === seen) return;
     seen = now;
     const found = read(path);
@@ -31,16 +32,6 @@ export function watchKeyFile(
   const timer = setInterval(() => void look(), LOOK_EVERY_MS);
   timer.unref();
   return () => clearInterval(timer);
-}
-
-/** Changes when the file does: a file that was renamed over it has another inode. */
-async function stampOf(path: string): Promise<string> {
-  try {
-    const { ino, mtimeNs, ctimeNs, size } = await stat(path, { bigint: true });
-    return [ino, mtimeNs, ctimeNs, size].join();
-  } catch (error) {
-    return String(error);
-  }
 }
 
 function read(path: string): FoundKeys {

@@ -6,6 +6,7 @@ import { lstatSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:f
 import { join } from 'node:path';
 import { readTextFile } from '../config/text-file.js';
 import { bundlePath } from './bundled.js';
+import { stampOf } from './file-stamp.js';
 import type { Reading } from './reader.js';
 
 const FILE = 'reading.json';
@@ -17,8 +18,7 @@ interface Kept extends Reading {
 
 /** Changes with each installation and each build. */
 function readerStamp(): string {
-  const { ino, ctimeNs, size } = statSync(bundlePath('reader'), { bigint: true });
-  return [ino, ctimeNs, size].join();
+  return stampOf(statSync(bundlePath('reader'), { bigint: true }));
 }
 
 /** Null: the file has to be read. */
