@@ -6,3 +6,8 @@ import { computedOnce } from '../computed-once.js';
 export const nicNames = computedOnce((node: ClusterNode): readonly string[] => [
   ...new Set(node.nets.flatMap((part) => [part.primary, ...part.standby])),
 ]);
+
+/** Does the cluster file name that NIC for the node? One that it named before may still carry something. */
+export function hasNic(node: ClusterNode, nic: string): boolean {
+  return nicNames(node).includes(nic);
+}

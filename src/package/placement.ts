@@ -270,8 +270,9 @@ function didNotStart(picture: Picture, name: string, node: string): boolean {
   if (placement?.node !== node || picture.nodes[node]?.jobs[name]?.state === 'running') return false;
   // Put there again since, it has its time again.
   if (placement.state === 'halt') return (picture.memory.failed[`${name}@${node}`] ?? 0) > picture.now;
+  const giver = picture.givers[name];
   // It waits for the end of that giver's lease (C6b), which is long after a restart that was given time.
-  if (picture.nodes[picture.givers[name] ?? '']?.stores === false) return false;
+  if (giver && picture.nodes[giver]?.stores === false) return false;
   // While a program starts or halts it has its own time-out.
   if (picture.nodes[node]?.jobs[name]?.isBusy) {
     const candidate = picture.packages.find((one) => one.name === name)!;
@@ -368,9 +369,9 @@ function nextOf(
     return { node, state: 'run' };
   }
   // From a move that has not come to its node yet, the way elsewhere is the way back.
-  const back = picture.givers[name] ?? null;
-  const giving = picture.nodes[back ?? ''];
-  if (giving?.health === 'alive' && giving.stores) return { node: back, state: 'run' };
+  const back = picture.givers[name];
+  if (back && picture.nodes[back]?.health === 'alive' && picture.nodes[back].stores)
+    return { node: back, state: 'run' };
   if (dependents(picture, placements, candidate, node)) return null;
   // Where it was it can run again: it is not given to one that may have died meanwhile.
   const waits = goes !== null && takesOrders(picture, node) && owesWord(picture, goes);

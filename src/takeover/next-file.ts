@@ -7,7 +7,7 @@ import type { Action, Step } from '../action.js';
 import type { Cluster, NodeNet } from '../config/cluster.js';
 import { isSame } from '../equality.js';
 import { goneFrom, keepOnly } from '../gone.js';
-import { nicNames } from '../health/place.js';
+import { hasNic } from '../health/place.js';
 import type { Ms } from '../input.js';
 import { clear, clearAbout } from '../journal.js';
 import { barredIn } from '../membership/cluster-file.js';
@@ -89,13 +89,13 @@ function nicsInUse({ active, change, unfinished }: NetState): string[] {
 
 /** Do its addresses lie on a NIC that leaves the file? `plan` refuses that, but the node may be away, or a switch may come in between. */
 function isStranded(world: World, net: NetState): boolean {
-  return nicsInUse(net).some((nic) => nic in world.host && !nicNames(world.self).includes(nic));
+  return nicsInUse(net).some((nic) => nic in world.host && !hasNic(world.self, nic));
 }
 
 /** With its portfolio in terms of the next primary. What lies on a former one that leaves the file is booked, and so will be removed. */
 function rehomed({ world, state }: Turn, net: NetState, from: string, to: string): NetState {
   const { addresses, routes } = net.portfolio;
-  if (!nicNames(world.self).includes(from)) {
+  if (!hasNic(world.self, from)) {
     const steps = [
       ...addresses.map((address): Step => ({ do: 'add-address', nic: from, address })),
       ...routes.filter(({ nic }) => nic === from).map((route): Step => ({ do: 'append-route', route })),

@@ -8,7 +8,7 @@
  */
 import type { Step } from '../action.js';
 import type { NodeNet } from '../config/cluster.js';
-import { nicNames } from '../health/place.js';
+import { hasNic, nicNames } from '../health/place.js';
 import type { Ms } from '../input.js';
 import { leaveLatestMs, stopLatestMs } from './stop-limits.js';
 import { journal } from './account.js';
@@ -130,7 +130,7 @@ function clean(context: Context, stopping: Stopping): void {
 /** NICs that have left the cluster file still have one setting of baton's. Each by itself, since a card may be gone by now. */
 function releaseUnnamedNics(context: Context): void {
   const { world, state } = context;
-  const unnamed = state.ledger.settings.filter(({ nic }) => !nicNames(world.self).includes(nic));
+  const unnamed = state.ledger.settings.filter(({ nic }) => !hasNic(world.self, nic));
   state.ledger = { ...state.ledger, settings: state.ledger.settings.filter((record) => !unnamed.includes(record)) };
   for (const record of unnamed)
     askKernel(context, { for: 'leftovers', of: 'unnamed-nics' }, { steps: [settingStep(record, record.original)] });

@@ -2,7 +2,7 @@
  * One input through all rooms of this stage: first each takes in what the input says, then every net that it may concern is
  * looked at, then the floating addresses, which follow the NICs of their nets. Announcements leave last.
  */
-import { nicNames } from '../health/place.js';
+import { hasNic, nicNames } from '../health/place.js';
 import { type Input, type Ms, tellsOfNics } from '../input.js';
 import type { World } from '../world.js';
 import { journal } from './account.js';
@@ -176,7 +176,7 @@ function remember(context: Context, run: (Input & { kind: 'started' })['run']): 
   if (!left) return;
   state.run = left;
   for (const [nic, { owner, reason, leftMs }] of Object.entries(left.locks)) {
-    if (!nicNames(world.self).includes(nic)) continue;
+    if (!hasNic(world.self, nic)) continue;
     state.locks[nic] = leftMs === undefined ? { owner, reason } : { owner, reason, until: now + leftMs };
   }
 }

@@ -11,7 +11,7 @@
  */
 import type { Step } from '../../action.js';
 import { isMacvlanName, macvlanAlias, macvlanName } from '../../frame/macvlan.js';
-import { nicNames } from '../../health/place.js';
+import { hasNic, nicNames } from '../../health/place.js';
 import type { Ms, NicObservation } from '../../input.js';
 import { clear, journal, raise } from '../account.js';
 import { pauseAfter } from '../back-off.js';
@@ -56,7 +56,7 @@ export function isInUse({ world, state }: Context, name: string): boolean {
 export function isSilentElsewhere(context: Context, mac: string, name: string): boolean {
   const { cluster, self } = context.world;
   const { places } = context.state.former;
-  if (places.some((nic) => !nicNames(self).includes(nic) && places.includes(macvlanName(nic, mac)))) return false;
+  if (places.some((nic) => !hasNic(self, nic) && places.includes(macvlanName(nic, mac)))) return false;
   const others = macvlansOf(cluster, self).filter((one) => one.mac === mac && one.name !== name);
   return !others.some((one) => isInUse(context, one.name));
 }

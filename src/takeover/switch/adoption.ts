@@ -4,7 +4,7 @@
  */
 import type { Step } from '../../action.js';
 import type { NodeNet } from '../../config/cluster.js';
-import { nicNames } from '../../health/place.js';
+import { hasNic } from '../../health/place.js';
 import { journal } from '../account.js';
 import type { Context } from '../context.js';
 import type { RunNet } from '../earlier-run.js';
@@ -57,8 +57,7 @@ export function adopt(context: Context, own: NodeNet, net: NetState): void {
 export function clearUnnamedNics(context: Context): void {
   const { world, state } = context;
   const { addresses, routes, neighbours, groups, settings } = state.ledger;
-  const mine = nicNames(world.self);
-  const isUnnamed = ({ nic }: { nic: string }): boolean => !mine.includes(nic);
+  const isUnnamed = ({ nic }: { nic: string }): boolean => !hasNic(world.self, nic);
   const putBack = settings.filter((record) => isUnnamed(record) && record.name !== ARP_IGNORE);
   const steps: Step[] = [
     ...routes.filter(isUnnamed).map((route): Step => ({ do: 'delete-route', route })),

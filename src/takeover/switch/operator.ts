@@ -1,6 +1,6 @@
 /** What an operator asks of the local switch: a switch by hand, a lock, an unlock. */
 import type { Cause } from '../../cause.js';
-import { nicNames } from '../../health/place.js';
+import { hasNic, nicNames } from '../../health/place.js';
 import type { Ms } from '../../input.js';
 import type { OperatorAnswer, OperatorRequest } from '../../request.js';
 import { journal } from '../account.js';
@@ -87,7 +87,7 @@ function linkSwitch(
 function lock(context: Context, request: OperatorRequest & { ask: 'link-lock' }): OperatorAnswer {
   const { world, state, now } = context;
   const { nic, owner, reason, forMs } = request;
-  if (!nicNames(world.self).includes(nic))
+  if (!hasNic(world.self, nic))
     return no(`${nic} is not a NIC of the cluster file on this node; those are ${nicNames(world.self).join(', ')}`);
   const held = state.locks[nic];
   if (held && held.owner !== owner) return no(`${nic} ${lockText(held.owner, held.reason)}`);
