@@ -76,6 +76,7 @@ test('the text, as a golden page', () => {
   expect(statusText(daemon, plain).join('\n')).toMatchInlineSnapshot(`
     "cluster shop, node alpha
     batond 0.1.0, up 1 h 2 min; woke late by 0.3 ms (p99), 2.0 ms (max)
+    1 NIC is down: eth0
 
     1 ALARM
        FOR  WHAT
@@ -94,7 +95,7 @@ test('on a narrow terminal the notes stand below each NIC, and what other nodes 
   const narrow = structuredClone(daemon);
   narrow.status.dropped = { 'poll-seal': 1200, 'poll-foreign-incarnation': 3, 'poll-stale': 9 };
   const lines = statusText(narrow, plain, 80);
-  expect(lines.slice(6).join('\n')).toMatchInlineSnapshot(`
+  expect(lines.slice(7).join('\n')).toMatchInlineSnapshot(`
     "
     NET     NIC   ROLE     HEALTH        SINCE   RECEIVED   SENT  CARRIES
     public  eth0  primary  down carrier    2 s  1 234 567     89  -

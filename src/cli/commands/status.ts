@@ -12,6 +12,8 @@ const CLEAR = '\u001b[H\u001b[2J\u001b[3J';
 
 export default class Status extends BatonCommand {
   static override summary = 'show the cluster, its nodes and packages, and the NICs and nets of this node';
+  static override description =
+    'SINCE counts from when the batond of this node saw the change, so it is never longer than that has run. For the past of a package see "baton report".';
   static override examples = [
     '<%= config.bin %> <%= command.id %>',
     '<%= config.bin %> <%= command.id %> --watch',

@@ -109,6 +109,12 @@ function netTable({ status }: DaemonStatus, paint: Paint): string[] {
   return table(columns, rows, paint.dim);
 }
 
+/** A NIC whose standby has taken over raises no alarm, and its row is far down. */
+function downText(nics: readonly NicStatus[], paint: Paint): string[] {
+  const down = nics.filter(({ health }) => health === 'down').map(({ name }) => name);
+  return down.length === 0 ? [] : [paint.bad(`${plural(down.length, 'NIC is', 'NICs are')} down: ${down.join(', ')}`)];
+}
+
 /** `width`: columns of the terminal. */
 export function statusText(daemon: DaemonStatus, paint: Paint, width = Infinity): string[] {
   const { status, lateness } = daemon;
@@ -118,6 +124,7 @@ export function statusText(daemon: DaemonStatus, paint: Paint, width = Infinity)
       `batond ${daemon.version}, up ${span(daemon.uptimeMs)}; woke late by ${lateness.p99Ms.toFixed(1)} ms (p99), ${lateness.maxMs.toFixed(1)} ms (max)`,
     ),
     ...fileText(daemon, paint),
+    ...downText(status.nics, paint),
   ];
   if (status.alarms.length > 0) {
     lines.push('', paint.bad(plural(status.alarms.length, 'ALARM', 'ALARMS')));
