@@ -84,7 +84,9 @@ describe.skipIf(!asRoot)('commands and a real daemon (needs root: network namesp
   beforeAll(async () => {
     await build();
     expect(run('keygen', '--dry-run').stdout).toBe(`a new key goes into ${at('key')}\n`);
-    expect(run('keygen').stdout).toBe(`made ${at('key')}; copy it to every node, mode 0600\n`);
+    expect(run('keygen').stdout).toBe(
+      `made ${at('key')}; copy it to every node, mode 0600, or let baton join fetch it there\n`,
+    );
     expect(statSync(at('key')).mode & 0o777).toBe(0o600);
     const started = spawn('ip', ['netns', 'exec', alpha, process.execPath, baton, 'daemon', '--node', 'alpha'], {
       env,

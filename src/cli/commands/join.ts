@@ -55,7 +55,7 @@ export default class Join extends DraftingCommand {
     this.log(
       isNew && cluster.packages.length === 0
         ? `next: write packages into the file on ${host}, and fetch it again by this command`
-        : 'next, on each node: baton check --host; systemctl enable --now batond',
+        : 'next, on each node: baton check --host; baton doctor; systemctl enable --now batond',
     );
     return done;
   }

@@ -64,7 +64,7 @@ export default class Keygen extends BatonCommand {
       return { file, made: false, keys: [] };
     }
     refusing(() => writeNewKey(file));
-    this.log(`made ${file}; copy it to every node, mode 0600`);
+    this.log(`made ${file}; copy it to every node, mode 0600, or let baton join fetch it there`);
     return { file, made: true, keys: readKeys(file).map(keyId) };
   }
 
