@@ -224,7 +224,8 @@ describe.skipIf(!asRoot)('faults of a cluster on the kernel lab (needs root)', (
     await lab.build(scenario());
     await strike('cpu-busy 2');
     await strike('firewall-busy alpha');
-    const busy = async (): Promise<boolean> => (await inside('alpha', 'nft', 'list', 'tables')).includes('inet busy');
+    // To list tables nft reads all elements, and begins anew at each reload: it may never end.
+    const busy = async (): Promise<boolean> => (await inside('alpha', 'nft', 'list', 'chains')).includes('inet busy');
     await until(busy, 30_000);
     await heal('firewall-busy alpha');
     await heal('cpu-busy 2');
