@@ -222,6 +222,7 @@ test.each<[number, string, string?]>([
   [9_000_123, 'a package leaves the file while its move is asked for'],
   [9_941_449, 'a standby leaves the file while a MAC speaks from it'],
   [9_947_431, 'a package is moved away from a node that restarts with a full disk', 'given-time'],
+  [10_041_372, 'a move is committed while its giver restarts, and taken back', 'given-time'],
 ])('seed %i: %s', (seed, _, aim = 'apply') => {
   const words = ['bin/baton.js', 'scenario', 'explore', '--aim', aim, '--seeds', `${seed}`, '--shrink', '0'];
   expect(spawnSync(process.execPath, words).status).toBe(0);

@@ -55,8 +55,8 @@ export class HitlessRestart implements Invariant {
       if (!this.#facts.answering(address).includes(node)) continue;
       // What somebody else put there while no daemon ran is taken off, and put anew if it belongs there.
       if (!this.#owns(node, address, ({ protocol }) => protocol === ADDRESS_PROTOCOL)) continue;
-      // Its halt was decided before the restart, and may not have reached this node's disk.
-      if (this.#placed[floating.package]?.startsWith(`${node} halt`)) continue;
+      // That was decided before this start, and may not have reached this node's disk.
+      if (isToLeave(node, this.#placed[floating.package])) continue;
       if (!areAllRunning(machine, floating.package, input.runs ?? [])) continue;
       const { nodeTimeoutMs, marginMs } = machine.cluster.timing;
       const knownMs = Math.min(host.leaseLeftMs, nodeTimeoutMs - marginMs);
@@ -118,14 +118,10 @@ export class HitlessRestart implements Invariant {
     }
   }
 
-  /** Package → `alpha halt 1.3`, or `beta run 1.3`: then every other node lets go of it. */
   #letGo(placed: Readonly<Record<string, string>>): void {
     Object.assign(this.#placed, placed);
-    for (const [key, { floating }] of this.#kept) {
-      const [to, state] = placed[floating.package]?.split(' ') ?? [];
-      const isHere = key.startsWith(`${to} `);
-      if ((isHere && state === 'halt') || (!isHere && state === 'run')) this.#kept.delete(key);
-    }
+    for (const [key, { floating }] of this.#kept)
+      if (isToLeave(key.split(' ')[0]!, placed[floating.package])) this.#kept.delete(key);
   }
 
   /** After a loss of power a net lies where the host's own configuration puts it. */
@@ -165,6 +161,12 @@ export class HitlessRestart implements Invariant {
     if (membership.record.document?.file?.barred?.includes(floating.prefix.address)) return true;
     return takeover.stopping !== null || placement?.node !== node || placement.state !== 'run';
   }
+}
+
+/** `placed`: `alpha halt 1.3`, or `beta run 1.3`, by which every other node lets go of the package. */
+function isToLeave(node: string, placed = ''): boolean {
+  const [to, state] = placed.split(' ');
+  return state === (to === node ? 'halt' : 'run');
 }
 
 /** Do the programs of that package run, with no command under way or waiting to be judged? */
