@@ -1,4 +1,4 @@
-/** Some seeds keep every invariant. More of them: `BATON_EXPLORE=500`, which `.ci/run` sets; without end: `npm run explore:night`. */
+/** Some seeds keep every invariant. `BATON_EXPLORE` says how many, and `.ci/run` sets it; without end: `npm run explore:night`. */
 import { availableParallelism } from 'node:os';
 import { afterAll, expect, test } from 'vitest';
 import { Builder } from '../../mutants/build.js';
