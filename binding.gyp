@@ -22,8 +22,17 @@
         "drivers/keeper/keeper.c",
         "drivers/keeper/run.c",
         "drivers/keeper/tree.c",
-        "drivers/keeper/news.c"
+        "drivers/keeper/news.c",
+        "drivers/keeper/launcher.c",
+        "drivers/keeper/user.c",
+        "drivers/keeper/exists.c"
       ],
+      "cflags": ["-Wall", "-Wextra", "-O2"]
+    },
+    {
+      "target_name": "baton-device",
+      "type": "executable",
+      "sources": ["drivers/keeper/device.c"],
       "cflags": ["-Wall", "-Wextra", "-O2"]
     }
   ]

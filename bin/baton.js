@@ -1,30 +1,32 @@
 #!/usr/bin/env node
 /**
- * The `baton` command. What is asked most often, and the daemon, do without oclif, which runs all other commands. The package.json beside
- * this file makes it CommonJS, since Node's loader of ES modules would add a third to each start.
+ * The `baton` command. The daemon and the most frequently used commands run without oclif, which runs all other
+ * commands. The package.json next to this file makes it CommonJS, because Node's ES module loader would add a third to
+ * each startup time.
  */
 'use strict';
 const { existsSync } = require('node:fs');
 const { join } = require('node:path');
 const { load } = require('./load.cjs');
 
-async function main(words) {
-  // Returns at once where the words are for the command, as `--help`.
-  if (words[0] === 'daemon') await load('daemon').startDaemon(words.slice(1));
-  const isOften = [undefined, '--help', 'status'].includes(words[0]);
-  const isAnswered = isOften && (await load('at-once').answerAtOnce(words));
-  if (!isAnswered) await (await import('../dist/src/cli/main.js')).runCommand(words);
+async function main(args) {
+  // `startDaemon` returns immediately if the arguments are meant for the CLI command, such as `--help`.
+  if (args[0] === 'daemon') await load('daemon').startDaemon(args.slice(1));
+  const isFrequentCommand = [undefined, '--help', 'status'].includes(args[0]);
+  const isAnswered = isFrequentCommand && (await load('at-once').tryFastPath(args));
+  if (!isAnswered) await (await import('../dist/src/cli/main.js')).runCommand(args);
 }
 
 if (!existsSync(join(__dirname, '../dist/src/cli/commands'))) {
-  console.error('baton is not built yet; do: npm run setup');
+  console.error('baton is not built yet. Run: npm run setup');
   process.exit(1);
 }
 
-// After a plain `su` root has neither, where ip, nft and the fence agents are.
+// After a plain `su`, root's PATH lacks /usr/sbin and /sbin, which contain ip, nft and the fence agents.
 process.env.PATH = `${process.env.PATH ?? '/usr/bin:/bin'}:/usr/sbin:/sbin`;
 
-// A command that waits for what can never come must not end as if all were well. Node does the same for a top-level await.
+// A command that awaits a promise that can never settle must not exit with success. Node uses the same exit code for an
+// unsettled top-level await.
 const unfinished = () => (process.exitCode = 13);
 process.once('beforeExit', unfinished);
 main(process.argv.slice(2)).then(() => process.off('beforeExit', unfinished));

@@ -1,7 +1,7 @@
 /**
- * Bundles each thread and process of batond into one file of `dist/bundles`, which `load.cjs` runs. A thread that loads a hundred
- * modules takes longer to start, and keeps parts of them in memory that it never uses. The commands are bundled together: what
- * several of them need is in files that they share (`dist/shared`).
+ * Bundles each thread and process of batond into one file in `dist/bundles`, which `load.cjs` runs. A thread that loads
+ * a hundred modules takes longer to start, and keeps unused parts of them in memory. The CLI commands are bundled
+ * together, and the code that several of them need goes into shared chunks (`dist/shared`).
  */
 import { existsSync, rmSync, writeFileSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
@@ -9,23 +9,26 @@ import { join, relative } from 'node:path';
 import { setFlagsFromString } from 'node:v8';
 import { BUNDLES, scriptOf } from './load.cjs';
 
-/** Name of the bundle → where it begins. */
-const PROGRAMS = {
+/** Maps the name of each bundle to its entry point. */
+const ENTRY_POINTS = {
   daemon: 'src/daemon/main.ts',
-  reader: 'src/daemon/reader-process.ts',
-  engine: 'src/daemon/engine.ts',
-  hands: 'drivers/linux/hands-thread.ts',
+  reader: 'src/daemon/startup/reader-process.ts',
+  engine: 'src/daemon/engine/engine.ts',
+  hands: 'drivers/linux/netlink-worker.ts',
   serial: 'drivers/linux/serial/serial-thread.ts',
-  'at-once': 'src/cli/at-once.ts',
+  'at-once': 'src/cli/fast-path.ts',
 };
 
 const isCommand = (path) => path.startsWith('src/cli/commands/') || path === 'src/cli/main.ts';
 
-/** Bunyan tries these, and goes on without them. */
-const WITHOUT = ['dtrace-provider', 'mv', 'moment', 'safe-json-stringify', 'source-map-support'];
+/** Optional dependencies that Bunyan tries to load and can run without. */
+const OMITTED_MODULES = ['dtrace-provider', 'mv', 'moment', 'safe-json-stringify', 'source-map-support'];
 
-/** What came from another file asks where it stands, for a file beside it: that place is kept. */
-const ownPlaces = (root) => ({
+/**
+ * An esbuild plugin that preserves each module's original `import.meta.url`, which modules use to find files next to
+ * them.
+ */
+const preserveModuleUrls = (root) => ({
   name: 'own-places',
   setup(build) {
     build.onLoad({ filter: /\/(?:src|drivers)\/.*\.ts$/ }, async ({ path }) => {
@@ -37,19 +40,22 @@ const ownPlaces = (root) => ({
   },
 });
 
-const withoutThese = {
+const omitOptionalModules = {
   name: 'without-these',
   setup(build) {
-    const filter = new RegExp(`^(?:${WITHOUT.join('|')})$`);
+    const filter = new RegExp(`^(?:${OMITTED_MODULES.join('|')})$`);
     build.onResolve({ filter }, ({ path }) => ({ path, namespace: 'none' }));
     build.onLoad({ filter: /.*/, namespace: 'none' }, ({ path }) => ({ contents: `throw new Error('no ${path}');` }));
   },
 };
 
-/** Before all else in each bundle: where `dist` is. No module has a name like this. */
+/** This banner starts each bundle and defines the location of `dist`, under a variable name that no module uses. */
 const PROGRAM_BANNER = `'use strict';const batonOutput = require('node:url').pathToFileURL(__dirname);`;
 
-/** The same for the commands, which are ES modules, and what bundled CommonJS asks for. */
+/**
+ * This banner defines the location of `dist` for the CLI commands, which are ES modules, and also the globals that
+ * bundled CommonJS code needs.
+ */
 const COMMAND_BANNER = `
 import { createRequire as batonRequireFrom } from 'node:module';
 import { fileURLToPath as batonPathOf } from 'node:url';
@@ -59,24 +65,28 @@ const __filename = batonPathOf(import.meta.url);
 const __dirname = batonPathOf(new URL('.', import.meta.url));
 `;
 
-/** After all modules were compiled on their own. `sources`: their paths below the root. */
+/**
+ * Builds the bundles, after all modules have been compiled individually. `sources` lists the module paths relative to
+ * `root`.
+ */
 export async function bundle(esbuild, root, sources) {
   const common = {
     absWorkingDir: root,
     bundle: true,
     platform: 'node',
     sourcemap: true,
-    // Names stay, so that the trace of an error can be read. Comments and blanks cost time at each start.
+    // Identifiers are kept so that stack traces stay readable. Comments and whitespace are removed because they slow
+    // down each start.
     minifyWhitespace: true,
     minifySyntax: true,
     tsconfig: 'tsconfig.json',
-    plugins: [ownPlaces(root), withoutThese],
+    plugins: [preserveModuleUrls(root), omitOptionalModules],
   };
   for (const folder of [join(root, 'dist/shared'), BUNDLES]) rmSync(folder, { recursive: true, force: true });
   await Promise.all([
     esbuild.build({
       ...common,
-      entryPoints: PROGRAMS,
+      entryPoints: ENTRY_POINTS,
       outdir: BUNDLES,
       format: 'cjs',
       banner: { js: PROGRAM_BANNER },
@@ -91,20 +101,21 @@ export async function bundle(esbuild, root, sources) {
       banner: { js: COMMAND_BANNER },
       splitting: true,
       chunkNames: 'shared/[hash]',
-      // oclif wants the first only where commands are run from their sources; the second has a native part beside it.
+      // oclif needs `typescript` only to run commands from their sources, and `raw-socket` has a native addon next to
+      // it.
       external: ['typescript', 'raw-socket'],
     }),
   ]);
   precompile();
 }
 
-/** Lets the V8 of this Node compile every function of each bundle, and keeps the result beside it. */
+/** Makes this Node's V8 compile every function of each bundle, and stores the code cache next to the bundle. */
 export function precompile() {
-  for (const name of Object.keys(PROGRAMS)) {
+  for (const name of Object.keys(ENTRY_POINTS)) {
     if (!existsSync(join(BUNDLES, `${name}.js`))) continue;
     setFlagsFromString('--no-lazy');
     const script = scriptOf(name);
-    // V8 takes compiled code only under the flags that it was stored with.
+    // V8 accepts a code cache only under the flags that were set when the cache was stored.
     setFlagsFromString('--lazy');
     writeFileSync(join(BUNDLES, `${name}.v8`), script.createCachedData());
   }

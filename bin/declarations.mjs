@@ -1,11 +1,11 @@
 /**
- * Writes the type declarations of the client, and of all types that it names. esbuild writes none, and TypeScript takes a second
- * or two for it, so this is done only when a package is made.
+ * Writes the type declarations of the client and of all types that it refers to. esbuild does not generate
+ * declarations, and TypeScript needs a second or two for them, so this runs only when the npm package is built.
  */
 import { join } from 'node:path';
 
-/** `folder`: where the compiled files are. Each declaration is put beside its module. */
-export async function declare(root, folder) {
+/** Writes each declaration file next to its module in `folder`, which contains the compiled files. */
+export async function writeDeclarations(root, folder) {
   const { default: ts } = await import('typescript');
   const { config } = ts.readConfigFile(join(root, 'tsconfig.json'), ts.sys.readFile);
   const { options } = ts.convertCompilerOptionsFromJson(config.compilerOptions, root);
@@ -21,6 +21,7 @@ export async function declare(root, folder) {
     types: [],
   });
   const { emitSkipped, diagnostics } = program.emit();
-  const faults = diagnostics.map(({ messageText }) => ts.flattenDiagnosticMessageText(messageText, '\n'));
-  if (emitSkipped || faults.length > 0) throw new Error(`the client's types are not written: ${faults.join('; ')}`);
+  const errors = diagnostics.map(({ messageText }) => ts.flattenDiagnosticMessageText(messageText, '\n'));
+  if (emitSkipped || errors.length > 0)
+    throw new Error(`the type declarations of the client could not be generated: ${errors.join('; ')}`);
 }

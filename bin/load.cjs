@@ -1,7 +1,7 @@
 /**
- * Runs one of the bundles that `bundle.mjs` made, with the code that V8 compiled of it beforehand. A thread or process of batond begins
- * with this file, and has the name of its bundle as its argument. It is CommonJS because Node's loader of ES modules would cost each of
- * them time and memory.
+ * Runs one of the bundles that `bundle.mjs` built, using its precompiled V8 code cache. Each thread or process of
+ * batond starts with this file and gets the name of its bundle as an argument. The file is CommonJS because Node's ES
+ * module loader would cost each of them time and memory.
  */
 'use strict';
 const { readFileSync } = require('node:fs');
@@ -10,14 +10,14 @@ const { Script } = require('node:vm');
 
 const BUNDLES = join(__dirname, '../dist/bundles');
 
-/** V8 passes over code that another version of it has compiled, and compiles as usual. */
+/** Creates the script for a bundle. V8 ignores a code cache from another V8 version and compiles as usual. */
 function scriptOf(name, cachedData) {
   const filename = join(BUNDLES, `${name}.js`);
   const text = `(function (module, require, __dirname) {${readFileSync(filename, 'latin1')}\n})`;
   return new Script(text, { filename, cachedData });
 }
 
-function compiledOf(name) {
+function readCodeCache(name) {
   try {
     return readFileSync(join(BUNDLES, `${name}.v8`));
   } catch {
@@ -25,10 +25,10 @@ function compiledOf(name) {
   }
 }
 
-/** Returns what the bundle exports. */
+/** Runs a bundle and returns its exports. */
 function load(name) {
   const bundle = { exports: {} };
-  scriptOf(name, compiledOf(name)).runInThisContext()(bundle, require, BUNDLES);
+  scriptOf(name, readCodeCache(name)).runInThisContext()(bundle, require, BUNDLES);
   return bundle.exports;
 }
 

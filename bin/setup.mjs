@@ -1,17 +1,17 @@
 #!/usr/bin/env node
 /**
- * Makes a fresh clone ready: system tools, npm packages, native addons, compiled TypeScript. Plain Node without
- * packages, for it runs before there are any. Does only what is missing or stale, and says what it does.
+ * Prepares a fresh clone: system tools, npm packages, native addons and compiled TypeScript. The script imports no npm
+ * package at the top, because it runs before any is installed. It does only what is missing or out of date.
  *
- *   node bin/setup.mjs            everything that baton needs
- *   node bin/setup.mjs --demo     also the arbiter of `baton demo`, which as root runs on the kernel
- *   node bin/setup.mjs --tests    also the tools that only tests use
- *   node bin/setup.mjs --build    compile alone, whether stale or not
- *   node bin/setup.mjs --types    also the client's declarations, which only packages need
- *   node bin/setup.mjs --install  the native addons and V8's code alone: what npm runs where the package is installed
- *   node bin/setup.mjs --prepare  all that belongs into the package: what npm runs before it packs
+ *   node bin/setup.mjs                 everything that baton and its demo need
+ *   node bin/setup.mjs --tests         the same for `npm test` and `npm run test:slow`, but without apt-get
+ *   node bin/setup.mjs --kernel-tests  also the Debian packages that `npm run test:kernel` needs
+ *   node bin/setup.mjs --build         only compile, even if the output is up to date
+ *   node bin/setup.mjs --types         also the client's type declarations, which only packaging needs
+ *   node bin/setup.mjs --install       only the native addons and V8's code cache; npm runs this on installation
+ *   node bin/setup.mjs --prepare       everything that belongs in the npm package; npm runs this before it packs
  *
- * The last two leave the system as it is: who installs a package does not expect it to install others by apt-get.
+ * The last two never run apt-get either, because installing an npm package must not change the system.
  */
 import { spawnSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
@@ -31,27 +31,28 @@ import { homedir, tmpdir } from 'node:os';
 import { delimiter, dirname, join, relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { stripVTControlCharacters } from 'node:util';
+import { installDebianPackages } from './apt.mjs';
 import { bundle, precompile } from './bundle.mjs';
-import { declare } from './declarations.mjs';
+import { writeDeclarations } from './declarations.mjs';
 
 const root = dirname(dirname(fileURLToPath(import.meta.url)));
-const forTests = process.argv.includes('--tests');
-const forDemo = process.argv.includes('--demo') && process.getuid?.() === 0;
+const forKernelTests = process.argv.includes('--kernel-tests');
+const forTests = forKernelTests || process.argv.includes('--tests');
 const buildOnly = process.argv.includes('--build');
 const addonsOnly = process.argv.includes('--install');
 const forPackage = process.argv.includes('--prepare');
-/** Vitest and Vite ask for more than baton does. */
+/** The minimum Node version. Vitest and Vite need a newer one than baton does. */
 const NODE_MIN = forTests ? '20.19 or 22.12' : '20';
 
-/** Tool → Debian package. */
+/** Each table maps a program to the Debian package that provides it. */
 const TO_BUILD = { python3: 'python3', make: 'make', 'g++': 'g++' };
 const TO_RUN = { ip: 'iproute2', nft: 'nftables', ping: 'iputils-ping' };
-const TO_DEMO = { etcd: 'etcd-server', etcdctl: 'etcd-client' };
-/** For `npm test` alone: without them some tests are skipped, with the reason. */
+/** For `npm run test:kernel`. To add a tool, add one line: setup keeps the services of any package from starting. */
 const TO_TEST = {
   ps: 'procps',
   sysctl: 'procps',
-  ...TO_DEMO,
+  etcd: 'etcd-server',
+  etcdctl: 'etcd-client',
   strace: 'strace',
   tshark: 'tshark',
   git: 'git',
@@ -76,32 +77,34 @@ const TO_TEST = {
   rsyslogd: 'rsyslog',
   rsync: 'rsync',
   sshd: 'openssh-server',
+  ifup: 'ifupdown',
 };
 
-/** Tool → the units that Debian starts when it installs it. */
-const SERVICES = {
-  etcd: ['etcd'],
-  haproxy: ['haproxy'],
-  keepalived: ['keepalived'],
-  nginx: ['nginx'],
-  pg_ctlcluster: ['postgresql'],
-  'ganesha.nfsd': ['nfs-ganesha'],
-  rpcbind: ['rpcbind.socket', 'rpcbind'],
-  promtool: ['prometheus'],
-  snmptrapd: ['snmptrapd.socket', 'snmptrapd'],
-  sshd: ['ssh.socket', 'ssh'],
-};
+/** The tools that this run needs, why it needs them, and what happens without them. */
+const NEEDS = [
+  { tools: TO_BUILD, purpose: 'to build the native addons' },
+  !addonsOnly && {
+    tools: TO_RUN,
+    purpose: 'to run baton on a real network or in network namespaces',
+    without: forTests ? 'Tests on the real kernel will be skipped.' : 'The simulator still works.',
+  },
+  forKernelTests && {
+    tools: TO_TEST,
+    purpose: 'for the kernel test suite',
+    without: 'The tests that need them will be skipped.',
+  },
+].filter(Boolean);
 
 const from = (path) => join(root, path);
 
-/** What `npm pack` prints is the name of the file. */
-const tell = forPackage ? console.error : console.log;
+/** During packing, messages go to stderr, because the stdout of `npm pack` must be just the file name. */
+const print = forPackage ? console.error : console.log;
 
 function say(text) {
-  tell(`setup: ${text}`);
+  print(`setup: ${text}`);
 }
 
-function stop(text) {
+function exitWithError(text) {
   console.error(`setup: ${text}`);
   process.exit(1);
 }
@@ -127,8 +130,8 @@ function run(program, args, env = {}) {
   return result.status === 0;
 }
 
-/** Runs without showing anything. */
-function works(program, args) {
+/** Runs a program without showing its output, and returns whether it succeeded. */
+function runsSilently(program, args) {
   return spawnSync(program, args, { cwd: root, stdio: 'ignore' }).status === 0;
 }
 
@@ -138,59 +141,46 @@ function checkNode() {
   const [major, minor] = process.versions.node.split('.').map(Number);
   const fits = forTests ? (major === 20 && minor >= 19) || (major === 22 && minor >= 12) || major > 22 : major >= 20;
   if (!fits) {
-    const who = forTests ? 'the tests need' : 'baton needs';
-    stop(`this is Node ${process.versions.node}; ${who} Node ${NODE_MIN} or newer (https://nodejs.org)`);
+    const who = forTests ? 'The tests need' : 'baton needs';
+    exitWithError(
+      `${who} Node ${NODE_MIN} or newer, but this is Node ${process.versions.node}. See https://nodejs.org.`,
+    );
   }
-  if (process.platform !== 'linux') stop(`this is ${process.platform}; baton works on Linux only`);
+  if (process.platform !== 'linux') exitWithError(`baton runs only on Linux, but this system is ${process.platform}.`);
 }
 
-function missingOf(tools) {
+function missingTools(tools) {
   return Object.keys(tools).filter((tool) => !hasTool(tool));
 }
 
-function installSystemPackages(packages) {
-  const env = { DEBIAN_FRONTEND: 'noninteractive' };
-  // A new machine is often busy with its own updates.
-  const words = ['install', '-qy', '--no-install-recommends', '-o', 'DPkg::Lock::Timeout=300'];
-  const install = (names) => run('apt-get', [...words, ...names], env);
-  say(`installing ${packages.join(', ')} (apt-get update, apt-get install) ...`);
-  // One broken source leaves the others, and what was known before.
-  run('apt-get', ['update', '-q'], env);
-  // One that is not to be had must not keep the others away.
-  if (!install(packages)) for (const name of packages) install([name]);
-}
-
-/** Debian starts what it installs, now and at every boot; the lab has one of its own. */
-function endService(name) {
-  if (!existsSync('/run/systemd/system') || !works('systemctl', ['is-enabled', name])) return;
-  say(`${name} was installed for the lab alone: it is stopped, and not started at boot`);
-  run('systemctl', ['disable', '--now', name]);
+/** The Debian packages that provide the missing tools. */
+function packagesFor(tools) {
+  return [...new Set(missingTools(tools).map((tool) => tools[tool]))];
 }
 
 function checkSystem() {
-  const all = { ...TO_BUILD, ...(!addonsOnly && TO_RUN), ...(forDemo && TO_DEMO), ...(forTests && TO_TEST) };
-  const missing = missingOf(all);
-  if (missing.length === 0) return;
-  const packages = [...new Set(missing.map((tool) => all[tool]))];
-  say(`not on this system: ${missing.join(', ')}`);
-  if (process.getuid() === 0 && hasTool('apt-get') && !addonsOnly && !forPackage) {
-    installSystemPackages(packages);
-    for (const service of missing.flatMap((tool) => SERVICES[tool] ?? [])) endService(service);
-  } else say(`to install it: sudo apt-get install ${packages.join(' ')}`);
-  const still = missingOf(all);
-  const needed = still.filter((tool) => tool in TO_BUILD);
-  if (needed.length > 0 && (addonsOnly || !built())) stop(`cannot build without ${needed.join(', ')}`);
-  const wanted = still.filter((tool) => tool in TO_RUN || (forDemo && tool in TO_DEMO));
-  if (wanted.length > 0)
-    say(`going on without ${wanted.join(', ')}: the namespaces lab needs it, the simulator does not`);
-  const optional = still.filter((tool) => forTests && tool in TO_TEST);
-  if (optional.length > 0) say(`going on without ${optional.join(', ')}: the tests that need it are skipped`);
+  const unmet = () => NEEDS.filter(({ tools }) => missingTools(tools).length > 0);
+  const mayInstall = !addonsOnly && !forPackage && (forKernelTests || !forTests);
+  if (unmet().length > 0 && mayInstall && process.getuid() === 0 && hasTool('apt-get')) {
+    say('The following Debian packages are missing and will now be installed with apt-get:');
+    for (const { tools, purpose } of unmet()) say(`  ${packagesFor(tools).join(', ')} (${purpose})`);
+    installDebianPackages(
+      unmet().flatMap(({ tools }) => packagesFor(tools)),
+      { run, say },
+    );
+  }
+  for (const { tools, purpose, without } of unmet()) {
+    const problem = `These programs are needed ${purpose}, but are missing: ${missingTools(tools).join(', ')}.`;
+    const fix = `To install them, run as root: apt-get install ${packagesFor(tools).join(' ')}`;
+    if (tools === TO_BUILD && (addonsOnly || !built())) exitWithError(`${problem} ${fix}`);
+    say([problem, without, fix].filter(Boolean).join(' '));
+  }
 }
 
-/** What root made here an ordinary user cannot go on with. */
+/** An ordinary user cannot overwrite the files that an earlier run as root created. */
 function checkOwner() {
   const folders = ['.', 'build', 'dist', 'node_modules', 'node_modules/.cache', 'node_modules/.vite-temp'].map(from);
-  const closed = folders.filter((folder) => {
+  const unwritable = folders.filter((folder) => {
     try {
       accessSync(folder, constants.W_OK);
       return false;
@@ -198,25 +188,32 @@ function checkOwner() {
       return error.code !== 'ENOENT';
     }
   });
-  if (closed.length > 0)
-    stop(`this user may not write ${closed.join(', ')}; to mend it: sudo chown -R ${process.getuid()} ${root}`);
+  if (unwritable.length > 0)
+    exitWithError(
+      `This user cannot write to ${unwritable.join(', ')}. To fix that, run: sudo chown -R ${process.getuid()} ${root}`,
+    );
 }
 
 /**
- * Asked for `npm install -g` of a git URL, npm makes its temporary clone itself the global package, and then removes it
- * (npm/cli issues 6984 and 8440).
+ * Rejects `npm install -g` of a git URL. In that case npm makes its temporary clone the global package and then deletes
+ * it (npm/cli issues 6984 and 8440).
  */
 function checkGlobalFromGit() {
   if (process.env.npm_config_global !== 'true' || !/\/_cacache\/tmp\/git-clone/.test(root)) return;
-  stop('npm cannot install from git with -g; do: npm pack <the same URL>, then npm install -g ./baton-*.tgz');
+  exitWithError(
+    'npm cannot install from git with -g. Run "npm pack <the same URL>", then "npm install -g ./baton-*.tgz".',
+  );
 }
 
 // ── npm packages ────────────────────────────────────────────────────────────────────────────────────────────────────
 
-/** Set for `npm ci`, which runs the scripts of this project, and so this very program, as its last step. */
-const WITHIN = 'BATON_SETUP_RUNS';
+/**
+ * This environment variable is set for `npm ci`, whose last step runs this project's scripts and therefore this program
+ * again.
+ */
+const NESTED_RUN_VARIABLE = 'BATON_SETUP_RUNS';
 
-/** npm keeps beside the packages what it installed; compare with what the lock file asks for. */
+/** Compares npm's record of the installed packages with the packages that the lock file requires. */
 function packagesAreStale() {
   if (!existsSync(from('node_modules/.package-lock.json'))) return true;
   const wanted = JSON.parse(readFileSync(from('package-lock.json'), 'utf8')).packages;
@@ -229,24 +226,27 @@ function packagesAreStale() {
   });
 }
 
-/** Headers beside the running Node save a download, and are surely those of this Node. */
+/** Selects the headers installed with the running Node, if any. They save a download and are certain to match this Node. */
 function nodedir() {
   const prefix = dirname(dirname(realpathSync(process.execPath)));
   return existsSync(join(prefix, 'include/node/node.h')) ? { npm_config_nodedir: prefix } : {};
 }
 
-/** npm-cli.js of the npm that started us, else of the one in PATH. */
+/** Returns the path of npm-cli.js for the npm that started this script, or else for the npm in PATH. */
 function npmCli() {
   if (process.env.npm_execpath?.endsWith('npm-cli.js')) return process.env.npm_execpath;
   const npm = (process.env.PATH ?? '')
     .split(delimiter)
     .map((folder) => join(folder, 'npm'))
     .find(existsSync);
-  if (!npm) stop('npm is not in PATH; it comes with Node');
+  if (!npm) exitWithError('npm was not found in PATH. Install it together with Node.');
   return realpathSync(npm);
 }
 
-/** npm ends where it cannot keep what it fetches; a home may be read-only, or none. */
+/**
+ * Returns whether npm's cache directory is writable. npm fails without one, and the home directory may be read-only or
+ * missing.
+ */
 function hasCache() {
   try {
     const folder = process.env.npm_config_cache ?? join(homedir(), '.npm');
@@ -259,21 +259,25 @@ function hasCache() {
 }
 
 function installPackages() {
-  // Before it packs npm installs nothing; otherwise it has just installed what it was told to.
+  // npm installs no dependencies before it packs. Whenever else it runs `prepare`, it has just installed the requested
+  // ones.
   if (forPackage && !['pack', 'publish'].includes(process.env.npm_command)) return false;
   if (!packagesAreStale()) return false;
-  say('installing npm packages (npm ci) ...');
+  say('Installing the npm dependencies into node_modules (npm ci) ...');
   const cache = hasCache() ? null : mkdtempSync(join(tmpdir(), 'baton-npm-'));
-  const env = { ...nodedir(), ...(cache && { npm_config_cache: cache }), [WITHIN]: '1' };
+  const env = { ...nodedir(), ...(cache && { npm_config_cache: cache }), [NESTED_RUN_VARIABLE]: '1' };
   const done = run(process.execPath, [npmCli(), 'ci', '--include=dev', '--no-audit', '--no-fund'], env);
   if (cache) rmSync(cache, { recursive: true, force: true });
-  if (!done) stop('npm ci failed; see above');
+  if (!done) exitWithError('npm ci failed. Its output is shown above.');
   return true;
 }
 
 // ── what is up to date ──────────────────────────────────────────────────────────────────────────────────────────────
 
-/** Of names and contents. Times tell nothing of files that were unpacked, or copied with the times that they had. */
+/**
+ * Returns a digest of the files' names and contents. Modification times are unreliable for files that were unpacked, or
+ * copied with their original times.
+ */
 function digestOf(paths) {
   const hash = createHash('sha256');
   for (const path of [...paths].sort())
@@ -284,8 +288,11 @@ function digestOf(paths) {
   return hash.digest('hex');
 }
 
-/** `stamp`: beside what was made, the digest of what it was made of. */
-function isMadeOf(stamp, digest) {
+/**
+ * Returns whether a build output is up to date. `stamp` is a file next to the output that holds the digest of its
+ * inputs.
+ */
+function stampMatches(stamp, digest) {
   return existsSync(from(stamp)) && readFileSync(from(stamp), 'utf8').startsWith(digest);
 }
 
@@ -295,28 +302,34 @@ const SOCKET = 'build/Release/socket.node';
 const SOCKET_SOURCES = ['socket', 'courier', 'crypto', 'later', 'syscalls', 'disk', 'line', 'spawn', 'spin']
   .map((name) => `drivers/linux/${name}.c`)
   .concat('drivers/linux/native.h')
-  .concat(['keeper.c', 'run.c', 'tree.c', 'news.c', 'keeper.h'].map((name) => `drivers/keeper/${name}`))
+  .concat(
+    ['keeper', 'run', 'tree', 'news', 'launcher', 'user', 'exists', 'device'].map((name) => `drivers/keeper/${name}.c`),
+  )
+  .concat('drivers/keeper/keeper.h')
   .concat('binding.gyp');
 const KEEPER = 'build/Release/baton-keeper';
 const SOCKET_STAMP = 'build/Release/.made-of';
 
 function loads(module) {
-  return works(process.execPath, ['-e', `require(${JSON.stringify(module)})`]);
+  return runsSilently(process.execPath, ['-e', `require(${JSON.stringify(module)})`]);
 }
 
-/** The package brings them along; they load where processor and C library are like those where it was packed. */
+/**
+ * Returns whether the addons are up to date and can be loaded. The npm package includes prebuilt ones, which load if
+ * the CPU and C library match the build host.
+ */
 function addonsAreBuilt() {
-  // Without arguments the keeper says how it is used.
+  // Without arguments, the keeper (the process supervisor) prints its usage and exits with code 2.
   const keeperRuns = spawnSync(from(KEEPER), { stdio: 'ignore' }).status === 2;
-  return isMadeOf(SOCKET_STAMP, digestOf(SOCKET_SOURCES.map(from))) && keeperRuns && loads(`./${SOCKET}`);
+  return stampMatches(SOCKET_STAMP, digestOf(SOCKET_SOURCES.map(from))) && keeperRuns && loads(`./${SOCKET}`);
 }
 
 function buildAddons() {
   if (!existsSync(from(SOCKET_SOURCES[0])) || addonsAreBuilt()) return false;
-  say('building the native socket (node-gyp) ...');
+  say('Building the native addons (node-gyp) ...');
   const gyp = join(dirname(dirname(npmCli())), 'node_modules/node-gyp/bin/node-gyp.js');
   if (!run(process.execPath, [gyp, 'rebuild', '--silent'], nodedir()))
-    stop('the native socket does not build; see above');
+    exitWithError('The native addons failed to build. The compiler output is shown above.');
   writeFileSync(from(SOCKET_STAMP), `${digestOf(SOCKET_SOURCES.map(from))}\n`);
   return true;
 }
@@ -324,7 +337,7 @@ function buildAddons() {
 // ── TypeScript ──────────────────────────────────────────────────────────────────────────────────────────────────────
 
 const SOURCES = ['src', 'drivers', 'packaging', 'test'];
-/** Of a terminal: each gets the widest that fits it. */
+/** The terminal widths for which help is prerendered. Each terminal gets the widest version that fits. */
 const HELP_WIDTHS = [80, 100, 120, 160];
 const STAMP = 'dist/.made-of';
 const MANIFEST = 'oclif.manifest.json';
@@ -345,7 +358,7 @@ function built() {
   return existsSync(from(STAMP)) && existsSync(from(SOCKET));
 }
 
-/** A module whose source is gone must not be found by an import, nor a command by oclif. */
+/** Deletes compiled files whose source is gone, so that neither an import nor oclif can find them. */
 function removeStaleOutputs() {
   const kept = new Set(SOURCES.flatMap((folder) => [...filesBelow(from(folder))]).map(outputOf));
   const stale = SOURCES.flatMap((folder) => [...filesBelow(from(join('dist', folder)))]).filter(
@@ -365,21 +378,21 @@ function copyAssets() {
   }
 }
 
-/** oclif looks up a command here. Without it each call loads all of them. */
+/** Writes the manifest in which oclif looks up commands. Without it, each invocation loads all commands. */
 async function listCommands() {
   rmSync(from(MANIFEST), { force: true });
   const { Plugin } = await import(from('node_modules/@oclif/core/lib/index.js'));
   const plugin = new Plugin({ root, errorOnManifestCreate: true, respectNoCacheDefault: true });
   await plugin.load();
   writeFileSync(from(MANIFEST), JSON.stringify(plugin.manifest));
-  await drawHelp();
+  await renderHelp();
 }
 
-/** What `baton --help` says, for `src/cli/at-once.ts`. */
-async function drawHelp() {
+/** Prerenders the output of `baton --help` for `src/cli/fast-path.ts`. */
+async function renderHelp() {
   const { Config, Help } = await import(from('node_modules/@oclif/core/lib/index.js'));
   const config = await Config.load({ root, userPlugins: false });
-  const drawn = {};
+  const rendered = {};
   for (const maxWidth of HELP_WIDTHS) {
     const lines = [];
     const help = new (class extends Help {
@@ -388,12 +401,15 @@ async function drawHelp() {
       }
     })(config, { maxWidth });
     await help.showHelp([]);
-    drawn[maxWidth] = lines.join('\n');
+    rendered[maxWidth] = lines.join('\n');
   }
-  writeFileSync(from('dist/help.json'), JSON.stringify(drawn));
+  writeFileSync(from('dist/help.json'), JSON.stringify(rendered));
 }
 
-/** Types are checked by `npm run lint`: that takes a hundred times as long, and who installs baton need not wait for it. */
+/**
+ * Compiles without type checking, which `npm run lint` does. Type checking takes a hundred times as long, and an
+ * installation should not wait for it.
+ */
 async function compile() {
   const inputs = SOURCES.flatMap((folder) => [...filesBelow(from(folder))]).filter(
     (path) => isSource(path) || isAsset(path),
@@ -401,17 +417,17 @@ async function compile() {
   if (!inputs.some(isSource)) return false;
   inputs.push(...['tsconfig.json', 'package-lock.json', 'bin/setup.mjs', 'bin/bundle.mjs', 'bin/load.cjs'].map(from));
   const complete = existsSync(from(MANIFEST)) && inputs.every((path) => !isSource(path) || existsSync(outputOf(path)));
-  // What V8 has compiled is of use to its own version only.
+  // The digest includes the V8 version, because a code cache works only with the version that created it.
   const digest = `${digestOf(inputs)} ${process.versions.v8}`;
-  if (removeStaleOutputs() === 0 && complete && isMadeOf(STAMP, digest) && !buildOnly) return false;
+  if (removeStaleOutputs() === 0 && complete && stampMatches(STAMP, digest) && !buildOnly) return false;
   const compiler = from('node_modules/esbuild/lib/main.js');
   if (!existsSync(compiler)) {
-    const why = 'not compiled, for the development packages are not installed; do: npm run setup';
-    if (!forPackage) stop(why);
+    const why = 'TypeScript was not compiled, because the development dependencies are missing. Run: npm run setup';
+    if (!forPackage) exitWithError(why);
     say(why);
     return false;
   }
-  say('compiling TypeScript ...');
+  say('Compiling TypeScript ...');
   const { default: esbuild } = await import(compiler);
   try {
     esbuild.buildSync({
@@ -430,7 +446,7 @@ async function compile() {
       inputs.filter(isSource).map((path) => relative(root, path)),
     );
   } catch {
-    stop('this does not compile; see above');
+    exitWithError('Compilation failed. The errors are shown above.');
   }
   copyAssets();
   await listCommands();
@@ -438,13 +454,13 @@ async function compile() {
   return true;
 }
 
-// ── all of it ───────────────────────────────────────────────────────────────────────────────────────────────────────
+// ── main ────────────────────────────────────────────────────────────────────────────────────────────────────────────
 
-const begun = Date.now();
+const startedAt = Date.now();
 checkNode();
 checkGlobalFromGit();
-if (process.env[WITHIN]) process.exit();
-// The package may have been made by another Node.
+if (process.env[NESTED_RUN_VARIABLE]) process.exit();
+// The npm package may have been built with another Node version, so the code cache is rebuilt.
 if (addonsOnly) precompile();
 if (addonsOnly && addonsAreBuilt()) process.exit();
 if (forTests) checkOwner();
@@ -453,5 +469,5 @@ const installed = !buildOnly && !addonsOnly && installPackages();
 const linked = buildAddons();
 const compiled = !addonsOnly && (await compile());
 const withTypes = (forPackage || process.argv.includes('--types')) && existsSync(from('node_modules/typescript'));
-if (withTypes) await declare(root, from('dist'));
-if (installed || linked || compiled) say(`ready after ${((Date.now() - begun) / 1000).toFixed(1)} s`);
+if (withTypes) await writeDeclarations(root, from('dist'));
+if (installed || linked || compiled) say(`Finished in ${((Date.now() - startedAt) / 1000).toFixed(1)} s.`);

@@ -1,18 +1,21 @@
 /**
- * The port between the machine and a world: what performs actions and brings inputs. Two stand behind it:
- * `linux` (the real kernel) and `simulator` (memory and virtual time).
+ * The interface between the state machine and its environment. A driver performs actions and delivers inputs. There are
+ * two implementations: `linux` (the real kernel) and `simulator` (memory and virtual time).
  */
-import type { Action } from '../src/action.js';
-import type { Input, Ms } from '../src/input.js';
+import type { Action } from '../src/core/action.js';
+import type { Input, Ms } from '../src/core/input.js';
 
 export interface Driver {
-  /** Monotonic milliseconds, the `now` of every step. */
+  /** Returns the monotonic time in milliseconds, which is the `now` of every step. */
   now(): Ms;
-  /** From now on every input goes to `take`, one at a time, never from within `perform`. */
-  open(take: (input: Input) => void): Promise<void>;
-  /** In the order given. Never blocks; never throws for what the world does. */
+  /** Starts delivering inputs to `handleInput`, one at a time and never from within `perform`. */
+  open(handleInput: (input: Input) => void): Promise<void>;
+  /** Performs the actions in the given order. It never blocks, and never throws because of a failure in the environment. */
   perform(actions: readonly Action[]): void;
-  /** One wake-up at that moment (it replaces the one before): sockets are drained first, then comes `woke`. */
+  /**
+   * Schedules one wake-up at `deadline`, replacing the previous one. The driver drains the sockets before it delivers
+   * the `woke` input.
+   */
   wakeAt(deadline: Ms): void;
   close(): Promise<void>;
 }

@@ -1,50 +1,71 @@
 /**
- * How an order for the gate becomes transactions of the kernel (rules G2 to G5). The real gate and the simulated one both go by it;
- * each carries the transactions out in its own way.
+ * Turns an order for the gate (the nftables rules that enforce the lease) into kernel transactions (rules G2 to G5).
+ * The real gate and the simulated gate share this sequence, and each executes the transactions itself.
  *
  *   arm ──▶ check: newest order, clock ──▶ act ──▶ check again ──▶ written
  *    ▲                                      │
- *    └───────── the token was over ─────────┘
+ *    └───────── the token expired ──────────┘
  */
-import type { GateOutcome, Ms } from '../src/input.js';
+import type { GateOutcome, Ms } from '../src/core/input.js';
 
-/** What the clock and the kernel's ticks may add between check and act. */
+/**
+ * A safety margin for clock granularity and kernel ticks, between checking the lease and the nftables transaction
+ * (`act`) that writes it.
+ */
 const SLACK_MS: Ms = 2;
-/** A shorter time-out is rounded up to the tick of the slowest kernels (HZ 100). */
+/**
+ * The shortest lease timeout that is written to nftables. The slowest kernels (HZ 100) would round a shorter one up to
+ * this tick length.
+ */
 const REMAINDER_MIN_MS: Ms = 10;
 
-/** What the gate is to let speak, and until when of this node's own clock; null: nothing, at once. */
-export interface Order {
+/**
+ * The floating addresses that may send traffic, and the end of the lease on this node's own clock. If `leaseEnd` is
+ * null, all addresses are blocked immediately.
+ */
+export interface GateAddressesAndLeaseEnd {
   held: readonly string[];
   leaseEnd: Ms | null;
 }
 
-export type Transaction =
-  /** A fresh token, which lives for so long. `held`: what will probably be opened for. */
+export type GateTransaction =
+  /**
+   * Adds a token to nftables that expires after `forMs`; the following write succeeds only while the token exists.
+   * `held` lists the addresses that this write will probably unblock.
+   */
   | { do: 'arm'; held: readonly string[]; forMs: Ms }
-  /** Takes the token away, and opens for these addresses and no others; refused whole if the token is over. */
+  /**
+   * Deletes the expiring token that `arm` added, and opens the gate (the nftables filter) for exactly these addresses.
+   * The whole transaction fails if the token has expired.
+   */
   | { do: 'act'; held: readonly string[]; forMs: Ms }
-  /** Closed at once, and nothing held. */
+  /** Blocks all floating addresses immediately, and empties the nftables set of addresses that this node holds. */
   | { do: 'close' }
-  /** Closed at once; what is held stays so. */
+  /** Blocks all floating addresses immediately, but keeps the nftables set of addresses that this node holds. */
   | { do: 'expire' };
 
-export type Answer = 'done' | 'token-over';
+export type GateTransactionResult = 'done' | 'token-over';
 
 export interface GateWriteOptions {
-  /** `renewLateMax`: how long after its check a write may still happen. */
+  /**
+   * The lifetime (`renewLateMax`) of the nftables token that each lease write needs. It limits how long after the lease
+   * check a write can still take effect.
+   */
   tokenMs: Ms;
-  /** This node's own clock. */
+  /** Reads this node's own clock. */
   now: () => Ms;
-  /** An order that came since the last one, or null. */
-  newer: () => Order | null;
+  /** Returns the addresses and lease end of a newer request, or null if none has arrived since the previous one. */
+  newer: () => GateAddressesAndLeaseEnd | null;
 }
 
-/** Tried again as long as the lease leaves time for it. The process may be stopped at any `yield`. */
-export function* gateWrite(
-  order: Order,
+/**
+ * Yields the nftables transactions that allow the requested addresses until the lease ends, and retries while the lease
+ * has time left. The process may be suspended at any `yield`.
+ */
+export function* generateGateTransactions(
+  order: GateAddressesAndLeaseEnd,
   { tokenMs, now, newer }: GateWriteOptions,
-): Generator<Transaction, GateOutcome, Answer> {
+): Generator<GateTransaction, GateOutcome, GateTransactionResult> {
   while (order.leaseEnd !== null) {
     yield { do: 'arm', held: order.held, forMs: tokenMs };
     order = newer() ?? order;

@@ -1,40 +1,43 @@
-/** Several cluster keys at a time, each called by its id; what is sealed under one is made and opened by that one alone. */
-import type { Cipher, KeyId, Seal } from '../src/frame/seal.js';
+/**
+ * Holds several cluster keys at once, each identified by its ID. A message is authenticated or encrypted with one key,
+ * and only that key can verify or decrypt it.
+ */
+import type { Cipher, KeyId, HmacFunction } from '../src/core/wire/crypto.js';
 import type { KeyedCipher } from './cipher.js';
 
-export interface KeyedPair {
+export interface KeyCrypto {
   seal: (bytes: Uint8Array) => Uint8Array;
   cipher: KeyedCipher;
 }
 
 export class Keyring {
-  readonly #pairs = new Map<KeyId, KeyedPair>();
+  readonly #cryptoByKey = new Map<KeyId, KeyCrypto>();
 
-  readonly seal: Seal = (bytes, key) => this.#pair(key).seal(bytes);
+  readonly seal: HmacFunction = (bytes, key) => this.#cryptoFor(key).seal(bytes);
 
   readonly cipher: Cipher = {
     seal: (channel, counter, plain, associated, key) =>
-      this.#pair(key).cipher.seal(channel, counter, plain, associated),
+      this.#cryptoFor(key).cipher.seal(channel, counter, plain, associated),
     open: (channel, counter, sealed, associated, key) =>
-      this.#pair(key).cipher.open(channel, counter, sealed, associated),
+      this.#cryptoFor(key).cipher.open(channel, counter, sealed, associated),
   };
 
-  /** From now on. */
-  hold(key: KeyId, make: () => KeyedPair): void {
-    if (!this.#pairs.has(key)) this.#pairs.set(key, make());
+  /** Adds a key, unless the keyring already has it. */
+  add(key: KeyId, make: () => KeyCrypto): void {
+    if (!this.#cryptoByKey.has(key)) this.#cryptoByKey.set(key, make());
   }
 
-  /** The others are forgotten: whoever calls keys takes none but these. */
+  /** Removes every key that is not listed, so that only the listed key IDs can be selected afterward. */
   keepOnly(keys: readonly KeyId[]): void {
-    for (const key of [...this.#pairs.keys()]) if (!keys.includes(key)) this.#pairs.delete(key);
+    for (const key of [...this.#cryptoByKey.keys()]) if (!keys.includes(key)) this.#cryptoByKey.delete(key);
   }
 
   get size(): number {
-    return this.#pairs.size;
+    return this.#cryptoByKey.size;
   }
 
-  #pair(key: KeyId): KeyedPair {
-    const pair = this.#pairs.get(key);
+  #cryptoFor(key: KeyId): KeyCrypto {
+    const pair = this.#cryptoByKey.get(key);
     if (pair === undefined) throw new RangeError(`there is no key ${key}`);
     return pair;
   }

@@ -1,56 +1,63 @@
 /**
- * The port between a drill and a world that can be built and broken. Two stand behind it: `namespaces` (this kernel,
- * real daemons, real clients) and `simulator` (memory and virtual time). One scenario runs on both.
+ * The interface between a scenario run and a test environment in which faults can be injected. There are two
+ * implementations: `namespaces` (this kernel, real daemons, real clients) and `simulator` (memory and virtual time).
+ * The same scenario runs on both.
  */
-import type { Fault, Scenario } from '../src/drill/scenario.js';
-import type { Ms } from '../src/input.js';
-import type { JournalEntry, NodeStatus } from '../src/status.js';
+import type { Fault, Scenario } from './scenario/scenario.js';
+import type { Ms } from '../src/core/input.js';
+import type { JournalEntry, NodeStatus } from '../src/core/status.js';
 
-/** Kernel truth of one node: what its tables say, whatever its daemon thinks. */
-export interface NodeTruth {
-  /** NIC → addresses `10.77.0.1/24`, link-local ones left out, sorted. */
+/** The actual contents of one node's kernel tables, regardless of what its daemon believes. */
+export interface NodeKernelState {
+  /** Maps each NIC to its sorted addresses, such as `10.77.0.1/24`. Link-local addresses are omitted. */
   addresses: Record<string, string[]>;
-  /** `ip route show table all` in canonical text, one line a route, sorted, kernel-made ones (protocol kernel, local table) left out: `default via 10.77.0.254 dev eth0 metric 100`. */
+  /**
+   * The routes of `ip route show table all`, sorted, each as one canonical line such as `default via 10.77.0.254 dev
+   * eth0 metric 100`. Routes that the kernel creates (protocol kernel, local table) are omitted.
+   */
   routes: string[];
 }
 
-/** What one client measured against one address. Times are the drill's. */
-export interface ProbeReport {
+/** The results of one client probing one address. Times are relative to the start of the scenario run. */
+export interface ClientProbeReport {
   client: string;
   address: string;
-  /** One probe each millisecond: every gap between answers of more than 5 ms, as [start, end). An unfinished one ends at the time of asking. */
+  /**
+   * Every gap of more than 5 ms between replies, as [start, end). The client sends one probe per millisecond. A gap
+   * that is still open ends at the time of the query.
+   */
   gaps: { fromMs: Ms; toMs: Ms }[];
   sent: number;
   answered: number;
 }
 
-export interface TcpReport {
+export interface TcpConnectionReport {
   client: string;
   address: string;
-  /** The connection made at the start is still the same one, and bytes went both ways in the last second. */
+  /** Whether the initial connection is still established and carried data in both directions during the last second. */
   alive: boolean;
-  /** Longest pause between echoed bytes. */
+  /** The longest pause between echoed bytes. */
   pauseMaxMs: Ms;
 }
 
-/** A time in which two or more nodes answered for one floating address, as the watcher on the switch saw. */
-export interface Overlap {
+/** An interval in which two or more nodes answered for one floating address, as seen by a probing host on the switch. */
+export interface SplitBrainInterval {
   address: string;
   nodes: string[];
   fromMs: Ms;
   toMs: Ms;
 }
 
-/** A time in which a node answered for a floating address, as the watcher saw. */
-export interface Hold {
+/** An interval in which a node answered for a floating address, as seen by the observer on the switch. */
+export interface OwnershipInterval {
   address: string;
   node: string;
   fromMs: Ms;
   toMs: Ms;
 }
 
-/** A time in which frames under a MAC came from one NIC, and from no other of those in view. */
-export interface Stay {
+/** An interval in which frames with this source MAC came from one NIC and from no other observed NIC. */
+export interface MacLocationInterval {
   mac: string;
   node: string;
   nic: string;
@@ -58,8 +65,8 @@ export interface Stay {
   toMs: Ms;
 }
 
-/** Frames of one client's view: gratuitous ARP and unsolicited neighbour advertisements that arrived at it. */
-export interface AnnouncementSeen {
+/** A gratuitous ARP or unsolicited neighbor advertisement that a client received. */
+export interface ObservedAnnouncement {
   at: Ms;
   client: string;
   address: string;
@@ -73,54 +80,69 @@ export interface CommandResult {
   stderr: string;
 }
 
-export interface Lab {
+export interface ScenarioTestEnvironment {
   readonly name: 'simulator' | 'kernel';
-  /** Lets every run of a daemon write a flight recording, whatever its cluster file says, into that folder, `alpha-000001.jsonl`: all are there once the lab is destroyed. To be asked before `build`. */
+  /**
+   * Makes each daemon run record its inputs for replay, in a file such as `alpha-000001.jsonl` in `folder`, regardless
+   * of its configuration file. Call this before `build`. All recordings are there once the lab is destroyed.
+   */
   record(folder: string): void;
-  /** Builds the topology and its clients; does not start daemons. */
+  /** Builds the topology and its clients, but does not start the daemons. */
   build(scenario: Scenario): Promise<void>;
   startDaemon(node: string): Promise<void>;
-  /** Milliseconds since the drill began, that is since all daemons were ready. */
+  /** Returns the milliseconds since the scenario run began, which is when all daemons were ready. */
   now(): Ms;
-  /** Zero of `now`. */
+  /** Makes the current moment the zero point of `now`. */
   begin(): void;
-  /** Lets the world run until that moment of the drill. */
+  /** Runs the lab until the given scenario time. */
   runUntil(at: Ms): Promise<void>;
-  inflict(fault: Fault): Promise<void>;
-  heal(fault: Fault): Promise<void>;
-  /** An operator's command on that node, `['link', 'switch', ...]`. */
-  operate(node: string, command: string[]): Promise<CommandResult>;
-  /** The same, but nobody waits for the answer. */
-  ask(node: string, command: string[]): void;
-  truth(node: string): Promise<NodeTruth>;
-  /** How many programs of that package have a process on the node. On the kernel lab only `/lab/program` counts. */
+  injectFault(fault: Fault): Promise<void>;
+  clearFault(fault: Fault): Promise<void>;
+  /** Runs a CLI command, such as `['link', 'switch', ...]`, on the node and returns its result. */
+  runCommand(node: string, command: string[]): Promise<CommandResult>;
+  /** Starts a CLI command on the node without waiting for its result. */
+  startCommand(node: string, command: string[]): void;
+  kernelState(node: string): Promise<NodeKernelState>;
+  /**
+   * Returns how many of the package's programs have a process on the node. On a real kernel, only the test script
+   * `/lab/program` is counted.
+   */
   programs(node: string, name: string): Promise<number>;
-  /** Null while no daemon answers. */
+  /** Returns the node's status, or null if its daemon does not answer. */
   status(node: string): Promise<NodeStatus | null>;
-  /** All journal entries of all nodes so far, by time; `at` is the drill's. */
+  /** Returns the event log entries of all nodes so far, sorted by time. `at` is in scenario time. */
   journal(): (JournalEntry & { node: string })[];
-  probes(): ProbeReport[];
-  connections(): TcpReport[];
-  announcements(): AnnouncementSeen[];
-  /** Node that the watcher last saw answer for that floating address, within its last two questions; null: nobody. */
-  holder(address: string): string | null;
-  /** Every node that the watcher ever saw answer for that floating address, the first one first. */
-  holders(address: string): string[];
-  /** By address and time; times before the drill's first moment are below 0. */
-  holds(): Hold[];
-  /** Every question the watcher asked is answered by one node at most, else it is here. */
-  overlaps(): Overlap[];
-  /** Where MACs that may move were sent from, each MAC's stays by time. */
-  stays(): Stay[];
-  /** The MAC that the client has for that address; null: none. */
+  probes(): ClientProbeReport[];
+  connections(): TcpConnectionReport[];
+  announcements(): ObservedAnnouncement[];
+  /**
+   * Returns the node that answered one of the lab's last two probes for the floating address, or null if none did. If
+   * several did, it returns the last.
+   */
+  currentOwner(address: string): string | null;
+  /** Returns every node that the observer has seen answer for the floating address, in order of first appearance. */
+  allOwners(address: string): string[];
+  /**
+   * Returns the intervals in which nodes answered for floating addresses, sorted by address and time. Times before the
+   * start of the scenario run are negative.
+   */
+  ownershipIntervals(): OwnershipInterval[];
+  /** Returns the intervals in which more than one node answered the same probe from the observer. */
+  overlaps(): SplitBrainInterval[];
+  /** Returns the NICs that each movable MAC address was sent from, as intervals sorted by time. */
+  macLocations(): MacLocationInterval[];
+  /** Returns the MAC address in the client's neighbor cache for the address, or null if there is none. */
   neighbour(client: string, address: string): Promise<string | null>;
-  /** Does that client get an answer from the address now? */
+  /** Returns whether the client currently gets a reply from the address. */
   reaches(client: string, address: string): Promise<boolean>;
-  /** Datagrams of a multicast stream from a client that a receiver on that node got since `since`; see Scenario `multicast`. */
+  /**
+   * Returns how many datagrams of a client's multicast stream a receiver on the node has received since `since`. See
+   * `multicast` in `Scenario`.
+   */
   multicastReceived(node: string, since: Ms): number;
-  /** Removes all that was built; safe to call twice, and after a failed build. */
+  /** Removes everything that was built. It is safe to call this twice, or after a failed build. */
   destroy(): Promise<void>;
 }
 
-/** Why a lab cannot run here (`needs root`), or null. */
-export type LabRefusal = string | null;
+/** The reason why a lab cannot run on this host, such as `needs root`, or null if it can run. */
+export type LabUnavailableReason = string | null;

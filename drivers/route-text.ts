@@ -1,18 +1,18 @@
 /**
- * Routes as one line of canonical text, the same on both labs, so that a drill can compare them:
+ * Formats each route as one canonical line that is the same in both labs, so that a scenario run can compare routes:
  *
  *     default via 10.77.0.254 dev eth0 metric 100
  *     10.9.0.0/16 via 10.77.0.9 dev eth0 src 10.77.0.1 mtu 1400 table 77 onlink
  *
- * Words stand in this order and only where they say something: `[type] destination [via gateway] dev NIC [metric n]
- * [src address] [mtu n] [advmss n] [tos n] [table n] [onlink] [proto n] {[nexthop via gateway dev NIC weight n]}`.
- * Left out are the kernel's own defaults (metric 0 or 1024, main table, unicast) and the protocols of hand-made
- * routes.
+ * The fields appear in this order, and only if they are set: `[type] destination [via gateway] dev NIC [metric n] [src
+ * address] [mtu n] [advmss n] [tos n] [table n] [onlink] [proto n] {[nexthop via gateway dev NIC weight n]}`. The
+ * kernel's defaults (metric 0 or 1024, main table, unicast) and the protocols of manually added routes are omitted.
  */
-import type { NextHop, Route } from '../src/input.js';
+import type { NextHop, Route } from '../src/core/input.js';
+import { originalRoute, PROTOCOL_SUBSTITUTE_ROUTE } from '../src/core/takeover/switch/substitute-routes.js';
 
-/** Protocols that are not told: boot and static (rtnetlink(7), rtm_protocol). */
-const UNTOLD_PROTOCOLS = new Set([3, 4]);
+/** The route protocols that are not printed: boot and static (rtnetlink(7), `rtm_protocol`). */
+const OMITTED_PROTOCOLS = new Set([3, 4]);
 const MAIN_TABLE = 254;
 const ONLINK = 4;
 /** RTAX_* numbers (linux/rtnetlink.h). */
@@ -26,7 +26,7 @@ function defaultMetric(family: 4 | 6): number {
 }
 
 function nextHopText(hop: NextHop): string {
-  const words = [
+  const tokens = [
     'nexthop',
     ...(hop.gateway ? ['via', hop.gateway] : []),
     'dev',
@@ -34,70 +34,84 @@ function nextHopText(hop: NextHop): string {
     'weight',
     String(hop.hops + 1),
   ];
-  if (hop.flags & ONLINK) words.push('onlink');
-  return words.join(' ');
+  if (hop.flags & ONLINK) tokens.push('onlink');
+  return tokens.join(' ');
 }
 
-/** Canonical text of one route. */
-export function routeText(route: Route): string {
-  const words: string[] = [];
-  const say = (word: string, value: string | number | undefined): void => {
-    if (value !== undefined) words.push(word, String(value));
+/** Formats one route as a canonical line. */
+export function formatRoute(route: Route): string {
+  const tokens: string[] = [];
+  const append = (keyword: string, value: string | number | undefined): void => {
+    if (value !== undefined) tokens.push(keyword, String(value));
   };
   const type = TYPES[route.type];
-  if (type) words.push(type);
-  words.push(route.destination === '0.0.0.0/0' || route.destination === '::/0' ? 'default' : route.destination);
+  if (type) tokens.push(type);
+  tokens.push(route.destination === '0.0.0.0/0' || route.destination === '::/0' ? 'default' : route.destination);
   if (!route.nextHops) {
-    say('via', route.gateway);
-    say('dev', route.nic);
+    append('via', route.gateway);
+    append('dev', route.nic);
   }
   const metric = route.metric ?? defaultMetric(route.family);
-  if (metric !== defaultMetric(route.family)) say('metric', metric);
-  say('src', route.preferredSource);
-  say('mtu', route.metrics?.[RTAX_MTU]);
-  say('advmss', route.metrics?.[RTAX_ADVMSS]);
-  if (route.tos !== 0) say('tos', route.tos);
-  if (route.table !== MAIN_TABLE) say('table', route.table);
-  if (route.flags & ONLINK) words.push('onlink');
-  if (!UNTOLD_PROTOCOLS.has(route.protocol)) say('proto', route.protocol);
-  for (const hop of route.nextHops ?? []) words.push(nextHopText(hop));
-  return words.join(' ');
+  if (metric !== defaultMetric(route.family)) append('metric', metric);
+  append('src', route.preferredSource);
+  append('mtu', route.metrics?.[RTAX_MTU]);
+  append('advmss', route.metrics?.[RTAX_ADVMSS]);
+  if (route.tos !== 0) append('tos', route.tos);
+  if (route.table !== MAIN_TABLE) append('table', route.table);
+  if (route.flags & ONLINK) tokens.push('onlink');
+  if (!OMITTED_PROTOCOLS.has(route.protocol)) append('proto', route.protocol);
+  for (const hop of route.nextHops ?? []) tokens.push(nextHopText(hop));
+  return tokens.join(' ');
 }
 
-/** Is it a route that somebody made, so that a truth tells it? Those that the kernel makes with an address or a NIC are not. */
-export function isToldRoute(route: Pick<Route, 'type' | 'table' | 'protocol'>): boolean {
+/**
+ * For a temporary substitute route that baton added, returns the line of the original route. Any other line is returned
+ * unchanged.
+ */
+export function originalRouteText(line: string): string {
+  return line.endsWith(` proto ${PROTOCOL_SUBSTITUTE_ROUTE}`) ? formatRoute(originalRoute(parseRoute(line))) : line;
+}
+
+/**
+ * Returns whether a user or program added the route, as opposed to the kernel creating it with an address or NIC. Only
+ * such routes appear in `NodeKernelState`.
+ */
+export function isConfiguredRoute(route: Pick<Route, 'type' | 'table' | 'protocol'>): boolean {
   const madeByKernel = route.protocol === 2;
   const local = route.table === 255 || [2, 3, 4, 5].includes(route.type);
   return !madeByKernel && !local;
 }
 
-/** `default`, `10.1.2.3` and `10.0.0.0/8` as destinations of `family`. */
-function destinationOf(text: string, family: 4 | 6): string {
+/** Converts a destination such as `default`, `10.1.2.3` or `10.0.0.0/8` to CIDR notation for `family`. */
+function parseDestination(text: string, family: 4 | 6): string {
   if (text === 'default') return family === 4 ? '0.0.0.0/0' : '::/0';
   return text.includes('/') ? text : `${text}/${family === 4 ? 32 : 128}`;
 }
 
-/** In the main table, made by somebody. `default` is that of IPv4. */
+/**
+ * Returns whether the route is a configured route to `destination` in the main table. `default` means the IPv4 default
+ * route.
+ */
 export function isRouteTo(route: Route, destination: string): boolean {
-  const wanted = destinationOf(destination, destination.includes(':') ? 6 : 4);
-  return isToldRoute(route) && route.table === MAIN_TABLE && route.destination === wanted;
+  const wanted = parseDestination(destination, destination.includes(':') ? 6 : 4);
+  return isConfiguredRoute(route) && route.table === MAIN_TABLE && route.destination === wanted;
 }
 
-function numberAfter(word: string, value: string): number {
-  if (!/^\d+$/.test(value)) throw new Error(`route: ${word} needs a number, not "${value}"`);
+function numberAfter(keyword: string, value: string): number {
+  if (!/^\d+$/.test(value)) throw new Error(`route: ${keyword} needs a number, not "${value}"`);
   return Number(value);
 }
 
 /**
- * A line as for `ip route add` → the route it makes. Knows the words of the canonical text (but for `nexthop`).
- * Throws an Error that names the word it does not know.
+ * Parses a line in the syntax of `ip route add`. It supports the keywords of the canonical format except `nexthop`, and
+ * throws an Error that names any unsupported keyword.
  */
 export function parseRoute(line: string): Route {
-  const words = line.trim().split(/\s+/);
+  const tokens = line.trim().split(/\s+/);
   const family = line.includes(':') ? 6 : 4;
   const route: Route = {
     family,
-    destination: destinationOf(words.shift() ?? '', family),
+    destination: parseDestination(tokens.shift() ?? '', family),
     table: MAIN_TABLE,
     protocol: 3,
     scope: 0,
@@ -106,27 +120,27 @@ export function parseRoute(line: string): Route {
     nic: '',
     flags: 0,
   };
-  while (words.length > 0) {
-    const word = words.shift()!;
-    if (word === 'onlink') {
+  while (tokens.length > 0) {
+    const keyword = tokens.shift()!;
+    if (keyword === 'onlink') {
       route.flags |= ONLINK;
       continue;
     }
-    const value = words.shift();
-    if (value === undefined) throw new Error(`route: nothing stands after "${word}"`);
-    if (word === 'via') route.gateway = value;
-    else if (word === 'dev') route.nic = value;
-    else if (word === 'src') route.preferredSource = value;
-    else if (word === 'metric') route.metric = numberAfter(word, value);
-    else if (word === 'tos') route.tos = numberAfter(word, value);
-    else if (word === 'table') route.table = numberAfter(word, value);
-    else if (word === 'mtu') route.metrics = { ...route.metrics, [RTAX_MTU]: numberAfter(word, value) };
-    else if (word === 'advmss') route.metrics = { ...route.metrics, [RTAX_ADVMSS]: numberAfter(word, value) };
-    else if (word === 'proto')
-      route.protocol = value === 'static' ? 4 : value === 'boot' ? 3 : numberAfter(word, value);
-    else throw new Error(`route: "${word}" is not a word of this lab`);
+    const value = tokens.shift();
+    if (value === undefined) throw new Error(`route: "${keyword}" needs a value`);
+    if (keyword === 'via') route.gateway = value;
+    else if (keyword === 'dev') route.nic = value;
+    else if (keyword === 'src') route.preferredSource = value;
+    else if (keyword === 'metric') route.metric = numberAfter(keyword, value);
+    else if (keyword === 'tos') route.tos = numberAfter(keyword, value);
+    else if (keyword === 'table') route.table = numberAfter(keyword, value);
+    else if (keyword === 'mtu') route.metrics = { ...route.metrics, [RTAX_MTU]: numberAfter(keyword, value) };
+    else if (keyword === 'advmss') route.metrics = { ...route.metrics, [RTAX_ADVMSS]: numberAfter(keyword, value) };
+    else if (keyword === 'proto')
+      route.protocol = value === 'static' ? 4 : value === 'boot' ? 3 : numberAfter(keyword, value);
+    else throw new Error(`route: "${keyword}" is not supported in scenarios`);
   }
-  if (route.nic === '') throw new Error(`route: "${line}" names no dev`);
+  if (route.nic === '') throw new Error(`route: "${line}" must name an interface with "dev"`);
   if (family === 4 && route.gateway === undefined) route.scope = 253;
   return route;
 }

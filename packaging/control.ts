@@ -1,47 +1,56 @@
-/** What dpkg is told about the package: version, control file, changelog. Pure. */
+/** Pure functions that generate the Debian package's metadata: version, control file and changelog. */
 
-export interface Release {
-  /** Of the Debian package. */
+export interface DebianRelease {
+  /** The version of the Debian package. */
   version: string;
-  /** `Name <address>` */
+  /** The maintainer, in the form `Name <address>`. */
   maintainer: string;
   date: Date;
 }
 
-/** The programs that baton calls. Those of the C library come from its binaries. */
-export const DEPENDS = ['iproute2', 'iputils-ping', 'nftables'];
+/** The packages of the programs that baton runs. Shared library dependencies are derived from the binaries. */
+export const DEBIAN_DEPENDS = ['iproute2', 'iputils-ping', 'nftables'];
 
-/** The time of the commit is part of it, so that apt takes a later commit of one version for an upgrade. */
+/**
+ * Returns the Debian version. It includes the commit time, so that apt treats a later commit of the same version as an
+ * upgrade.
+ */
 export function debianVersion(npmVersion: string, committed: Date): string {
-  // A pre-release comes before its release: npm says that with a hyphen, dpkg with a tilde.
+  // npm marks a pre-release with a hyphen, but dpkg needs a tilde to sort it before its release.
   return `${npmVersion.replace('-', '~')}+${committed.toISOString().replace(/\D/g, '').slice(0, 14)}-1`;
 }
 
-/** `libraries`: as dpkg-shlibdeps names them. */
-export function controlText(release: Release, architecture: string, libraries: string, sizeKiB: number): string {
+/** Returns the control file. `libraries` is the dependency list that dpkg-shlibdeps prints. */
+export function debianControlText(
+  release: DebianRelease,
+  architecture: string,
+  libraries: string,
+  sizeKiB: number,
+): string {
   return `Package: baton
 Version: ${release.version}
 Architecture: ${architecture}
 Maintainer: ${release.maintainer}
 Installed-Size: ${sizeKiB}
-Depends: ${[libraries, ...DEPENDS].join(', ')}
+Depends: ${[libraries, ...DEBIAN_DEPENDS].join(', ')}
 Recommends: openssh-client
 Suggests: bash-completion, etcd-server, fence-agents, resource-agents, rsync
 Section: admin
 Priority: optional
-Description: network-layer failover and link monitor
- baton watches the network cards of a server and moves the addresses of a
- failed card to its standby. When a whole server fails, another takes over its
- floating addresses and starts the programs and storage behind them.
+Description: high-availability daemon with virtual IP failover
+ baton keeps virtual IP addresses, and the services behind them, available
+ when a network interface, a service or a whole server fails. It moves the
+ addresses of a failed interface to a standby interface, and fails services
+ and storage over to another server. Quorum and leases prevent split brain.
  .
- The package brings its own Node.js.
+ This package includes its own copy of Node.js.
 `;
 }
 
-export function changelogText({ version, maintainer, date }: Release): string {
+export function debianChangelogText({ version, maintainer, date }: DebianRelease): string {
   return `baton (${version}) unstable; urgency=medium
 
-  * Built from baton's repository. Its changes are in changelog.gz.
+  * Built from the baton repository. See changelog.gz for the list of changes.
 
  -- ${maintainer}  ${date.toUTCString().replace('GMT', '+0000')}
 `;

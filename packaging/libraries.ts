@@ -1,24 +1,26 @@
-/** Which npm packages go into the Debian package, and which of their files. */
+/** Selects the npm packages that go into the Debian package, and which of their files to include. */
 
-export interface Lock {
-  /** By their folder, such as `node_modules/yaml`. */
+export interface NpmLockFile {
+  /** The packages, keyed by their directory, such as `node_modules/yaml`. */
   packages: Record<string, { version?: string; license?: string; dev?: true; devOptional?: true; optional?: true }>;
 }
 
-export interface Library {
+export interface BundledLibrary {
   folder: string;
   name: string;
   version: string;
-  /** As an SPDX expression. */
+  /** The license, as an SPDX expression. */
   license: string;
 }
 
-/** Of the optional packages baton uses this one alone. The others are extras of Bunyan. */
-export const RAW_SOCKET = 'node_modules/raw-socket';
+/** This is the only optional npm package that baton uses. The others are extras of Bunyan. */
+export const RAW_SOCKET_PATH = 'node_modules/raw-socket';
 
-export function librariesOf({ packages }: Lock): Library[] {
+export function runtimeLibraries({ packages }: NpmLockFile): BundledLibrary[] {
   return Object.entries(packages)
-    .filter(([folder, it]) => folder !== '' && !it.dev && !it.devOptional && (!it.optional || folder === RAW_SOCKET))
+    .filter(
+      ([folder, it]) => folder !== '' && !it.dev && !it.devOptional && (!it.optional || folder === RAW_SOCKET_PATH),
+    )
     .map(([folder, { version = '', license = '' }]) => ({
       folder,
       name: folder.split('node_modules/').at(-1)!,
@@ -27,10 +29,13 @@ export function librariesOf({ packages }: Lock): Library[] {
     }));
 }
 
-/** A library within another has an entry of its own in the lock file. `doc` is not among these, since yaml has code there. */
-const IDLE_FOLDER = /(?:^|\/)(?:node_modules|tests?|examples?|benchmarks?|bin|obj\.target|\.[^/]+)\//;
+/**
+ * The directories that are not needed at run time. A nested library has its own entry in the lock file. `doc` is not
+ * listed, because yaml keeps code there.
+ */
+const UNUSED_DIRECTORY = /(?:^|\/)(?:node_modules|tests?|examples?|benchmarks?|bin|obj\.target|\.[^/]+)\//;
 
-/** Can Node load it when baton runs? `path`: within the library. */
-export function isLoaded(path: string): boolean {
-  return /\.(?:[cm]?js|json|node)$/.test(path) && !IDLE_FOLDER.test(path) && !/(?:^|\/)\./.test(path);
+/** Returns whether Node may load this file at run time. `path` is relative to the library. */
+export function isRuntimeFile(path: string): boolean {
+  return /\.(?:[cm]?js|json|node)$/.test(path) && !UNUSED_DIRECTORY.test(path) && !/(?:^|\/)\./.test(path);
 }

@@ -1,99 +1,193 @@
-/** Man pages of the commands, made from oclif's manifest, so that they say what `--help` says. Pure. */
+/** Pure functions that generate the commands' man pages from oclif's manifest, so that they match `--help`. */
 import type { Command } from '@oclif/core';
 import { EXIT } from '../src/cli/exit.js';
-import { PLACES } from '../src/daemon/places.js';
+import { DEFAULT_PATHS } from '../src/host/default-paths.js';
 
-export type Described = Pick<Command.Cached, 'id' | 'args' | 'flags'> &
-  Partial<Pick<Command.Cached, 'summary' | 'description' | 'examples' | 'hidden' | 'strict'>>;
+export type CommandManifestEntry = Pick<Command.Cached, 'id' | 'args' | 'flags'> &
+  Partial<Pick<Command.Cached, 'summary' | 'description' | 'examples' | 'hidden' | 'strict' | 'aliases' | 'usage'>>;
 
-export interface Product {
+export interface ManPageProductInfo {
   version: string;
   description: string;
   date: Date;
 }
 
-const EXIT_MEANS: Record<keyof typeof EXIT, string> = {
-  done: 'done',
-  refused: 'refused or failed',
-  usage: 'wrong usage, or a bad file',
-  noDaemon: 'no daemon',
-  noQuorum: 'no quorum',
-  degraded: 'degraded (baton status --check)',
+const CONFIG_PAGE = '\\fBbaton\\-config\\fR(5)';
+
+const EXIT_DESCRIPTIONS: Record<keyof typeof EXIT, string> = {
+  done: 'The command succeeded.',
+  refused: 'The command was refused or failed.',
+  usage: 'The command line or a file, such as the configuration file, is invalid.',
+  noDaemon: 'batond is not running or does not answer.',
+  noQuorum: 'The node has no quorum.',
+  degraded: 'A check, such as baton status --check, found a problem.',
 };
 
-/** File name → roff: `baton.1`, and a page for each command, such as `baton-package-move.1`. */
-export function manPages(commands: readonly Described[], product: Product): Map<string, string> {
+/** Returns the roff source by file name: `baton.1`, and one page per command, such as `baton-package-move.1`. */
+export function manPages(commands: readonly CommandManifestEntry[], product: ManPageProductInfo): Map<string, string> {
   const shown = commands.filter(({ hidden }) => !hidden).sort((a, b) => (a.id < b.id ? -1 : 1));
-  const page = (name: string, lines: string[]): [string, string] => {
-    const day = product.date.toISOString().slice(0, 10);
-    const title = `.TH ${name.toUpperCase()} 1 ${day} "baton ${product.version}" "baton manual"`;
-    // Flags and paths must not be hyphenated, and lines with long ones cannot be justified.
-    return [`${name}.1`, `${[title, '.nh', '.ad l', ...lines].join('\n')}\n`];
-  };
+  const page = (name: string, lines: string[]): [string, string] => renderPage(name, 1, lines, product);
   return new Map([page('baton', overview(shown, product)), ...shown.map((it) => page(pageName(it), commandPage(it)))]);
 }
 
-const pageName = ({ id }: Described): string => `baton-${id.replaceAll(':', '-')}`;
-const wordsOf = ({ id }: Described): string => id.replaceAll(':', ' ');
-const summaryOf = ({ summary, description = '' }: Described): string => summary ?? description.split('\n')[0]!;
+function renderPage(
+  name: string,
+  part: number,
+  lines: string[],
+  { version, date }: ManPageProductInfo,
+): [string, string] {
+  const title = `.TH ${name.toUpperCase()} ${part} ${date.toISOString().slice(0, 10)} "baton ${version}" "baton manual"`;
+  // Flags and paths must not be hyphenated, and lines with long ones cannot be justified.
+  return [`${name}.${part}`, `${[title, '.nh', '.ad l', ...lines].join('\n')}\n`];
+}
 
-function overview(commands: readonly Described[], { description }: Product): string[] {
-  const places = Object.entries(PLACES);
+const pageName = ({ id }: CommandManifestEntry): string => `baton-${id.replaceAll(':', '-')}`;
+export const commandName = ({ id }: CommandManifestEntry): string => id.replaceAll(':', ' ');
+export const commandSummary = ({ summary, description = '' }: CommandManifestEntry): string =>
+  summary ?? description.split('\n')[0]!;
+
+function overview(commands: readonly CommandManifestEntry[], { description }: ManPageProductInfo): string[] {
+  const places = Object.entries(DEFAULT_PATHS);
   return [
     ...section('NAME', [`baton \\- ${roff(description)}`]),
     ...section('SYNOPSIS', [`${bold('baton')} COMMAND [FLAGS]`]),
     ...section(
       'COMMANDS',
-      commands.flatMap((it) => item(`${bold(pageName(it))}(1)`, summaryOf(it))),
+      commands.flatMap((it) => item(`${bold(pageName(it))}(1)`, commandSummary(it))),
     ),
     ...section(
       'EXIT STATUS',
-      Object.entries(EXIT).flatMap(([name, code]) => item(String(code), EXIT_MEANS[name as keyof typeof EXIT])),
+      Object.entries(EXIT).flatMap(([name, code]) => item(String(code), EXIT_DESCRIPTIONS[name as keyof typeof EXIT])),
     ),
     ...section(
       'ENVIRONMENT',
-      places.flatMap(([flag, { env, preset }]) => item(bold(env), `stands for --${flag}; by default ${preset}`)),
+      places.flatMap(([flag, { env, preset }]) =>
+        item(bold(env), `Sets the default for --${flag}, which is otherwise ${preset}.`),
+      ),
     ),
     ...section('FILES', [
-      ...item(bold('/usr/share/doc/baton/README.md'), 'the first steps; all other pages are in docs beside it'),
-      ...item(bold('/usr/share/doc/baton/examples'), 'cluster files; reference.yaml has every key with its default'),
+      ...item(
+        bold('/usr/share/doc/baton/README.md'),
+        'The quick start. The full manual is in the docs directory next to this file.',
+      ),
+      ...item(
+        bold('/usr/share/doc/baton/examples'),
+        'Example configuration files. reference.yaml lists every key with its default.',
+      ),
     ]),
+    ...section('SEE ALSO', [`${bold('batond')}(8), ${CONFIG_PAGE}`]),
   ];
 }
 
-function commandPage(command: Described): string[] {
-  const filled = (text: string): string =>
-    text.replaceAll('<%= config.bin %>', 'baton').replaceAll('<%= command.id %>', wordsOf(command));
+/** Returns the file name and the roff source of batond(8). `daemon` is the command that runs it, which supplies the flags. */
+export function daemonManPage(daemon: CommandManifestEntry, product: ManPageProductInfo): [string, string] {
+  const runDir = DEFAULT_PATHS['run-dir'].preset;
+  const lines = [
+    ...section('NAME', ['batond \\- the baton high\\-availability daemon']),
+    ...section('SYNOPSIS', [bold('systemctl enable --now batond'), '.br', `${bold('baton daemon')} [FLAGS]`]),
+    ...section('DESCRIPTION', [
+      roff(
+        'batond runs on every node of a baton cluster. It monitors network interfaces, services and the other nodes, and moves virtual IPs and programs when one of them fails. There is no separate executable: the systemd unit batond.service runs "baton daemon".',
+      ),
+      '.PP',
+      roff(
+        'systemd restarts batond immediately after a crash. If startup fails for a temporary reason, such as a missing interface, it retries every 5 seconds. "systemctl reload batond" applies the configuration file of this node to the whole cluster.',
+      ),
+    ]),
+    ...section(
+      'FLAGS',
+      Object.values(daemon.flags)
+        .filter(({ hidden }) => !hidden)
+        .flatMap((flag) => item(flagHead(flag), describeParameter(flag))),
+    ),
+    ...section('SIGNALS', [
+      ...item(
+        `${bold('SIGTERM')}, ${bold('SIGINT')}`,
+        'Hand the packages over to other nodes, return the addresses of this node to a healthy primary interface, restore the kernel settings, and exit. "systemctl stop" sends SIGTERM.',
+      ),
+      ...item(
+        bold('SIGHUP'),
+        'Exit and leave addresses and programs in place for the next start. "systemctl restart" sends SIGHUP. This signal does not reload the configuration.',
+      ),
+    ]),
+    ...section('EXIT STATUS', [
+      ...item('0', 'batond was stopped by a signal.'),
+      ...item('1', 'batond could not start, or failed. systemd starts it again.'),
+      ...item(
+        '2',
+        'The configuration file, the cluster key or the command line is invalid. systemd does not retry. Fix the problem, then run "systemctl restart batond".',
+      ),
+    ]),
+    ...section('FILES', [
+      ...item(bold(DEFAULT_PATHS.config.preset), 'The configuration file.'),
+      ...item(bold('/etc/baton/cluster.key'), 'The usual location of the cluster key.'),
+      ...item(
+        bold(runDir),
+        'The runtime directory, which holds the control socket and the record of the changes that batond has made to this host.',
+      ),
+      ...item(
+        bold(DEFAULT_PATHS['state-dir'].preset),
+        'The state directory, which holds the cluster state, the event log and the configuration revisions.',
+      ),
+    ]),
+    ...section('SEE ALSO', [
+      `${bold('baton')}(1), ${bold('baton-status')}(1), ${bold('baton-doctor')}(1), ${CONFIG_PAGE}`,
+    ]),
+  ];
+  return renderPage('batond', 8, lines, product);
+}
+
+/** Replaces oclif's placeholders in a help text. */
+export function expandHelpTemplate(text: string, command: CommandManifestEntry): string {
+  return text.replaceAll('<%= config.bin %>', 'baton').replaceAll('<%= command.id %>', commandName(command));
+}
+
+/** Returns the arguments as a synopsis shows them, such as `NAME` and `[OTHER]`. */
+export function synopsisArguments({ args, strict }: CommandManifestEntry): string[] {
+  return Object.values(args)
+    .filter(({ hidden }) => !hidden)
+    .map(({ name, required }) => {
+      const placeholder = `${name.toUpperCase()}${strict === false ? '...' : ''}`;
+      return required ? placeholder : `[${placeholder}]`;
+    });
+}
+
+export function exampleLines(command: CommandManifestEntry): string[] {
+  return (command.examples ?? [])
+    .flatMap((it) => (typeof it === 'string' ? [it] : [`# ${it.description}`, it.command]))
+    .map((line) => expandHelpTemplate(line, command));
+}
+
+function commandPage(command: CommandManifestEntry): string[] {
+  const filled = (text: string): string => expandHelpTemplate(text, command);
   const args = Object.values(command.args).filter(({ hidden }) => !hidden);
   const flags = Object.values(command.flags).filter(({ hidden }) => !hidden);
-  const usage = [
-    ...args.map(({ name, required }) => {
-      const word = `${name.toUpperCase()}${command.strict === false ? '...' : ''}`;
-      return roff(required ? word : `[${word}]`);
-    }),
-    ...flags.filter(({ required }) => required).map(flagHead),
-  ];
+  const usage = [...synopsisArguments(command).map(roff), ...flags.filter(({ required }) => required).map(flagHead)];
   const paragraphs = filled(command.description ?? '')
     .split(/\n\s*\n/)
     .filter(Boolean);
-  const examples = (command.examples ?? []).flatMap((it) =>
-    typeof it === 'string' ? [it] : [`# ${it.description}`, it.command],
-  );
-  // Those of this command come before those that all commands have.
+  const aliases = (command.aliases ?? []).map((alias) => bold(`baton ${alias.replaceAll(':', ' ')}`));
+  // The command's own flags come before the flags that all commands share.
   const ordered = [...flags.filter((it) => !it.helpGroup), ...flags.filter((it) => it.helpGroup)];
   return [
-    ...section('NAME', [`${roff(pageName(command))} \\- ${roff(summaryOf(command))}`]),
-    ...section('SYNOPSIS', [[bold(`baton ${wordsOf(command)}`), ...usage, '[FLAGS]'].join(' ')]),
+    ...section('NAME', [`${roff(pageName(command))} \\- ${roff(commandSummary(command))}`]),
+    ...section('SYNOPSIS', [[bold(`baton ${commandName(command)}`), ...usage, '[FLAGS]'].join(' ')]),
     ...section('DESCRIPTION', paragraphs.flatMap((it) => ['.PP', roff(it)]).slice(1)),
     ...section(
       'ARGUMENTS',
-      args.flatMap((it) => item(roff(it.name.toUpperCase()), meaningOf(it))),
+      args.flatMap((it) => item(roff(it.name.toUpperCase()), describeParameter(it))),
     ),
     ...section(
       'FLAGS',
-      ordered.flatMap((it) => item(flagHead(it), filled(meaningOf(it)))),
+      ordered.flatMap((it) => item(flagHead(it), filled(describeParameter(it)))),
     ),
-    ...section('EXAMPLES', examples.flatMap((it) => ['.br', roff(filled(it))]).slice(1)),
+    ...section('ALIASES', aliases.length === 0 ? [] : [aliases.join(', ')]),
+    ...section(
+      'EXAMPLES',
+      exampleLines(command)
+        .flatMap((it) => ['.br', roff(it)])
+        .slice(1),
+    ),
     ...section('SEE ALSO', [`${bold('baton')}(1)`]),
   ];
 }
@@ -104,7 +198,7 @@ function flagHead(flag: Command.Flag.Cached): string {
   return flag.type === 'boolean' ? names : `${names} ${roff([flag.helpValue ?? '<value>'].flat().join(' '))}`;
 }
 
-/** What arguments and flags have in common. */
+/** The fields that arguments and flags have in common. */
 interface Parameter {
   summary?: string | undefined;
   description?: string | undefined;
@@ -113,7 +207,7 @@ interface Parameter {
   env?: string | undefined;
 }
 
-function meaningOf({ summary, description, options, default: preset, env }: Parameter): string {
+export function describeParameter({ summary, description, options, default: preset, env }: Parameter): string {
   const facts = [
     ...(options ? [`one of: ${options.join(', ')}`] : []),
     ...(typeof preset === 'string' || typeof preset === 'number' ? [`default: ${preset}`] : []),
@@ -126,7 +220,10 @@ const section = (title: string, lines: string[]): string[] => (lines.length === 
 const item = (head: string, text: string): string[] => ['.TP', head, roff(text)];
 const bold = (text: string): string => `\\fB${roff(text)}\\fR`;
 
-/** Unescaped, roff would set hyphens and quotes as typography that no shell takes, and read a leading dot as a request. */
+/**
+ * Without these escapes, roff would render hyphens and quotes as typographic characters that a shell rejects. `roff`
+ * also escapes a leading dot, which would start a request.
+ */
 const ESCAPES: Readonly<Record<string, string>> = { '\\': '\\e', '-': '\\-', "'": '\\(aq', '`': '\\(ga', '~': '\\(ti' };
 
 function roff(text: string): string {

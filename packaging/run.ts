@@ -4,16 +4,16 @@ import { accessSync, constants, statSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
-import { packageRoot, packageVersion } from '../src/version.js';
-import { debianVersion, type Release } from './control.js';
-import { buildPackage, type Order } from './package.js';
-import { Refusal } from './refusal.js';
-import { demandTools } from './tools.js';
+import { packageRoot, packageVersion } from '../src/config/version.js';
+import { debianVersion, type DebianRelease } from './control.js';
+import { buildDebianPackage, type DebianBuildOptions } from './package.js';
+import { PackagingError } from './packaging-error.js';
+import { requireTools } from './tools.js';
 
 const USAGE = 'npm run package:deb -- [--out FOLDER] [--deb-version VERSION] [--compression xz|gzip|none]';
 const TOOLS = { 'dpkg-deb': 'dpkg', 'dpkg-shlibdeps': 'dpkg-dev', strip: 'binutils', cc: 'gcc' };
 
-function flagsOf(args: string[]): { out: string; compression: string; 'deb-version'?: string } {
+function parseFlags(args: string[]): { out: string; compression: string; 'deb-version'?: string } {
   const options = {
     out: { type: 'string', default: '.' },
     compression: { type: 'string', default: 'xz' },
@@ -22,48 +22,55 @@ function flagsOf(args: string[]): { out: string; compression: string; 'deb-versi
   try {
     return parseArgs({ args, options }).values;
   } catch (error) {
-    throw new Refusal(`${(error as Error).message}\nusage: ${USAGE}`);
+    throw new PackagingError(`${(error as Error).message}\nusage: ${USAGE}`);
   }
 }
 
-function orderOf(args: string[]): Order {
-  const { out, compression, 'deb-version': version } = flagsOf(args);
-  demandTools(TOOLS);
+function buildOptionsFromArgs(args: string[]): DebianBuildOptions {
+  const { out, compression, 'deb-version': version } = parseFlags(args);
+  requireTools(TOOLS);
   if (!['xz', 'gzip', 'none'].includes(compression))
-    throw new Refusal(`there is no compression ${compression}\nusage: ${USAGE}`);
+    throw new PackagingError(`unknown compression "${compression}"\nusage: ${USAGE}`);
   if (version !== undefined && !/^\d[\da-z.+~-]*-[\da-z.+~]+$/i.test(version))
-    throw new Refusal(`${version} is no version of a Debian package, as 1.2.0-1 is`);
+    throw new PackagingError(`${version} is not a valid Debian package version; expected a version such as 1.2.0-1`);
   const root = fileURLToPath(packageRoot());
-  const release = { ...releaseOf(root), ...(version !== undefined && { version }) };
+  const release = { ...releaseFromGit(root), ...(version !== undefined && { version }) };
   return { root, release, out: writableFolder(out), compression };
 }
 
-/** npm runs a script in the project's folder, and tells where it was called. */
+/**
+ * Resolves the output directory and checks that it is writable. npm runs scripts in the project directory, and passes
+ * the caller's directory in INIT_CWD.
+ */
 function writableFolder(path: string): string {
   const folder = resolve(process.env['INIT_CWD'] ?? '.', path);
   try {
     accessSync(folder, constants.W_OK);
     if (statSync(folder).isDirectory()) return folder;
   } catch {
-    // It is told below.
+    // The error is reported below.
   }
-  throw new Refusal(`${folder} is no folder that this user may write; name another with --out`);
+  throw new PackagingError(`${folder} is not a writable directory. Choose another one with --out.`);
 }
 
-/** By the last commit. DEBFULLNAME and DEBEMAIL name another maintainer, as they do for Debian's own tools. */
-function releaseOf(root: string): Release {
+/**
+ * Derives the release from the last commit. As with Debian's own tools, DEBFULLNAME and DEBEMAIL override the
+ * maintainer.
+ */
+function releaseFromGit(root: string): DebianRelease {
   const { status, stdout } = spawnSync('git', ['log', '-1', '--format=%ct%n%an%n%ae'], { cwd: root, encoding: 'utf8' });
   const [seconds, author, address] = status === 0 ? stdout.trim().split('\n') : [];
   const { DEBFULLNAME: name = author, DEBEMAIL: email = address } = process.env;
-  if (!name || !email) throw new Refusal('no commit of git names a maintainer here; set DEBFULLNAME and DEBEMAIL');
+  if (!name || !email)
+    throw new PackagingError('cannot determine the package maintainer from git. Set DEBFULLNAME and DEBEMAIL.');
   const date = seconds === undefined ? new Date() : new Date(Number(seconds) * 1000);
   return { version: debianVersion(packageVersion(), date), maintainer: `${name} <${email}>`, date };
 }
 
 try {
-  console.log(await buildPackage(orderOf(process.argv.slice(2))));
+  console.log(await buildDebianPackage(buildOptionsFromArgs(process.argv.slice(2))));
 } catch (error) {
-  if (!(error instanceof Refusal)) throw error;
+  if (!(error instanceof PackagingError)) throw error;
   console.error(`package:deb: ${error.message}`);
   process.exitCode = 1;
 }

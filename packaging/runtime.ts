@@ -1,77 +1,100 @@
-/** Puts all that runs into the package: baton's compiled files, its libraries, its native parts, and Node. */
+/**
+ * Adds everything that is needed at run time to the package: baton's compiled files, its libraries, its native
+ * binaries, and Node.
+ */
 import { existsSync, readFileSync, realpathSync } from 'node:fs';
 import { dirname, join, relative } from 'node:path';
 import { compileProber } from '../drivers/namespaces/prober.js';
-import { compileLine } from '../drivers/namespaces/serial-line.js';
-import { isLoaded, RAW_SOCKET, type Library } from './libraries.js';
-import { Refusal } from './refusal.js';
+import { compileSerialEmulator } from '../drivers/namespaces/serial-line.js';
+import { isRuntimeFile, RAW_SOCKET_PATH, type BundledLibrary } from './libraries.js';
+import { PackagingError } from './packaging-error.js';
 import { runTool } from './tools.js';
-import { filesBelow, PROGRAM_MODE, type Tree } from './tree.js';
+import { listFilesRecursively, EXECUTABLE_MODE, type PackageTree } from './tree.js';
 
-/** Nothing runs from here: debian/postinst tells why. */
-export const HOME = 'usr/lib/baton/unpacked';
+/** The directory into which dpkg unpacks baton. baton runs from a copy of it, as debian/postinst explains. */
+export const UNPACKED_DIRECTORY = 'usr/lib/baton/unpacked';
 
-/** Of npm's package: what only builds baton, and what is read by people. The lab's C stays, since its digest names its programs. */
-const NOT_RUN =
-  /^(?:bin\/(?:setup|bundle|declarations)\.mjs|binding\.gyp|drivers\/(?:linux|keeper)\/|build\/.*\/\.|docs\/|src\/|LICENSE)|\.md$/;
+/**
+ * Matches the npm package's build-only files and documentation. The lab's C sources stay, because their digest is part
+ * of the compiled programs' names.
+ */
+const NOT_NEEDED_AT_RUNTIME =
+  /^(?:bin\/(?:setup|bundle|declarations)\.mjs|binding\.gyp|drivers\/(?:linux|keeper)\/.*\.[ch]$|build\/.*\/\.|docs\/|src\/|LICENSE)|\.md$/;
 
-/** Returns the paths of the binaries. Throws Refusal. */
-export async function addRuntime(tree: Tree, root: string, libraries: readonly Library[]): Promise<string[]> {
-  const lab = [await compileProber(), await compileLine()].map((path) => relative(root, path));
+/** Adds the runtime files and returns the paths of the binaries. Throws `PackagingError`. */
+export async function addRuntime(
+  tree: PackageTree,
+  root: string,
+  libraries: readonly BundledLibrary[],
+): Promise<string[]> {
+  const lab = [await compileProber(), await compileSerialEmulator()].map((path) => relative(root, path));
   const ofLibraries = libraries.flatMap(({ folder }) =>
-    filesBelow(join(root, folder))
-      .filter(isLoaded)
+    listFilesRecursively(join(root, folder))
+      .filter(isRuntimeFile)
       .map((path) => join(folder, path)),
   );
-  const paths = [...packedByNpm(root).filter((path) => !NOT_RUN.test(path)), ...lab, ...ofLibraries];
+  const paths = [...packedByNpm(root).filter((path) => !NOT_NEEDED_AT_RUNTIME.test(path)), ...lab, ...ofLibraries];
   const isProgram = (path: string): boolean => path.startsWith('build/') && !path.endsWith('.node');
-  for (const path of paths) tree.copy(join(root, path), join(HOME, path), isProgram(path) ? PROGRAM_MODE : undefined);
-  for (const path of paths.filter((it) => /\.[cm]?js$/.test(it))) dropInterpreter(tree, join(HOME, path));
-  tree.copy(process.execPath, join(HOME, 'bin/node'), PROGRAM_MODE);
+  for (const path of paths)
+    tree.copy(join(root, path), join(UNPACKED_DIRECTORY, path), isProgram(path) ? EXECUTABLE_MODE : undefined);
+  for (const path of paths.filter((it) => /\.[cm]?js$/.test(it))) removeShebang(tree, join(UNPACKED_DIRECTORY, path));
+  tree.copy(process.execPath, join(UNPACKED_DIRECTORY, 'bin/node'), EXECUTABLE_MODE);
   const binaries = ['bin/node', ...paths.filter((path) => isProgram(path) || path.endsWith('.node'))].map((path) =>
-    tree.at(join(HOME, path)),
+    tree.resolve(join(UNPACKED_DIRECTORY, path)),
   );
   runTool('strip', ['--strip-unneeded', '--remove-section=.comment', ...binaries]);
-  demandFit(tree.at(HOME));
+  assertBuiltForThisNode(tree.resolve(UNPACKED_DIRECTORY));
   return binaries;
 }
 
-/** A first line `#!/usr/bin/env node` asks for a Node that the server does not have. These files are loaded by the package's own. */
-function dropInterpreter(tree: Tree, path: string): void {
+/**
+ * Removes a `#!/usr/bin/env node` line, which would require a system Node. The package's bundled Node loads these
+ * files.
+ */
+function removeShebang(tree: PackageTree, path: string): void {
   const text = tree.read(path).toString();
   if (text.startsWith('#!')) tree.write(path, text.replace(/^#!.*/, ''));
 }
 
-/** `files` of package.json is the one list of what baton consists of. */
+/** Lists the files that npm would pack, because `files` in package.json is the single list of what baton consists of. */
 function packedByNpm(root: string): string[] {
   const listing = runTool('npm', ['pack', '--dry-run', '--json', '--ignore-scripts'], { cwd: root });
   const [{ files }] = JSON.parse(listing) as [{ files: { path: string }[] }];
   return files.map(({ path }) => path);
 }
 
-/** V8 passes over compiled code of another Node in silence, and a batond that starts without it may miss its lease. */
-const FIT = `
+/**
+ * This script lists the files that were built for another Node. V8 silently ignores such a code cache, and without it
+ * batond may start too slowly to keep its lease.
+ */
+const COMPATIBILITY_CHECK = `
 const { readdirSync, readFileSync } = require('node:fs');
 const { BUNDLES, scriptOf } = require('./bin/load.cjs');
 for (const name of readdirSync(BUNDLES).filter((it) => it.endsWith('.js')).map((it) => it.slice(0, -3)))
   if (scriptOf(name, readFileSync(BUNDLES + '/' + name + '.v8')).cachedDataRejected) console.log(name + '.v8');
-for (const addon of ['./build/Release/socket.node', './${RAW_SOCKET}'])
+for (const addon of ['./build/Release/socket.node', './${RAW_SOCKET_PATH}'])
   try { require(addon); } catch { console.log(addon); }`;
 
-function demandFit(home: string): void {
-  const unfit = runTool(join(home, 'bin/node'), ['-e', FIT], { cwd: home, env: {} }).trim();
-  if (unfit !== '')
-    throw new Refusal(`not made for this Node: ${unfit.replaceAll('\n', ', ')}; do: npm ci && npm run build`);
+function assertBuiltForThisNode(home: string): void {
+  const incompatible = runTool(join(home, 'bin/node'), ['-e', COMPATIBILITY_CHECK], { cwd: home, env: {} }).trim();
+  if (incompatible !== '')
+    throw new PackagingError(
+      `these files were built for a different version of Node: ${incompatible.replaceAll('\n', ', ')}. Run: npm ci && npm run build`,
+    );
 }
 
-/** The terms of the Node that runs this. Throws a Refusal if that Node cannot be put into a package. */
+/** Returns the license text of the running Node. Throws a `PackagingError` if this Node cannot be bundled. */
 export function nodeLicense(): string {
   if ((process.config.variables as Record<string, unknown>)['node_shared'] === true)
-    throw new Refusal('this Node keeps most of itself in libraries of the system; build with one from nodejs.org');
+    throw new PackagingError(
+      'this Node binary depends on shared system libraries and cannot be bundled. Build with a Node binary from nodejs.org.',
+    );
   const prefix = dirname(dirname(realpathSync(process.execPath)));
   const places = ['LICENSE', 'share/doc/node/LICENSE', 'share/doc/nodejs/LICENSE'].map((it) => join(prefix, it));
   const found = places.find((place) => existsSync(place));
   if (found === undefined)
-    throw new Refusal(`Node goes into the package with its licence, which is not at ${places.join(' or ')}`);
+    throw new PackagingError(
+      `the package must include the license of Node, which was not found at ${places.join(' or ')}`,
+    );
   return readFileSync(found, 'utf8');
 }

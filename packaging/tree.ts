@@ -1,34 +1,40 @@
-/** The files of a package while it is put together. Their modes depend neither on the umask nor on where they came from. */
+/**
+ * The staging directory in which the package's files are assembled. Their modes do not depend on the umask or on the
+ * source files.
+ */
 import { chmodSync, copyFileSync, mkdirSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { dirname, join, relative } from 'node:path';
 import { gzipSync } from 'node:zlib';
 
-export const PROGRAM_MODE = 0o755;
+export const EXECUTABLE_MODE = 0o755;
 const PLAIN_MODE = 0o644;
 
-export class Tree {
+export class PackageTree {
   readonly folder: string;
 
   constructor(folder: string) {
     this.folder = folder;
   }
 
-  /** `path`, here and below: as on the target, without the leading slash. */
-  at(path: string): string {
+  /**
+   * Returns a file's location in the staging directory. In all methods, `path` is the path on the target system without
+   * the leading slash.
+   */
+  resolve(path: string): string {
     return join(this.folder, path);
   }
 
   write(path: string, content: string | Buffer, mode = PLAIN_MODE): void {
     writeFileSync(this.#prepared(path), content);
-    chmodSync(this.at(path), mode);
+    chmodSync(this.resolve(path), mode);
   }
 
   copy(source: string, path: string, mode = PLAIN_MODE): void {
     copyFileSync(source, this.#prepared(path));
-    chmodSync(this.at(path), mode);
+    chmodSync(this.resolve(path), mode);
   }
 
-  /** As `path.gz`, at the level that Debian's policy asks for. */
+  /** Writes the content as `path.gz`, at the compression level that Debian policy requires. */
   compress(path: string, content: string | Buffer): void {
     this.write(`${path}.gz`, gzipSync(content, { level: 9 }));
   }
@@ -38,19 +44,20 @@ export class Tree {
   }
 
   read(path: string): Buffer {
-    return readFileSync(this.at(path));
+    return readFileSync(this.resolve(path));
   }
 
   #prepared(path: string): string {
-    mkdirSync(dirname(this.at(path)), { recursive: true });
-    for (let above = dirname(path); above !== '.'; above = dirname(above)) chmodSync(this.at(above), PROGRAM_MODE);
-    chmodSync(this.folder, PROGRAM_MODE);
-    return this.at(path);
+    mkdirSync(dirname(this.resolve(path)), { recursive: true });
+    for (let above = dirname(path); above !== '.'; above = dirname(above))
+      chmodSync(this.resolve(above), EXECUTABLE_MODE);
+    chmodSync(this.folder, EXECUTABLE_MODE);
+    return this.resolve(path);
   }
 }
 
-/** Paths from that folder, sorted. */
-export function filesBelow(folder: string): string[] {
+/** Returns the sorted relative paths of all files under the directory. */
+export function listFilesRecursively(folder: string): string[] {
   return readdirSync(folder, { withFileTypes: true, recursive: true })
     .filter((entry) => entry.isFile())
     .map((entry) => relative(folder, join(entry.parentPath, entry.name)))

@@ -1,87 +1,147 @@
-/** Looks for the machine whether a service on this host is well, once for each `run-check`. Every look ends with one `check-answered`. */
-import { readFileSync } from 'node:fs';
-import { readdir, readFile, stat } from 'node:fs/promises';
+/** Runs one health check for each `run-check` action, and replies with exactly one `check-answered` input. */
 import { connect } from 'node:net';
-import { basename } from 'node:path';
 import type { CheckTarget } from '../../src/config/cluster.js';
-import type { AgentOutcome, Ms } from '../../src/input.js';
-import { lastLine } from '../../src/journal.js';
-import type { CheckAnswered, RunCheck } from './agent-port.js';
-import { runOnce } from './run-once.js';
+import type { AgentOutcome, Ms } from '../../src/core/input.js';
+import { lastOutputLineAsErrorSuffix } from '../../src/core/journal.js';
+import { keeperExecutablePath } from '../keeper/unit.js';
+import type { HealthCheckResultInput, RunHealthCheckAction } from './agent-port.js';
+import { DIRECT_SPAWN_RESERVATION, type CommandSpawnReservation } from './child.js';
+import { getCommandLauncher, type CommandLauncherClient } from './launcher.js';
+import { whyProcessCheckFails } from './process-check.js';
+import { runConfiguredCommand } from './run-once.js';
 
-/** A time-out that comes so much late is this process's own: then nothing is known of the service. */
+/**
+ * If a check's timeout fires this much too late, this process was stalled, so the timeout says nothing about the
+ * service.
+ */
 const OWN_STALL_MS: Ms = 200;
+/**
+ * A health check whose attempts give no result keeps its previous verdict for this long. After that, each such attempt
+ * counts as a failure.
+ */
+export const UNKNOWN_CHECK_RESULT_GRACE_MS: Ms = 15_000;
+/** The exit codes of `baton-keeper --exists`. */
+const PRESENT = 0;
+const ABSENT = 3;
 
-/** In words why it fails; null: it is well. */
+/** The reason why the health check fails, or null if it passes. */
 type Result = string | null;
 
-/** `ending`: whoever aborts it ends the look, and the program that it runs. */
+/** Turns `unknown` results that go on for too long into failures, so that no check keeps an old pass forever. */
+export class UnknownCheckResultTimeout {
+  /** For each check, the time of the first of its consecutive `unknown` results. */
+  readonly #since = new Map<string, Ms>();
+
+  limit(
+    { package: name, check, withinMs }: RunHealthCheckAction,
+    answer: HealthCheckResultInput,
+    now: Ms,
+  ): HealthCheckResultInput {
+    const key = JSON.stringify([name, check, withinMs]);
+    if (answer.result !== 'unknown') {
+      this.#since.delete(key);
+      return answer;
+    }
+    const since = this.#since.get(key) ?? now;
+    this.#since.set(key, since);
+    return now - since < UNKNOWN_CHECK_RESULT_GRACE_MS ? answer : { ...answer, result: 'fails' };
+  }
+}
+
+/** Runs one health check. Aborting `ending` cancels the check and kills its command. */
 export async function runCheck(
-  { id, check, withinMs }: RunCheck,
+  { id, check, withinMs }: RunHealthCheckAction,
   ending = new AbortController(),
-): Promise<CheckAnswered> {
-  const begunAt = performance.now();
+  launcher: CommandLauncherClient | null = getCommandLauncher(),
+): Promise<HealthCheckResultInput> {
+  const needsLauncher = launcher !== null && (check.kind === 'command' || check.kind === 'file');
+  // Time spent waiting for the launcher (the process that runs check commands) does not count toward the check's
+  // timeout.
+  const slot = needsLauncher ? await launcher.reserve() : DIRECT_SPAWN_RESERVATION;
+  if (slot === null || ending.signal.aborted) {
+    slot?.release();
+    const text = `the check did not run, because baton-launcher is unavailable: ${launcher?.problem}`;
+    return { kind: 'check-answered', id, result: 'unknown', text };
+  }
+  const startedAt = performance.now();
   let timer: NodeJS.Timeout | undefined;
   const late = new Promise<Result>(
     (resolve) => (timer = setTimeout(resolve, withinMs, `no answer within ${withinMs} ms`).unref()),
   );
-  const text = await Promise.race([look(check, withinMs, ending.signal), late]).catch(textOf);
+  const text = await Promise.race([probe(check, withinMs, ending.signal, slot), late]).catch(errorText);
   clearTimeout(timer);
-  // A look that passed is over, and to abort it costs more than the look did.
+  slot.release();
+  // Only a failed probe is aborted. One that passed has already finished, and aborting it would cost more than the
+  // probe did.
   if (text !== null) ending.abort();
-  const isOurs = performance.now() - begunAt > withinMs + OWN_STALL_MS;
-  const result = text === null ? 'passes' : isOurs ? 'unknown' : 'fails';
+  const isInconclusive = slot.isLost() || performance.now() - startedAt > withinMs + OWN_STALL_MS;
+  const result = text === null ? 'passes' : isInconclusive ? 'unknown' : 'fails';
   return { kind: 'check-answered', id, result, text: text ?? '' };
 }
 
-const textOf = (error: unknown): string =>
+const errorText = (error: unknown): string =>
   (error as NodeJS.ErrnoException).code ?? (error instanceof Error ? error.message : String(error));
 
-function look(check: CheckTarget, withinMs: Ms, signal: AbortSignal): Promise<Result> {
+function probe(check: CheckTarget, withinMs: Ms, signal: AbortSignal, slot: CommandSpawnReservation): Promise<Result> {
   switch (check.kind) {
     case 'tcp':
-      return connects(check.host, check.port, signal);
+      return checkTcp(check.host, check.port, signal);
     case 'http':
-      return answers(check.url, signal);
+      return checkHttp(check.url, signal);
     case 'command':
-      return succeeds(check.command, withinMs, signal);
+      return checkCommand(check, withinMs, signal, slot);
     case 'process':
-      return runs(check.name);
+      return whyProcessCheckFails(check.name, signal);
     case 'file':
-      return isAsWanted(check.path, check.isThere);
+      return checkFile(check, withinMs, signal, slot);
   }
 }
 
-function connects(host: string, port: number, signal: AbortSignal): Promise<Result> {
+function checkTcp(host: string, port: number, signal: AbortSignal): Promise<Result> {
   return new Promise((resolve, reject) => {
     const socket = connect({ host, port });
     const end = (): void => void socket.destroy();
     signal.addEventListener('abort', end, { once: true });
-    socket.once('connect', () => (resolve(null), end())).once('error', reject);
+    socket.once('error', reject).once('connect', () => {
+      // If nothing listens on a local port, the kernel may choose that port as the source and connect the socket to itself.
+      const isItself = socket.localPort === socket.remotePort && socket.localAddress === socket.remoteAddress;
+      resolve(isItself ? 'ECONNREFUSED' : null);
+      // A reset leaves no TIME_WAIT socket behind that would keep the service from binding its port.
+      if (isItself) socket.resetAndDestroy();
+      else end();
+    });
   });
 }
 
-/** Who it is does not matter, so no certificate is checked: many are for the name that clients use. */
-async function answers(url: string, signal: AbortSignal): Promise<Result> {
+/**
+ * Checks an HTTP or HTTPS URL. The certificate is not verified, because the server's identity is irrelevant here and
+ * many certificates cover only the name that clients use.
+ */
+async function checkHttp(url: string, signal: AbortSignal): Promise<Result> {
   const { get } = url.startsWith('https:') ? await import('node:https') : await import('node:http');
   return new Promise((resolve, reject) => {
     const options = { agent: false, signal, rejectUnauthorized: false, headers: { 'user-agent': 'baton' } };
     const request = get(url, options, (response) => {
       const { statusCode = 0 } = response;
       response.destroy();
-      resolve(statusCode >= 200 && statusCode < 400 ? null : `status ${statusCode}`);
+      resolve(statusCode >= 200 && statusCode < 400 ? null : `HTTP status ${statusCode}`);
     });
     request.once('error', reject);
   });
 }
 
-async function succeeds(command: string[], withinMs: Ms, signal: AbortSignal): Promise<Result> {
-  const { outcome, output } = await runOnce(command, '', withinMs, [], signal);
+async function checkCommand(
+  { command, user }: Extract<CheckTarget, { kind: 'command' }>,
+  withinMs: Ms,
+  signal: AbortSignal,
+  slot: CommandSpawnReservation,
+): Promise<Result> {
+  const { outcome, output } = await runConfiguredCommand(command, { withinMs, signal, user }, () => slot);
   if (outcome.how === 'exited' && outcome.code === 0) return null;
-  return `${endOf(outcome, withinMs)}${lastLine(output)}`;
+  return `${describeOutcome(outcome, withinMs)}${lastOutputLineAsErrorSuffix(output)}`;
 }
 
-function endOf(outcome: AgentOutcome, withinMs: Ms): string {
+function describeOutcome(outcome: AgentOutcome, withinMs: Ms): string {
   switch (outcome.how) {
     case 'exited':
       return `exit code ${outcome.code}`;
@@ -91,39 +151,28 @@ function endOf(outcome: AgentOutcome, withinMs: Ms): string {
       return outcome.text;
     case 'timed-out':
     case 'ended':
-      return `no end within ${withinMs} ms`;
+      return `timed out after ${withinMs} ms`;
   }
 }
 
-/** Name → the process that had it last: mostly it still does, and no other has to be looked at. */
-const lastSeen = new Map<string, string>();
+/** For each path, the probes that have outlived their timeout. A hung file system may keep them alive even after SIGKILL. */
+const hungProbes = new Map<string, Promise<unknown>>();
 
-async function runs(name: string): Promise<Result> {
-  const known = lastSeen.get(name);
-  if (known !== undefined && (await isCalled(known, name))) return null;
-  for (const pid of await readdir('/proc')) {
-    if (!/^\d+$/.test(pid) || !(await isCalled(pid, name))) continue;
-    lastSeen.set(name, pid);
-    return null;
-  }
-  return 'no such process';
-}
-
-/** As the process calls itself, or by the name of the program's file as it was started. */
-async function isCalled(pid: string, name: string): Promise<boolean> {
-  try {
-    if (readFileSync(`/proc/${pid}/comm`, 'utf8').trimEnd() === name) return true;
-    // This file is read from the process's memory, and so hangs when that does.
-    return basename((await readFile(`/proc/${pid}/cmdline`, 'utf8')).split('\0')[0]!) === name;
-  } catch {
-    return false;
-  }
-}
-
-async function isAsWanted(path: string, isThere: boolean): Promise<Result> {
-  const found = await stat(path).then(
-    () => true,
-    () => false,
-  );
-  return found === isThere ? null : found ? 'it is there' : 'it is not there';
+async function checkFile(
+  { path, isThere }: Extract<CheckTarget, { kind: 'file' }>,
+  withinMs: Ms,
+  signal: AbortSignal,
+  slot: CommandSpawnReservation,
+): Promise<Result> {
+  if (hungProbes.has(path)) return 'the file system is not responding (an earlier check still hangs)';
+  const probe = runConfiguredCommand([keeperExecutablePath(), '--exists', path], { withinMs, signal }, () => slot);
+  const markHung = (): void => void hungProbes.set(path, probe);
+  signal.addEventListener('abort', markHung, { once: true });
+  const { outcome, output } = await probe;
+  signal.removeEventListener('abort', markHung);
+  if (hungProbes.get(path) === probe) hungProbes.delete(path);
+  if (outcome.how !== 'exited') return describeOutcome(outcome, withinMs);
+  if (outcome.code === PRESENT) return isThere ? null : 'the file exists';
+  if (outcome.code === ABSENT) return isThere ? 'the file does not exist' : null;
+  return output || describeOutcome(outcome, withinMs);
 }

@@ -1,49 +1,80 @@
-/** A child process in a session of its own, started by the addon (spawn.c). For the main thread, which alone hears SIGCHLD. */
+/**
+ * A child process in its own session, started by the native addon (spawn.c). Only the main thread can use it, because
+ * no other thread receives SIGCHLD.
+ */
 import { closeSync, readSync } from 'node:fs';
-import type { AgentOutcome } from '../../src/input.js';
-import { reap, spawn, unwatchLine, watchLine, type LineWatch } from '../linux/socket.js';
+import type { AgentOutcome } from '../../src/core/input.js';
+import { reapChildProcess, spawn, unwatchSerialLine, watchSerialLine, type DescriptorWatch } from '../linux/socket.js';
 import { signalName } from './signal.js';
 
-/** As large as a pipe, so that one read empties it. */
+/** The read buffer is as large as a pipe's capacity, so that a single read empties the pipe. */
 const chunk = Buffer.allocUnsafe(1 << 16);
 
-export class Child {
+export interface RunningCommand {
+  readonly ended: Promise<AgentOutcome>;
+  killGroup(): void;
+}
+
+/** A reservation for running one command, either in this process or in the launcher process. */
+export interface CommandSpawnReservation {
+  /**
+   * Starts the command and passes both stdout and stderr to `onOutput`. Throws `NodeJS.ErrnoException` if the command
+   * cannot be started.
+   */
+  spawn(command: string[], environment: string[], stdin: string, onOutput: (bytes: Buffer) => void): RunningCommand;
+  /** Releases the reservation if no command was started with it. */
+  release(): void;
+  /**
+   * Returns whether the launcher (the process that runs the command) failed while it ran, so that the command's outcome
+   * is unknown.
+   */
+  isLost(): boolean;
+}
+
+/** Runs commands as children of this process, with its rights. */
+export const DIRECT_SPAWN_RESERVATION: CommandSpawnReservation = {
+  spawn: (...request) => new Child(...request),
+  release: () => undefined,
+  isLost: () => false,
+};
+
+class Child implements RunningCommand {
   static readonly #running = new Set<Child>();
   static #isListening = false;
 
   readonly ended: Promise<AgentOutcome>;
   readonly #pid: number;
   readonly #output: number;
-  readonly #said: (bytes: Buffer) => void;
-  /** Null: its output is closed. */
-  #watch: LineWatch | null;
+  readonly #onOutput: (bytes: Buffer) => void;
+  /** The watch on the output pipe. It is null once the pipe is closed. */
+  #watch: DescriptorWatch | null;
   #end: (outcome: AgentOutcome) => void = () => undefined;
 
-  /** `said`: of stdout and stderr together. Throws `NodeJS.ErrnoException` if it cannot be started. */
-  constructor(command: string[], environment: string[], stdin: string, said: (bytes: Buffer) => void) {
-    if (!Child.#isListening) process.on('SIGCHLD', () => Child.#running.forEach((child) => child.#look()));
+  constructor(command: string[], environment: string[], stdin: string, onOutput: (bytes: Buffer) => void) {
+    if (!Child.#isListening) process.on('SIGCHLD', () => Child.#running.forEach((child) => child.#reapIfExited()));
     Child.#isListening = true;
     ({ pid: this.#pid, output: this.#output } = spawn(command, environment, stdin));
     Child.#running.add(this);
-    this.#said = said;
-    this.#watch = watchLine(this.#output, () => this.#read());
+    this.#onOutput = onOutput;
+    this.#watch = watchSerialLine(this.#output, () => this.#read());
     this.ended = new Promise((resolve) => (this.#end = resolve));
   }
 
-  /** Only while its leader is not reaped: until then its number stands for no other group. */
+  /** Kills the process group, but only if its leader has not been reaped. After that, the group ID could be reused. */
   killGroup(): void {
     try {
       if (Child.#running.has(this)) process.kill(-this.#pid, 'SIGKILL');
     } catch {
-      // The program ended meanwhile.
+      // The program has already exited.
     }
   }
 
-  #look(): void {
-    const code = reap(this.#pid);
+  #reapIfExited(): void {
+    const code = reapChildProcess(this.#pid);
     if (code === undefined) return;
     Child.#running.delete(this);
-    // A process that it left may keep the pipe open: that one is not waited for.
+    // Read only the output that is available now. A process that the command left behind may keep the pipe open, so end
+    // of file may never come.
     this.#read();
     this.#close();
     this.#end(code < 0 ? { how: 'killed', signal: signalName(-code) } : { how: 'exited', code });
@@ -54,7 +85,7 @@ export class Child {
     try {
       const length = readSync(this.#output, chunk);
       if (length === 0) this.#close();
-      else this.#said(Buffer.from(chunk.subarray(0, length)));
+      else this.#onOutput(Buffer.from(chunk.subarray(0, length)));
     } catch {
       // EAGAIN: there is nothing to read.
     }
@@ -62,7 +93,7 @@ export class Child {
 
   #close(): void {
     if (this.#watch === null) return;
-    unwatchLine(this.#watch);
+    unwatchSerialLine(this.#watch);
     closeSync(this.#output);
     this.#watch = null;
   }

@@ -1,21 +1,21 @@
 /**
- * Asks a fence agent for its own description by `fence_x -o metadata` (the fence agent API of ClusterLabs, whose XML is that of
- * OCF resource agents 1.1). The agent is given nothing from the cluster file for that.
+ * Reads a fence agent's metadata with `fence_x -o metadata` (the ClusterLabs fence agent API, which uses the XML format
+ * of OCF resource agents 1.1). Nothing from the configuration file is passed to the agent for this.
  */
 import { XMLParser, XMLValidator } from 'fast-xml-parser';
-import { runOnce } from './run-once.js';
+import { runCommandInSandbox } from './run-once.js';
 
 export interface AgentParameter {
   name: string;
   required: boolean;
-  /** Used where nothing is given. */
+  /** The default value, which applies if the parameter is not set. */
   preset?: string;
-  /** `string`, `integer`, `boolean`, … */
+  /** The parameter's type, such as `string`, `integer` or `boolean`. */
   type?: string;
   deprecated: boolean;
-  /** The older name of the same. */
+  /** The older name of this parameter. */
   obsoletes?: string;
-  /** One line. */
+  /** A one-line description. */
   description: string;
 }
 
@@ -24,11 +24,32 @@ export interface AgentMetadata {
   description: string;
   parameters: AgentParameter[];
   actions: string[];
-  /** `on` is marked `on_target`: the node that was shut is to run it, and no other. */
+  /** Whether the `on` action is marked `on_target`, which means that only the fenced node itself may run it. */
   opensItself: boolean;
+  /** The timeouts that the agent advises, except those for the promoted role. The field is absent if there are none. */
+  timeouts?: AdvisedTimeout[];
 }
 
-const WITHIN_MS = 15_000;
+/** The shortest timeout that an OCF agent advises for one of its actions. */
+export interface AdvisedTimeout {
+  action: string;
+  ms: number;
+  /** The OCF check level of a monitor action. */
+  depth: number;
+}
+
+const METADATA_TIMEOUT_MS = 15_000;
+/** A number without a unit means seconds. */
+const UNIT_MS: Readonly<Record<string, number>> = {
+  ms: 1,
+  '': 1000,
+  s: 1000,
+  sec: 1000,
+  m: 60_000,
+  min: 60_000,
+  h: 3_600_000,
+  hr: 3_600_000,
+};
 
 type Fields = Record<string, unknown>;
 
@@ -41,12 +62,13 @@ const parser = new XMLParser({
   parseAttributeValue: false,
   parseTagValue: false,
   processEntities: true,
-  // Nothing of a document type declaration is needed, and entities of its own could grow without bound.
+  // Entities are not expanded, because agent metadata needs no document type declaration, and custom entities could
+  // expand without limit.
   htmlEntities: false,
   isArray: (name) => ['parameter', 'action', 'shortdesc', 'content'].includes(name),
 });
 
-/** Null: it is none. */
+/** Parses an agent's metadata XML. Returns null if the text is not valid metadata. */
 export function parseMetadata(text: string): AgentMetadata | null {
   const begin = text.indexOf('<?xml');
   const xml = begin < 0 ? text : text.slice(begin);
@@ -55,51 +77,60 @@ export function parseMetadata(text: string): AgentMetadata | null {
   const root = (parser.parse(xml) as Fields)['resource-agent'];
   if (!isRecord(root)) return null;
   const { parameters } = root;
-  const actions = listOf(root['actions'], 'action');
+  const actions = childElements(root['actions'], 'action');
+  const timeouts = actions.flatMap(parseTimeout);
   return {
-    name: textOf(root['@name']),
-    description: textOf(root['@shortdesc']) || textOf(root['shortdesc']),
-    parameters: listOf(parameters, 'parameter').flatMap(parameterOf),
-    actions: actions.map((action) => textOf(action['@name'])).filter((name) => name !== ''),
-    opensItself: actions.some((action) => textOf(action['@name']) === 'on' && action['@on_target'] === '1'),
+    ...(timeouts.length > 0 && { timeouts }),
+    name: xmlText(root['@name']),
+    description: xmlText(root['@shortdesc']) || xmlText(root['shortdesc']),
+    parameters: childElements(parameters, 'parameter').flatMap(parseParameter),
+    actions: actions.map((action) => xmlText(action['@name'])).filter((name) => name !== ''),
+    opensItself: actions.some((action) => xmlText(action['@name']) === 'on' && action['@on_target'] === '1'),
   };
 }
 
-function listOf(value: unknown, name: string): Fields[] {
+function parseTimeout(action: Fields): AdvisedTimeout[] {
+  const [, count, unit = ''] = /^(\d+) *([a-z]*)$/.exec(xmlText(action['@timeout']).toLowerCase()) ?? [];
+  const ms = Number(count) * (UNIT_MS[unit] ?? NaN);
+  if (Number.isNaN(ms) || /^(?:promoted|master)$/i.test(xmlText(action['@role']))) return [];
+  return [{ action: xmlText(action['@name']), ms, depth: Number(xmlText(action['@depth'])) || 0 }];
+}
+
+function childElements(value: unknown, name: string): Fields[] {
   const list = isRecord(value) ? value[name] : undefined;
   return Array.isArray(list) ? list.filter(isRecord) : [];
 }
 
-function parameterOf(value: Fields): AgentParameter[] {
-  const name = textOf(value['@name']);
+function parseParameter(value: Fields): AgentParameter[] {
+  const name = xmlText(value['@name']);
   if (name === '') return [];
   const content = Array.isArray(value['content']) ? (value['content'] as unknown[])[0] : undefined;
   const preset = isRecord(content) && typeof content['@default'] === 'string' ? content['@default'] : undefined;
-  const obsoletes = textOf(value['@obsoletes']);
+  const obsoletes = xmlText(value['@obsoletes']);
   return [
     {
       name,
       required: value['@required'] === '1',
       ...(preset !== undefined && { preset }),
-      ...(isRecord(content) && { type: textOf(content['@type']) }),
+      ...(isRecord(content) && { type: xmlText(content['@type']) }),
       deprecated: value['@deprecated'] === '1',
       ...(obsoletes !== '' && { obsoletes }),
-      description: textOf(value['shortdesc']).split('\n')[0]!,
+      description: xmlText(value['shortdesc']).split('\n')[0]!,
     },
   ];
 }
 
 /** The text of an XML attribute, or of an element with or without attributes. */
-function textOf(value: unknown): string {
+function xmlText(value: unknown): string {
   if (typeof value === 'string') return value.trim();
-  if (Array.isArray(value)) return textOf(value[0]);
-  return isRecord(value) ? textOf(value['#text']) : '';
+  if (Array.isArray(value)) return xmlText(value[0]);
+  return isRecord(value) ? xmlText(value['#text']) : '';
 }
 
-/** Returns a text instead of metadata if they cannot be read: it says why. */
+/** Runs the agent and returns its metadata, or an error message if the metadata cannot be read. */
 export async function readMetadata(program: string): Promise<AgentMetadata | string> {
-  const { outcome, output } = await runOnce([program, '-o', 'metadata'], '', WITHIN_MS);
+  const { outcome, output } = await runCommandInSandbox([program, '-o', 'metadata'], '', METADATA_TIMEOUT_MS);
   if (outcome.how === 'refused') return outcome.text;
-  if (outcome.how !== 'exited' || outcome.code !== 0) return `${program} -o metadata did not succeed`;
-  return parseMetadata(output) ?? `${program} -o metadata says nothing that can be read`;
+  if (outcome.how !== 'exited' || outcome.code !== 0) return `the command "${program} -o metadata" failed`;
+  return parseMetadata(output) ?? `the command "${program} -o metadata" did not print valid agent metadata`;
 }

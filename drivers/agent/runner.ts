@@ -1,16 +1,16 @@
 /**
- * Runs fence agents for the machine. Only programs that root alone can change are run, without a shell and without the
- * environment of this process. Each gets a process group of its own, which is killed when its time is over, and its output is
- * cut to a limit. Whatever happens, each run ends with exactly one `agent-exited`.
+ * Runs fence agents for the state machine. It runs only programs that nobody but root can modify, without a shell and
+ * without this process's environment. Each program gets its own process group, which is killed on timeout, and its
+ * output is truncated to a limit. Every run ends with exactly one `agent-exited` input.
  */
-import type { Ms } from '../../src/input.js';
-import type { AgentOutcome } from '../../src/input.js';
-import type { AgentInput, RunAgent } from './agent-port.js';
-import { Child } from './child.js';
-import { distrust } from './trust.js';
-import { withoutValues } from '../../src/secret.js';
+import type { Ms } from '../../src/core/input.js';
+import type { AgentOutcome } from '../../src/core/input.js';
+import type { AgentExitedInput, RunFenceAgentAction } from './agent-port.js';
+import { DIRECT_SPAWN_RESERVATION, type RunningCommand, type CommandSpawnReservation } from './child.js';
+import { wrapCommandForUser, commandRefusalReason, whyRunAsUserWasRefused } from './user.js';
+import { redactSecrets } from '../../src/core/secret.js';
 
-/** What every program finds in its environment. */
+/** The environment variables that every program gets. */
 const CLEAN_ENVIRONMENT = {
   PATH: '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin',
   HOME: '/root',
@@ -18,83 +18,107 @@ const CLEAN_ENVIRONMENT = {
 } as const;
 
 interface Run {
-  child: Child | null;
-  /** Why the runner killed the program; null: it did not. */
+  child: RunningCommand | null;
+  /** The reason why the runner killed the program, or null if it did not. */
   cut: AgentOutcome | null;
 }
 
 export class AgentRunner {
   readonly #runs = new Map<string, Run>();
-  readonly #exited: (input: AgentInput) => void;
+  readonly #exited: (input: AgentExitedInput) => void;
+  readonly #reserve: () => Promise<CommandSpawnReservation> | CommandSpawnReservation;
 
-  constructor(exited: (input: AgentInput) => void) {
+  /** `reserve` chooses whether each program runs as a child of this process or in the separate launcher process. */
+  constructor(
+    exited: (input: AgentExitedInput) => void,
+    reserve: () => Promise<CommandSpawnReservation> | CommandSpawnReservation = () => DIRECT_SPAWN_RESERVATION,
+  ) {
     this.#exited = exited;
+    this.#reserve = reserve;
   }
 
-  run(action: RunAgent): void {
+  /** Without `user`, the program runs as root. */
+  run(action: RunFenceAgentAction, user?: string): void {
     const run: Run = { child: null, cut: null };
     this.#runs.set(action.id, run);
-    void this.#perform(action, run).then(({ outcome, output, tookMs }) => {
+    void this.#perform(action, run, user).then(({ outcome, output, tookMs }) => {
       if (this.#runs.get(action.id) === run) this.#runs.delete(action.id);
       this.#exited({ kind: 'agent-exited', id: action.id, outcome, output, tookMs });
     });
   }
 
-  /** Unknown ones are over. */
+  /** Kills the run with this ID. An unknown ID is ignored, because that run has already ended. */
   end(id: string): void {
     const run = this.#runs.get(id);
-    if (run) cut(run, { how: 'ended' });
+    if (run) abortRun(run, { how: 'ended' });
   }
 
   /** Kills all programs that still run. */
   close(): void {
-    for (const run of this.#runs.values()) cut(run, { how: 'ended' });
+    for (const run of this.#runs.values()) abortRun(run, { how: 'ended' });
   }
 
-  async #perform(action: RunAgent, run: Run): Promise<Omit<AgentInput, 'kind' | 'id'>> {
-    const begunAt = performance.now();
-    const took = (): Ms => Math.round((performance.now() - begunAt) * 1000) / 1000;
-    const reason = distrust(action.command[0] ?? '');
+  async #perform(
+    action: RunFenceAgentAction,
+    run: Run,
+    user: string | undefined,
+  ): Promise<Omit<AgentExitedInput, 'kind' | 'id'>> {
+    const startedAt = performance.now();
+    const took = (): Ms => Math.round((performance.now() - startedAt) * 1000) / 1000;
+    const reason = commandRefusalReason(action.command, user);
     if (reason !== null) return { outcome: { how: 'refused', text: reason }, output: '', tookMs: took() };
-    // One that is ended in the same breath is not started.
-    await Promise.resolve();
-    if (run.cut !== null) return { outcome: run.cut, output: '', tookMs: took() };
-    const { outcome, output } = await execute(action, run);
-    return { outcome: run.cut ?? outcome, output: withoutValues(output, action.secrets), tookMs: took() };
+    const slot = await this.#reserve();
+    // Do not start a program that was canceled while it waited for its turn to run.
+    if (run.cut !== null) {
+      slot.release();
+      return { outcome: run.cut, output: '', tookMs: took() };
+    }
+    const { outcome, output } = await execute(
+      { ...action, command: wrapCommandForUser(action.command, user) },
+      run,
+      slot,
+    );
+    const refusal = whyRunAsUserWasRefused(outcome, output);
+    if (refusal !== null) return { outcome: { how: 'refused', text: refusal }, output: '', tookMs: took() };
+    return { outcome: run.cut ?? outcome, output: redactSecrets(output, action.secrets), tookMs: took() };
   }
 }
 
-function cut(run: Run, why: AgentOutcome): void {
+function abortRun(run: Run, why: AgentOutcome): void {
   run.cut ??= why;
   run.child?.killGroup();
 }
 
-async function execute(action: RunAgent, run: Run): Promise<{ outcome: AgentOutcome; output: string }> {
+async function execute(
+  action: RunFenceAgentAction,
+  run: Run,
+  slot: CommandSpawnReservation,
+): Promise<{ outcome: AgentOutcome; output: string }> {
   const { command, stdin, environment, withinMs, outputMax } = action;
-  const tail = new Tail(outputMax);
+  const tail = new OutputTail(outputMax);
   try {
-    run.child = new Child(command, cleanEnvironment(environment), stdin, (bytes) => tail.add(bytes));
+    run.child = slot.spawn(command, cleanEnvironment(environment), stdin, (bytes) => tail.add(bytes));
   } catch (error) {
     return { outcome: { how: 'refused', text: (error as Error).message }, output: '' };
   }
-  // It repeats, so that this process stays until the end of a killed program is heard.
-  const timer = setInterval(() => cut(run, { how: 'timed-out' }), withinMs);
+  // The timer repeats so that it keeps this process alive until the exit of a killed program is reported.
+  const timer = setInterval(() => abortRun(run, { how: 'timed-out' }), withinMs);
   const outcome = await run.child.ended;
   clearInterval(timer);
   return { outcome, output: tail.text() };
 }
 
-/** As `NAME=value`, with these on top. */
+/** Returns the clean environment plus the variables in `more`, as `NAME=value` strings. */
 export function cleanEnvironment(more: Record<string, string>): string[] {
   return Object.entries({ ...CLEAN_ENVIRONMENT, ...more }).map((pair) => pair.join('='));
 }
 
-/** The last bytes of an output: the end says what went wrong. */
-class Tail {
+/** Keeps the last bytes of a program's output, because the end usually explains what went wrong. */
+class OutputTail {
   readonly #max: number;
   #chunks: Buffer[] = [];
   #length = 0;
-  #cut = false;
+  #isTruncated = false;
 
   constructor(max: number) {
     this.#max = max;
@@ -107,13 +131,13 @@ class Tail {
     const all = Buffer.concat(this.#chunks);
     this.#chunks = [Buffer.from(all.subarray(all.length - this.#max))];
     this.#length = this.#max;
-    this.#cut = true;
+    this.#isTruncated = true;
   }
 
   text(): string {
     const all = Buffer.concat(this.#chunks);
-    const isCut = this.#cut || all.length > this.#max;
+    const isTruncated = this.#isTruncated || all.length > this.#max;
     const kept = all.subarray(Math.max(0, all.length - this.#max)).toString('utf8');
-    return `${isCut ? '…' : ''}${kept}`.trim();
+    return `${isTruncated ? '…' : ''}${kept}`.trim();
   }
 }

@@ -1,6 +1,6 @@
 import { constants } from 'node:os';
 
-/** 9 → `SIGKILL`. */
+/** Returns the name of a signal number, such as `SIGKILL` for 9. */
 export function signalName(number: number): string {
   return Object.entries(constants.signals).find(([, known]) => known === number)?.[0] ?? `signal ${number}`;
 }

@@ -1,6 +1,6 @@
 /**
- * Checks that only root can change a program: anybody else who can write it, or a folder above it, would become root when we
- * run it.
+ * Checks that only root can modify a program. Any other user who can write to it, or to a parent directory, would gain
+ * root when baton runs it.
  */
 import { lstatSync, readlinkSync } from 'node:fs';
 import { dirname, isAbsolute, resolve } from 'node:path';
@@ -8,34 +8,37 @@ import { dirname, isAbsolute, resolve } from 'node:path';
 const WRITABLE_BY_OTHERS = 0o002;
 const WRITABLE_BY_GROUP = 0o020;
 const EXECUTABLE = 0o111;
-/** The kernel follows as many symbolic links (path_resolution(7)). */
+/** The maximum number of symbolic links that the kernel follows (path_resolution(7)). */
 const LINKS_MAX = 40;
 
-/** Returns why the program must not be run; null: it may. Looks at every folder, link and file on the way to it. */
-export function distrust(program: string): string | null {
+/**
+ * Returns the reason why the program must not be run, or null if it is safe. It checks every directory, link and file
+ * along the path.
+ */
+export function whyProgramIsUnsafeToRun(program: string): string | null {
   if (!isAbsolute(program)) return `${program} is not an absolute path`;
   try {
     return walk(resolve(program), 0);
   } catch (error) {
     const { code, path } = error as NodeJS.ErrnoException;
-    return `${path ?? program} cannot be looked at: ${code ?? String(error)}`;
+    return `${path ?? program} cannot be accessed: ${code ?? String(error)}`;
   }
 }
 
 function walk(path: string, links: number): string | null {
-  if (links > LINKS_MAX) return `${path} is behind too many links`;
+  if (links > LINKS_MAX) return `${path} has too many levels of symbolic links`;
   const names = path.split('/').slice(1);
   let at = '';
   for (const [i, name] of ['', ...names].entries()) {
     at = i === 0 ? '/' : `${at === '/' ? '' : at}/${name}`;
-    const { uid, gid, mode, isLink, isDirectory, isFile } = look(at);
-    if (uid !== 0) return `${at} belongs to user ${uid}, not to root`;
+    const { uid, gid, mode, isLink, isDirectory, isFile } = statPath(at);
+    if (uid !== 0) return `${at} is owned by user ${uid}, but must be owned by root`;
     if (isLink) {
       const target = resolve(dirname(at), readlinkSync(at));
       return walk(resolve(target, ...names.slice(i)), links + 1);
     }
-    if ((mode & WRITABLE_BY_OTHERS) !== 0) return `${at} may be written by everybody`;
-    if ((mode & WRITABLE_BY_GROUP) !== 0 && gid !== 0) return `${at} may be written by group ${gid}`;
+    if ((mode & WRITABLE_BY_OTHERS) !== 0) return `${at} is world-writable`;
+    if ((mode & WRITABLE_BY_GROUP) !== 0 && gid !== 0) return `${at} is writable by group ${gid}`;
     const isLast = i === names.length;
     if (!isLast && !isDirectory) return `${at} is not a directory`;
     if (isLast && !isFile) return `${at} is not a file`;
@@ -44,7 +47,7 @@ function walk(path: string, links: number): string | null {
   return null;
 }
 
-function look(path: string) {
+function statPath(path: string) {
   const found = lstatSync(path);
   return {
     uid: found.uid,

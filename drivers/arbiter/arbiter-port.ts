@@ -1,21 +1,21 @@
 /**
- * What the engine's thread and the main thread (`asker.ts`) say to each other about the arbiter.
+ * The messages about the arbiter between the engine thread and the main thread (`arbiter-client.ts`).
  *
  *   engine ──ask-arbiter─▶ main      one at a time
- *          ◀─arbiter-answered─       within `withinMs`, whatever happens
+ *          ◀─arbiter-answered─       always within `withinMs`
  */
-import type { Action } from '../../src/action.js';
+import type { Action } from '../../src/core/action.js';
 import type { Arbiter } from '../../src/config/cluster.js';
-import type { Input } from '../../src/input.js';
+import type { Input } from '../../src/core/input.js';
 import type { ThreadPort } from '../linux/thread-port.js';
 
 export type ArbiterAction = Extract<Action, { kind: 'ask-arbiter' }>;
 export type ArbiterInput = Extract<Input, { kind: 'arbiter-answered' }>;
 
-export interface EtcdData {
-  /** The cluster's name, which is part of the key. */
+export interface EtcdArbiterSettings {
+  /** The cluster's name, which is part of the etcd key. */
   cluster: string;
   arbiter: Extract<Arbiter, { kind: 'etcd' }>;
 }
 
-export type ArbiterPort = Pick<ThreadPort<ArbiterAction, ArbiterInput>, 'post' | 'onInput'>;
+export type ArbiterRequestChannel = Pick<ThreadPort<ArbiterAction, ArbiterInput>, 'post' | 'onInput'>;

@@ -1,41 +1,42 @@
 /**
- * Questions to etcd's JSON gateway: one POST after the other over kept connections, to the endpoint that answered last. Its
- * own deadline ends each; what becomes of a question that was sent and not answered is not known. A question that changes
- * nothing goes to the next endpoint, too, when no answer has come for a while: a member that is frozen takes connections.
+ * Sends POST requests to etcd's JSON gateway, one at a time over keep-alive connections, starting with the endpoint
+ * that answered last. Each request has its own deadline, and the outcome of a request that was sent but not answered is
+ * unknown. A read-only request also goes to the next endpoint if no response arrives for a while, because a frozen etcd
+ * member still accepts connections.
  */
 import { readFileSync } from 'node:fs';
 import { Agent as PlainAgent, request as plainRequest, type ClientRequest, type IncomingMessage } from 'node:http';
 import { Agent as TlsAgent, request as tlsRequest } from 'node:https';
 import type { Socket } from 'node:net';
 import { TLSSocket } from 'node:tls';
-import type { Ms } from '../../src/input.js';
-import type { EtcdData } from './arbiter-port.js';
-import { Names } from './names.js';
-import { explain, explainAnswer, type Refusal, type Stage } from './refusal.js';
+import type { Ms } from '../../src/core/input.js';
+import type { EtcdArbiterSettings } from './arbiter-port.js';
+import { DnsCache } from './dns-cache.js';
+import { explainEtcdError, explainHttpError, type EtcdFailure, type ConnectionStage } from './etcd-errors.js';
 
-/** `sent`: it may have been done. */
-export type Exchange = { ok: true; body: unknown } | ({ ok: false; sent: boolean } & Refusal);
+/** The result of a request to etcd. After a failure, `sent` means that etcd may still have executed the request. */
+export type EtcdResponse = { ok: true; body: unknown } | ({ ok: false; sent: boolean } & EtcdFailure);
 
-/** Far above any answer of ours; a stranger's stream is not read on. */
+/** This limit is far above any valid response. It stops baton from reading an endless stream from some other server. */
 const ANSWER_BYTES_MAX = 4 << 20;
 const TEXT_MAX = 200;
 /**
- * With less time left than this, no further endpoint is asked: a timer may end a little early, and the rest is too short for
- * an answer.
+ * No further endpoint is tried if less time than this remains. A timer may fire slightly early, and the remainder is
+ * too short for a response.
  */
-const ASKED_MS_MIN = 5;
+const MIN_ATTEMPT_MS = 5;
 
-const NOBODY: Exchange = { ok: false, sent: false, text: 'the cluster file names no endpoint' };
+const NO_ENDPOINT: EtcdResponse = { ok: false, sent: false, text: 'the configuration file lists no etcd endpoint' };
 
-type Settings = EtcdData['arbiter'];
+type Settings = EtcdArbiterSettings['arbiter'];
 
-export class Gateway {
+export class EtcdGateway {
   readonly #settings: Settings;
   readonly #endpoints: readonly URL[];
-  readonly #names = new Names();
+  readonly #dnsCache = new DnsCache();
   readonly #agents = new Map<number, PlainAgent | TlsAgent>();
-  /** Index of the endpoint that is asked first: the one that answered last. */
-  #present = 0;
+  /** The index of the endpoint to try first, which is the one that answered last. */
+  #preferredIndex = 0;
 
   constructor(settings: Settings) {
     this.#settings = settings;
@@ -43,10 +44,11 @@ export class Gateway {
   }
 
   /**
-   * Never throws. The next endpoint is tried in the time that is left: with `repeatable` after every failure and beside one
-   * that keeps silent, else only when the question was surely not sent.
+   * Sends a request and never throws. While time remains, a `repeatable` request goes to the next endpoint after any
+   * failure, or in parallel if an endpoint stays silent. Any other request is retried only if it certainly was not
+   * sent.
    */
-  post(path: string, body: unknown, withinMs: Ms, repeatable: boolean): Promise<Exchange> {
+  post(path: string, body: unknown, withinMs: Ms, repeatable: boolean): Promise<EtcdResponse> {
     const text = JSON.stringify(body);
     return repeatable ? this.#postToAny(path, text, withinMs) : this.#postOnce(path, text, withinMs);
   }
@@ -56,40 +58,40 @@ export class Gateway {
     this.#agents.clear();
   }
 
-  async #postOnce(path: string, body: string, withinMs: Ms): Promise<Exchange> {
+  async #postOnce(path: string, body: string, withinMs: Ms): Promise<EtcdResponse> {
     const end = performance.now() + withinMs;
-    let outcome = NOBODY;
+    let outcome = NO_ENDPOINT;
     for (let tries = 0; tries < this.#endpoints.length; tries++) {
       const leftMs = end - performance.now();
-      if (tries > 0 && leftMs < ASKED_MS_MIN) break;
-      const asked = this.#present;
+      if (tries > 0 && leftMs < MIN_ATTEMPT_MS) break;
+      const asked = this.#preferredIndex;
       outcome = await this.#postTo(asked, path, body, leftMs);
       if (outcome.ok) return outcome;
-      if (this.#present === asked) this.#present = (asked + 1) % this.#endpoints.length;
+      if (this.#preferredIndex === asked) this.#preferredIndex = (asked + 1) % this.#endpoints.length;
       if (outcome.sent) break;
     }
     return outcome;
   }
 
-  /** The first answer counts. */
-  #postToAny(path: string, body: string, withinMs: Ms): Promise<Exchange> {
+  /** Tries the endpoints with overlapping requests, and returns the first successful response. */
+  #postToAny(path: string, body: string, withinMs: Ms): Promise<EtcdResponse> {
     const count = this.#endpoints.length;
     const end = performance.now() + withinMs;
-    const first = this.#present;
+    const first = this.#preferredIndex;
     return new Promise((resolve) => {
       let tries = 0;
       let open = 0;
       let sent = false;
-      let last = NOBODY;
+      let last = NO_ENDPOINT;
       let timer: NodeJS.Timeout | undefined;
-      const finish = (outcome: Exchange): void => {
+      const finish = (outcome: EtcdResponse): void => {
         clearTimeout(timer);
         resolve(outcome);
       };
       const ask = (): void => {
         clearTimeout(timer);
         const leftMs = end - performance.now();
-        if (tries >= count || (tries > 0 && leftMs < ASKED_MS_MIN)) {
+        if (tries >= count || (tries > 0 && leftMs < MIN_ATTEMPT_MS)) {
           if (open === 0) finish(last.ok ? last : { ...last, sent });
           return;
         }
@@ -98,7 +100,7 @@ export class Gateway {
         void this.#postTo(asked, path, body, leftMs).then((outcome) => {
           open--;
           if (outcome.ok) {
-            this.#present = asked;
+            this.#preferredIndex = asked;
             return finish(outcome);
           }
           last = outcome;
@@ -111,7 +113,7 @@ export class Gateway {
     });
   }
 
-  async #postTo(index: number, path: string, body: string, withinMs: Ms): Promise<Exchange> {
+  async #postTo(index: number, path: string, body: string, withinMs: Ms): Promise<EtcdResponse> {
     const url = new URL(path, this.#endpoints[index]);
     try {
       const agent = this.#agentFor(index, url);
@@ -123,28 +125,31 @@ export class Gateway {
       const asked = url.protocol === 'https:' ? tlsRequest(url, options) : plainRequest(url, options);
       const outcome = await exchange(asked, body, withinMs);
       if (!outcome.ok) {
-        this.#forget(index, agent);
-        this.#names.turn(url.hostname);
+        this.#discardAgent(index, agent);
+        this.#dnsCache.rotateAddresses(url.hostname);
       }
       return outcome.ok ? outcome : { ...outcome, text: `${url.host}: ${outcome.text}` };
     } catch (error) {
-      // A certificate or key that cannot be read, or two that do not belong together while they are renewed.
+      // The certificate or key is unreadable, or the two do not match because they are being renewed.
       this.#agents.delete(index);
       return { ok: false, sent: false, text: `${url.host}: ${(error as Error).message}` };
     }
   }
 
-  /** Another question may be under way by it: only what waits is closed. */
-  #forget(index: number, agent: PlainAgent | TlsAgent): void {
+  /** Discards an HTTP agent. Only its idle sockets are closed, because another request may still be using the agent. */
+  #discardAgent(index: number, agent: PlainAgent | TlsAgent): void {
     for (const sockets of Object.values(agent.freeSockets)) for (const socket of sockets ?? []) socket.destroy();
     if (this.#agents.get(index) === agent) this.#agents.delete(index);
   }
 
-  /** Made anew after each failure, and with it certificates and key read: they are renewed now and then. */
+  /**
+   * Returns the HTTP agent for an endpoint. After each failure the agent is recreated and the certificates and key are
+   * reread, because they may have been renewed.
+   */
   #agentFor(index: number, url: URL): PlainAgent | TlsAgent {
     const known = this.#agents.get(index);
     if (known !== undefined) return known;
-    const kept = { keepAlive: true, maxFreeSockets: 1, noDelay: true, lookup: this.#names.lookup };
+    const kept = { keepAlive: true, maxFreeSockets: 1, noDelay: true, lookup: this.#dnsCache.lookup };
     const { ca, cert, key } = this.#settings;
     const agent =
       url.protocol === 'https:'
@@ -160,16 +165,16 @@ export class Gateway {
   }
 }
 
-function exchange(asked: ClientRequest, body: string, withinMs: Ms): Promise<Exchange> {
+function exchange(asked: ClientRequest, body: string, withinMs: Ms): Promise<EtcdResponse> {
   return new Promise((resolve) => {
     let sent = false;
-    const stage = (): Stage => {
+    const stage = (): ConnectionStage => {
       if (asked.reusedSocket) return 'known';
       if (asked.protocol === 'http:') return 'plain';
       return sent ? 'known' : 'handshake';
     };
-    const fail = (text: string): void => refused(explain(text, stage()));
-    const refused = ({ text, ...more }: Refusal): void => {
+    const fail = (text: string): void => refused(explainEtcdError(text, stage()));
+    const refused = ({ text, ...more }: EtcdFailure): void => {
       clearTimeout(timer);
       resolve({ ok: false, sent, text: text.slice(0, TEXT_MAX), ...more });
       asked.destroy();
@@ -177,7 +182,8 @@ function exchange(asked: ClientRequest, body: string, withinMs: Ms): Promise<Exc
     const timer = setTimeout(() => fail(`no answer within ${Math.round(withinMs)} ms`), withinMs);
     asked.on('socket', (socket) => {
       const connected = (): void => void (sent = true);
-      // Node writes as soon as there is a connection, and over TLS as soon as that is secure.
+      // Node sends the request as soon as the connection is established or, with TLS, as soon as the handshake
+      // completes.
       if (!socket.connecting && asked.reusedSocket) connected();
       else socket.once('encrypted' in socket ? 'secureConnect' : 'connect', connected);
     });
@@ -185,14 +191,14 @@ function exchange(asked: ClientRequest, body: string, withinMs: Ms): Promise<Exc
       fail(error.code ? `${error.code}, ${error.message}` : error.message),
     );
     asked.on('response', (answer) => {
-      const usage = usageOf(answer.socket);
+      const usage = peerKeyUsage(answer.socket);
       read(
         answer,
         (text) => {
           const { statusCode: status = 0 } = answer;
-          if (status !== 200) return refused(explainAnswer({ status, body: text, usage }));
-          const body = parsed(text);
-          if (body === undefined) return fail(`not an answer of etcd: ${text.trim()}`);
+          if (status !== 200) return refused(explainHttpError({ status, body: text, usage }));
+          const body = tryParseJson(text);
+          if (body === undefined) return fail(`the server did not send a valid etcd response: ${text.trim()}`);
           clearTimeout(timer);
           resolve({ ok: true, body });
         },
@@ -208,21 +214,21 @@ function read(answer: IncomingMessage, done: (text: string) => void, fail: (text
   let length = 0;
   answer.on('data', (chunk: Buffer) => {
     length += chunk.length;
-    if (length > ANSWER_BYTES_MAX) fail('an answer of more than 4 MB');
+    if (length > ANSWER_BYTES_MAX) fail('the response is larger than 4 MB');
     else chunks.push(chunk);
   });
   answer.on('error', (error) => fail(error.message));
-  answer.on('aborted', () => fail('the answer was cut short'));
+  answer.on('aborted', () => fail('the connection closed before the response was complete'));
   answer.on('end', () => done(Buffer.concat(chunks).toString('utf8')));
 }
 
-/** What the certificate of the other side may be used for. */
-function usageOf(socket: Socket): readonly string[] | undefined {
+/** Returns the extended key usage of the peer's certificate. */
+function peerKeyUsage(socket: Socket): readonly string[] | undefined {
   return socket instanceof TLSSocket ? socket.getPeerCertificate().ext_key_usage : undefined;
 }
 
-/** Undefined: it is no JSON. */
-function parsed(text: string): unknown {
+/** Parses JSON, or returns undefined if the text is not valid JSON. */
+function tryParseJson(text: string): unknown {
   try {
     return JSON.parse(text) as unknown;
   } catch {

@@ -1,79 +1,87 @@
 /**
- * An etcd as arbiter: one key, `/baton/CLUSTER/voter`, by the JSON gateway of its v3 API. Reads are
- * linearizable; a write is one transaction that compares the state of the key and, where it differs, tells it.
+ * Uses etcd as the arbiter, through the JSON gateway of its v3 API and a single key, `/baton/CLUSTER/voter`. Reads are
+ * linearizable. A write is one compare-and-swap transaction, which returns the key's current value if the comparison
+ * fails.
  */
-import type { Ms } from '../../src/input.js';
+import type { Ms } from '../../src/core/input.js';
 import type {
   ArbiterRequest,
-  RegisterAnswer,
+  ArbiterRegisterResponse,
   ArbiterRecord,
-  RegisterRequest,
-  ArbiterStamp,
-} from '../../src/membership/arbiter-record.js';
-import type { EtcdData } from './arbiter-port.js';
-import { Gateway } from './gateway.js';
-import { parseRecord, recordText, writtenAtIn } from './record.js';
-import { refusalText, type Refusal } from './refusal.js';
+  ArbiterRegisterRequest,
+  ArbiterCompareAndSwapToken,
+} from '../../src/core/membership/arbiter-record.js';
+import type { EtcdArbiterSettings } from './arbiter-port.js';
+import { EtcdGateway } from './etcd-gateway.js';
+import { parseArbiterRecord, serializeArbiterRecord, parseArbiterRecordTimestamp } from './record.js';
+import { formatEtcdFailure, type EtcdFailure } from './etcd-errors.js';
 
-interface Found {
-  stamp: ArbiterStamp;
+interface KeyValue {
+  stamp: ArbiterCompareAndSwapToken;
   text: string;
 }
 
-/** What stands in the key; `record` null: nothing of baton. */
-export interface Held {
-  stamp: ArbiterStamp;
+/** The contents of the etcd key. `record` is null if baton did not write the value. */
+export interface EtcdKeyContents {
+  stamp: ArbiterCompareAndSwapToken;
   record: ArbiterRecord | null;
   writtenAt: Date | null;
 }
 
 type Fields = Record<string, unknown>;
 
-export class Etcd {
-  readonly #gateway: Gateway;
+export class EtcdArbiter {
+  readonly #gateway: EtcdGateway;
   readonly #key: string;
   /**
-   * What the key was last seen to hold. A write compares that too: revisions of an etcd that was restored from a backup, or
-   * of another one behind the next endpoint, may be the same for something else.
+   * The last value seen in the key. A write compares this value as well as the revisions, because an etcd restored from
+   * a backup, or a different etcd behind the next endpoint, may have the same revisions for different data.
    */
-  #last: Found | null = null;
+  #last: KeyValue | null = null;
 
-  constructor({ cluster, arbiter }: EtcdData) {
-    this.#gateway = new Gateway(arbiter);
+  constructor({ cluster, arbiter }: EtcdArbiterSettings) {
+    this.#gateway = new EtcdGateway(arbiter);
     this.#key = base64(`/baton/${cluster}/voter`);
   }
 
-  /** Never throws, and answers within that time but for the delays of this thread. */
-  async ask(request: ArbiterRequest, withinMs: Ms): Promise<RegisterAnswer> {
-    if (request.ask === 'look' || request.ask === 'put') return unknown('an etcd has no blocks');
+  /** Sends a request to etcd. It never throws, and returns within `withinMs` unless this thread itself is delayed. */
+  async ask(request: ArbiterRequest, withinMs: Ms): Promise<ArbiterRegisterResponse> {
+    if (request.ask === 'look' || request.ask === 'put')
+      return unknown('an etcd arbiter does not support disk requests');
     const isRead = request.ask === 'read';
     const [path, body] = isRead ? ['/v3/kv/range', { key: this.#key }] : ['/v3/kv/txn', this.#transaction(request)];
     const exchange = await this.#gateway.post(path, body, withinMs, isRead);
-    if (!exchange.ok) return unknown(refusalText(exchange));
-    return isRead ? this.#answerOf(keyIn(exchange.body), 'done') : this.#written(exchange.body, request);
+    if (!exchange.ok) return unknown(formatEtcdFailure(exchange));
+    return isRead
+      ? this.#toAnswer(parseRangeResponse(exchange.body), 'done')
+      : this.#parseWriteResponse(exchange.body, request);
   }
 
-  /** What the key holds, whoever wrote it. */
-  async look(withinMs: Ms): Promise<Held | 'missing' | Refusal> {
+  /** Reads the key, regardless of who wrote its value. */
+  async inspect(withinMs: Ms): Promise<EtcdKeyContents | 'missing' | EtcdFailure> {
     const exchange = await this.#gateway.post('/v3/kv/range', { key: this.#key }, withinMs, true);
     if (!exchange.ok) return exchange;
-    const found = keyIn(exchange.body);
+    const found = parseRangeResponse(exchange.body);
     if (found === 'missing') return found;
-    if (found === null) return { text: 'an answer that is none of etcd' };
-    return { stamp: found.stamp, record: parseRecord(found.text), writtenAt: writtenAtIn(found.text) };
+    if (found === null) return { text: 'the server did not send a valid etcd response' };
+    return {
+      stamp: found.stamp,
+      record: parseArbiterRecord(found.text),
+      writtenAt: parseArbiterRecordTimestamp(found.text),
+    };
   }
 
-  /** Deletes the key if nobody has written to it since. */
-  async remove({ modified }: ArbiterStamp, withinMs: Ms): Promise<'done' | 'written' | Refusal> {
+  /** Deletes the key unless it has been written since the given revision. */
+  async remove({ modified }: ArbiterCompareAndSwapToken, withinMs: Ms): Promise<'done' | 'written' | EtcdFailure> {
     const compare = [{ key: this.#key, result: 'EQUAL', target: 'MOD', mod_revision: modified }];
     const success = [{ request_delete_range: { key: this.#key } }];
     const exchange = await this.#gateway.post('/v3/kv/txn', { compare, success }, withinMs, false);
     if (!exchange.ok) return exchange;
-    return fieldsOf(exchange.body)?.['succeeded'] === true ? 'done' : 'written';
+    return asObject(exchange.body)?.['succeeded'] === true ? 'done' : 'written';
   }
 
-  /** Returns why etcd gives no answer; null: it answers, whatever the key holds. */
-  async refusal(withinMs: Ms): Promise<Refusal | null> {
+  /** Returns the reason why etcd does not answer, or null if it answers, regardless of the key's value. */
+  async checkConnection(withinMs: Ms): Promise<EtcdFailure | null> {
     const exchange = await this.#gateway.post('/v3/kv/range', { key: this.#key }, withinMs, true);
     return exchange.ok ? null : exchange;
   }
@@ -82,13 +90,13 @@ export class Etcd {
     this.#gateway.close();
   }
 
-  #transaction(request: Exclude<RegisterRequest, { ask: 'read' }>): Fields {
+  #transaction(request: Exclude<ArbiterRegisterRequest, { ask: 'read' }>): Fields {
     const get = { request_range: { key: this.#key } };
-    const put = { request_put: { key: this.#key, value: base64(recordText(request.record, new Date())) } };
+    const put = { request_put: { key: this.#key, value: base64(serializeArbiterRecord(request.record, new Date())) } };
     return { compare: this.#comparison(request), success: [put, get], failure: [get] };
   }
 
-  #comparison(request: Exclude<RegisterRequest, { ask: 'read' }>): Fields[] {
+  #comparison(request: Exclude<ArbiterRegisterRequest, { ask: 'read' }>): Fields[] {
     const same = { key: this.#key, result: 'EQUAL' };
     if (request.ask === 'create') return [{ ...same, target: 'VERSION', version: '0' }];
     const { created, modified } = request.expect;
@@ -101,55 +109,65 @@ export class Etcd {
     ];
   }
 
-  #written(body: unknown, request: Exclude<RegisterRequest, { ask: 'read' }>): RegisterAnswer {
-    const { succeeded, responses } = fieldsOf(body) ?? {};
-    const range = Array.isArray(responses) ? fieldsOf(responses.at(-1))?.['response_range'] : undefined;
-    if (range === undefined) return unknown('a transaction without its answer');
-    const found = keyIn(range);
+  #parseWriteResponse(
+    body: unknown,
+    request: Exclude<ArbiterRegisterRequest, { ask: 'read' }>,
+  ): ArbiterRegisterResponse {
+    const { succeeded, responses } = asObject(body) ?? {};
+    const range = Array.isArray(responses) ? asObject(responses.at(-1))?.['response_range'] : undefined;
+    if (range === undefined) return unknown('etcd did not return the result of the transaction');
+    const found = parseRangeResponse(range);
     if (succeeded !== true) {
-      if (found === 'missing' && request.ask === 'create') return unknown('the key is there and is not');
-      return this.#answerOf(found, 'refused');
+      if (found === 'missing' && request.ask === 'create')
+        return unknown('etcd reported that the key exists, but did not return it');
+      return this.#toAnswer(found, 'refused');
     }
-    if (found === 'missing' || found === null) return unknown('written, and then not there');
-    return this.#answerOf(found, 'done');
+    if (found === 'missing' || found === null)
+      return unknown('etcd accepted the write, but the key was missing afterwards');
+    return this.#toAnswer(found, 'done');
   }
 
-  #answerOf(found: Found | 'missing' | null, outcome: 'done' | 'refused'): RegisterAnswer {
+  #toAnswer(found: KeyValue | 'missing' | null, outcome: 'done' | 'refused'): ArbiterRegisterResponse {
     this.#last = null;
     if (found === 'missing') return { outcome: 'missing' };
-    if (found === null) return unknown('an answer that is none of etcd');
-    const record: ArbiterRecord | null = parseRecord(found.text);
+    if (found === null) return unknown('the server did not send a valid etcd response');
+    const record: ArbiterRecord | null = parseArbiterRecord(found.text);
     if (record === null)
-      return unknown(`the key ${fromBase64(this.#key)} holds no record of baton: ${found.text.slice(0, 80)}`);
+      return unknown(
+        `the etcd key ${fromBase64(this.#key)} contains a value that baton did not write: ${found.text.slice(0, 80)}`,
+      );
     this.#last = found;
     return { outcome, stamp: found.stamp, record };
   }
 }
 
-function unknown(text: string): RegisterAnswer {
+function unknown(text: string): ArbiterRegisterResponse {
   return { outcome: 'unknown', text };
 }
 
-/** The key in a RangeResponse (etcd's rpc.proto), whose JSON leaves out empty fields. Null: this is no RangeResponse. */
-function keyIn(range: unknown): Found | 'missing' | null {
-  const fields = fieldsOf(range);
-  // Every answer of etcd has a header: an empty object is a stranger's.
-  if (fields === null || fieldsOf(fields['header']) === null) return null;
+/**
+ * Extracts the key from a RangeResponse (etcd's rpc.proto), whose JSON form omits empty fields. Returns null if the
+ * value is not a RangeResponse.
+ */
+function parseRangeResponse(range: unknown): KeyValue | 'missing' | null {
+  const fields = asObject(range);
+  // Every etcd response has a header, so an empty object came from some other server.
+  if (fields === null || asObject(fields['header']) === null) return null;
   const kvs = fields['kvs'];
   if (kvs === undefined) return 'missing';
-  const kv = Array.isArray(kvs) && kvs.length === 1 ? fieldsOf(kvs[0]) : null;
+  const kv = Array.isArray(kvs) && kvs.length === 1 ? asObject(kvs[0]) : null;
   if (kv === null) return null;
   const { create_revision: created, mod_revision: modified, value = '' } = kv;
   if (!isRevision(created) || !isRevision(modified) || typeof value !== 'string') return null;
   return { stamp: { created, modified }, text: fromBase64(value) };
 }
 
-/** 64 bits travel as decimal text. */
+/** Checks for a valid etcd revision. JSON carries these 64-bit integers as decimal strings. */
 function isRevision(value: unknown): value is string {
   return typeof value === 'string' && /^[1-9][0-9]{0,18}$/.test(value);
 }
 
-function fieldsOf(value: unknown): Fields | null {
+function asObject(value: unknown): Fields | null {
   return typeof value === 'object' && value !== null && !Array.isArray(value) ? (value as Fields) : null;
 }
 

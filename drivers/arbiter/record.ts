@@ -1,21 +1,27 @@
-/** The arbiter's record as text: one line of JSON, the same for every store that can be an arbiter. */
-import type { ArbiterRecord } from '../../src/membership/arbiter-record.js';
-import { readDocument, readVersion, readVoter } from '../../src/membership/document.js';
+/** Serializes the arbiter's record as one line of JSON, in the same format for every kind of arbiter store. */
+import type { ArbiterRecord } from '../../src/core/membership/arbiter-record.js';
+import { parseClusterState, parseStateVersion, parseVoter } from '../../src/core/membership/cluster-state.js';
 
-/** `writtenAt` is for people, and for whoever asks whether the record is still in use; the nodes go without clocks. */
-export function recordText(record: ArbiterRecord, writtenAt: Date): string {
+/**
+ * Serializes the record. `writtenAt` is for human readers and for checking whether the record is still in use. The
+ * nodes themselves do not rely on wall clocks.
+ */
+export function serializeArbiterRecord(record: ArbiterRecord, writtenAt: Date): string {
   return JSON.stringify({ ...record, writtenAt: writtenAt.toISOString() });
 }
 
-/** Null: nobody said, or not in a way that can be read. */
-export function writtenAtIn(text: string): Date | null {
+/** Returns the time at which the record was written, or null if the timestamp is missing or invalid. */
+export function parseArbiterRecordTimestamp(text: string): Date | null {
   const found = /"writtenAt":"([^"]+)"}$/.exec(text)?.[1];
   const at = new Date(found ?? NaN);
   return Number.isNaN(at.getTime()) ? null : at;
 }
 
-/** Null: it is none, or not a whole one. Nothing is guessed: half a record read as a whole one may cost a vote twice. */
-export function parseRecord(text: string): ArbiterRecord | null {
+/**
+ * Parses a record, or returns null if it is invalid or incomplete. No field is defaulted, because accepting a partial
+ * record could let the arbiter vote twice.
+ */
+export function parseArbiterRecord(text: string): ArbiterRecord | null {
   let value: unknown;
   try {
     value = JSON.parse(text);
@@ -24,9 +30,9 @@ export function parseRecord(text: string): ArbiterRecord | null {
   }
   if (typeof value !== 'object' || value === null) return null;
   const { storageId, term, votedFor, document, beat } = value as Record<string, unknown>;
-  const version = readVersion({ term, revision: beat });
-  const voter = votedFor === null ? null : readVoter(votedFor);
-  const stored = readDocument(document);
+  const version = parseStateVersion({ term, revision: beat });
+  const voter = votedFor === null ? null : parseVoter(votedFor);
+  const stored = parseClusterState(document);
   if (version === null || version.term < 0 || stored === null) return null;
   if (typeof storageId !== 'string' || !/^[0-9a-f]{32}$/.test(storageId)) return null;
   if (votedFor !== null && voter === null) return null;

@@ -1,11 +1,13 @@
 /*
- * baton-keeper FOLDER: runs the programs of packages for batond, outside its sandbox and beyond its life. It decides nothing.
+ * baton-keeper FOLDER: the process supervisor that runs package programs for batond. It runs outside batond's sandbox,
+ * outlives batond, and makes no decisions of its own.
  *
- *   batond ──socket: run, end──▶ keeper ──fork──▶ baton-run ──▶ the command, and all that it starts
+ *   batond ──socket: run, end──▶ keeper ──fork──▶ baton-run ──▶ the command and its descendants
  *      ▲                                              │
- *      └────────── news, and a record of each run ────┘
+ *      └───── reports (`news` pipe, run records) ─────┘
  *
- * It ends when no batond is connected and no run is left.
+ * The keeper exits when no batond is connected and no run is left. The same executable has other modes: see launcher.c,
+ * user.c and exists.c.
  */
 #include "keeper.h"
 #include <errno.h>
@@ -25,7 +27,7 @@
 
 #define PROTOCOL 1
 #define REQUEST_MAX (1 << 20)
-/* For an earlier keeper to end, and for the batond that started this one to connect. */
+/* How long to wait for a previous keeper to exit, and for the batond that started this keeper to connect. */
 #define PATIENCE_S 10
 
 typedef struct Child {
@@ -37,18 +39,18 @@ typedef struct Child {
 static Child *children;
 static int listener, signals, batond = -1;
 
-static void give_up(const char *what) {
+static void exit_with_error(const char *what) {
   fprintf(stderr, "baton-keeper: %s: %s\n", what, strerror(errno));
   exit(1);
 }
 
-static Child **place_of(pid_t pid) {
+static Child **find_child_slot(pid_t pid) {
   Child **place = &children;
   while (*place && (*place)->pid != pid) place = &(*place)->next;
   return place;
 }
 
-static bool is_run(pid_t pid) { return *place_of(pid) != NULL; }
+static bool is_run(pid_t pid) { return *find_child_slot(pid) != NULL; }
 
 static void start_run(const Order *order) {
   report(order->id, "taken");
@@ -82,10 +84,10 @@ static void reap(void) {
   if (read(signals, &got, sizeof got) < 0) return;
   int status;
   for (pid_t pid; (pid = waitpid(-1, &status, WNOHANG)) > 0;) {
-    Child **place = place_of(pid), *child = *place;
+    Child **place = find_child_slot(pid), *child = *place;
     if (!child) continue;
     *place = child->next;
-    /* The processes of a baton-run that was killed have become ours. */
+    /* If a baton-run process was killed, its descendants were reparented to the keeper, which must kill them. */
     if (status != 0) {
       kill_descendants(is_run);
       report(child->id, "lost");
@@ -95,8 +97,11 @@ static void reap(void) {
   }
 }
 
-/* `end ID GRACE`, or `run ID WITHIN LEAVES NAME=VALUE... -- COMMAND...`; NULL follows the last word. False: it is neither. */
-static bool obey(char **words, size_t count) {
+/*
+ * Executes a request: `end ID GRACE` or `run ID WITHIN LEAVES NAME=VALUE... -- COMMAND...`. `words` is NULL-terminated.
+ * Returns false if the request is invalid.
+ */
+static bool handle_request(char **words, size_t count) {
   if (count < 3 || strlen(words[1]) >= ID_MAX || strpbrk(words[1], "/ \n")) return false;
   if (strcmp(words[0], "end") == 0) {
     end_run(words[1], atoi(words[2]));
@@ -115,8 +120,11 @@ static bool obey(char **words, size_t count) {
   return true;
 }
 
-/* A request is its length in eight digits, and words that each end with a zero byte. False: the connection is over. */
-static bool take_request(void) {
+/*
+ * Reads and executes one request, which consists of an eight-digit length followed by NUL-terminated strings. Returns
+ * false if the connection should be closed.
+ */
+static bool read_request(void) {
   char digits[9] = "";
   if (recv(batond, digits, 8, MSG_WAITALL) != 8) return false;
   ssize_t length = atol(digits);
@@ -125,13 +133,13 @@ static bool take_request(void) {
   size_t count = 0;
   if (bytes && words && recv(batond, bytes, length, MSG_WAITALL) == length)
     for (char *word = bytes; word < bytes + length; word += strlen(word) + 1) words[count++] = word;
-  bool is_understood = obey(words, count);
+  bool is_understood = handle_request(words, count);
   free(words);
   free(bytes);
   return is_understood;
 }
 
-static void greet(void) {
+static void send_greeting(void) {
   batond = accept4(listener, NULL, NULL, SOCK_CLOEXEC);
   if (batond < 0) return;
   alarm(0);
@@ -140,23 +148,23 @@ static void greet(void) {
   dprintf(batond, "\n");
 }
 
-static void settle_in(const char *folder) {
-  /* Whatever the starter of batond left open is not for programs. */
+static void set_up_folder(const char *folder) {
+  /* Close inherited file descriptors, so that programs do not receive anything that batond's parent left open. */
   for (int fd = STDERR_FILENO + 1; fd < 1024; fd++) close(fd);
   umask(077);
   alarm(PATIENCE_S);
-  /* Runs inherit the lock: a new keeper begins only when those of a killed one have ended their programs. */
-  if (chdir(folder) || flock(open(".", O_RDONLY | O_CLOEXEC), LOCK_EX)) give_up(folder);
-  if (!open_news()) give_up("news");
+  /* Runs inherit this lock, so a new keeper starts only after the runs of a killed keeper have ended their programs. */
+  if (chdir(folder) || flock(open(".", O_RDONLY | O_CLOEXEC), LOCK_EX)) exit_with_error(folder);
+  if (!open_news()) exit_with_error("news");
   struct sockaddr_un address = {.sun_family = AF_UNIX, .sun_path = "socket"};
   unlink(address.sun_path);
   listener = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
-  if (bind(listener, (struct sockaddr *)&address, sizeof address) || listen(listener, 8)) give_up("socket");
+  if (bind(listener, (struct sockaddr *)&address, sizeof address) || listen(listener, 8)) exit_with_error("socket");
   sigset_t blocked;
   sigemptyset(&blocked);
   sigaddset(&blocked, SIGCHLD);
-  if ((signals = signalfd(-1, &blocked, SFD_CLOEXEC)) < 0) give_up("signalfd");
-  /* A run may be told to end before it has begun to listen for that. */
+  if ((signals = signalfd(-1, &blocked, SFD_CLOEXEC)) < 0) exit_with_error("signalfd");
+  /* SIGNAL_END is blocked now, because a run may receive it before setting up its own signal handling. */
   sigaddset(&blocked, SIGNAL_END);
   sigprocmask(SIG_BLOCK, &blocked, NULL);
   signal(SIGPIPE, SIG_IGN);
@@ -165,20 +173,27 @@ static void settle_in(const char *folder) {
 }
 
 int main(int argc, char **argv) {
+  if (argc == 3 && strcmp(argv[1], "--launcher") == 0) return run_launcher(argv[2]);
+  if (argc == 3 && strcmp(argv[1], "--exists") == 0) return report_existence(argv[2]);
+  if (argc == 4 && strcmp(argv[1], "--may-run") == 0) return run_as_user(argv[2], argv + 3, true);
+  if (argc >= 4 && strcmp(argv[1], "--as") == 0) return run_as_user(argv[2], argv + 3, false);
   if (argc != 2) {
     fputs("usage: baton-keeper FOLDER (batond starts it)\n", stderr);
     return 2;
   }
-  settle_in(argv[1]);
-  greet();
+  set_up_folder(argv[1]);
+  send_greeting();
   while (batond >= 0 || children) {
-    /* One batond at a time: all that a former one asked for is done before the next one is told what runs. */
+    /*
+     * Only one batond is served at a time, so all requests of the previous one are handled before the next one gets the
+     * list of runs.
+     */
     struct pollfd fds[] = {{.fd = signals, .events = POLLIN}, {.fd = batond >= 0 ? batond : listener, .events = POLLIN}};
     poll(fds, 2, -1);
     if (fds[0].revents) reap();
     if (!fds[1].revents) continue;
-    if (batond < 0) greet();
-    else if (!take_request()) {
+    if (batond < 0) send_greeting();
+    else if (!read_request()) {
       close(batond);
       batond = -1;
     }

@@ -1,4 +1,7 @@
-/* What the files of baton-keeper share. The words of its socket, records and news are described in docs/keeper.md. */
+/*
+ * Declarations shared by the files of baton-keeper. docs/reference/internals/keeper.md describes its socket protocol,
+ * run records and `news` pipe.
+ */
 #ifndef BATON_KEEPER_H
 #define BATON_KEEPER_H
 #define _GNU_SOURCE
@@ -8,22 +11,25 @@
 #include <sys/types.h>
 
 #define ID_MAX 48
-/* From the keeper to a run: end your processes. Its value is the milliseconds between TERM and KILL. */
+/*
+ * The keeper sends this signal to make a run terminate its processes. The signal's value is the delay in milliseconds
+ * between SIGTERM and SIGKILL.
+ */
 #define SIGNAL_END SIGRTMIN
 
 typedef struct {
   const char *id;
-  /* 0: it may run for ever. */
+  /* The command's timeout in milliseconds, or 0 for no timeout. */
   long long within_ms;
-  /* May the processes that the command leaves behind live on? */
+  /* Whether processes that the command leaves behind may keep running. */
   bool leaves;
-  /* Does the run last as long as a process hangs in the kernel after KILL? */
+  /* Whether the run waits for processes that hang in the kernel after SIGKILL. */
   bool awaits_stuck;
   char **command;
   char **environment;
 } Order;
 
-/* The output of one run, on its way to batond. */
+/* The buffer and rate limit state for relaying one run's output to batond. */
 typedef struct {
   const char *id;
   char line[320];
@@ -33,15 +39,25 @@ typedef struct {
   unsigned long long dropped;
 } Output;
 
-/* run.c: runs the command, and returns when it and all that it started are gone. */
+/* run.c: runs the command, and returns when the command and all of its descendants have exited. */
 void watch_over(const Order *order, pid_t keeper);
+/* run.c: executes the command in a new session, with `output` as stdout and stderr. Returns only if that fails. */
+void become_command(const Order *order, int output);
 
-/* tree.c: the descendants of the calling process, without those that `is_spared` names (may be NULL) and theirs. */
+/* launcher.c, user.c and exists.c: the other modes of this program. Each returns the exit code. */
+int run_launcher(const char *folder);
+int run_as_user(const char *name, char **command, bool is_dry_run);
+int report_existence(char *path);
+
+/*
+ * tree.c: signals or kills the descendants of the calling process. A process for which `is_spared` (which may be NULL)
+ * returns true is skipped, along with its descendants.
+ */
 int signal_descendants(int signal, bool (*is_spared)(pid_t));
 void kill_descendants(bool (*is_spared)(pid_t));
 long long now_ms(void);
 
-/* news.c */
+/* news.c: sends reports and program output to batond. */
 bool open_news(void);
 void report(const char *id, const char *format, ...) __attribute__((format(printf, 2, 3)));
 ssize_t relay_output(Output *output, int from);

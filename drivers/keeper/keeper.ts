@@ -1,38 +1,53 @@
 /**
- * batond's side of the keeper: performs the actions for programs, and tells the machine what becomes of each run. Every run ends
- * with a `program-changed` that says it is gone, or with `program-unsent`, whatever happens to the keeper.
+ * batond's client for the keeper (the process supervisor). It performs the program actions and reports each run's
+ * progress to the state machine. Even if the keeper fails, every run ends with either a `program-changed` input that
+ * marks it as gone, or `program-unsent`.
  */
 import { resolve } from 'node:path';
-import type { KeeperAction, RunProgram } from '../../src/action.js';
-import type { KeeperInput, Ms, ProgramRun } from '../../src/input.js';
-import { secretValues, withoutValues } from '../../src/secret.js';
+import type { KeeperAction, RunProgramAction } from '../../src/core/action.js';
+import type { KeeperInput, Ms, ProgramRun } from '../../src/core/input.js';
+import { secretValues, redactSecrets } from '../../src/core/secret.js';
 import { cleanEnvironment } from '../agent/runner.js';
-import { distrust } from '../agent/trust.js';
-import { monotonicMs } from '../linux/wake.js';
-import { connectKeeper, type Connection } from './connection.js';
-import { readRecord, readRecords, removeRecord, takeReport, writeRecord, type ProgramRecord } from './records.js';
+import { wrapCommandForUser, commandRefusalReason, whyRunAsUserWasRefused } from '../agent/user.js';
+import { monotonicMs } from '../linux/wake-timer.js';
+import { connectKeeper, type KeeperConnection } from './connection.js';
+import { deviceReleaseCheckCommand, findMountedDevice, programMount } from './mounts.js';
+import {
+  parseOutcomeFromKeeperReport,
+  readRecord,
+  readRecords,
+  recordMountedDevice,
+  removeRecord,
+  applyKeeperReport,
+  writeProgramRunRecord,
+  type ProgramRecord,
+} from './records.js';
+import { wrapSystemctlCommandInScript } from './systemd-unit.js';
 
 const RETRY_MS: Ms = 10_000;
-/** A private key fits in. */
+/** The maximum length of a secret that can be masked in the output. It is large enough for a private key. */
 const SECRET_LENGTH_MAX = 4096;
 
 export interface KeeperOptions {
   runDir: string;
-  /** Is batond a service of systemd? */
+  /** Whether batond runs as a systemd service. */
   asUnit: boolean;
   take: (input: KeeperInput) => void;
-  /** A line of a program's output. */
+  /** Receives each line of a program's output. */
   said: (run: ProgramRun, line: string) => void;
-  /** Why there is no keeper; null: there is one. */
+  /** Receives the reason why the keeper (the process supervisor) is unavailable, or null once it is connected. */
   trouble: (error: Error | null) => void;
 }
 
-export class Keeper {
+export class KeeperClient {
   readonly #options: KeeperOptions;
   readonly #folder: string;
   readonly #records: Map<string, ProgramRecord>;
-  #connection: Connection | null = null;
-  /** Requests reach the keeper in the order in which they were made. */
+  #connection: KeeperConnection | null = null;
+  /**
+   * This promise chain ensures that requests reach the keeper (the process supervisor) in the order in which they were
+   * made.
+   */
   #queue: Promise<unknown> = Promise.resolve();
   #retry: NodeJS.Timeout | undefined;
   #isClosed = false;
@@ -43,35 +58,38 @@ export class Keeper {
     this.#records = new Map(readRecords(this.#folder).map((record) => [record.run.id, record]));
   }
 
-  /** As far as the records tell. */
+  /** Returns the last recorded state of each program run. */
   get runs(): ProgramRun[] {
     return [...this.#records.values()].map(({ run }) => ({ ...run }));
   }
 
-  /** Connects now, so that a takeover does not wait for a keeper to start. */
+  /** Connects to the keeper (the process supervisor) in advance, so that a failover does not wait for it to start. */
   open(): void {
-    this.#inTurn(() => undefined);
+    this.#enqueue(() => undefined);
   }
 
   post(action: KeeperAction): void {
     switch (action.kind) {
       case 'run-program':
-        return this.#inTurn(() => this.#run(action));
+        return this.#enqueue(() => this.#run(action));
       case 'end-program':
-        return this.#inTurn(() => this.#connection?.send(['end', action.id, String(Math.ceil(action.graceMs))]));
+        return this.#enqueue(() => {
+          this.#findDevice(this.#records.get(action.id));
+          this.#connection?.send(['end', action.id, String(Math.ceil(action.graceMs))]);
+        });
       case 'forget-program':
         return this.#forget(action.id);
     }
   }
 
-  /** Programs run on. */
+  /** Disconnects from the keeper (the process supervisor). The programs keep running. */
   close(): void {
     this.#isClosed = true;
     clearTimeout(this.#retry);
     this.#connection?.close();
   }
 
-  #inTurn(work: () => void): void {
+  #enqueue(work: () => void): void {
     this.#queue = this.#queue.then(async () => {
       if (!this.#isClosed && this.#connection === null) await this.#connect();
       if (this.#isClosed) this.close();
@@ -82,7 +100,7 @@ export class Keeper {
   async #connect(): Promise<void> {
     const { asUnit, trouble } = this.#options;
     clearTimeout(this.#retry);
-    const overdue = setTimeout(() => trouble(new Error('baton-keeper does not answer')), RETRY_MS).unref();
+    const overdue = setTimeout(() => trouble(new Error('baton-keeper does not respond')), RETRY_MS).unref();
     try {
       this.#connection = await connectKeeper(this.#folder, asUnit);
       trouble(null);
@@ -93,7 +111,7 @@ export class Keeper {
     clearTimeout(overdue);
     this.#catchUp(this.#connection?.alive ?? []);
     this.#connection?.listen(
-      (line) => this.#hear(line),
+      (line) => this.#handleLine(line),
       () => {
         this.#connection = null;
         this.open();
@@ -101,19 +119,24 @@ export class Keeper {
     );
   }
 
-  /** Tells what happened while nobody listened. A run that the keeper does not know has ended with a former keeper. */
+  /**
+   * Reports what happened to the programs while batond was disconnected from the keeper (the process supervisor). A run
+   * that is not in `alive` has ended, possibly together with a previous keeper.
+   */
   #catchUp(alive: readonly string[]): void {
-    // These were given up while their keeper was out of reach, and nobody else will end them.
+    // Kill the programs that batond gave up on while their supervisor (the keeper) was unreachable, because nothing
+    // else will end them.
     for (const id of alive) if (!isWanted(this.#records.get(id))) this.#connection?.send(['end', id, '0']);
     for (const [id, known] of [...this.#records]) {
       if (known.run.isGone) continue;
       if (alive.includes(id) && known.run.endedBy === 'loss') continue;
       const record = readRecord(this.#folder, id) ?? known;
       this.#records.set(id, record);
-      if (record.run.isGone || alive.includes(id)) this.#tell(record);
-      // X5: a keeper that is out of reach may live, and its programs with it.
+      if (record.run.isGone || alive.includes(id)) this.#reportChange(record);
+      // Rule X5: a package stays held until its programs are confirmed stopped. If their supervisor (the keeper) is
+      // unreachable, they may still be running.
       else if (record.isTaken)
-        this.#tell(record, 'lost', this.#connection === null && record.run.exclusive ? 'stuck' : 'gone');
+        this.#reportChange(record, 'lost', this.#connection === null && record.run.exclusive ? 'stuck' : 'gone');
       else {
         this.#forget(id);
         this.#options.take({ kind: 'program-unsent', id });
@@ -121,36 +144,85 @@ export class Keeper {
     }
   }
 
-  #run(action: RunProgram): void {
+  #run(action: RunProgramAction): void {
     const { run, undo, withinMs, leaves, awaitsStuck, until = Infinity } = action;
     if (monotonicMs() >= until) return this.#options.take({ kind: 'program-unsent', id: run.id });
-    const start = action.command === null ? this.#startOf(run) : undefined;
-    const command = action.command ?? start?.undo?.[run.does === 'look' ? 'monitor' : run.does] ?? [];
-    const variables = { ...action.environment, ...start?.ocf };
+    const start = action.command === null ? this.#findStartRecord(run) : undefined;
+    const check = run.device && deviceReleaseCheckCommand(run.device, action.killsHolders === true);
+    const command = check ?? action.command ?? start?.undo?.[run.does === 'look' ? 'monitor' : run.does] ?? [];
+    // Reuse the OCF variables saved from the start command, but replace the start timeout in them with this command's
+    // timeout.
+    const startVariables = start?.ocf && {
+      ...start.ocf,
+      OCF_RESKEY_CRM_meta_timeout: String(Math.round(withinMs ?? 0)),
+    };
+    const variables = { ...action.environment, ...startVariables };
     const ocf =
       run.kind === 'ocf' && Object.fromEntries(Object.entries(variables).filter(([name]) => /^OCF_/.test(name)));
-    const record: ProgramRecord = { run: { ...run }, ...(undo && { undo }), ...(ocf && { ocf }), isTaken: false };
+    // A program that was removed from the configuration is stopped as the user that started it.
+    const user = run.does === 'force' || check ? undefined : (action.user ?? start?.user);
+    const record: ProgramRecord = {
+      run: { ...run },
+      ...(undo && { undo }),
+      ...(ocf && { ocf }),
+      ...(user && { user }),
+      isTaken: false,
+    };
     this.#records.set(run.id, record);
+    const mount = programMount(action);
+    // Find the record of the program's start command in order to add the mount point, which release 0.2.0 did not
+    // record.
+    const started = this.#findStartRecord(run);
+    if (started && mount) started.mount ??= mount;
+    if (started !== record) this.#findDevice(started);
+    // The command that checks whether a block device is free is baton's own, so its file permissions are not verified.
+    const permissionError = check ? null : commandRefusalReason(command, user);
     const refusal =
-      this.#connection === null ? 'there is no baton-keeper' : (distrust(command[0] ?? '') ?? this.#write(record));
-    if (refusal !== null) return this.#tell(record, `refused ${refusal}`, 'gone');
+      this.#connection === null
+        ? 'baton-keeper, which supervises programs, is not running'
+        : (permissionError ?? this.#write(record));
+    if (refusal !== null) return this.#reportChange(record, `refused ${refusal}`, 'gone');
     const environment = cleanEnvironment(variables);
     const limits = [String(Math.ceil(withinMs ?? 0)), `${leaves ? 1 : 0}${awaitsStuck ? 'w' : ''}`];
-    this.#connection?.send(['run', run.id, ...limits, ...environment, '--', ...command]);
+    const argv = wrapSystemctlCommandInScript(action, command, this.#findStartRecord(run)?.run, this.#options.asUnit);
+    this.#connection?.send(['run', run.id, ...limits, ...environment, '--', ...wrapCommandForUser(argv, user)]);
   }
 
-  /** Returns why it must not run. What could be forgotten is not started; but a full disk keeps nothing from being halted. */
+  /**
+   * Writes the file that records this program run, and returns the reason if the command must not run. A program is not
+   * started without that file, but a full disk never prevents a stop.
+   */
   #write(record: ProgramRecord): string | null {
     try {
-      writeRecord(this.#folder, record);
+      writeProgramRunRecord(this.#folder, record);
       return null;
     } catch (error) {
-      return record.run.does === 'start' ? `its record cannot be written: ${(error as Error).message}` : null;
+      return record.run.does === 'start'
+        ? `baton cannot record the start in its run directory: ${(error as Error).message}`
+        : null;
     }
   }
 
-  #startOf({ package: name, program }: ProgramRun): ProgramRecord | undefined {
+  #findStartRecord({ package: name, program }: ProgramRun): ProgramRecord | undefined {
     return [...this.#records.values()].find(({ run, undo }) => undo && run.package === name && run.program === program);
+  }
+
+  /**
+   * Finds and reports the block device that a start command has mounted. This is done as early as possible, because the
+   * mount may later disappear while the device stays in use.
+   */
+  #findDevice(start: ProgramRecord | undefined): void {
+    if (start && this.#noteDevice(start)) this.#reportChange(start);
+  }
+
+  /** Records the mounted block device, and returns whether this call found it. */
+  #noteDevice(record: ProgramRecord): boolean {
+    const { mount, run } = record;
+    if (mount === undefined || run.device !== undefined || record.hasNoDevice) return false;
+    const device = findMountedDevice(mount, run.outcome?.how === 'exited' && run.outcome.code === 0);
+    if (device === null) record.hasNoDevice = true;
+    if (device) recordMountedDevice(this.#folder, record, device);
+    return Boolean(device);
   }
 
   #forget(id: string): void {
@@ -158,23 +230,26 @@ export class Keeper {
     removeRecord(this.#folder, id);
   }
 
-  #hear(line: string): void {
+  #handleLine(line: string): void {
     const [, id = '', report = '', said] = /^(\S+) (said (.*)|.*)$/s.exec(line) ?? [];
     const record = this.#records.get(id);
     if (record === undefined) return;
     const { run } = record;
+    const refusal = record.user && whyRunAsUserWasRefused(parseOutcomeFromKeeperReport(report), record.saidLast);
+    if (refusal) run.outcome ??= { how: 'refused', text: refusal };
     if (said !== undefined) {
-      run.lastLine = withoutValues(said, secretValues(record.ocf ?? {}), record.saidLast);
+      run.lastLine = redactSecrets(said, secretValues(record.ocf ?? {}), record.saidLast);
       record.saidLast = `${record.saidLast ?? ''}${said}`.slice(-SECRET_LENGTH_MAX);
-      // A monitor says the same every few seconds: only its last line is told, and only if it fails.
+      // A monitor prints the same output every few seconds, so only its last line is logged, and only if it fails.
       if (run.does !== 'monitor' && run.does !== 'look') this.#options.said(run, run.lastLine);
     } else if (report === 'gone' || report === 'stuck' || (run.does === 'start' && report !== 'taken'))
-      this.#tell(record, report);
-    else takeReport(record, report);
+      this.#reportChange(record, report);
+    else applyKeeperReport(record, report);
   }
 
-  #tell(record: ProgramRecord, ...reports: string[]): void {
-    for (const report of reports) takeReport(record, report);
+  #reportChange(record: ProgramRecord, ...reports: string[]): void {
+    for (const report of reports) applyKeeperReport(record, report);
+    if (record.run.outcome !== null && record.run.isBegun) this.#noteDevice(record);
     this.#options.take({ kind: 'program-changed', run: { ...record.run } });
   }
 }

@@ -1,6 +1,7 @@
 /*
- * What the keeper and its runs tell batond: lines in a named pipe, where they wait while no batond runs. Each line is one write
- * of less than PIPE_BUF, so lines of several runs do not mix. Nobody ever waits for the reader.
+ * Sends reports from the keeper and its runs to batond, as lines in a named pipe that buffers them while batond is not
+ * running. Each line is a single write of less than PIPE_BUF bytes, so lines from different runs do not interleave.
+ * Writers never block.
  */
 #include "keeper.h"
 #include <errno.h>
@@ -14,7 +15,10 @@
 #define LINES_A_MINUTE 200
 
 static int news = -1;
-/* Output may fill so much of the pipe: the rest is kept for reports, none of which may be lost. */
+/*
+ * The number of bytes of the pipe that program output may fill. The rest is reserved for reports, which must not be
+ * lost.
+ */
 static int output_max;
 
 bool open_news(void) {
@@ -26,7 +30,7 @@ bool open_news(void) {
   return true;
 }
 
-/* Into the record of the run, for a batond that starts later, and to the one that runs now. */
+/* Appends a report to the run's record, for a batond that starts later, and also sends it to the running batond. */
 void report(const char *id, const char *format, ...) {
   char text[256];
   va_list values;
@@ -61,7 +65,10 @@ void flush_output(Output *output) {
   output->dropped = 0;
 }
 
-/* Reads once, and returns what read(2) does. What is too much is read all the same, so that the program is not held up. */
+/*
+ * Reads the program's output once and returns the result of read(2). Output over the rate limit is read and discarded,
+ * so that the program never blocks.
+ */
 ssize_t relay_output(Output *output, int from) {
   static char bytes[1 << 16];
   ssize_t count = read(from, bytes, sizeof bytes), at = 0;

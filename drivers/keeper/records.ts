@@ -1,45 +1,74 @@
 /**
- * The records of runs: one file each in the run directory, so that they outlive batond and go with a reboot, as programs do. batond
- * writes the first line before it asks for the run; the keeper appends what becomes of it (docs/keeper.md).
+ * Stores one record per run as a file in the run directory, so that records, like programs, survive a batond restart
+ * but not a reboot. batond writes the first line before it requests the run, and the keeper appends progress reports
+ * (docs/reference/internals/keeper.md).
  */
-import { existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { appendFileSync, existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { RunProgram } from '../../src/action.js';
-import type { AgentOutcome, ProgramRun } from '../../src/input.js';
+import type { RunProgramAction } from '../../src/core/action.js';
+import type { AgentOutcome, ProgramRun } from '../../src/core/input.js';
 import { signalName } from '../agent/signal.js';
 
 const FORMAT = 1;
 const ID = /^[0-9a-f]+-\d+$/;
 
-export interface ProgramRecord extends Pick<RunProgram, 'undo'> {
+export interface ProgramRecord extends Pick<RunProgramAction, 'undo' | 'user' | 'mount'> {
   run: ProgramRun;
-  /** The variables of an OCF agent: its halt needs them when it has left the cluster file, and they tell what is secret. */
+  /**
+   * The environment variables of an OCF agent. They are needed to stop it after it is removed from the configuration
+   * file, and to identify secret values.
+   */
   ocf?: Record<string, string>;
-  /** The keeper has got the request. */
+  /** Whether the keeper (the process supervisor) has received the request to run this command. */
   isTaken: boolean;
-  /** The end of its output so far, in memory alone: the keeper cuts long lines, also in the middle of a secret. */
+  /**
+   * The most recent output, kept only in memory. It is needed to mask secrets, because the process supervisor splits
+   * long lines, even in the middle of a secret.
+   */
   saidLast?: string;
+  /** This is set if the program's mount was found but has no block device of its own. It is kept only in memory. */
+  hasNoDevice?: true;
 }
 
-/** Throws if the folder takes nothing. */
-export function writeRecord(folder: string, { run, undo, ocf }: ProgramRecord): void {
-  writeFileSync(join(folder, run.id), `${JSON.stringify({ format: FORMAT, run, undo, ocf })}\n`, { mode: 0o600 });
+/** Creates the file that records a program run, and writes its first line. Throws if the directory is not writable. */
+export function writeProgramRunRecord(folder: string, { run, undo, ocf, user, mount }: ProgramRecord): void {
+  writeFileSync(join(folder, run.id), `${JSON.stringify({ format: FORMAT, run, undo, ocf, user, mount })}\n`, {
+    mode: 0o600,
+  });
+}
+
+/** Adds the block device that a start command has mounted to the run's record. */
+export function recordMountedDevice(
+  folder: string,
+  { run }: ProgramRecord,
+  device: NonNullable<ProgramRun['device']>,
+): void {
+  run.device = device;
+  try {
+    appendFileSync(join(folder, run.id), `device ${device.number} ${device.diskseq} ${encodeURI(device.path)}\n`);
+  } catch {
+    // The device cannot be saved because the run directory is full. After a restart, batond finds it in the mount table
+    // again.
+  }
 }
 
 export function removeRecord(folder: string, id: string): void {
   try {
     rmSync(join(folder, id), { force: true });
   } catch {
-    // The next batond finds a run that is over, and removes it.
+    // The error is ignored, because batond removes the files of finished program runs at its next start.
   }
 }
 
-/** Null: there is none, or its first line was not written to the end, and so nothing was run. */
+/**
+ * Reads a run's record. Returns null if the record is missing or its first line is incomplete, in which case nothing
+ * was run.
+ */
 export function readRecord(folder: string, id: string): ProgramRecord | null {
   try {
     const [first = '', ...reports] = readFileSync(join(folder, id), 'utf8').split('\n').slice(0, -1);
     const record = { ...(JSON.parse(first) as ProgramRecord), isTaken: false };
-    for (const report of reports) takeReport(record, report);
+    for (const report of reports) applyKeeperReport(record, report);
     return record.run.id === id ? record : null;
   } catch {
     return null;
@@ -51,22 +80,28 @@ export function readRecords(folder: string): ProgramRecord[] {
   return ids.flatMap((id) => readRecord(folder, id) ?? []);
 }
 
-/** Applies one line of the keeper. A line may come twice, from the file and as news; one of a later version is skipped. */
-export function takeReport(record: ProgramRecord, report: string): void {
+/**
+ * Updates a program run's record with one progress line from the keeper (the process supervisor). A line may arrive
+ * twice, from the record file and from the pipe. Unknown lines from a later version are ignored.
+ */
+export function applyKeeperReport(record: ProgramRecord, report: string): void {
   const { run } = record;
-  const [word = '', ...rest] = report.split(' ');
+  const [keyword = '', ...rest] = report.split(' ');
   record.isTaken = true;
-  run.outcome ??= outcomeOf(word, rest.join(' '));
-  if (word === 'begun') run.isBegun = true;
-  if (word === 'stuck') run.isStuck = true;
-  if (word === 'ended' || word === 'lost') run.endedBy ??= word === 'ended' ? 'order' : 'loss';
-  if (word !== 'gone') return;
+  run.outcome ??= parseOutcomeFromKeeperReport(report);
+  if (keyword === 'begun') run.isBegun = true;
+  if (keyword === 'device') run.device = { number: rest[0]!, diskseq: rest[1]!, path: decodeURI(rest[2]!) };
+  if (keyword === 'stuck') run.isStuck = true;
+  if (keyword === 'ended' || keyword === 'lost') run.endedBy ??= keyword === 'ended' ? 'order' : 'loss';
+  if (keyword !== 'gone') return;
   run.isGone = true;
-  if (run.outcome === null) takeReport(record, 'lost');
+  if (run.outcome === null) applyKeeperReport(record, 'lost');
 }
 
-function outcomeOf(word: string, rest: string): AgentOutcome | null {
-  switch (word) {
+export function parseOutcomeFromKeeperReport(report: string): AgentOutcome | null {
+  const [keyword = ''] = report.split(' ');
+  const rest = report.slice(keyword.length + 1);
+  switch (keyword) {
     case 'exited':
       return { how: 'exited', code: Number(rest) };
     case 'killed':

@@ -1,6 +1,7 @@
 /*
- * One run of one command, watched by a process of its own (baton-run) that stays as long as anything lives which the command
- * started. It keeps the time-out, relays the output, and reports how the command ended, whether a batond runs or not.
+ * Supervises one run of a command in a separate process (baton-run), which lives as long as any descendant of the
+ * command does. It enforces the timeout, relays the output and reports how the command ended, whether or not batond is
+ * running.
  */
 #include "keeper.h"
 #include <errno.h>
@@ -17,15 +18,21 @@
 #include <unistd.h>
 
 #define NEVER LLONG_MAX
-/* TERM comes a tenth of the time-out before its end, and at most so long before; KILL comes at the end. */
+/*
+ * SIGTERM is sent a tenth of the timeout before the deadline, but at most this many milliseconds before it. SIGKILL is
+ * sent at the deadline.
+ */
 #define GRACE_MAX_MS 2000
 #define EXEC_WITHIN_MS 5000
 
 typedef struct {
   const Order *order;
-  /* Of the command; 0: it has ended. */
+  /* The PID of the command, or 0 once it has exited. */
   pid_t pid;
-  /* Why the processes are being ended, reported once they are gone; NULL: they are left alone. */
+  /*
+   * The reason for terminating the processes, which is reported once they are gone. It is NULL if they are not being
+   * terminated.
+   */
   const char *ending;
   long long term_at, kill_at;
   int output_fd;
@@ -34,8 +41,11 @@ typedef struct {
 
 static long long earlier(long long a, long long b) { return a < b ? a : b; }
 
-/* Returns only if it fails. The command inherits neither the priority of baton nor its shelter from the OOM killer. */
-static void become_command(const Order *order, int output) {
+/*
+ * Executes the command, and returns only on failure. The command inherits neither baton's scheduling priority nor its
+ * protection from the OOM killer.
+ */
+void become_command(const Order *order, int output) {
   sigset_t none;
   sigemptyset(&none);
   for (int number = 1; number < NSIG; number++) signal(number, SIG_DFL);
@@ -49,8 +59,8 @@ static void become_command(const Order *order, int output) {
   execvpe(order->command[0], order->command, order->environment);
 }
 
-/* Returns 0, or the errno that kept the command from running. */
-static int begin(Run *run) {
+/* Starts the command. Returns 0, or the errno that prevented it from running. */
+static int start_command(Run *run) {
   int output[2], failure[2], error = 0;
   if (pipe2(output, O_CLOEXEC) || pipe2(failure, O_CLOEXEC) || (run->pid = fork()) < 0) return errno;
   if (run->pid == 0) {
@@ -61,7 +71,10 @@ static int begin(Run *run) {
   close(failure[1]);
   run->output_fd = output[0];
   fcntl(run->output_fd, F_SETFL, O_NONBLOCK);
-  /* A successful exec closes the pipe with nothing in it. One that hangs, as on a dead mount, is left to the time-out. */
+  /*
+   * A successful exec closes the pipe without writing to it. An exec that hangs, for example on a dead mount, is
+   * handled by the timeout.
+   */
   long long left = earlier(run->term_at - now_ms(), EXEC_WITHIN_MS);
   bool is_over = poll(&(struct pollfd){.fd = failure[0], .events = POLLIN}, 1, left < 0 ? 0 : left) > 0;
   if (is_over && read(failure[0], &error, sizeof error) < 0) error = errno;
@@ -74,7 +87,7 @@ static void end_within(Run *run, const char *why, long long grace_ms) {
     run->ending = why;
     if (grace_ms > 0) {
       signal_descendants(SIGTERM, NULL);
-      /* A stopped process takes no TERM before it goes on. */
+      /* A stopped process does not handle SIGTERM until it is continued. */
       signal_descendants(SIGCONT, NULL);
     }
   }
@@ -82,8 +95,8 @@ static void end_within(Run *run, const char *why, long long grace_ms) {
   run->kill_at = earlier(run->kill_at, now_ms() + grace_ms);
 }
 
-/* What the command said last comes before the report of its end. One read empties the pipe. */
-static void last_words(Run *run) {
+/* Relays the command's remaining output, which must precede the report of its exit. A single read empties the pipe. */
+static void relay_remaining_output(Run *run) {
   relay_output(&run->output, run->output_fd);
   flush_output(&run->output);
 }
@@ -91,14 +104,14 @@ static void last_words(Run *run) {
 static void command_ended(Run *run, int status) {
   run->pid = 0;
   if (run->ending) return;
-  last_words(run);
+  relay_remaining_output(run);
   if (WIFEXITED(status)) report(run->order->id, "exited %d", WEXITSTATUS(status));
   else report(run->order->id, "killed %d", WTERMSIG(status));
   run->term_at = NEVER;
   run->kill_at = run->order->leaves ? NEVER : 0;
 }
 
-/* Returns whether any process is left. */
+/* Reaps exited children, and returns whether any child is left. */
 static bool reap(Run *run) {
   int status;
   pid_t pid;
@@ -128,7 +141,7 @@ void watch_over(const Order *order, pid_t keeper) {
   sigprocmask(SIG_BLOCK, &heard, NULL);
   prctl(PR_SET_NAME, "baton-run");
   prctl(PR_SET_CHILD_SUBREAPER, 1);
-  /* Without its keeper nobody could end this run any more, so it ends with it. */
+  /* The run terminates when its keeper dies, because nothing could end it afterwards. */
   prctl(PR_SET_PDEATHSIG, SIGTERM);
   if (getppid() != keeper) return;
   if (order->within_ms > 0) {
@@ -136,7 +149,7 @@ void watch_over(const Order *order, pid_t keeper) {
     run.term_at = run.kill_at - earlier(order->within_ms / 10, GRACE_MAX_MS);
   }
   int signals = signalfd(-1, &heard, SFD_CLOEXEC);
-  int error = signals < 0 ? errno : begin(&run);
+  int error = signals < 0 ? errno : start_command(&run);
   if (error) {
     report(order->id, "refused %s", strerror(error));
     return;
@@ -151,10 +164,13 @@ void watch_over(const Order *order, pid_t keeper) {
     }
     await_event(&run, signals);
   }
-  last_words(&run);
+  relay_remaining_output(&run);
   if (run.ending) report(order->id, "%s", run.ending);
   if (!order->awaits_stuck || !reap(&run)) return;
-  /* An umount that hangs has left the table of mounts already, and still writes. */
+  /*
+   * Wait for stuck processes. For example, a hung umount has already removed its mount table entry but is still writing
+   * to the disk.
+   */
   report(order->id, "stuck");
   while (wait(NULL) > 0 || errno == EINTR) continue;
 }

@@ -1,6 +1,6 @@
 /*
- * Finds and ends all descendants of this process. The caller is a subreaper (prctl(2)): a process that forks twice, or begins a
- * session of its own, stays its descendant. So nothing escapes, with control groups or without.
+ * Finds and kills all descendants of this process. The caller is a subreaper (prctl(2)), so a process that double-forks
+ * or starts its own session remains its descendant. No process can escape, with or without control groups.
  */
 #include "keeper.h"
 #include <dirent.h>
@@ -11,7 +11,10 @@
 #include <time.h>
 #include <unistd.h>
 
-/* A process that hangs in the kernel dies when it wakes up, and executes nothing before: it is not waited for longer. */
+/*
+ * The longest wait for killed processes to exit. A process that hangs in the kernel dies when it wakes up, without
+ * executing any more of its own code.
+ */
 #define DIES_WITHIN_MS 1000
 
 typedef struct {
@@ -35,7 +38,10 @@ static bool read_process(pid_t pid, Process *process) {
   close(fd);
   if (length <= 0) return false;
   text[length] = 0;
-  /* The name before it may hold any character. Fields 3, 4 and 20 of proc_pid_stat(5) follow. */
+  /*
+   * The process name may contain any character, so parsing starts after its closing parenthesis. Fields 3, 4 and 20 of
+   * proc_pid_stat(5) are read.
+   */
   const char *rest = strrchr(text, ')');
   if (!rest || sscanf(rest, ") %c %d %*s %*s %*s %*s %*s %*s %*s %*s %*s %*s %*s %*s %*s %*s %*s %d", &state,
                       &process->parent, &threads) != 3)
@@ -63,12 +69,18 @@ static size_t list_processes(Process **all) {
   return count;
 }
 
-/* Returns how many of them were alive. Parents get the signal first, so that none replaces a child that has just ended. */
+/*
+ * Signals all descendants and returns how many were alive. Parents are signaled first, so that they cannot respawn a
+ * child that has just exited.
+ */
 int signal_descendants(int signal, bool (*is_spared)(pid_t)) {
   Process *all = NULL;
   size_t count = list_processes(&all), found = 0;
   int alive = 0;
-  /* Breadth first: descendants are moved to the front of the list, where they wait for their turn as parents. */
+  /*
+   * This is a breadth-first search. Each descendant is moved to the front of the list, which serves as the queue of
+   * parents to visit.
+   */
   for (size_t turn = 0; turn <= found; turn++) {
     pid_t parent = turn == 0 ? getpid() : all[turn - 1].pid;
     for (size_t i = found; i < count; i++) {
@@ -83,7 +95,10 @@ int signal_descendants(int signal, bool (*is_spared)(pid_t)) {
   return alive;
 }
 
-/* A process may fork and end while the list is read, so that its child is missed: two looks in a row must find nobody. */
+/*
+ * Kills descendants until two consecutive scans find none. A single scan can miss the child of a process that forks and
+ * exits during the scan.
+ */
 void kill_descendants(bool (*is_spared)(pid_t)) {
   long long until = now_ms() + DIES_WITHIN_MS;
   for (int empty = 0; empty < 2 && now_ms() < until;) {

@@ -1,6 +1,6 @@
 /*
- * A thread that carries netlink requests into the kernel and brings back the answers. The kernel works within sendmsg, and may hold up
- * the caller. libuv's pool would not do: all its threads may be waiting for a disk.
+ * A thread that sends netlink requests to the kernel and returns the replies. The kernel does its work inside sendmsg
+ * and may block the caller. libuv's thread pool is not suitable, because all of its threads may be waiting for a disk.
  */
 #define _GNU_SOURCE
 #include "native.h"
@@ -14,11 +14,11 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-/* The kernel fills at most this for one read of a dump. */
+/* The kernel returns at most this many bytes for one read of a netlink dump. */
 #define DATAGRAM_MAX (32 << 10)
 #define NICE_MIN (-20)
 
-/* From `ask` until the callback, `request`, `answer` and `result` are the thread's. */
+/* The state of one request thread. From `ask` until the callback, the thread owns `request`, `answer` and `result`. */
 typedef struct {
   pthread_t thread;
   sem_t asked;
@@ -31,8 +31,11 @@ typedef struct {
   uint8_t answer[2 * DATAGRAM_MAX];
 } Courier;
 
-/* Bytes of the answer, or -errno. What the kernel has to say is in the socket when a call returns, so nothing is waited for. */
-static ssize_t carry(Courier *c) {
+/*
+ * Sends the request, and returns the length of the reply or -errno. The reply is already in the socket when the call
+ * returns, so the reads do not wait.
+ */
+static ssize_t exchange_messages(Courier *c) {
   struct msghdr request = {.msg_iov = &c->request, .msg_iovlen = 1};
   if (c->request.iov_len > 0 && sendmsg(c->fd, &request, MSG_NOSIGNAL) < 0) return -errno;
   size_t filled = 0;
@@ -51,19 +54,22 @@ static ssize_t carry(Courier *c) {
 
 static void *run(void *data) {
   Courier *c = data;
-  /* Its work is short, and a token's time runs meanwhile. Without CAP_SYS_NICE it stays as it is. */
+  /*
+   * The thread asks for the highest priority, because its work is short and the gate's token may expire meanwhile.
+   * Without CAP_SYS_NICE the priority stays unchanged.
+   */
   setpriority(PRIO_PROCESS, 0, NICE_MIN);
   for (;;) {
     if (sem_wait(&c->asked)) continue;
     if (c->is_ending) return NULL;
-    c->result = carry(c);
+    c->result = exchange_messages(c);
     napi_call_threadsafe_function(c->answered, NULL, napi_tsfn_nonblocking);
   }
 }
 
 static void on_answer(napi_env env, napi_value callback, void *context, void *data) {
   (void)data;
-  /* It has ended, and is freed. */
+  /* A NULL `env` means that the Courier has been closed and freed. */
   if (!env) return;
   Courier *c = context;
   napi_value answer, nobody;
@@ -75,7 +81,7 @@ static void on_answer(napi_env env, napi_value callback, void *context, void *da
   napi_call_function(env, nobody, callback, 1, &answer, NULL);
 }
 
-/* Waits for a request that is in the kernel. */
+/* Stops the thread, waiting for any request that is still in the kernel. */
 static void end_thread(Courier *c) {
   if (c->is_ending) return;
   c->is_ending = true;
@@ -92,7 +98,7 @@ static void finalize(napi_env env, void *data, void *hint) {
   free(c);
 }
 
-/* new Courier(socket, name, callback) */
+/* Implements the JavaScript constructor `new Courier(socket, name, callback)`. */
 static napi_value courier_new(napi_env env, napi_callback_info info) {
   size_t argc = 3;
   napi_value argv[3], self;
@@ -102,7 +108,7 @@ static napi_value courier_new(napi_env env, napi_callback_info info) {
   Courier *c = calloc(1, sizeof *c);
   if (!c) return throw_errno(env, "calloc", ENOMEM);
   sem_init(&c->asked, 0, 0);
-  /* A descriptor of its own: at the end of the process the socket may be closed first. */
+  /* The descriptor is duplicated, because the socket may be closed first when the process exits. */
   c->fd = fcntl(descriptor_of(env, argv[0]), F_DUPFD_CLOEXEC, 0);
   int e = c->fd < 0 ? errno : pthread_create(&c->thread, NULL, run, c);
   if (e) {
@@ -120,7 +126,7 @@ static napi_value courier_new(napi_env env, napi_callback_info info) {
   return self;
 }
 
-/* ask(bytes) */
+/* Implements `ask(bytes)`, which passes a netlink request to the thread. */
 static napi_value courier_ask(napi_env env, napi_callback_info info) {
   size_t argc = 1, length;
   napi_value argv[1], self;

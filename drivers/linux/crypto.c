@@ -1,6 +1,7 @@
 /*
- * Three calls into Node's own OpenSSL. `node:crypto` makes a stream object and looks the algorithm up for each message, which takes
- * several times as long as the arithmetic. Here each thread keeps one context for each algorithm.
+ * Calls Node's bundled OpenSSL directly for SHA-256, HMAC and AES-GCM. `node:crypto` creates a stream object and looks
+ * up the algorithm for each message, which takes several times as long as the computation. Here each thread keeps one
+ * context per algorithm.
  */
 #include "native.h"
 #include <limits.h>
@@ -24,7 +25,7 @@ typedef struct {
   size_t length;
 } Bytes;
 
-/* The thread's contexts; NULL unless all `count` arguments are arrays of bytes. */
+/* Reads the arguments and returns the thread's OpenSSL contexts, or NULL unless all `count` arguments are byte arrays. */
 static Contexts *arguments_of(napi_env env, napi_callback_info info, Bytes *bytes, size_t count) {
   napi_value argv[5];
   void *contexts;
@@ -35,7 +36,7 @@ static Contexts *arguments_of(napi_env env, napi_callback_info info, Bytes *byte
   return contexts;
 }
 
-/* sha256(bytes, sum) */
+/* Implements `sha256(bytes, sum)`, which writes the digest to `sum`. */
 static napi_value sha256(napi_env env, napi_callback_info info) {
   Bytes b[2];
   Contexts *c = arguments_of(env, info, b, 2);
@@ -44,18 +45,21 @@ static napi_value sha256(napi_env env, napi_callback_info info) {
   return is_done ? NULL : throw_errno(env, "sha256", EINVAL);
 }
 
-/* hmac(key, bytes, sum) */
+/* Implements `hmac(key, bytes, sum)`, which writes the HMAC-SHA-256 to `sum`. */
 static napi_value hmac(napi_env env, napi_callback_info info) {
   Bytes b[3];
   size_t written;
   Contexts *c = arguments_of(env, info, b, 3);
-  /* Without a key OpenSSL would take that of the call before. */
+  /* An empty key is rejected, because OpenSSL would reuse the key of the previous call. */
   bool is_done = c && b[0].length > 0 && b[2].length == SUM_LENGTH && EVP_MAC_init(c->mac, b[0].at, b[0].length, NULL) &&
                  EVP_MAC_update(c->mac, b[1].at, b[1].length) && EVP_MAC_final(c->mac, b[2].at, &written, SUM_LENGTH);
   return is_done ? NULL : throw_errno(env, "hmac", EINVAL);
 }
 
-/* (key, nonce, associated, plain, sealed) -> is the tag right? `sealed` is the ciphertext with the tag behind it. */
+/*
+ * Encrypts or decrypts with the arguments (key, nonce, associated, plain, sealed), and returns whether the tag is
+ * valid. `sealed` is the ciphertext followed by the tag.
+ */
 static napi_value gcm(napi_env env, napi_callback_info info, bool encrypts) {
   Bytes b[5];
   Contexts *c = arguments_of(env, info, b, 5);
@@ -68,7 +72,7 @@ static napi_value gcm(napi_env env, napi_callback_info info, bool encrypts) {
                   (associated.length == 0 || EVP_CipherUpdate(c->cipher, NULL, &written, associated.at, associated.length)) &&
                   (plain.length == 0 || EVP_CipherUpdate(c->cipher, to, &written, from, plain.length)) &&
                   (encrypts || EVP_CIPHER_CTX_ctrl(c->cipher, EVP_CTRL_AEAD_SET_TAG, TAG_LENGTH, tag) > 0) &&
-                  /* GCM holds no bytes back, so none are written here. */
+                  /* GCM buffers no data, so this call writes no bytes. */
                   EVP_CipherFinal_ex(c->cipher, tag, &written) > 0 &&
                   (!encrypts || EVP_CIPHER_CTX_ctrl(c->cipher, EVP_CTRL_AEAD_GET_TAG, TAG_LENGTH, tag) > 0);
   if (encrypts && !is_right) return throw_errno(env, "gcm", EINVAL);
@@ -99,7 +103,7 @@ static bool prepare(Contexts *c) {
          EVP_MAC_CTX_set_params(c->mac, by_sha256) && EVP_CipherInit_ex2(c->cipher, EVP_aes_256_gcm(), NULL, NULL, 1, NULL);
 }
 
-/* openCrypto() -> the functions above, with contexts that last as long as the calling thread */
+/* Implements `openCrypto()`, which returns the functions above with contexts that last as long as the calling thread. */
 static napi_value open_crypto(napi_env env, napi_callback_info info) {
   (void)info;
   Contexts *c = calloc(1, sizeof *c);

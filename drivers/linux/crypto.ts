@@ -1,4 +1,7 @@
-/** TypeScript interface of `crypto.c`: what engine and hands use instead of `node:crypto`, which they then need not load. */
+/**
+ * The TypeScript interface of `crypto.c`. The engine and the netlink worker use it instead of `node:crypto`, so that
+ * they need not load that module.
+ */
 import { nativeAddon } from './addon.js';
 
 type Gcm = (
@@ -22,7 +25,10 @@ const native = addon.openCrypto();
 const SUM_LENGTH = 32;
 const TAG_LENGTH = 16;
 
-/** Sums are written here and copied out, since a small array gets memory of its own once C has seen it. */
+/**
+ * Digests are written to this shared array and copied out, because a small typed array gets a separate memory
+ * allocation once it is passed to C.
+ */
 const sum = new Uint8Array(SUM_LENGTH);
 
 export function sha256(bytes: Uint8Array): Uint8Array {
@@ -30,20 +36,26 @@ export function sha256(bytes: Uint8Array): Uint8Array {
   return sum.slice();
 }
 
-/** HMAC-SHA-256 (RFC 2104), its first `length` bytes. Throws EINVAL for an empty key. */
+/** Returns the first `length` bytes of the HMAC-SHA-256 (RFC 2104). Throws EINVAL for an empty key. */
 export function hmac(key: Uint8Array, bytes: Uint8Array, length = SUM_LENGTH): Uint8Array {
   native.hmac(key, bytes, sum);
   return sum.slice(0, length);
 }
 
-/** AES-256-GCM: the ciphertext, and behind it a tag of 16 bytes. Throws EINVAL unless the key has 32 bytes and the nonce 12. */
+/**
+ * Encrypts with AES-256-GCM, and returns the ciphertext followed by a 16-byte tag. Throws EINVAL unless the key has 32
+ * bytes and the nonce has 12.
+ */
 export function encrypt(key: Uint8Array, nonce: Uint8Array, associated: Uint8Array, plain: Uint8Array): Uint8Array {
   const sealed = new Uint8Array(plain.length + TAG_LENGTH);
   native.encrypt(key, nonce, associated, plain, sealed);
   return sealed;
 }
 
-/** Null: `encrypt` did not make that from these three. Throws as `encrypt`. */
+/**
+ * Decrypts the output of `encrypt`. Returns null if authentication fails for this key, nonce and associated data.
+ * Throws in the same cases as `encrypt`.
+ */
 export function decrypt(
   key: Uint8Array,
   nonce: Uint8Array,
@@ -55,7 +67,7 @@ export function decrypt(
   return native.decrypt(key, nonce, associated, plain, sealed) ? plain : null;
 }
 
-/** From the kernel; 256 at most. */
+/** Returns up to 256 random bytes from the kernel. */
 export function randomBytes(length: number): Buffer {
   const bytes = Buffer.alloc(length);
   addon.fillRandomly(bytes);

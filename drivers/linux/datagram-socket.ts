@@ -1,59 +1,77 @@
-/** One UDP socket for heartbeats, IPv4 or IPv6. It sends and receives in batches, and never looks up a name. */
-import { AF, ERRNO, Inbox, internetAddress, IP, IPV6, openSocket, SO, SOCK, SOL } from './socket.js';
+/** One IPv4 or IPv6 UDP socket for heartbeats. It sends and receives in batches, and never does a DNS lookup. */
+import {
+  AF,
+  ERRNO,
+  ReceiveBatch,
+  internetAddress,
+  IP_OPTION,
+  IPV6_OPTION,
+  openSocket,
+  SO,
+  SOCK,
+  SOL,
+} from './socket.js';
 import type { NativeSocket } from './socket.js';
-import { sizeBuffer } from './socket-buffer.js';
+import { setSocketBufferSize } from './socket-buffer.js';
 
 export interface DatagramSocketOptions {
-  /** Local address, four or sixteen bytes. */
+  /** The local IP address, as 4 or 16 bytes. */
   address: Uint8Array;
-  /** Local port, and that of everybody else. */
+  /** The local port, which all peers use as well. */
   port: number;
-  /** Null: what comes in by NICs to which no other socket of this address is bound. */
+  /**
+   * The NIC to bind to. If it is null, the socket receives from the NICs to which no other socket of this address is
+   * bound.
+   */
   nic: string | null;
 }
 
 const BATCH = 32;
-/** Longer than any heartbeat, and still short enough for one frame. */
+/** The maximum datagram size, which is longer than any heartbeat but still fits in one frame. */
 const DATAGRAM_BYTES = 1440;
 const DRAIN_BATCHES_MAX = 64;
 const RECEIVE_BUFFER_BYTES = 1 << 20;
 /**
- * What is sent to a dead node waits for three seconds for its MAC, and counts: with the kernel's 208 KiB a few of them silence
- * the living. For each of them the kernel keeps no more than that.
+ * Datagrams to a dead node wait three seconds for neighbor resolution and count against the send buffer. With the
+ * default of 208 KiB, a few dead nodes would block heartbeats to live ones. The kernel queues at most 208 KiB for each
+ * dead node.
  */
 const SEND_BUFFER_BYTES = 16 << 20;
-/** Keeps the kernel from asking for the neighbour's MAC anew (send(2)). */
+/** This send flag stops the kernel from probing the neighbor's MAC address again (send(2)). */
 const MSG_CONFIRM = 0x800;
-/** Class selector 6, network control (RFC 2474 section 4.2.2.2), and the kernel's own first band. */
+/**
+ * Heartbeats use DSCP class selector 6, network control (RFC 2474 section 4.2.2.2), and the kernel's highest priority
+ * band.
+ */
 const TRAFFIC_CLASS = 0xc0;
 const PRIORITY = 6;
 
 export class DatagramSocket {
   readonly #socket: NativeSocket;
-  readonly #inbox: Inbox;
-  readonly #take: (from: Uint8Array, arrival: number, bytes: Uint8Array) => void;
+  readonly #inbox: ReceiveBatch;
+  readonly #onDatagram: (from: Uint8Array, arrival: number, bytes: Uint8Array) => void;
   readonly #drop: (reason: string) => void;
   readonly #port: number;
   readonly #length: number;
-  readonly #slab = new Uint8Array(BATCH * DATAGRAM_BYTES);
+  readonly #sendBuffer = new Uint8Array(BATCH * DATAGRAM_BYTES);
   readonly #spans = new Int32Array(2 * BATCH);
   readonly #addresses: Uint8Array;
   #addressLength = 0;
   #waiting = 0;
-  /** For all waiting datagrams alike, because flags belong to a whole batch. */
+  /** Whether the queued datagrams are sent with MSG_CONFIRM. Send flags apply to a whole batch. */
   #confirms = false;
   #closed = false;
 
   /**
-   * `take` gets the sender's address, the ifindex where it came in, and the datagram in place: the bytes are good until it
-   * returns. Throws ErrnoException where address or NIC are not to be had.
+   * Opens and binds the socket. `onDatagram` receives the sender's address, the ingress ifindex and the datagram, whose
+   * bytes are valid only until it returns. Throws `ErrnoException` if the address or NIC is unavailable.
    */
   constructor(
     options: DatagramSocketOptions,
-    take: (from: Uint8Array, arrival: number, bytes: Uint8Array) => void,
+    onDatagram: (from: Uint8Array, arrival: number, bytes: Uint8Array) => void,
     drop: (reason: string) => void,
   ) {
-    this.#take = take;
+    this.#onDatagram = onDatagram;
     this.#drop = drop;
     this.#port = options.port;
     this.#length = options.address.length;
@@ -61,7 +79,7 @@ export class DatagramSocket {
     this.#socket = openSocket(this.#length === 4 ? AF.inet : AF.inet6, SOCK.datagram, 0);
     try {
       this.#prepare(options);
-      this.#inbox = new Inbox(this.#socket, BATCH, DATAGRAM_BYTES);
+      this.#inbox = new ReceiveBatch(this.#socket, BATCH, DATAGRAM_BYTES);
       this.#socket.bind(internetAddress(options.address, options.port));
     } catch (error) {
       this.#socket.close();
@@ -71,25 +89,26 @@ export class DatagramSocket {
 
   #prepare({ nic }: DatagramSocketOptions): void {
     const socket = this.#socket;
-    // Two sockets of one address and port: not SO_REUSEADDR, with which any local user may take the port away.
+    // Two sockets share this address and port. SO_REUSEADDR is not used, because it would let any local user take over
+    // the port.
     socket.setOption(SOL.socket, SO.reusePort, 1);
-    sizeBuffer(socket, 'receive', RECEIVE_BUFFER_BYTES);
-    sizeBuffer(socket, 'send', SEND_BUFFER_BYTES);
+    setSocketBufferSize(socket, 'receive', RECEIVE_BUFFER_BYTES);
+    setSocketBufferSize(socket, 'send', SEND_BUFFER_BYTES);
     if (this.#length === 4) {
-      socket.setOption(SOL.ip, IP.packetInfo, 1);
-      socket.setOption(SOL.ip, IP.tos, TRAFFIC_CLASS);
+      socket.setOption(SOL.ip, IP_OPTION.packetInfo, 1);
+      socket.setOption(SOL.ip, IP_OPTION.tos, TRAFFIC_CLASS);
     } else {
-      socket.setOption(SOL.ipv6, IPV6.only, 1);
-      socket.setOption(SOL.ipv6, IPV6.receivePacketInfo, 1);
-      socket.setOption(SOL.ipv6, IPV6.trafficClass, TRAFFIC_CLASS);
+      socket.setOption(SOL.ipv6, IPV6_OPTION.only, 1);
+      socket.setOption(SOL.ipv6, IPV6_OPTION.receivePacketInfo, 1);
+      socket.setOption(SOL.ipv6, IPV6_OPTION.trafficClass, TRAFFIC_CLASS);
     }
     socket.setOption(SOL.socket, SO.priority, PRIORITY);
     if (nic !== null) socket.setOption(SOL.socket, SO.bindToDevice, new TextEncoder().encode(nic));
-    else if (this.#length === 4) socket.setOption(SOL.ip, IP.freeBind, 1);
-    else socket.setOption(SOL.ipv6, IPV6.freeBind, 1);
+    else if (this.#length === 4) socket.setOption(SOL.ip, IP_OPTION.freeBind, 1);
+    else socket.setOption(SOL.ipv6, IPV6_OPTION.freeBind, 1);
   }
 
-  /** Works like `PacketSocket.start`. */
+  /** Starts receiving. `enter` is called before each batch of datagrams is delivered, and `leave` afterward. */
   start(enter: () => void, leave: () => void): void {
     this.#socket.start((result) => {
       enter();
@@ -113,7 +132,7 @@ export class DatagramSocket {
     if (this.#waiting === BATCH || confirms !== this.#confirms) this.flush();
     this.#confirms = confirms;
     const i = this.#waiting++;
-    this.#slab.set(bytes, i * DATAGRAM_BYTES);
+    this.#sendBuffer.set(bytes, i * DATAGRAM_BYTES);
     this.#spans[2 * i] = i * DATAGRAM_BYTES;
     this.#spans[2 * i + 1] = bytes.length;
     const address = internetAddress(to, this.#port);
@@ -121,12 +140,15 @@ export class DatagramSocket {
     this.#addresses.set(address, i * address.length);
   }
 
-  /** What cannot be sent is counted by its reason and not tried again: the next beat is as good. */
+  /**
+   * Sends the queued datagrams. A datagram that cannot be sent is counted by reason and not retried, because the next
+   * heartbeat replaces it.
+   */
   flush(): void {
     let first = 0;
     while (first < this.#waiting && !this.#closed) {
       const sent = this.#socket.sendBatch(
-        this.#slab,
+        this.#sendBuffer,
         this.#spans.subarray(2 * first),
         this.#waiting - first,
         this.#addresses.subarray(first * this.#addressLength),
@@ -145,11 +167,11 @@ export class DatagramSocket {
   }
 
   #deliver(result: number): void {
-    // A pending error, ENETDOWN of a NIC that was set down: the socket goes on.
+    // This is a pending socket error, such as ENETDOWN after the NIC was set down. The socket remains usable.
     if (result < 0) return this.#drop('datagram-receive-error');
     for (let i = 0; i < result && !this.#closed; i++) {
-      if (this.#inbox.isCut(i)) this.#drop('datagram-too-long');
-      else this.#take(this.#sender(this.#inbox.address(i)), this.#inbox.arrival(i), this.#inbox.bytes(i));
+      if (this.#inbox.isTruncated(i)) this.#drop('datagram-too-long');
+      else this.#onDatagram(this.#sender(this.#inbox.address(i)), this.#inbox.ingressIfindex(i), this.#inbox.bytes(i));
     }
   }
 

@@ -1,4 +1,7 @@
-/* Direct I/O needs memory at whole blocks, and a device tells its size and its block by ioctl; a lock of our own, by range. */
+/*
+ * Native support for the disk arbiter: block-aligned memory for direct I/O, the ioctls for a device's size and block
+ * size, and byte-range locks.
+ */
 #define _GNU_SOURCE
 #include "native.h"
 #include <fcntl.h>
@@ -13,7 +16,7 @@ static void release(napi_env env, void *data, void *hint) {
   free(data);
 }
 
-/* alignedBytes(length, alignment) -> ArrayBuffer, zeroed */
+/* Implements `alignedBytes(length, alignment)`, which returns a zeroed, aligned ArrayBuffer. */
 static napi_value aligned_bytes(napi_env env, napi_callback_info info) {
   ARGUMENTS(2);
   napi_value buffer;
@@ -29,7 +32,10 @@ static napi_value aligned_bytes(napi_env env, napi_callback_info info) {
   return buffer;
 }
 
-/* blockDevice(fd, out: [logical block, physical block]) -> its size in bytes; throws ENOTTY for what is none */
+/*
+ * Implements `blockDevice(fd, out)`, which returns the device's size in bytes and writes its logical and physical block
+ * sizes to `out`. Throws ENOTTY if `fd` is not a block device.
+ */
 static napi_value block_device(napi_env env, napi_callback_info info) {
   ARGUMENTS(2);
   int32_t *out;
@@ -47,7 +53,10 @@ static napi_value block_device(napi_env env, napi_callback_info info) {
   return value;
 }
 
-/* lockRange(fd, start, length): for writing, of this open file description (F_OFD_SETLK); throws EAGAIN if another has it */
+/*
+ * Implements `lockRange(fd, start, length)`, which takes a write lock for this open file description (F_OFD_SETLK).
+ * Throws EAGAIN if the range is already locked.
+ */
 static napi_value lock_range(napi_env env, napi_callback_info info) {
   ARGUMENTS(3);
   struct flock lock = {.l_type = F_WRLCK, .l_whence = SEEK_SET, .l_start = to_int(env, argv[1]), .l_len = to_int(env, argv[2])};

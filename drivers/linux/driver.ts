@@ -1,88 +1,106 @@
 /**
- * The real kernel, as the engine's thread sees it. Nothing here waits for rtnl:
+ * The driver for the real kernel, which runs in the engine thread. Nothing here waits for the rtnl lock.
  *
- *   packet and echo sockets ─┐                                   ┌─▶ outbox, echo   send-frame, send-echo
- *   heartbeat sockets ───────┤                                   ├─▶ datagrams      send-datagram
- *   timerfd ─────────────────┼─▶ inputs, one at a time ─▶ engine ┼─▶ hands          change-host, persist, observe
- *   sysfs by kept files ─────┤                                   ├─▶ gate, arbiter  write-gate, ask-arbiter
- *   hands, gate, arbiter, ───┤                                   ├─▶ serial line    send-serial
- *   serial line ─────────────┤                                   ├─▶ state store    store
- *   state store ─────────────┘                                   └─▶ local          journal, answers, files, exit
+ *   packet and echo sockets ─┐                                   ┌─▶ outbox, echo    send-frame, send-echo
+ *   heartbeat sockets ───────┤                                   ├─▶ UDP sockets     send-datagram
+ *   timerfd ─────────────────┼─▶ inputs, one at a time ─▶ engine ┼─▶ netlink worker  change-host, persist, observe
+ *   open sysfs files ────────┤                                   ├─▶ gate, arbiter   write-gate, ask-arbiter
+ *   netlink worker, gate, ───┤                                   ├─▶ serial line     send-serial
+ *   arbiter, serial line ────┤                                   ├─▶ state store     store
+ *   state store ─────────────┘                                   └─▶ local           journal, answers, files, exit
  *
- * A turn that begins late first says `stalled`; a turn of the timer drains every socket before it says `woke`, so that
- * silence is never judged while the answer waits in a buffer.
+ * A wake-up that is late first delivers `stalled`. A timer wake-up drains every socket before it delivers `woke`, so
+ * that a peer is never judged silent while its reply is waiting in a buffer.
  */
-import type { Action, FileAction } from '../../src/action.js';
+import type { Action, ConfigFileAction } from '../../src/core/action.js';
 import type { ClusterNode, Timing } from '../../src/config/cluster.js';
-import { isSame } from '../../src/equality.js';
-import type { Input, Ms } from '../../src/input.js';
-import type { HeardArp } from '../../src/takeover/concern.js';
-import type { AgentNews, AgentLine } from '../agent/agent-port.js';
-import type { ArbiterPort, ArbiterInput } from '../arbiter/arbiter-port.js';
+import { isDeepEqual } from '../../src/core/equality.js';
+import type { Input, Ms } from '../../src/core/input.js';
+import type { ArpFilterLevel } from '../../src/core/takeover/frame-filter.js';
+import type { AgentChannelInput, AgentChannel } from '../agent/agent-port.js';
+import type { ArbiterRequestChannel, ArbiterInput } from '../arbiter/arbiter-port.js';
 import type { Driver } from '../driver.js';
-import type { HeartbeatAddress } from './datagrams.js';
-import type { GateAction, GatePort, GateInput } from './gate-port.js';
-import { isOverwritten, type HandsPort, type HandsInput } from './hands-port.js';
-import { askForRealTime } from './priority.js';
-import { isAnyReady, pauseWhenSpinning } from './socket.js';
-import { SerialEnd, type SerialThreadPort, type SerialInput } from './serial-port.js';
-import { type Persisted, StateStore } from './state-store.js';
-import { monotonicMs, Wake } from './wake.js';
-import { Wire, type Wiring } from './wire.js';
+import type { HeartbeatAddress } from './heartbeat-sockets.js';
+import type { GateAction, FirewallGateChannel, GateInput } from './gate-port.js';
+import { isFileWriteSupersededByNext, type NetlinkWorkerPort, type NetlinkWorkerInput } from './netlink-worker-port.js';
+import { enableRealTimeScheduling } from './priority.js';
+import { isAnyDescriptorReady, pauseWhenSpinning } from './socket.js';
+import { SerialFrameChannel, type SerialThreadPort, type SerialInput } from './serial-port.js';
+import { type StateWriteCompletedInput, StateStore } from './state-store.js';
+import { monotonicMs, WakeTimer } from './wake-timer.js';
+import { NetworkIo, type NetworkIoConfig } from './network-io.js';
 
-export type LocalAction =
-  Extract<Action, { kind: 'journal' | 'answer-operator' | 'tell-listeners' | 'exit' }> | FileAction;
+export type DaemonHandledAction =
+  Extract<Action, { kind: 'journal' | 'answer-operator' | 'tell-listeners' | 'exit' }> | ConfigFileAction;
 
-/** All that follows from the cluster file. */
-export interface OfFile {
+/** The driver settings that come from the configuration file. */
+export interface LinuxDriverConfig {
   self: ClusterNode;
   timing: Pick<Timing, 'pollMs' | 'carrierPollMs'>;
-  /** Default: all. */
-  arp?: HeardArp;
-  /** Absent: no heartbeat. */
+  /** Selects which ARP frames the driver receives. The default, `probes`, is the most inclusive level. */
+  arp?: ArpFilterLevel;
+  /** The heartbeat port and addresses. The field is absent if no heartbeats are exchanged. */
   heartbeat?: { port: number; addresses: readonly HeartbeatAddress[] };
 }
 
-export interface LinuxDriverOptions extends OfFile {
-  hands: HandsPort;
-  /** Absent: this cluster has no durable record. */
+export interface LinuxDriverOptions extends LinuxDriverConfig {
+  hands: NetlinkWorkerPort;
+  /**
+   * The directory in which the node persists its term, vote and cluster state. It is absent if this cluster persists
+   * none.
+   */
   stateDir?: string;
-  /** Absent: nothing here may touch a gate, as in a shadow, and every `write-gate` is as good as done. */
-  gate?: GatePort;
-  arbiter?: ArbiterPort;
-  /** Absent: this node has no serial line. */
+  /**
+   * The connection to the gate (the nftables rules that enforce the lease). If it is absent, as in the observe-only
+   * shadow mode, no rules are touched and every `write-gate` succeeds immediately.
+   */
+  gate?: FirewallGateChannel;
+  arbiter?: ArbiterRequestChannel;
+  /** The connection to the serial line thread. It is absent if this node has no serial line. */
   serial?: SerialThreadPort;
-  /** Runs fence agents. Absent: none is run. */
-  agents?: AgentLine;
-  /** What the engine does itself. `exit` comes when hands and gate have done all that was asked of them before it. */
-  local: (action: LocalAction) => void;
-  /** Another program has the heartbeat's port of these addresses; none: it is free again, and in use. */
+  /** The channel that runs fence agents. If it is absent, no agent is run. */
+  agents?: AgentChannel;
+  /**
+   * Handles the actions that the engine performs itself. `exit` is passed on only after all earlier netlink and
+   * nftables requests have finished.
+   */
+  local: (action: DaemonHandledAction) => void;
+  /**
+   * Receives the addresses on which another program uses the heartbeat port. An empty list means that baton has the
+   * port again.
+   */
   portTaken?: (addresses: string[]) => void;
-  /** Ask for SCHED_FIFO for the calling thread. Default: true. */
+  /** Whether to request SCHED_FIFO for the calling thread. The default is true. */
   realTime?: boolean;
 }
 
-/** Counters wait for a wake-up that is due anyway, for this part of a poll: half of it before they are due, half after. */
-const COUNTERS_WAIT = 1 / 8;
-/** The sent count of a NIC is evidence of nothing, and for the operator's eyes only: read with one in so many readings. */
-const SENT_EACH = 10;
+/**
+ * The width of the window in which the NIC counters may be read, as a fraction of the poll interval. A reading may be
+ * half of this early or late, so that it can share another wake-up.
+ */
+const COUNTER_SLACK_FRACTION = 1 / 8;
+/**
+ * The sent packet counters are read only once in this many readings, because they are just displayed and are not
+ * evidence of health.
+ */
+const TX_COUNTER_INTERVAL = 10;
 
-/** How long the driver waits at its end for the serial line to send what was written. */
-const LINE_SETTLES_MS: Ms = 50;
+/** How long the driver waits at exit for the serial line to send its pending data. */
+const SERIAL_FLUSH_TIMEOUT_MS: Ms = 50;
 
 export class LinuxDriver implements Driver {
   #options: LinuxDriverOptions;
-  #wire: Wire;
-  readonly #serial: SerialEnd | null;
+  #wire: NetworkIo;
+  readonly #serial: SerialFrameChannel | null;
   readonly #store: StateStore | null;
-  readonly #wake: Wake;
+  readonly #wake: WakeTimer;
   readonly #waiting: Input[] = [];
   readonly #dropped: Record<string, number> = {};
-  #take: ((input: Input) => void) | null = null;
+  #handleInput: ((input: Input) => void) | null = null;
   #delivering = false;
-  #turning = false;
+  #inBatch = false;
   #readings = 0;
-  #begun = false;
+  #isStarted = false;
   #exiting = false;
   #deadline: Ms = Infinity;
   #nextCounters: Ms = Infinity;
@@ -90,33 +108,39 @@ export class LinuxDriver implements Driver {
   /** Opens every socket. Throws `NodeJS.ErrnoException` without CAP_NET_RAW and CAP_NET_ADMIN. */
   constructor(options: LinuxDriverOptions) {
     this.#options = options;
-    this.#wake = new Wake(options.timing.pollMs / 2, (forMs) => this.#hand({ kind: 'stalled', forMs }));
+    this.#wake = new WakeTimer(options.timing.pollMs / 2, (forMs) => this.#deliver({ kind: 'stalled', forMs }));
     this.#wire = this.#openWire();
-    this.#serial = options.serial ? new SerialEnd(options.serial, (reason, count) => this.#drop(reason, count)) : null;
-    this.#store = options.stateDir === undefined ? null : new StateStore(options.stateDir, (done) => this.#hear(done));
+    this.#serial = options.serial
+      ? new SerialFrameChannel(options.serial, (reason, count) => this.#drop(reason, count))
+      : null;
+    this.#store =
+      options.stateDir === undefined ? null : new StateStore(options.stateDir, (done) => this.#receive(done));
   }
 
-  #openWire(): Wire {
-    return new Wire(wiringOf(this.#options), {
-      take: (input) => this.#hand(input),
+  #openWire(): NetworkIo {
+    return new NetworkIo(wiringFromConfig(this.#options), {
+      take: (input) => this.#deliver(input),
       drop: (reason) => this.#drop(reason),
       wake: () => this.#wake.check(),
       portTaken: this.#options.portTaken,
     });
   }
 
-  /** Hands the machine `taken`, with sockets that fit that file. Hands and gate were told of it. */
-  follow(next: OfFile, taken: Input & { kind: 'file-taken' }): void {
+  /**
+   * Adapts the sockets to a new configuration, and then tells the state machine with the `file-taken` input. The
+   * netlink worker and the nftables gate already have the new configuration.
+   */
+  applyConfig(next: LinuxDriverConfig, taken: Input & { kind: 'file-taken' }): void {
     this.#options = { ...this.#options, ...next };
     this.#wake.check();
     this.#wake.stallMs = next.timing.pollMs / 2;
-    const isRewired = !isSame(wiringOf(next), this.#wire.wiring);
+    const isRewired = !isDeepEqual(wiringFromConfig(next), this.#wire.wiring);
     if (isRewired) {
       this.#wire.drain();
       this.#wire.close();
       this.#wire = this.#openWire();
     }
-    this.#hand(taken);
+    this.#deliver(taken);
     if (isRewired) this.#startWire();
   }
 
@@ -124,24 +148,24 @@ export class LinuxDriver implements Driver {
     return monotonicMs();
   }
 
-  /** Resolves when the hands have said `started`, which is the first input; everything else begins after it. */
-  open(take: (input: Input) => void): Promise<void> {
-    this.#take = take;
-    if (this.#options.realTime ?? true) this.#askForPriority();
-    const early: (GateInput | ArbiterInput | AgentNews | SerialInput)[] = [];
-    const hear = (input: GateInput | ArbiterInput | AgentNews | SerialInput): void => {
-      if (this.#begun) this.#hear(input);
+  /** Resolves once the netlink worker has sent `started`, which is the first input. Everything else starts after that. */
+  open(handleInput: (input: Input) => void): Promise<void> {
+    this.#handleInput = handleInput;
+    if (this.#options.realTime ?? true) this.#requestRealTimePriority();
+    const early: (GateInput | ArbiterInput | AgentChannelInput | SerialInput)[] = [];
+    const receive = (input: GateInput | ArbiterInput | AgentChannelInput | SerialInput): void => {
+      if (this.#isStarted) this.#receive(input);
       else early.push(input);
     };
-    this.#options.gate?.onInput(hear);
-    this.#options.arbiter?.onInput(hear);
-    this.#options.agents?.onInput(hear);
-    this.#serial?.onInput(hear);
+    this.#options.gate?.onInput(receive);
+    this.#options.arbiter?.onInput(receive);
+    this.#options.agents?.onInput(receive);
+    this.#serial?.onInput(receive);
     return new Promise((resolve) => {
       this.#options.hands.onInput((input) => {
-        this.#hear(input);
-        if (!this.#begun) this.#begin();
-        for (const waiting of early.splice(0)) this.#hear(waiting);
+        this.#receive(input);
+        if (!this.#isStarted) this.#begin();
+        for (const waiting of early.splice(0)) this.#receive(waiting);
         resolve();
       });
     });
@@ -150,124 +174,131 @@ export class LinuxDriver implements Driver {
   perform(actions: readonly Action[]): void {
     for (const action of actions) {
       if (this.#exiting) return;
-      if (action.kind === 'persist' && isOverwritten(action, actions)) continue;
+      if (action.kind === 'persist' && isFileWriteSupersededByNext(action, actions)) continue;
       if (action.kind !== 'send-frame' && action.kind !== 'send-datagram') this.#wire.flush();
-      this.#do(action);
+      this.#performAction(action);
     }
-    if (!this.#turning) this.#wire.flush();
+    if (!this.#inBatch) this.#wire.flush();
   }
 
   wakeAt(deadline: Ms): void {
     this.#deadline = deadline;
-    if (this.#begun && !this.#turning) this.#rearm();
+    if (this.#isStarted && !this.#inBatch) this.#rearm();
   }
 
-  /** p99 of the last minute's wake-ups, the maximum since the start. */
+  /** Returns the wake-up lateness: the 99th percentile over the last minute, and the maximum since startup. */
   lateness(): { p99Ms: Ms; maxMs: Ms } {
     return this.#wake.lateness.summary();
   }
 
-  /** What was ignored or could not be sent since the start: reason → count. */
+  /** Returns how many items were ignored or could not be sent since startup, by reason. */
   dropped(): Readonly<Record<string, number>> {
     return this.#dropped;
   }
 
   async close(): Promise<void> {
-    this.#take = null;
+    this.#handleInput = null;
     this.#wake.close();
     this.#wire.close();
-    // A disk that hangs must not keep the daemon.
+    // The close is not awaited, because a hung disk must not prevent the daemon from exiting.
     void this.#store?.close().catch(() => undefined);
   }
 
   #begin(): void {
-    this.#begun = true;
-    // The hands have read the record.
+    this.#isStarted = true;
+    // The state file may be opened for writing only now, after the netlink worker has read it.
     void this.#store?.prepare();
     this.#startWire();
-    // What was due before the hands were there could not be done then: that is no stall.
+    // A deadline that passed before the netlink worker was ready could not be met, so it must not count as a stall.
     const now = monotonicMs();
     this.#nextCounters = now;
     this.#deadline = Math.max(this.#deadline, now);
-    this.#wake.start(() => this.#turn());
+    this.#wake.start(() => this.#onTimer());
     this.#rearm();
   }
 
   #startWire(): void {
     const enter = (): void => {
       this.#wake.check();
-      this.#turning = true;
+      this.#inBatch = true;
     };
-    this.#wire.start(this.#wake.beat, enter, () => this.#settle());
+    this.#wire.start(this.#wake.beat, enter, () => this.#endBatch());
   }
 
-  /** The timer fired. */
-  #turn(): void {
-    this.#turning = true;
+  /** Handles a timer wake-up. */
+  #onTimer(): void {
+    this.#inBatch = true;
     const now = monotonicMs();
     const drained = this.#deadline <= now;
-    if (drained && isAnyReady()) this.#wire.drain();
+    if (drained && isAnyDescriptorReady()) this.#wire.drain();
     if (this.#nextCounters <= now) {
-      this.#nextCounters = now + this.#options.timing.pollMs * (1 - COUNTERS_WAIT / 2);
+      this.#nextCounters = now + this.#options.timing.pollMs * (1 - COUNTER_SLACK_FRACTION / 2);
       this.#readCounters();
     }
-    // After a sleep within this turn the next one says `stalled`, drains what came meanwhile, and wakes then.
+    // If the thread stalled during this wake-up, do not deliver `woke` yet. The next wake-up first reports the stall
+    // and drains the sockets again.
     if (drained && this.#deadline <= now && monotonicMs() - now <= this.#wake.stallMs) {
       this.#deadline = Infinity;
-      this.#hand({ kind: 'woke' });
+      this.#deliver({ kind: 'woke' });
     }
-    this.#settle();
+    this.#endBatch();
   }
 
   /**
-   * Ends what was begun by `#turning`: frames and datagrams go out, and the timer is set, once for all inputs of a turn or a
-   * batch.
+   * Ends a batch of inputs (see `#inBatch`). Queued frames and datagrams are sent and the timer is set, once for the
+   * whole batch.
    */
-  #settle(): void {
-    this.#turning = false;
+  #endBatch(): void {
+    this.#inBatch = false;
     this.#wire.flush();
     this.#rearm();
   }
 
   #readCounters(): void {
-    if (isAnyReady()) this.#wire.packets.drainLinkLocal();
-    const linkLocal = (nic: string): number => this.#wire.packets.linkLocal(nic);
-    const counters = this.#wire.counters.read(linkLocal, this.#readings++ % SENT_EACH === 0);
-    this.#hand({ kind: 'counters-read', counters });
+    if (isAnyDescriptorReady()) this.#wire.packets.drainLinkLocal();
+    const linkLocal = (nic: string): number => this.#wire.packets.linkLocalCount(nic);
+    const counters = this.#wire.counters.read(linkLocal, this.#readings++ % TX_COUNTER_INTERVAL === 0);
+    this.#deliver({ kind: 'counters-read', counters });
   }
 
   #rearm(): void {
-    const latestCounters = this.#nextCounters + this.#options.timing.pollMs * COUNTERS_WAIT;
-    if (this.#take !== null) this.#wake.at(Math.min(this.#deadline, latestCounters));
+    const latestCounters = this.#nextCounters + this.#options.timing.pollMs * COUNTER_SLACK_FRACTION;
+    if (this.#handleInput !== null) this.#wake.at(Math.min(this.#deadline, latestCounters));
   }
 
-  #hear(input: HandsInput | GateInput | ArbiterInput | AgentNews | SerialInput | Persisted): void {
+  #receive(
+    input: NetlinkWorkerInput | GateInput | ArbiterInput | AgentChannelInput | SerialInput | StateWriteCompletedInput,
+  ): void {
     this.#wake.check();
-    // Before the machine hears of it, so that its first word from a new NIC finds a socket.
-    if (input.kind === 'host-observed') this.#wire.datagrams.follow(input.nics, input.missing);
-    this.#hand(input);
-    // The hands hear of changes that the carrier poll finds by turns only: admin state, deletion, renaming.
-    if (input.kind === 'host-observed' && this.#begun) {
-      this.#wire.carrier.hint([...input.nics.map(({ nic }) => nic), ...input.missing]);
+    // The sockets are rebound before the state machine gets the input, so that its first message from a new NIC has a
+    // socket.
+    if (input.kind === 'host-observed') this.#wire.datagrams.updateAddresses(input.nics, input.missing);
+    this.#deliver(input);
+    // The netlink worker immediately sees changes that the carrier poll finds only in rotation: admin state, deletion
+    // and renaming.
+    if (input.kind === 'host-observed' && this.#isStarted) {
+      this.#wire.carrier.checkNow([...input.nics.map(({ nic }) => nic), ...input.missing]);
     }
-    // That a package is gone has to be told now, while its address is dark: by the timer it would wait behind other inputs.
+    // Once an address change or nftables write completes, run any due step now instead of waiting for the timer behind
+    // other inputs. The step may report a released package, whose address is unreachable until then.
     const isDone = input.kind === 'host-changed' || input.kind === 'gate-written';
-    if (isDone && this.#take !== null && this.#deadline <= monotonicMs()) this.#turn();
+    if (isDone && this.#handleInput !== null && this.#deadline <= monotonicMs()) this.#onTimer();
   }
 
-  /** Gives it to the engine now, or after the one that it is busy with. */
-  #hand(input: Input): void {
+  /** Delivers the input to the engine now, or queues it if the engine is handling another input. */
+  #deliver(input: Input): void {
     this.#waiting.push(input);
     if (this.#delivering) return;
     this.#delivering = true;
     try {
-      for (let first = this.#waiting.shift(); first !== undefined; first = this.#waiting.shift()) this.#take?.(first);
+      for (let first = this.#waiting.shift(); first !== undefined; first = this.#waiting.shift())
+        this.#handleInput?.(first);
     } finally {
       this.#delivering = false;
     }
   }
 
-  #do(action: Action): void {
+  #performAction(action: Action): void {
     switch (action.kind) {
       case 'send-frame':
         return this.#wire.outbox.add(action.nic, action.bytes, action.until);
@@ -305,47 +336,53 @@ export class LinuxDriver implements Driver {
         return this.#options.local(action);
       case 'exit':
         this.#exiting = true;
-        return this.#settleHands(() => this.#options.local(action));
+        return this.#flushWorkers(() => this.#options.local(action));
     }
   }
 
   #writeGate(action: GateAction): void {
     if (this.#options.gate) return this.#options.gate.post(action);
-    queueMicrotask(() => this.#hear({ kind: 'gate-written', id: action.id, outcome: { ok: true }, tookMs: 0 }));
+    queueMicrotask(() => this.#receive({ kind: 'gate-written', id: action.id, outcome: { ok: true }, tookMs: 0 }));
   }
 
-  #settleHands(done: () => void): void {
+  #flushWorkers(done: () => void): void {
     const { hands, gate } = this.#options;
-    hands.settle(() => (gate ? gate.settle(() => this.#settleLine(done)) : this.#settleLine(done)));
+    hands.settle(() => (gate ? gate.settle(() => this.#flushSerial(done)) : this.#flushSerial(done)));
   }
 
-  /** The last words go out over the line, too; one whose device hangs is not waited for. */
-  #settleLine(done: () => void): void {
+  /** Waits for the final messages to be sent over the serial line, but gives up if its device hangs. */
+  #flushSerial(done: () => void): void {
     if (this.#serial === null) return done();
     let isOpen = true;
     const once = (): void => {
       if (isOpen) done();
       isOpen = false;
     };
-    this.#serial.settle(once);
-    setTimeout(once, LINE_SETTLES_MS);
+    this.#serial.flush(once);
+    setTimeout(once, SERIAL_FLUSH_TIMEOUT_MS);
   }
 
   #drop(reason: string, count = 1): void {
     this.#dropped[reason] = (this.#dropped[reason] ?? 0) + count;
   }
 
-  #askForPriority(): void {
+  #requestRealTimePriority(): void {
     try {
-      askForRealTime();
+      enableRealTimeScheduling();
       pauseWhenSpinning();
     } catch {
-      // Not allowed: it goes on as an ordinary thread, as was told before the start.
+      // Without permission for real-time scheduling, the thread continues at normal priority. That was already reported
+      // before startup.
     }
   }
 }
 
-function wiringOf({ self, timing, arp = 'probes', heartbeat = { port: 0, addresses: [] } }: OfFile): Wiring {
+function wiringFromConfig({
+  self,
+  timing,
+  arp = 'probes',
+  heartbeat = { port: 0, addresses: [] },
+}: LinuxDriverConfig): NetworkIoConfig {
   const nics = [...new Set(self.nets.flatMap((net) => [net.primary, ...net.standby]))];
   return { nics, arp, carrierPollMs: timing.carrierPollMs, ...heartbeat };
 }

@@ -1,13 +1,14 @@
 /**
- * ICMP and ICMPv6 echo (RFC 792, RFC 4443 section 4) to on-link targets, out of one NIC and answered on the same.
+ * Sends ICMP and ICMPv6 echo requests (RFC 792, RFC 4443 section 4) to on-link ping targets through a given NIC, and
+ * accepts replies only on that NIC.
  *
- * By our own socket, for npm's raw-socket watches the loop of the process's first thread whichever thread opens it: in
- * the engine's thread it crashes the process at the first answer.
+ * It uses baton's own socket, because the npm package raw-socket always polls on the main thread's event loop, and so
+ * crashes the process at the first reply when it is used from the engine thread.
  */
-import { checksum } from '../../src/frame/checksum.js';
-import { parseIp } from '../../src/frame/ip.js';
-import type { Nics } from './nics.js';
-import { AF, Inbox, LITTLE, openSocket, SO, SOCK, SOL } from './socket.js';
+import { checksum } from '../../src/core/wire/checksum.js';
+import { parseIp } from '../../src/core/wire/ip.js';
+import type { NicRegistry } from './nics.js';
+import { AF, ReceiveBatch, IS_LITTLE_ENDIAN, openSocket, SO, SOCK, SOL } from './socket.js';
 import type { NativeSocket } from './socket.js';
 
 interface Protocol {
@@ -15,7 +16,10 @@ interface Protocol {
   protocol: number;
   request: number;
   reply: number;
-  /** setsockopt level and the filter (option 1 of both) that lets only replies in: a set bit keeps a type out. */
+  /**
+   * The setsockopt level for the ICMP type filter (option 1 in both protocols), which admits only echo replies. A set
+   * bit in `filter` blocks that type.
+   */
   filterLevel: number;
   filter: Uint8Array;
 }
@@ -26,7 +30,7 @@ const ICMP: Protocol = {
   request: 8,
   reply: 0,
   filterLevel: 255,
-  filter: allBut(4, 0),
+  filter: blockAllTypesExcept(4, 0),
 };
 const ICMPV6: Protocol = {
   domain: AF.inet6,
@@ -34,17 +38,20 @@ const ICMPV6: Protocol = {
   request: 128,
   reply: 129,
   filterLevel: 58,
-  filter: allBut(32, 129),
+  filter: blockAllTypesExcept(32, 129),
 };
 const FILTER_OPTION = 1;
 
-/** 8 bytes of ICMP header, 8 of cookie, 4 of number, and some to look like a ping. */
+/**
+ * The length of an echo request: an 8-byte ICMP header, an 8-byte cookie, a 4-byte sequence number, and padding to
+ * resemble a normal ping.
+ */
 const ECHO_LENGTH = 32;
-const COOKIE = 8;
-const NUMBER = 16;
-/** Requests remembered; an answer to an older one is none. */
-const PENDING = 4096;
-/** A flood of replies must not keep the engine in one drain for ever. */
+const COOKIE_OFFSET = 8;
+const NUMBER_OFFSET = 16;
+/** The number of requests that are remembered. A reply to an older request is ignored. */
+const PENDING_MAX = 4096;
+/** This limit prevents a flood of replies from keeping the engine in one drain loop forever. */
 const DRAIN_BATCHES_MAX = 64;
 
 interface Pending {
@@ -53,38 +60,41 @@ interface Pending {
   target: string;
 }
 
-interface Opened {
+interface EchoSocket {
   nic: string;
   protocol: Protocol;
   socket: NativeSocket;
-  inbox: Inbox;
+  inbox: ReceiveBatch;
   ifindex: number;
 }
 
-export class Echo {
-  readonly #nics: Nics;
-  readonly #take: (nic: string, target: string) => void;
+export class IcmpEcho {
+  readonly #nics: NicRegistry;
+  readonly #onReply: (nic: string, target: string) => void;
   readonly #drop: (reason: string) => void;
   readonly #enter: () => void;
-  readonly #opened = new Map<string, Opened>();
+  readonly #opened = new Map<string, EchoSocket>();
   readonly #pending: (Pending | undefined)[] = [];
   readonly #cookie: Uint8Array;
   #number = 0;
 
-  /** `cookie`: 8 random bytes that prove an answer to be one of ours. `enter` is called before answers of a turn of the loop. */
+  /**
+   * `cookie` is 8 random bytes that identify replies to this process's requests. `enter` is called before each batch of
+   * replies is delivered.
+   */
   constructor(
-    nics: Nics,
+    nics: NicRegistry,
     cookie: Uint8Array,
-    take: (nic: string, target: string) => void,
+    onReply: (nic: string, target: string) => void,
     drop: (reason: string) => void,
     enter: () => void,
   ) {
     this.#nics = nics;
     this.#cookie = cookie;
-    this.#take = take;
+    this.#onReply = onReply;
     this.#drop = drop;
     this.#enter = enter;
-    nics.watch({ appeared: () => undefined, vanished: (nic) => this.#forget(nic) });
+    nics.watch({ appeared: () => undefined, vanished: (nic) => this.#closeSockets(nic) });
   }
 
   send(nic: string, target: string): void {
@@ -94,8 +104,8 @@ export class Echo {
     const opened = this.#open(nic, protocol);
     if (opened === null) return this.#drop('echo-nic-missing');
     const number = ++this.#number;
-    this.#pending[number % PENDING] = { number, nic, target };
-    const sent = opened.socket.send(this.#request(protocol, number), socketAddress(bytes, opened.ifindex));
+    this.#pending[number % PENDING_MAX] = { number, nic, target };
+    const sent = opened.socket.send(this.#buildRequest(protocol, number), socketAddress(bytes, opened.ifindex));
     if (sent < 0) this.#drop('echo-unsent');
   }
 
@@ -114,20 +124,20 @@ export class Echo {
     this.#opened.clear();
   }
 
-  #request(protocol: Protocol, number: number): Uint8Array {
+  #buildRequest(protocol: Protocol, number: number): Uint8Array {
     const bytes = new Uint8Array(ECHO_LENGTH);
     const view = new DataView(bytes.buffer);
     bytes[0] = protocol.request;
     bytes.set(this.#cookie.subarray(0, 2), 4);
     view.setUint16(6, number & 0xffff);
-    bytes.set(this.#cookie, COOKIE);
-    view.setUint32(NUMBER, number);
+    bytes.set(this.#cookie, COOKIE_OFFSET);
+    view.setUint32(NUMBER_OFFSET, number);
     // The kernel itself fills in the checksum of ICMPv6 (RFC 3542 section 3.1).
     if (protocol === ICMP) view.setUint16(2, checksum(bytes));
     return bytes;
   }
 
-  #open(nic: string, protocol: Protocol): Opened | null {
+  #open(nic: string, protocol: Protocol): EchoSocket | null {
     const key = `${nic} ${protocol.domain}`;
     const known = this.#opened.get(key);
     if (known !== undefined) return known;
@@ -139,11 +149,11 @@ export class Echo {
       socket.setOption(protocol.filterLevel, FILTER_OPTION, protocol.filter);
       socket.setOption(SOL.socket, SO.bindToDevice, new TextEncoder().encode(nic));
     } catch {
-      // Deleted or renamed at this moment, or the host has no IPv6.
+      // The NIC has just been deleted or renamed, or the host has no IPv6.
       socket?.close();
       return null;
     }
-    const opened = { nic, protocol, socket, inbox: new Inbox(socket, 16, 256), ifindex };
+    const opened = { nic, protocol, socket, inbox: new ReceiveBatch(socket, 16, 256), ifindex };
     this.#opened.set(key, opened);
     socket.start((n) => {
       this.#enter();
@@ -152,32 +162,32 @@ export class Echo {
     return opened;
   }
 
-  #deliver(opened: Opened, count: number): void {
+  #deliver(opened: EchoSocket, count: number): void {
     const { inbox, protocol } = opened;
     for (let i = 0; i < count; i++) {
       const bytes = inbox.bytes(i);
-      // Raw IPv4 sockets give the IP header too.
+      // Raw IPv4 sockets deliver the IP header as well.
       const start = protocol === ICMP ? ((bytes[0] ?? 0) & 0x0f) * 4 : 0;
       const source = protocol === ICMP ? inbox.address(i).subarray(4, 8) : inbox.address(i).subarray(8, 24);
-      this.#reply(opened, bytes.subarray(start), source);
+      this.#handleReply(opened, bytes.subarray(start), source);
     }
   }
 
-  #reply(opened: Opened, bytes: Uint8Array, source: Uint8Array): void {
+  #handleReply(opened: EchoSocket, bytes: Uint8Array, source: Uint8Array): void {
     if (bytes.length < ECHO_LENGTH || bytes[0] !== opened.protocol.reply) return this.#drop('echo-not-a-reply');
-    if (!same(bytes.subarray(COOKIE, NUMBER), this.#cookie)) return this.#drop('echo-of-another');
-    const number = new DataView(bytes.buffer, bytes.byteOffset).getUint32(NUMBER);
-    const pending = this.#pending[number % PENDING];
+    if (!bytesEqual(bytes.subarray(COOKIE_OFFSET, NUMBER_OFFSET), this.#cookie)) return this.#drop('echo-of-another');
+    const number = new DataView(bytes.buffer, bytes.byteOffset).getUint32(NUMBER_OFFSET);
+    const pending = this.#pending[number % PENDING_MAX];
     if (pending?.number !== number) return this.#drop('echo-unexpected');
     const target = parseIp(pending.target);
-    if (target === null || !same(target, source) || pending.nic !== opened.nic) {
+    if (target === null || !bytesEqual(target, source) || pending.nic !== opened.nic) {
       return this.#drop('echo-from-elsewhere');
     }
-    this.#pending[number % PENDING] = undefined;
-    this.#take(pending.nic, pending.target);
+    this.#pending[number % PENDING_MAX] = undefined;
+    this.#onReply(pending.nic, pending.target);
   }
 
-  #forget(nic: string): void {
+  #closeSockets(nic: string): void {
     for (const { domain } of [ICMP, ICMPV6]) {
       this.#opened.get(`${nic} ${domain}`)?.socket.close();
       this.#opened.delete(`${nic} ${domain}`);
@@ -185,22 +195,22 @@ export class Echo {
   }
 }
 
-/** Filter of so many bytes (32-bit words of the host) that keeps out every type but one. */
-function allBut(length: number, type: number): Uint8Array {
+/** Returns an ICMP filter of `length` bytes (32-bit integers in host byte order) that blocks every type except `type`. */
+function blockAllTypesExcept(length: number, type: number): Uint8Array {
   const words = new Uint32Array(length / 4).fill(0xffffffff);
   words[type >> 5] = ~(1 << (type & 31)) >>> 0;
   return new Uint8Array(words.buffer);
 }
 
-const same = (one: Uint8Array, other: Uint8Array): boolean =>
+const bytesEqual = (one: Uint8Array, other: Uint8Array): boolean =>
   one.length === other.length && one.every((byte, i) => byte === other[i]);
 
-/** struct sockaddr_in or sockaddr_in6; the scope tells a link-local target's link. */
+/** Builds a struct sockaddr_in or sockaddr_in6. For a link-local target, the scope ID selects the link. */
 function socketAddress(ip: Uint8Array, ifindex: number): Uint8Array {
   const address = new Uint8Array(ip.length === 4 ? 16 : 28);
   const view = new DataView(address.buffer);
-  view.setUint16(0, ip.length === 4 ? AF.inet : AF.inet6, LITTLE);
+  view.setUint16(0, ip.length === 4 ? AF.inet : AF.inet6, IS_LITTLE_ENDIAN);
   address.set(ip, ip.length === 4 ? 4 : 8);
-  if (ip.length === 16 && ip[0] === 0xfe && (ip[1]! & 0xc0) === 0x80) view.setUint32(24, ifindex, LITTLE);
+  if (ip.length === 16 && ip[0] === 0xfe && (ip[1]! & 0xc0) === 0x80) view.setUint32(24, ifindex, IS_LITTLE_ENDIAN);
   return address;
 }

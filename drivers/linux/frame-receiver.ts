@@ -1,27 +1,30 @@
 /**
- * Receives frames on the NICs of the cluster file: poll frames, ARP, and neighbour solicitations and advertisements. Also counts
- * frames to link-local groups, because these do not prove that a NIC's net works.
+ * Receives poll frames, ARP, and neighbor solicitations and advertisements on the configured NICs. It also counts
+ * frames sent to link-local multicast groups, because those frames do not prove that a NIC's network works.
  */
-import { ETHERTYPE_ARP, ETHERTYPE_IPV6, ETHERTYPE_POLL } from '../../src/frame/ethernet.js';
-import { ALL_NODES, groupMac } from '../../src/frame/ip.js';
-import { parseMac } from '../../src/frame/mac.js';
-import { POLL_GROUP } from '../../src/frame/poll.js';
-import type { HeardArp } from '../../src/takeover/concern.js';
-import type { Nics } from './nics.js';
+import { ETHERTYPE_ARP, ETHERTYPE_IPV6, ETHERTYPE_POLL } from '../../src/core/wire/ethernet.js';
+import { ALL_NODES_MULTICAST, multicastMacAddress } from '../../src/core/wire/ip.js';
+import { parseMac } from '../../src/core/wire/mac.js';
+import { POLL_MULTICAST_MAC } from '../../src/core/wire/poll.js';
+import type { ArpFilterLevel } from '../../src/core/takeover/frame-filter.js';
+import type { NicRegistry } from './nics.js';
 import { PacketSocket } from './packet-socket.js';
-import type { Instruction } from './socket.js';
+import type { BpfInstruction } from './socket.js';
 
-/** Codes of classic BPF (linux/bpf_common.h), absolute loads. */
+/** Classic BPF opcodes (linux/bpf_common.h). The loads use absolute offsets. */
 const LOAD_WORD = 0x20;
 const LOAD_HALF = 0x28;
 const LOAD_BYTE = 0x30;
 const IF_EQUAL = 0x15;
 const IF_GREATER = 0x25;
 const RETURN = 0x06;
-const WHOLE = 0x40000;
+const WHOLE_FRAME = 0x40000;
 
-/** ICMPv6 type 135 or 136 with hop limit 255: anything else may have passed a router (RFC 4861 section 7.1). */
-const NDP_FILTER: readonly Instruction[] = [
+/**
+ * Accepts ICMPv6 types 135 and 136 with hop limit 255. A packet with any other hop limit may have passed a router (RFC
+ * 4861 section 7.1).
+ */
+const NDP_FILTER: readonly BpfInstruction[] = [
   [LOAD_BYTE, 0, 0, 20],
   [IF_EQUAL, 0, 6, 58],
   [LOAD_BYTE, 0, 0, 21],
@@ -29,16 +32,19 @@ const NDP_FILTER: readonly Instruction[] = [
   [LOAD_BYTE, 0, 0, 54],
   [IF_EQUAL, 1, 0, 135],
   [IF_EQUAL, 0, 1, 136],
-  [RETURN, 0, 0, WHOLE],
+  [RETURN, 0, 0, WHOLE_FRAME],
   [RETURN, 0, 0, 0],
 ];
 
-/** The same choice as `isHeardArp`, as socket filters: a reply is operation 2, a probe has the sender address 0.0.0.0. */
-const ARP_FILTERS: Record<HeardArp, readonly Instruction[] | undefined> = {
+/**
+ * Socket filters that select the same frames as `passesArpFilter`. An ARP reply has operation 2, and an ARP probe has the
+ * sender address 0.0.0.0.
+ */
+const ARP_FILTERS: Record<ArpFilterLevel, readonly BpfInstruction[] | undefined> = {
   replies: [
     [LOAD_HALF, 0, 0, 20],
     [IF_EQUAL, 0, 1, 2],
-    [RETURN, 0, 0, WHOLE],
+    [RETURN, 0, 0, WHOLE_FRAME],
     [RETURN, 0, 0, 0],
   ],
   claims: [
@@ -46,14 +52,14 @@ const ARP_FILTERS: Record<HeardArp, readonly Instruction[] | undefined> = {
     [IF_EQUAL, 2, 0, 2],
     [LOAD_WORD, 0, 0, 28],
     [IF_EQUAL, 1, 0, 0],
-    [RETURN, 0, 0, WHOLE],
+    [RETURN, 0, 0, WHOLE_FRAME],
     [RETURN, 0, 0, 0],
   ],
   probes: undefined,
 };
 
-/** To 01:80:c2:00:00:0x, the header alone. */
-const LINK_LOCAL_FILTER: readonly Instruction[] = [
+/** Accepts frames to 01:80:c2:00:00:0x, and truncates them to the Ethernet header. */
+const LINK_LOCAL_FILTER: readonly BpfInstruction[] = [
   [LOAD_WORD, 0, 0, 0],
   [IF_EQUAL, 0, 3, 0x0180c200],
   [LOAD_HALF, 0, 0, 4],
@@ -62,34 +68,40 @@ const LINK_LOCAL_FILTER: readonly Instruction[] = [
   [RETURN, 0, 0, 0],
 ];
 
-/** What is sent there: spanning tree (802.2), slow protocols, port authentication, LLDP, precision time. */
+/**
+ * The protocols that use link-local multicast addresses: spanning tree (802.2), slow protocols, port authentication,
+ * LLDP and PTP.
+ */
 const LINK_LOCAL_TYPES = [0x0004, 0x8809, 0x888e, 0x88cc, 0x88f7];
 
 const FRAME_BYTES = 1536;
-/** Polls are as long as the MTU now and then. */
+/**
+ * The buffer size for baton's poll frames (Ethernet frames that test a link), which are occasionally as long as the
+ * MTU.
+ */
 const POLL_BYTES = 9280;
 const POLL_BUFFER_BYTES = 4 << 20;
 
-export class Packets {
-  readonly #nics: Nics;
-  readonly #take: (nic: string, bytes: Uint8Array) => void;
+export class FrameReceiver {
+  readonly #nics: NicRegistry;
+  readonly #onFrame: (nic: string, bytes: Uint8Array) => void;
   readonly #poll: PacketSocket;
   readonly #frames: PacketSocket[];
   readonly #linkLocal: PacketSocket[];
   readonly #linkLocalCounts = new Map<string, number>();
   readonly #drop: (reason: string) => void;
 
-  /** `take` gets bytes of its own. */
+  /** `onFrame` receives its own copy of each frame. */
   constructor(
-    nics: Nics,
-    arp: HeardArp,
-    take: (nic: string, bytes: Uint8Array) => void,
+    nics: NicRegistry,
+    arp: ArpFilterLevel,
+    onFrame: (nic: string, bytes: Uint8Array) => void,
     drop: (reason: string) => void,
   ) {
     this.#nics = nics;
-    this.#take = take;
+    this.#onFrame = onFrame;
     this.#drop = drop;
-    const open = (etherType: number, receiveBufferBytes: number, filter?: readonly Instruction[]): PacketSocket =>
+    const open = (etherType: number, receiveBufferBytes: number, filter?: readonly BpfInstruction[]): PacketSocket =>
       new PacketSocket(
         {
           etherType,
@@ -97,7 +109,7 @@ export class Packets {
           receiveBufferBytes,
           ...(filter && { filter }),
         },
-        (ifindex, bytes) => this.#frame(ifindex, bytes),
+        (ifindex, bytes) => this.#handleFrame(ifindex, bytes),
         drop,
       );
     this.#poll = open(ETHERTYPE_POLL, POLL_BUFFER_BYTES);
@@ -109,7 +121,8 @@ export class Packets {
     this.#linkLocal = LINK_LOCAL_TYPES.map(
       (etherType) =>
         new PacketSocket(
-          // MSG_TRUNC tells the length of what the filter lets pass, which is the header.
+          // These frames are only counted, so the filter truncates them to the header. MSG_TRUNC reports that truncated
+          // length, so a small buffer is enough.
           { etherType, frameBytes: 64, filter: LINK_LOCAL_FILTER, receiveBufferBytes: 1 << 16 },
           (ifindex) => this.#countLinkLocal(ifindex),
           () => undefined,
@@ -123,7 +136,7 @@ export class Packets {
     });
   }
 
-  /** Works like `PacketSocket.start`, for all sockets. */
+  /** Starts receiving on all sockets. `enter` is called before each batch of frames is delivered, and `leave` afterward. */
   start(enter: () => void, leave: () => void = () => undefined): void {
     for (const socket of [...this.#frames, ...this.#linkLocal]) socket.start(enter, leave);
   }
@@ -132,13 +145,13 @@ export class Packets {
     for (const socket of this.#frames) socket.drain();
   }
 
-  /** What `linkLocal` counts. */
+  /** Drains the sockets whose frames `linkLocalCount` counts. */
   drainLinkLocal(): void {
     for (const socket of this.#linkLocal) socket.drain();
   }
 
-  /** Frames to 01:80:c2:00:00:0x that came in over this NIC since the start. */
-  linkLocal(nic: string): number {
+  /** Returns the number of frames to 01:80:c2:00:00:0x that this NIC has received since startup. */
+  linkLocalCount(nic: string): number {
     return this.#linkLocalCounts.get(nic) ?? 0;
   }
 
@@ -146,23 +159,23 @@ export class Packets {
     for (const socket of [...this.#frames, ...this.#linkLocal]) socket.close();
   }
 
-  #frame(ifindex: number, bytes: Uint8Array): void {
+  #handleFrame(ifindex: number, bytes: Uint8Array): void {
     const nic = this.#nics.nameOf(ifindex);
     if (nic === undefined) this.#drop('frame-of-a-foreign-nic');
-    else this.#take(nic, bytes.slice());
+    else this.#onFrame(nic, bytes.slice());
   }
 
   #countLinkLocal(ifindex: number): void {
     const nic = this.#nics.nameOf(ifindex);
-    if (nic !== undefined) this.#linkLocalCounts.set(nic, this.linkLocal(nic) + 1);
+    if (nic !== undefined) this.#linkLocalCounts.set(nic, this.linkLocalCount(nic) + 1);
   }
 }
 
 /**
- * Answers to a neighbour probe from the unspecified address go to all nodes (RFC 4861 section 7.2.4), also on a NIC without
- * IPv6.
+ * The multicast MAC addresses that each NIC joins. All-nodes is included, even on a NIC without IPv6, because replies
+ * to a neighbor solicitation from the unspecified address go there (RFC 4861 section 7.2.4).
  */
-const GROUPS = [POLL_GROUP, groupMac(ALL_NODES)].map((mac) => {
+const GROUPS = [POLL_MULTICAST_MAC, multicastMacAddress(ALL_NODES_MULTICAST)].map((mac) => {
   const bytes = parseMac(mac);
   if (bytes === null) throw new Error(`"${mac}" is not a MAC address`);
   return bytes;

@@ -1,69 +1,75 @@
-/** Sends frames in batches: any frame by any NIC, through one packet socket that receives nothing. */
-import type { Nics } from './nics.js';
-import { AF, ERRNO, LITTLE, openSocket, PACKET_ADDRESS_LENGTH, SOCK } from './socket.js';
+/** Sends Ethernet frames in batches, on any NIC, through one packet socket that receives nothing. */
+import type { NicRegistry } from './nics.js';
+import { AF, ERRNO, IS_LITTLE_ENDIAN, openSocket, PACKET_ADDRESS_LENGTH, SOCK } from './socket.js';
 import type { NativeSocket } from './socket.js';
-import { sizeBuffer } from './socket-buffer.js';
+import { setSocketBufferSize } from './socket-buffer.js';
 
 const BATCH = 64;
-/** The longest MTU that cards have, and the header. */
+/** The maximum frame size: the largest MTU that NICs support, plus the Ethernet header. */
 const FRAME_BYTES = 9280;
 /**
- * Frames that a hung card keeps in its queue and ring stay charged to the socket, some kilobytes each: with the usual
- * limit one such card would soon keep all others from sending. It is a limit, not a reservation.
+ * Frames in a hung NIC's queue and ring stay charged to the socket, at several kilobytes each. With the default limit,
+ * one hung NIC would soon block sending on all others. This size is a limit and reserves no memory.
  */
 const SEND_BUFFER_BYTES = 1 << 29;
 
-export class Outbox {
-  readonly #nics: Nics;
+export class FrameSender {
+  readonly #nics: NicRegistry;
   readonly #drop: (reason: string) => void;
   readonly #socket: NativeSocket;
-  readonly #slab = new Uint8Array(BATCH * FRAME_BYTES);
+  readonly #sendBuffer = new Uint8Array(BATCH * FRAME_BYTES);
   readonly #spans = new Int32Array(2 * BATCH);
   readonly #addresses = new Uint8Array(BATCH * PACKET_ADDRESS_LENGTH);
   readonly #view = new DataView(this.#addresses.buffer);
-  readonly #untils = new Float64Array(BATCH);
+  readonly #deadlines = new Float64Array(BATCH);
   readonly #now: () => number;
   #waiting = 0;
-  /** The earliest of those waiting. */
-  #until = Infinity;
+  /** The earliest deadline of the queued frames. */
+  #earliestDeadline = Infinity;
   #closed = false;
 
-  /** `now`: the clock of `until`. */
-  constructor(nics: Nics, drop: (reason: string) => void, now: () => number = () => 0) {
+  /** `now` reads the clock that the `until` deadlines refer to. */
+  constructor(nics: NicRegistry, drop: (reason: string) => void, now: () => number = () => 0) {
     this.#nics = nics;
     this.#now = now;
     this.#drop = drop;
     this.#socket = openSocket(AF.packet, SOCK.raw, 0);
-    sizeBuffer(this.#socket, 'send', SEND_BUFFER_BYTES);
-    for (let i = 0; i < BATCH; i++) this.#view.setUint16(i * PACKET_ADDRESS_LENGTH, AF.packet, LITTLE);
+    setSocketBufferSize(this.#socket, 'send', SEND_BUFFER_BYTES);
+    for (let i = 0; i < BATCH; i++) this.#view.setUint16(i * PACKET_ADDRESS_LENGTH, AF.packet, IS_LITTLE_ENDIAN);
   }
 
-  /** Takes a copy; it is sent by `flush`, or before when the batch is full, and not at `until` any more. */
+  /**
+   * Queues a copy of the frame, which is sent by `flush` or as soon as the batch is full. The frame is dropped if it is
+   * not sent before `until`.
+   */
   add(nic: string, bytes: Uint8Array, until = Infinity): void {
     const ifindex = this.#nics.ifindexOf(nic);
     if (ifindex === 0) return this.#drop('send-nic-missing');
     if (bytes.length < 14 || bytes.length > FRAME_BYTES) return this.#drop('send-frame-length');
     if (this.#waiting === BATCH) this.flush();
     const i = this.#waiting++;
-    this.#slab.set(bytes, i * FRAME_BYTES);
+    this.#sendBuffer.set(bytes, i * FRAME_BYTES);
     this.#spans[2 * i] = i * FRAME_BYTES;
     this.#spans[2 * i + 1] = bytes.length;
-    this.#untils[i] = until;
-    this.#until = Math.min(this.#until, until);
+    this.#deadlines[i] = until;
+    this.#earliestDeadline = Math.min(this.#earliestDeadline, until);
     const address = i * PACKET_ADDRESS_LENGTH;
-    // sll_protocol is the frame's own EtherType, already in network order.
+    // `sll_protocol` is the frame's own EtherType, which is already in network byte order.
     this.#addresses.set(bytes.subarray(12, 14), address + 2);
-    this.#view.setInt32(address + 4, ifindex, LITTLE);
+    this.#view.setInt32(address + 4, ifindex, IS_LITTLE_ENDIAN);
   }
 
-  /** What cannot be sent is counted by its reason and not tried again: the next poll is as good. */
+  /**
+   * Sends the queued frames. A frame that cannot be sent is counted by reason and not retried, because the next poll
+   * frame replaces it.
+   */
   flush(): void {
-    if (this.#until !== Infinity && this.#now() >= this.#until) this.#withdraw();
-    this.#until = Infinity;
+    if (this.#earliestDeadline !== Infinity && this.#now() >= this.#earliestDeadline) this.#dropExpired();
+    this.#earliestDeadline = Infinity;
     let first = 0;
     while (first < this.#waiting && !this.#closed) {
       const sent = this.#socket.sendBatch(
-        this.#slab,
+        this.#sendBuffer,
         this.#spans.subarray(2 * first),
         this.#waiting - first,
         this.#addresses.subarray(first * PACKET_ADDRESS_LENGTH),
@@ -75,12 +81,12 @@ export class Outbox {
     this.#waiting = 0;
   }
 
-  /** Takes out what must not be said any more; the others keep their order. */
-  #withdraw(): void {
+  /** Removes the frames whose deadline has passed, and keeps the order of the others. */
+  #dropExpired(): void {
     const now = this.#now();
     let kept = 0;
     for (let i = 0; i < this.#waiting; i++) {
-      if ((this.#untils[i] ?? Infinity) <= now) {
+      if ((this.#deadlines[i] ?? Infinity) <= now) {
         this.#drop('send-too-late');
         continue;
       }

@@ -1,29 +1,41 @@
 /**
- * What the engine and the gate (`gate/gate.ts`) say to each other. The gate does not go by the hands, so that the renewal of a lease
- * never waits for rtnl.
+ * The messages between the engine and the gate (`gate/gate.ts`). The gate does not use the netlink worker, so that a
+ * lease renewal never waits for the rtnl lock.
  *
- *   engine ──write-gate─▶ gate    armed, checked and written; of those that wait together only the newest
- *          ◀─gate-written─ of the newest of those
- *          ◀─gate-lost────  somebody altered the tables; they are back, closed, and want a write-gate
+ *   engine ──write-gate─▶ gate   armed, checked and written; only the newest of several queued requests
+ *          ◀─gate-written─       the result of that newest request
+ *          ◀─gate-lost────       the tables were altered externally; they are restored, closed, and need a write-gate
  */
-import type { Action } from '../../src/action.js';
-import type { Input, Ms } from '../../src/input.js';
+import type { Action } from '../../src/core/action.js';
+import type { Input, Ms } from '../../src/core/input.js';
 import type { ThreadPort } from './thread-port.js';
 
 export type GateAction = Extract<Action, { kind: 'write-gate' }>;
 export type GateInput = Extract<Input, { kind: 'gate-written' | 'gate-lost' }>;
 
-/** The gate makes its tables at once, closed; an open gate of an earlier run with the same rules runs on until its lease ends (rule N7). */
-export interface GateData {
-  /** All floating addresses of the cluster file, canonical. */
+/**
+ * The configuration of the gate (the nftables rules that block floating addresses without a lease). It starts closed,
+ * but an open gate from an earlier run with the same rules stays open until its lease ends (rule N7).
+ */
+export interface GateConfig {
+  /** All floating addresses in the configuration file, in canonical form. */
   addresses: readonly string[];
-  /** This node's NICs that are in nets, and the macvlans on them: only there may two nodes answer for one address. */
+  /**
+   * This node's NICs that belong to a network, and the macvlans on them. Only on these interfaces could two nodes
+   * answer for one address.
+   */
   nics: readonly string[];
-  /** Time-out of the token (rule G2). */
+  /**
+   * The longest delay between checking the lease and writing it to nftables. An expiring token makes the kernel reject
+   * a later write (rule G2).
+   */
   renewLateMaxMs: Ms;
 }
 
-/** The lists of another cluster file. The gate minds these at once, and forgets all others with the first write after it. */
-export type MindFile = { kind: 'mind-file' } & GateData;
+/**
+ * The addresses and NICs of a new configuration file. The nftables rules cover them immediately, and stop covering all
+ * others at the next lease write.
+ */
+export type GateConfigUpdate = { kind: 'mind-file' } & GateConfig;
 
-export type GatePort = ThreadPort<GateAction | MindFile, GateInput>;
+export type FirewallGateChannel = ThreadPort<GateAction | GateConfigUpdate, GateInput>;

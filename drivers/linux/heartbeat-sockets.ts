@@ -1,30 +1,31 @@
 /**
- * Heartbeat sockets: one for each of this node's own addresses on the nets that carry heartbeat, bound to the address and
- * to the NIC that has it, so that neither a default route nor another NIC ever stands in for a dead path.
+ * Manages the heartbeat sockets, one for each of this node's own addresses on the networks that carry heartbeats. Each
+ * is bound to the address and to the NIC that has it, so that neither a default route nor another NIC can mask a dead
+ * heartbeat path.
  *
- *   host-observed ──▶ which NIC has the address ──▶ socket (address, NIC)   bound anew when the address moves
- *                                                   stray (address)         gets what comes in by any other NIC
+ *   host-observed ──▶ which NIC has the address ──▶ socket (address, NIC)   rebound when the address moves
+ *                                                   catch-all (address)     receives from any other NIC
  *
- * What a stray socket gets is handed in with the NIC where it came in: the machine says `wrong-net` and counts it.
- * Without that socket the kernel would answer it with "port unreachable", and nobody would learn of the wrong cabling.
+ * A datagram on a catch-all socket is delivered with its ingress NIC, and the state machine counts it as `wrong-net`.
+ * Without that socket the kernel would reply "port unreachable", and the cabling mistake would go unnoticed.
  */
 import type { Cluster, ClusterNode } from '../../src/config/cluster.js';
-import { formatIp, ipBytes, parseIp } from '../../src/frame/ip.js';
-import type { Input, Ms } from '../../src/input.js';
+import { formatIp, ipBytes, parseIp } from '../../src/core/wire/ip.js';
+import type { Input, Ms } from '../../src/core/input.js';
 import { DatagramSocket } from './datagram-socket.js';
-import type { Nics } from './nics.js';
+import type { NicRegistry } from './nics.js';
 
 export type DatagramReceived = Extract<Input, { kind: 'datagram-received' }>;
 
 export interface HeartbeatAddress {
-  /** Canonical text. */
+  /** The IP address in canonical text form. */
   address: string;
-  /** NICs of its net on this node. */
+  /** This node's NICs on the address's network. */
   nics: string[];
 }
 
-/** The part of a NicObservation that matters here. */
-export interface AddressesSeen {
+/** The fields of a `NicObservation` that are needed to bind the heartbeat sockets. */
+export interface ObservedNicAddresses {
   nic: string;
   ifindex: number;
   addresses: readonly { local: string }[];
@@ -32,13 +33,16 @@ export interface AddressesSeen {
 
 const RETRY_MS: Ms = 1000;
 
-interface Bound {
+interface BoundSocket {
   nic: string;
   ifindex: number;
   socket: DatagramSocket;
 }
 
-/** Own addresses of the file on nets that carry heartbeat; none where there is nobody to talk to. */
+/**
+ * Returns this node's configured addresses on the networks that carry heartbeats. The list is empty in a single-node
+ * cluster.
+ */
 export function heartbeatAddresses(cluster: Cluster, self: ClusterNode): HeartbeatAddress[] {
   if (cluster.nodes.length < 2) return [];
   const carrying = new Set(cluster.nets.filter((net) => net.heartbeat !== undefined).map((net) => net.name));
@@ -49,96 +53,105 @@ export function heartbeatAddresses(cluster: Cluster, self: ClusterNode): Heartbe
     );
 }
 
-export class Datagrams {
-  readonly #nics: Nics;
+export class HeartbeatSockets {
+  readonly #nics: NicRegistry;
   readonly #port: number;
   readonly #wanted: readonly HeartbeatAddress[];
-  readonly #take: (input: DatagramReceived) => void;
+  readonly #handleInput: (input: DatagramReceived) => void;
   readonly #drop: (reason: string) => void;
-  readonly #bound = new Map<string, Bound>();
-  /** The addresses of each NIC when last seen: an address may vanish from one NIC while another has had it all along. */
-  readonly #seen = new Map<string, AddressesSeen>();
-  readonly #stray = new Map<string, DatagramSocket>();
-  /** Addresses whose port another program has. */
-  readonly #taken = new Set<string>();
-  readonly #tellTaken: (addresses: string[]) => void;
+  readonly #bound = new Map<string, BoundSocket>();
+  /**
+   * The last observed addresses of each NIC. They are kept because an address may vanish from one NIC while another NIC
+   * already has it.
+   */
+  readonly #observed = new Map<string, ObservedNicAddresses>();
+  readonly #catchAll = new Map<string, DatagramSocket>();
+  /** The addresses on which another program uses the heartbeat port. */
+  readonly #portConflicts = new Set<string>();
+  readonly #onPortConflict: (addresses: string[]) => void;
   #retry: NodeJS.Timeout | undefined;
   #enter: () => void = () => undefined;
   #leave: () => void = () => undefined;
 
-  /** `tellTaken`: of which addresses another program has the port, whenever that changes. */
+  /** `onPortConflict` receives the addresses on which another program uses the port, whenever that list changes. */
   constructor(
-    nics: Nics,
+    nics: NicRegistry,
     port: number,
     wanted: readonly HeartbeatAddress[],
-    take: (input: DatagramReceived) => void,
+    handleInput: (input: DatagramReceived) => void,
     drop: (reason: string) => void,
-    tellTaken: (addresses: string[]) => void = () => undefined,
+    onPortConflict: (addresses: string[]) => void = () => undefined,
   ) {
     this.#nics = nics;
     this.#port = port;
     this.#wanted = wanted;
-    this.#take = take;
+    this.#handleInput = handleInput;
     this.#drop = drop;
-    this.#tellTaken = tellTaken;
+    this.#onPortConflict = onPortConflict;
     nics.watch({
       appeared: () => undefined,
-      vanished: (nic, ifindex) => this.#forget(nic, (_, bound) => bound.ifindex === ifindex),
+      vanished: (nic, ifindex) => this.#closeBound(nic, (_, bound) => bound.ifindex === ifindex),
     });
   }
 
-  /** Works like `PacketSocket.start`, for present and future sockets. */
+  /**
+   * Starts receiving on all current and future sockets. `enter` is called before each batch of datagrams is delivered,
+   * and `leave` afterward.
+   */
   start(enter: () => void, leave: () => void): void {
     this.#enter = enter;
     this.#leave = leave;
     this.#bind();
   }
 
-  /** Binds to where the kernel has the addresses now. */
-  follow(observed: readonly AddressesSeen[], missing: readonly string[]): void {
+  /** Rebinds the sockets to the NICs that now have the addresses. */
+  updateAddresses(observed: readonly ObservedNicAddresses[], missing: readonly string[]): void {
     for (const nic of missing) {
-      this.#seen.delete(nic);
-      this.#forget(nic, () => true);
+      this.#observed.delete(nic);
+      this.#closeBound(nic, () => true);
     }
     for (const seen of observed) {
       const { nic, ifindex, addresses } = seen;
-      this.#seen.set(nic, seen);
+      this.#observed.set(nic, seen);
       const has = (address: string): boolean => addresses.some(({ local }) => local === address);
-      this.#forget(nic, (address, bound) => bound.ifindex !== ifindex || !has(address));
+      this.#closeBound(nic, (address, bound) => bound.ifindex !== ifindex || !has(address));
     }
     this.#bind();
   }
 
   /**
-   * Opens what is not open yet. An address that the kernel does not let be used yet is tried again at the next look; one whose
-   * port another program has, until it is free.
+   * Opens the sockets that are not open yet. An address that is not yet usable is retried at the next observation. An
+   * address whose port is in use by another program is retried periodically until the port is free.
    */
   #bind(): void {
     clearTimeout(this.#retry);
-    const takenBefore = [...this.#taken].join();
-    this.#taken.clear();
+    const conflictsBefore = [...this.#portConflicts].join();
+    this.#portConflicts.clear();
     for (const { address, nics } of this.#wanted) {
-      if (!this.#bound.has(address)) this.#bindToHolder(address, nics);
-      if (!this.#stray.has(address)) this.#bindStray(address);
+      if (!this.#bound.has(address)) this.#bindToOwningNic(address, nics);
+      if (!this.#catchAll.has(address)) this.#bindCatchAll(address);
     }
-    if (this.#taken.size > 0) this.#retry = setTimeout(() => this.#bind(), RETRY_MS).unref();
-    if ([...this.#taken].join() !== takenBefore) this.#tellTaken([...this.#taken]);
+    if (this.#portConflicts.size > 0) this.#retry = setTimeout(() => this.#bind(), RETRY_MS).unref();
+    if ([...this.#portConflicts].join() !== conflictsBefore) this.#onPortConflict([...this.#portConflicts]);
   }
 
-  /** While two NICs have it, the one that comes first in the file. */
-  #bindToHolder(address: string, nics: readonly string[]): void {
-    const seen = nics.flatMap((nic) => this.#seen.get(nic) ?? []);
+  /** Binds a socket to the NIC that has the address. If two NICs have it, the first in the configuration file is used. */
+  #bindToOwningNic(address: string, nics: readonly string[]): void {
+    const seen = nics.flatMap((nic) => this.#observed.get(nic) ?? []);
     const holder = seen.find(({ addresses }) => addresses.some(({ local }) => local === address));
     const socket = holder && this.#open(address, holder.nic);
     if (socket) this.#bound.set(address, { nic: holder.nic, ifindex: holder.ifindex, socket });
   }
 
-  #bindStray(address: string): void {
+  #bindCatchAll(address: string): void {
     const socket = this.#open(address, null);
-    if (socket !== null) this.#stray.set(address, socket);
+    if (socket !== null) this.#catchAll.set(address, socket);
   }
 
-  /** Takes a copy; it is sent by `flush`, or before when the batch is full. `confirms`: see the action. */
+  /**
+   * Queues a copy of the datagram, which is sent by `flush` or as soon as the batch is full. `confirms` tells the
+   * kernel that the destination is reachable, so that it need not revalidate its MAC address.
+   */
   send(nic: string, from: string, to: string, bytes: Uint8Array, confirms = false): void {
     const bound = this.#bound.get(from);
     if (bound?.nic !== nic) return this.#drop('datagram-from-nowhere');
@@ -153,15 +166,15 @@ export class Datagrams {
 
   drain(): void {
     for (const { socket } of this.#bound.values()) socket.drain();
-    for (const socket of this.#stray.values()) socket.drain();
+    for (const socket of this.#catchAll.values()) socket.drain();
   }
 
   close(): void {
     for (const { socket } of this.#bound.values()) socket.close();
-    for (const socket of this.#stray.values()) socket.close();
+    for (const socket of this.#catchAll.values()) socket.close();
     clearTimeout(this.#retry);
     this.#bound.clear();
-    this.#stray.clear();
+    this.#catchAll.clear();
   }
 
   #open(address: string, nic: string | null): DatagramSocket | null {
@@ -177,10 +190,11 @@ export class Datagrams {
       );
       return socket;
     } catch (error) {
-      // The NIC or the address went away at this moment, or is tentative; or the host has no IPv6; or another has the port.
+      // The NIC or address has just disappeared, the address is tentative, the host has no IPv6, or another program
+      // uses the port.
       const code = (error as NodeJS.ErrnoException).code ?? 'unknown';
       this.#drop(`datagram-unbound-${code.toLowerCase()}`);
-      if (code === 'EADDRINUSE') this.#taken.add(address);
+      if (code === 'EADDRINUSE') this.#portConflicts.add(address);
       return null;
     }
   }
@@ -188,10 +202,10 @@ export class Datagrams {
   #receive(to: string, boundNic: string | null, from: Uint8Array, arrival: number, bytes: Uint8Array): void {
     const nic = boundNic ?? this.#nics.nameOf(arrival);
     if (nic === undefined) return this.#drop('datagram-of-a-foreign-nic');
-    this.#take({ kind: 'datagram-received', nic, to, from: formatIp(from), bytes: bytes.slice() });
+    this.#handleInput({ kind: 'datagram-received', nic, to, from: formatIp(from), bytes: bytes.slice() });
   }
 
-  #forget(nic: string, which: (address: string, bound: Bound) => boolean): void {
+  #closeBound(nic: string, which: (address: string, bound: BoundSocket) => boolean): void {
     for (const [address, bound] of this.#bound) {
       if (bound.nic !== nic || !which(address, bound)) continue;
       bound.socket.close();

@@ -1,22 +1,23 @@
 /**
- * What the kernel says of the monitored NICs, kept current. News only mark what is stale; truth comes from dumps, filtered by
- * NIC, because not everything is told: IPv4 routes that go with an address or a NIC set down vanish without a word.
+ * Caches the kernel's state of the monitored NICs. Netlink notifications only mark entries as stale, and the data comes
+ * from dumps filtered by NIC. Notifications are incomplete: IPv4 routes vanish silently when their address is deleted
+ * or their NIC is set down.
  *
- *   news ──heard──▶ stale marks ──flush──▶ dumps ──▶ observations that differ from the last ones told
+ *   notifications ──▶ stale marks ──flush──▶ dumps ──▶ observations that differ from the last reported ones
  */
-import type { Address, NicObservation, Route } from '../../src/input.js';
+import type { Address, NicObservation, Route } from '../../src/core/input.js';
 import { decodeAddress, RTM_DELADDR, RTM_NEWADDR } from './netlink/address.js';
 import { readU32 } from './netlink/host-order.js';
 import { decodeLink, encodeLinkDump, RTM_DELLINK, RTM_GETLINK, RTM_NEWLINK, type Link } from './netlink/link.js';
-import { attributeMap, asU32, type Message } from './netlink/message.js';
+import { attributeMap, readU32Attribute, type NetlinkMessage, NLM_F_REPLACE } from './netlink/message.js';
 import { decodeNeighbour, RTM_DELNEIGH, RTM_NEWNEIGH } from './netlink/neighbour.js';
 import { decodeRoute, RTM_DELROUTE, RTM_NEWROUTE } from './netlink/route.js';
-import type { Session } from './netlink/session.js';
+import type { RtnetlinkSession } from './netlink/session.js';
 import { LinkTable } from './link-table.js';
-import { readGroups } from './multicast.js';
-import { NeighbourView } from './neighbour-view.js';
-import { readSettings } from './sysctl.js';
-import { dumpAddresses, dumpNeighbours, dumpRoutes, isTold } from './tables.js';
+import { readMulticastGroups } from './multicast.js';
+import { NeighborCache } from './neighbour-view.js';
+import { readNicSysctls } from './sysctl.js';
+import { dumpAddresses, dumpNeighbours, dumpRoutes, isRouteInNicObservations } from './tables.js';
 
 const RTM_NEWNETCONF = 80;
 const RTM_DELNETCONF = 81;
@@ -35,87 +36,93 @@ interface Tables {
 }
 
 /** One monitored NIC. */
-interface Monitored extends Tables {
+interface MonitoredNic extends Tables {
   nic: string;
   ifindex: number | undefined;
   groups: string[];
   settings: Record<string, string>;
   stale: Set<Table>;
-  /** Something heard may have changed its observation. */
+  /** Whether a netlink notification may have changed the state that is reported for this NIC. */
   touched: boolean;
-  /** JSON of the observation last told; `missing`; empty before the first. */
+  /** The NIC's last reported state as JSON. It is `missing` for an absent NIC, and empty before the first report. */
   told: string;
 }
 
-export interface MirrorOptions {
+export interface KernelStateCacheOptions {
   nics: readonly string[];
   peers: readonly string[];
   settings: readonly string[];
 }
 
-export interface Observation {
+export interface NicChanges {
   nics: NicObservation[];
   missing: string[];
 }
 
-export class Mirror {
+export class KernelStateCache {
   readonly links = new LinkTable();
-  readonly #session: Session;
-  #monitored: Map<string, Monitored>;
-  readonly #byIndex = new Map<number, Monitored>();
-  #neighbours: NeighbourView;
+  readonly #session: RtnetlinkSession;
+  #monitored: Map<string, MonitoredNic>;
+  readonly #byIndex = new Map<number, MonitoredNic>();
+  #neighbours: NeighborCache;
   readonly #settings: readonly string[];
   #linksStale = true;
-  /** Routes were looked at since their gateways were gathered. */
-  #rerouted = true;
-  /** Is any NIC touched? */
+  /** Whether routes were reread since the set of their gateways was last computed. */
+  #routesChanged = true;
+  /** Whether any NIC may have changed since the last flush. */
   #touched = true;
 
-  constructor(session: Session, options: MirrorOptions) {
+  constructor(session: RtnetlinkSession, options: KernelStateCacheOptions) {
     this.#session = session;
     this.#settings = options.settings;
-    this.#neighbours = new NeighbourView(options.peers);
-    this.#monitored = new Map(options.nics.map((nic) => [nic, blank(nic)]));
+    this.#neighbours = new NeighborCache(options.peers);
+    this.#monitored = new Map(options.nics.map((nic) => [nic, newMonitoredNic(nic)]));
   }
 
-  /** Begins anew, with the NICs and peers of another cluster file. */
-  follow({ nics, peers }: Pick<MirrorOptions, 'nics' | 'peers'>): void {
-    this.#neighbours = new NeighbourView(peers);
-    this.#monitored = new Map(nics.map((nic) => [nic, blank(nic)]));
+  /** Resets the cache for the NICs and peers of a new configuration file. */
+  applyConfig({ nics, peers }: Pick<KernelStateCacheOptions, 'nics' | 'peers'>): void {
+    this.#neighbours = new NeighborCache(peers);
+    this.#monitored = new Map(nics.map((nic) => [nic, newMonitoredNic(nic)]));
     this.#byIndex.clear();
-    this.#rerouted = true;
-    this.distrust();
+    this.#routesChanged = true;
+    this.invalidateAll();
   }
 
   isMonitored(nic: string): boolean {
     return this.#monitored.has(nic);
   }
 
-  get isTouched(): boolean {
+  get hasPendingChanges(): boolean {
     return this.#touched;
   }
 
-  /** Nothing known is sure any more. */
-  distrust(): void {
+  /** Marks all cached state as stale. */
+  invalidateAll(): void {
     this.#linksStale = true;
     this.#touched = true;
     for (const monitored of this.#monitored.values()) markAll(monitored);
   }
 
-  /** These NICs are to be looked at from scratch. */
-  suspect(nics: readonly string[]): void {
+  /** Marks all cached state of these NICs as stale. */
+  invalidateNics(nics: readonly string[]): void {
     this.#linksStale = true;
     this.#touched = true;
     for (const nic of nics) markAll(this.#monitored.get(nic));
   }
 
-  /** To be called after addresses were added to these NICs: the kernel reports IPv6 addresses some time later. */
-  suspectAddresses6(nics: readonly string[]): void {
+  /**
+   * Marks these NICs' IPv6 addresses as stale. Call this after adding addresses, because the kernel reports IPv6
+   * addresses only some time later.
+   */
+  invalidateAddresses6(nics: readonly string[]): void {
     for (const nic of nics) this.#mark(this.#monitored.get(nic), 'addresses6');
   }
 
-  /** What no news tell, of these NICs: sysctls, and on older kernels multicast groups. */
-  suspectUntold(nics: readonly string[], groups: boolean): void {
+  /**
+   * Marks as stale the state of these NICs for which there are no notifications: sysctls and, on older kernels,
+   * multicast groups.
+   */
+  invalidatePolledState(nics: readonly string[], groups: boolean): void {
     const tables: Table[] = groups ? ['settings', 'groups'] : ['settings'];
     for (const nic of nics) this.#mark(this.#monitored.get(nic), ...tables);
   }
@@ -124,58 +131,64 @@ export class Mirror {
     return [...this.#monitored.keys()];
   }
 
-  heard(message: Message): void {
+  handleNotification(message: NetlinkMessage): void {
     const { type, payload } = message;
     switch (type) {
       case RTM_NEWLINK:
       case RTM_DELLINK:
-        return this.#heardLink(type, decodeLink(payload));
+        return this.#onLink(type, decodeLink(payload));
       case RTM_NEWADDR:
       case RTM_DELADDR:
-        return this.#heardAddress(type, payload);
+        return this.#onAddress(type, payload);
       case RTM_NEWROUTE:
       case RTM_DELROUTE:
-        return this.#heardRoute(decodeRoute(payload, this.links));
+        return this.#onRoute(decodeRoute(payload, this.links), (message.flags & NLM_F_REPLACE) !== 0);
       case RTM_NEWNEIGH:
       case RTM_DELNEIGH:
-        return this.#heardNeighbour(type, payload);
+        return this.#onNeighbor(type, payload);
       case RTM_NEWNETCONF:
       case RTM_DELNETCONF:
-        return this.#mark(this.#byIndex.get(asU32(attributeMap(payload, 4).get(NETCONFA_IFINDEX)) ?? 0), 'settings');
+        return this.#mark(
+          this.#byIndex.get(readU32Attribute(attributeMap(payload, 4).get(NETCONFA_IFINDEX)) ?? 0),
+          'settings',
+        );
       case RTM_NEWMULTICAST:
       case RTM_DELMULTICAST:
         if (payload.length >= 8) this.#mark(this.#byIndex.get(readU32(payload, 4)), 'groups');
     }
   }
 
-  #mark(monitored: Monitored | undefined, ...tables: Table[]): void {
+  #mark(monitored: MonitoredNic | undefined, ...tables: Table[]): void {
     if (monitored === undefined) return;
     for (const table of tables) monitored.stale.add(table);
     this.#touch(monitored);
   }
 
-  #touch(monitored: Monitored | undefined): void {
+  #touch(monitored: MonitoredNic | undefined): void {
     if (monitored === undefined) return;
     monitored.touched = true;
     this.#touched = true;
   }
 
-  #heardLink(type: number, link: Link | null): void {
+  #onLink(type: number, link: Link | null): void {
     if (link === null) return;
     const before = this.links.get(link.ifindex);
     if (type === RTM_DELLINK) this.links.delete(link.ifindex);
     else this.links.put(link);
-    this.#touchKin(before, link);
+    this.#touchRelated(before, link);
     this.#touchLag(before, link);
     const monitored = this.#byIndex.get(link.ifindex);
-    // Set down or taken to a VRF, a NIC loses routes and addresses, some without a word.
+    // A NIC that is set down or moved to a VRF loses routes and addresses, some of them without a notification.
     if (monitored && (before?.admin !== link.admin || before.master !== link.master)) markAll(monitored);
-    this.#settle(before?.name);
-    this.#settle(link.name);
+    this.#resolveName(before?.name);
+    this.#resolveName(link.name);
   }
 
-  /** The link itself, those below it, if it is a master its ports, and if it is a port the bond and the VLANs on that. */
-  #touchKin(before: Link | undefined, link: Link): void {
+  /**
+   * Marks a link and its related links as changed: the lower link and, if the link is a master, its ports. `#touchLag`
+   * covers a port's bond and the VLANs on that bond.
+   */
+  #touchRelated(before: Link | undefined, link: Link): void {
     for (const ifindex of [link.ifindex, before?.below, link.below]) this.#touch(this.#byIndex.get(ifindex ?? 0));
     if (before?.name === link.name && before.kind === link.kind) return;
     for (const monitored of this.#monitored.values())
@@ -187,12 +200,15 @@ export class Mirror {
     if (masters.length === 0) return;
     for (const monitored of this.#monitored.values()) {
       const link = this.links.get(monitored.ifindex);
-      if (link && masters.includes(this.links.lagOf(link)?.ifindex ?? 0)) this.#touch(monitored);
+      if (link && masters.includes(this.links.findLag(link)?.ifindex ?? 0)) this.#touch(monitored);
     }
   }
 
-  /** Follows which link has a monitored name: another one than before is a new NIC, of which nothing is known. */
-  #settle(nic: string | undefined): void {
+  /**
+   * Looks up the current ifindex for a monitored NIC's name. If it has changed, the name now belongs to a new NIC, so
+   * all cached state for it is marked stale.
+   */
+  #resolveName(nic: string | undefined): void {
     const monitored = nic === undefined ? undefined : this.#monitored.get(nic);
     if (monitored === undefined) return;
     const ifindex = this.links.indexOf(monitored.nic);
@@ -205,62 +221,71 @@ export class Mirror {
     this.#touched = true;
   }
 
-  #heardAddress(type: number, payload: Buffer): void {
+  #onAddress(type: number, payload: Buffer): void {
     const told = decodeAddress(payload);
     if (told === null) return;
     const { family, local } = told.address;
     const owner = this.#byIndex.get(told.ifindex);
     this.#mark(owner, `addresses${family}`);
     if (type !== RTM_DELADDR || family === 6) return;
-    // The routes of a NIC go with its last address, and routes that prefer the address go with it, on whatever NIC they are.
+    // Deleting a NIC's last address removes its routes. Routes on any NIC that have the address as their preferred
+    // source are removed too.
     for (const each of this.#monitored.values())
       if (each === owner || each.routes4.some((route) => route.preferredSource === local)) this.#mark(each, 'routes4');
   }
 
-  #heardNeighbour(type: number, payload: Buffer): void {
+  #onNeighbor(type: number, payload: Buffer): void {
     const told = decodeNeighbour(payload);
     const monitored = told && this.#byIndex.get(told.ifindex);
     if (!monitored) return;
-    if (this.#neighbours.heard(monitored.nic, told.neighbour, type === RTM_NEWNEIGH)) this.#touch(monitored);
+    if (this.#neighbours.applyNotification(monitored.nic, told.neighbour, type === RTM_NEWNEIGH))
+      this.#touch(monitored);
   }
 
-  #heardRoute(route: Route | null): void {
-    if (route === null || !isTold(route)) return;
+  #onRoute(route: Route | null, replaces: boolean): void {
+    if (route === null || !isRouteInNicObservations(route)) return;
+    // The kernel does not report the removal of a replaced route, which may have been on another NIC.
+    const table = `routes${route.family}` as const;
+    for (const each of replaces ? this.#monitored.values() : [])
+      if (each[table].some(({ destination }) => destination === route.destination)) this.#mark(each, table);
     for (const nic of new Set([route.nic, ...(route.nextHops ?? []).map((leg) => leg.nic)]))
-      this.#mark(this.#monitored.get(nic), `routes${route.family}`);
+      this.#mark(this.#monitored.get(nic), table);
   }
 
   /**
-   * Looks at all that is stale. What differs from what was told, and the NICs of `again`, is returned; null if nothing.
-   * Throws NetlinkError; the marks stay, so that the next flush tries anew.
+   * Rereads all stale state from the kernel. Returns the NICs whose state differs from the last report, plus the NICs
+   * in `again`, or null if there are none. On `NetlinkError` the stale marks remain, so that the next flush retries.
    */
-  flush(again: readonly string[] = []): Observation | null {
+  flush(again: readonly string[] = []): NicChanges | null {
     if (this.#linksStale) this.#readLinks();
     const present = [...this.#monitored.values()].filter((monitored) => monitored.ifindex !== undefined);
-    this.#rerouted ||= present.some(({ stale }) => stale.has('routes4') || stale.has('routes6'));
+    this.#routesChanged ||= present.some(({ stale }) => stale.has('routes4') || stale.has('routes6'));
     for (const family of [4, 6] as const) {
       this.#refresh(present, `addresses${family}`, (one) => dumpAddresses(this.#session, family, one));
       this.#refresh(present, `routes${family}`, (one) => dumpRoutes(this.#session, family, one, this.links));
     }
-    if (this.#rerouted) this.#wantGateways(present);
+    if (this.#routesChanged) this.#wantGateways(present);
     this.#refreshNeighbours(present);
     this.#refreshFiles(present);
     this.#touched = false;
-    return this.#news(new Set(again));
+    return this.#collectChanges(new Set(again));
   }
 
   #readLinks(): void {
     this.links.replaceAll(this.#session.dump(RTM_GETLINK, encodeLinkDump(), decodeLink));
     for (const monitored of this.#monitored.values()) {
-      this.#settle(monitored.nic);
+      this.#resolveName(monitored.nic);
       monitored.touched = true;
     }
     this.#linksStale = false;
   }
 
-  /** One dump for a few NICs each, one of everything for many. */
+  /**
+   * Rereads one table for the stale NICs, with one dump per NIC if there are few, or a single full dump if there are
+   * many.
+   */
   #refresh<T extends keyof Tables>(
-    present: Monitored[],
+    present: MonitoredNic[],
     table: T,
     dump: (ifindex: number) => (ifindex: number) => Tables[T],
   ): void {
@@ -274,13 +299,13 @@ export class Mirror {
     }
   }
 
-  #wantGateways(present: Monitored[]): void {
+  #wantGateways(present: MonitoredNic[]): void {
     const routes = present.flatMap(({ routes4, routes6 }) => [...routes4, ...routes6]);
-    if (this.#neighbours.wantGatewaysOf(routes)) for (const each of present) this.#mark(each, 'neighbours');
-    this.#rerouted = false;
+    if (this.#neighbours.trackGateways(routes)) for (const each of present) this.#mark(each, 'neighbours');
+    this.#routesChanged = false;
   }
 
-  #refreshNeighbours(present: Monitored[]): void {
+  #refreshNeighbours(present: MonitoredNic[]): void {
     const stale = present.filter((monitored) => monitored.stale.has('neighbours'));
     const whole = stale.length > DUMPS_MAX ? dumpNeighbours(this.#session, 0) : undefined;
     for (const monitored of stale) {
@@ -290,19 +315,19 @@ export class Mirror {
     }
   }
 
-  #refreshFiles(present: Monitored[]): void {
+  #refreshFiles(present: MonitoredNic[]): void {
     const stale = present.filter((monitored) => monitored.stale.has('groups'));
-    const groups = stale.length > 0 ? readGroups() : new Map<number, string[]>();
+    const groups = stale.length > 0 ? readMulticastGroups() : new Map<number, string[]>();
     for (const monitored of stale) {
       monitored.groups = groups.get(monitored.ifindex ?? 0) ?? [];
       monitored.stale.delete('groups');
     }
     for (const monitored of present)
-      if (monitored.stale.delete('settings')) monitored.settings = readSettings(monitored.nic, this.#settings);
+      if (monitored.stale.delete('settings')) monitored.settings = readNicSysctls(monitored.nic, this.#settings);
   }
 
-  #news(again: ReadonlySet<string>): Observation | null {
-    const news: Observation = { nics: [], missing: [] };
+  #collectChanges(again: ReadonlySet<string>): NicChanges | null {
+    const changes: NicChanges = { nics: [], missing: [] };
     for (const monitored of this.#monitored.values()) {
       if (!monitored.touched && !again.has(monitored.nic)) continue;
       monitored.touched = false;
@@ -310,19 +335,19 @@ export class Mirror {
       const text = observation === null ? 'missing' : JSON.stringify(observation);
       if (text === monitored.told && !again.has(monitored.nic)) continue;
       monitored.told = text;
-      if (observation === null) news.missing.push(monitored.nic);
-      else news.nics.push(observation);
+      if (observation === null) changes.missing.push(monitored.nic);
+      else changes.nics.push(observation);
     }
-    return news.nics.length + news.missing.length > 0 ? news : null;
+    return changes.nics.length + changes.missing.length > 0 ? changes : null;
   }
 
-  /** Null for a NIC that does not exist. */
-  #observation(monitored: Monitored): NicObservation | null {
+  /** Builds the NIC's state as it is reported to the state machine, or returns null if the NIC does not exist. */
+  #observation(monitored: MonitoredNic): NicObservation | null {
     const { nic, ifindex } = monitored;
     const link = this.links.get(ifindex);
     if (link === undefined) return null;
     const master = this.links.get(link.master);
-    const ports = this.links.portsOf(link);
+    const ports = this.links.lagPorts(link);
     return {
       nic,
       ifindex: link.ifindex,
@@ -330,32 +355,32 @@ export class Mirror {
       mtu: link.mtu,
       linkType: link.linkType,
       ...(link.kind !== undefined && { kind: link.kind }),
-      ...this.#belowOf(link),
+      ...this.#macvlanParent(link),
       ...(master && { master: master.name }),
       ...(master?.kind !== undefined && { masterKind: master.kind }),
       admin: link.admin,
       carrier: link.carrier,
       addresses: [...monitored.addresses4, ...monitored.addresses6],
       routes: [...monitored.routes4, ...monitored.routes6],
-      neighbours: this.#neighbours.of(nic),
+      neighbours: this.#neighbours.entriesFor(nic),
       groups: monitored.groups,
       settings: monitored.settings,
       ...(ports && { ports }),
-      children: this.links.childrenOf(link.ifindex),
+      children: this.links.childNames(link.ifindex),
     };
   }
 
-  #belowOf({ kind, below }: Link): { below?: string } {
+  #macvlanParent({ kind, below }: Link): { below?: string } {
     const nic = kind === 'macvlan' ? this.links.get(below)?.name : undefined;
     return nic === undefined ? {} : { below: nic };
   }
 }
 
-/** For more NICs than this, one dump of all is cheaper than one for each. */
+/** With more stale NICs than this, a single full dump is cheaper than one dump per NIC. */
 const DUMPS_MAX = 8;
 
-function blank(nic: string): Monitored {
-  const monitored: Monitored = {
+function newMonitoredNic(nic: string): MonitoredNic {
+  const monitored: MonitoredNic = {
     nic,
     ifindex: undefined,
     addresses4: [],
@@ -372,7 +397,7 @@ function blank(nic: string): Monitored {
   return monitored;
 }
 
-function markAll(monitored: Monitored | undefined): void {
+function markAll(monitored: MonitoredNic | undefined): void {
   if (monitored === undefined) return;
   for (const table of TABLES) monitored.stale.add(table);
   monitored.touched = true;

@@ -1,4 +1,7 @@
-/* What waits inside the kernel, done on libuv's pool: socket options that need rtnl, and the closing of a packet socket. */
+/*
+ * Runs calls that block in the kernel on libuv's thread pool: setting socket options that need the rtnl lock, and
+ * closing packet sockets.
+ */
 #include "native.h"
 #include <fcntl.h>
 #include <stdlib.h>
@@ -16,13 +19,16 @@ typedef struct Later {
   uint8_t data[OPTION_SPACE];
 } Later;
 
-/* One of a thread is at work, the first: others need the pool, too, and rtnl may be held for seconds. */
+/*
+ * Each thread has its own queue, of which only the first job runs. The pool is shared, and rtnl may be held for
+ * seconds.
+ */
 static _Thread_local Later *first, *last;
 
 static void execute(napi_env env, void *data) {
   Later *later = data;
   (void)env;
-  /* What it brings is not told: the NIC may be gone by now, and its coming back asks again. */
+  /* The result is ignored. The NIC may be gone by now, and the option is set again when it reappears. */
   if (later->length > 0) (void)setsockopt(later->fd, later->level, later->option, later->data, later->length);
   close(later->fd);
 }
@@ -53,7 +59,7 @@ int set_option_later(napi_env env, int fd, int level, int option, const void *da
   if (length > OPTION_SPACE) return EINVAL;
   Later *later = calloc(1, sizeof *later);
   if (!later) return ENOMEM;
-  /* A descriptor of its own: the socket may be closed, and its number be another's, before the pool gets to it. */
+  /* The descriptor is duplicated, because the socket may be closed and its number reused before the pool runs this job. */
   later->fd = fcntl(fd, F_DUPFD_CLOEXEC, 0);
   if (later->fd < 0) {
     int e = errno;

@@ -1,4 +1,4 @@
-/* A serial line: raw, at any baud rate, for one program alone, and watched by libuv. */
+/* Native support for a serial line: raw mode at any baud rate, exclusive access, and polling through libuv. */
 #define _GNU_SOURCE
 #include "native.h"
 #include <stdlib.h>
@@ -6,7 +6,10 @@
 #include <sys/ioctl.h>
 #include <termios.h>
 
-/* As asm-generic/termbits.h has it, which cannot be included beside termios.h: the rate as a number. */
+/*
+ * This struct holds the baud rate as a plain number. It is copied from asm-generic/termbits.h, which cannot be included
+ * together with termios.h.
+ */
 struct termios2 {
   unsigned c_iflag, c_oflag, c_cflag, c_lflag;
   unsigned char c_line, c_cc[19];
@@ -24,7 +27,10 @@ typedef struct {
   bool ended;
 } Watch;
 
-/* configureLine(fd, baud): eight bits, no parity, one stop bit, no flow control, no modem lines, every byte as it is */
+/*
+ * Implements `configureLine(fd, baud)`, which selects raw mode with eight data bits, no parity, one stop bit, no flow
+ * control and no modem lines.
+ */
 static napi_value configure_line(napi_env env, napi_callback_info info) {
   ARGUMENTS(2);
   struct termios2 line, found;
@@ -38,14 +44,17 @@ static napi_value configure_line(napi_env env, napi_callback_info info) {
   line.c_cc[VMIN] = 1;
   line.c_cc[VTIME] = 0;
   if (ioctl(fd, TCSETS2, &line) || ioctl(fd, TCGETS2, &found)) return throw_errno(env, "ioctl", errno);
-  /* A driver takes the nearest rate that it can do; a receiver stands three per cent. */
+  /* The driver picks the nearest rate that it supports, and a receiver tolerates a deviation of three percent. */
   int off = (int)found.c_ospeed - baud;
   if (off > baud / 33 || off < -(baud / 33)) return throw_errno(env, "ioctl", EINVAL);
   if (ioctl(fd, TCFLSH, TCIOFLUSH)) return throw_errno(env, "ioctl", errno);
   return NULL;
 }
 
-/* claimLine(fd): no other program may open it, nor lock it; throws EAGAIN if one has it locked */
+/*
+ * Implements `claimLine(fd)`, which prevents other programs from opening or locking the device. Throws EAGAIN if
+ * another program has locked it.
+ */
 static napi_value claim_line(napi_env env, napi_callback_info info) {
   ARGUMENTS(1);
   int fd = to_int(env, argv[0]);
@@ -54,7 +63,7 @@ static napi_value claim_line(napi_env env, napi_callback_info info) {
   return NULL;
 }
 
-/* flushLine(fd): forgets what is not sent yet; a close waits for it else */
+/* Implements `flushLine(fd)`, which discards unsent output so that a close does not wait for it. */
 static napi_value flush_line(napi_env env, napi_callback_info info) {
   ARGUMENTS(1);
   (void)ioctl(to_int(env, argv[0]), TCFLSH, TCOFLUSH);
@@ -77,12 +86,12 @@ static void end_watch(Watch *watch) {
   uv_close((uv_handle_t *)&watch->uv, watch_closed);
 }
 
-static void environment_ends(napi_async_cleanup_hook_handle handle, void *data) {
+static void on_env_cleanup(napi_async_cleanup_hook_handle handle, void *data) {
   (void)handle;
   end_watch(data);
 }
 
-/* Whoever comes last, JavaScript's hold or libuv's, frees it. */
+/* The watch is freed by whichever releases it last, JavaScript or libuv. */
 static void finalize(napi_env env, void *data, void *hint) {
   Watch *watch = data;
   (void)env, (void)hint;
@@ -110,7 +119,10 @@ static void on_ready(uv_poll_t *handle, int status, int events) {
   napi_close_handle_scope(env, scope);
 }
 
-/* watchLine(fd, callback) -> watch: calls back from the loop while there is something to read, or it was hung up */
+/*
+ * Implements `watchLine(fd, callback)` and returns a watch. The event loop calls `callback` while the descriptor is
+ * readable or hung up.
+ */
 static napi_value watch_line(napi_env env, napi_callback_info info) {
   ARGUMENTS(2);
   napi_value name, external;
@@ -127,13 +139,13 @@ static napi_value watch_line(napi_env env, napi_callback_info info) {
   napi_create_string_utf8(env, "baton.line", NAPI_AUTO_LENGTH, &name);
   napi_async_init(env, NULL, name, &watch->context);
   napi_create_reference(env, argv[1], 1, &watch->callback);
-  napi_add_async_cleanup_hook(env, environment_ends, watch, &watch->hook);
+  napi_add_async_cleanup_hook(env, on_env_cleanup, watch, &watch->hook);
   napi_create_external(env, watch, finalize, NULL, &external);
   uv_poll_start(&watch->uv, UV_READABLE, on_ready);
   return external;
 }
 
-/* unwatchLine(watch): before the descriptor is closed */
+/* Implements `unwatchLine(watch)`, which must be called before the descriptor is closed. */
 static napi_value unwatch_line(napi_env env, napi_callback_info info) {
   ARGUMENTS(1);
   void *watch = NULL;

@@ -1,13 +1,16 @@
-/** All links of this namespace by ifindex and by name, kept up to date by the kernel's events. */
-import type { LagPort } from '../../src/input.js';
+/** Indexes all links of this network namespace by ifindex and by name. Kernel notifications keep it up to date. */
+import type { LagPort } from '../../src/core/input.js';
 import type { Link } from './netlink/link.js';
-import type { NicNames } from './netlink/route.js';
+import type { InterfaceNameLookup } from './netlink/route.js';
 
-/** Kinds whose link below is one that they live on; a veth's is its peer. */
+/**
+ * The link kinds that are stacked on the link that IFLA_LINK refers to. For a veth, that attribute refers to its peer
+ * instead.
+ */
 const CHILD_KINDS = ['vlan', 'macvlan', 'macvtap', 'ipvlan', 'ipvtap'];
 
 const LAG_KINDS = ['bond', 'team'];
-/** The kernel stacks no more (MAX_NEST_DEV). */
+/** The kernel's limit for stacked devices (MAX_NEST_DEV). */
 const VLAN_DEPTH_MAX = 8;
 
 function portState(port: Link): LagPort['state'] {
@@ -15,11 +18,11 @@ function portState(port: Link): LagPort['state'] {
   return port.bondPort ?? 'up';
 }
 
-export class LinkTable implements NicNames {
+export class LinkTable implements InterfaceNameLookup {
   readonly #links = new Map<number, Link>();
   readonly #indexes = new Map<string, number>();
-  /** Names that links had before they were renamed; they go with their link. */
-  readonly #former = new Map<string, number>();
+  /** Maps the earlier names of renamed links to their ifindex. An entry is removed when its link is deleted. */
+  readonly #previousNames = new Map<string, number>();
 
   nameOf(ifindex: number): string | undefined {
     return this.#links.get(ifindex)?.name;
@@ -29,9 +32,9 @@ export class LinkTable implements NicNames {
     return this.#indexes.get(name);
   }
 
-  /** The link that had this name before it was renamed, if it is still there. */
-  formerIndexOf(name: string): number | undefined {
-    return this.#former.get(name);
+  /** Returns the ifindex of the link that had this name before it was renamed, if that link still exists. */
+  indexByPreviousName(name: string): number | undefined {
+    return this.#previousNames.get(name);
   }
 
   get(ifindex: number | undefined): Link | undefined {
@@ -51,7 +54,7 @@ export class LinkTable implements NicNames {
   delete(ifindex: number): void {
     this.#forgetName(ifindex);
     this.#links.delete(ifindex);
-    for (const [name, former] of this.#former) if (former === ifindex) this.#former.delete(name);
+    for (const [name, former] of this.#previousNames) if (former === ifindex) this.#previousNames.delete(name);
   }
 
   replaceAll(links: readonly Link[]): void {
@@ -60,31 +63,34 @@ export class LinkTable implements NicNames {
     for (const link of links) this.put(link);
   }
 
-  /** A name that another link took over meanwhile stays with that one. */
+  /** Removes the link's name from the index, unless another link has taken over the name in the meantime. */
   #forgetName(ifindex: number): void {
     const name = this.nameOf(ifindex);
     if (name === undefined || this.#indexes.get(name) !== ifindex) return;
     this.#indexes.delete(name);
-    this.#former.set(name, ifindex);
+    this.#previousNames.set(name, ifindex);
   }
 
-  /** Ports of this bond or team, or of the one it is a VLAN on, by name; undefined for any other link. */
-  portsOf(link: Link): LagPort[] | undefined {
-    const lag = this.lagOf(link);
+  /**
+   * Returns the ports, sorted by name, of a bond or team, or of the bond or team under a VLAN. Returns undefined for
+   * any other link.
+   */
+  lagPorts(link: Link): LagPort[] | undefined {
+    const lag = this.findLag(link);
     if (lag === undefined) return undefined;
     const ports = [...this.#links.values()].filter(({ master }) => master === lag.ifindex);
     return ports.map((port) => ({ nic: port.name, state: portState(port) })).sort((a, b) => (a.nic < b.nic ? -1 : 1));
   }
 
-  /** The bond or team that this link is, or is a VLAN on. */
-  lagOf(link: Link): Link | undefined {
+  /** Returns the link itself if it is a bond or team, or the bond or team under it if it is a VLAN. */
+  findLag(link: Link): Link | undefined {
     let lag: Link | undefined = link;
     for (let depth = 0; lag?.kind === 'vlan' && depth < VLAN_DEPTH_MAX; depth++) lag = this.get(lag.below);
     return lag?.kind !== undefined && LAG_KINDS.includes(lag.kind) ? lag : undefined;
   }
 
-  /** Names of links that live on this one, sorted. */
-  childrenOf(ifindex: number): string[] {
+  /** Returns the sorted names of the links that are stacked on this link. */
+  childNames(ifindex: number): string[] {
     const names: string[] = [];
     for (const { below, kind, name } of this.#links.values())
       if (below === ifindex && kind !== undefined && CHILD_KINDS.includes(kind)) names.push(name);

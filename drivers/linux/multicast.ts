@@ -1,8 +1,11 @@
-/** Multicast groups of NICs: which are joined, and joining some for the host, so that receivers bound to no NIC hear them. */
+/**
+ * Reads which multicast groups each NIC has joined, and joins groups on the host's behalf so that receivers not bound
+ * to a NIC get their traffic.
+ */
 import { readFileSync } from 'node:fs';
 import { endianness } from 'node:os';
-import { addressText } from './netlink/address-text.js';
-import { bytesOf } from './netlink/address.js';
+import { ipBytesToText } from './netlink/address-text.js';
+import { requireIpBytes } from './netlink/address.js';
 import { writeU32 } from './netlink/host-order.js';
 import { AF, openSocket, SOCK, SOL, type NativeSocket } from './socket.js';
 
@@ -12,8 +15,8 @@ const IPV6_JOIN_GROUP = 20;
 const IPV6_LEAVE_GROUP = 21;
 
 /**
- * Groups that the kernel joins by itself: all hosts, all snoopers, all nodes of both scopes, all routers of three, and the
- * solicited-node groups (RFC 4291 section 2.7.1, RFC 4286 section 2).
+ * The groups that the kernel joins automatically: all-hosts, all-snoopers, all-nodes in two scopes, all-routers in
+ * three scopes, and the solicited-node groups (RFC 4291 section 2.7.1, RFC 4286 section 2).
  */
 const KERNEL_GROUPS = new Set([
   '224.0.0.1',
@@ -25,14 +28,14 @@ const KERNEL_GROUPS = new Set([
   'ff05::2',
   'ff02::6a',
 ]);
-const isKernels = (group: string) => KERNEL_GROUPS.has(group) || /^ff02::1:ff[0-9a-f]{2}:/.test(group);
+const isKernelGroup = (group: string) => KERNEL_GROUPS.has(group) || /^ff02::1:ff[0-9a-f]{2}:/.test(group);
 
-/** Ifindex → groups, sorted, from the text of /proc/net/igmp and /proc/net/igmp6. */
-export function parseGroups(igmp: string, igmp6: string): Map<number, string[]> {
+/** Parses /proc/net/igmp and /proc/net/igmp6 into a sorted list of groups for each ifindex. */
+export function parseMulticastGroups(igmp: string, igmp6: string): Map<number, string[]> {
   const groups = new Map<number, string[]>();
   const add = (ifindex: number, bytes: Buffer) => {
-    const group = addressText(bytes);
-    if (group === null || isKernels(group)) return;
+    const group = ipBytesToText(bytes);
+    if (group === null || isKernelGroup(group)) return;
     const known = groups.get(ifindex);
     if (known) known.push(group);
     else groups.set(ifindex, [group]);
@@ -42,7 +45,7 @@ export function parseGroups(igmp: string, igmp6: string): Map<number, string[]> 
     const nic = /^(\d+)\s/.exec(line);
     const group = /^\s+([0-9A-F]{8})\s/.exec(line);
     if (nic) ifindex = Number(nic[1]);
-    else if (group?.[1]) add(ifindex, quad(group[1]));
+    else if (group?.[1]) add(ifindex, parseIgmpAddress(group[1]));
   }
   for (const line of igmp6.split('\n')) {
     const [index, , group] = line.trim().split(/\s+/);
@@ -53,13 +56,13 @@ export function parseGroups(igmp: string, igmp6: string): Map<number, string[]> 
 }
 
 /** The kernel prints the address as one integer in the byte order of the host. */
-function quad(hex: string): Buffer {
+function parseIgmpAddress(hex: string): Buffer {
   const bytes = Buffer.from(hex, 'hex');
   return endianness() === 'LE' ? bytes.reverse() : bytes;
 }
 
-export function readGroups(): Map<number, string[]> {
-  return parseGroups(readOrEmpty('/proc/net/igmp'), readOrEmpty('/proc/net/igmp6'));
+export function readMulticastGroups(): Map<number, string[]> {
+  return parseMulticastGroups(readOrEmpty('/proc/net/igmp'), readOrEmpty('/proc/net/igmp6'));
 }
 
 function readOrEmpty(path: string): string {
@@ -70,13 +73,16 @@ function readOrEmpty(path: string): string {
   }
 }
 
-/** Memberships last as long as this object. A socket holds 20 of them (net.ipv4.igmp_max_memberships), so there may be several. */
-export class Memberships {
+/**
+ * Holds multicast group memberships, which last as long as this object. It may use several sockets, because one socket
+ * holds only 20 memberships (net.ipv4.igmp_max_memberships).
+ */
+export class MulticastMemberships {
   readonly #sockets: Record<4 | 6, NativeSocket[]> = { 4: [], 6: [] };
 
-  /** A group that was joined before is left as it is. Throws NetlinkError or ErrnoException. */
+  /** Joins a group, unless it is already joined. Throws `NetlinkError` or `ErrnoException`. */
   join(ifindex: number, group: string): void {
-    const { family, level, option, value } = membership(ifindex, group, true);
+    const { family, level, option, value } = membershipOption(ifindex, group, true);
     for (const socket of this.#sockets[family])
       try {
         socket.setOption(level, option, value);
@@ -96,9 +102,9 @@ export class Memberships {
     }
   }
 
-  /** A group that was not joined here is left as it is. */
+  /** Leaves a group. It does nothing if this object did not join the group. */
   leave(ifindex: number, group: string): void {
-    const { family, level, option, value } = membership(ifindex, group, false);
+    const { family, level, option, value } = membershipOption(ifindex, group, false);
     for (const socket of this.#sockets[family])
       try {
         socket.setOption(level, option, value);
@@ -113,9 +119,12 @@ export class Memberships {
   }
 }
 
-/** struct ip_mreqn: group, own address, ifindex; struct ipv6_mreq: group, ifindex. */
-function membership(ifindex: number, group: string, join: boolean) {
-  const bytes = bytesOf(group);
+/**
+ * Builds the socket option for joining or leaving a group: struct ip_mreqn (group, local address, ifindex) or struct
+ * ipv6_mreq (group, ifindex).
+ */
+function membershipOption(ifindex: number, group: string, join: boolean) {
+  const bytes = requireIpBytes(group);
   const family: 4 | 6 = bytes.length === 4 ? 4 : 6;
   const value = Buffer.alloc(family === 4 ? 12 : 20);
   value.set(bytes);

@@ -1,4 +1,4 @@
-/* What the files of the addon share: errors as Node has them, and values in and out of JavaScript. */
+/* Code shared by the native addon's files: Node-style errors, and conversion of values to and from JavaScript. */
 #ifndef BATON_NATIVE_H
 #define BATON_NATIVE_H
 #define NAPI_VERSION 8
@@ -52,7 +52,7 @@ static inline bool to_array(napi_env env, napi_value value, napi_typedarray_type
 
 #define ENTRY(name, function) {name, NULL, function, NULL, NULL, NULL, napi_default, NULL}
 
-/* Each puts what it has into the module's exports. */
+/* Each of these functions adds one C file's functions to the module's exports. */
 void define_socket(napi_env env, napi_value exports);
 void define_syscalls(napi_env env, napi_value exports);
 void define_courier(napi_env env, napi_value exports);
@@ -62,11 +62,14 @@ void define_spawn(napi_env env, napi_value exports);
 void define_spin(napi_env env, napi_value exports);
 void define_line(napi_env env, napi_value exports);
 
-/* Of a Socket; -1 if it is closed. */
+/* Returns the file descriptor of a `Socket` object, or -1 if it is closed. */
 int descriptor_of(napi_env env, napi_value socket);
-/* 0, or the errno that kept it from being tried; at most 32 bytes. */
+/*
+ * Sets a socket option of at most 32 bytes on libuv's thread pool. Returns 0, or the errno that prevented queuing the
+ * call.
+ */
 int set_option_later(napi_env env, int fd, int level, int option, const void *data, size_t length);
-/* Takes the descriptor, and closes it on the pool. */
+/* Takes ownership of the descriptor and closes it on libuv's thread pool. */
 void close_later(napi_env env, int fd);
 
 #endif

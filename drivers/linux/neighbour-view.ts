@@ -1,11 +1,14 @@
-/** Keeps the neighbour entries that the machine is told of: permanent and proxy ones, and those of gateways and peers. */
-import type { Neighbour, Route } from '../../src/input.js';
+/**
+ * Caches the neighbor entries that are reported to the state machine: permanent entries, proxy entries, and the entries
+ * for gateways and peers.
+ */
+import type { Neighbour, Route } from '../../src/core/input.js';
 import { NTF_PROXY, NUD_LEARNT, NUD_PERMANENT, NUD_STALE } from './netlink/neighbour.js';
 
-export class NeighbourView {
+export class NeighborCache {
   readonly #peers: readonly string[];
   #wanted: Set<string>;
-  /** NIC → key → entry. */
+  /** The entries by NIC name and then by entry key. */
   readonly #entries = new Map<string, Map<string, Neighbour>>();
 
   constructor(peers: readonly string[]) {
@@ -13,8 +16,8 @@ export class NeighbourView {
     this.#wanted = new Set(peers);
   }
 
-  /** True if some are wanted now that were not looked at before. */
-  wantGatewaysOf(routes: readonly Route[]): boolean {
+  /** Starts tracking the gateways of these routes. Returns true if any of them was not tracked before. */
+  trackGateways(routes: readonly Route[]): boolean {
     const before = this.#wanted;
     this.#wanted = new Set(this.#peers);
     for (const { gateway, nextHops } of routes) {
@@ -24,40 +27,43 @@ export class NeighbourView {
     return [...this.#wanted].some((address) => !before.has(address));
   }
 
-  /** All entries of that NIC as dumped. */
+  /** Replaces all entries of the NIC with the result of a dump. */
   replace(nic: string, found: readonly Neighbour[]): void {
     const entries = new Map<string, Neighbour>();
     for (const neighbour of found) {
-      const kept = this.#worth(neighbour);
-      if (kept) entries.set(keyOf(kept), kept);
+      const kept = this.#toReported(neighbour);
+      if (kept) entries.set(entryKey(kept), kept);
     }
     this.#entries.set(nic, entries);
   }
 
-  /** One piece of news; true if it changes what is told. */
-  heard(nic: string, neighbour: Neighbour, exists: boolean): boolean {
+  /** Applies one netlink notification, and returns true if it changes the reported entries. */
+  applyNotification(nic: string, neighbour: Neighbour, exists: boolean): boolean {
     const entries = this.#entries.get(nic);
     if (entries === undefined) return false;
-    const key = keyOf(neighbour);
-    const kept = exists ? this.#worth(neighbour) : null;
+    const key = entryKey(neighbour);
+    const kept = exists ? this.#toReported(neighbour) : null;
     if (kept === null) return entries.delete(key);
     const before = entries.get(key);
     entries.set(key, kept);
     return before?.mac !== kept.mac || before.state !== kept.state || before.flags !== kept.flags;
   }
 
-  /** Sorted, for the kernel's order is that of a hash. */
-  of(nic: string): Neighbour[] {
+  /** Returns the NIC's entries. They are sorted because the kernel returns them in hash order. */
+  entriesFor(nic: string): Neighbour[] {
     const entries = [...(this.#entries.get(nic) ?? [])];
     return entries.sort(([a], [b]) => (a < b ? -1 : 1)).map(([, neighbour]) => neighbour);
   }
 
-  /** A learnt entry is told as stale whatever the kernel thinks of it at present: that changes with every packet. */
-  #worth(neighbour: Neighbour): Neighbour | null {
+  /**
+   * Returns the entry as it is reported, or null if it is not tracked. A learned entry is always reported as stale,
+   * because its real state changes with every packet.
+   */
+  #toReported(neighbour: Neighbour): Neighbour | null {
     if (neighbour.flags & NTF_PROXY || neighbour.state & NUD_PERMANENT) return neighbour;
     if (!this.#wanted.has(neighbour.address) || neighbour.mac === '' || !(neighbour.state & NUD_LEARNT)) return null;
     return { ...neighbour, state: NUD_STALE };
   }
 }
 
-const keyOf = ({ family, address, flags }: Neighbour) => `${family} ${address} ${flags & NTF_PROXY}`;
+const entryKey = ({ family, address, flags }: Neighbour) => `${family} ${address} ${flags & NTF_PROXY}`;

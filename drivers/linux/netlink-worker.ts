@@ -1,170 +1,192 @@
 /**
- * The thread `baton-hands`, which changes and observes this host's NICs, addresses, routes and sysctls. Such calls wait for the
- * kernel's rtnl lock, for 150 ms and more, and so does this thread, instead of the engine's.
+ * The netlink worker (thread `baton-hands`), which changes and observes this host's NICs, addresses, routes and
+ * sysctls. These calls can wait 150 ms or more for the kernel's rtnl lock, so this thread makes them instead of the
+ * engine thread.
  *
- *   engine ──change-host, persist, observe──▶ hands ──requests──▶ rtnetlink, /proc/sys, run directory
- *          ◀──host-changed, host-observed────       ◀──news─────
+ *   engine ──change-host, persist, observe──▶ worker ──requests───────▶ rtnetlink, /proc/sys, run directory
+ *          ◀──host-changed, host-observed────        ◀─notifications──
  */
 import { uptime } from 'node:os';
 import { parentPort, workerData, type MessagePort } from 'node:worker_threads';
-import type { Step } from '../../src/action.js';
-import type { Ms, SwitchFailure } from '../../src/input.js';
-import type { FromHands, HandsAction, HandsData, ToHands } from './hands-port.js';
-import { Mirror } from './mirror.js';
-import { Memberships } from './multicast.js';
-import { type Message, NetlinkError } from './netlink/message.js';
-import { Monitor } from './netlink/monitor.js';
-import { Session } from './netlink/session.js';
-import { RealServer } from './real-server.js';
-import { rehearse } from './rehearsal.js';
-import { readRecords, writeRecord } from './run-directory.js';
+import type { KernelNetworkChange } from '../../src/core/action.js';
+import type { Ms, KernelStepFailure } from '../../src/core/input.js';
+import type {
+  FromNetlinkWorker,
+  NetlinkWorkerAction,
+  NetlinkWorkerConfig,
+  ToNetlinkWorker,
+} from './netlink-worker-port.js';
+import { KernelStateCache } from './kernel-state-cache.js';
+import { MulticastMemberships } from './multicast.js';
+import { type NetlinkMessage, NetlinkError } from './netlink/message.js';
+import { NetlinkMonitor } from './netlink/monitor.js';
+import { RtnetlinkSession } from './netlink/session.js';
+import { LvsRealServerDetector } from './real-server.js';
+import { readRunDirectoryFiles, writeRunDirectoryFiles } from './run-directory.js';
 import { setThreadName } from './socket.js';
-import { readState } from './state-store.js';
-import { type AddressStep, isAddressStep, performAddressSteps, performStep, type StepTools } from './step.js';
-import { monotonicMs } from './wake.js';
+import { readDurableState } from './state-store.js';
+import {
+  type AddressChangeStep,
+  isAddressStep,
+  performAddressSteps,
+  applyKernelNetworkChange,
+  type KernelStepContext,
+} from './step.js';
+import { monotonicMs } from './wake-timer.js';
 
-/** A burst of news is looked at once, this long after its first. */
+/** A burst of netlink notifications causes a single scan, this long after the first notification. */
 const COALESCE_MS: Ms = 1;
-/** A takeover goes on by the kernel's answer alone. The look that confirms it would be in its way, so it comes this much later. */
+/**
+ * The delay before the scan that confirms address changes. A failover proceeds on the kernel's acknowledgment alone,
+ * and an immediate scan would slow it down.
+ */
 const AFTER_ADDRESSES_MS: Ms = 8;
-/** A look that took longer than this is followed by as long a rest, so that a storm of news leaves half of the core. */
-const SLOW_LOOK_MS: Ms = 5;
-/** By then the engine has sent its first heartbeat, for which a restart has only the lease. */
-const REHEARSE_AFTER_MS: Ms = 200;
+/**
+ * A scan that takes longer than this is followed by an equally long pause, so that a storm of notifications uses at
+ * most half of a core.
+ */
+const SLOW_SCAN_MS: Ms = 5;
 const RETRY_MS: Ms = 20;
 const RETRY_MAX_MS: Ms = 1000;
-/** What no news tell is read again: one NIC in five each time, within these bounds, for each costs 0.2 ms. */
-const UNTOLD_EVERY_MS: Ms = 2000;
-const UNTOLD_SHARE = 5;
-const UNTOLD_MIN = 2;
-const UNTOLD_MAX = 40;
+/**
+ * State for which the kernel sends no notifications is polled at this interval. Each poll covers a fifth of the NICs,
+ * within the limits below, because each NIC costs 0.2 ms.
+ */
+const POLL_INTERVAL_MS: Ms = 2000;
+const POLL_SHARE = 5;
+const POLL_NICS_MIN = 2;
+const POLL_NICS_MAX = 40;
 
-type ChangeHost = Extract<HandsAction, { kind: 'change-host' }>;
+type ChangeHost = Extract<NetlinkWorkerAction, { kind: 'change-host' }>;
 
-export class HandsThread {
-  readonly #post: (message: FromHands) => void;
+export class NetlinkWorker {
+  readonly #post: (message: FromNetlinkWorker) => void;
   readonly #runDir: string;
-  readonly #session = new Session();
-  readonly #monitor: Monitor;
-  readonly #mirror: Mirror;
-  readonly #tools: StepTools;
-  /** Null: nobody wants to know. */
-  readonly #realServer: RealServer | null;
-  readonly #tellGate: (addresses: string[]) => void;
-  /** NICs to be told of although nothing about them changed. */
-  readonly #again = new Set<string>();
-  #look: NodeJS.Timeout | undefined;
-  #lookTookMs: Ms = 0;
+  readonly #session = new RtnetlinkSession();
+  readonly #monitor: NetlinkMonitor;
+  readonly #mirror: KernelStateCache;
+  readonly #tools: KernelStepContext;
+  /** The detector for IPVS real server addresses, or null if it is not needed. */
+  readonly #realServer: LvsRealServerDetector | null;
+  readonly #notifyGate: (addresses: string[]) => void;
+  /** The NICs to include in the next report even if they have not changed. */
+  readonly #forcedNics = new Set<string>();
+  #scanTimer: NodeJS.Timeout | undefined;
+  #scanTookMs: Ms = 0;
   #retryMs: Ms = RETRY_MS;
-  #untoldAt = 0;
+  #pollCursor = 0;
 
-  /** Looks at everything at once, and goes on looking. Throws where the kernel gives no netlink socket. */
-  constructor(data: HandsData, post: (message: FromHands) => void, monitorBytes?: number) {
+  /** Scans all state immediately and then keeps monitoring it. Throws if a netlink socket cannot be opened. */
+  constructor(data: NetlinkWorkerConfig, post: (message: FromNetlinkWorker) => void, monitorBytes?: number) {
     this.#post = post;
     this.#runDir = data.runDir;
-    this.#mirror = new Mirror(this.#session, data);
+    this.#mirror = new KernelStateCache(this.#session, data);
     const { realServer } = data;
-    this.#realServer = realServer ? new RealServer(this.#session, this.#mirror.links, realServer.floating) : null;
-    this.#tellGate = (addresses) => realServer?.gate.postMessage(addresses);
+    this.#realServer = realServer
+      ? new LvsRealServerDetector(this.#session, this.#mirror.links, realServer.floating)
+      : null;
+    this.#notifyGate = (addresses) => realServer?.gate.postMessage(addresses);
     this.#tools = {
       session: this.#session,
       names: this.#mirror.links,
-      memberships: new Memberships(),
+      memberships: new MulticastMemberships(),
       linkOf: (nic) => this.#mirror.links.get(this.#mirror.links.indexOf(nic)),
       isMonitored: (nic) => this.#mirror.isMonitored(nic),
     };
     const listener = {
-      heard: (message: Message) => {
-        this.#mirror.heard(message);
-        this.#realServer?.heard(message);
+      heard: (message: NetlinkMessage) => {
+        this.#mirror.handleNotification(message);
+        this.#realServer?.handleNotification(message);
       },
       lost: () => {
-        this.#mirror.distrust();
-        this.#realServer?.distrust();
+        this.#mirror.invalidateAll();
+        this.#realServer?.invalidate();
       },
-      settled: () => this.#lookSoon(),
+      settled: () => this.#scanSoon(),
     };
-    // News are subscribed to before the first look, so that nothing falls between.
-    this.#monitor = new Monitor(listener, monitorBytes);
+    // The worker subscribes to notifications before the first scan, so that it misses no change in between.
+    this.#monitor = new NetlinkMonitor(listener, monitorBytes);
     this.#post({
       kind: 'started',
-      run: readRecords(data.runDir),
+      run: readRunDirectoryFiles(data.runDir),
       ...this.#readDurable(data),
       hostUpMs: uptime() * 1000,
     });
-    this.#lookNow();
-    setTimeout(() => this.#rehearse(), REHEARSE_AFTER_MS).unref();
-    setInterval(() => this.#readUntold(), UNTOLD_EVERY_MS).unref();
+    this.#scanNow();
+    setInterval(() => this.#pollUnnotifiedState(), POLL_INTERVAL_MS).unref();
   }
 
-  /** Never throws. */
-  take(message: ToHands): void {
+  /** Handles one message from the engine, and never throws. */
+  handleInput(message: ToNetlinkWorker): void {
     switch (message.kind) {
       case 'change-host':
         return this.#changeHost(message);
       case 'persist':
         return this.#persist(message.record);
       case 'observe':
-        this.#mirror.suspect(message.nics);
-        return this.#lookNow(message.nics);
+        this.#mirror.invalidateNics(message.nics);
+        return this.#scanNow(message.nics);
       case 'watch-file':
-        this.#realServer?.follow(message.floating);
-        return this.#mirror.follow(message);
+        this.#realServer?.applyConfig(message.floating);
+        return this.#mirror.applyConfig(message);
       case 'settle':
         return this.#post({ kind: 'settled', id: message.id });
     }
   }
 
-  #readDurable({ stateDir }: HandsData): { durable: unknown; damaged: boolean } {
+  #readDurable({ stateDir }: NetlinkWorkerConfig): { durable: unknown; damaged: boolean } {
     if (stateDir === undefined) return { durable: null, damaged: false };
-    const { durable, damaged, trouble } = readState(stateDir);
-    if (trouble !== undefined) this.note(trouble);
+    const { durable, damaged, trouble } = readDurableState(stateDir);
+    if (trouble !== undefined) this.log(trouble);
     return { durable, damaged };
   }
 
   #changeHost(action: ChangeHost): void {
     if (action.record) this.#persist(action.record);
-    // Names may have changed since the last turn of the event loop.
+    // Pending notifications are read first, because interface names may have changed since the last event loop
+    // iteration.
     this.#monitor.drain();
     const failed = this.#performAll(action.steps, action.undo === undefined);
     const undone = failed !== undefined && action.undo !== undefined && this.#undo(action.undo, failed.step);
     this.#post({ kind: 'host-changed', id: action.id, ...(failed && { failed }), undone });
     const steps = [...action.steps, ...(action.undo ?? [])];
     const mayWait = action.undo === undefined && steps.every(isAddressStep);
-    // Before the news of these steps, which would ask for an earlier look.
-    if (mayWait && this.#look === undefined) this.#lookAfter(AFTER_ADDRESSES_MS);
+    // Schedule the delayed scan before reading the netlink notifications that these changes caused, because those would
+    // schedule an earlier scan.
+    if (mayWait && this.#scanTimer === undefined) this.#scanAfter(AFTER_ADDRESSES_MS);
     this.#monitor.drain();
-    this.#mirror.suspectAddresses6(steps.filter((step) => step.do === 'add-address').map(nicOf));
-    this.#tellAgain(steps.map(nicOf));
-    if (!mayWait) this.#lookNow();
+    this.#mirror.invalidateAddresses6(steps.filter((step) => step.do === 'add-address').map(stepNic));
+    this.#forceReport(steps.map(stepNic));
+    if (!mayWait) this.#scanNow();
   }
 
   /**
-   * Up to the first that fails. `together`: addresses in a row are asked for at once, and then those behind the failed one are
-   * done, too, as the next look shows; where steps may have to be taken back that would be too much.
+   * Applies the network changes up to the first failure. With `together`, consecutive address changes are sent as one
+   * batch, so those after a failed one are applied too, and the next scan reports them. `together` must not be used if
+   * changes may have to be undone.
    */
-  #performAll(steps: readonly Step[], together: boolean): SwitchFailure | undefined {
+  #performAll(steps: readonly KernelNetworkChange[], together: boolean): KernelStepFailure | undefined {
     for (let step = 0; step < steps.length;) {
-      const row = together ? addressesFrom(steps, step) : [];
-      const failed = row.length > 1 ? this.#attemptTogether(row) : this.#attempt(steps[step]!);
+      const batch = together ? addressesFrom(steps, step) : [];
+      const failed = batch.length > 1 ? this.#attemptTogether(batch) : this.#attempt(steps[step]!);
       if (failed) return { ...failed, step: step + failed.step };
-      step += Math.max(1, row.length);
+      step += Math.max(1, batch.length);
     }
     return undefined;
   }
 
-  #attemptTogether(row: readonly AddressStep[]): SwitchFailure | undefined {
+  #attemptTogether(batch: readonly AddressChangeStep[]): KernelStepFailure | undefined {
     try {
-      const refusals = performAddressSteps(row, this.#tools);
+      const refusals = performAddressSteps(batch, this.#tools);
       const step = refusals.findIndex((refusal) => refusal !== null);
-      return step < 0 ? undefined : { step, ...failureOf(refusals[step]) };
+      return step < 0 ? undefined : { step, ...toFailure(refusals[step]) };
     } catch (error) {
-      return { step: 0, ...failureOf(error) };
+      return { step: 0, ...toFailure(error) };
     }
   }
 
-  /** Takes back the steps before the failed one, last first; one that cannot be taken back does not hold up the others. */
-  #undo(undo: readonly Step[], failedStep: number): boolean {
+  /** Undoes the steps before the failed one, in reverse order. A step that cannot be undone does not block the others. */
+  #undo(undo: readonly KernelNetworkChange[], failedStep: number): boolean {
     const failures = undo
       .slice(0, failedStep)
       .reverse()
@@ -172,92 +194,89 @@ export class HandsThread {
     return failures.every((failure) => failure === undefined);
   }
 
-  #attempt(step: Step): SwitchFailure | undefined {
+  #attempt(step: KernelNetworkChange): KernelStepFailure | undefined {
     try {
-      performStep(step, this.#tools);
+      applyKernelNetworkChange(step, this.#tools);
       return undefined;
     } catch (error) {
-      return { step: 0, ...failureOf(error) };
+      return { step: 0, ...toFailure(error) };
     }
   }
 
-  /** A switch without its record is better than none: a record that cannot be written is told, and holds up nothing. */
+  /**
+   * Saves the changes that this daemon has begun and the resources that it has added, for its next start. A write error
+   * is only logged, because an unrecorded failover is better than no failover.
+   */
   #persist(record: NonNullable<ChangeHost['record']>): void {
     try {
-      writeRecord(this.#runDir, record);
+      writeRunDirectoryFiles(this.#runDir, record);
     } catch (error) {
-      this.note(`the run directory takes no record: ${failureOf(error).text}`);
+      this.log(`cannot write to the run directory: ${toFailure(error).text}`);
     }
   }
 
-  #lookSoon(): void {
-    if ((!this.#mirror.isTouched && this.#realServer?.isStale !== true) || this.#look !== undefined) return;
-    this.#lookAfter(this.#lookTookMs > SLOW_LOOK_MS ? this.#lookTookMs : COALESCE_MS);
+  #scanSoon(): void {
+    if ((!this.#mirror.hasPendingChanges && this.#realServer?.isStale !== true) || this.#scanTimer !== undefined)
+      return;
+    this.#scanAfter(this.#scanTookMs > SLOW_SCAN_MS ? this.#scanTookMs : COALESCE_MS);
   }
 
-  #lookAfter(ms: Ms): void {
-    clearTimeout(this.#look);
-    this.#look = setTimeout(() => this.#lookNow(), ms);
+  #scanAfter(ms: Ms): void {
+    clearTimeout(this.#scanTimer);
+    this.#scanTimer = setTimeout(() => this.#scanNow(), ms);
   }
 
-  #tellAgain(nics: readonly string[]): void {
-    for (const nic of nics) if (this.#mirror.isMonitored(nic)) this.#again.add(nic);
+  #forceReport(nics: readonly string[]): void {
+    for (const nic of nics) if (this.#mirror.isMonitored(nic)) this.#forcedNics.add(nic);
   }
 
-  #lookNow(again: readonly string[] = []): void {
-    clearTimeout(this.#look);
-    this.#look = undefined;
-    this.#tellAgain(again);
+  #scanNow(again: readonly string[] = []): void {
+    clearTimeout(this.#scanTimer);
+    this.#scanTimer = undefined;
+    this.#forceReport(again);
     const begin = monotonicMs();
     try {
-      const news = this.#mirror.flush([...this.#again]);
-      this.#again.clear();
-      if (news) this.#post({ kind: 'host-observed', ...news });
-      const real = this.#realServer?.news();
-      if (real) this.#tellGate(real);
+      const changes = this.#mirror.flush([...this.#forcedNics]);
+      this.#forcedNics.clear();
+      if (changes) this.#post({ kind: 'host-observed', ...changes });
+      const real = this.#realServer?.takeChangedAddresses();
+      if (real) this.#notifyGate(real);
       this.#retryMs = RETRY_MS;
     } catch (error) {
-      if (this.#retryMs === RETRY_MAX_MS) this.note(`the kernel's tables cannot be read: ${failureOf(error).text}`);
-      this.#lookAfter(this.#retryMs);
+      if (this.#retryMs === RETRY_MAX_MS)
+        this.log(`cannot read the interfaces, addresses and routes from the kernel: ${toFailure(error).text}`);
+      this.#scanAfter(this.#retryMs);
       this.#retryMs = Math.min(2 * this.#retryMs, RETRY_MAX_MS);
     }
-    this.#lookTookMs = monotonicMs() - begin;
+    this.#scanTookMs = monotonicMs() - begin;
   }
 
-  #rehearse(): void {
-    try {
-      rehearse(this.#session);
-    } catch (error) {
-      this.note(`the first switch may be slow, its rehearsal failed: ${failureOf(error).text}`);
-    }
-  }
-
-  #readUntold(): void {
+  #pollUnnotifiedState(): void {
     const { nics } = this.#mirror;
-    const count = Math.min(Math.max(Math.ceil(nics.length / UNTOLD_SHARE), UNTOLD_MIN), UNTOLD_MAX);
-    const from = this.#untoldAt;
-    this.#untoldAt = from + count >= nics.length ? 0 : from + count;
-    this.#mirror.suspectUntold(nics.slice(from, from + count), !this.#monitor.tellsGroups);
-    if (this.#look === undefined) this.#lookNow();
+    const count = Math.min(Math.max(Math.ceil(nics.length / POLL_SHARE), POLL_NICS_MIN), POLL_NICS_MAX);
+    const from = this.#pollCursor;
+    this.#pollCursor = from + count >= nics.length ? 0 : from + count;
+    this.#mirror.invalidatePolledState(nics.slice(from, from + count), !this.#monitor.reportsMulticastGroups);
+    if (this.#scanTimer === undefined) this.#scanNow();
   }
 
-  note(text: string): void {
+  log(text: string): void {
     this.#post({ kind: 'noted', text });
   }
 }
 
-/** The unbroken row of address steps that begins at `from`. */
-function addressesFrom(steps: readonly Step[], from: number): AddressStep[] {
-  const row: AddressStep[] = [];
-  for (let at = from; at < steps.length && isAddressStep(steps[at]!); at++) row.push(steps[at] as AddressStep);
-  return row;
+/** Returns the consecutive address steps that start at index `from`. */
+function addressesFrom(steps: readonly KernelNetworkChange[], from: number): AddressChangeStep[] {
+  const batch: AddressChangeStep[] = [];
+  for (let at = from; at < steps.length && isAddressStep(steps[at]!); at++) batch.push(steps[at] as AddressChangeStep);
+  return batch;
 }
 
-function nicOf(step: Step): string {
+function stepNic(step: KernelNetworkChange): string {
   return 'route' in step ? step.route.nic : step.nic;
 }
 
-function failureOf(error: unknown): Omit<SwitchFailure, 'step'> {
+function toFailure(error: unknown): Omit<KernelStepFailure, 'step'> {
   if (error instanceof NetlinkError) return { code: error.code, text: error.text };
   if (!(error instanceof Error)) return { code: 'EUNKNOWN', text: String(error) };
   return { code: (error as NodeJS.ErrnoException).code ?? 'EUNKNOWN', text: error.message };
@@ -266,9 +285,13 @@ function failureOf(error: unknown): Omit<SwitchFailure, 'step'> {
 if (parentPort) {
   const engine = workerData as MessagePort;
   setThreadName('baton-hands');
-  engine.once('message', (data: HandsData) => {
-    const hands = new HandsThread(data, (message) => engine.postMessage(message));
-    process.on('uncaughtException', (error) => hands.note(`the hands slipped: ${error.stack ?? error.message}`));
-    engine.on('message', (message: ToHands) => hands.take(message));
+  engine.once('message', (data: NetlinkWorkerConfig) => {
+    const worker = new NetlinkWorker(data, (message) => engine.postMessage(message));
+    process.on('uncaughtException', (error) =>
+      worker.log(
+        `internal error in the thread that configures the network (baton-hands): ${error.stack ?? error.message}`,
+      ),
+    );
+    engine.on('message', (message: ToNetlinkWorker) => worker.handleInput(message));
   });
 }

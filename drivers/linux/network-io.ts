@@ -1,65 +1,76 @@
-/** All sockets and sysfs files of this node's NICs. Under a cluster file with other NICs or heartbeat addresses they are opened anew. */
-import type { Input, Ms } from '../../src/input.js';
-import type { HeardArp } from '../../src/takeover/concern.js';
-import { Carrier } from './carrier.js';
+/**
+ * Owns all sockets and sysfs files for this node's NICs. They are reopened when a new configuration file has different
+ * NICs or heartbeat addresses.
+ */
+import type { Input, Ms } from '../../src/core/input.js';
+import type { ArpFilterLevel } from '../../src/core/takeover/frame-filter.js';
+import { CarrierPoller } from './carrier.js';
 import { CounterReader } from './counters.js';
 import { randomBytes } from './crypto.js';
-import { Datagrams, type HeartbeatAddress } from './datagrams.js';
-import { Echo } from './echo.js';
-import { Nics } from './nics.js';
-import { Outbox } from './outbox.js';
-import { Packets } from './packets.js';
-import { monotonicMs } from './wake.js';
+import { HeartbeatSockets, type HeartbeatAddress } from './heartbeat-sockets.js';
+import { IcmpEcho } from './echo.js';
+import { NicRegistry } from './nics.js';
+import { FrameSender } from './frame-sender.js';
+import { FrameReceiver } from './frame-receiver.js';
+import { monotonicMs } from './wake-timer.js';
 
-/** What the cluster file asks of it. */
-export interface Wiring {
+/** The socket and polling settings that come from the configuration file. */
+export interface NetworkIoConfig {
   nics: string[];
-  arp: HeardArp;
+  arp: ArpFilterLevel;
   carrierPollMs: Ms;
   port: number;
   addresses: readonly HeartbeatAddress[];
 }
 
-export interface WireListener {
+export interface NetworkIoListener {
   take: (input: Input) => void;
   drop: (reason: string) => void;
-  /** The thread is back to life. */
+  /** Called when the thread wakes up, so that a stall can be detected. */
   wake: () => void;
   portTaken: ((addresses: string[]) => void) | undefined;
 }
 
-export class Wire {
-  readonly wiring: Wiring;
-  readonly carrier: Carrier;
+export class NetworkIo {
+  readonly wiring: NetworkIoConfig;
+  readonly carrier: CarrierPoller;
   readonly counters: CounterReader;
-  readonly packets: Packets;
-  readonly outbox: Outbox;
-  readonly echo: Echo;
-  readonly datagrams: Datagrams;
+  readonly packets: FrameReceiver;
+  readonly outbox: FrameSender;
+  readonly echo: IcmpEcho;
+  readonly datagrams: HeartbeatSockets;
 
-  /** Throws `NodeJS.ErrnoException` without CAP_NET_RAW and CAP_NET_ADMIN. */
-  constructor(wiring: Wiring, { take, drop, wake, portTaken }: WireListener) {
-    const nics = new Nics(wiring.nics);
+  /** Opens all sockets. Throws `NodeJS.ErrnoException` without CAP_NET_RAW and CAP_NET_ADMIN. */
+  constructor(wiring: NetworkIoConfig, { take, drop, wake, portTaken }: NetworkIoListener) {
+    const nics = new NicRegistry(wiring.nics);
     this.wiring = wiring;
-    this.packets = new Packets(nics, wiring.arp, (nic, bytes) => take({ kind: 'frame-received', nic, bytes }), drop);
-    this.outbox = new Outbox(nics, drop, monotonicMs);
-    this.echo = new Echo(
+    this.packets = new FrameReceiver(
+      nics,
+      wiring.arp,
+      (nic, bytes) => take({ kind: 'frame-received', nic, bytes }),
+      drop,
+    );
+    this.outbox = new FrameSender(nics, drop, monotonicMs);
+    this.echo = new IcmpEcho(
       nics,
       randomBytes(8),
       (nic, target) => take({ kind: 'echo-answered', nic, target }),
       drop,
       wake,
     );
-    this.datagrams = new Datagrams(nics, wiring.port, wiring.addresses, take, drop, portTaken);
+    this.datagrams = new HeartbeatSockets(nics, wiring.port, wiring.addresses, take, drop, portTaken);
     this.counters = new CounterReader(nics);
-    this.carrier = new Carrier(nics, (nic, state) => take({ kind: 'carrier-changed', nic, state }));
+    this.carrier = new CarrierPoller(nics, (nic, state) => take({ kind: 'carrier-changed', nic, state }));
   }
 
-  /** `enter` and `leave` are called around each batch of inputs. `beat`: as `Wake.beat`. */
+  /**
+   * Starts receiving and polling. `enter` and `leave` are called around each batch of inputs. `beat` is
+   * `WakeTimer.beat`, which receives the time of the next carrier poll.
+   */
   start(beat: Float64Array, enter: () => void, leave: () => void): void {
     this.packets.start(enter, leave);
     this.datagrams.start(enter, leave);
-    this.carrier.hint(this.wiring.nics);
+    this.carrier.checkNow(this.wiring.nics);
     this.carrier.start(this.wiring.carrierPollMs, beat, enter, leave);
   }
 
@@ -75,7 +86,7 @@ export class Wire {
   }
 
   close(): void {
-    for (const part of [this.packets, this.outbox, this.echo, this.datagrams, this.counters, this.carrier])
-      part.close();
+    for (const component of [this.packets, this.outbox, this.echo, this.datagrams, this.counters, this.carrier])
+      component.close();
   }
 }

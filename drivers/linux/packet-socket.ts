@@ -1,49 +1,61 @@
 /**
- * One packet socket for one EtherType on all NICs of the namespace. One for all, because a node may have a thousand NICs:
- * a socket each costs a descriptor, a buffer and a turn of the loop each. A socket bound to one EtherType other than
- * "all" never sees what this host sends, and costs other traffic nothing. It gets nothing on a port of a bridge; such
- * NICs are refused by `check`.
+ * One packet socket for one EtherType on all NICs of the network namespace. A node may have a thousand NICs, and a
+ * socket per NIC would cost a descriptor, a buffer and an event loop callback each. A socket bound to a specific
+ * EtherType never sees outgoing frames and does not slow other traffic. It receives nothing on a bridge port, so
+ * `check` rejects such NICs.
  */
-import { AF, bpf, ERRNO, Inbox, openSocket, packetAddress, PACKET, PACKET_TYPE, SOCK, SOL } from './socket.js';
-import type { Instruction, NativeSocket } from './socket.js';
-import { sizeBuffer } from './socket-buffer.js';
+import {
+  AF,
+  assembleBpf,
+  ERRNO,
+  ReceiveBatch,
+  openSocket,
+  packetAddress,
+  PACKET_OPTION,
+  PACKET_TYPE,
+  SOCK,
+  SOL,
+} from './socket.js';
+import type { BpfInstruction, NativeSocket } from './socket.js';
+import { setSocketBufferSize } from './socket-buffer.js';
 
 export interface PacketSocketOptions {
   etherType: number;
-  /** What passes, and how many bytes of it. */
-  filter?: readonly Instruction[];
-  /** Longer frames are dropped. */
+  /** A classic BPF program that selects the frames to receive, and how many bytes of each. */
+  filter?: readonly BpfInstruction[];
+  /** The maximum frame length. Longer frames are dropped. */
   frameBytes: number;
   receiveBufferBytes?: number;
 }
 
 const BATCH = 64;
-/** A flood must not keep the engine in one drain for ever. */
+/** This limit prevents a flood of frames from keeping the engine in one drain loop forever. */
 const DRAIN_BATCHES_MAX = 64;
 
 export class PacketSocket {
   readonly #socket: NativeSocket;
-  readonly #inbox: Inbox;
-  readonly #take: (ifindex: number, bytes: Uint8Array) => void;
+  readonly #inbox: ReceiveBatch;
+  readonly #onFrame: (ifindex: number, bytes: Uint8Array) => void;
   readonly #drop: (reason: string) => void;
 
-  /** `take` gets the frame in place: the bytes are good until it returns. */
+  /** `onFrame` receives each frame without a copy, so the bytes are valid only until it returns. */
   constructor(
     options: PacketSocketOptions,
-    take: (ifindex: number, bytes: Uint8Array) => void,
+    onFrame: (ifindex: number, bytes: Uint8Array) => void,
     drop: (reason: string) => void,
   ) {
-    this.#take = take;
+    this.#onFrame = onFrame;
     this.#drop = drop;
-    // Protocol 0 receives nothing: the filter must be in place before the first frame can arrive.
+    // The socket is opened with protocol 0, which receives nothing, so that the filter is in place before the first
+    // frame arrives.
     this.#socket = openSocket(AF.packet, SOCK.raw, 0);
-    if (options.filter) this.#socket.setFilter(bpf(options.filter));
-    sizeBuffer(this.#socket, 'receive', options.receiveBufferBytes ?? 1 << 20);
-    this.#inbox = new Inbox(this.#socket, BATCH, options.frameBytes);
+    if (options.filter) this.#socket.setFilter(assembleBpf(options.filter));
+    setSocketBufferSize(this.#socket, 'receive', options.receiveBufferBytes ?? 1 << 20);
+    this.#inbox = new ReceiveBatch(this.#socket, BATCH, options.frameBytes);
     this.#socket.bind(packetAddress(0, options.etherType));
   }
 
-  /** `enter` is called before the frames of each turn of the loop are handed in, `leave` after them. */
+  /** Starts receiving. `enter` is called before each batch of frames is delivered, and `leave` afterward. */
   start(enter: () => void, leave: () => void): void {
     this.#socket.start((result) => {
       enter();
@@ -52,7 +64,7 @@ export class PacketSocket {
     });
   }
 
-  /** Hands in all that waits. */
+  /** Delivers all frames that are waiting in the socket. */
   drain(): void {
     for (let i = 0; i < DRAIN_BATCHES_MAX; i++) {
       const result = this.#socket.receive();
@@ -61,9 +73,12 @@ export class PacketSocket {
     }
   }
 
-  /** Asks a NIC for the frames of a group MAC. It is done on the pool, for the kernel takes rtnl for it; it ends with the NIC. */
+  /**
+   * Subscribes a NIC to a multicast MAC address until the NIC is deleted. The call runs on libuv's thread pool, because
+   * the kernel takes the rtnl lock for it.
+   */
   join(ifindex: number, group: Uint8Array): void {
-    this.#socket.setOptionLater(SOL.packet, PACKET.addMembership, membership(ifindex, group));
+    this.#socket.setOptionLater(SOL.packet, PACKET_OPTION.addMembership, membershipRequest(ifindex, group));
   }
 
   close(): void {
@@ -76,14 +91,14 @@ export class PacketSocket {
       const type = this.#inbox.packetType(i);
       if (type === PACKET_TYPE.otherHost) this.#drop('frame-to-another-host');
       else if (type > PACKET_TYPE.multicast) this.#drop('frame-of-our-own');
-      else if (this.#inbox.isCut(i)) this.#drop('frame-too-long');
-      else this.#take(this.#inbox.ifindex(i), this.#inbox.bytes(i));
+      else if (this.#inbox.isTruncated(i)) this.#drop('frame-too-long');
+      else this.#onFrame(this.#inbox.ifindex(i), this.#inbox.bytes(i));
     }
   }
 }
 
-/** struct packet_mreq: type 0 is PACKET_MR_MULTICAST. */
-function membership(ifindex: number, group: Uint8Array): Uint8Array {
+/** Builds a struct packet_mreq. Its type field stays 0, which is PACKET_MR_MULTICAST. */
+function membershipRequest(ifindex: number, group: Uint8Array): Uint8Array {
   const bytes = new Uint8Array(16);
   new Int32Array(bytes.buffer, 0, 1)[0] = ifindex;
   new Uint16Array(bytes.buffer, 6, 1)[0] = group.length;

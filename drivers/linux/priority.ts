@@ -1,48 +1,52 @@
-/** Gives the daemon's threads priority over other programs, so that a busy host does not make a lease end. */
+/** Gives the daemon's threads priority over other programs, so that load on the host does not cause a lease to expire. */
 import { readdirSync } from 'node:fs';
 import { setPriority } from 'node:os';
 import { SCHED, setScheduler } from './socket.js';
 
-/** Above all ordinary threads, below the kernel's own (50). */
-const REAL_TIME = 10;
-/** Threads that one with it starts do not inherit the priority (sched(7)). */
+/** This SCHED_FIFO priority is above all normal threads and below the kernel's own threads (50). */
+const REAL_TIME_PRIORITY = 10;
+/** With this flag, new threads do not inherit their creator's real-time priority (sched(7)). */
 const SCHED_RESET_ON_FORK = 0x40000000;
-/** A share nine times that of an ordinary thread. */
+/** This nice value gives a thread nine times the CPU share of a normal thread. */
 const NICE = -10;
 
-/** SCHED_FIFO for the calling thread. Throws `NodeJS.ErrnoException` without CAP_SYS_NICE. */
-export function askForRealTime(): void {
-  setScheduler(SCHED.fifo | SCHED_RESET_ON_FORK, REAL_TIME);
+/** Switches the calling thread to SCHED_FIFO. Throws `NodeJS.ErrnoException` without CAP_SYS_NICE. */
+export function enableRealTimeScheduling(): void {
+  setScheduler(SCHED.fifo | SCHED_RESET_ON_FORK, REAL_TIME_PRIORITY);
 }
 
-/** Is it allowed? Tried with the calling thread, which is an ordinary one again then. */
-export function mayAskForRealTime(): boolean {
+/**
+ * Returns whether real-time scheduling is permitted. It tries this on the calling thread and then restores normal
+ * scheduling.
+ */
+export function canUseRealTimeScheduling(): boolean {
   try {
-    askForRealTime();
+    enableRealTimeScheduling();
   } catch {
     return false;
   }
   try {
     setScheduler(SCHED.other, 0);
   } catch {
-    // A process that has real-time priority by RLIMIT_RTPRIO alone cannot clear the flag again.
+    // The reset-on-fork flag stays set, because a process that has real-time priority by RLIMIT_RTPRIO alone cannot
+    // clear it.
     setScheduler(SCHED.other | SCHED_RESET_ON_FORK, 0);
   }
   return true;
 }
 
 /**
- * Gives every thread of this process, and those that it will start, a higher share of the processor: libuv's pool syncs records
- * that messages wait for, the hands add addresses. Neither they nor the gate's thread get real-time priority: a thread
- * that waits for nf_tables while a large firewall is loaded spins in the kernel, and would hold up the engine. Does nothing
- * without CAP_SYS_NICE.
+ * Raises the CPU share of all current and future threads of this process, because libuv's pool syncs the state that
+ * outgoing messages wait for, and the netlink worker adds addresses. Neither these threads nor the nftables thread get
+ * real-time priority: a thread that waits for nf_tables while a large ruleset is loading spins in the kernel, and would
+ * block the engine. This does nothing without CAP_SYS_NICE.
  */
-export function raiseProcess(): void {
+export function raiseProcessPriority(): void {
   for (const task of readdirSync('/proc/self/task')) {
     try {
       setPriority(Number(task), NICE);
     } catch {
-      // Not allowed, or a thread that has just ended.
+      // The call is not permitted, or the thread has just exited.
     }
   }
 }

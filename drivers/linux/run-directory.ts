@@ -1,16 +1,19 @@
-/** Reads and writes the records in the run directory. From them the next start learns what this run had begun and added. */
+/**
+ * Reads and writes the records in the run directory. They tell the next daemon start which changes this run had begun
+ * and which resources it had added.
+ */
 import { closeSync, openSync, readFileSync, renameSync, rmSync, writeSync } from 'node:fs';
 import { join } from 'node:path';
-import type { RunRecord } from '../../src/action.js';
+import type { RunDirectoryRecord } from '../../src/core/action.js';
 
 const FILES = { switch: 'switch.json', ledger: 'ledger.json' } as const;
 type RecordName = keyof typeof FILES;
 
 /**
- * Each file is replaced whole or not at all, whenever the process is killed. Throws ErrnoException. No fsync: the run directory
- * does not outlive the kernel, whose state the records are about.
+ * Replaces each file atomically, even if the process is killed. Throws `ErrnoException`. No fsync is needed, because
+ * the records describe kernel state and the run directory does not survive a reboot.
  */
-export function writeRecord(directory: string, record: RunRecord): void {
+export function writeRunDirectoryFiles(directory: string, record: RunDirectoryRecord): void {
   for (const name of Object.keys(FILES) as RecordName[]) {
     if (record[name] === undefined) continue;
     const path = join(directory, FILES[name]);
@@ -35,8 +38,11 @@ function writeWhole(file: number, bytes: Buffer): void {
   for (let at = 0; at < bytes.length;) at += writeSync(file, bytes, at);
 }
 
-/** What an earlier run left; null for a file that is missing or damaged, and null for both together. */
-export function readRecords(directory: string): { switch: unknown; ledger: unknown } | null {
+/**
+ * Reads the records that an earlier run left. A missing or damaged file yields null, and the whole result is null if
+ * both files do.
+ */
+export function readRunDirectoryFiles(directory: string): { switch: unknown; ledger: unknown } | null {
   const [plan, ledger] = [readRecord(directory, 'switch'), readRecord(directory, 'ledger')];
   return plan === null && ledger === null ? null : { switch: plan, ledger };
 }

@@ -1,14 +1,14 @@
 /**
- * What the engine's thread and the serial line's thread (`serial/serial-thread.ts`) say to each other.
+ * The messages between the engine thread and the serial line's thread (`serial/serial-thread.ts`).
  *
- *   engine ──send-serial───▶ serial    framed, written at once; on a line that takes nothing the oldest is lost
- *          ◀─serial-read───           bytes as they came
- *          ◀─serial-changed           the device is open, or why not
+ *   engine ──send-serial───▶ serial    framed and written immediately; the oldest is dropped if the line is full
+ *          ◀─serial-read───           the raw received bytes
+ *          ◀─serial-changed           the device is open, or the reason why it is not
  *          ◀─serial-lost───           frames that could not be written
  */
-import { encodeSerialFrame, SerialReader } from '../../src/frame/serial.js';
-import type { Input } from '../../src/input.js';
-import type { FromThread, ThreadPort, ToThread } from './thread-port.js';
+import { encodeSerialFrame, SerialReader } from '../../src/core/wire/serial.js';
+import type { Input } from '../../src/core/input.js';
+import type { MessageFromThread, ThreadPort, MessageToThread } from './thread-port.js';
 
 export interface SerialFrame {
   kind: 'send-serial';
@@ -17,24 +17,24 @@ export interface SerialFrame {
 }
 
 export type SerialInput = Extract<Input, { kind: 'serial-received' | 'serial-changed' }>;
-export type SerialChanged = Extract<Input, { kind: 'serial-changed' }>;
+export type SerialLineStateInput = Extract<Input, { kind: 'serial-changed' }>;
 
-export type SerialNews =
-  SerialChanged | { kind: 'serial-read'; bytes: Uint8Array } | { kind: 'serial-lost'; frames: number };
+export type SerialThreadEvent =
+  SerialLineStateInput | { kind: 'serial-read'; bytes: Uint8Array } | { kind: 'serial-lost'; frames: number };
 
-export type ToSerial = ToThread<SerialFrame>;
-export type FromSerial = FromThread<SerialNews>;
+export type MessageToSerialThread = MessageToThread<SerialFrame>;
+export type MessageFromSerialThread = MessageFromThread<SerialThreadEvent>;
 
-/** `workerData` of the line's thread. */
-export interface SerialData {
+/** The `workerData` of the serial line's thread. */
+export interface SerialLineConfig {
   device: string;
   baud: number;
 }
 
-export type SerialThreadPort = ThreadPort<SerialFrame, SerialNews>;
+export type SerialThreadPort = ThreadPort<SerialFrame, SerialThreadEvent>;
 
-/** The line as the engine sees it: whole frames. */
-export class SerialEnd {
+/** The engine's end of the serial line, which sends and receives whole frames. */
+export class SerialFrameChannel {
   readonly #thread: SerialThreadPort;
   readonly #drop: (reason: string, count: number) => void;
   #reader = new SerialReader();
@@ -44,23 +44,23 @@ export class SerialEnd {
     this.#drop = drop;
   }
 
-  onInput(take: (input: SerialInput) => void): void {
-    this.#thread.onInput((news) => {
-      switch (news.kind) {
+  onInput(handleInput: (input: SerialInput) => void): void {
+    this.#thread.onInput((event) => {
+      switch (event.kind) {
         case 'serial-changed':
           this.#reader = new SerialReader();
-          return take(news);
+          return handleInput(event);
         case 'serial-read':
-          return this.#read(news.bytes, take);
+          return this.#read(event.bytes, handleInput);
         case 'serial-lost':
-          return this.#drop('serial-full', news.frames);
+          return this.#drop('serial-full', event.frames);
       }
     });
   }
 
-  #read(bytes: Uint8Array, take: (input: SerialInput) => void): void {
+  #read(bytes: Uint8Array, handleInput: (input: SerialInput) => void): void {
     const before = this.#reader.damaged;
-    for (const payload of this.#reader.read(bytes)) take({ kind: 'serial-received', bytes: payload });
+    for (const payload of this.#reader.read(bytes)) handleInput({ kind: 'serial-received', bytes: payload });
     const damaged = this.#reader.damaged - before;
     if (damaged > 0) this.#drop('serial-damaged', damaged);
   }
@@ -69,8 +69,8 @@ export class SerialEnd {
     this.#thread.post({ kind: 'send-serial', bytes: encodeSerialFrame(payload).slice() });
   }
 
-  /** Calls back when all that was sent is written. */
-  settle(done: () => void): void {
+  /** Calls `done` once all sent frames have been written to the device. */
+  flush(done: () => void): void {
     this.#thread.settle(done);
   }
 }

@@ -1,4 +1,4 @@
-/** Sizes the buffers of a socket. */
+/** Sets the size of a socket's send or receive buffer. */
 import { SO, SOL, type NativeSocket } from './socket.js';
 
 const OPTIONS = {
@@ -7,10 +7,10 @@ const OPTIONS = {
 } as const;
 
 /**
- * Only root of the host itself may pass the host's limits (net.core.rmem_max and wmem_max): in an unprivileged container the
- * buffer becomes what these allow. Returns whether it is as large as asked for.
+ * Sets the buffer size, and returns whether the full size was granted. Only the host's real root may exceed
+ * net.core.rmem_max and wmem_max, so in an unprivileged container the size is capped at those limits.
  */
-export function sizeBuffer(socket: NativeSocket, which: keyof typeof OPTIONS, bytes: number): boolean {
+export function setSocketBufferSize(socket: NativeSocket, which: keyof typeof OPTIONS, bytes: number): boolean {
   const { forced, plain } = OPTIONS[which];
   try {
     socket.setOption(SOL.socket, forced, bytes);

@@ -1,9 +1,9 @@
 /*
- * The sockets that Node does not have, and no logic: one class over packet, netlink, UDP, raw and Unix sockets and
- * timerfds, polled by libuv without threads. What it all means is said in socket.ts.
+ * Provides the socket types that Node lacks, without any baton logic. One class covers packet, netlink, UDP, raw and
+ * Unix sockets and timerfds, which libuv polls without extra threads. socket.ts documents the API.
  *
- * Calls that set something up throw Node errors with `code`, `errno` and `syscall`; calls of the hot path return -errno.
- * A buffer given to `attach` stays pinned until `close`; the hot path allocates nothing.
+ * Setup calls throw Node errors with `code`, `errno` and `syscall`, while calls on the hot path return -errno. A buffer
+ * passed to `attach` stays pinned until `close`, and the hot path allocates nothing.
  */
 #define _GNU_SOURCE
 #include "native.h"
@@ -17,35 +17,35 @@
 #include <time.h>
 #include <unistd.h>
 
-/* Each slot of a receive buffer begins with the sender's address; struct sockaddr_in6 (28 bytes) is the largest asked for. */
+/* Each slot of a receive buffer begins with the sender's address. The largest address type used is struct sockaddr_in6 (28 bytes). */
 #define ADDRESS_SPACE 32
 #define BATCH_MAX 64
 #define FILE_SLOT_MAX 64
-/* struct in6_pktinfo is the largest asked for. */
+/* The buffer size for control messages. The largest one requested is struct in6_pktinfo. */
 #define CONTROL_SPACE CMSG_SPACE(sizeof(struct in6_pktinfo))
 
 typedef struct Socket Socket;
 
-/* Outlives its socket by one turn of the loop: libuv closes handles later. */
+/* The libuv poll handle of a socket. It outlives the socket by one event loop iteration, because libuv closes handles asynchronously. */
 typedef struct {
   uv_poll_t uv;
   Socket *socket;
   napi_async_cleanup_hook_handle hook;
 } Poll;
 
-/* A timerfd that reads files: see watch in socket.ts. */
+/* The state of a timerfd that polls files on each tick. See `watch` in socket.ts. */
 typedef struct {
   napi_ref fds_ref, slab_ref, due_ref;
   int32_t *fds;
   uint8_t *slab;
   double *due, every;
-  uint32_t count, slot, part, at, quiet_max, beats;
-} Beat;
+  uint32_t count, slot, part, at, quiet_max, ticks;
+} FileWatch;
 
 struct Socket {
   napi_env env;
   int fd;
-  int domain; /* 0: a timerfd */
+  int domain; /* The domain is 0 for a timerfd. */
   Poll *poll;
   napi_ref self, callback, slab_ref, meta_ref;
   napi_async_context context;
@@ -53,7 +53,7 @@ struct Socket {
   uint8_t *slab;
   int32_t *meta;
   uint32_t slots, slot;
-  Beat *beat;
+  FileWatch *watch;
 };
 
 #define METHOD(n, syscall)                                                                    \
@@ -77,7 +77,7 @@ static struct timespec timespec_of(double ms) {
   return (struct timespec){seconds, (long)((ms - (double)seconds * 1e3) * 1e6)};
 }
 
-/* ---- life ---- */
+/* ---- lifecycle ---- */
 
 static void poll_closed(uv_handle_t *handle) {
   Poll *poll = (Poll *)handle;
@@ -85,18 +85,18 @@ static void poll_closed(uv_handle_t *handle) {
   free(poll);
 }
 
-/* `gone` is the hook under which a dying environment waits for us, or NULL. */
-static void shut(Socket *s, napi_async_cleanup_hook_handle gone) {
+/* Closes the socket and releases its resources. `exit_hook` is the cleanup hook that a terminating Node environment is waiting on, or NULL. */
+static void close_socket(Socket *s, napi_async_cleanup_hook_handle exit_hook) {
   napi_ref *refs[] = {&s->self, &s->callback, &s->slab_ref, &s->meta_ref};
-  if (s->hook && !gone) napi_remove_async_cleanup_hook(s->hook);
+  if (s->hook && !exit_hook) napi_remove_async_cleanup_hook(s->hook);
   s->hook = NULL;
   if (s->poll) {
     uv_poll_stop(&s->poll->uv);
-    s->poll->hook = gone;
+    s->poll->hook = exit_hook;
     uv_close((uv_handle_t *)&s->poll->uv, poll_closed);
     s->poll = NULL;
-  } else if (gone) {
-    napi_remove_async_cleanup_hook(gone);
+  } else if (exit_hook) {
+    napi_remove_async_cleanup_hook(exit_hook);
   }
   if (s->fd >= 0) close(s->fd);
   s->fd = -1;
@@ -107,24 +107,24 @@ static void shut(Socket *s, napi_async_cleanup_hook_handle gone) {
   if (s->context) napi_async_destroy(s->env, s->context);
   s->context = NULL;
   s->slab = NULL;
-  if (s->beat) {
-    napi_delete_reference(s->env, s->beat->fds_ref);
-    napi_delete_reference(s->env, s->beat->slab_ref);
-    if (s->beat->due_ref) napi_delete_reference(s->env, s->beat->due_ref);
-    free(s->beat);
-    s->beat = NULL;
+  if (s->watch) {
+    napi_delete_reference(s->env, s->watch->fds_ref);
+    napi_delete_reference(s->env, s->watch->slab_ref);
+    if (s->watch->due_ref) napi_delete_reference(s->env, s->watch->due_ref);
+    free(s->watch);
+    s->watch = NULL;
   }
 }
 
-static void environment_ends(napi_async_cleanup_hook_handle handle, void *data) { shut(data, handle); }
+static void on_env_cleanup(napi_async_cleanup_hook_handle handle, void *data) { close_socket(data, handle); }
 
 static void finalize(napi_env env, void *data, void *hint) {
   (void)env, (void)hint;
-  shut(data, NULL);
+  close_socket(data, NULL);
   free(data);
 }
 
-/* new Socket(domain, type, protocol), or new Socket(clock) for a timerfd */
+/* Implements `new Socket(domain, type, protocol)`, and `new Socket(clock)` for a timerfd. */
 static napi_value socket_new(napi_env env, napi_callback_info info) {
   size_t argc = 3;
   napi_value argv[3], self;
@@ -148,7 +148,7 @@ static napi_value socket_new(napi_env env, napi_callback_info info) {
     free(s);
     return throw_errno(env, "socket", EINVAL);
   }
-  napi_add_async_cleanup_hook(env, environment_ends, s, &s->hook);
+  napi_add_async_cleanup_hook(env, on_env_cleanup, s, &s->hook);
   return self;
 }
 
@@ -159,10 +159,11 @@ static napi_value socket_close(napi_env env, napi_callback_info info) {
   if (napi_unwrap(env, self, (void **)&s) != napi_ok || s->fd < 0) return NULL;
   int fd = s->fd, domain = 0;
   socklen_t length = sizeof domain;
-  /* To close a packet socket takes the kernel 10 ms and more, and the engine does it when the cluster file has other NICs. */
+  /* A packet socket is closed on the thread pool, because that takes the kernel 10 ms or more, and the engine does it whenever the
+   * configured NICs change. */
   int is_slow = getsockopt(fd, SOL_SOCKET, SO_DOMAIN, &domain, &length) == 0 && domain == AF_PACKET;
   if (is_slow) s->fd = -1;
-  shut(s, NULL);
+  close_socket(s, NULL);
   if (is_slow) close_later(env, fd);
   return NULL;
 }
@@ -202,7 +203,8 @@ static napi_value socket_set_option(napi_env env, napi_callback_info info) {
   return NULL;
 }
 
-/* setOptionLater(level, option, bytes): on libuv's pool, for options that wait for rtnl inside the kernel */
+/* Implements `setOptionLater(level, option, bytes)`, which runs on libuv's thread pool. It is meant for options that wait for the rtnl
+ * lock. */
 static napi_value socket_set_option_later(napi_env env, napi_callback_info info) {
   METHOD(3, "setsockopt");
   void *data;
@@ -233,7 +235,7 @@ static napi_value socket_get_name(napi_env env, napi_callback_info info) {
   return name;
 }
 
-/* setFilter(program): classic BPF, struct sock_filter one after the other */
+/* Implements `setFilter(program)`, which attaches a classic BPF program given as an array of struct sock_filter. */
 static napi_value socket_set_filter(napi_env env, napi_callback_info info) {
   METHOD(1, "setsockopt");
   void *program;
@@ -245,7 +247,7 @@ static napi_value socket_set_filter(napi_env env, napi_callback_info info) {
   return NULL;
 }
 
-/* setTime(ms, absolute): 0 disarms, a moment that is past fires at once */
+/* Implements `setTime(ms, absolute)`. A value of 0 disarms the timer, and a time in the past fires it immediately. */
 static napi_value socket_set_time(napi_env env, napi_callback_info info) {
   METHOD(2, "timerfd_settime");
   double ms = 0;
@@ -264,87 +266,86 @@ static napi_value socket_set_time(napi_env env, napi_callback_info info) {
 
 /* ---- watching files ---- */
 
-/* watch(fds, slab, slot, part, quietMax) */
+/* Implements `watch(fds, slab, slot, part, quietMax)`, which sets the files that the timer polls. */
 static napi_value socket_watch(napi_env env, napi_callback_info info) {
   METHOD(5, "pread");
   int32_t *fds;
   uint8_t *slab;
   size_t count, length;
   int slot = to_int(env, argv[2]), part = to_int(env, argv[3]), quiet_max = to_int(env, argv[4]);
-  if (s->domain || s->beat || !to_ints(env, argv[0], &fds, &count) || !to_bytes(env, argv[1], &slab, &length) || slot < 1 ||
+  if (s->domain || s->watch || !to_ints(env, argv[0], &fds, &count) || !to_bytes(env, argv[1], &slab, &length) || slot < 1 ||
       slot > FILE_SLOT_MAX || part < 1 || quiet_max < 1 || count > length / slot)
     return throw_errno(env, "pread", EINVAL);
-  Beat *beat = calloc(1, sizeof *beat);
-  if (!beat) return throw_errno(env, "pread", ENOMEM);
-  beat->fds = fds;
-  beat->slab = slab;
-  beat->count = count;
-  beat->slot = slot;
-  beat->part = part;
-  beat->quiet_max = quiet_max;
-  napi_create_reference(env, argv[0], 1, &beat->fds_ref);
-  napi_create_reference(env, argv[1], 1, &beat->slab_ref);
-  s->beat = beat;
+  FileWatch *watch = calloc(1, sizeof *watch);
+  if (!watch) return throw_errno(env, "pread", ENOMEM);
+  watch->fds = fds;
+  watch->slab = slab;
+  watch->count = count;
+  watch->slot = slot;
+  watch->part = part;
+  watch->quiet_max = quiet_max;
+  napi_create_reference(env, argv[0], 1, &watch->fds_ref);
+  napi_create_reference(env, argv[1], 1, &watch->slab_ref);
+  s->watch = watch;
   return NULL;
 }
 
-/* Reads the next files; how many texts are others than before. A file that cannot be read has an empty one. */
-static int look(Beat *beat) {
+/* Reads the next group of watched files, and returns how many have changed. An unreadable file counts as empty. */
+static int read_changes(FileWatch *watch) {
   int changed = 0;
-  if (beat->at >= beat->count) beat->at = 0;
-  for (uint32_t i = 0; i < beat->part && beat->at < beat->count; i++, beat->at++) {
-    uint8_t text[FILE_SLOT_MAX] = {0}, *before = beat->slab + (size_t)beat->at * beat->slot;
-    int fd = beat->fds[beat->at];
-    if (fd >= 0 && pread(fd, text, beat->slot, 0) < 0) memset(text, 0, sizeof text);
-    if (memcmp(text, before, beat->slot) == 0) continue;
-    memcpy(before, text, beat->slot);
+  if (watch->at >= watch->count) watch->at = 0;
+  for (uint32_t i = 0; i < watch->part && watch->at < watch->count; i++, watch->at++) {
+    uint8_t text[FILE_SLOT_MAX] = {0}, *before = watch->slab + (size_t)watch->at * watch->slot;
+    int fd = watch->fds[watch->at];
+    if (fd >= 0 && pread(fd, text, watch->slot, 0) < 0) memset(text, 0, sizeof text);
+    if (memcmp(text, before, watch->slot) == 0) continue;
+    memcpy(before, text, watch->slot);
     changed++;
   }
   return changed;
 }
 
-static napi_value socket_look(napi_env env, napi_callback_info info) {
+static napi_value socket_read_changes(napi_env env, napi_callback_info info) {
   METHOD(1, "pread");
-  if (!s->beat) return throw_errno(env, "pread", EINVAL);
-  return from_int(env, look(s->beat));
+  if (!s->watch) return throw_errno(env, "pread", EINVAL);
+  return from_int(env, read_changes(s->watch));
 }
 
-/* setBeat(everyMs, due): from now on, without end */
-static napi_value socket_set_beat(napi_env env, napi_callback_info info) {
+/* Implements `setBeat(everyMs, due)`, which starts a periodic timer that runs until it is closed. */
+static napi_value socket_set_interval(napi_env env, napi_callback_info info) {
   METHOD(2, "timerfd_settime");
   double every = 0;
   napi_typedarray_type type;
   void *due;
   size_t length;
   napi_get_value_double(env, argv[0], &every);
-  if (!s->beat || s->beat->due_ref || !(every >= 1) ||
+  if (!s->watch || s->watch->due_ref || !(every >= 1) ||
       napi_get_typedarray_info(env, argv[1], &type, &length, &due, NULL, NULL) != napi_ok ||
       type != napi_float64_array || length < 1)
     return throw_errno(env, "timerfd_settime", EINVAL);
-  napi_create_reference(env, argv[1], 1, &s->beat->due_ref);
-  s->beat->due = due;
-  s->beat->every = every;
-  s->beat->due[0] = now_ms() + every;
-  struct itimerspec when = {timespec_of(every), timespec_of(s->beat->due[0])};
+  napi_create_reference(env, argv[1], 1, &s->watch->due_ref);
+  s->watch->due = due;
+  s->watch->every = every;
+  s->watch->due[0] = now_ms() + every;
+  struct itimerspec when = {timespec_of(every), timespec_of(s->watch->due[0])};
   if (timerfd_settime(s->fd, TFD_TIMER_ABSTIME, &when, NULL)) return throw_errno(env, "timerfd_settime", errno);
   return NULL;
 }
 
-/* A beat is told when something changed, when others were slept through, and each `quiet_max` of them. */
-static bool is_told(Beat *beat, int expirations) {
-  beat->beats += expirations;
-  return look(beat) > 0 || expirations > 1 || beat->beats >= beat->quiet_max;
+/* Polls the files and returns whether to report this tick to JavaScript: if a file changed, if ticks were missed, or after `quiet_max`
+ * unreported ticks. */
+static bool should_notify(FileWatch *watch, int expirations) {
+  watch->ticks += expirations;
+  return read_changes(watch) > 0 || expirations > 1 || watch->ticks >= watch->quiet_max;
 }
 
-/*
- * Waits for the next beat while the event loop has nothing else to do. Returns the expirations; 0 if anything else came first.
- * Most beats are not told, and a turn of Node's loop costs more than the look.
- */
-static int await_beat(Socket *s) {
+/* Waits for the next tick while the event loop has nothing else to do. Returns the number of timer expirations, or 0 if another event came
+ * first. Most ticks are not reported, and an iteration of Node's event loop costs more than reading the files. */
+static int await_tick(Socket *s) {
   uv_loop_t *loop = s->poll->uv.loop;
   uv_update_time(loop);
   int timeout = uv_backend_timeout(loop);
-  /* Not epoll_wait, which would take edge-triggered events away from libuv. */
+  /* This uses poll, because epoll_wait would take edge-triggered events away from libuv. */
   struct pollfd all = {uv_backend_fd(loop), POLLIN, 0};
   if (timeout == 0 || poll(&all, 1, timeout) <= 0) return 0;
   uint64_t expirations;
@@ -353,7 +354,7 @@ static int await_beat(Socket *s) {
 
 /* ---- sending ---- */
 
-/* send(bytes, address | null) -> bytes sent or -errno */
+/* Implements `send(bytes, address | null)`, which returns the number of bytes sent or -errno. */
 static napi_value socket_send(napi_env env, napi_callback_info info) {
   METHOD(2, "send");
   void *data, *address;
@@ -362,7 +363,10 @@ static napi_value socket_send(napi_env env, napi_callback_info info) {
   if (!to_bytes(env, argv[0], &data, &length)) return throw_errno(env, "send", EINVAL);
   to_bytes(env, argv[1], &address, &address_length);
   if (s->domain == AF_NETLINK) {
-    /* A system call of its own, so that an observer outside can tell changes of the kernel's state from packets. */
+    /*
+     * Netlink uses a different system call than packets do, so that an external tracer can distinguish kernel state
+     * changes from traffic.
+     */
     struct iovec vector = {data, length};
     struct msghdr message = {.msg_name = address, .msg_namelen = address_length, .msg_iov = &vector, .msg_iovlen = 1};
     r = sendmsg(s->fd, &message, MSG_DONTWAIT | MSG_NOSIGNAL);
@@ -372,7 +376,8 @@ static napi_value socket_send(napi_env env, napi_callback_info info) {
   return from_int(env, r < 0 ? -errno : (int)r);
 }
 
-/* sendBatch(slab, spans, count, addresses | null, addressLength, flags = 0) -> messages sent, or -errno if the first one failed */
+/* Implements `sendBatch(slab, spans, count, addresses | null, addressLength, flags = 0)`, which returns the number of messages sent, or
+ * -errno if the first one failed. */
 static napi_value socket_send_batch(napi_env env, napi_callback_info info) {
   METHOD(6, "sendmmsg");
   uint8_t *slab, *addresses;
@@ -410,7 +415,8 @@ static napi_value socket_send_batch(napi_env env, napi_callback_info info) {
 
 /* ---- receiving ---- */
 
-/* attach(slab, meta, slots): where messages go; meta has length, flags, address length and ifindex (pktinfo, else 0) for each */
+/* Implements `attach(slab, meta, slots)`, which sets the receive buffers. For each message, `meta` gets the length, flags, address length
+ * and ifindex (from pktinfo, otherwise 0). */
 static napi_value socket_attach(napi_env env, napi_callback_info info) {
   METHOD(3, "recvmmsg");
   uint8_t *slab;
@@ -430,7 +436,7 @@ static napi_value socket_attach(napi_env env, napi_callback_info info) {
   return NULL;
 }
 
-/* Where a datagram came in, if the socket asks for it (IP_PKTINFO, IPV6_RECVPKTINFO). */
+/* Returns the ifindex on which a datagram arrived, if the socket has IP_PKTINFO or IPV6_RECVPKTINFO set. */
 static int32_t arrival_of(struct msghdr *message) {
   for (struct cmsghdr *c = CMSG_FIRSTHDR(message); c; c = CMSG_NXTHDR(message, c)) {
     if (c->cmsg_level == IPPROTO_IP && c->cmsg_type == IP_PKTINFO)
@@ -475,7 +481,7 @@ static napi_value socket_receive(napi_env env, napi_callback_info info) {
   return from_int(env, receive_batch(s));
 }
 
-/* receiveWait(timeoutMs): blocks the thread; 0 when nothing came */
+/* Implements `receiveWait(timeoutMs)`, which blocks the thread and returns 0 on timeout. */
 static napi_value socket_receive_wait(napi_env env, napi_callback_info info) {
   METHOD(1, "poll");
   double timeout = 0, end;
@@ -498,7 +504,7 @@ static void on_ready(uv_poll_t *handle, int status, int events) {
   int r = 0;
   (void)events;
   if (status < 0) {
-    /* libuv stops watching a socket with a pending error (ENETDOWN, ENOBUFS) and calls it EBADF; the truth is in SO_ERROR. */
+    /* libuv stops watching a socket with a pending error (ENETDOWN, ENOBUFS) and reports EBADF. The real error is in SO_ERROR. */
     socklen_t length = sizeof r;
     getsockopt(s->fd, SOL_SOCKET, SO_ERROR, &r, &length);
     r = -r;
@@ -511,15 +517,15 @@ static void on_ready(uv_poll_t *handle, int status, int events) {
     r = receive_batch(s);
   }
   if (r == -EAGAIN || r == -EINTR) return;
-  Beat *beat = s->beat;
+  FileWatch *watch = s->watch;
   int expirations = r;
-  if (beat && r > 0) {
-    while (!is_told(beat, expirations)) {
-      beat->due[0] += expirations * beat->every;
-      if ((expirations = await_beat(s)) == 0) return;
+  if (watch && r > 0) {
+    while (!should_notify(watch, expirations)) {
+      watch->due[0] += expirations * watch->every;
+      if ((expirations = await_tick(s)) == 0) return;
     }
-    r = beat->beats;
-    beat->beats = 0;
+    r = watch->ticks;
+    watch->ticks = 0;
   }
   napi_env env = s->env;
   napi_handle_scope scope;
@@ -532,12 +538,12 @@ static void on_ready(uv_poll_t *handle, int status, int events) {
     napi_get_and_clear_last_exception(env, &thrown);
     napi_fatal_exception(env, thrown);
   }
-  /* Late until it was told; the callback may have closed the socket. */
-  if (s->beat && expirations > 0) s->beat->due[0] += expirations * s->beat->every;
+  /* The due time advances only now, so that the callback can still see how late the tick was. The callback may have closed the socket. */
+  if (s->watch && expirations > 0) s->watch->due[0] += expirations * s->watch->every;
   napi_close_handle_scope(env, scope);
 }
 
-/* start(callback): callback(count or -errno) from the loop, one batch (or one expiry) a call */
+/* Implements `start(callback)`. The event loop calls `callback` with a count or -errno, once for each batch or timer expiry. */
 static napi_value socket_start(napi_env env, napi_callback_info info) {
   METHOD(1, "poll");
   napi_value name;
@@ -572,8 +578,8 @@ void define_socket(napi_env env, napi_value exports) {
       ENTRY("setFilter", socket_set_filter),
       ENTRY("setTime", socket_set_time),
       ENTRY("watch", socket_watch),
-      ENTRY("look", socket_look),
-      ENTRY("setBeat", socket_set_beat),
+      ENTRY("look", socket_read_changes),
+      ENTRY("setBeat", socket_set_interval),
       ENTRY("send", socket_send),
       ENTRY("sendBatch", socket_send_batch),
       ENTRY("attach", socket_attach),

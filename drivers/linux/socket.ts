@@ -1,35 +1,39 @@
 /**
- * TypeScript interface of the native addon (`socket.c`, `syscalls.c`): packet, netlink, UDP, raw and Unix sockets and timerfds,
- * watched by libuv, and the few system calls that Node lacks. What a thread opens ends with it.
+ * The TypeScript interface of the native addon (`socket.c`, `syscalls.c`): packet, netlink, UDP, raw and Unix sockets
+ * and timerfds polled by libuv, plus the few system calls that Node lacks. Everything that a thread opens is closed
+ * when the thread ends.
  *
- * Errors: calls that set something up throw `NodeJS.ErrnoException` with `code` and `syscall`; calls of the hot path
- * (`send`, `sendBatch`, `receive`, `receiveWait`, and what `start` hands in) return -errno (see `ERRNO`) and never throw for
- * what the world does. ENETDOWN and ENOBUFS end nothing: the socket goes on, after ENOBUFS something was lost.
+ * Setup calls throw `NodeJS.ErrnoException` with `code` and `syscall`. Calls on the hot path (`send`, `sendBatch`,
+ * `receive`, `receiveWait` and the callback of `start`) report -errno (see `ERRNO`) and never throw for runtime
+ * failures. The socket remains usable after ENETDOWN and ENOBUFS, although ENOBUFS means that messages were lost.
  */
 import { endianness } from 'node:os';
-import type { Ms } from '../../src/input.js';
+import type { Ms } from '../../src/core/input.js';
 import { nativeAddon } from './addon.js';
 
 export interface NativeSocket {
-  /** `address` is a sockaddr as in memory: see `packetAddress`, `netlinkAddress`. */
+  /** Binds the socket. `address` is a raw sockaddr, as built by `packetAddress` or `netlinkAddress`. */
   bind(address: Uint8Array): void;
   setOption(level: number, option: number, value: number | Uint8Array): void;
   /**
-   * The same on libuv's pool, for options that wait for rtnl inside the kernel; at most 32 bytes. What becomes of it is
-   * not told.
+   * Sets a socket option of at most 32 bytes on libuv's thread pool, for options that wait for the rtnl lock. The
+   * result is not reported.
    */
   setOptionLater(level: number, option: number, value: Uint8Array): void;
-  /** Writes into `value`; returns the length in bytes. */
+  /** Reads a socket option into `value`, and returns its length in bytes. */
   getOption(level: number, option: number, value: Uint8Array): number;
   getName(): Uint8Array;
-  /** Classic BPF, see `bpf`. */
+  /** Attaches a classic BPF program, as built by `assembleBpf`. */
   setFilter(program: Uint8Array): void;
-  /** Bytes sent or -errno, never blocks. Netlink sockets use the system call sendmsg, all others sendto. */
+  /**
+   * Sends one message without blocking, and returns the number of bytes sent or -errno. Netlink sockets use sendmsg,
+   * and all others use sendto.
+   */
   send(bytes: Uint8Array, address: Uint8Array | null): number;
   /**
-   * sendmmsg: message i is `slab` from `spans[2 * i]`, `spans[2 * i + 1]` bytes long, to the i-th sockaddr of
-   * `addressLength` bytes in `addresses`. `flags`: MSG_*, beside those that it always has. Returns how many were sent, or
-   * -errno if the first failed.
+   * Sends a batch with sendmmsg. Message i starts at offset `spans[2 * i]` of `slab`, is `spans[2 * i + 1]` bytes long,
+   * and goes to the i-th sockaddr in `addresses`, each of which has `addressLength` bytes. `flags` are additional MSG_*
+   * flags. Returns the number of messages sent, or -errno if the first one failed.
    */
   sendBatch(
     slab: Uint8Array,
@@ -39,46 +43,59 @@ export interface NativeSocket {
     addressLength: number,
     flags?: number,
   ): number;
-  /** Sets the memory that messages are received into. `Inbox` calls this, once only. */
+  /** Sets the memory that messages are received into. `ReceiveBatch` calls this exactly once. */
   attach(slab: Uint8Array, meta: Int32Array, slots: number): void;
-  /** One recvmmsg into what is attached: how many messages, or -errno (-EAGAIN: none). */
+  /**
+   * Calls recvmmsg once on the attached memory. Returns the number of messages or -errno, which is -EAGAIN if there are
+   * none.
+   */
   receive(): number;
-  /** Like `receive`, but blocks the thread until something is there or the time is over (0). */
+  /** Works like `receive`, but blocks the thread until a message arrives. Returns 0 on timeout. */
   receiveWait(timeoutMs: Ms): number;
-  /** Calls back from the event loop with what `receive` returns, one batch a turn; for a timerfd with the expiries. */
+  /**
+   * Starts calling `callback` from the event loop, once per batch, with the result of `receive`. For a timerfd it
+   * passes the number of expirations.
+   */
   start(callback: (result: number) => void): void;
-  /** Timerfd: fires once after or at that time (milliseconds, fractions count); 0 disarms. */
+  /** Arms a timerfd to fire once, after or at the given time in fractional milliseconds. A value of 0 disarms it. */
   setTime(ms: Ms, absolute: boolean): void;
   /**
-   * Timerfd: keeps the texts of these files (descriptors; -1 has an empty text), file i at `slab[i * slot]`, the rest of its
-   * slot zero; slots of at most 64 bytes. Each look reads `part` of them, round and round. Once only.
+   * Makes a timerfd poll the contents of these file descriptors, and may be called only once. File i is stored at
+   * `slab[i * slot]`, zero-padded to the slot size of at most 64 bytes, and descriptor -1 counts as empty. Each poll
+   * reads `part` of the files in round-robin order.
    */
   watch(fds: Int32Array, slab: Uint8Array, slot: number, part: number, quietMax: number): void;
-  /** Looks at once: how many texts are others than before. */
+  /** Polls the watched files immediately, and returns how many have changed. */
   look(): number;
   /**
-   * Timerfd that watches: looks each `everyMs` (at least 1), without end. What `start` is given is called only when a text
-   * changed, when looks were slept through, and after `quietMax` looks without a call: with the number of looks since
-   * the last one. `due[0]` is kept the moment of the next look, until it is over and told.
+   * Makes the timerfd poll its watched files every `everyMs` (at least 1). The callback of `start` runs only if a file
+   * changed, if polls were missed, or after `quietMax` polls without a callback, and it receives the number of polls
+   * since its last call. `due[0]` holds the time of the next poll until that poll has been made and reported.
    */
   setBeat(everyMs: Ms, due: Float64Array): void;
-  /** Closes at once; a second call does nothing. */
+  /** Closes the socket immediately. Further calls do nothing. */
   close(): void;
 }
 
-/** A thread that carries requests of a netlink socket into the kernel. It keeps the event loop alive while one is under way. */
-export interface Courier {
-  /** Sends these bytes, if there are any, and fetches what the kernel says. Throws EBUSY before the last one is answered. */
+/**
+ * A native thread that sends a netlink socket's requests to the kernel. It keeps the event loop alive while a request
+ * is in progress.
+ */
+export interface NetlinkRequestThread {
+  /**
+   * Sends the request, unless it is empty, and reads the kernel's reply. Throws EBUSY if the previous request has not
+   * been answered yet.
+   */
   ask(request: Uint8Array): void;
-  /** Waits for a request that is in the kernel; a second call does nothing. */
+  /** Stops the thread, waiting for any request that is still in the kernel. Further calls do nothing. */
   close(): void;
 }
 
-/** Whole messages, 64 KiB at most, or -errno. */
-type Answered = (answer: Buffer | number) => void;
+/** Receives at most 64 KiB of complete netlink messages, or -errno. */
+type NetlinkReplyCallback = (answer: Buffer | number) => void;
 
 interface Addon {
-  Courier: new (socket: NativeSocket, name: string, answered: Answered) => Courier;
+  Courier: new (socket: NativeSocket, name: string, answered: NetlinkReplyCallback) => NetlinkRequestThread;
   Socket: {
     new (domain: number, type: number, protocol: number): NativeSocket;
     new (clock: number): NativeSocket;
@@ -90,6 +107,7 @@ interface Addon {
   setThreadName(name: string): void;
   setScheduler(policy: number, priority: number): void;
   setWatchdog(fd: number, seconds: number): number;
+  watchdogSupport(fd: number, identity: Uint8Array): number;
   returnFreedMemory(): void;
   pauseWhenSpinning(): void;
   replaceProcess(words: Uint8Array): never;
@@ -99,14 +117,14 @@ interface Addon {
   configureLine(fd: number, baud: number): void;
   claimLine(fd: number): void;
   flushLine(fd: number): void;
-  watchLine(fd: number, callback: () => void): LineWatch;
-  unwatchLine(watch: LineWatch): void;
+  watchLine(fd: number, callback: () => void): DescriptorWatch;
+  unwatchLine(watch: DescriptorWatch): void;
   spawn(command: Uint8Array, environment: Uint8Array, stdin: Uint8Array, result: Int32Array): void;
   reap(pid: number): number | undefined;
 }
 
-/** Made and understood by the addon only. */
-export type LineWatch = object;
+/** An opaque handle for a watched file descriptor, which only the native addon can create or use. */
+export type DescriptorWatch = object;
 
 const addon = nativeAddon as Addon;
 
@@ -125,14 +143,14 @@ export const SO = {
   receiveBufferForce: 33,
 } as const;
 /** Options of level `SOL.ip` and `SOL.ipv6`. */
-export const IP = { tos: 1, packetInfo: 8, freeBind: 15 } as const;
-export const IPV6 = { only: 26, receivePacketInfo: 49, trafficClass: 67, freeBind: 78 } as const;
-export const PACKET = { addMembership: 1, dropMembership: 2, ignoreOutgoing: 23 } as const;
-/** sll_pkttype of what was received. */
+export const IP_OPTION = { tos: 1, packetInfo: 8, freeBind: 15 } as const;
+export const IPV6_OPTION = { only: 26, receivePacketInfo: 49, trafficClass: 67, freeBind: 78 } as const;
+export const PACKET_OPTION = { addMembership: 1, dropMembership: 2, ignoreOutgoing: 23 } as const;
+/** The values of `sll_pkttype` for a received frame. */
 export const PACKET_TYPE = { host: 0, broadcast: 1, multicast: 2, otherHost: 3, outgoing: 4 } as const;
 export const CLOCK_MONOTONIC = 1;
 export const SCHED = { other: 0, fifo: 1 } as const;
-/** The hot path returns these negated. */
+/** The errno values that calls on the hot path return, negated. */
 export const ERRNO = {
   ENOENT: 2,
   EPERM: 1,
@@ -154,135 +172,180 @@ export function openSocket(domain: number, type: number, protocol: number): Nati
   return new addon.Socket(domain, type, protocol);
 }
 
-/** `name`: of the thread, as ps shows it. */
-export function startCourier(socket: NativeSocket, name: string, answered: Answered): Courier {
+/** Starts a thread for the socket's netlink requests. `name` is the thread name that ps shows. */
+export function startNetlinkRequestThread(
+  socket: NativeSocket,
+  name: string,
+  answered: NetlinkReplyCallback,
+): NetlinkRequestThread {
   return new addon.Courier(socket, name, answered);
 }
 
-/** A timerfd. CLOCK_MONOTONIC is also the clock of `process.hrtime`, and the same for every process of the machine. */
+/**
+ * Opens a timerfd. CLOCK_MONOTONIC is also the clock of `process.hrtime`, and is the same for every process on the
+ * host.
+ */
 export function openTimer(clock: number = CLOCK_MONOTONIC): NativeSocket {
   return new addon.Socket(clock);
 }
 
 /**
- * pread from the beginning of many kept descriptors in one call. Text i is at `slab[i * slot]`, `lengths[i]` bytes long or
- * -errno there; the rest of its slot is zero. Returns how many failed.
+ * Reads many open files from offset 0 in one native call, and returns how many reads failed. File i is stored
+ * zero-padded at `slab[i * slot]`, and `lengths[i]` gets its length or -errno.
  */
 export const readBatch = (fds: Int32Array, slab: Uint8Array, slot: number, lengths: Int32Array): number =>
   addon.readBatch(fds, slab, slot, lengths);
 
-/** The present name of each ifindex in this namespace in 16 bytes of `slab`, zeroes if it is gone. Takes no rtnl. */
+/**
+ * Writes the current name of each ifindex into a 16-byte slot of `slab`, or zeros if the interface is gone. It does not
+ * take the rtnl lock.
+ */
 export const readNames = (ifindexes: Int32Array, slab: Uint8Array): void => addon.readNames(ifindexes, slab);
-export const NAME_SPACE = 16;
+export const INTERFACE_NAME_BYTES = 16;
 
-/** 0: no such NIC. The kernel may try to load a module for an unknown name: not for the engine's thread. */
+/**
+ * Returns a NIC's ifindex, or 0 if it does not exist. The engine thread must not call this, because the kernel may try
+ * to load a module for an unknown name.
+ */
 export const ifindex = (name: string): number => addon.ifindex(name);
 
-/** Names the calling thread, as ps and strace show it; 15 bytes are kept. */
+/** Sets the calling thread's name, as shown by ps and strace. The name is truncated to 15 bytes. */
 export const setThreadName = (name: string): void => addon.setThreadName(name);
 
 /** Sets the scheduling policy of the calling thread only. Throws EPERM without CAP_SYS_NICE. */
 export const setScheduler = (policy: number, priority: number): void => addon.setScheduler(policy, priority);
 
-/** execv(3): this process becomes that program, and keeps its pid and its standard streams. Throws ErrnoException. */
+/**
+ * Replaces this process with another program through execv(3), keeping its PID and standard streams. Throws
+ * `ErrnoException`.
+ */
 export const replaceProcess = (words: readonly string[]): never =>
-  addon.replaceProcess(Buffer.from(words.map((word) => `${word}\0`).join('')));
+  addon.replaceProcess(Buffer.from(words.map((arg) => `${arg}\0`).join('')));
 
-/** From now on the process gives back to the kernel what it frees. Each of V8's compiling threads would keep a megabyte or two. */
-export const returnFreedMemory = (): void => addon.returnFreedMemory();
+/**
+ * Makes malloc return freed memory to the kernel from now on. Otherwise each of V8's compiler threads would retain a
+ * megabyte or two.
+ */
+export const makeMallocReleaseFreedMemory = (): void => addon.returnFreedMemory();
 
-/** From now on this thread's event loop sleeps for a millisecond after 64 turns in a rush. spin.c says why. */
+/**
+ * Makes this thread's event loop sleep for a millisecond after 64 iterations in rapid succession, so that it cannot
+ * busy-loop (see spin.c).
+ */
 export const pauseWhenSpinning = (): void => addon.pauseWhenSpinning();
 
-/** Memory for direct I/O, zeroed; it begins at a multiple of `alignment`, a power of two. */
-export const alignedBytes = (length: number, alignment: number): Uint8Array =>
+/** Allocates zeroed memory for direct I/O that starts at a multiple of `alignment`, which must be a power of two. */
+export const allocateAlignedBuffer = (length: number, alignment: number): Uint8Array =>
   new Uint8Array(addon.alignedBytes(length, alignment));
 
-/** Size in bytes of a block device, and its logical and physical block. Throws ENOTTY for what is none. */
-export function blockDevice(fd: number): { bytes: number; logical: number; physical: number } {
+/**
+ * Returns a block device's size in bytes and its logical and physical block sizes. Throws ENOTTY if `fd` is not a block
+ * device.
+ */
+export function readBlockDeviceSizes(fd: number): { bytes: number; logical: number; physical: number } {
   const blocks = new Int32Array(2);
   const bytes = addon.blockDevice(fd, blocks);
   return { bytes, logical: blocks[0]!, physical: blocks[1]! };
 }
 
 /**
- * Locks that range for writing, as long as this open file description lives: also beyond the process, while the kernel still
- * works for it. Throws EAGAIN if another one has it.
+ * Takes a write lock on a byte range for the lifetime of this open file description. The lock outlasts the process
+ * while the kernel is still completing its I/O. Throws EAGAIN if the range is already locked.
  */
-export const lockRange = (fd: number, start: number, length: number): void => addon.lockRange(fd, start, length);
+export const lockFileByteRange = (fd: number, start: number, length: number): void =>
+  addon.lockRange(fd, start, length);
 /**
- * Raw, eight bits, no flow control, `baud` each way, and forgets all that waits there. Throws EINVAL for a rate that the
- * device cannot do, ENOTTY for what is no line.
+ * Sets a serial line to raw mode with eight data bits, no flow control and `baud` in both directions, and discards
+ * buffered data. Throws EINVAL for an unsupported rate, and ENOTTY if `fd` is not a terminal.
  */
-export const configureLine = (fd: number, baud: number): void => addon.configureLine(fd, baud);
-/** For this open file alone; throws EAGAIN if another program has it locked. */
-export const claimLine = (fd: number): void => addon.claimLine(fd);
-/** Forgets what was written and not sent yet. */
-export const flushLine = (fd: number): void => addon.flushLine(fd);
-/** Calls back from the event loop whenever there is something to read, or the line was hung up. */
-export const watchLine = (fd: number, callback: () => void): LineWatch => addon.watchLine(fd, callback);
-/** Before the descriptor is closed; a second call does nothing. */
-export const unwatchLine = (watch: LineWatch): void => addon.unwatchLine(watch);
+export const configureSerialLine = (fd: number, baud: number): void => addon.configureLine(fd, baud);
+/** Claims exclusive use of a serial line. Throws EAGAIN if another program has locked it. */
+export const lockSerialLine = (fd: number): void => addon.claimLine(fd);
+/** Discards data that was written to a serial line but has not been sent yet. */
+export const discardSerialOutput = (fd: number): void => addon.flushLine(fd);
+/** Calls `callback` from the event loop whenever the descriptor is readable or hung up. */
+export const watchSerialLine = (fd: number, callback: () => void): DescriptorWatch => addon.watchLine(fd, callback);
+/** Stops a watch, and must be called before the descriptor is closed. Further calls do nothing. */
+export const unwatchSerialLine = (watch: DescriptorWatch): void => addon.unwatchLine(watch);
 
-/** Feeds it, too. Returns the time-out that the device has now, in seconds; throws ENOTTY for what is no watchdog. */
-export const setWatchdog = (fd: number, seconds: number): number => addon.setWatchdog(fd, seconds);
+/**
+ * Sets the watchdog's timeout, which also feeds it. Returns the effective timeout in seconds, and throws ENOTTY if `fd`
+ * is not a watchdog.
+ */
+export const setWatchdogTimeout = (fd: number, seconds: number): number => addon.setWatchdog(fd, seconds);
 
-/** Starts a program in a session of its own. `environment`: `NAME=value`. `output`: a descriptor of its stdout and stderr. */
+/** Returns the WDIOF flags and the name of the driver. Throws ENOTTY if the file is not a watchdog. */
+export function watchdogSupport(fd: number): { options: number; identity: string } {
+  const identity = Buffer.alloc(32);
+  const options = addon.watchdogSupport(fd, identity);
+  return { options, identity: identity.toString().split('\0')[0]! };
+}
+
+/**
+ * Starts a program in its own session. `environment` holds `NAME=value` strings, and the returned `output` is a pipe
+ * with the program's stdout and stderr.
+ */
 export function spawn(command: string[], environment: string[], stdin: string): { pid: number; output: number } {
   const packed = (words: string[]): Buffer => Buffer.from(`${words.join('\0')}\0`);
   const result = new Int32Array(2);
   addon.spawn(packed(command), packed(environment), Buffer.from(stdin), result);
   return { pid: result[0]!, output: result[1]! };
 }
-/** The exit code of what `spawn` started, or minus the signal that killed it; undefined: it runs. */
-export const reap = (pid: number): number | undefined => addon.reap(pid);
+/**
+ * Returns the exit code of a process that `spawn` started, or the negated number of the signal that killed it. Returns
+ * undefined while it is running.
+ */
+export const reapChildProcess = (pid: number): number | undefined => addon.reap(pid);
 
-/** Sockaddrs are in the byte order of the host. */
-export const LITTLE = endianness() === 'LE';
+/** Whether the host is little-endian. Sockaddr structs use host byte order. */
+export const IS_LITTLE_ENDIAN = endianness() === 'LE';
 
-/** struct sockaddr_ll for bind (protocol: EtherType, 0 for none) and send. */
+/** Builds a struct sockaddr_ll for bind and send. `protocol` is an EtherType, or 0 for none. */
 export function packetAddress(ifindex: number, protocol: number): Uint8Array {
   const address = new Uint8Array(PACKET_ADDRESS_LENGTH);
   const view = new DataView(address.buffer);
-  view.setUint16(0, AF.packet, LITTLE);
+  view.setUint16(0, AF.packet, IS_LITTLE_ENDIAN);
   view.setUint16(2, protocol, false);
-  view.setInt32(4, ifindex, LITTLE);
+  view.setInt32(4, ifindex, IS_LITTLE_ENDIAN);
   return address;
 }
 export const PACKET_ADDRESS_LENGTH = 20;
 
-/** struct sockaddr_nl; port id 0 is the kernel, or for bind: choose one. */
+/** Builds a struct sockaddr_nl. Port ID 0 addresses the kernel or, in bind, lets the kernel choose an ID. */
 export function netlinkAddress(portId = 0, groups = 0): Uint8Array {
   const address = new Uint8Array(12);
   const view = new DataView(address.buffer);
-  view.setUint16(0, AF.netlink, LITTLE);
-  view.setUint32(4, portId, LITTLE);
-  view.setUint32(8, groups, LITTLE);
+  view.setUint16(0, AF.netlink, IS_LITTLE_ENDIAN);
+  view.setUint32(4, portId, IS_LITTLE_ENDIAN);
+  view.setUint32(8, groups, IS_LITTLE_ENDIAN);
   return address;
 }
 
-/** struct sockaddr_in or sockaddr_in6 of four or sixteen bytes; `scope`: ifindex of a link-local address's link. */
+/**
+ * Builds a struct sockaddr_in or sockaddr_in6 from an IP address of 4 or 16 bytes. `scope` is the ifindex for a
+ * link-local address.
+ */
 export function internetAddress(ip: Uint8Array, port = 0, scope = 0): Uint8Array {
   const address = new Uint8Array(ip.length === 4 ? 16 : 28);
   const view = new DataView(address.buffer);
-  view.setUint16(0, ip.length === 4 ? AF.inet : AF.inet6, LITTLE);
+  view.setUint16(0, ip.length === 4 ? AF.inet : AF.inet6, IS_LITTLE_ENDIAN);
   view.setUint16(2, port, false);
   address.set(ip, ip.length === 4 ? 4 : 8);
-  if (ip.length === 16) view.setUint32(24, scope, LITTLE);
+  if (ip.length === 16) view.setUint32(24, scope, IS_LITTLE_ENDIAN);
   return address;
 }
 
-/** One instruction of classic BPF (linux/filter.h): code, jump if true, jump if false, operand. */
-export type Instruction = [code: number, jt: number, jf: number, k: number];
+/** One classic BPF instruction (linux/filter.h): opcode, jump offset if true, jump offset if false, and operand. */
+export type BpfInstruction = [code: number, jt: number, jf: number, k: number];
 
-export function bpf(instructions: readonly Instruction[]): Uint8Array {
+export function assembleBpf(instructions: readonly BpfInstruction[]): Uint8Array {
   const program = new Uint8Array(instructions.length * 8);
   const view = new DataView(program.buffer);
   instructions.forEach(([code, jt, jf, k], i) => {
-    view.setUint16(8 * i, code, LITTLE);
+    view.setUint16(8 * i, code, IS_LITTLE_ENDIAN);
     view.setUint8(8 * i + 2, jt);
     view.setUint8(8 * i + 3, jf);
-    view.setUint32(8 * i + 4, k, LITTLE);
+    view.setUint32(8 * i + 4, k, IS_LITTLE_ENDIAN);
   });
   return program;
 }
@@ -290,14 +353,17 @@ export function bpf(instructions: readonly Instruction[]): Uint8Array {
 const ADDRESS_SPACE = 32;
 const MSG_TRUNC = 0x20;
 
-/** Preallocated room for one batch of messages of a socket, and what the last `receive` put there. */
-export class Inbox {
+/** A preallocated buffer for one batch of a socket's messages. It holds the result of the last `receive`. */
+export class ReceiveBatch {
   readonly #slab: Uint8Array;
   readonly #view: DataView;
   readonly #meta: Int32Array;
   readonly #slot: number;
 
-  /** Attaches itself to the socket. At most 64 messages a batch; longer ones than `messageBytes` are cut. */
+  /**
+   * Attaches the buffer to the socket. A batch has at most 64 messages, and messages longer than `messageBytes` are
+   * truncated.
+   */
   constructor(socket: NativeSocket, messages: number, messageBytes: number) {
     this.#slot = ADDRESS_SPACE + messageBytes;
     this.#slab = new Uint8Array(messages * this.#slot);
@@ -306,38 +372,41 @@ export class Inbox {
     socket.attach(this.#slab, this.#meta, messages);
   }
 
-  /** Whole length as sent, even if cut. */
+  /** Returns the original length of message `i`, even if it was truncated. */
   length(i: number): number {
     return this.#meta[4 * i] ?? 0;
   }
 
-  isCut(i: number): boolean {
+  isTruncated(i: number): boolean {
     return ((this.#meta[4 * i + 1] ?? 0) & MSG_TRUNC) !== 0;
   }
 
-  /** The message in place: overwritten by the next receive. */
+  /** Returns a view of message `i`, which the next `receive` overwrites. */
   bytes(i: number): Uint8Array {
     const start = i * this.#slot + ADDRESS_SPACE;
     return this.#slab.subarray(start, start + Math.min(this.length(i), this.#slot - ADDRESS_SPACE));
   }
 
-  /** The sender's sockaddr in place. */
+  /** Returns a view of the sender's sockaddr. */
   address(i: number): Uint8Array {
     return this.#slab.subarray(i * this.#slot, i * this.#slot + (this.#meta[4 * i + 2] ?? 0));
   }
 
-  /** The sender of a netlink message: 0 is the kernel. Messages of others must be ignored. */
+  /**
+   * Returns the port ID of a netlink message's sender. The kernel is 0, and messages from any other sender must be
+   * ignored.
+   */
   portId(i: number): number {
-    return this.#view.getUint32(i * this.#slot + 4, LITTLE);
+    return this.#view.getUint32(i * this.#slot + 4, IS_LITTLE_ENDIAN);
   }
 
-  /** The NIC where a packet came in. */
+  /** Returns the ifindex on which a packet socket received the frame. */
   ifindex(i: number): number {
-    return this.#view.getInt32(i * this.#slot + 4, LITTLE);
+    return this.#view.getInt32(i * this.#slot + 4, IS_LITTLE_ENDIAN);
   }
 
-  /** The NIC where a datagram came in, if the socket asks for it (IP_PKTINFO, IPV6_RECVPKTINFO); else 0. */
-  arrival(i: number): number {
+  /** Returns the ifindex on which a datagram arrived, or 0 unless the socket has IP_PKTINFO or IPV6_RECVPKTINFO set. */
+  ingressIfindex(i: number): number {
     return this.#meta[4 * i + 3] ?? 0;
   }
 
@@ -347,7 +416,10 @@ export class Inbox {
   }
 }
 
-/** Does anything wait for this thread's event loop? One call instead of one a socket; it knows those started before this turn of the loop. */
-export function isAnyReady(): boolean {
+/**
+ * Returns whether any descriptor in this thread's event loop is ready, with one system call instead of one per socket.
+ * It covers only sockets that were started before the current loop iteration.
+ */
+export function isAnyDescriptorReady(): boolean {
   return addon.isAnyReady();
 }

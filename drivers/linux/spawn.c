@@ -1,4 +1,7 @@
-/* Starts programs by vfork. Node forks, which copies the page tables of the whole daemon, and makes every thread fault afterwards. */
+/*
+ * Starts programs with vfork. Node uses fork, which copies the whole daemon's page tables and causes page faults in
+ * every thread afterward.
+ */
 #define _GNU_SOURCE
 #include "native.h"
 #include <fcntl.h>
@@ -11,7 +14,10 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-/* Words that each end with a zero byte, as a list for exec; to be freed. NULL: no memory, or no such words. */
+/*
+ * Converts NUL-terminated strings to an array for exec, which the caller must free. Returns NULL if memory is short or
+ * the input is invalid.
+ */
 static char **to_words(napi_env env, napi_value value) {
   char *bytes;
   size_t length, count = 0;
@@ -21,13 +27,16 @@ static char **to_words(napi_env env, napi_value value) {
   return words;
 }
 
-/* In the child, which shares the daemon's memory until exec: system calls only. Returns if it fails. */
-static void become(char **command, char **environment, int input, int output) {
+/*
+ * Executes the command in the child, and returns only on failure. It may only make system calls, because the child
+ * shares the daemon's memory until exec.
+ */
+static void exec_command(char **command, char **environment, int input, int output) {
   sigset_t none;
   sigemptyset(&none);
   for (int number = 1; number < 32; number++) signal(number, SIG_DFL);
   setsid();
-  /* The daemon's own niceness and its shelter from the OOM killer are not for programs that it starts. */
+  /* Programs must not inherit the daemon's nice value or its protection from the OOM killer. */
   setpriority(PRIO_PROCESS, 0, 0);
   int score = open("/proc/self/oom_score_adj", O_WRONLY | O_CLOEXEC);
   if (score >= 0 && write(score, "0", 1) < 0) close(score);
@@ -36,16 +45,16 @@ static void become(char **command, char **environment, int input, int output) {
   execvpe(command[0], command, environment);
 }
 
-/* The pid, or -errno. */
+/* Starts the command and returns its PID, or -errno. */
 static int start(char **command, char **environment, int input, int output) {
   volatile int error = 0;
   sigset_t all, before;
   sigfillset(&all);
-  /* No handler of the daemon may run in the child. */
+  /* Signals are blocked so that none of the daemon's signal handlers runs in the child. */
   pthread_sigmask(SIG_SETMASK, &all, &before);
   pid_t pid = vfork();
   if (pid == 0) {
-    become(command, environment, input, output);
+    exec_command(command, environment, input, output);
     error = errno;
     _exit(127);
   }
@@ -55,7 +64,10 @@ static int start(char **command, char **environment, int input, int output) {
   return error ? -error : pid;
 }
 
-/* spawn(command, environment, stdin, result): result gets the pid, and a descriptor of its stdout and stderr */
+/*
+ * Implements `spawn(command, environment, stdin, result)`. `result` receives the PID and a descriptor for the program's
+ * stdout and stderr.
+ */
 static napi_value spawn(napi_env env, napi_callback_info info) {
   ARGUMENTS(4);
   char *text;
@@ -81,7 +93,10 @@ static napi_value spawn(napi_env env, napi_callback_info info) {
   return NULL;
 }
 
-/* reap(pid) -> its exit code, or minus the signal that killed it; undefined while it runs */
+/*
+ * Implements `reap(pid)`, which returns the exit code, the negated number of the fatal signal, or undefined while the
+ * process runs.
+ */
 static napi_value reap(napi_env env, napi_callback_info info) {
   ARGUMENTS(1);
   int status;

@@ -1,13 +1,17 @@
 /*
- * Keeps an event loop at real-time priority from spinning. After a full garbage collection V8 has another thread sweep the C++ heap,
- * and asks at each turn of the loop, without a pause, whether that is done. Where the two share a processor that one does not get
- * it for a second, nor does the gate's thread, and the lease ends. V8's flags against that cannot be set once it runs.
+ * Prevents an event loop with real-time priority from busy-looping. After a full garbage collection, V8 has another
+ * thread sweep the C++ heap, and polls for completion on every loop iteration without sleeping. If both threads share a
+ * CPU, the sweeper and the gate's thread are starved for a second, and the lease expires. The V8 flags that would
+ * prevent this cannot be set once V8 is running.
  */
 #include "native.h"
 #include <stdlib.h>
 #include <unistd.h>
 
-/* Work takes longer for so many turns, unless frames come in a flood. Those wait in their socket meanwhile. */
+/*
+ * Real work never completes this many loop iterations within `WITHIN_NS`, except during a flood of frames. Those frames
+ * wait in their socket during the pause.
+ */
 #define TURNS 64
 #define WITHIN_NS 5000000
 #define PAUSE_US 1000
@@ -17,38 +21,38 @@ typedef struct {
   napi_async_cleanup_hook_handle hook;
   uint64_t since;
   int turns;
-} Brake;
+} SpinGuard;
 
 static void on_turn(uv_prepare_t *handle) {
-  Brake *brake = handle->data;
-  if (++brake->turns < TURNS) return;
-  if (uv_hrtime() - brake->since < WITHIN_NS) usleep(PAUSE_US);
-  brake->turns = 0;
-  brake->since = uv_hrtime();
+  SpinGuard *guard = handle->data;
+  if (++guard->turns < TURNS) return;
+  if (uv_hrtime() - guard->since < WITHIN_NS) usleep(PAUSE_US);
+  guard->turns = 0;
+  guard->since = uv_hrtime();
 }
 
 static void on_closed(uv_handle_t *handle) {
-  Brake *brake = handle->data;
-  napi_remove_async_cleanup_hook(brake->hook);
-  free(brake);
+  SpinGuard *guard = handle->data;
+  napi_remove_async_cleanup_hook(guard->hook);
+  free(guard);
 }
 
 static void on_thread_end(napi_async_cleanup_hook_handle hook, void *data) {
   (void)hook;
-  uv_close((uv_handle_t *)&((Brake *)data)->uv, on_closed);
+  uv_close((uv_handle_t *)&((SpinGuard *)data)->uv, on_closed);
 }
 
 static napi_value pause_when_spinning(napi_env env, napi_callback_info info) {
   (void)info;
   uv_loop_t *loop;
   napi_get_uv_event_loop(env, &loop);
-  Brake *brake = calloc(1, sizeof *brake);
-  if (!brake) return throw_errno(env, "calloc", ENOMEM);
-  uv_prepare_init(loop, &brake->uv);
-  brake->uv.data = brake;
-  uv_prepare_start(&brake->uv, on_turn);
-  uv_unref((uv_handle_t *)&brake->uv);
-  napi_add_async_cleanup_hook(env, on_thread_end, brake, &brake->hook);
+  SpinGuard *guard = calloc(1, sizeof *guard);
+  if (!guard) return throw_errno(env, "calloc", ENOMEM);
+  uv_prepare_init(loop, &guard->uv);
+  guard->uv.data = guard;
+  uv_prepare_start(&guard->uv, on_turn);
+  uv_unref((uv_handle_t *)&guard->uv);
+  napi_add_async_cleanup_hook(env, on_thread_end, guard, &guard->hook);
   return NULL;
 }
 

@@ -1,62 +1,77 @@
 /**
- * The durable record: `state.record` in the state directory, two slots (state-slots.ts) that are overwritten in
- * place by turns. Each write is one synchronous write (O_DSYNC) to blocks that the file has already: no new file, no new
- * name, no block to allocate, so one trip to the disk, and none that a full disk refuses. Only the first record, or one that
- * outgrows its slot, or one whose overwriting failed, gets a new file, synced, renamed, and its directory synced. All this
- * is done on libuv's pool: the engine's thread never waits for a disk.
+ * Stores the durable record in `state.record` in the state directory, as two slots (state-slots.ts) that are
+ * overwritten alternately in place. Each store is one synchronous write (O_DSYNC) to blocks that the file already has,
+ * so it takes a single disk operation and succeeds on a full disk. A new file is created only for the first record, for
+ * one that outgrows its slot, or after a failed overwrite. That file is synced and renamed, and its directory is
+ * synced. All I/O runs on libuv's thread pool, so the engine thread never waits for a disk.
  */
 import { closeSync, constants, fdatasyncSync, fsyncSync, openSync, readFileSync } from 'node:fs';
 import { open, rename, rm, type FileHandle } from 'node:fs/promises';
 import { join } from 'node:path';
-import type { Input } from '../../src/input.js';
-import { freshSlots, nextWrite, readSlots, type Slots, type SlotWrite } from './state-slots.js';
+import type { Input } from '../../src/core/input.js';
+import {
+  encodeNewSlotFile,
+  planSlotWrite,
+  decodeSlotFile,
+  type StateFileSlotPosition,
+  type StateFileSlotWrite,
+} from './state-slots.js';
 
-export type Persisted = Extract<Input, { kind: 'persisted' }>;
+export type StateWriteCompletedInput = Extract<Input, { kind: 'persisted' }>;
 
 const FILE = 'state.record';
-/** Never what a link of that name points to. */
-const PLACE = constants.O_RDWR | constants.O_DSYNC | constants.O_NOFOLLOW;
-const FRESH = PLACE | constants.O_CREAT | constants.O_TRUNC;
+/** The flags for opening the record file. O_NOFOLLOW ensures that the target of a symbolic link is never written. */
+const OVERWRITE_FLAGS = constants.O_RDWR | constants.O_DSYNC | constants.O_NOFOLLOW;
+const CREATE_FLAGS = OVERWRITE_FLAGS | constants.O_CREAT | constants.O_TRUNC;
 
-interface Waiting {
+interface PendingRecord {
   id: number;
   text: Buffer;
 }
 
-/** The file as it was opened. */
-interface Opened {
+/** The open record file and the state of its slots. */
+interface OpenRecordFile {
   file: FileHandle;
-  slots: Slots;
+  slots: StateFileSlotPosition;
 }
 
 export class StateStore {
   readonly #directory: string;
-  readonly #done: (input: Persisted) => void;
+  readonly #done: (input: StateWriteCompletedInput) => void;
   #opening: Promise<void> | null = null;
   #prepared = false;
-  #opened: Opened | null = null;
-  #waiting: Waiting | null = null;
+  #opened: OpenRecordFile | null = null;
+  #waiting: PendingRecord | null = null;
   #busy = false;
   #writing: Promise<void> | null = null;
 
-  /** `done` gets one input for each record that was written or could not be; it stands for the older ones that waited too. */
-  constructor(directory: string, done: (input: Persisted) => void) {
+  /**
+   * `done` is called when a write of the node's state has succeeded or failed. That result also applies to any older
+   * queued writes that it replaced.
+   */
+  constructor(directory: string, done: (input: StateWriteCompletedInput) => void) {
     this.#directory = directory;
     this.#done = done;
   }
 
-  /** Makes the next store as quick as any. To be called once the record was read: nothing is written while somebody reads. */
+  /**
+   * Opens the state file in advance, so that the first write is as fast as later ones. Call this only after the stored
+   * state has been read, because nothing may be written during that read.
+   */
   prepare(): Promise<void> {
-    return (this.#opening ??= this.#openOld().finally(() => (this.#prepared = true)));
+    return (this.#opening ??= this.#openExisting().finally(() => (this.#prepared = true)));
   }
 
-  /** The record as it is now. Of those that come while the disk is busy only the newest is written. */
+  /**
+   * Queues the node's current persistent state for writing. Of the versions that arrive while the disk is busy, only
+   * the newest is written.
+   */
   store(id: number, record: unknown): void {
     this.#waiting = { id, text: Buffer.from(JSON.stringify(record)) };
     if (!this.#busy) this.#writing = this.#writeAll();
   }
 
-  /** Lets go of the file when all is written. */
+  /** Closes the file once all pending writes are done. */
   async close(): Promise<void> {
     await this.#opening;
     await this.#writing;
@@ -64,16 +79,17 @@ export class StateStore {
     this.#opened = null;
   }
 
-  /** Opens the present file. If it cannot be read, the next write replaces it. */
-  async #openOld(): Promise<void> {
+  /** Opens the existing file. If it cannot be read, the next write replaces it. */
+  async #openExisting(): Promise<void> {
     let file: FileHandle | undefined;
     try {
-      file = await open(join(this.#directory, FILE), PLACE);
-      const found = readSlots(await file.readFile());
+      file = await open(join(this.#directory, FILE), OVERWRITE_FLAGS);
+      const found = decodeSlotFile(await file.readFile());
       if ('wrong' in found) return await file.close();
       this.#opened = { file, slots: found.slots };
-      // The same once more: the first takeover then waits neither for the compiler nor for the disk's cache.
-      await this.#overwrite(this.#opened, nextWrite(found.slots, found.text)!);
+      // The same record is written again as a warm-up, so that the first failover waits neither for V8's compiler nor
+      // for the disk's cache.
+      await this.#overwrite(this.#opened, planSlotWrite(found.slots, found.text)!);
     } catch {
       await file?.close().catch(() => undefined);
       this.#opened = null;
@@ -84,33 +100,34 @@ export class StateStore {
     this.#busy = true;
     if (!this.#prepared) await this.prepare();
     for (let next = this.#next(); next !== null; next = this.#next()) {
-      const failed = await failureOf(this.#write(next.text));
+      const failed = await captureFailure(this.#write(next.text));
       this.#done({ kind: 'persisted', id: next.id, ...(failed && { failed }) });
     }
     this.#busy = false;
   }
 
-  #next(): Waiting | null {
+  #next(): PendingRecord | null {
     const next = this.#waiting;
     this.#waiting = null;
     return next;
   }
 
   async #write(text: Buffer): Promise<void> {
-    const write = this.#opened && nextWrite(this.#opened.slots, text);
+    const write = this.#opened && planSlotWrite(this.#opened.slots, text);
     if (this.#opened === null || write === null) return this.#makeFile(text);
     try {
-      // A file that somebody removed takes the record, and nobody ever reads it again.
+      // If the file was deleted, the write succeeds but could never be read back, so a new file is created.
       if (await this.#overwrite(this.#opened, write)) return;
     } catch {
-      // A block that is bad, or a file system that writes elsewhere and has no room: perhaps another file can be written.
+      // The cause may be a bad block or a full copy-on-write file system. Writing a new file may still work.
     }
     return this.#makeFile(text);
   }
 
-  /** False: the file has no name any more. */
-  async #overwrite(opened: Opened, { at, bytes, slots }: SlotWrite): Promise<boolean> {
-    // No number twice, whatever becomes of this write; and the slot that is not hurt by it stays the newest until then.
+  /** Overwrites one slot in place. Returns false if the file has been deleted. */
+  async #overwrite(opened: OpenRecordFile, { at, bytes, slots }: StateFileSlotWrite): Promise<boolean> {
+    // The write's sequence number is used up even if the write fails. The file's other slot remains the newest until
+    // the write succeeds.
     opened.slots = { ...opened.slots, write: slots.write };
     const [, { nlink }] = await Promise.all([writeAt(opened.file, bytes, at), opened.file.stat()]);
     opened.slots = slots;
@@ -119,8 +136,8 @@ export class StateStore {
 
   async #makeFile(text: Buffer): Promise<void> {
     const path = join(this.#directory, FILE);
-    const { bytes, slots } = freshSlots(text, (this.#opened?.slots.write ?? 0) + 1);
-    const file = await open(`${path}.new`, FRESH, 0o600);
+    const { bytes, slots } = encodeNewSlotFile(text, (this.#opened?.slots.write ?? 0) + 1);
+    const file = await open(`${path}.new`, CREATE_FLAGS, 0o600);
     try {
       await writeAt(file, bytes, 0);
       await file.sync();
@@ -137,7 +154,7 @@ export class StateStore {
   }
 }
 
-async function failureOf(writing: Promise<void>): Promise<Persisted['failed']> {
+async function captureFailure(writing: Promise<void>): Promise<StateWriteCompletedInput['failed']> {
   try {
     await writing;
     return undefined;
@@ -163,25 +180,26 @@ async function withHandle(opening: Promise<FileHandle>, use: (handle: FileHandle
   }
 }
 
-export interface StateFound {
-  /** Null: none, or none that can be believed. */
+export interface StateReadResult {
+  /** The node's persisted term, vote and cluster state, or null if there is none or it cannot be trusted. */
   durable: unknown;
   damaged: boolean;
-  /** Why it cannot be believed, for the log. */
+  /** The reason why the record cannot be trusted, for the log. */
   trouble?: string;
 }
 
 /**
- * Blocks. Throws nothing: a record that cannot be read is a damaged one (rule P2). What it finds is on the disk
- * afterwards: a daemon that was killed may have left it in the kernel's memory alone (P1).
+ * Reads the node's persisted state synchronously and never throws. An unreadable file counts as damaged, so the node
+ * becomes a new voter (rule P2). The file is then synced, because a killed daemon may have left it only in the page
+ * cache, and no message may depend on state that is not on disk (rule P1).
  */
-export function readState(directory: string): StateFound {
+export function readDurableState(directory: string): StateReadResult {
   const path = join(directory, FILE);
   let file: number | undefined;
   let folder: number | undefined;
   try {
     file = openSync(path, constants.O_RDONLY);
-    const found = readSlots(readFileSync(file));
+    const found = decodeSlotFile(readFileSync(file));
     fdatasyncSync(file);
     folder = openSync(directory, constants.O_RDONLY | constants.O_DIRECTORY);
     fsyncSync(folder);

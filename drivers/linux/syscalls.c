@@ -1,4 +1,4 @@
-/* System calls that need no socket of their own: many files read at once, names and numbers of NICs, the thread's own manners. */
+/* System calls that need no socket object: batched file reads, NIC names and indexes, and thread and process settings. */
 #define _GNU_SOURCE
 #include "native.h"
 #include <fcntl.h>
@@ -14,7 +14,10 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-/* readBatch(fds, slab, slot, lengths) -> how many failed; each file from its beginning, the rest of its slot zeroed */
+/*
+ * Implements `readBatch(fds, slab, slot, lengths)`, which reads each file from offset 0 into a zero-padded slot and
+ * returns how many reads failed.
+ */
 static napi_value read_batch(napi_env env, napi_callback_info info) {
   ARGUMENTS(4);
   int32_t *fds, *lengths;
@@ -35,7 +38,10 @@ static napi_value read_batch(napi_env env, napi_callback_info info) {
   return from_int(env, failed);
 }
 
-/* readNames(ifindexes, slab): the present name of each in IFNAMSIZ bytes, zeroes where there is none; takes no rtnl */
+/*
+ * Implements `readNames(ifindexes, slab)`, which writes each interface's current name into IFNAMSIZ bytes, or zeros if
+ * it does not exist. It does not take the rtnl lock.
+ */
 static napi_value read_names(napi_env env, napi_callback_info info) {
   ARGUMENTS(2);
   int32_t *ifindexes;
@@ -66,7 +72,10 @@ static napi_value ifindex(napi_env env, napi_callback_info info) {
   return from_int(env, (int)index);
 }
 
-/* fillRandomly(bytes): the kernel gives up to 256 whole or not at all */
+/*
+ * Implements `fillRandomly(bytes)`. The limit is 256 bytes, because up to that size getrandom never returns a partial
+ * result.
+ */
 static napi_value fill_randomly(napi_env env, napi_callback_info info) {
   ARGUMENTS(1);
   void *bytes;
@@ -90,18 +99,36 @@ static napi_value set_scheduler(napi_env env, napi_callback_info info) {
   return NULL;
 }
 
-/* setWatchdog(fd, seconds) -> the time-out that the device has taken */
+/* Implements `setWatchdog(fd, seconds)`, which returns the timeout that the device actually uses. */
 static napi_value set_watchdog(napi_env env, napi_callback_info info) {
   ARGUMENTS(2);
   napi_value result;
   int fd = to_int(env, argv[0]), seconds = to_int(env, argv[1]);
-  /* Some devices have one time-out only. */
+  /* Some devices have a fixed timeout, which can only be read. */
   if (ioctl(fd, WDIOC_SETTIMEOUT, &seconds) && ioctl(fd, WDIOC_GETTIMEOUT, &seconds)) return throw_errno(env, "ioctl", errno);
   napi_create_int32(env, seconds, &result);
   return result;
 }
 
-/* replaceProcess(words): each ends with a zero byte, the program's path first. Returns only by throwing. */
+/*
+ * Implements `watchdogSupport(fd, out)`, which returns the WDIOF flags and writes the driver's name to the 32 bytes of
+ * `out`.
+ */
+static napi_value watchdog_support(napi_env env, napi_callback_info info) {
+  ARGUMENTS(2);
+  struct watchdog_info support = {0};
+  uint8_t *identity;
+  size_t length;
+  if (!to_bytes(env, argv[1], &identity, &length) || length < sizeof support.identity) return throw_errno(env, "ioctl", EINVAL);
+  if (ioctl(to_int(env, argv[0]), WDIOC_GETSUPPORT, &support)) return throw_errno(env, "ioctl", errno);
+  memcpy(identity, support.identity, sizeof support.identity);
+  return from_int(env, (int32_t)support.options);
+}
+
+/*
+ * Implements `replaceProcess(words)`, whose argument holds NUL-terminated strings with the program's path first. It
+ * returns only by throwing.
+ */
 static napi_value replace_process(napi_env env, napi_callback_info info) {
   size_t argc = 1, length, count = 0;
   napi_value argv[1];
@@ -115,13 +142,16 @@ static napi_value replace_process(napi_env env, napi_callback_info info) {
     words[count++] = word;
   }
   words[count] = NULL;
-  /* Node marks all three to be closed. */
+  /* Node marks the three standard streams close-on-exec, so that flag is cleared. */
   for (int fd = 0; fd <= 2; fd++) fcntl(fd, F_SETFD, 0);
   execv(words[0], words);
   return throw_errno(env, "execv", errno);
 }
 
-/* glibc raises these limits whenever a large block is freed, unless somebody has set them. Other C libraries have none. */
+/*
+ * Makes malloc return freed memory. Unless these thresholds are set explicitly, glibc raises them whenever a large
+ * block is freed. Other C libraries do not have them.
+ */
 static napi_value return_freed_memory(napi_env env, napi_callback_info info) {
   (void)env, (void)info;
 #ifdef __GLIBC__
@@ -132,7 +162,10 @@ static napi_value return_freed_memory(napi_env env, napi_callback_info info) {
   return NULL;
 }
 
-/* isAnyReady(): has any descriptor that this thread's event loop watches something for it? In doubt it has. */
+/*
+ * Implements `isAnyReady()`, which returns whether any descriptor in this thread's event loop is ready. It also returns
+ * true if the poll fails.
+ */
 static napi_value is_any_ready(napi_env env, napi_callback_info info) {
   (void)info;
   uv_loop_t *loop;
@@ -153,6 +186,7 @@ void define_syscalls(napi_env env, napi_value exports) {
       ENTRY("setThreadName", set_thread_name),
       ENTRY("setScheduler", set_scheduler),
       ENTRY("setWatchdog", set_watchdog),
+      ENTRY("watchdogSupport", watchdog_support),
       ENTRY("replaceProcess", replace_process),
       ENTRY("returnFreedMemory", return_freed_memory),
   };

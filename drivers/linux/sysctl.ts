@@ -1,20 +1,20 @@
-/** Reads and writes the settings of NICs below /proc/sys/net. */
+/** Reads and writes the per-interface sysctls under /proc/sys/net. */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { NetlinkError } from './netlink/message.js';
 
-/** All that baton may ever write: settings of NICs, of addresses and of neighbours. */
+/** The only sysctls that baton may write: the per-interface `conf` and `neigh` settings of IPv4 and IPv6. */
 const WRITABLE = /^(ipv4|ipv6)\/(conf|neigh)\/([^/]+)\/[a-z0-9_]+$/;
 
-export function isWritable(name: string): boolean {
+export function isWritableSysctl(name: string): boolean {
   const nic = WRITABLE.exec(name)?.[3];
   return nic !== undefined && nic !== '.' && nic !== '..';
 }
 
 /**
- * Values of one NIC by the names given, in which `{nic}` stands for it. What does not exist (a kernel without IPv6) is left
- * out.
+ * Reads the named sysctls for one NIC, replacing `{nic}` with its name. Sysctls that do not exist, as on a kernel
+ * without IPv6, are omitted.
  */
-export function readSettings(nic: string, names: readonly string[]): Record<string, string> {
+export function readNicSysctls(nic: string, names: readonly string[]): Record<string, string> {
   const settings: Record<string, string> = {};
   for (const name of names) {
     try {
@@ -26,8 +26,12 @@ export function readSettings(nic: string, names: readonly string[]): Record<stri
   return settings;
 }
 
-/** NetlinkError EPERM for a name that is not baton's business, else the file's own error. */
-export function writeSetting(name: string, value: string): void {
-  if (!isWritable(name)) throw new NetlinkError('EPERM', `${name} is no setting of a NIC`);
+/**
+ * Writes a sysctl. Throws a `NetlinkError` with EPERM if baton must not change it, and otherwise passes on any file
+ * error.
+ */
+export function writeSysctl(name: string, value: string): void {
+  if (!isWritableSysctl(name))
+    throw new NetlinkError('EPERM', `${name} is not a per-interface sysctl, so baton does not change it`);
   writeFileSync(`/proc/sys/net/${name}`, value);
 }

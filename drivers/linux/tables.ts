@@ -1,61 +1,74 @@
-/** Reads addresses, routes and neighbour entries from the kernel, sorted by NIC. */
-import type { Address, Neighbour, Route } from '../../src/input.js';
+/** Dumps addresses, routes and neighbor entries from the kernel, grouped by NIC. */
+import type { Address, Neighbour, Route } from '../../src/core/input.js';
 import { decodeAddress, encodeAddressDump, RTM_GETADDR } from './netlink/address.js';
 import { NetlinkError } from './netlink/message.js';
 import { decodeNeighbour, encodeNeighbourDump, RTM_GETNEIGH } from './netlink/neighbour.js';
-import { decodeRoute, encodeRouteDump, RTM_GETROUTE, type NicNames } from './netlink/route.js';
-import type { Session } from './netlink/session.js';
+import { decodeRoute, encodeRouteDump, RTM_GETROUTE, type InterfaceNameLookup } from './netlink/route.js';
+import type { RtnetlinkSession } from './netlink/session.js';
 
-/** RTN_LOCAL, RTN_BROADCAST, RTN_ANYCAST, RTN_MULTICAST: they come and go with addresses, all by the kernel. */
-const UNTOLD_TYPES = [2, 3, 4, 5];
+/**
+ * The route types that the kernel creates and removes along with addresses: RTN_LOCAL, RTN_BROADCAST, RTN_ANYCAST and
+ * RTN_MULTICAST.
+ */
+const UNREPORTED_ROUTE_TYPES = [2, 3, 4, 5];
 
-/** Is it a route that observations tell of? */
-export function isTold(route: Route): boolean {
-  return route.nic !== '' && !UNTOLD_TYPES.includes(route.type);
+/** Returns whether the route is included in the NIC observations that the state machine receives. */
+export function isRouteInNicObservations(route: Route): boolean {
+  return route.nic !== '' && !UNREPORTED_ROUTE_TYPES.includes(route.type);
 }
 
 /** Returns the entries of the NIC with that ifindex. */
-export type ByNic<T> = (ifindex: number) => T[];
+export type EntriesByIfindex<T> = (ifindex: number) => T[];
 
-/** `ifindex` 0: of all NICs. A NIC that went away meanwhile has none. */
-export function dumpAddresses(session: Session, family: 4 | 6, ifindex: number): ByNic<Address> {
+/** Dumps the addresses of one NIC, or of all NICs if `ifindex` is 0. A NIC that has disappeared has no addresses. */
+export function dumpAddresses(session: RtnetlinkSession, family: 4 | 6, ifindex: number): EntriesByIfindex<Address> {
   const filter = session.filters ? ifindex : 0;
-  const found = unlessGone(() => session.dump(RTM_GETADDR, encodeAddressDump(family, filter), decodeAddress));
-  // A kernel without IPv6 answers with all families that it has.
-  return grouped(found.flatMap(({ ifindex: at, address }) => (address.family === family ? [[at, address]] : [])));
+  const found = emptyIfNicGone(() => session.dump(RTM_GETADDR, encodeAddressDump(family, filter), decodeAddress));
+  // A kernel without IPv6 answers an IPv6 dump with all the families that it supports, so the result is filtered.
+  return groupByIfindex(
+    found.flatMap(({ ifindex: at, address }) => (address.family === family ? [[at, address]] : [])),
+  );
 }
 
-/** A multipath route is a route of each of its legs' NICs. */
-export function dumpRoutes(session: Session, family: 4 | 6, ifindex: number, names: NicNames): ByNic<Route> {
+/** Dumps routes. A multipath route is listed under the NIC of each of its next hops. */
+export function dumpRoutes(
+  session: RtnetlinkSession,
+  family: 4 | 6,
+  ifindex: number,
+  names: InterfaceNameLookup,
+): EntriesByIfindex<Route> {
   const filter = session.filters ? ifindex : 0;
-  const told = (payload: Buffer): Route | null => {
+  const decodeReported = (payload: Buffer): Route | null => {
     const route = decodeRoute(payload, names);
-    return route?.family === family && isTold(route) ? route : null;
+    return route?.family === family && isRouteInNicObservations(route) ? route : null;
   };
-  const found = unlessGone(() => session.dump(RTM_GETROUTE, encodeRouteDump(family, filter), told));
+  const found = emptyIfNicGone(() => session.dump(RTM_GETROUTE, encodeRouteDump(family, filter), decodeReported));
   const placed: [number, Route][] = [];
   for (const route of found)
     for (const nic of new Set(route.nextHops?.map((leg) => leg.nic) ?? [route.nic])) {
       const index = names.indexOf(nic);
       if (index !== undefined) placed.push([index, route.nextHops ? { ...route, nic } : route]);
     }
-  return grouped(placed);
+  return groupByIfindex(placed);
 }
 
-/** Both families, proxy entries among them. */
-export function dumpNeighbours(session: Pick<Session, 'dump' | 'filters'>, ifindex: number): ByNic<Neighbour> {
+/** Dumps the IPv4 and IPv6 neighbor entries, including proxy entries. */
+export function dumpNeighbours(
+  session: Pick<RtnetlinkSession, 'dump' | 'filters'>,
+  ifindex: number,
+): EntriesByIfindex<Neighbour> {
   const filter = session.filters ? ifindex : 0;
   const found = ([4, 6] as const).flatMap((family) =>
     [false, true].flatMap((proxy) =>
-      unlessGone(() => session.dump(RTM_GETNEIGH, encodeNeighbourDump(family, filter, proxy), decodeNeighbour)).filter(
-        ({ neighbour }) => neighbour.family === family,
-      ),
+      emptyIfNicGone(() =>
+        session.dump(RTM_GETNEIGH, encodeNeighbourDump(family, filter, proxy), decodeNeighbour),
+      ).filter(({ neighbour }) => neighbour.family === family),
     ),
   );
-  return grouped(found.map(({ ifindex: at, neighbour }) => [at, neighbour]));
+  return groupByIfindex(found.map(({ ifindex: at, neighbour }) => [at, neighbour]));
 }
 
-function unlessGone<T>(dump: () => T[]): T[] {
+function emptyIfNicGone<T>(dump: () => T[]): T[] {
   try {
     return dump();
   } catch (error) {
@@ -64,7 +77,7 @@ function unlessGone<T>(dump: () => T[]): T[] {
   }
 }
 
-function grouped<T>(items: readonly (readonly [number, T])[]): ByNic<T> {
+function groupByIfindex<T>(items: readonly (readonly [number, T])[]): EntriesByIfindex<T> {
   const groups = new Map<number, T[]>();
   for (const [ifindex, item] of items) {
     const known = groups.get(ifindex);

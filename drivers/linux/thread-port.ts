@@ -1,41 +1,42 @@
 /**
- * How the engine's thread talks to a thread that may block: hands or serial line. The gate has the same port. Messages keep their order, both
- * ways. What each of these threads is told and answers stands in its own `-port.ts`.
+ * The interface between the engine thread and a thread that may block: the netlink worker or the serial line. The gate
+ * uses the same interface. Messages keep their order in both directions. Each thread's `-port.ts` file lists its
+ * actions and inputs.
  *
- *   engine ──action───▶ thread    done one after the other
+ *   engine ──action───▶ thread    performed in order
  *          ──settle───▶
  *          ◀──input────
  *          ◀──noted────          a line for the log
- *          ◀──settled──          all that was posted before that settle is done
+ *          ◀──settled──          everything posted before that settle is done
  */
-export type ToThread<A> = A | { kind: 'settle'; id: number };
-export type FromThread<I> = I | { kind: 'settled'; id: number } | { kind: 'noted'; text: string };
+export type MessageToThread<A> = A | { kind: 'settle'; id: number };
+export type MessageFromThread<I> = I | { kind: 'settled'; id: number } | { kind: 'noted'; text: string };
 
-/** The engine's end: the thread performs actions `A` and answers with inputs `I`. */
+/** The engine's end of the connection to a thread that performs actions `A` and replies with inputs `I`. */
 export interface ThreadPort<A, I> {
-  /** Never blocks. */
+  /** Sends an action to the thread without blocking. */
   post(action: A): void;
-  /** Once, before the next turn of the event loop. */
-  onInput(take: (input: I) => void): void;
-  /** Calls back when all that was posted so far is done. */
+  /** Registers the input handler. Call this once, before the next iteration of the event loop. */
+  onInput(handler: (input: I) => void): void;
+  /** Calls `done` once all actions posted so far have been performed. */
   settle(done: () => void): void;
-  /** What the operator should read in the log, and no input tells: a record that cannot be written. */
-  onNote?(take: (text: string) => void): void;
+  /** Registers a handler for log messages about problems that no input reports, such as a record that cannot be written. */
+  onNote?(handler: (text: string) => void): void;
 }
 
-/** A Worker, or a MessagePort, as seen from the engine. */
-export interface Line<A, I> {
-  postMessage(message: ToThread<A>): void;
-  on(event: 'message', take: (message: FromThread<I>) => void): unknown;
+/** The engine's view of a Worker or a MessagePort. */
+export interface ThreadMessageChannel<A, I> {
+  postMessage(message: MessageToThread<A>): void;
+  on(event: 'message', handler: (message: MessageFromThread<I>) => void): unknown;
 }
 
 export class WorkerPort<A extends { kind: string }, I extends { kind: string }> implements ThreadPort<A, I> {
-  readonly #port: Line<A, I>;
+  readonly #port: ThreadMessageChannel<A, I>;
   readonly #settling = new Map<number, () => void>();
   #settles = 0;
   #note: (text: string) => void = () => undefined;
 
-  constructor(port: Line<A, I>) {
+  constructor(port: ThreadMessageChannel<A, I>) {
     this.#port = port;
   }
 
@@ -43,17 +44,17 @@ export class WorkerPort<A extends { kind: string }, I extends { kind: string }> 
     this.#port.postMessage(action);
   }
 
-  onInput(take: (input: I) => void): void {
+  onInput(handler: (input: I) => void): void {
     this.#port.on('message', (message) => {
       if (isNoted(message)) return this.#note(message.text);
-      if (!isSettled(message)) return take(message);
+      if (!isSettled(message)) return handler(message);
       this.#settling.get(message.id)?.();
       this.#settling.delete(message.id);
     });
   }
 
-  onNote(take: (text: string) => void): void {
-    this.#note = take;
+  onNote(handler: (text: string) => void): void {
+    this.#note = handler;
   }
 
   settle(done: () => void): void {

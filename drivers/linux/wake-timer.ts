@@ -1,30 +1,52 @@
 /**
- * Wakes the engine's thread by one timerfd, for the machine's deadline and for the counters; the carrier poll has a timer of its
- * own. Records how late each wake-up was, and notices when the thread stood still, whether a timer or a socket woke it first.
+ * Wakes the engine thread with one timerfd, for the state machine's deadline and for reading the counters. The carrier
+ * poll has its own timer. This module also records how late each wake-up was, and detects that the thread was stalled,
+ * whether a timer or a socket wakes it first.
  */
-import type { Ms } from '../../src/input.js';
-import { Lateness } from './lateness.js';
-import { openTimer } from './socket.js';
-import type { NativeSocket } from './socket.js';
+import type { Ms } from '../../src/core/input.js';
+import { openTimer, type NativeSocket } from './socket.js';
 
-/** CLOCK_MONOTONIC in milliseconds, the same on all processes of the machine. */
+/** The number of samples to keep, which is one minute of wake-ups at the usual `carrierPoll` interval. */
+const SAMPLES_KEPT = 3000;
+
+export class WakeLatenessStats {
+  readonly #late = new Float64Array(SAMPLES_KEPT);
+  #count = 0;
+  #maxMs = 0;
+
+  add(lateMs: Ms): void {
+    this.#late[this.#count++ % SAMPLES_KEPT] = lateMs;
+    if (lateMs > this.#maxMs) this.#maxMs = lateMs;
+  }
+
+  /** Returns the 99th percentile of the recent wake-ups, and the maximum since startup. */
+  summary(): { p99Ms: Ms; maxMs: Ms } {
+    const sorted = this.#late.slice(0, Math.min(this.#count, SAMPLES_KEPT)).sort();
+    return { p99Ms: sorted[Math.floor(sorted.length * 0.99)] ?? 0, maxMs: this.#maxMs };
+  }
+}
+
+/** Returns CLOCK_MONOTONIC in milliseconds, which is the same for all processes on the host. */
 export function monotonicMs(): Ms {
   const time = process.hrtime();
   return time[0] * 1e3 + time[1] / 1e6;
 }
 
-export class Wake {
-  readonly lateness = new Lateness();
+export class WakeTimer {
+  readonly lateness = new WakeLatenessStats();
   readonly #timer: NativeSocket = openTimer();
   stallMs: Ms;
   readonly #stalled: (forMs: Ms) => void;
-  /** Infinity: nothing is asked for. */
-  #armed: Ms = Infinity;
-  /** When the next beat is due, kept by whoever beats: it comes more often than any wake-up, and tells of shorter stalls. */
+  /** The time for which the timer is armed, or Infinity if it is not armed. */
+  #armedFor: Ms = Infinity;
+  /**
+   * The time of the next carrier poll, which the poller keeps up to date. Polls are more frequent than timer wake-ups,
+   * so a late poll reveals shorter stalls of this thread.
+   */
   readonly beat = new Float64Array([Infinity]);
-  #toldAt: Ms = -Infinity;
+  #stallReportedAt: Ms = -Infinity;
 
-  /** `stalled` is called once when the thread comes back later than `stallMs` after a wake-up asked for. */
+  /** `stalled` is called once whenever the thread resumes more than `stallMs` after a requested wake-up. */
   constructor(stallMs: Ms, stalled: (forMs: Ms) => void) {
     this.stallMs = stallMs;
     this.#stalled = stalled;
@@ -34,32 +56,32 @@ export class Wake {
     this.#timer.start(() => {
       const now = monotonicMs();
       this.check(now);
-      if (this.#armed <= now) {
-        this.lateness.add(now - this.#armed);
-        this.#armed = Infinity;
+      if (this.#armedFor <= now) {
+        this.lateness.add(now - this.#armedFor);
+        this.#armedFor = Infinity;
       }
       onWake();
     });
   }
 
-  /** To be called first whenever the thread comes back to life. */
+  /** Checks for a stall. Call this first whenever the thread wakes up. */
   check(now: Ms = monotonicMs()): void {
-    const asked = Math.min(this.#armed, this.beat[0]!);
-    // One stall may make several wake-ups late.
-    if (now - Math.max(asked, this.#toldAt) <= this.stallMs) return;
-    this.#toldAt = now;
+    const asked = Math.min(this.#armedFor, this.beat[0]!);
+    // One stall may delay several wake-ups, but it is reported only once.
+    if (now - Math.max(asked, this.#stallReportedAt) <= this.stallMs) return;
+    this.#stallReportedAt = now;
     this.#stalled(now - asked);
   }
 
   /**
-   * Replaces the moment asked for before, unless that has come: then the wake-up is on its way. A moment that is past means
-   * at once.
+   * Schedules the wake-up, replacing the previous one unless that is already due and about to fire. A time in the past
+   * fires immediately.
    */
   at(moment: Ms): void {
     const now = monotonicMs();
-    if (this.#armed <= now || this.#armed === moment) return;
-    // Not what is left of it: if the thread slept since it chose this moment, that is a stall like any other.
-    this.#armed = moment;
+    if (this.#armedFor <= now || this.#armedFor === moment) return;
+    // The requested time is stored even if it has passed, so that a pause since the caller chose it counts as a stall.
+    this.#armedFor = moment;
     this.#timer.setTime(Number.isFinite(moment) ? Math.max(moment, now) : 0, true);
   }
 

@@ -1,33 +1,42 @@
-/** The kernel's watchdog device (Documentation/watchdog/watchdog-api.rst). To open it arms it, and it stays armed when this process dies. */
+/**
+ * Controls the kernel's watchdog device (Documentation/watchdog/watchdog-api.rst). Opening the device arms it, and it
+ * stays armed if this process dies.
+ */
 import { closeSync, constants, openSync, writeSync } from 'node:fs';
-import type { WatchdogAction } from '../../src/action.js';
+import type { WatchdogAction } from '../../src/core/action.js';
 import type { Cluster } from '../../src/config/cluster.js';
-import type { Ms } from '../../src/input.js';
-import { setWatchdog } from './socket.js';
-import { monotonicMs } from './wake.js';
+import type { Ms } from '../../src/core/input.js';
+import { setWatchdogTimeout, watchdogSupport } from './socket.js';
+import { monotonicMs } from './wake-timer.js';
+import { findWatchdogDefect, readWatchdogTraits } from './watchdog-traits.js';
 
-/** Written before the device is closed, it stops the watchdog. */
+/** Writing this character before closing the device disarms the watchdog. */
 const MAGIC_CLOSE = 'V';
 
 const REASONS: Readonly<Record<string, string>> = {
-  ENOENT: 'is not there; load its driver, or softdog',
-  EBUSY: "is taken by another program; see systemd's RuntimeWatchdogSec",
-  ENOTTY: 'is no watchdog',
+  ENOENT: 'does not exist; load the watchdog driver or the softdog module',
+  EBUSY: 'is in use by another program; check whether RuntimeWatchdogSec is set in systemd',
+  ENOTTY: 'is not a watchdog device',
 };
 
 type Settings = NonNullable<Cluster['watchdog']>;
 
 export class Watchdog {
   readonly #settings: Settings;
-  readonly #changed: (trouble: string | null) => void;
+  readonly #onChange: (problem: string | null) => void;
   #fd: number | null = null;
-  /** What the device has made of the time-out; null: it was not asked yet. */
+  /** The timeout that the device actually uses, or null if it has not been set yet. */
   #timeoutMs: Ms | null = null;
-  #told: string | null | undefined;
+  /**
+   * The reason why the open device would not reset the node, if any. The device is still fed, because closing it may
+   * cause a reset.
+   */
+  #defect: ReturnType<typeof findWatchdogDefect> = null;
+  #lastReported: string | null | undefined;
 
-  constructor(settings: Settings, changed: (trouble: string | null) => void) {
+  constructor(settings: Settings, changed: (problem: string | null) => void) {
     this.#settings = settings;
-    this.#changed = changed;
+    this.#onChange = changed;
   }
 
   perform(action: WatchdogAction): void {
@@ -36,25 +45,34 @@ export class Watchdog {
       else this.#disarm();
     } catch (error) {
       const { code = '', message } = error as NodeJS.ErrnoException;
-      this.#tell(REASONS[code] ?? `cannot be used: ${message}`);
+      this.#report(REASONS[code] ?? `cannot be used: ${message}`);
     }
   }
 
-  /** Each call of the kernel feeds it, so the clock is read before each. */
+  /**
+   * Feeds the watchdog unless `until` has passed. Both opening the device and writing to it feed it, so the clock is
+   * checked before each.
+   */
   #feed(until: Ms): void {
     if (monotonicMs() >= until) return;
     const fd = this.#open();
+    if (this.#timeoutMs === null)
+      this.#defect = findWatchdogDefect(readWatchdogTraits(this.#settings.device, { support: watchdogSupport(fd) }));
     if (monotonicMs() >= until) return;
     if (this.#timeoutMs === null) this.#setTimeout(fd);
     else writeSync(fd, '.');
-    this.#tell(
-      this.#timeoutMs! <= this.#settings.timeoutMs ? null : `takes no time-out below ${this.#timeoutMs! / 1000} s`,
+    if (this.#defect) return this.#report(`${this.#defect.text}; ${this.#defect.fix}`);
+    this.#report(
+      this.#timeoutMs! <= this.#settings.timeoutMs
+        ? null
+        : `does not support a timeout below ${this.#timeoutMs! / 1000} s`,
     );
   }
 
   #disarm(): void {
     const fd = this.#open();
-    // Nothing is ever written to what is no watchdog.
+    // The timeout is set first because that ioctl fails on anything but a watchdog, so nothing is ever written to
+    // another kind of file.
     if (this.#timeoutMs === null) this.#setTimeout(fd);
     writeSync(fd, MAGIC_CLOSE);
     closeSync(fd);
@@ -66,11 +84,11 @@ export class Watchdog {
   }
 
   #setTimeout(fd: number): void {
-    this.#timeoutMs = 1000 * setWatchdog(fd, this.#settings.timeoutMs / 1000);
+    this.#timeoutMs = 1000 * setWatchdogTimeout(fd, this.#settings.timeoutMs / 1000);
   }
 
-  #tell(trouble: string | null): void {
-    if (trouble !== this.#told) this.#changed(trouble && `${this.#settings.device} ${trouble}`);
-    this.#told = trouble;
+  #report(problem: string | null): void {
+    if (problem !== this.#lastReported) this.#onChange(problem && `${this.#settings.device} ${problem}`);
+    this.#lastReported = problem;
   }
 }

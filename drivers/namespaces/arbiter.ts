@@ -1,50 +1,65 @@
 /**
- * The arbiter of a drill: an etcd on a client, or one of several members on a client each, with their data in the lab's
- * folder. It stands for machines of its own, so that what else this one computes should not reach it.
+ * Runs the etcd arbiter of a scenario run: one member on a client host, or several members on one client each, with
+ * their data in the lab's directory. It represents separate machines, so other load on this host should not affect it.
  */
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Certificates } from './certificates.js';
-import { Background, attempt } from './shell.js';
+import type { Scenario } from '../scenario/scenario.js';
+import type { LabCertificates } from './certificates.js';
+import { BackgroundProcess, runUnchecked } from './shell.js';
 
 const CLIENT_PORT = 2379;
 const PEER_PORT = 2380;
 const READY_WITHIN_MS = 30_000;
 const ATTACHED_WITHIN_MS = 300;
-/** As much before other programs of this machine as a daemon is. */
+/** etcd gets the same priority over this host's other programs as batond does. */
 const NICE = '-10';
 
-/** Where a member is. `address`: of its client, without prefix length. */
-export interface MemberPlace {
+/** The location of an etcd member. `address` is its client host's IP address, without a prefix length. */
+export interface EtcdMemberLocation {
   name: string;
   namespace: string;
   address: string;
 }
 
-interface Member extends MemberPlace {
+/** Returns where the scenario runs its etcd members, or an empty list if it has no etcd arbiter. */
+export function locateEtcdMembers(
+  { topology: { arbiter, clients, members } }: Scenario,
+  namespaceOf: (name: string) => string,
+): EtcdMemberLocation[] {
+  if (arbiter === undefined) return [];
+  return [arbiter, ...members].map((member) => {
+    const address = clients[member]?.addresses[0]!.split('/')[0];
+    if (address === undefined)
+      throw new Error(`the arbiter is configured to run on "${member}", but the topology has no client with that name`);
+    return { name: member, namespace: namespaceOf(member), address };
+  });
+}
+
+interface Member extends EtcdMemberLocation {
   data: string;
   clients: string;
   peers: string;
-  running: Background | null;
+  running: BackgroundProcess | null;
 }
 
-export class ArbiterProcess {
+export class LabEtcdCluster {
   readonly #members: Member[];
   readonly #backup: string;
-  readonly #certificates: Certificates | null;
+  readonly #certificates: LabCertificates | null;
 
-  /** `folder`: what they keep is put into it. With certificates it demands one of whoever asks. */
-  constructor(places: readonly MemberPlace[], folder: string, certificates: Certificates | null = null) {
+  /** `folder` receives the members' data. With `certificates`, etcd requires a client certificate. */
+  constructor(locations: readonly EtcdMemberLocation[], folder: string, certificates: LabCertificates | null = null) {
     this.#certificates = certificates;
     this.#backup = join(folder, 'etcd.backup');
-    this.#members = places.map((place) => {
-      const host = place.address.includes(':') ? `[${place.address}]` : place.address;
-      // A cluster of one has no peers: none shall wait for an address of the net.
-      const peers = `http://${places.length === 1 ? '127.0.0.1' : host}:${PEER_PORT}`;
-      const data = join(folder, `etcd-${place.name}`);
+    this.#members = locations.map((location) => {
+      const host = location.address.includes(':') ? `[${location.address}]` : location.address;
+      // A single-member cluster has no peers, so it uses loopback and need not wait for a network address.
+      const peers = `http://${locations.length === 1 ? '127.0.0.1' : host}:${PEER_PORT}`;
+      const data = join(folder, `etcd-${location.name}`);
       return {
-        ...place,
+        ...location,
         data,
         clients: `${certificates === null ? 'http' : 'https'}://${host}:${CLIENT_PORT}`,
         peers,
@@ -53,7 +68,7 @@ export class ArbiterProcess {
     });
   }
 
-  /** Resolves when it answers. Throws an Error with its own words when it does not. */
+  /** Starts the members and resolves once etcd answers. Otherwise it throws an Error that includes etcd's output. */
   async start(name?: string): Promise<void> {
     for (const member of this.#named(name)) await this.#launch(member);
     await this.#untilReady(this.#named(name)[0]!);
@@ -72,10 +87,10 @@ export class ArbiterProcess {
     return members.map((member) => member.name);
   }
 
-  /** Each sync of a file takes so much longer, until the returned function is called. */
+  /** Delays each of etcd's file syncs by `byMs`, until the returned function is called. */
   async slowSyncs(byMs: number): Promise<() => Promise<void>> {
     const syncs = 'fsync,fdatasync';
-    const words = [
+    const args = [
       '-f',
       '-qq',
       '-o',
@@ -86,18 +101,18 @@ export class ArbiterProcess {
       `inject=${syncs}:delay_exit=${byMs * 1000}`,
     ];
     const tracers = this.#members.flatMap(({ running }) =>
-      running?.pid === undefined ? [] : [new Background('strace', [...words, '-p', `${running.pid}`])],
+      running?.pid === undefined ? [] : [new BackgroundProcess('strace', [...args, '-p', `${running.pid}`])],
     );
     await sleep(ATTACHED_WITHIN_MS);
-    const gone = tracers.find((tracer) => !tracer.runs);
-    if (gone) throw new Error(`strace: ${gone.said}`);
+    const gone = tracers.find((tracer) => !tracer.isRunning);
+    if (gone) throw new Error(`strace: ${gone.stderrTail}`);
     return async () => {
       for (const tracer of tracers) tracer.signal('SIGTERM');
       await Promise.all(tracers.map((tracer) => tracer.ended));
     };
   }
 
-  /** Connections that were made before end with it; for so long whoever asks gets no answer. */
+  /** Restarts etcd, which closes existing connections and leaves requests unanswered for `awayMs`. */
   async restart(awayMs: number): Promise<void> {
     await this.stop();
     await sleep(awayMs);
@@ -112,17 +127,17 @@ export class ArbiterProcess {
 
   async backUp(): Promise<void> {
     await rm(this.#backup, { force: true });
-    await this.#control(this.#members[0]!, ['snapshot', 'save', this.#backup]);
+    await this.#etcdctlOrThrow(this.#members[0]!, ['snapshot', 'save', this.#backup]);
   }
 
-  /** As etcd's manual says: every member anew from the same backup. */
+  /** Restores every member from the same backup, as etcd's manual prescribes. */
   async restore(): Promise<void> {
     await this.stop();
     for (const member of this.#members) {
       await rm(member.data, { recursive: true, force: true });
-      await this.#control(member, [
+      await this.#etcdctlOrThrow(member, [
         ...['snapshot', 'restore', this.#backup, '--name', member.name, '--data-dir', member.data],
-        ...['--initial-cluster', this.#initial(), '--initial-advertise-peer-urls', member.peers],
+        ...['--initial-cluster', this.#initialCluster(), '--initial-advertise-peer-urls', member.peers],
       ]);
     }
     await this.start();
@@ -135,28 +150,36 @@ export class ArbiterProcess {
     return found;
   }
 
-  #initial(): string {
+  #initialCluster(): string {
     return this.#members.map(({ name, peers }) => `${name}=${peers}`).join(',');
   }
 
   async #launch(member: Member): Promise<void> {
     const { name, namespace, data, clients, peers } = member;
-    const words = [
+    const args = [
       ...['--name', name, '--data-dir', data, '--log-level', 'error'],
       ...['--listen-client-urls', clients, '--advertise-client-urls', clients],
-      ...['--listen-peer-urls', peers, '--initial-advertise-peer-urls', peers, '--initial-cluster', this.#initial()],
+      ...[
+        '--listen-peer-urls',
+        peers,
+        '--initial-advertise-peer-urls',
+        peers,
+        '--initial-cluster',
+        this.#initialCluster(),
+      ],
     ];
-    if (this.#certificates) words.push(...serverWords(this.#certificates));
-    await attempt('ip', ['-n', namespace, 'link', 'set', 'lo', 'up']);
-    member.running = new Background('nice', ['-n', NICE, 'ip', 'netns', 'exec', namespace, 'etcd', ...words]);
+    if (this.#certificates) args.push(...serverTlsArgs(this.#certificates));
+    await runUnchecked('ip', ['-n', namespace, 'link', 'set', 'lo', 'up']);
+    member.running = new BackgroundProcess('nice', ['-n', NICE, 'ip', 'netns', 'exec', namespace, 'etcd', ...args]);
   }
 
   async #untilReady(member: Member): Promise<void> {
     const deadline = performance.now() + READY_WITHIN_MS;
     for (;;) {
-      if (!member.running?.runs) throw new Error(`etcd ended at its start: ${member.running?.said ?? ''}`);
-      if ((await this.#ask(member, ['get', 'ready'])).code === 0) return;
-      if (performance.now() > deadline) throw new Error(`etcd does not answer: ${member.running.said}`);
+      if (!member.running?.isRunning)
+        throw new Error(`etcd exited during startup: ${member.running?.stderrTail ?? ''}`);
+      if ((await this.#etcdctl(member, ['get', 'ready'])).code === 0) return;
+      if (performance.now() > deadline) throw new Error(`etcd does not answer: ${member.running.stderrTail}`);
       await sleep(50);
     }
   }
@@ -164,7 +187,7 @@ export class ArbiterProcess {
   async #leader(): Promise<Member> {
     for (const member of this.#members) {
       if (member.running === null) continue;
-      const { code, stdout } = await this.#ask(member, ['endpoint', 'status', '-w', 'json']);
+      const { code, stdout } = await this.#etcdctl(member, ['endpoint', 'status', '-w', 'json']);
       if (code !== 0) continue;
       const [{ Status }] = JSON.parse(stdout) as [{ Status: { header: { member_id: number }; leader: number } }];
       if (Status.header.member_id === Status.leader) return member;
@@ -172,28 +195,28 @@ export class ArbiterProcess {
     throw new Error('the arbiter has no leader');
   }
 
-  async #control(member: Member, words: readonly string[]): Promise<void> {
-    const { code, stderr } = await this.#ask(member, words, '10s');
-    if (code !== 0) throw new Error(`etcdctl ${words.join(' ')}: ${stderr.trim()}`);
+  async #etcdctlOrThrow(member: Member, args: readonly string[]): Promise<void> {
+    const { code, stderr } = await this.#etcdctl(member, args, '10s');
+    if (code !== 0) throw new Error(`etcdctl ${args.join(' ')}: ${stderr.trim()}`);
   }
 
-  #ask({ namespace, clients }: Member, words: readonly string[], withinS = '1s') {
+  #etcdctl({ namespace, clients }: Member, args: readonly string[], withinS = '1s') {
     const ask = ['netns', 'exec', namespace, 'etcdctl', '--endpoints', clients, '--command-timeout', withinS];
-    return attempt('ip', [...ask, ...(this.#certificates ? askerWords(this.#certificates) : []), ...words]);
+    return runUnchecked('ip', [...ask, ...(this.#certificates ? clientTlsArgs(this.#certificates) : []), ...args]);
   }
 }
 
-function serverWords(certificates: Certificates): string[] {
-  const { server, ca } = filesOf(certificates);
+function serverTlsArgs(certificates: LabCertificates): string[] {
+  const { server, ca } = certificateFiles(certificates);
   return ['--cert-file', server.cert, '--key-file', server.key, '--client-cert-auth', '--trusted-ca-file', ca];
 }
 
-function askerWords(certificates: Certificates): string[] {
-  const { client, ca } = filesOf(certificates);
+function clientTlsArgs(certificates: LabCertificates): string[] {
+  const { client, ca } = certificateFiles(certificates);
   return ['--cacert', ca, '--cert', client.cert, '--key', client.key];
 }
 
-function filesOf(certificates: Certificates) {
+function certificateFiles(certificates: LabCertificates) {
   const of = (name: string) => ({ cert: certificates.path(`${name}.pem`), key: certificates.path(`${name}.key`) });
   return { ca: certificates.path('authority.pem'), server: of('server'), client: of('client') };
 }

@@ -1,31 +1,39 @@
-/** A copied machine: a second namespace with a node's name, addresses, files and wiring, cards of its own, and a batond of its own. */
+/**
+ * Simulates a cloned machine: a second network namespace with a node's name, addresses, files and cabling, but its own
+ * NICs and its own batond.
+ */
 import { cp, mkdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import type { Scenario } from '../../src/drill/scenario.js';
+import type { Scenario } from '../scenario/scenario.js';
 import { DaemonProcess } from './daemon-process.js';
-import { folderOf, removeNamespace } from './names.js';
-import { ip } from './shell.js';
-import { BRIDGE, raiseNode, untilUp } from './topology.js';
-import type { Undo, Wire } from './wire-faults.js';
-import { cablesOf } from './wiring.js';
+import { labDirectory, removeNamespace } from './names.js';
+import { runIpBatch } from './shell.js';
+import { SWITCH_BRIDGE_NAME, setUpNode, waitForLinksUp } from './topology.js';
+import type { UndoFault, LabNetwork } from './wire-faults.js';
+import { hostCables } from './wiring.js';
 
-/** In the node's folder. */
+/** The name of the state directory inside the node's lab directory. */
 const STATE = 'state';
 
-export async function copyMachine(wire: Wire, scenario: Scenario, prefix: string, node: string): Promise<Undo> {
+export async function cloneNode(
+  wire: LabNetwork,
+  scenario: Scenario,
+  prefix: string,
+  node: string,
+): Promise<UndoFault> {
   const name = `${node}copy`;
   const namespace = wire.namespaceOf(name);
-  const [from, folder] = [node, name].map((one) => join(folderOf(prefix), one)) as [string, string];
-  await ip(undefined, [`netns add ${namespace}`]);
-  for (const [i, { nic, mac, port }] of cablesOf(wire.wiring, node).entries()) {
+  const [from, folder] = [node, name].map((one) => join(labDirectory(prefix), one)) as [string, string];
+  await runIpBatch(undefined, [`netns add ${namespace}`]);
+  for (const [i, { nic, mac, port }] of hostCables(wire.wiring, node).entries()) {
     const switchNamespace = wire.namespaceOf(port.switch);
     const end = `${node.slice(0, 8)}c${i}`;
     const own = `name ${nic} netns ${namespace} address ${mac.replace(/^02:ba/, '02:bb')}`;
-    await ip(undefined, [`link add ${own} type veth peer name ${end} netns ${switchNamespace}`]);
-    await ip(switchNamespace, [`link set ${end} master ${BRIDGE} up`]);
+    await runIpBatch(undefined, [`link add ${own} type veth peer name ${end} netns ${switchNamespace}`]);
+    await runIpBatch(switchNamespace, [`link set ${end} master ${SWITCH_BRIDGE_NAME} up`]);
   }
-  await raiseNode(node, scenario, () => namespace);
-  await untilUp(namespace);
+  await setUpNode(node, scenario, () => namespace);
+  await waitForLinksUp(namespace);
   await mkdir(folder, { mode: 0o700 });
   await cp(join(from, STATE), join(folder, STATE), { recursive: true });
   const daemon = new DaemonProcess({ node, namespace, folder, config: join(from, 'cluster.yaml') });

@@ -1,23 +1,24 @@
-/** Blows at the programs of a drill: a node's daemon, and the arbiter. */
+/** Injects faults into the processes of a scenario run: a node's daemon and the arbiter. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { isDiskOnly, type ArbiterFault, type Fault } from '../../src/drill/scenario.js';
-import type { ArbiterProcess } from './arbiter.js';
+import { isDiskOnlyFault, type ArbiterFault, type Fault } from '../scenario/scenario.js';
+import type { LabEtcdCluster } from './arbiter.js';
 import type { DaemonProcess } from './daemon-process.js';
-import type { Undo } from './wire-faults.js';
+import type { UndoFault } from './wire-faults.js';
 
 export type DaemonFault = Extract<
   Fault,
   { fault: 'kill' | 'kill-at' | 'restart' | 'slow-restart' | 'stop' | 'freeze' | 'freeze-for' }
 >;
 
-/** Resolves when the blow is dealt; null: there is nothing to heal. */
-export async function strikeArbiter(arbiter: ArbiterProcess, fault: ArbiterFault): Promise<Undo | null> {
-  if (isDiskOnly(fault)) throw new Error(`${fault.fault} is for disks: the arbiter is an etcd`);
+/** Injects a fault into the etcd arbiter. Resolves to a function that undoes it, or to null if there is nothing to undo. */
+export async function injectArbiterFault(arbiter: LabEtcdCluster, fault: ArbiterFault): Promise<UndoFault | null> {
+  if (isDiskOnlyFault(fault))
+    throw new Error(`the fault ${fault.fault} needs a disk arbiter, but this cluster uses etcd`);
   switch (fault.fault) {
     case 'arbiter-off':
-      return healer(await arbiter.stop(fault.member), (name) => arbiter.start(name));
+      return undoForMembers(await arbiter.stop(fault.member), (name) => arbiter.start(name));
     case 'arbiter-freeze':
-      return healer(await arbiter.signal('SIGSTOP', fault.member), (name) => arbiter.signal('SIGCONT', name));
+      return undoForMembers(await arbiter.signal('SIGSTOP', fault.member), (name) => arbiter.signal('SIGCONT', name));
     case 'arbiter-slow':
       return arbiter.slowSyncs(fault.byMs);
     case 'arbiter-forget':
@@ -32,19 +33,25 @@ export async function strikeArbiter(arbiter: ArbiterProcess, fault: ArbiterFault
   }
 }
 
-/** Of all members that were struck, the leader of that time among them. */
-function healer(struck: readonly string[], heal: (name: string) => Promise<unknown>): Undo {
+/**
+ * Returns a function that undoes the fault on the etcd members that it affected, including the one that was the leader
+ * at the time.
+ */
+function undoForMembers(affected: readonly string[], heal: (name: string) => Promise<unknown>): UndoFault {
   return async () => {
-    for (const name of struck) await heal(name);
+    for (const name of affected) await heal(name);
   };
 }
 
-/** Resolves when the blow is dealt; null: there is nothing to heal. `ending`: of the drill; it calls off what still waits. */
-export async function strikeDaemon(
+/**
+ * Injects a fault into a daemon. Resolves to a function that undoes it, or to null if there is nothing to undo.
+ * `ending` signals the end of the scenario run, and cancels pending actions.
+ */
+export async function injectDaemonFault(
   daemon: DaemonProcess,
   fault: DaemonFault,
   ending: AbortSignal,
-): Promise<Undo | null> {
+): Promise<UndoFault | null> {
   switch (fault.fault) {
     case 'kill':
       await daemon.end('SIGKILL');
@@ -58,7 +65,7 @@ export async function strikeDaemon(
       return null;
     case 'slow-restart':
       await daemon.end('SIGHUP');
-      // A start that fails shows in what the story expects of it.
+      // A failed start is ignored here, because the scenario's expectations reveal it.
       later(fault.forMs, ending, () => void daemon.start().catch(() => undefined));
       return null;
     case 'freeze':
@@ -70,18 +77,21 @@ export async function strikeDaemon(
       return null;
     case 'kill-at': {
       const disarm = await daemon.killAt(fault.step);
-      const callOff = (): void => void disarm();
-      ending.addEventListener('abort', callOff);
+      const cancel = (): void => void disarm();
+      ending.addEventListener('abort', cancel);
       return async () => {
-        ending.removeEventListener('abort', callOff);
-        if (!(await disarm())) throw new Error(`${fault.node} lives: its hands sent fewer than ${fault.step} messages`);
+        ending.removeEventListener('abort', cancel);
+        if (!(await disarm()))
+          throw new Error(
+            `batond on ${fault.node} was not killed, because it sent fewer than ${fault.step} netlink messages`,
+          );
         await daemon.start();
       };
     }
   }
 }
 
-/** Unless the drill ends before. */
+/** Calls `run` after a delay, unless the scenario run ends first. */
 function later(afterMs: number, ending: AbortSignal, run: () => void): void {
   void sleep(afterMs, undefined, { signal: ending }).then(run, () => undefined);
 }

@@ -1,4 +1,4 @@
-/** One node's batond as a real process in the node's namespace, and the blows at it. */
+/** Runs one node's batond as a real process in the node's network namespace, and injects faults into it. */
 import { spawn, type ChildProcess } from 'node:child_process';
 import { closeSync, openSync, readFileSync, readdirSync } from 'node:fs';
 import { mkdir, readdir, rm } from 'node:fs/promises';
@@ -7,28 +7,28 @@ import { fileURLToPath } from 'node:url';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Control } from '../../src/client/control.js';
 import type { JournalLine } from '../../src/client/document.js';
-import type { NodeStatus } from '../../src/status.js';
-import { packageRoot } from '../../src/version.js';
+import type { NodeStatus } from '../../src/core/status.js';
+import { packageRoot } from '../../src/config/version.js';
 import type { CommandResult } from '../lab.js';
-import { attempt } from './shell.js';
+import { runUnchecked } from './shell.js';
 
-/** An emulated processor wants more (BATON_LAB_PATIENCE=4: four times as long). */
-const PATIENCE = Number(process.env['BATON_LAB_PATIENCE'] ?? 1);
-const READY_WITHIN_MS = 30_000 * PATIENCE;
-const END_WITHIN_MS = 15_000 * PATIENCE;
-const ASK_EACH_MS = 25;
-/** From SIGKILL to the end of the process, with room. */
+/** A multiplier for the timeouts, for emulated CPUs. BATON_LAB_PATIENCE=4 makes them four times as long. */
+const TIMEOUT_FACTOR = Number(process.env['BATON_LAB_PATIENCE'] ?? 1);
+const READY_WITHIN_MS = 30_000 * TIMEOUT_FACTOR;
+const END_WITHIN_MS = 15_000 * TIMEOUT_FACTOR;
+const POLL_INTERVAL_MS = 25;
+/** A generous bound on the time from SIGKILL until the process has exited. */
 const DYING_MS = 500;
-/** `started` and the first look at the host: then its engine and its hands are at work. */
+/** After two inputs (`started` and the first host observation), both the engine and the netlink worker are running. */
 const FIRST_INPUTS = 2;
-/** Name of the thread that changes the kernel's state (`comm` of its task). */
-const HANDS = 'baton-hands';
+/** The name (`comm`) of the thread that changes the kernel's network state. */
+const NETLINK_THREAD_NAME = 'baton-hands';
 const LOG_TAIL_LINES = 30;
 
-export interface DaemonPlace {
+export interface DaemonLocation {
   node: string;
   namespace: string;
-  /** Folder of this node alone: `run`, `state` and `log` are made in it. */
+  /** This node's own directory, in which `run`, `state` and `log` are created. */
   folder: string;
   config: string;
 }
@@ -40,17 +40,17 @@ interface Running {
 }
 
 export class DaemonProcess {
-  /** The `baton` that its next start and its commands run. */
-  program = batonProgram();
-  readonly #place: DaemonPlace;
+  /** The `baton` executable that is used for the next daemon start and for commands. */
+  program = batonExecutablePath();
+  readonly #location: DaemonLocation;
   readonly #journal: JournalLine[] = [];
   readonly #seen = new Set<string>();
   #running: Running | null = null;
   #frozen = false;
   #diskLost = false;
 
-  constructor(place: DaemonPlace) {
-    this.#place = place;
+  constructor(location: DaemonLocation) {
+    this.#location = location;
   }
 
   get journal(): readonly JournalLine[] {
@@ -62,33 +62,36 @@ export class DaemonProcess {
   }
 
   get stateDirectory(): string {
-    return join(this.#place.folder, 'state');
+    return join(this.#location.folder, 'state');
   }
 
-  /** Its state directory will be empty when it next starts. */
+  /** Makes the daemon's state directory empty at its next start. */
   loseDisk(): void {
     this.#diskLost = true;
   }
 
-  /** What does not outlive a boot. */
+  /** Empties the run directory, as a reboot does. */
   async emptyRunDirectory(): Promise<void> {
-    await empty(join(this.#place.folder, 'run'));
+    await emptyDirectory(join(this.#location.folder, 'run'));
   }
 
-  /** What it has written to stdout and stderr, all runs. */
+  /** Returns the daemon's stdout and stderr from all of its runs. */
   log(): string {
     try {
-      return readFileSync(join(this.#place.folder, 'log'), 'utf8');
+      return readFileSync(join(this.#location.folder, 'log'), 'utf8');
     } catch {
       return '';
     }
   }
 
-  /** Resolves when its control socket answers and it has looked at the host. Throws an Error with the end of its log when it ends before, or is not ready in time. */
+  /**
+   * Starts the daemon, and resolves once its control socket answers and it has observed the host. If it exits first or
+   * is not ready in time, this throws an Error with the end of its log.
+   */
   async start(): Promise<void> {
-    const { node, namespace, folder, config } = this.#place;
+    const { node, namespace, folder, config } = this.#location;
     for (const name of ['run', 'state']) await mkdir(join(folder, name), { recursive: true, mode: 0o700 });
-    if (this.#diskLost) await empty(this.stateDirectory);
+    if (this.#diskLost) await emptyDirectory(this.stateDirectory);
     this.#diskLost = false;
     const log = openSync(join(folder, 'log'), 'a');
     const daemon = [
@@ -125,11 +128,12 @@ export class DaemonProcess {
     const deadline = performance.now() + READY_WITHIN_MS;
     while (this.#running === running) {
       try {
-        const control = await Control.connect(join(this.#place.folder, 'run'));
+        const control = await Control.connect(join(this.#location.folder, 'run'));
         running.control = control;
         if ((await control.status()).inputs >= FIRST_INPUTS) {
-          // A daemon that begins anew under another cluster file keeps its process.
-          void this.#follow(control).then(() => this.#untilReady(running).catch(() => undefined));
+          // Reconnect when the event stream ends, because a daemon that reinitializes for a new configuration closes
+          // its connections without exiting.
+          void this.#followEvents(control).then(() => this.#untilReady(running).catch(() => undefined));
           return;
         }
         control.close();
@@ -139,19 +143,19 @@ export class DaemonProcess {
       }
       if (performance.now() > deadline)
         throw new Error(
-          `${this.#place.node}: batond is not ready after ${READY_WITHIN_MS / 1000} s\n${this.#logTail()}`,
+          `${this.#location.node}: batond is not ready after ${READY_WITHIN_MS / 1000} s\n${this.#logTail()}`,
         );
-      await sleep(ASK_EACH_MS);
+      await sleep(POLL_INTERVAL_MS);
     }
-    throw new Error(`${this.#place.node}: batond ended at its start\n${this.#logTail()}`);
+    throw new Error(`${this.#location.node}: batond exited during startup\n${this.#logTail()}`);
   }
 
   #logTail(): string {
     return this.log().trimEnd().split('\n').slice(-LOG_TAIL_LINES).join('\n');
   }
 
-  /** A daemon tells its kept journal anew after each start; every line counts once. */
-  async #follow(control: Control): Promise<void> {
+  /** Collects the daemon's event log. The daemon replays its stored events after each start, so duplicates are skipped. */
+  async #followEvents(control: Control): Promise<void> {
     try {
       for await (const line of control.events({ follow: true })) {
         const text = JSON.stringify(line);
@@ -160,11 +164,14 @@ export class DaemonProcess {
         this.#journal.push(line);
       }
     } catch {
-      // The daemon ended; what it told is kept.
+      // The daemon has exited. The events collected so far are kept.
     }
   }
 
-  /** Null while it does not answer. One that stands still is not waited for: the story goes on. */
+  /**
+   * Returns the daemon's status, or null if it does not answer. A frozen daemon is not queried, so that the scenario
+   * does not block.
+   */
   async status(): Promise<NodeStatus | null> {
     if (this.#frozen) return null;
     try {
@@ -179,7 +186,7 @@ export class DaemonProcess {
     this.#running?.child.kill(signal);
   }
 
-  /** Signals it and waits for its end. One that does not end in time is killed, and that is an error. */
+  /** Signals the daemon and waits for it to exit. If it does not exit in time, it is killed and an Error is thrown. */
   async end(signal: NodeJS.Signals): Promise<void> {
     const running = this.#running;
     if (!running) return;
@@ -189,20 +196,21 @@ export class DaemonProcess {
       running.child.kill('SIGKILL');
       await running.ended;
       throw new Error(
-        `${this.#place.node}: batond did not end within ${END_WITHIN_MS / 1000} s of ${signal}\n${this.#logTail()}`,
+        `${this.#location.node}: batond did not exit within ${END_WITHIN_MS / 1000} s after ${signal}\n${this.#logTail()}`,
       );
     }
   }
 
   /**
-   * Lets the hands be killed as they are about to send their n-th message to the kernel. Resolves when armed; the function it gives
-   * disarms, and tells whether the daemon was killed. Throws an Error that says what is missing.
+   * Arranges for the daemon to be killed just before its netlink worker sends its n-th message to the kernel. Resolves,
+   * once armed, to a function that disarms the fault and returns whether the daemon was killed. Throws an Error that
+   * names any missing prerequisite.
    */
   async killAt(n: number): Promise<() => Promise<boolean>> {
     const running = this.#running;
-    if (!running?.child.pid) throw new Error(`${this.#place.node}: there is no batond to kill`);
-    const task = taskNamed(running.child.pid, HANDS);
-    if (task === null) throw new Error(`${this.#place.node}: batond has no thread named ${HANDS}`);
+    if (!running?.child.pid) throw new Error(`${this.#location.node}: cannot kill batond, because it is not running`);
+    const task = taskNamed(running.child.pid, NETLINK_THREAD_NAME);
+    if (task === null) throw new Error(`${this.#location.node}: batond has no thread named ${NETLINK_THREAD_NAME}`);
     const tracer = spawn(
       'strace',
       ['-p', String(task), '-e', 'trace=sendmsg', '-e', `inject=sendmsg:signal=SIGKILL:when=${n}`, '-o', '/dev/null'],
@@ -212,47 +220,47 @@ export class DaemonProcess {
     );
     const ended = new Promise<void>((resolve) => tracer.on('close', () => resolve()));
     await new Promise<void>((resolve, reject) => {
-      let said = '';
+      let output = '';
       tracer.on('error', () => reject(new Error('kill-at needs strace: apt-get install strace')));
       tracer.stderr.setEncoding('utf8').on('data', (text: string) => {
-        said += text;
-        if (said.includes('attached')) resolve();
+        output += text;
+        if (output.includes('attached')) resolve();
       });
-      void ended.then(() => reject(new Error(`strace: ${said.trim() || 'ended'}`)));
+      void ended.then(() => reject(new Error(`strace: ${output.trim() || 'ended'}`)));
     });
     return async () => {
       tracer.kill('SIGINT');
       await ended;
-      // A batond that was struck may still be on its way out, and its pipes close a little later.
+      // A killed batond may still be exiting, and its pipes close slightly later.
       await Promise.race([running.ended, sleep(DYING_MS)]);
       return this.#running !== running;
     };
   }
 
-  /** `baton` with these words, beside the daemon. */
-  operate(words: readonly string[]): Promise<CommandResult> {
-    const { namespace, folder, config } = this.#place;
+  /** Runs `baton` with these arguments in the daemon's network namespace. */
+  runCommand(args: readonly string[]): Promise<CommandResult> {
+    const { namespace, folder, config } = this.#location;
     const env = {
       ...process.env,
       BATON_CONFIG: config,
       BATON_RUN_DIR: join(folder, 'run'),
       BATON_STATE_DIR: join(folder, 'state'),
     };
-    return attempt('ip', ['netns', 'exec', namespace, process.execPath, this.program, ...words], '', env);
+    return runUnchecked('ip', ['netns', 'exec', namespace, process.execPath, this.program, ...args], '', env);
   }
 }
 
-/** All that is in it; the folder itself may be a mount. */
-async function empty(folder: string): Promise<void> {
+/** Deletes a directory's contents but not the directory itself, which may be a mount point. */
+async function emptyDirectory(folder: string): Promise<void> {
   for (const name of await readdir(folder).catch(() => []))
     await rm(join(folder, name), { recursive: true, force: true });
 }
 
-export function batonProgram(): string {
+export function batonExecutablePath(): string {
   return fileURLToPath(new URL('bin/baton.js', packageRoot()));
 }
 
-/** Thread id of the process's thread of that name, or null. */
+/** Returns the ID of the process's thread with this name, or null if there is none. */
 function taskNamed(pid: number, name: string): number | null {
   const tasks = `/proc/${pid}/task`;
   const found = readdirSync(tasks).find((task) => readFileSync(`${tasks}/${task}/comm`, 'utf8').trim() === name);

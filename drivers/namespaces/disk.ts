@@ -1,20 +1,23 @@
-/** A node's state directory on a small disk of its own, so that it can really be full. */
+/** Puts a node's state directory on its own small file system, so that it can really become full. */
 import { appendFile, mkdir, readFile, rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { attempt, run } from './shell.js';
+import { runUnchecked, runOrThrow } from './shell.js';
 
 const SIZE = '256k';
 const FILLER = 'filler';
-/** What a tmpfs gives away at once. */
+/** The allocation unit of a tmpfs. */
 const PAGE = 4096;
 
-/** Before the daemon starts: a namespace made later looks at it too. */
-export async function mountDisk(directory: string): Promise<void> {
+/**
+ * Mounts a small tmpfs on the directory. Call this before the daemon starts, so that mount namespaces created later see
+ * it too.
+ */
+export async function mountSmallStateDisk(directory: string): Promise<void> {
   await mkdir(directory, { recursive: true, mode: 0o700 });
-  await run('mount', ['-t', 'tmpfs', '-o', `size=${SIZE},mode=0700`, 'baton-drill', directory]);
+  await runOrThrow('mount', ['-t', 'tmpfs', '-o', `size=${SIZE},mode=0700`, 'baton-drill', directory]);
 }
 
-/** Takes all that is left of it. */
+/** Fills the file system's remaining space, and returns a function that frees it again. */
 export async function fillDisk(directory: string): Promise<() => Promise<void>> {
   const file = join(directory, FILLER);
   try {
@@ -25,8 +28,9 @@ export async function fillDisk(directory: string): Promise<() => Promise<void>> 
   return () => rm(file, { force: true });
 }
 
-/** Unmounts all that is mounted below the folder. */
+/** Unmounts every file system under the directory. */
 export async function unmountBelow(folder: string): Promise<void> {
   const mounts = (await readFile('/proc/self/mounts', 'utf8')).split('\n').map((line) => line.split(' ')[1] ?? '');
-  for (const mount of mounts.filter((path) => path.startsWith(`${folder}/`))) await attempt('umount', ['-l', mount]);
+  for (const mount of mounts.filter((path) => path.startsWith(`${folder}/`)))
+    await runUnchecked('umount', ['-l', mount]);
 }

@@ -1,16 +1,19 @@
-/** Blows at a node's own NICs and tables, as another program or a hand at the card deals them. Each gives back what heals it. */
+/**
+ * Injects faults into a node's own NICs and kernel tables, as another program or a person at the hardware would cause
+ * them. Each injection returns a function that undoes it.
+ */
 import { spawn, type ChildProcess } from 'node:child_process';
 import { readFileSync, readdirSync, readlinkSync } from 'node:fs';
 import { createInterface } from 'node:readline';
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Fault, NicRef } from '../../src/drill/scenario.js';
+import type { Fault, NicRef } from '../scenario/scenario.js';
 import { isRouteTo, parseRoute } from '../route-text.js';
-import { Prober, compileProber } from './prober.js';
-import { attempt, ip } from './shell.js';
-import { putCardIn } from './topology.js';
-import { truthOf } from './truth.js';
-import { CLIENT_NIC, cableAt } from './wiring.js';
-import type { Undo, Wire } from './wire-faults.js';
+import { NetworkProbeProcess, compileProber } from './prober.js';
+import { runUnchecked, runIpBatch } from './shell.js';
+import { recreateNic } from './topology.js';
+import { readKernelState } from './kernel-state.js';
+import { CLIENT_NIC, cableAtNic } from './wiring.js';
+import type { UndoFault, LabNetwork } from './wire-faults.js';
 
 export type HostFault = Extract<
   Fault,
@@ -29,39 +32,39 @@ export type HostFault = Extract<
   }
 >;
 
-/** What holds addresses and routes of one NIC, as lines for `ip`. */
+/** The addresses and routes of one NIC, in the syntax of `ip`. */
 interface Configuration {
   addresses: string[];
   routes: string[];
 }
 
-async function configurationOf(namespace: string, nic: string): Promise<Configuration> {
-  const truth = await truthOf(namespace);
+async function readNicConfiguration(namespace: string, nic: string): Promise<Configuration> {
+  const kernelState = await readKernelState(namespace);
   return {
-    addresses: truth.addresses[nic] ?? [],
-    routes: truth.routes.filter((route) => ` ${route} `.includes(` dev ${nic} `)),
+    addresses: kernelState.addresses[nic] ?? [],
+    routes: kernelState.routes.filter((route) => ` ${route} `.includes(` dev ${nic} `)),
   };
 }
 
-/** Some lines may fail: another program was quicker, or the NIC is gone. */
-async function ipAnyway(namespace: string, lines: readonly string[]): Promise<void> {
-  await attempt('ip', ['-n', namespace, '-force', '-batch', '-'], lines.join('\n') + '\n');
+/** Runs `ip` commands and ignores failures, because another program may have been faster or the NIC may be gone. */
+async function ipIgnoringErrors(namespace: string, lines: readonly string[]): Promise<void> {
+  await runUnchecked('ip', ['-n', namespace, '-force', '-batch', '-'], lines.join('\n') + '\n');
 }
 
 /**
- * Minds a NIC as systemd-networkd does: strips it when it loses its carrier, or has none, and configures it anew when the carrier
- * is back.
+ * Manages a NIC as systemd-networkd does: removes its addresses and routes while it has no carrier, and restores them
+ * when the carrier returns.
  */
-async function mind(wire: Wire, at: NicRef): Promise<Undo> {
+async function emulateNetworkManager(wire: LabNetwork, at: NicRef): Promise<UndoFault> {
   const namespace = wire.namespaceOf(at.node);
-  const { addresses, routes } = await configurationOf(namespace, at.nic);
+  const { addresses, routes } = await readNicConfiguration(namespace, at.nic);
   const monitor = spawn('ip', ['-n', namespace, '-o', 'monitor', 'link', 'dev', at.nic], {
     stdio: ['ignore', 'pipe', 'ignore'],
   });
   const ended = new Promise<void>((resolve) => monitor.on('close', () => resolve()).on('error', () => resolve()));
   let carried = true;
   let work = Promise.resolve();
-  const follow = (carries: boolean): void => {
+  const onCarrier = (carries: boolean): void => {
     if (carries === carried) return;
     carried = carries;
     const lines = carries
@@ -73,10 +76,10 @@ async function mind(wire: Wire, at: NicRef): Promise<Undo> {
           ...routes.map((route) => `route delete ${route}`),
           ...addresses.map((a) => `address delete ${a} dev ${at.nic}`),
         ];
-    work = work.then(() => ipAnyway(namespace, lines));
+    work = work.then(() => ipIgnoringErrors(namespace, lines));
   };
   createInterface({ input: monitor.stdout }).on('line', (line) => {
-    if (!line.startsWith('Deleted')) follow(line.includes('LOWER_UP'));
+    if (!line.startsWith('Deleted')) onCarrier(line.includes('LOWER_UP'));
   });
   const stop = async (): Promise<void> => {
     wire.signal.removeEventListener('abort', kill);
@@ -87,15 +90,18 @@ async function mind(wire: Wire, at: NicRef): Promise<Undo> {
   const kill = (): void => void monitor.kill();
   wire.signal.addEventListener('abort', kill);
   await untilListening(monitor);
-  const { stdout } = await attempt('ip', ['-n', namespace, '-o', 'link', 'show', 'dev', at.nic]);
-  follow(stdout.includes('LOWER_UP'));
+  const { stdout } = await runUnchecked('ip', ['-n', namespace, '-o', 'link', 'show', 'dev', at.nic]);
+  onCarrier(stdout.includes('LOWER_UP'));
   await work;
   return stop;
 }
 
 const LISTENS_WITHIN_MS = 10_000;
 
-/** Resolves when `ip monitor` has joined a group of rtnetlink: it says nothing itself, and what happened before it never hears. */
+/**
+ * Resolves once `ip monitor` has joined an rtnetlink group. It prints nothing when it is ready, and misses any earlier
+ * events.
+ */
 async function untilListening(monitor: ChildProcess): Promise<void> {
   const deadline = performance.now() + LISTENS_WITHIN_MS;
   while (!isListening(monitor.pid ?? 0)) {
@@ -115,51 +121,55 @@ function isListening(pid: number): boolean {
       return family === '0' && Number(`0x${groups}`) !== 0 && open.includes(`socket:[${inode}]`);
     });
   } catch {
-    // It is only just beginning, or has ended.
+    // The process is still starting or has already exited.
     return false;
   }
 }
 
-/** The namespaces are ready before the first is deleted: the kernel then holds rtnl for some hundred milliseconds for each. */
-async function keepRtnlBusy(wire: Wire): Promise<void> {
+/**
+ * Keeps the rtnl lock busy by deleting namespaces, each of which holds it for several hundred milliseconds. All
+ * namespaces are prepared before the first is deleted.
+ */
+async function keepRtnlBusy(wire: LabNetwork): Promise<void> {
   const scratch = ['busy0', 'busy1', 'busy2'].map(wire.namespaceOf);
   for (const namespace of scratch) {
-    await ip(undefined, [`netns add ${namespace}`]);
-    await ip(
+    await runIpBatch(undefined, [`netns add ${namespace}`]);
+    await runIpBatch(
       namespace,
       Array.from({ length: 150 }, (_, i) => `link add name a${i} type veth peer name b${i}`),
     );
   }
   void (async () => {
-    for (const namespace of scratch) await attempt('ip', ['netns', 'del', namespace]);
+    for (const namespace of scratch) await runUnchecked('ip', ['netns', 'del', namespace]);
   })();
 }
 
-/** Before Linux 6.2 a NIC that is up keeps its name. */
+/** Renames a NIC. Before Linux 6.2, it must be set down for that. */
 async function rename(namespace: string, from: string, to: string): Promise<void> {
-  const { code } = await attempt('ip', ['-n', namespace, 'link', 'set', from, 'name', to]);
-  if (code !== 0) await ip(namespace, [`link set ${from} down`, `link set ${from} name ${to}`, `link set ${to} up`]);
+  const { code } = await runUnchecked('ip', ['-n', namespace, 'link', 'set', from, 'name', to]);
+  if (code !== 0)
+    await runIpBatch(namespace, [`link set ${from} down`, `link set ${from} name ${to}`, `link set ${to} up`]);
 }
 
-async function removeAddress(wire: Wire, node: string, address: string): Promise<void> {
+async function removeAddress(wire: LabNetwork, node: string, address: string): Promise<void> {
   const namespace = wire.namespaceOf(node);
-  const { addresses } = await truthOf(namespace);
+  const { addresses } = await readKernelState(namespace);
   const found = Object.entries(addresses).flatMap(([nic, held]) =>
     held.filter((a) => a.split('/')[0] === address).map((a) => `address delete ${a} dev ${nic}`),
   );
-  if (found.length === 0) throw new Error(`${node} does not hold ${address}`);
-  await ip(namespace, found);
+  if (found.length === 0) throw new Error(`${node} does not have the address ${address}`);
+  await runIpBatch(namespace, found);
 }
 
-async function removeRoute(namespace: string, destination: string): Promise<Undo> {
-  const { routes } = await truthOf(namespace);
+async function removeRoute(namespace: string, destination: string): Promise<UndoFault> {
+  const { routes } = await readKernelState(namespace);
   const found = routes.filter((line) => isRouteTo(parseRoute(line), destination));
-  await ip(
+  await runIpBatch(
     namespace,
     found.map((line) => `route delete ${line}`),
   );
   return () =>
-    ip(
+    runIpBatch(
       namespace,
       found.map((line) => `route append ${line}`),
     );
@@ -169,20 +179,20 @@ function withPrefix(address: string): string {
   return address.includes('/') ? address : `${address}/${address.includes(':') ? 128 : 32}`;
 }
 
-async function addAddress(namespace: string, nic: string, address: string): Promise<Undo> {
+async function addAddress(namespace: string, nic: string, address: string): Promise<UndoFault> {
   const prefix = withPrefix(address);
-  await ip(namespace, [`address add ${prefix} dev ${nic}${prefix.includes(':') ? ' nodad' : ''}`]);
+  await runIpBatch(namespace, [`address add ${prefix} dev ${nic}${prefix.includes(':') ? ' nodad' : ''}`]);
   return async () => {
-    // Whoever owns it may have taken it off by now.
-    await attempt('ip', ['-n', namespace, 'address', 'delete', prefix, 'dev', nic]);
+    // The address's owner may already have removed it.
+    await runUnchecked('ip', ['-n', namespace, 'address', 'delete', prefix, 'dev', nic]);
   };
 }
 
-async function claimAddress(wire: Wire, client: string, address: string): Promise<Undo> {
+async function claimAddress(wire: LabNetwork, client: string, address: string): Promise<UndoFault> {
   const namespace = wire.namespaceOf(client);
   const takeOff = await addAddress(namespace, CLIENT_NIC, address);
-  const words = ['claim', address.split('/')[0]!, CLIENT_NIC];
-  const claimer = await Prober.start(await compileProber(), namespace, client, words);
+  const args = ['claim', address.split('/')[0]!, CLIENT_NIC];
+  const claimer = await NetworkProbeProcess.start(await compileProber(), namespace, client, args);
   const stop = (): void => void claimer.stop();
   wire.signal.addEventListener('abort', stop);
   return async () => {
@@ -192,18 +202,18 @@ async function claimAddress(wire: Wire, client: string, address: string): Promis
   };
 }
 
-/** Resolves when the blow is dealt; null: there is nothing to heal. */
-export async function strikeHost(wire: Wire, fault: HostFault): Promise<Undo | null> {
+/** Injects a host fault. Resolves to a function that undoes it, or to null if there is nothing to undo. */
+export async function injectHostFault(wire: LabNetwork, fault: HostFault): Promise<UndoFault | null> {
   switch (fault.fault) {
     case 'admin-down': {
       const { node, nic } = fault.at;
-      await ip(wire.namespaceOf(node), [`link set ${nic} down`]);
-      return () => ip(wire.namespaceOf(node), [`link set ${nic} up`]);
+      await runIpBatch(wire.namespaceOf(node), [`link set ${nic} down`]);
+      return () => runIpBatch(wire.namespaceOf(node), [`link set ${nic} up`]);
     }
     case 'delete': {
-      const cable = cableAt(wire.wiring, fault.at);
-      await ip(wire.namespaceOf(fault.at.node), [`link delete ${fault.at.nic}`]);
-      return () => putCardIn(cable, wire.namespaceOf);
+      const cable = cableAtNic(wire.wiring, fault.at);
+      await runIpBatch(wire.namespaceOf(fault.at.node), [`link delete ${fault.at.nic}`]);
+      return () => recreateNic(cable, wire.namespaceOf);
     }
     case 'rename': {
       const { node, nic } = fault.at;
@@ -216,7 +226,7 @@ export async function strikeHost(wire: Wire, fault: HostFault): Promise<Undo | n
     case 'remove-route':
       return removeRoute(wire.namespaceOf(fault.node), fault.destination);
     case 'manager':
-      return mind(wire, fault.at);
+      return emulateNetworkManager(wire, fault.at);
     case 'claim':
       return claimAddress(wire, fault.client, fault.address);
     case 'claim-silently':

@@ -1,15 +1,15 @@
-/** What the kernel's tables of a node say, in the canonical form that both labs share. */
-import type { Route } from '../../src/input.js';
-import type { NodeTruth } from '../lab.js';
-import { isToldRoute, routeText } from '../route-text.js';
-import { ipAsk } from './shell.js';
+/** Reads a node's kernel tables in the canonical form that both labs share. */
+import type { Route } from '../../src/core/input.js';
+import type { NodeKernelState } from '../lab.js';
+import { isConfiguredRoute, formatRoute } from '../route-text.js';
+import { queryIpJson } from './shell.js';
 
 interface IpAddress {
   ifname: string;
   addr_info: { family: string; local?: string; prefixlen: number; scope: string }[];
 }
 
-/** As `ip -j -N -details route` writes it: numbers as decimal texts. */
+/** A route as `ip -j -N -details route` prints it, with numbers as decimal strings. */
 interface IpRoute {
   type: string;
   dst: string;
@@ -34,7 +34,7 @@ function flagsOf(flags: readonly string[]): number {
   return flags.includes('onlink') ? ONLINK : 0;
 }
 
-function routeOf(family: 4 | 6, shown: IpRoute): Route {
+function parseIpRoute(family: 4 | 6, shown: IpRoute): Route {
   const host = family === 4 ? 32 : 128;
   const destination = shown.dst === 'default' ? (family === 4 ? '0.0.0.0/0' : '::/0') : shown.dst;
   const metrics = Object.fromEntries(
@@ -70,26 +70,37 @@ function routeOf(family: 4 | 6, shown: IpRoute): Route {
   };
 }
 
-async function routesOf(namespace: string, family: 4 | 6): Promise<string[]> {
-  const shown = await ipAsk<IpRoute>(namespace, ['-N', '-details', `-${family}`, 'route', 'show', 'table', 'all']);
+async function readRoutes(namespace: string, family: 4 | 6): Promise<string[]> {
+  const shown = await queryIpJson<IpRoute>(namespace, [
+    '-N',
+    '-details',
+    `-${family}`,
+    'route',
+    'show',
+    'table',
+    'all',
+  ]);
   return shown
-    .map((route) => routeOf(family, route))
-    .filter(isToldRoute)
-    .map(routeText);
+    .map((route) => parseIpRoute(family, route))
+    .filter(isConfiguredRoute)
+    .map(formatRoute);
 }
 
-/** The MAC that this namespace has for the address, on whatever NIC; null: none. Throws CommandFailed when it is gone. */
-export async function neighbourOf(namespace: string, address: string): Promise<string | null> {
-  const found = await ipAsk<{ dst: string; lladdr?: string }>(namespace, ['neighbour', 'show', 'to', address]);
+/**
+ * Returns the MAC in this namespace's neighbor table for the address on any NIC, or null if there is none. Throws
+ * `CommandFailedError` if the namespace is gone.
+ */
+export async function lookUpNeighborMac(namespace: string, address: string): Promise<string | null> {
+  const found = await queryIpJson<{ dst: string; lladdr?: string }>(namespace, ['neighbour', 'show', 'to', address]);
   return found.find(({ dst }) => dst === address)?.lladdr ?? null;
 }
 
-/** Throws CommandFailed when the namespace is gone. */
-export async function truthOf(namespace: string): Promise<NodeTruth> {
+/** Reads a namespace's addresses and routes. Throws `CommandFailedError` if the namespace is gone. */
+export async function readKernelState(namespace: string): Promise<NodeKernelState> {
   const [links, four, six] = await Promise.all([
-    ipAsk<IpAddress>(namespace, ['address', 'show']),
-    routesOf(namespace, 4),
-    routesOf(namespace, 6),
+    queryIpJson<IpAddress>(namespace, ['address', 'show']),
+    readRoutes(namespace, 4),
+    readRoutes(namespace, 6),
   ]);
   const addresses = links
     .filter((link) => link.ifname !== 'lo')

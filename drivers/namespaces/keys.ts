@@ -1,25 +1,25 @@
-/** The key files of a drill's nodes, each node its own, as on machines of their own. */
+/** Manages the cluster key files in a scenario run. Each node has its own file, as it would on a separate machine. */
 import { randomBytes } from 'node:crypto';
 import { copyFile, rename, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 
-export class DrillKeys {
+export class LabKeyFiles {
   readonly #folder: string;
   readonly #keys = { own: randomBytes(32), other: randomBytes(32) };
 
-  /** `folder`: in it each node has its own, which is there. */
+  /** `folder` must already contain a directory for each node. */
   constructor(folder: string) {
     this.#folder = folder;
   }
 
-  /** `isOther`: not the one that the others have. Returns the file's path. */
-  async place(node: string, isOther: boolean): Promise<string> {
+  /** Writes a node's key file and returns its path. With `isOther`, the node gets a different key than the other nodes. */
+  async install(node: string, isOther: boolean): Promise<string> {
     const key = isOther ? this.#keys.other : this.#keys.own;
     await writeFile(this.#pathOf(node), key.toString('hex') + '\n', { mode: 0o600 });
     return this.#pathOf(node);
   }
 
-  /** As rsync does it: a new file takes the place of the old one. */
+  /** Copies one node's key file to another node. As with rsync, a new file replaces the old one. */
   async copy(from: string, to: string): Promise<void> {
     const draft = `${this.#pathOf(to)}.copied`;
     await copyFile(this.#pathOf(from), draft);

@@ -1,106 +1,122 @@
 /**
- * The kernel lab: a scenario's network made of namespaces, bridges and veth pairs on this machine, with real daemons in
- * it and real clients that measure. Everything it makes carries its prefix in the name (names.ts), so that nothing else
- * is ever touched and nothing of it stays.
+ * The kernel lab, which builds a scenario's network from namespaces, bridges and veth pairs on this host, and runs real
+ * daemons and measuring clients in it. Everything that it creates has the lab's prefix in its name (names.ts), so that
+ * it touches nothing else and leaves nothing behind.
  */
 import { copyFile, mkdir, readdir, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { stringify } from 'yaml';
-import { floatingBySwitch, namedFile } from '../../src/drill/floating.js';
-import { parseFault, type ArbiterFault, type Fault, type Scenario } from '../../src/drill/scenario.js';
-import type { JournalEntry, NodeStatus } from '../../src/status.js';
+import { floatingAddressesBySwitch, getNamedConfig } from '../scenario/floating.js';
+import { parseFault, type ArbiterFault, type Fault, type Scenario } from '../scenario/scenario.js';
+import type { JournalEntry, NodeStatus } from '../../src/core/status.js';
 import type {
-  AnnouncementSeen,
+  ObservedAnnouncement,
   CommandResult,
-  Hold,
-  Lab,
-  NodeTruth,
-  Overlap,
-  ProbeReport,
-  Stay,
-  TcpReport,
+  OwnershipInterval,
+  ScenarioTestEnvironment,
+  NodeKernelState,
+  SplitBrainInterval,
+  ClientProbeReport,
+  MacLocationInterval,
+  TcpConnectionReport,
 } from '../lab.js';
-import { ArbiterProcess, type MemberPlace } from './arbiter.js';
-import { Certificates, withCertificates, type Holder } from './certificates.js';
-import { strikeArbiter, strikeDaemon } from './daemon-faults.js';
-import { copyMachine } from './copy.js';
-import { batonProgram, DaemonProcess } from './daemon-process.js';
-import { fillDisk, mountDisk, unmountBelow } from './disk.js';
-import { strikeHost } from './host-faults.js';
-import { closePort, flushFirewall, keepCpuBusy, keepFirewallBusy } from './load-faults.js';
-import { placeCommands, strikeFence, withCommands } from './fence-commands.js';
-import { DrillKeys } from './keys.js';
-import { clearLeftovers, fenceFolderOf, folderOf, namespacesOf, nextPrefix, removeNamespace } from './names.js';
-import { bootNode, loseNode } from './power.js';
-import { movingMacs, PortWatch } from './port-watch.js';
-import { Prober, compileProber, monotonicMs, type Watched } from './prober.js';
-import { refusal } from './prerequisites.js';
-import { livingPrograms, placeProgram, strikeProgram } from './programs.js';
-import { disturb, record } from './relay.js';
-import { SerialLine } from './serial-line.js';
-import { Services } from './services.js';
-import { cutFromDisks, diskPaths, SharedDisk, together, withDisks } from './shared-disk.js';
-import { attempt } from './shell.js';
-import { raiseTopology } from './topology.js';
-import { neighbourOf, truthOf } from './truth.js';
-import { Watch } from './watcher.js';
-import { breakWire, type Undo, type Wire } from './wire-faults.js';
-import { CLIENT_NIC, planWiring } from './wiring.js';
+import { LabEtcdCluster, locateEtcdMembers } from './arbiter.js';
+import { LabCertificates, withCertificates, type CertificateRole } from './certificates.js';
+import { injectArbiterFault, injectDaemonFault } from './daemon-faults.js';
+import { cloneNode } from './clone-node.js';
+import { batonExecutablePath, DaemonProcess } from './daemon-process.js';
+import { fillDisk, mountSmallStateDisk, unmountBelow } from './disk.js';
+import { injectHostFault } from './host-faults.js';
+import { blockUdpPort, flushFirewall, keepCpuBusy, keepFirewallBusy } from './load-faults.js';
+import { installFenceCommands, injectFenceFault, withFenceCommandPaths } from './fence-commands.js';
+import { LabKeyFiles } from './keys.js';
+import {
+  removeLeftoverLabs,
+  labCommandDirectory,
+  labDirectory,
+  labNamespaces,
+  nextLabNamePrefix,
+  removeNamespace,
+} from './names.js';
+import { bootNode, powerOffNode } from './power.js';
+import { macsThatMoveBetweenNics, SwitchPortObserver } from './port-watch.js';
+import { NetworkProbeProcess, compileProber, monotonicMs, type AddressOwnerProbeReport } from './prober.js';
+import { kernelLabUnavailableReason } from './prerequisites.js';
+import { runningProgramPids, installLabProgram, injectProgramFault } from './programs.js';
+import { injectDuplicationOrReordering, startFrameRecorder } from './relay.js';
+import { EmulatedSerialLine } from './serial-line.js';
+import { LabHttpServices } from './services.js';
+import {
+  injectPartition,
+  arbiterDiskPaths,
+  EmulatedArbiterDisk,
+  combineUndos,
+  withArbiterDiskPaths,
+} from './shared-disk.js';
+import { runUnchecked } from './shell.js';
+import { buildTopology } from './topology.js';
+import { lookUpNeighborMac, readKernelState } from './kernel-state.js';
+import { AddressOwnerObserver } from './watcher.js';
+import { injectWireFault, type UndoFault, type LabNetwork } from './wire-faults.js';
+import { CLIENT_NIC, planCabling } from './wiring.js';
 
-export { refusal };
+export { kernelLabUnavailableReason };
 
-/** Every blow of the story. */
-function faultsOf(scenario: Scenario): Fault[] {
+/** Returns all faults that the scenario injects. */
+function scenarioFaults(scenario: Scenario): Fault[] {
   return [...scenario.before, ...scenario.steps.flatMap((step) => step.fault ?? [])].map(parseFault);
 }
 
-/** Until all that was on the wire at a moment is told. */
-const TOLD_LATE_MS = 25;
-/** What `port` is in a cluster file that does not name it. */
+/** The time until all frames that were on the wire at a given moment have been reported. */
+const REPORT_DELAY_MS = 25;
+/** The default heartbeat port, for a configuration that does not set `port`. */
 const HEARTBEAT_PORT = 7789;
-/** Nodes ask the arbiter each nodeTimeout, 1 s, and read their certificates anew after a question that failed. */
-const MISSED_MS = 1500;
+/**
+ * How long etcd stays down so that every node has a failed request. Nodes query the arbiter every `nodeTimeout` (1 s),
+ * and reread their certificates after a failure.
+ */
+const ARBITER_OUTAGE_MS = 1500;
 
-export class NamespacesLab implements Lab {
+export class NamespacesLab implements ScenarioTestEnvironment {
   readonly name = 'kernel';
-  readonly #prefix = nextPrefix();
+  readonly #prefix = nextLabNamePrefix();
   readonly #daemons = new Map<string, DaemonProcess>();
-  /** Node → writes its later cluster file. */
+  /** For each node, a function that writes its replacement configuration file. */
   readonly #laterFiles = new Map<string, () => Promise<void>>();
-  readonly #probers: Prober[] = [];
-  /** On nodes: echo servers and multicast receivers. */
-  readonly #receivers = new Map<string, Prober>();
-  readonly #watchers: Prober[] = [];
-  readonly #watch = new Watch((mac, at) => this.#nodeOf(mac, at));
-  #ports: PortWatch | null = null;
-  /** Switch → what keeps baton's frames there, for a replay. */
-  readonly #recorders = new Map<string, Prober>();
-  #arbiter: ArbiterProcess | null = null;
-  #certificates: Certificates | null = null;
-  readonly #disks: SharedDisk[] = [];
-  #line: SerialLine | null = null;
-  #keys: DrillKeys | null = null;
-  #services: Services | null = null;
+  readonly #probers: NetworkProbeProcess[] = [];
+  /** The probers that run on nodes: echo servers and multicast receivers. */
+  readonly #receivers = new Map<string, NetworkProbeProcess>();
+  readonly #watchers: NetworkProbeProcess[] = [];
+  readonly #watch = new AddressOwnerObserver((mac, at) => this.#nodeOf(mac, at));
+  #ports: SwitchPortObserver | null = null;
+  /** For each switch, the prober that records baton's frames for a later replay. */
+  readonly #recorders = new Map<string, NetworkProbeProcess>();
+  #arbiter: LabEtcdCluster | null = null;
+  #certificates: LabCertificates | null = null;
+  readonly #disks: EmulatedArbiterDisk[] = [];
+  #line: EmulatedSerialLine | null = null;
+  #keys: LabKeyFiles | null = null;
+  #services: LabHttpServices | null = null;
   #scenario: Scenario | null = null;
-  /** What heals each fault in force, by the fault as JSON. */
-  readonly #undo = new Map<string, Undo>();
+  /** The undo function of each active fault, keyed by the fault's JSON. */
+  readonly #undo = new Map<string, UndoFault>();
   readonly #ending = new AbortController();
-  /** Folder for flight recordings; null: none are kept. */
+  /** The directory for flight recordings, or null if none are kept. */
   #recordTo: string | null = null;
-  /** Null: all floating addresses are watched. */
+  /** The floating addresses to watch, or null to watch all of them. */
   #watched: ReadonlySet<string> | null = null;
-  #wire: Wire | null = null;
-  /** Of what goes on by itself; the drill hears of it at its next step. */
+  #wire: LabNetwork | null = null;
+  /** The first error from a background task. It is thrown at the scenario's next step. */
   #failure: Error | null = null;
-  #zero = monotonicMs();
+  #startTime = monotonicMs();
 
-  /** Name of the namespace that stands for a switch, node or client: for a look from outside. */
+  /** Returns the name of the network namespace of a switch, node or client, for inspection from outside. */
   readonly namespaceOf = (name: string): string => `${this.#prefix}-${name}`;
 
-  /** Of `cluster.yaml`, `run`, `state`, or a file of the scenario, `NAME.yaml`, on that node. */
+  /** Returns the path of a node's `cluster.yaml`, `run`, `state`, or a scenario file `NAME.yaml`. */
   pathOf(node: string, name: string): string {
-    return join(folderOf(this.#prefix), node, name);
+    return join(labDirectory(this.#prefix), node, name);
   }
 
   record(folder: string): void {
@@ -108,21 +124,22 @@ export class NamespacesLab implements Lab {
   }
 
   /**
-   * Before `build`: holders and overlaps are known of these addresses only. The watcher asks for each 50 times a second, at real-time
-   * priority: with 500 it takes half a core from the daemons, and this process cannot keep up with what it tells.
+   * Restricts the tracking of owners and split brain to these addresses, and must be called before `build`. The
+   * observer probes each address 50 times per second at real-time priority. With 500 addresses it takes half a core
+   * from the daemons, and this process cannot keep up with its output.
    */
   watchOnly(addresses: readonly string[]): void {
     this.#watched = new Set(addresses);
   }
 
-  async build(told: Scenario): Promise<void> {
-    const scenario = withCommands(told, this.#prefix);
-    const reason = refusal(scenario);
+  async build(given: Scenario): Promise<void> {
+    const scenario = withFenceCommandPaths(given, this.#prefix);
+    const reason = kernelLabUnavailableReason(scenario);
     if (reason !== null) throw new Error(reason);
-    await clearLeftovers();
+    await removeLeftoverLabs();
     const program = await compileProber();
-    const watched = floatingBySwitch(scenario);
-    const wiring = planWiring(scenario.topology, [...watched.keys()]);
+    const watched = floatingAddressesBySwitch(scenario);
+    const wiring = planCabling(scenario.topology, [...watched.keys()]);
     this.#scenario = scenario;
     this.#wire = {
       wiring,
@@ -132,92 +149,88 @@ export class NamespacesLab implements Lab {
       signal: this.#ending.signal,
       onFailure: (error) => (this.#failure ??= error),
     };
-    await mkdir(folderOf(this.#prefix), { mode: 0o700 });
-    await raiseTopology(scenario, wiring, this.namespaceOf);
-    await placeCommands(scenario, this.#wire, this.#prefix);
-    await placeProgram(this.#prefix);
-    await this.#raiseDisks(scenario, this.#wire);
+    await mkdir(labDirectory(this.#prefix), { mode: 0o700 });
+    await buildTopology(scenario, wiring, this.namespaceOf);
+    await installFenceCommands(scenario, this.#wire, this.#prefix);
+    await installLabProgram(this.#prefix);
+    await this.#startDisks(scenario, this.#wire);
     await this.#makeCertificates(scenario);
-    await this.#placeDaemons(scenario, wiring.nodes);
+    await this.#setUpDaemons(scenario, wiring.nodes);
     if (this.#disks.length > 0) await this.#prepareDisks();
-    this.#line = await SerialLine.start(scenario, this.#prefix);
-    const services = new Services(scenario, this.namespaceOf);
+    this.#line = await EmulatedSerialLine.start(scenario, this.#prefix);
+    const services = new LabHttpServices(scenario, this.namespaceOf);
     this.#services = services;
     await Promise.all(wiring.nodes.map((node) => services.start(node)));
     await this.#startArbiter(scenario);
     await this.#startProbers(scenario, program);
-    this.#ports = await PortWatch.start(program, wiring, this.namespaceOf, movingMacs(scenario, wiring));
+    this.#ports = await SwitchPortObserver.start(
+      program,
+      wiring,
+      this.namespaceOf,
+      macsThatMoveBetweenNics(scenario, wiring),
+    );
     for (const [i, addresses] of [...watched.values()].entries())
       await this.#startWatcher(program, wiring.watchers[i]!, addresses);
-    for (const fault of faultsOf(scenario))
+    for (const fault of scenarioFaults(scenario))
       if (fault.fault === 'replay' && !this.#recorders.has(fault.switch))
-        this.#recorders.set(fault.switch, await record(this.#wire, fault.switch));
+        this.#recorders.set(fault.switch, await startFrameRecorder(this.#wire, fault.switch));
   }
 
-  async #placeDaemons(scenario: Scenario, nodes: readonly string[]): Promise<void> {
-    const fillable = faultsOf(scenario).flatMap((fault) => (fault.fault === 'disk-full' ? [fault.node] : []));
+  async #setUpDaemons(scenario: Scenario, nodes: readonly string[]): Promise<void> {
+    const fillable = scenarioFaults(scenario).flatMap((fault) => (fault.fault === 'disk-full' ? [fault.node] : []));
     const paths = this.#disks.map(({ path }) => path);
-    const cluster = withCertificates(withDisks(scenario.cluster, paths), this.#certificates);
-    const keys = new DrillKeys(folderOf(this.#prefix));
+    const cluster = withCertificates(withArbiterDiskPaths(scenario.cluster, paths), this.#certificates);
+    const keys = new LabKeyFiles(labDirectory(this.#prefix));
     this.#keys = keys;
     for (const node of nodes) {
-      const folder = join(folderOf(this.#prefix), node);
+      const folder = join(labDirectory(this.#prefix), node);
       await mkdir(folder, { mode: 0o700 });
       const { key, ...differs } = scenario.differs[node] ?? {};
       const config = join(folder, 'cluster.yaml');
-      const chosen = await keys.place(node, key === 'other');
+      const chosen = await keys.install(node, key === 'other');
       const recorded = this.#recordTo === null ? {} : { record: true };
       const file = { cluster: 'drill', key: chosen, ...cluster, ...differs, ...recorded };
       await writeFile(config, stringify(file));
       this.#laterFiles.set(node, () => writeFile(config, stringify({ ...file, ...scenario.later })));
       for (const name of Object.keys(scenario.files)) {
-        const named = withCertificates(withDisks(namedFile(scenario, name), paths), this.#certificates);
+        const named = withCertificates(withArbiterDiskPaths(getNamedConfig(scenario, name), paths), this.#certificates);
         await writeFile(
           join(folder, `${name}.yaml`),
           stringify({ cluster: 'drill', key: chosen, ...named, ...recorded }),
         );
       }
       const daemon = new DaemonProcess({ node, namespace: this.namespaceOf(node), folder, config });
-      if (fillable.includes(node)) await mountDisk(daemon.stateDirectory);
+      if (fillable.includes(node)) await mountSmallStateDisk(daemon.stateDirectory);
       this.#daemons.set(node, daemon);
     }
   }
 
-  async #raiseDisks(scenario: Scenario, { onFailure }: Wire): Promise<void> {
-    for (const [i] of diskPaths(scenario).entries()) {
-      const folder = join(folderOf(this.#prefix), `disk${i}`);
+  async #startDisks(scenario: Scenario, { onFailure }: LabNetwork): Promise<void> {
+    for (const [i] of arbiterDiskPaths(scenario).entries()) {
+      const folder = join(labDirectory(this.#prefix), `disk${i}`);
       const nodes = Object.keys(scenario.topology.nodes);
-      this.#disks.push(await SharedDisk.start(folder, nodes, this.namespaceOf, onFailure));
+      this.#disks.push(await EmulatedArbiterDisk.start(folder, nodes, this.namespaceOf, onFailure));
     }
-  }
-
-  #arbiterPlaces({ topology: { arbiter, clients, members } }: Scenario): MemberPlace[] {
-    if (arbiter === undefined) return [];
-    return [arbiter, ...members].map((member) => {
-      const address = clients[member]?.addresses[0]!.split('/')[0];
-      if (address === undefined) throw new Error(`the arbiter is to run on "${member}", which is no client`);
-      return { name: member, namespace: this.namespaceOf(member), address };
-    });
   }
 
   async #makeCertificates(scenario: Scenario): Promise<void> {
     if (!scenario.topology.certificates) return;
-    const addresses = this.#arbiterPlaces(scenario).map(({ address }) => address);
-    this.#certificates = await Certificates.make(join(folderOf(this.#prefix), 'certificates'), addresses);
+    const addresses = locateEtcdMembers(scenario, this.namespaceOf).map(({ address }) => address);
+    this.#certificates = await LabCertificates.make(join(labDirectory(this.#prefix), 'certificates'), addresses);
   }
 
-  async #expire(holder: Holder): Promise<Undo> {
+  async #expire(currentOwner: CertificateRole): Promise<UndoFault> {
     const certificates = this.#certificates;
     if (!certificates || !this.#arbiter) throw new Error('the topology has no certificates');
-    await certificates.expire(holder);
-    await this.#arbiter.restart(MISSED_MS);
-    return () => certificates.renew(holder);
+    await certificates.expire(currentOwner);
+    await this.#arbiter.restart(ARBITER_OUTAGE_MS);
+    return () => certificates.renew(currentOwner);
   }
 
   async #startArbiter(scenario: Scenario): Promise<void> {
-    const places = this.#arbiterPlaces(scenario);
+    const places = locateEtcdMembers(scenario, this.namespaceOf);
     if (places.length === 0) return;
-    this.#arbiter = new ArbiterProcess(places, folderOf(this.#prefix), this.#certificates);
+    this.#arbiter = new LabEtcdCluster(places, labDirectory(this.#prefix), this.#certificates);
     await this.#arbiter.start();
   }
 
@@ -225,48 +238,51 @@ export class NamespacesLab implements Lab {
     const { clients, nodes, multicast } = scenario.topology;
     for (const node of Object.keys(nodes)) await this.#startReceiver(scenario, program, node);
     for (const [name, client] of Object.entries(clients)) {
-      const words = [
+      const args = [
         ...['hear', CLIENT_NIC],
         ...client.probes.flatMap((address) => ['ping', address]),
         ...client.tcp.flatMap((address) => ['tcp', address]),
         ...(multicast?.from === name ? ['send', multicast.group, CLIENT_NIC] : []),
       ];
-      this.#probers.push(await Prober.start(program, this.namespaceOf(name), name, words));
+      this.#probers.push(await NetworkProbeProcess.start(program, this.namespaceOf(name), name, args));
     }
   }
 
   async #startReceiver(scenario: Scenario, program: string, node: string): Promise<void> {
     const { clients, multicast, asking } = scenario.topology;
     const tcp = Object.values(clients).some((client) => client.tcp.length > 0);
-    const words = [
+    const args = [
       ...(tcp ? ['echo'] : []),
       ...(multicast?.node === node ? ['receive', multicast.group, multicast.nic] : []),
       ...(asking[node] ?? []).flatMap((address) => ['ping', address]),
     ];
-    if (words.length > 0) this.#receivers.set(node, await Prober.start(program, this.namespaceOf(node), node, words));
+    if (args.length > 0)
+      this.#receivers.set(node, await NetworkProbeProcess.start(program, this.namespaceOf(node), node, args));
   }
 
   async #startWatcher(program: string, name: string, addresses: readonly string[]): Promise<void> {
     const chosen = addresses.filter((address) => this.#watched?.has(address) ?? true);
-    const words = chosen.flatMap((address) => ['watch', address, CLIENT_NIC]);
-    // Of a MAC that moves the port tells whose it is, and another process tells the port.
-    const take = (told: Watched): void => {
-      if ('mac' in told && this.#ports?.seeks(told.mac)) setTimeout(() => this.#watch.take(name, told), TOLD_LATE_MS);
-      else this.#watch.take(name, told);
+    const args = chosen.flatMap((address) => ['watch', address, CLIENT_NIC]);
+    // A movable MAC's owner is identified by the switch port, which another process reports, so its replies are
+    // processed after a delay.
+    const take = (given: AddressOwnerProbeReport): void => {
+      if ('mac' in given && this.#ports?.isTracked(given.mac))
+        setTimeout(() => this.#watch.handleReport(name, given), REPORT_DELAY_MS);
+      else this.#watch.handleReport(name, given);
     };
-    this.#watchers.push(await Prober.start(program, this.namespaceOf(name), name, words, take));
+    this.#watchers.push(await NetworkProbeProcess.start(program, this.namespaceOf(name), name, args, take));
   }
 
-  /** Null: it is no node's. */
+  /** Returns the node that used this MAC at the given time, or null if it belongs to no node. */
   #nodeOf(mac: string, at: number): string | null {
-    const owner = this.#ports?.seeks(mac)
+    const owner = this.#ports?.isTracked(mac)
       ? this.#ports.senderAt(mac, at)
       : this.#wire?.wiring.cables.find((cable) => cable.mac === mac)?.owner;
     return owner != null && this.#daemons.has(owner) ? owner : null;
   }
 
-  /** From its next start on that node runs this `baton`, as of another version. */
-  install(node: string, program = batonProgram()): void {
+  /** Makes the node run this `baton` executable, such as another version, from its next start. */
+  install(node: string, program = batonExecutablePath()): void {
     this.#daemon(node).program = program;
   }
 
@@ -281,11 +297,11 @@ export class NamespacesLab implements Lab {
   }
 
   now(): number {
-    return monotonicMs() - this.#zero;
+    return monotonicMs() - this.#startTime;
   }
 
   begin(): void {
-    this.#zero = monotonicMs();
+    this.#startTime = monotonicMs();
   }
 
   async runUntil(at: number): Promise<void> {
@@ -294,23 +310,24 @@ export class NamespacesLab implements Lab {
     if (this.#failure !== null) throw this.#failure;
   }
 
-  async inflict(fault: Fault): Promise<void> {
+  async injectFault(fault: Fault): Promise<void> {
     const key = JSON.stringify(fault);
-    if (this.#undo.has(key)) throw new Error(`${fault.fault} is in force already; heal it first`);
-    const undo = await this.#strike(fault);
+    if (this.#undo.has(key))
+      throw new Error(`the fault ${fault.fault} is already active. Heal it before injecting it again.`);
+    const undo = await this.#inject(fault);
     if (undo) this.#undo.set(key, undo);
   }
 
-  async heal(fault: Fault): Promise<void> {
+  async clearFault(fault: Fault): Promise<void> {
     const key = JSON.stringify(fault);
     const undo = this.#undo.get(key);
-    if (!undo) throw new Error(`${fault.fault} cannot be healed: it is not in force`);
+    if (!undo) throw new Error(`the fault ${fault.fault} cannot be healed, because it is not active`);
     this.#undo.delete(key);
     await undo();
   }
 
-  async #strike(fault: Fault): Promise<Undo | null> {
-    if (!this.#wire) throw new Error('the lab is not built');
+  async #inject(fault: Fault): Promise<UndoFault | null> {
+    if (!this.#wire) throw new Error('the test network has not been built yet');
     switch (fault.fault) {
       case 'cut':
       case 'drop':
@@ -322,10 +339,10 @@ export class NamespacesLab implements Lab {
       case 'switch-mute':
       case 'flap':
       case 'client-off':
-        return breakWire(this.#wire, fault);
+        return injectWireFault(this.#wire, fault);
       case 'block':
       case 'split':
-        return together(await cutFromDisks(this.#wire, this.#disks, fault));
+        return combineUndos(await injectPartition(this.#wire, this.#disks, fault));
       case 'admin-down':
       case 'delete':
       case 'rename':
@@ -336,7 +353,7 @@ export class NamespacesLab implements Lab {
       case 'claim':
       case 'claim-silently':
       case 'add-address':
-        return strikeHost(this.#wire, fault);
+        return injectHostFault(this.#wire, fault);
       case 'kill':
       case 'kill-at':
       case 'restart':
@@ -344,23 +361,23 @@ export class NamespacesLab implements Lab {
       case 'stop':
       case 'freeze':
       case 'freeze-for':
-        return strikeDaemon(this.#daemon(fault.node), fault, this.#ending.signal);
+        return injectDaemonFault(this.#daemon(fault.node), fault, this.#ending.signal);
       case 'power-off':
         return this.#powerOff(this.#wire, fault.node);
       case 'copy':
-        return copyMachine(this.#wire, this.#scenario!, this.#prefix, fault.node);
+        return cloneNode(this.#wire, this.#scenario!, this.#prefix, fault.node);
       case 'disk-full':
         return fillDisk(this.#daemon(fault.node).stateDirectory);
       case 'fence-hang':
       case 'fence-fail':
       case 'fence-lie':
       case 'fence-slow':
-        return strikeFence(this.#prefix, fault);
+        return injectFenceFault(this.#prefix, fault);
       case 'serial-cut':
       case 'serial-unplug':
       case 'serial-noise':
         if (!this.#line) throw new Error('the cluster has no serial line');
-        return this.#line.strike(fault);
+        return this.#line.injectFault(fault);
       case 'disk-lost':
         this.#daemon(fault.node).loseDisk();
         return null;
@@ -369,13 +386,13 @@ export class NamespacesLab implements Lab {
         return null;
       case 'new-file': {
         const replace = this.#laterFiles.get(fault.node);
-        if (!replace) throw new Error(`there is no later cluster file for ${fault.node}`);
+        if (!replace) throw new Error(`the scenario defines no replacement configuration file for ${fault.node}`);
         await replace();
         return null;
       }
       case 'duplicate':
       case 'reorder':
-        return disturb(this.#wire, fault);
+        return injectDuplicationOrReordering(this.#wire, fault);
       case 'replay':
         await this.#recorders.get(fault.switch)?.replay();
         return null;
@@ -392,26 +409,28 @@ export class NamespacesLab implements Lab {
       case 'arbiter-read-only':
       case 'arbiter-full':
       case 'arbiter-foreign':
-        return this.#strikeArbiter(fault);
+        return this.#injectArbiterFault(fault);
       case 'service-off':
-        return this.#services!.strike(fault.node, fault.package);
+        return this.#services!.stopService(fault.node, fault.package, fault.nth);
       case 'program-fail':
       case 'program-hang':
       case 'program-slow':
       case 'program-die':
       case 'keeper-kill':
-        return strikeProgram(this.#prefix, this.namespaceOf(fault.node), fault);
+        return injectProgramFault(this.#prefix, this.namespaceOf(fault.node), fault);
       case 'flush-firewall':
         await flushFirewall(this.#wire, fault.node);
         return null;
       case 'close-port':
-        return closePort(this.#wire, fault.node, Number(this.#scenario?.cluster['port'] ?? HEARTBEAT_PORT));
+        return blockUdpPort(this.#wire, fault.node, Number(this.#scenario?.cluster['port'] ?? HEARTBEAT_PORT));
       case 'cpu-busy':
         return keepCpuBusy(this.#wire, fault.processes);
       case 'firewall-busy':
-        return keepFirewallBusy(this.#wire, fault.node, folderOf(this.#prefix));
+        return keepFirewallBusy(this.#wire, fault.node, labDirectory(this.#prefix));
       case 'drift':
-        throw new Error('all namespaces share one clock: drift exists in the simulator only');
+        throw new Error(
+          'clock drift is available only in the simulator, because all network namespaces share one clock',
+        );
       case 'drop-trunk':
       case 'clog':
       case 'clog-trunk':
@@ -422,33 +441,37 @@ export class NamespacesLab implements Lab {
       case 'disk-slow':
       case 'kernel-slow':
       case 'keeper-forget':
+      case 'program-monitor-hang':
+      case 'program-stray':
+      case 'program-mount-held':
+      case 'ifdown':
       case 'pause':
       case 'start':
-        throw new Error(`${fault.fault} exists in the simulator only`);
+        throw new Error(`the fault ${fault.fault} is available only in the simulator`);
     }
   }
 
-  async #strikeArbiter(fault: ArbiterFault): Promise<Undo | null> {
+  async #injectArbiterFault(fault: ArbiterFault): Promise<UndoFault | null> {
     const [disk] = this.#disks;
     if (disk === undefined) {
       if (!this.#arbiter) throw new Error('the topology has no arbiter');
-      return strikeArbiter(this.#arbiter, fault);
+      return injectArbiterFault(this.#arbiter, fault);
     }
-    if (fault.fault !== 'arbiter-forget') return disk.strike(fault);
+    if (fault.fault !== 'arbiter-forget') return disk.injectFault(fault);
     await this.#prepareDisks('--force');
     return null;
   }
 
-  /** As an operator does it, on the first node. */
-  async #prepareDisks(...words: string[]): Promise<void> {
+  /** Initializes the arbiter disks as an operator would, by running the command on the first node. */
+  async #prepareDisks(...args: string[]): Promise<void> {
     const [first] = this.#daemons.values();
-    const { code, stderr } = await first!.operate(['arbiter', 'init', ...words]);
+    const { code, stderr } = await first!.runCommand(['arbiter', 'init', ...args]);
     if (code !== 0) throw new Error(`baton arbiter init: ${stderr}`);
   }
 
-  async #powerOff(wire: Wire, node: string): Promise<Undo> {
+  async #powerOff(wire: LabNetwork, node: string): Promise<UndoFault> {
     const daemon = this.#daemon(node);
-    await loseNode(wire, node);
+    await powerOffNode(wire, node);
     await Promise.all([daemon.end('SIGKILL'), this.#receivers.get(node)?.stop()]);
     return async () => {
       await bootNode(wire, node, this.#scenario!);
@@ -459,25 +482,25 @@ export class NamespacesLab implements Lab {
     };
   }
 
-  operate(node: string, command: string[]): Promise<CommandResult> {
+  runCommand(node: string, command: string[]): Promise<CommandResult> {
     const [verb, name = '', ...rest] = command;
     if ((verb !== 'plan' && verb !== 'apply') || this.#scenario?.files[name] === undefined)
-      return this.#daemon(node).operate(command);
-    // As in the simulator the story goes on during the trial.
+      return this.#daemon(node).runCommand(command);
+    // As in the simulator, the scenario continues during the new configuration's probation period.
     const waits = verb === 'apply' ? ['--no-wait', '--no-rehearsal'] : [];
-    return this.#daemon(node).operate([verb, this.pathOf(node, `${name}.yaml`), ...waits, ...rest]);
+    return this.#daemon(node).runCommand([verb, this.pathOf(node, `${name}.yaml`), ...waits, ...rest]);
   }
 
-  ask(node: string, command: string[]): void {
-    void this.operate(node, command);
+  startCommand(node: string, command: string[]): void {
+    void this.runCommand(node, command);
   }
 
-  truth(node: string): Promise<NodeTruth> {
-    return truthOf(this.namespaceOf(node));
+  kernelState(node: string): Promise<NodeKernelState> {
+    return readKernelState(this.namespaceOf(node));
   }
 
   async programs(node: string, name: string): Promise<number> {
-    return (await livingPrograms(this.namespaceOf(node), name)).length;
+    return (await runningProgramPids(this.namespaceOf(node), name)).length;
   }
 
   status(node: string): Promise<NodeStatus | null> {
@@ -486,60 +509,60 @@ export class NamespacesLab implements Lab {
 
   journal(): (JournalEntry & { node: string })[] {
     const lines = [...this.#daemons.values()].flatMap((daemon) => daemon.journal);
-    return lines.map((line) => ({ ...line, at: line.at - this.#zero })).sort((a, b) => a.at - b.at);
+    return lines.map((line) => ({ ...line, at: line.at - this.#startTime })).sort((a, b) => a.at - b.at);
   }
 
-  /** What each daemon wrote to its log. */
+  /** Returns each daemon's log output. */
   logs(): Record<string, string> {
     return Object.fromEntries([...this.#daemons].map(([node, daemon]) => [node, daemon.log()]));
   }
 
-  probes(): ProbeReport[] {
-    return [...this.#probers, ...this.#receivers.values()].flatMap((prober) => prober.probes(this.#zero));
+  probes(): ClientProbeReport[] {
+    return [...this.#probers, ...this.#receivers.values()].flatMap((prober) => prober.probes(this.#startTime));
   }
 
-  connections(): TcpReport[] {
-    return this.#probers.flatMap((prober) => prober.connections(this.#zero));
+  connections(): TcpConnectionReport[] {
+    return this.#probers.flatMap((prober) => prober.connections(this.#startTime));
   }
 
-  announcements(): AnnouncementSeen[] {
-    return this.#probers.flatMap((prober) => prober.announcements(this.#zero)).sort((a, b) => a.at - b.at);
+  announcements(): ObservedAnnouncement[] {
+    return this.#probers.flatMap((prober) => prober.announcements(this.#startTime)).sort((a, b) => a.at - b.at);
   }
 
-  holder(address: string): string | null {
-    return this.#watch.holder(address);
+  currentOwner(address: string): string | null {
+    return this.#watch.currentOwner(address);
   }
 
-  holders(address: string): string[] {
-    return this.#watch.holders(address);
+  allOwners(address: string): string[] {
+    return this.#watch.allOwners(address);
   }
 
-  holds(): Hold[] {
-    return this.#watch.holds(this.#zero);
+  ownershipIntervals(): OwnershipInterval[] {
+    return this.#watch.ownershipIntervals(this.#startTime);
   }
 
-  overlaps(): Overlap[] {
-    return this.#watch.overlaps(this.#zero);
+  overlaps(): SplitBrainInterval[] {
+    return this.#watch.overlaps(this.#startTime);
   }
 
-  stays(): Stay[] {
-    return this.#ports?.stays(this.#zero) ?? [];
+  macLocations(): MacLocationInterval[] {
+    return this.#ports?.macLocations(this.#startTime) ?? [];
   }
 
   neighbour(client: string, address: string): Promise<string | null> {
-    return neighbourOf(this.namespaceOf(client), address);
+    return lookUpNeighborMac(this.namespaceOf(client), address);
   }
 
   async reaches(client: string, address: string): Promise<boolean> {
     const ping = ['netns', 'exec', this.namespaceOf(client), 'ping', '-c', '1', '-W', '1', address];
-    return (await attempt('ip', ping)).code === 0;
+    return (await runUnchecked('ip', ping)).code === 0;
   }
 
   multicastReceived(node: string, since: number): number {
-    return this.#receivers.get(node)?.datagramsSince(since + this.#zero) ?? 0;
+    return this.#receivers.get(node)?.datagramsSince(since + this.#startTime) ?? 0;
   }
 
-  /** What a lost disk had is not among them. */
+  /** Copies the flight recordings to the output directory. Recordings that were on a lost disk are missing. */
   async #keepRecordings(): Promise<void> {
     if (this.#recordTo === null) return;
     await mkdir(this.#recordTo, { recursive: true });
@@ -562,10 +585,10 @@ export class NamespacesLab implements Lab {
     try {
       await this.#keepRecordings();
     } finally {
-      await unmountBelow(folderOf(this.#prefix));
-      for (const namespace of await namespacesOf(this.#prefix)) await removeNamespace(namespace);
-      await rm(folderOf(this.#prefix), { recursive: true, force: true });
-      await rm(fenceFolderOf(this.#prefix), { recursive: true, force: true });
+      await unmountBelow(labDirectory(this.#prefix));
+      for (const namespace of await labNamespaces(this.#prefix)) await removeNamespace(namespace);
+      await rm(labDirectory(this.#prefix), { recursive: true, force: true });
+      await rm(labCommandDirectory(this.#prefix), { recursive: true, force: true });
     }
   }
 }

@@ -1,32 +1,35 @@
-/** Bonds and teams in the namespace of a node, and whether this kernel has them. */
+/** Creates bonds and teams in a node's namespace, and checks whether this kernel supports them. */
 import { spawnSync } from 'node:child_process';
-import type { Scenario } from '../../src/drill/scenario.js';
-import type { LabRefusal } from '../lab.js';
-import { ip, run } from './shell.js';
+import type { Scenario } from '../scenario/scenario.js';
+import type { LabUnavailableReason } from '../lab.js';
+import { runIpBatch, runOrThrow } from './shell.js';
 
 type Lags = Scenario['topology']['lags'][string];
 
-/** In a namespace of its own that ends with the program: loading a module is all that may stay of it. */
-function hasKind(kind: string): boolean {
+/**
+ * Tests whether the kernel can create this kind of link. The test runs in a temporary namespace, so its only possible
+ * side effect is a loaded module.
+ */
+function supportsLinkKind(kind: string): boolean {
   return spawnSync('unshare', ['-n', 'ip', 'link', 'add', 'asked', 'type', kind]).status === 0;
 }
 
-/** Why the bonds and teams of this topology cannot be built here, or null. */
-export function lagRefusal({ lags }: Scenario['topology']): LabRefusal {
+/** Returns the reason why this topology's bonds and teams cannot be built on this host, or null if they can. */
+export function lagUnavailableReason({ lags }: Scenario['topology']): LabUnavailableReason {
   const kinds = new Set(Object.values(lags).flatMap((own) => Object.values(own).map(({ kind }) => kind)));
-  if (kinds.has('bond') && !hasKind('bond')) return 'this kernel has no bonding';
+  if (kinds.has('bond') && !supportsLinkKind('bond')) return 'this kernel has no bonding driver';
   if (!kinds.has('team')) return null;
-  if (!hasKind('team')) return 'this kernel has no team driver';
+  if (!supportsLinkKind('team')) return 'this kernel has no team driver';
   const { error } = spawnSync('teamd', ['--version']);
-  return error === undefined ? null : 'teams need teamd: apt-get install libteam-utils';
+  return error === undefined ? null : 'team interfaces need teamd. Run: apt-get install libteam-utils';
 }
 
-/** The ports must be down to be taken in; the kernel sets them up. */
-export async function raiseLags(namespace: string, lags: Lags = {}): Promise<void> {
+/** Creates the bonds and teams. Ports must be down to be enslaved, and the kernel sets them up again. */
+export async function createLags(namespace: string, lags: Lags = {}): Promise<void> {
   for (const [lag, { kind, ports }] of Object.entries(lags)) {
     if (kind === 'team') await startTeam(namespace, lag, ports);
     else
-      await ip(namespace, [
+      await runIpBatch(namespace, [
         `link add name ${lag} type bond mode active-backup miimon 100`,
         ...ports.map((port) => `link set ${port} down`),
         ...ports.map((port) => `link set ${port} master ${lag}`),
@@ -34,7 +37,10 @@ export async function raiseLags(namespace: string, lags: Lags = {}): Promise<voi
   }
 }
 
-/** The kernel's part of a team does nothing by itself: teamd chooses the port. It ends with the namespace. */
+/**
+ * Starts teamd, which selects the active port because the kernel's team driver does not. teamd is killed when the
+ * namespace is removed.
+ */
 async function startTeam(namespace: string, team: string, ports: readonly string[]): Promise<void> {
   const config = {
     device: team,
@@ -42,10 +48,10 @@ async function startTeam(namespace: string, team: string, ports: readonly string
     link_watch: { name: 'ethtool' },
     ports: Object.fromEntries(ports.map((port) => [port, {}])),
   };
-  const words = ['-d', '-t', team, '-p', `/run/teamd-${namespace}-${team}.pid`, '-c', JSON.stringify(config)];
-  await ip(
+  const args = ['-d', '-t', team, '-p', `/run/teamd-${namespace}-${team}.pid`, '-c', JSON.stringify(config)];
+  await runIpBatch(
     namespace,
     ports.map((port) => `link set ${port} down`),
   );
-  await run('ip', ['netns', 'exec', namespace, 'teamd', ...words]);
+  await runOrThrow('ip', ['netns', 'exec', namespace, 'teamd', ...args]);
 }

@@ -1,24 +1,27 @@
-/** Blows that keep the machine, or a part of its kernel, at work. Whatever they start ends with the namespace it is in. */
+/**
+ * Faults that put load on the host or on part of its kernel. Their processes are killed when their namespace is
+ * removed.
+ */
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { Background, attempt, nft } from './shell.js';
-import type { Undo, Wire } from './wire-faults.js';
+import { BackgroundProcess, runUnchecked, loadNftRules } from './shell.js';
+import type { UndoFault, LabNetwork } from './wire-faults.js';
 
-/** Longer than any drill: a lab that was killed leaves no load for ever. */
+/** This limit is longer than any scenario run, and ensures that a killed lab does not leave its load running forever. */
 const AT_MOST_S = 300;
 const ELEMENTS = 100_000;
 const TABLE = 'busy';
 
-function inBackground(wire: Wire, name: string, script: string): Background {
-  const words = ['netns', 'exec', wire.namespaceOf(name), 'timeout', String(AT_MOST_S), 'sh', '-c', script];
-  const program = new Background('ip', words);
+function inBackground(wire: LabNetwork, name: string, script: string): BackgroundProcess {
+  const args = ['netns', 'exec', wire.namespaceOf(name), 'timeout', String(AT_MOST_S), 'sh', '-c', script];
+  const program = new BackgroundProcess('ip', args);
   const stop = (): void => void program.stop();
   wire.signal.addEventListener('abort', stop);
   void program.ended.then(() => wire.signal.removeEventListener('abort', stop));
   return program;
 }
 
-export function keepCpuBusy(wire: Wire, processes: number): Undo {
+export function keepCpuBusy(wire: LabNetwork, processes: number): UndoFault {
   const [somewhere] = wire.wiring.switches;
   const programs = Array.from({ length: processes }, () => inBackground(wire, somewhere!, 'while :; do :; done'));
   return async () => {
@@ -39,26 +42,26 @@ function firewall(): string {
   ].join('\n');
 }
 
-/** `folder`: where the rules may lie. */
-export async function keepFirewallBusy(wire: Wire, node: string, folder: string): Promise<Undo> {
+/** Reloads a large nftables ruleset on the node in a loop. The ruleset file is written to `folder`. */
+export async function keepFirewallBusy(wire: LabNetwork, node: string, folder: string): Promise<UndoFault> {
   const file = join(folder, 'busy.nft');
   await writeFile(file, firewall());
   const program = inBackground(wire, node, `while nft -f ${file}; do :; done`);
   return async () => {
     await program.stop();
-    await attempt('ip', ['netns', 'exec', wire.namespaceOf(node), 'nft', 'delete', 'table', 'inet', TABLE]);
+    await runUnchecked('ip', ['netns', 'exec', wire.namespaceOf(node), 'nft', 'delete', 'table', 'inet', TABLE]);
   };
 }
 
-/** A firewall that was made without a thought of heartbeats. */
-export async function closePort(wire: Wire, node: string, port: number): Promise<Undo> {
+/** Drops incoming UDP on the port, like a firewall that was set up without allowing heartbeats. */
+export async function blockUdpPort(wire: LabNetwork, node: string, port: number): Promise<UndoFault> {
   const table = 'inet closed';
   const chain = ['chain input {', 'type filter hook input priority 0', `udp dport ${port} drop`, '}'];
-  await nft(wire.namespaceOf(node), [`table ${table} {`, ...chain, '}', ''].join('\n'));
-  return () => nft(wire.namespaceOf(node), `delete table ${table}\n`);
+  await loadNftRules(wire.namespaceOf(node), [`table ${table} {`, ...chain, '}', ''].join('\n'));
+  return () => loadNftRules(wire.namespaceOf(node), `delete table ${table}\n`);
 }
 
-/** Somebody reloads a firewall that knows nothing of others' tables. */
-export async function flushFirewall(wire: Wire, node: string): Promise<void> {
-  await nft(wire.namespaceOf(node), 'flush ruleset\n');
+/** Flushes the whole nftables ruleset, like the reload of a firewall that ignores other programs' tables. */
+export async function flushFirewall(wire: LabNetwork, node: string): Promise<void> {
+  await loadNftRules(wire.namespaceOf(node), 'flush ruleset\n');
 }

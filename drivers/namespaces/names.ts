@@ -1,23 +1,23 @@
 /**
- * Names of a lab's namespaces, and the removal of what killed labs left behind.
+ * Names a lab's namespaces, and removes what killed labs left behind.
  *
  *     bt4711-c0ffee-2-alpha
- *       │    │    │  └ what it stands for
- *       │    │    └ counts the labs of this process
- *       │    └ when the process started, in clock ticks (base 36): a reused process id is another owner
- *       └ process id of the owner
+ *       │    │    │  └ the node, switch or client
+ *       │    │    └ the lab's number within this process
+ *       │    └ the process's start time in clock ticks (base 36), which detects a reused PID
+ *       └ the PID of the owning process
  */
 import { readFileSync } from 'node:fs';
 import { readdir, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { unmountBelow } from './disk.js';
-import { attempt } from './shell.js';
+import { runUnchecked } from './shell.js';
 
 const NAME = /^bt(\d+)-([0-9a-z]+)-\d+(?:-[a-z0-9]+)?$/;
 
-/** Field 22 of /proc/PID/stat (proc(5)); null when there is no such process. */
-function startOf(pid: number): string | null {
+/** Returns a process's start time (field 22 of /proc/PID/stat, see proc(5)), or null if the process does not exist. */
+function processStartTime(pid: number): string | null {
   try {
     const stat = readFileSync(`/proc/${pid}/stat`, 'utf8');
     const ticks = stat.slice(stat.lastIndexOf(')') + 2).split(' ')[19];
@@ -29,55 +29,58 @@ function startOf(pid: number): string | null {
 
 let labs = 0;
 
-/** What all names of one lab begin with. */
-export function nextPrefix(): string {
-  return `bt${process.pid}-${startOf(process.pid) ?? '0'}-${labs++}`;
+/** Returns the name prefix for a new lab. */
+export function nextLabNamePrefix(): string {
+  return `bt${process.pid}-${processStartTime(process.pid) ?? '0'}-${labs++}`;
 }
 
-/** Is it the name of something whose lab is gone? Names that no lab gives are nobody's business. */
-export function isLeftover(name: string): boolean {
+/** Returns whether the name belongs to a lab whose process has exited. It is false for any name that no lab generates. */
+export function isLeftoverLabName(name: string): boolean {
   const match = NAME.exec(name);
-  return match !== null && startOf(Number(match[1])) !== match[2];
+  return match !== null && processStartTime(Number(match[1])) !== match[2];
 }
 
 async function namesIn(folder: string): Promise<string[]> {
   return readdir(folder).catch(() => []);
 }
 
-/** Ends what still runs in that namespace and removes it. */
+/** Kills all processes in the network namespace and deletes it. */
 export async function removeNamespace(name: string): Promise<void> {
-  const { stdout } = await attempt('ip', ['netns', 'pids', name]);
+  const { stdout } = await runUnchecked('ip', ['netns', 'pids', name]);
   for (const pid of stdout.split(/\s+/).filter(Boolean)) {
     try {
       process.kill(Number(pid), 'SIGKILL');
     } catch {
-      // It ended meanwhile.
+      // The process has already exited.
     }
   }
-  await attempt('ip', ['netns', 'del', name]);
+  await runUnchecked('ip', ['netns', 'del', name]);
 }
 
-export async function namespacesOf(prefix: string): Promise<string[]> {
+export async function labNamespaces(prefix: string): Promise<string[]> {
   return (await namesIn('/run/netns')).filter((name) => name.startsWith(`${prefix}-`));
 }
 
-export function folderOf(prefix: string): string {
+export function labDirectory(prefix: string): string {
   return join(tmpdir(), prefix);
 }
 
-/** Of commands that daemons run: unlike the other folder it lies where only root may write, all the way. */
-export function fenceFolderOf(prefix: string): string {
+/**
+ * Returns the directory for the commands that daemons run. Unlike `labDirectory`, its whole path is writable only by
+ * root.
+ */
+export function labCommandDirectory(prefix: string): string {
   return join('/run', prefix);
 }
 
-/** Removes namespaces and folders of labs whose process is gone; tells the names. */
-export async function clearLeftovers(): Promise<string[]> {
-  const namespaces = (await namesIn('/run/netns')).filter(isLeftover);
-  const folders = (await namesIn(tmpdir())).filter(isLeftover);
+/** Removes the namespaces and directories of labs whose process has exited, and returns their names. */
+export async function removeLeftoverLabs(): Promise<string[]> {
+  const namespaces = (await namesIn('/run/netns')).filter(isLeftoverLabName);
+  const folders = (await namesIn(tmpdir())).filter(isLeftoverLabName);
   for (const name of namespaces) await removeNamespace(name);
   for (const name of folders) await unmountBelow(join(tmpdir(), name));
   for (const name of folders) await rm(join(tmpdir(), name), { recursive: true, force: true });
-  const commands = (await namesIn('/run')).filter(isLeftover);
-  for (const name of commands) await rm(fenceFolderOf(name), { recursive: true, force: true });
+  const commands = (await namesIn('/run')).filter(isLeftoverLabName);
+  for (const name of commands) await rm(labCommandDirectory(name), { recursive: true, force: true });
   return [...namespaces, ...folders, ...commands];
 }

@@ -1,57 +1,60 @@
 /**
- * From which node's NIC a MAC is sent. Two nodes may have the same one, one after the other: then only the port of the
- * switch, by which its frames come in, tells who speaks.
+ * Tracks which node's NIC sends from each MAC address. Two nodes may use the same MAC in turn, and then only the switch
+ * port on which the frames arrive identifies the sender.
  */
-import { floatingAddresses } from '../../src/drill/floating.js';
-import type { Scenario } from '../../src/drill/scenario.js';
-import type { Stay } from '../lab.js';
-import { Prober, type Sighted } from './prober.js';
-import { type Cable, portsOf, type Wiring } from './wiring.js';
+import { floatingAddresses } from '../scenario/floating.js';
+import type { Scenario } from '../scenario/scenario.js';
+import type { MacLocationInterval } from '../lab.js';
+import { NetworkProbeProcess, type MacOnPortReport } from './prober.js';
+import { type Cable, switchPorts, type CablingPlan } from './wiring.js';
 
-interface Sighting {
+interface MacObservation {
   node: string;
   nic: string;
   at: number;
 }
 
-/** MACs that are not bound to one NIC: those of floating addresses, and where a net says `mac: follow` those of all cards. */
-export function movingMacs(scenario: Scenario, wiring: Wiring): string[] {
+/**
+ * Returns the MACs that are not tied to one NIC: the MACs configured for floating addresses, and every NIC's MAC if a
+ * network moves its MAC to the standby NIC on failover (`mac: follow`).
+ */
+export function macsThatMoveBetweenNics(scenario: Scenario, wiring: CablingPlan): string[] {
   const nets = Object.values((scenario.cluster['nets'] ?? {}) as Record<string, { mac?: string } | null>);
   const nodes = wiring.cables.filter(({ owner }) => wiring.nodes.includes(owner)).map(({ mac }) => mac);
   const follow = nets.some((net) => net?.mac === 'follow') ? nodes : [];
   return [...new Set([...floatingAddresses(scenario).flatMap(({ mac }) => mac ?? []), ...follow])];
 }
 
-/** Frames are told each 10 ms while the port stays the same. */
-const TOLD_EACH_MS = 10;
+/** While a MAC stays on the same port, the prober reports it at this interval. */
+const REPORT_INTERVAL_MS = 10;
 
-export class PortWatch {
+export class SwitchPortObserver {
   readonly #cables: readonly Cable[];
   readonly #macs: ReadonlySet<string>;
-  readonly #probers: Prober[] = [];
-  /** MAC → by time of arrival at the switch. */
-  readonly #sightings = new Map<string, Sighting[]>();
+  readonly #probers: NetworkProbeProcess[] = [];
+  /** The observations of each MAC, sorted by arrival time at the switch. */
+  readonly #observations = new Map<string, MacObservation[]>();
 
   constructor(cables: readonly Cable[], macs: readonly string[]) {
     this.#cables = cables;
     this.#macs = new Set(macs);
   }
 
-  /** One prober on each switch. */
+  /** Starts one prober on each switch. */
   static async start(
     program: string,
-    wiring: Wiring,
+    wiring: CablingPlan,
     namespaceOf: (name: string) => string,
     macs: readonly string[],
-  ): Promise<PortWatch> {
-    const watch = new PortWatch(wiring.cables, macs);
+  ): Promise<SwitchPortObserver> {
+    const watch = new SwitchPortObserver(wiring.cables, macs);
     for (const name of macs.length === 0 ? [] : wiring.switches) {
-      const words = [
+      const args = [
         ...macs.flatMap((mac) => ['seek', mac]),
-        ...portsOf(wiring, name).flatMap((port) => ['port', port.name]),
+        ...switchPorts(wiring, name).flatMap((port) => ['port', port.name]),
       ];
-      const prober = await Prober.start(program, namespaceOf(name), name, words);
-      prober.onSighted((sighted) => watch.take(name, sighted));
+      const prober = await NetworkProbeProcess.start(program, namespaceOf(name), name, args);
+      prober.onMacSeen((report) => watch.recordFrame(name, report));
       watch.#probers.push(prober);
     }
     return watch;
@@ -61,38 +64,38 @@ export class PortWatch {
     await Promise.all(this.#probers.map((prober) => prober.stop()));
   }
 
-  seeks(mac: string): boolean {
+  isTracked(mac: string): boolean {
     return this.#macs.has(mac);
   }
 
-  /** What came in by a trunk was seen at another switch. */
-  take(name: string, { port, mac, at }: Sighted): void {
+  /** Records that a MAC was seen on a port. Trunk ports are ignored, because another switch already saw that frame. */
+  recordFrame(name: string, { port, mac, at }: MacOnPortReport): void {
     const cable = this.#cables.find((one) => one.port.switch === name && one.port.name === port);
     if (cable === undefined) return;
-    const known = this.#sightings.get(mac) ?? [];
-    this.#sightings.set(mac, known);
+    const known = this.#observations.get(mac) ?? [];
+    this.#observations.set(mac, known);
     known.push({ node: cable.owner, nic: cable.nic, at });
-    // Ports are read one after the other.
+    // The prober reads the ports in turn, so reports may arrive out of order and must be sorted.
     for (let i = known.length - 1; i > 0 && known[i - 1]!.at > at; i--)
       [known[i - 1], known[i]] = [known[i]!, known[i - 1]!];
   }
 
-  /** Who had sent under that MAC last at that moment; null: nobody yet. */
+  /** Returns the node that had last sent from this MAC at the given time, or null if none had yet. */
   senderAt(mac: string, at: number): string | null {
-    return this.#sightings.get(mac)?.findLast((one) => one.at <= at)?.node ?? null;
+    return this.#observations.get(mac)?.findLast((one) => one.at <= at)?.node ?? null;
   }
 
-  /** Times are counted from `zero`. */
-  stays(zero: number): Stay[] {
-    const stays: Stay[] = [];
-    for (const [mac, sightings] of this.#sightings) {
-      let last: Stay | undefined;
-      for (const { node, nic, at } of sightings) {
+  /** Returns the intervals during which each MAC was on one NIC, with times relative to `zero`. */
+  macLocations(zero: number): MacLocationInterval[] {
+    const macLocations: MacLocationInterval[] = [];
+    for (const [mac, observations] of this.#observations) {
+      let last: MacLocationInterval | undefined;
+      for (const { node, nic, at } of observations) {
         const atMs = at - zero;
         if (last?.node === node && last.nic === nic) last.toMs = atMs;
-        else stays.push((last = { mac, node, nic, fromMs: atMs, toMs: atMs }));
+        else macLocations.push((last = { mac, node, nic, fromMs: atMs, toMs: atMs }));
       }
     }
-    return stays.map((stay) => ({ ...stay, toMs: stay.toMs + TOLD_EACH_MS }));
+    return macLocations.map((stay) => ({ ...stay, toMs: stay.toMs + REPORT_INTERVAL_MS }));
   }
 }

@@ -1,15 +1,15 @@
-/** A node that loses its power, and boots again: what a reboot keeps and what it does not. */
-import type { Scenario } from '../../src/drill/scenario.js';
-import { ip, run } from './shell.js';
-import { raiseNode, untilUp } from './topology.js';
-import { holdersOf, setPorts, type Wire } from './wire-faults.js';
-import { cablesOf } from './wiring.js';
+/** Simulates a node that loses power and boots again, including what a reboot preserves and what it resets. */
+import type { Scenario } from '../scenario/scenario.js';
+import { runIpBatch, runOrThrow } from './shell.js';
+import { setUpNode, waitForLinksUp } from './topology.js';
+import { countFaultsHoldingPortDown, setSwitchPorts, type LabNetwork } from './wire-faults.js';
+import { hostCables } from './wiring.js';
 
-/** Between two namespaces the NICs of a node wait here. */
+/** The suffix of the temporary namespace that holds a node's NICs while its own namespace is recreated. */
 const BETWEEN = 'boot';
 
-export async function processesOf(namespace: string): Promise<number[]> {
-  const text = await run('ip', ['netns', 'pids', namespace]);
+export async function namespacePids(namespace: string): Promise<number[]> {
+  const text = await runOrThrow('ip', ['netns', 'pids', namespace]);
   return text.split(/\s+/).filter(Boolean).map(Number);
 }
 
@@ -18,55 +18,55 @@ export function signalAll(pids: readonly number[], signal: NodeJS.Signals): void
     try {
       process.kill(pid, signal);
     } catch {
-      // It ended meanwhile.
+      // The process has already exited.
     }
   }
 }
 
 /**
- * Its programs stop at one moment, its cables lose their carrier, then the programs are gone: whatever dies first, nothing
- * is said about it.
+ * Simulates a power loss. All processes are stopped at once, then the links lose carrier, and then the processes are
+ * killed, so that none can report another's death.
  */
-export async function loseNode(wire: Wire, node: string): Promise<void> {
+export async function powerOffNode(wire: LabNetwork, node: string): Promise<void> {
   const namespace = wire.namespaceOf(node);
-  const pids = await processesOf(namespace);
+  const pids = await namespacePids(namespace);
   signalAll(pids, 'SIGSTOP');
-  await setPorts(
+  await setSwitchPorts(
     wire,
-    cablesOf(wire.wiring, node).map((cable) => cable.port),
+    hostCables(wire.wiring, node).map((cable) => cable.port),
     'down',
   );
   signalAll(pids, 'SIGKILL');
 }
 
 /**
- * The NICs in a new namespace of the same name: without addresses, routes, neighbours, rules and settings of the life
- * before, and then with those of a boot. MACs, ports and the filters at the ports stay.
+ * Simulates a boot by moving the NICs into a new namespace of the same name. The previous addresses, routes, neighbors,
+ * rules and sysctls are replaced by the boot configuration. MACs, switch ports and port filters are preserved.
  */
-export async function bootNode(wire: Wire, node: string, scenario: Scenario): Promise<void> {
-  const cables = cablesOf(wire.wiring, node);
+export async function bootNode(wire: LabNetwork, node: string, scenario: Scenario): Promise<void> {
+  const cables = hostCables(wire.wiring, node);
   const nics = cables.map((cable) => cable.nic);
   const namespace = wire.namespaceOf(node);
   const between = `${namespace}${BETWEEN}`;
-  await ip(undefined, [`netns add ${between}`]);
-  await ip(
+  await runIpBatch(undefined, [`netns add ${between}`]);
+  await runIpBatch(
     namespace,
     nics.map((nic) => `link set ${nic} netns ${between}`),
   );
-  await ip(undefined, [`netns del ${namespace}`, `netns add ${namespace}`]);
-  await ip(
+  await runIpBatch(undefined, [`netns del ${namespace}`, `netns add ${namespace}`]);
+  await runIpBatch(
     between,
     nics.map((nic) => `link set ${nic} netns ${namespace}`),
   );
-  await ip(undefined, [`netns del ${between}`]);
-  await raiseNode(node, scenario, wire.namespaceOf);
-  await setPorts(
+  await runIpBatch(undefined, [`netns del ${between}`]);
+  await setUpNode(node, scenario, wire.namespaceOf);
+  await setSwitchPorts(
     wire,
     cables.map((cable) => cable.port),
     'up',
   );
-  await untilUp(
+  await waitForLinksUp(
     namespace,
-    cables.filter((cable) => holdersOf(wire, cable.port) > 0).map((cable) => cable.nic),
+    cables.filter((cable) => countFaultsHoldingPortDown(wire, cable.port) > 0).map((cable) => cable.nic),
   );
 }

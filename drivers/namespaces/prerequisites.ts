@@ -1,42 +1,70 @@
-/** What this machine must have before a scenario can run on its kernel. */
+/**
+ * Checks what this host needs in order to run a scenario on its kernel. That includes whether this process may create
+ * its own network namespaces.
+ */
 import { existsSync } from 'node:fs';
-import { hasProgram } from '../../src/daemon/program.js';
-import type { Scenario } from '../../src/drill/scenario.js';
-import type { LabRefusal } from '../lab.js';
-import { mayIsolate } from './isolation.js';
-import { lagRefusal } from './lag.js';
-import { proberProgram } from './prober.js';
+import { spawnSync } from 'node:child_process';
+import { isProgramInPath } from '../program.js';
+import type { Scenario } from '../scenario/scenario.js';
+import type { LabUnavailableReason } from '../lab.js';
+import { lagUnavailableReason } from './lag.js';
+import { proberExecutablePath } from './prober.js';
 
-/** A program that the lab runs, and the Debian package that has it. */
+/** Maps each program that the lab runs to the Debian package that provides it. */
 const PROGRAMS: Record<string, string> = { ip: 'iproute2', nft: 'nftables' };
-/** That makes its prober, once. */
+/** The compiler is needed only once, to build the lab's prober. */
 const COMPILER: Record<string, string> = { cc: 'gcc libc6-dev' };
-/** Those that a scenario with an arbiter needs besides. */
+/** The additional programs that a scenario with an etcd arbiter needs. */
 const ARBITER_PROGRAMS: Record<string, string> = { etcd: 'etcd-server', etcdctl: 'etcd-client' };
 
-/** Why no scenario, or not this one, can run on this kernel by this user, or null. */
-export function refusal(scenario?: Scenario): LabRefusal {
-  if (process.getuid?.() !== 0) return 'the kernel lab needs root: it makes network namespaces';
-  if (!mayIsolate())
-    return 'the kernel lab makes network namespaces with mounts and settings of their own, and IPv6, which is forbidden here; in a container: docker run --privileged';
-  const wanted = existsSync(proberProgram()) ? PROGRAMS : { ...PROGRAMS, ...COMPILER };
-  if (scenario === undefined) return missingOf(wanted);
-  return missingOf({ ...wanted, ...wantedBy(scenario) }) ?? lagRefusal(scenario.topology);
+/**
+ * Returns the reason why this user cannot run the given scenario, or any scenario, on this kernel. Returns null if it
+ * can run.
+ */
+export function kernelLabUnavailableReason(scenario?: Scenario): LabUnavailableReason {
+  if (process.getuid?.() !== 0) return 'running on the kernel needs root, because it creates network namespaces';
+  if (!canCreateNamespaces())
+    return 'running on the kernel needs permission to create network namespaces with their own mounts, sysctls and IPv6. In a container, use docker run --privileged';
+  const wanted = existsSync(proberExecutablePath()) ? PROGRAMS : { ...PROGRAMS, ...COMPILER };
+  if (scenario === undefined) return missingProgramsMessage(wanted);
+  return (
+    missingProgramsMessage({ ...wanted, ...programsNeededBy(scenario) }) ?? lagUnavailableReason(scenario.topology)
+  );
 }
 
-function missingOf(programs: Readonly<Record<string, string>>): string | null {
-  const missing = Object.keys(programs).filter((program) => !hasProgram(program));
+function missingProgramsMessage(programs: Readonly<Record<string, string>>): string | null {
+  const missing = Object.keys(programs).filter((program) => !isProgramInPath(program));
   if (missing.length === 0) return null;
-  return `the kernel lab needs ${missing.join(', ')}: apt-get install ${missing.map((name) => programs[name]).join(' ')}`;
+  return `running on the kernel needs ${missing.join(', ')}. Run: apt-get install ${missing.map((name) => programs[name]).join(' ')}`;
 }
 
-function wantedBy({ topology, before, steps }: Scenario): Record<string, string> {
-  const blows = [...before, ...steps.flatMap(({ fault }) => fault ?? [])];
+function programsNeededBy({ topology, before, steps }: Scenario): Record<string, string> {
+  const faults = [...before, ...steps.flatMap(({ fault }) => fault ?? [])];
   const hasArbiter = topology.arbiter !== undefined;
-  const isTraced = blows.some((blow) => blow.startsWith('kill-at') || (hasArbiter && blow.startsWith('arbiter-slow')));
+  const isTraced = faults.some(
+    (fault) => fault.startsWith('kill-at') || (hasArbiter && fault.startsWith('arbiter-slow')),
+  );
   return {
     ...(hasArbiter && ARBITER_PROGRAMS),
     ...(topology.certificates && { openssl: 'openssl' }),
     ...(isTraced && { strace: 'strace' }),
   };
+}
+
+/**
+ * The script tries the lab's first steps: a mount in a new mount namespace, and an IPv6 sysctl in a new network
+ * namespace.
+ */
+const PROBE_SCRIPT = 'mount -t sysfs none /sys && echo 0 > /proc/sys/net/ipv6/conf/default/accept_dad';
+
+let found: boolean | undefined;
+
+/**
+ * Returns whether namespaces can be created. Root in a container may lack permission, so this is tested once and
+ * cached.
+ */
+export function canCreateNamespaces(): boolean {
+  if (process.getuid?.() !== 0) return false;
+  found ??= spawnSync('unshare', ['--mount', '--net', 'sh', '-c', PROBE_SCRIPT]).status === 0;
+  return found;
 }

@@ -1,4 +1,4 @@
-/** Runs the native prober (`prober/*.c`) in a namespace and keeps what it tells. */
+/** Runs the native prober (the C files in `prober`) in a network namespace and collects its reports. */
 import { spawn, type ChildProcess } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
@@ -6,18 +6,18 @@ import { mkdir, rename } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
-import { packageRoot } from '../../src/version.js';
-import type { AnnouncementSeen, ProbeReport, TcpReport } from '../lab.js';
-import { attempt } from './shell.js';
+import { packageRoot } from '../../src/config/version.js';
+import type { ObservedAnnouncement, ClientProbeReport, TcpConnectionReport } from '../lab.js';
+import { runUnchecked } from './shell.js';
 
-/** One line of the prober (prober/ports.c). */
-export interface Sighted {
+/** The prober's report that a MAC was seen on a switch port (prober/ports.c). */
+export interface MacOnPortReport {
   port: string;
   mac: string;
   at: number;
 }
 
-/** Monotonic milliseconds of this machine: the prober's, the daemons' and the lab's clock alike. */
+/** Returns this host's monotonic time in milliseconds. The prober, the daemons and the lab all share this clock. */
 export function monotonicMs(): number {
   return Number(process.hrtime.bigint()) / 1e6;
 }
@@ -29,32 +29,35 @@ function proberSources(): string[] {
     .map((name) => folder + name);
 }
 
-/** Where the program of these sources is once it is compiled. */
-export function proberProgram(): string {
+/** Returns the path of the compiled prober for the current sources. */
+export function proberExecutablePath(): string {
   const hash = createHash('sha256');
   for (const path of proberSources()) hash.update(readFileSync(path));
   return fileURLToPath(new URL(`build/prober-${hash.digest('hex').slice(0, 12)}`, packageRoot()));
 }
 
 /**
- * Path of the prober's program, compiled when there is none of these sources.
- * Throws an Error that says what is missing where it cannot be compiled.
+ * Compiles the prober unless it is up to date, and returns its path. If it cannot be compiled, this throws an Error
+ * that says what is missing.
  */
 export async function compileProber(): Promise<string> {
-  const program = proberProgram();
+  const program = proberExecutablePath();
   if (existsSync(program)) return program;
   await mkdir(dirname(program), { recursive: true });
   const unfinished = `${program}.${process.pid}`;
   const sources = proberSources().filter((name) => name.endsWith('.c'));
-  const { code, stderr } = await attempt('cc', ['-O2', '-o', unfinished, ...sources]);
-  if (code === 127) throw new Error('the kernel lab needs a C compiler for its prober: apt-get install gcc libc6-dev');
-  if (code !== 0) throw new Error(`the prober does not compile:\n${stderr}`);
+  const { code, stderr } = await runUnchecked('cc', ['-O2', '-o', unfinished, ...sources]);
+  if (code === 127)
+    throw new Error(
+      'running on the kernel needs a C compiler to build the test client. Run: apt-get install gcc libc6-dev',
+    );
+  if (code !== 0) throw new Error(`the test client could not be compiled:\n${stderr}`);
   await rename(unfinished, program);
   return program;
 }
 
-/** One line of the prober; which keys are there tells what it is (see `say` in prober/*.c). */
-interface Told {
+/** One JSON line from the prober. The keys that are present identify its kind (see `say` in the prober's C files). */
+interface ProberLine {
   ready?: number;
   probe?: string;
   tcp?: string;
@@ -74,11 +77,12 @@ interface Told {
   replayed?: number;
   port?: string;
   mac?: string;
-  form?: AnnouncementSeen['form'];
+  form?: ObservedAnnouncement['form'];
 }
 
-/** A round of questions, or an answer to one (prober/watcher.c). */
-export type Watched = { round: number; asked: number } | { round: number; who: string; at: number; mac: string };
+/** The start of a round of ownership probes, or one reply in that round (prober/watcher.c). */
+export type AddressOwnerProbeReport =
+  { round: number; asked: number } | { round: number; who: string; at: number; mac: string };
 
 interface Gap {
   from: number;
@@ -89,7 +93,7 @@ interface Probed {
   sent: number;
   answered: number;
   gaps: Gap[];
-  darkSince: number | null;
+  unreachableSince: number | null;
 }
 
 interface Connected {
@@ -98,22 +102,22 @@ interface Connected {
   pauses: Gap[];
 }
 
-/** Shorter ones are no gaps (DARK_AFTER_MS of prober/ping.c). */
+/** Shorter pauses do not count as gaps. This matches `OUTAGE_THRESHOLD_MS` in prober/ping.c. */
 const GAP_MIN_MS = 5;
-/** Bytes must have come back this lately for a connection to be alive; its reports come each 200 ms. */
+/** A connection counts as alive if it received bytes within this time. Its reports arrive every 200 ms. */
 const ALIVE_WITHIN_MS = 1000;
 const REPORT_EACH_MS = 200;
 
-export class Prober {
+export class NetworkProbeProcess {
   readonly #child: ChildProcess;
   readonly #ended: Promise<void>;
   readonly #owner: string;
   readonly #probed: Record<string, Probed> = {};
   readonly #connected: Record<string, Connected> = {};
-  readonly #announcements: AnnouncementSeen[] = [];
+  readonly #announcements: ObservedAnnouncement[] = [];
   readonly #datagrams: number[] = [];
-  readonly #onWatched: ((watched: Watched) => void) | undefined;
-  #onSighted: ((sighted: Sighted) => void) | undefined;
+  readonly #onWatched: ((watched: AddressOwnerProbeReport) => void) | undefined;
+  #onMacSeen: ((report: MacOnPortReport) => void) | undefined;
   #onReplayed: ((count: number) => void) | null = null;
   #stderr = '';
 
@@ -121,73 +125,75 @@ export class Prober {
     program: string,
     namespace: string,
     owner: string,
-    words: readonly string[],
-    onWatched?: (watched: Watched) => void,
+    args: readonly string[],
+    onWatched?: (watched: AddressOwnerProbeReport) => void,
   ) {
     this.#owner = owner;
     this.#onWatched = onWatched;
-    this.#child = spawn('ip', ['netns', 'exec', namespace, program, ...words], { stdio: ['ignore', 'pipe', 'pipe'] });
+    this.#child = spawn('ip', ['netns', 'exec', namespace, program, ...args], { stdio: ['ignore', 'pipe', 'pipe'] });
     this.#ended = new Promise((resolve) => this.#child.on('close', () => resolve()).on('error', () => resolve()));
     this.#child.stderr!.setEncoding('utf8').on('data', (text: string) => (this.#stderr += text));
   }
 
-  /** Resolves when it works. Throws an Error with its own words when it cannot. */
+  /** Starts the prober and resolves once it is ready. If it fails, this throws an Error with its stderr. */
   static async start(
     program: string,
     namespace: string,
     owner: string,
-    words: readonly string[],
-    onWatched?: (watched: Watched) => void,
-  ): Promise<Prober> {
-    const prober = new Prober(program, namespace, owner, words, onWatched);
+    args: readonly string[],
+    onWatched?: (watched: AddressOwnerProbeReport) => void,
+  ): Promise<NetworkProbeProcess> {
+    const prober = new NetworkProbeProcess(program, namespace, owner, args, onWatched);
     await new Promise<void>((resolve, reject) => {
       createInterface({ input: prober.#child.stdout! }).on('line', (line) => {
-        const told = JSON.parse(line) as Told;
-        if (told.ready !== undefined) resolve();
-        else prober.#take(told);
+        const report = JSON.parse(line) as ProberLine;
+        if (report.ready !== undefined) resolve();
+        else prober.#handleLine(report);
       });
-      void prober.#ended.then(() => reject(new Error(`prober of ${owner}: ${prober.#stderr.trim() || 'it ended'}`)));
+      void prober.#ended.then(() =>
+        reject(new Error(`the test client on ${owner} failed: ${prober.#stderr.trim() || 'it exited unexpectedly'}`)),
+      );
     });
     return prober;
   }
 
-  #take(told: Told): void {
-    if (told.probe !== undefined) this.#takeProbe(told.probe, told);
-    else if (told.tcp !== undefined) this.#takeConnection(told.tcp, told);
-    else if (told.round !== undefined) this.#onWatched?.(told as Watched);
-    else if (told.port !== undefined) this.#onSighted?.(told as Sighted);
-    else if (told.replayed !== undefined) this.#onReplayed?.(told.replayed);
-    else if (told.multicast !== undefined) this.#datagrams.push(told.multicast);
-    else if (told.announced !== undefined)
+  #handleLine(report: ProberLine): void {
+    if (report.probe !== undefined) this.#handleProbe(report.probe, report);
+    else if (report.tcp !== undefined) this.#handleConnection(report.tcp, report);
+    else if (report.round !== undefined) this.#onWatched?.(report as AddressOwnerProbeReport);
+    else if (report.port !== undefined) this.#onMacSeen?.(report as MacOnPortReport);
+    else if (report.replayed !== undefined) this.#onReplayed?.(report.replayed);
+    else if (report.multicast !== undefined) this.#datagrams.push(report.multicast);
+    else if (report.announced !== undefined)
       this.#announcements.push({
-        at: told.at!,
+        at: report.at!,
         client: this.#owner,
-        address: told.announced,
-        mac: told.mac!,
-        form: told.form!,
+        address: report.announced,
+        mac: report.mac!,
+        form: report.form!,
       });
   }
 
-  #takeProbe(address: string, told: Told): void {
-    const probed = (this.#probed[address] ??= { sent: 0, answered: 0, gaps: [], darkSince: null });
-    if (told.dark !== undefined) probed.darkSince = told.dark;
-    if (told.to !== undefined) {
-      if (told.to - told.from! > GAP_MIN_MS) probed.gaps.push({ from: told.from!, to: told.to });
-      probed.darkSince = null;
+  #handleProbe(address: string, report: ProberLine): void {
+    const probed = (this.#probed[address] ??= { sent: 0, answered: 0, gaps: [], unreachableSince: null });
+    if (report.dark !== undefined) probed.unreachableSince = report.dark;
+    if (report.to !== undefined) {
+      if (report.to - report.from! > GAP_MIN_MS) probed.gaps.push({ from: report.from!, to: report.to });
+      probed.unreachableSince = null;
     }
-    if (told.sent !== undefined) Object.assign(probed, { sent: told.sent, answered: told.answered });
+    if (report.sent !== undefined) Object.assign(probed, { sent: report.sent, answered: report.answered });
   }
 
-  #takeConnection(address: string, told: Told): void {
+  #handleConnection(address: string, report: ProberLine): void {
     const connected = (this.#connected[address] ??= { state: 'idle', lastIn: 0, pauses: [] });
-    if (told.to !== undefined) connected.pauses.push({ from: told.from!, to: told.to });
-    if (told.state !== undefined) Object.assign(connected, { state: told.state, lastIn: told.lastIn });
+    if (report.to !== undefined) connected.pauses.push({ from: report.from!, to: report.to });
+    if (report.state !== undefined) Object.assign(connected, { state: report.state, lastIn: report.lastIn });
   }
 
-  /** What was measured since `zero`, in milliseconds after it. */
-  probes(zero: number): ProbeReport[] {
-    return Object.entries(this.#probed).map(([address, { sent, answered, gaps, darkSince }]) => {
-      const open = darkSince === null ? [] : [{ from: darkSince, to: monotonicMs() }];
+  /** Returns the ping results since `zero`, with times in milliseconds relative to it. */
+  probes(zero: number): ClientProbeReport[] {
+    return Object.entries(this.#probed).map(([address, { sent, answered, gaps, unreachableSince }]) => {
+      const open = unreachableSince === null ? [] : [{ from: unreachableSince, to: monotonicMs() }];
       return {
         client: this.#owner,
         address,
@@ -198,7 +204,7 @@ export class Prober {
     });
   }
 
-  connections(zero: number): TcpReport[] {
+  connections(zero: number): TcpConnectionReport[] {
     return Object.entries(this.#connected).map(([address, { state, lastIn, pauses }]) => {
       const silentMs = monotonicMs() - lastIn;
       const waiting = silentMs > ALIVE_WITHIN_MS ? [{ from: lastIn, to: monotonicMs() }] : [];
@@ -208,30 +214,30 @@ export class Prober {
     });
   }
 
-  announcements(zero: number): AnnouncementSeen[] {
+  announcements(zero: number): ObservedAnnouncement[] {
     return this.#announcements.map((seen) => ({ ...seen, at: seen.at - zero }));
   }
 
-  /** Datagrams of the group since that monotonic moment. */
+  /** Returns the number of multicast datagrams received since the given monotonic time. */
   datagramsSince(at: number): number {
     return this.#datagrams.filter((arrived) => arrived >= at).length;
   }
 
-  /** Lets a recorder play all that it has; resolves with the number of frames. */
+  /** Makes the prober process resend all frames that it has recorded, and resolves to their number. */
   async replay(): Promise<number> {
     const count = new Promise<number>((resolve) => (this.#onReplayed = resolve));
     this.#child.kill('SIGUSR1');
     return Promise.race([
       count,
       this.#ended.then(() => {
-        throw new Error(`prober of ${this.#owner}: ${this.#stderr.trim() || 'it ended'}`);
+        throw new Error(`the test client on ${this.#owner} failed: ${this.#stderr.trim() || 'it exited unexpectedly'}`);
       }),
     ]);
   }
 
-  /** Tells by which port a MAC was seen; the first ones may come right after `start`. */
-  onSighted(take: (sighted: Sighted) => void): void {
-    this.#onSighted = take;
+  /** Registers a handler for reports of a MAC on a switch port. The first reports may arrive right after `start`. */
+  onMacSeen(handler: (report: MacOnPortReport) => void): void {
+    this.#onMacSeen = handler;
   }
 
   async stop(): Promise<void> {
@@ -240,7 +246,7 @@ export class Prober {
   }
 }
 
-/** Those that reach beyond `zero`, cut off there and counted from it. */
+/** Returns the gaps that end after `zero`, clipped to start there and with times relative to it. */
 function since(zero: number, gaps: readonly Gap[]): Gap[] {
   return gaps.filter((gap) => gap.to > zero).map((gap) => ({ from: Math.max(0, gap.from - zero), to: gap.to - zero }));
 }

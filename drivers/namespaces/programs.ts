@@ -1,13 +1,14 @@
 /**
- * `/lab/program` of a scenario on this lab: a script that serves as any program of a package, and does what faults tell it. Its
- * start leaves a process in a session of its own, as a daemon does; with the word `serve` it stays in the foreground.
+ * Returns the script behind a scenario's `/lab/program`, which can act as any package program and obeys injected
+ * faults. Its start leaves a process in its own session, as a daemon does. With the argument `serve` it stays in the
+ * foreground.
  */
 import { mkdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import type { ProgramFault } from '../../src/drill/fault.js';
-import { fenceFolderOf } from './names.js';
-import { processesOf, signalAll } from './power.js';
-import type { Undo } from './wire-faults.js';
+import type { ProgramFault } from '../scenario/fault.js';
+import { labCommandDirectory } from './names.js';
+import { namespacePids, signalAll } from './power.js';
+import type { UndoFault } from './wire-faults.js';
 
 const script = (folder: string): string => `#!/bin/sh
 here="${folder}/$BATON_NODE.$BATON_PACKAGE"
@@ -30,44 +31,44 @@ grep -qs LAB_PROGRAM "/proc/$(cat "$pid")/environ" || { [ "$BATON_ACTION" = moni
 [ "$BATON_ACTION" = monitor ] || kill "$(cat "$pid")"
 `;
 
-export async function placeProgram(prefix: string): Promise<void> {
-  const folder = fenceFolderOf(prefix);
+export async function installLabProgram(prefix: string): Promise<void> {
+  const folder = labCommandDirectory(prefix);
   await mkdir(folder, { mode: 0o755, recursive: true });
   await writeFile(join(folder, 'program'), script(folder), { mode: 0o755 });
 }
 
-/** Processes in the namespace of which that file in /proc has this word, the oldest first. */
-async function processesWith(namespace: string, file: 'environ' | 'comm', word: string): Promise<number[]> {
+/** Returns the namespace's processes whose /proc file contains this exact entry, with the oldest first. */
+async function processesWith(namespace: string, file: 'environ' | 'comm', value: string): Promise<number[]> {
   const read = (pid: number, name: string): Promise<string> =>
     readFile(`/proc/${pid}/${name}`, 'latin1').catch(() => '');
   const found: { pid: number; startedAt: number }[] = [];
-  for (const pid of await processesOf(namespace))
-    if ((await read(pid, file)).split(/[\0\n]/).includes(word))
+  for (const pid of await namespacePids(namespace))
+    if ((await read(pid, file)).split(/[\0\n]/).includes(value))
       found.push({ pid, startedAt: Number((await read(pid, 'stat')).split(' ')[21]) });
   return found.sort((a, b) => a.startedAt - b.startedAt || a.pid - b.pid).map(({ pid }) => pid);
 }
 
-export function livingPrograms(namespace: string, name: string): Promise<number[]> {
+export function runningProgramPids(namespace: string, name: string): Promise<number[]> {
   return processesWith(namespace, 'environ', `LAB_PROGRAM=${name}`);
 }
 
-export async function strikeProgram(
+export async function injectProgramFault(
   prefix: string,
   namespace: string,
-  fault: Exclude<ProgramFault, { fault: 'keeper-forget' }>,
-): Promise<Undo | null> {
+  fault: Exclude<ProgramFault, { fault: 'keeper-forget' | `program-${'monitor-hang' | 'stray' | 'mount-held'}` }>,
+): Promise<UndoFault | null> {
   if (fault.fault === 'keeper-kill') signalAll(await processesWith(namespace, 'comm', 'baton-keeper'), 'SIGKILL');
   else if (fault.fault === 'program-die')
-    signalAll((await livingPrograms(namespace, fault.package)).slice(fault.nth - 1, fault.nth), 'SIGKILL');
+    signalAll((await runningProgramPids(namespace, fault.package)).slice(fault.nth - 1, fault.nth), 'SIGKILL');
   else {
-    const path = join(fenceFolderOf(prefix), [fault.node, fault.package, fault.command, fault.fault].join('.'));
-    await writeFile(path, `${troubleOf(fault)}\n`);
+    const path = join(labCommandDirectory(prefix), [fault.node, fault.package, fault.command, fault.fault].join('.'));
+    await writeFile(path, `${faultScript(fault)}\n`);
     return () => rm(path, { force: true });
   }
   return null;
 }
 
-function troubleOf(fault: Extract<ProgramFault, { command: string }>): string {
+function faultScript(fault: Extract<ProgramFault, { command: string }>): string {
   if (fault.fault === 'program-hang') return `trap '' TERM; sleep 86400`;
   if (fault.fault === 'program-slow') return `sleep ${fault.byMs / 1000}`;
   return fault.code === 'killed' ? 'kill -KILL $$' : `exit ${fault.code}`;

@@ -1,67 +1,67 @@
 /**
- * Frames that come twice, late or again. A port's egress hook hands frames over to a tap, and a relay beside the switch
- * sends them out of that port, at once or later. What was recorded comes in by a port of its own from which the bridge
- * does not learn, so that no MAC moves.
+ * Duplicates, delays or replays frames. A switch port's egress hook diverts frames to a tap device, and a relay process
+ * sends them out of that port immediately or later. Recorded frames are replayed through a separate port with learning
+ * disabled, so that no MAC moves.
  *
  *     bridge ── p1 egress hook ──▶ node
- *                  └ dup / fwd ─▶ tap ─▶ relay ─▶ p1, past the hook
+ *                  └ dup / fwd ─▶ tap ─▶ relay ─▶ p1, bypassing the hook
  */
-import type { Fault } from '../../src/drill/scenario.js';
-import { Prober, compileProber } from './prober.js';
-import { ip, nft } from './shell.js';
-import { BRIDGE } from './topology.js';
-import { cablesOfAll, type Undo, type Wire } from './wire-faults.js';
-import { cableAt, portsOf, type Port } from './wiring.js';
+import type { Fault } from '../scenario/scenario.js';
+import { NetworkProbeProcess, compileProber } from './prober.js';
+import { runIpBatch, loadNftRules } from './shell.js';
+import { SWITCH_BRIDGE_NAME } from './topology.js';
+import { nodeAndClientCables, type UndoFault, type LabNetwork } from './wire-faults.js';
+import { cableAtNic, switchPorts, type SwitchPort } from './wiring.js';
 
 type Disturbance = Extract<Fault, { fault: 'duplicate' | 'reorder' }>;
 
-/** How late a frame may come that others overtake. */
+/** The maximum delay of a reordered frame. */
 const LATE_MAX_MS = 30;
 
 let relays = 0;
 
-/** Frames with this source, or any, that leave by the port. */
-interface Handed {
-  port: Port;
+/** Selects the frames that leave by a port, optionally only with the source MAC `from`. */
+interface RelayedPort {
+  port: SwitchPort;
   from?: string;
 }
 
-function handedOver(wire: Wire, fault: Disturbance): Handed[] {
-  if (!fault.at) return cablesOfAll(wire).map(({ port }) => ({ port }));
-  const cable = cableAt(wire.wiring, fault.at);
-  // What it sends leaves the switch by the other ports.
-  const others = portsOf(wire.wiring, cable.port.switch).filter((port) => port.name !== cable.port.name);
+function relayedPorts(wire: LabNetwork, fault: Disturbance): RelayedPort[] {
+  if (!fault.at) return nodeAndClientCables(wire).map(({ port }) => ({ port }));
+  const cable = cableAtNic(wire.wiring, fault.at);
+  // Frames that this NIC sends leave the switch by the other ports.
+  const others = switchPorts(wire.wiring, cable.port.switch).filter((port) => port.name !== cable.port.name);
   return [{ port: cable.port }, ...others.map((port) => ({ port, from: cable.mac }))];
 }
 
-export async function disturb(wire: Wire, fault: Disturbance): Promise<Undo> {
+export async function injectDuplicationOrReordering(wire: LabNetwork, fault: Disturbance): Promise<UndoFault> {
   const statement = fault.fault === 'duplicate' ? 'dup' : 'fwd';
   const lateMaxMs = fault.fault === 'duplicate' ? 0 : LATE_MAX_MS;
-  const handed = handedOver(wire, fault);
+  const relayed = relayedPorts(wire, fault);
   const id = relays++;
-  const undo: Undo[] = [];
-  for (const name of new Set(handed.map(({ port }) => port.switch))) {
-    const here = handed.filter(({ port }) => port.switch === name);
+  const undo: UndoFault[] = [];
+  for (const name of new Set(relayed.map(({ port }) => port.switch))) {
+    const here = relayed.filter(({ port }) => port.switch === name);
     const namespace = wire.namespaceOf(name);
-    const tapOf = (port: Port): string => `late${id}-${port.name}`;
-    await ip(
+    const tapOf = (port: SwitchPort): string => `late${id}-${port.name}`;
+    await runIpBatch(
       namespace,
       here.flatMap(({ port }) => [`tuntap add dev ${tapOf(port)} mode tap`, `link set ${tapOf(port)} up`]),
     );
-    const words = here.flatMap(({ port }) => ['relay', tapOf(port), port.name, String(lateMaxMs)]);
-    const relay = await Prober.start(await compileProber(), namespace, name, words);
-    // nft compares with 0 to 99 only.
+    const args = here.flatMap(({ port }) => ['relay', tapOf(port), port.name, String(lateMaxMs)]);
+    const relay = await NetworkProbeProcess.start(await compileProber(), namespace, name, args);
+    // nft accepts only 0 to 99 in this comparison, so 100 percent omits it.
     const chance = fault.percent === 100 ? '' : `numgen random mod 100 < ${fault.percent} `;
     const chains = here.map(
       ({ port, from }) =>
         `chain ${port.name} { type filter hook egress device "${port.name}" priority 10;\n` +
         `${from === undefined ? '' : `ether saddr ${from} `}${chance}${statement} to "${tapOf(port)}"\n}`,
     );
-    await nft(namespace, `table netdev late${id} {\n${chains.join('\n')}\n}\n`);
+    await loadNftRules(namespace, `table netdev late${id} {\n${chains.join('\n')}\n}\n`);
     undo.push(async () => {
-      await nft(namespace, `delete table netdev late${id}\n`);
+      await loadNftRules(namespace, `delete table netdev late${id}\n`);
       await relay.stop();
-      await ip(
+      await runIpBatch(
         namespace,
         here.map(({ port }) => `link delete ${tapOf(port)}`),
       );
@@ -72,15 +72,15 @@ export async function disturb(wire: Wire, fault: Disturbance): Promise<Undo> {
   };
 }
 
-/** Keeps baton's frames that come into the switch from now on. */
-export async function record(wire: Wire, name: string): Promise<Prober> {
+/** Starts recording baton's frames as they enter the switch. */
+export async function startFrameRecorder(wire: LabNetwork, name: string): Promise<NetworkProbeProcess> {
   const namespace = wire.namespaceOf(name);
-  await ip(namespace, [
+  await runIpBatch(namespace, [
     `link add name again type veth peer name againin`,
-    `link set againin master ${BRIDGE} up`,
+    `link set againin master ${SWITCH_BRIDGE_NAME} up`,
     `link set againin type bridge_slave learning off flood off mcast_flood off bcast_flood off`,
     `link set again up`,
   ]);
-  const words = portsOf(wire.wiring, name).flatMap((port) => ['record', port.name]);
-  return Prober.start(await compileProber(), namespace, name, [...words, 'replay', 'again']);
+  const args = switchPorts(wire.wiring, name).flatMap((port) => ['record', port.name]);
+  return NetworkProbeProcess.start(await compileProber(), namespace, name, [...args, 'replay', 'again']);
 }

@@ -1,4 +1,7 @@
-/** The serial line of a drill's cluster: two pseudo terminals joined by `line/line.c`, at the baud rate of its file. */
+/**
+ * Emulates the serial line in a scenario run with two pseudo terminals joined by `line/line.c`, at the configured baud
+ * rate.
+ */
 import { spawn, type ChildProcess } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { existsSync, readFileSync } from 'node:fs';
@@ -6,11 +9,11 @@ import { mkdir, rename } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
-import type { Scenario, SerialFault } from '../../src/drill/scenario.js';
-import { packageRoot } from '../../src/version.js';
-import { fenceFolderOf } from './names.js';
-import { attempt } from './shell.js';
-import type { Undo } from './wire-faults.js';
+import type { Scenario, SerialFault } from '../scenario/scenario.js';
+import { packageRoot } from '../../src/config/version.js';
+import { labCommandDirectory } from './names.js';
+import { runUnchecked } from './shell.js';
+import type { UndoFault } from './wire-faults.js';
 
 interface Plan {
   nodes: string[];
@@ -18,8 +21,11 @@ interface Plan {
   baud: number;
 }
 
-/** Of the cluster file, whose paths below `/lab/` are the lab's own by now. Null: it has no line. */
-function planOf(scenario: Scenario): Plan | null {
+/**
+ * Reads the serial line settings from the cluster configuration, whose `/lab/` paths have already been replaced with
+ * real ones. Returns null if there is no serial line.
+ */
+function serialPlan(scenario: Scenario): Plan | null {
   const nodes = (scenario.cluster['nodes'] ?? {}) as Record<string, { serial?: { device: string; baud?: number } }>;
   const lines = Object.entries(nodes).flatMap(([node, { serial }]) => (serial ? [{ node, ...serial }] : []));
   if (lines.length !== 2) return null;
@@ -30,27 +36,32 @@ function planOf(scenario: Scenario): Plan | null {
   };
 }
 
-/** Path of the program, compiled when there is none of this source. Throws an Error that says what is missing. */
-export async function compileLine(): Promise<string> {
+/**
+ * Compiles the emulator unless it is up to date, and returns its path. On failure it throws an Error that says what is
+ * missing.
+ */
+export async function compileSerialEmulator(): Promise<string> {
   const source = fileURLToPath(new URL('drivers/namespaces/line/line.c', packageRoot()));
   const hash = createHash('sha256').update(readFileSync(source)).digest('hex').slice(0, 12);
   const program = fileURLToPath(new URL(`build/line-${hash}`, packageRoot()));
   if (existsSync(program)) return program;
   await mkdir(dirname(program), { recursive: true });
   const unfinished = `${program}.${process.pid}`;
-  const { code, stderr } = await attempt('cc', ['-O2', '-o', unfinished, source]);
+  const { code, stderr } = await runUnchecked('cc', ['-O2', '-o', unfinished, source]);
   if (code === 127)
-    throw new Error('the kernel lab needs a C compiler for its serial line: apt-get install gcc libc6-dev');
-  if (code !== 0) throw new Error(`the serial line does not compile:\n${stderr}`);
+    throw new Error(
+      'running on the kernel needs a C compiler to build the serial line emulator. Run: apt-get install gcc libc6-dev',
+    );
+  if (code !== 0) throw new Error(`the serial line emulator could not be compiled:\n${stderr}`);
   await rename(unfinished, program);
   return program;
 }
 
-export class SerialLine {
+export class EmulatedSerialLine {
   readonly #plan: Plan;
   readonly #child: ChildProcess;
   readonly #ended: Promise<void>;
-  /** Of what was told, each is answered by one line. */
+  /** The callbacks of the commands that await a reply. The emulator answers each command with one line. */
   readonly #waiting: (() => void)[] = [];
 
   private constructor(plan: Plan, child: ChildProcess) {
@@ -61,24 +72,31 @@ export class SerialLine {
     createInterface({ input: child.stdout! }).on('line', () => this.#waiting.shift()?.());
   }
 
-  /** Between the devices that the scenario's cluster file names; null if it names none. Throws where they are the host's own. */
-  static async start(scenario: Scenario, prefix: string): Promise<SerialLine | null> {
-    const plan = planOf(scenario);
+  /**
+   * Starts the emulator between the devices in the scenario's configuration, or returns null if it names none. Throws
+   * if they are real devices of this host.
+   */
+  static async start(scenario: Scenario, prefix: string): Promise<EmulatedSerialLine | null> {
+    const plan = serialPlan(scenario);
     const foreign = plan?.devices.find(
-      (device, i, all) => dirname(device) !== fenceFolderOf(prefix) || all.indexOf(device) < i,
+      (device, i, all) => dirname(device) !== labCommandDirectory(prefix) || all.indexOf(device) < i,
     );
     if (foreign !== undefined)
-      throw new Error(`serial: ${foreign}: a drill has a line of its own; write /lab/NAME, another one for each node`);
-    return plan === null ? null : SerialLine.open(plan.nodes, plan.devices, plan.baud);
+      throw new Error(
+        `serial: a scenario cannot use the real device ${foreign}. Give each node its own emulated device, in the form /lab/NAME.`,
+      );
+    return plan === null ? null : EmulatedSerialLine.open(plan.nodes, plan.devices, plan.baud);
   }
 
-  /** `devices`: where the terminals are to be found, in the order of the nodes. */
-  static async open(nodes: string[], devices: string[], baud: number): Promise<SerialLine> {
+  /** Starts the emulator. `devices` lists the paths at which the terminals appear, in the order of `nodes`. */
+  static async open(nodes: string[], devices: string[], baud: number): Promise<EmulatedSerialLine> {
     for (const device of devices) await mkdir(dirname(device), { recursive: true, mode: 0o755 });
-    const child = spawn(await compileLine(), [String(baud), ...devices], { stdio: ['pipe', 'pipe', 'inherit'] });
-    const line = new SerialLine({ nodes, devices, baud }, child);
+    const child = spawn(await compileSerialEmulator(), [String(baud), ...devices], {
+      stdio: ['pipe', 'pipe', 'inherit'],
+    });
+    const line = new EmulatedSerialLine({ nodes, devices, baud }, child);
     await new Promise<void>((resolve) => line.#waiting.push(resolve));
-    if (child.exitCode !== null) throw new Error('the serial line does not start');
+    if (child.exitCode !== null) throw new Error('the serial line emulator did not start');
     return line;
   }
 
@@ -86,26 +104,26 @@ export class SerialLine {
     return this.#child.pid!;
   }
 
-  async strike(fault: SerialFault): Promise<Undo> {
+  async injectFault(fault: SerialFault): Promise<UndoFault> {
     switch (fault.fault) {
       case 'serial-cut':
-        await this.#tell('cut');
-        return () => this.#tell('join');
+        await this.#sendCommand('cut');
+        return () => this.#sendCommand('join');
       case 'serial-unplug': {
         const side = this.#plan.nodes.indexOf(fault.node);
-        if (side < 0) throw new Error(`no serial line ends at "${fault.node}"`);
-        await this.#tell(`unplug ${side}`);
-        return () => this.#tell(`plug ${side}`);
+        if (side < 0) throw new Error(`node "${fault.node}" has no serial line`);
+        await this.#sendCommand(`unplug ${side}`);
+        return () => this.#sendCommand(`plug ${side}`);
       }
       case 'serial-noise':
-        await this.#tell(`noise ${fault.percent / 100}`);
-        return () => this.#tell('noise 0');
+        await this.#sendCommand(`noise ${fault.percent / 100}`);
+        return () => this.#sendCommand('noise 0');
     }
   }
 
-  #tell(words: string): Promise<void> {
+  #sendCommand(command: string): Promise<void> {
     const done = new Promise<void>((resolve) => this.#waiting.push(resolve));
-    this.#child.stdin!.write(`${words}\n`);
+    this.#child.stdin!.write(`${command}\n`);
     return done;
   }
 

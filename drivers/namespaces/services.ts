@@ -1,9 +1,9 @@
-/** What stands behind the packages of a drill, for their checks to look at: one HTTP server for each port and node. */
+/** Runs the services that the packages' health checks probe in a scenario run: one HTTP server per port and node. */
 import { spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { fileURLToPath } from 'node:url';
-import type { Scenario } from '../../src/drill/scenario.js';
-import type { Undo } from './wire-faults.js';
+import type { Scenario } from '../scenario/scenario.js';
+import type { UndoFault } from './wire-faults.js';
 
 const PROGRAM = fileURLToPath(new URL('./service-process.js', import.meta.url));
 
@@ -11,40 +11,44 @@ interface WrittenPackages {
   [name: string]: { checks?: { tcp?: number | string; http?: string }[] } | null;
 }
 
-/** `http://127.0.0.1:8081/health` → 8081. Undefined: the check looks at something else, or at another host. */
-function portOf(check: { tcp?: number | string; http?: string }): string | undefined {
+/**
+ * Returns a health check's local port, such as 8081 for `http://127.0.0.1:8081/health`. Returns undefined if the check
+ * probes another host or is of another kind.
+ */
+function localCheckPort(check: { tcp?: number | string; http?: string }): string | undefined {
   return (
     /^\d+$/.exec(String(check.tcp))?.[0] ?? /^http:\/\/(?:127\.0\.0\.1|localhost):(\d+)/.exec(check.http ?? '')?.[1]
   );
 }
 
-export class Services {
-  /** By package. */
-  readonly #ports: Readonly<Record<string, readonly string[]>>;
+export class LabHttpServices {
+  /** For each package, the port of each of its checks. */
+  readonly #ports: Readonly<Record<string, readonly (string | undefined)[]>>;
   readonly #namespaceOf: (node: string) => string;
-  /** `alpha 80` → its server. */
+  /** The server processes, keyed by node and port, such as `alpha 80`. */
   readonly #running = new Map<string, ChildProcess>();
 
   constructor(scenario: Scenario, namespaceOf: (node: string) => string) {
     const packages = (scenario.cluster['packages'] ?? {}) as WrittenPackages;
     this.#ports = Object.fromEntries(
-      Object.entries(packages).map(([name, given]) => [
-        name,
-        (given?.checks ?? []).flatMap((check) => portOf(check) ?? []),
-      ]),
+      Object.entries(packages).map(([name, given]) => [name, (given?.checks ?? []).map(localCheckPort)]),
     );
     this.#namespaceOf = namespaceOf;
   }
 
-  /** All of that node; those of a life before are gone. */
+  /** Starts all of the node's servers. Any servers from before a reboot are already gone. */
   async start(node: string): Promise<void> {
-    const ports = new Set(Object.values(this.#ports).flat());
+    const ports = new Set(Object.values(this.#ports).flatMap((all) => all.flatMap((port) => port ?? [])));
     await Promise.all([...ports].map((port) => this.#open(node, port)));
   }
 
-  async strike(node: string, name: string): Promise<Undo> {
-    const ports = this.#ports[name] ?? [];
-    if (ports.length === 0) throw new Error(`no check of ${name} looks at a port of its own node`);
+  /**
+   * Stops a package's servers on the node. With `nth`, only the server of that health check (counted from 1) is
+   * stopped.
+   */
+  async stopService(node: string, name: string, nth?: number): Promise<UndoFault> {
+    const ports = (this.#ports[name] ?? []).flatMap((port, i) => ((nth ?? i + 1) === i + 1 ? (port ?? []) : []));
+    if (ports.length === 0) throw new Error(`package ${name} has no health check that connects to a local port`);
     await Promise.all(ports.map((port) => end(this.#running.get(`${node} ${port}`)!)));
     return async () => void (await Promise.all(ports.map((port) => this.#open(node, port))));
   }
@@ -54,15 +58,15 @@ export class Services {
   }
 
   async #open(node: string, port: string): Promise<void> {
-    const words = ['netns', 'exec', this.#namespaceOf(node), process.execPath, PROGRAM, port];
-    const server = spawn('ip', words, { stdio: ['ignore', 'pipe', 'inherit'] });
+    const args = ['netns', 'exec', this.#namespaceOf(node), process.execPath, PROGRAM, port];
+    const server = spawn('ip', args, { stdio: ['ignore', 'pipe', 'inherit'] });
     this.#running.set(`${node} ${port}`, server);
     const [isReady] = await Promise.race([once(server.stdout, 'data'), once(server, 'exit').then(() => [null])]);
-    if (isReady === null) throw new Error(`the service on port ${port} of ${node} does not start`);
+    if (isReady === null) throw new Error(`the test service on port ${port} of ${node} did not start`);
   }
 }
 
-/** `ip netns exec` becomes the program that it runs. */
+/** Kills a server. `ip netns exec` replaces itself with the program, so the child process is the server. */
 async function end(server: ChildProcess): Promise<void> {
   if (server.exitCode !== null || server.signalCode !== null) return;
   const ended = once(server, 'exit');

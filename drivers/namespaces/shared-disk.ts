@@ -1,44 +1,44 @@
 /**
- * The disks of a drill's arbiter: files that this process serves (`fuse.ts`), each node's daemon reaches them by the same
- * path, and every blow at them is an answer that a real disk may give.
+ * Emulates the arbiter disks in a scenario run as files that this process serves (`fuse.ts`). Every node's daemon uses
+ * the same path, and every injected fault is a behavior that a real disk can show.
  */
 import { readlinkSync, statSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { ArbiterFault, Fault, Scenario } from '../../src/drill/scenario.js';
-import { diskKey, encodeHeader, recordAt, PLACES } from '../arbiter/disk/layout.js';
-import { ERRNO, FuseFile } from './fuse.js';
-import type { NamespaceOf } from './topology.js';
-import { breakWire, type Undo, type Wire } from './wire-faults.js';
+import type { ArbiterFault, Fault, Scenario } from '../scenario/scenario.js';
+import { deriveDiskKey, encodeHeader, recordOffset, MAX_NODE_SLOTS } from '../arbiter/disk/layout.js';
+import { FUSE_ERRNO, FuseFile } from './fuse.js';
+import type { NamespaceResolver } from './topology.js';
+import { injectWireFault, type UndoFault, type LabNetwork } from './wire-faults.js';
 
 const ARBITER = 'arbiter';
 const BYTES = 8 << 20;
-/** Where a record has its node's name, and its length. */
+/** The offsets of the node name and its length in an arbiter disk record. */
 const NAME = { at: 152, lengthAt: 66 };
 const TORN_AT = 120;
 
-/** Paths of the disks in a scenario's cluster file; none: its arbiter is no disk. */
-export function diskPaths({ cluster }: Scenario): string[] {
+/** Returns the arbiter disk paths in a scenario's configuration. The list is empty if the arbiter is not a disk. */
+export function arbiterDiskPaths({ cluster }: Scenario): string[] {
   const quorum = cluster['quorum'] as { arbiter?: { disk?: string | string[] } } | undefined;
   return [quorum?.arbiter?.disk ?? []].flat();
 }
 
-/** The cluster file with these disks in the place of its own. */
-export function withDisks(cluster: Scenario['cluster'], paths: readonly string[]): Scenario['cluster'] {
+/** Returns the cluster configuration with its arbiter disk paths replaced by these. */
+export function withArbiterDiskPaths(cluster: Scenario['cluster'], paths: readonly string[]): Scenario['cluster'] {
   if (paths.length === 0) return cluster;
   const quorum = cluster['quorum'] as { arbiter: Record<string, unknown> };
   return { ...cluster, quorum: { ...quorum, arbiter: { ...quorum.arbiter, disk: [...paths] } } };
 }
 
-export class SharedDisk {
+export class EmulatedArbiterDisk {
   readonly #bytes = Buffer.alloc(BYTES);
   readonly #onFailure: (error: Error) => void;
-  /** Node → inode of its network namespace. */
+  /** The inode of each node's network namespace. */
   readonly #namespaces: Map<string, number>;
   readonly #cuts = new Map<string, number>();
   #file: FuseFile | null = null;
   #stale: Buffer | null = null;
   #foreign: Buffer | null = null;
-  /** Processes that have seen that it is another cluster's. */
+  /** The processes that have read a header showing that the disk belongs to another cluster. */
   readonly #warned = new Set<number>();
   #readFails = 0;
   #writeFails = 0;
@@ -46,7 +46,7 @@ export class SharedDisk {
   #frozen: Promise<void> | null = null;
   #thaw: () => void = () => undefined;
 
-  private constructor(nodes: readonly string[], namespaceOf: NamespaceOf, onFailure: (error: Error) => void) {
+  private constructor(nodes: readonly string[], namespaceOf: NamespaceResolver, onFailure: (error: Error) => void) {
     this.#onFailure = onFailure;
     this.#namespaces = new Map(nodes.map((node) => [node, statSync(`/run/netns/${namespaceOf(node)}`).ino]));
   }
@@ -54,10 +54,10 @@ export class SharedDisk {
   static async start(
     folder: string,
     nodes: readonly string[],
-    namespaceOf: NamespaceOf,
+    namespaceOf: NamespaceResolver,
     onFailure: (error: Error) => void,
-  ): Promise<SharedDisk> {
-    const disk = new SharedDisk(nodes, namespaceOf, onFailure);
+  ): Promise<EmulatedArbiterDisk> {
+    const disk = new EmulatedArbiterDisk(nodes, namespaceOf, onFailure);
     disk.#file = await FuseFile.serve(folder, 'arbiter', {
       bytes: BYTES,
       read: (pid, at, length) => disk.#read(pid, at, length),
@@ -72,18 +72,19 @@ export class SharedDisk {
 
   async #read(pid: number, at: number, length: number): Promise<Buffer | number> {
     await this.#takeTime();
-    if (this.#readFails !== 0 || this.#isCutOff(pid)) return -(this.#readFails || ERRNO.EIO);
+    if (this.#readFails !== 0 || this.#isCutOff(pid)) return -(this.#readFails || FUSE_ERRNO.EIO);
     if (this.#foreign !== null && at === 0) this.#warned.add(pid);
     return Buffer.from((this.#foreign ?? this.#stale ?? this.#bytes).subarray(at, at + length));
   }
 
   async #write(pid: number, at: number, bytes: Buffer): Promise<number> {
     await this.#takeTime();
-    // Between a look at the header and the write that it allows no real disk is exchanged behind an open descriptor.
+    // Writing to another cluster's disk fails the test only if the process has already read that disk's header. A real
+    // disk cannot be swapped behind an open descriptor between the header check and the write.
     if (this.#foreign !== null && this.#warned.has(pid))
-      this.#onFailure(new Error("baton wrote on another cluster's disk"));
+      this.#onFailure(new Error('baton wrote to the arbiter disk of a different cluster'));
     if (this.#foreign !== null) return 0;
-    if (this.#writeFails !== 0 || this.#isCutOff(pid)) return -(this.#writeFails || ERRNO.EIO);
+    if (this.#writeFails !== 0 || this.#isCutOff(pid)) return -(this.#writeFails || FUSE_ERRNO.EIO);
     bytes.copy(this.#bytes, at);
     return 0;
   }
@@ -99,34 +100,34 @@ export class SharedDisk {
     try {
       inode = Number(/\d+/.exec(readlinkSync(`/proc/${pid}/ns/net`))?.[0]);
     } catch {
-      // Whoever asked is gone.
+      // The requesting process has exited.
     }
     return [...this.#cuts].some(([node, count]) => count > 0 && this.#namespaces.get(node) === inode);
   }
 
-  /** Neither reads nor writes of that node arrive. Cuts add up: each must be healed. */
-  cutOff(node: string): Undo {
+  /** Makes all reads and writes from this node fail. Cuts are counted, so each must be undone separately. */
+  cutOff(node: string): UndoFault {
     const add = (n: number): void => void this.#cuts.set(node, (this.#cuts.get(node) ?? 0) + n);
     add(1);
     return () => Promise.resolve(add(-1));
   }
 
-  strike(fault: Exclude<ArbiterFault, { fault: 'arbiter-forget' }>): Undo | null {
-    const until = (undo: () => void): Undo => {
+  injectFault(fault: Exclude<ArbiterFault, { fault: 'arbiter-forget' }>): UndoFault | null {
+    const until = (undo: () => void): UndoFault => {
       return () => Promise.resolve(undo());
     };
     switch (fault.fault) {
       case 'arbiter-backup':
       case 'arbiter-restore':
-        throw new Error(`${fault.fault} is for an etcd: the arbiter is on disks`);
+        throw new Error(`the fault ${fault.fault} needs an etcd arbiter, but this cluster uses a disk arbiter`);
       case 'arbiter-off':
-        this.#readFails = this.#writeFails = ERRNO.EIO;
+        this.#readFails = this.#writeFails = FUSE_ERRNO.EIO;
         return until(() => (this.#readFails = this.#writeFails = 0));
       case 'arbiter-read-only':
-        this.#writeFails = ERRNO.EROFS;
+        this.#writeFails = FUSE_ERRNO.EROFS;
         return until(() => (this.#writeFails = 0));
       case 'arbiter-full':
-        this.#writeFails = ERRNO.ENOSPC;
+        this.#writeFails = FUSE_ERRNO.ENOSPC;
         return until(() => (this.#writeFails = 0));
       case 'arbiter-freeze':
         this.#frozen = new Promise((resolve) => (this.#thaw = resolve));
@@ -139,7 +140,7 @@ export class SharedDisk {
         return until(() => (this.#stale = null));
       case 'arbiter-foreign':
         this.#warned.clear();
-        this.#foreign = foreignDisk();
+        this.#foreign = otherClusterDisk();
         return until(() => (this.#foreign = null));
       case 'arbiter-torn':
         this.#tear(fault.node);
@@ -153,8 +154,8 @@ export class SharedDisk {
   }
 
   #tear(node: string): void {
-    for (let place = 0; place < PLACES; place++) {
-      const record = this.#bytes.subarray(recordAt(place), recordAt(place) + 512);
+    for (let place = 0; place < MAX_NODE_SLOTS; place++) {
+      const record = this.#bytes.subarray(recordOffset(place), recordOffset(place) + 512);
       if (record.toString('utf8', NAME.at, NAME.at + record.readUInt8(NAME.lengthAt)) === node)
         record.writeUInt8(record.readUInt8(TORN_AT) ^ 0xff, TORN_AT);
     }
@@ -166,31 +167,35 @@ export class SharedDisk {
   }
 }
 
-/** A blow that parts nodes, where `arbiter` are the disks: first those who lose their way to them, then the nodes from each other. */
-export async function cutFromDisks(
-  wire: Wire,
-  disks: readonly SharedDisk[],
+/**
+ * Injects a network partition in which the name `arbiter` means the disks. It first cuts off the nodes that lose access
+ * to the disks, and then separates the nodes from each other.
+ */
+export async function injectPartition(
+  wire: LabNetwork,
+  disks: readonly EmulatedArbiterDisk[],
   fault: Extract<Fault, { fault: 'block' | 'split' }>,
-): Promise<Undo[]> {
+): Promise<UndoFault[]> {
   const groups = fault.fault === 'split' ? fault.groups : [[fault.from], [fault.to]];
   const beside = groups.find((group) => group.includes(ARBITER));
-  if (disks.length === 0 || beside === undefined) return [await breakWire(wire, fault)].filter((undo) => undo !== null);
+  if (disks.length === 0 || beside === undefined)
+    return [await injectWireFault(wire, fault)].filter((undo) => undo !== null);
   const away = groups.filter((group) => group !== beside).flat();
   const undos = disks.flatMap((disk) => away.map((node) => disk.cutOff(node)));
   const parts = groups.map((group) => group.filter((name) => name !== ARBITER)).filter((group) => group.length > 0);
-  const rest = parts.length < 2 ? null : await breakWire(wire, { fault: 'split', groups: parts });
+  const rest = parts.length < 2 ? null : await injectWireFault(wire, { fault: 'split', groups: parts });
   return rest === null ? undos : [...undos, rest];
 }
 
-export function together(undos: readonly Undo[]): Undo {
+export function combineUndos(undos: readonly UndoFault[]): UndoFault {
   return async () => {
     for (const undo of undos) await undo();
   };
 }
 
-function foreignDisk(): Buffer {
+function otherClusterDisk(): Buffer {
   const bytes = Buffer.alloc(BYTES);
-  const key = diskKey(Buffer.alloc(32, 1));
+  const key = deriveDiskKey(Buffer.alloc(32, 1));
   const header = { cluster: 'other', storageId: 'f'.repeat(32), disk: 0, disks: 1, nodes: ['alpha'] };
   encodeHeader({ ...header, documentBytes: 65536 }, key).copy(bytes);
   return bytes;

@@ -1,9 +1,9 @@
-/** Runs the programs that build and break a namespace lab: `ip`, `nft`, `cc`. */
+/** Runs the external programs that build a namespace lab and inject its faults: `ip`, `nft` and `cc`. */
 import { spawn, type ChildProcess } from 'node:child_process';
 
-/** A program ended with another code than 0, or is not there. The message holds its command line and what it said. */
-export class CommandFailed extends Error {
-  override readonly name = 'CommandFailed';
+/** A program exited with a nonzero code or was not found. The message contains its command line and output. */
+export class CommandFailedError extends Error {
+  override readonly name = 'CommandFailedError';
   constructor(
     command: string,
     readonly code: number,
@@ -14,16 +14,21 @@ export class CommandFailed extends Error {
   }
 }
 
-const SAID_KEPT = 4000;
+const STDERR_TAIL_LENGTH = 4000;
 
-export interface Ended {
+export interface ProcessResult {
   code: number;
   stdout: string;
   stderr: string;
 }
 
-/** Runs to the end, whatever the code. A program that does not exist ends with 127. */
-export function attempt(command: string, args: readonly string[], input = '', env?: NodeJS.ProcessEnv): Promise<Ended> {
+/** Runs a program to completion and returns its result, whatever the exit code. A missing program yields code 127. */
+export function runUnchecked(
+  command: string,
+  args: readonly string[],
+  input = '',
+  env?: NodeJS.ProcessEnv,
+): Promise<ProcessResult> {
   return new Promise((resolve) => {
     const child = spawn(command, args, { stdio: 'pipe', ...(env ? { env } : {}) });
     let stdout = '';
@@ -39,70 +44,74 @@ export function attempt(command: string, args: readonly string[], input = '', en
   });
 }
 
-/** Its stdout. Throws CommandFailed. */
-export async function run(command: string, args: readonly string[], input = ''): Promise<string> {
-  const ended = await attempt(command, args, input);
-  if (ended.code !== 0) throw new CommandFailed([command, ...args].join(' '), ended.code, ended.stdout, ended.stderr);
+/** Runs a program and returns its stdout. Throws `CommandFailedError` if it fails. */
+export async function runOrThrow(command: string, args: readonly string[], input = ''): Promise<string> {
+  const ended = await runUnchecked(command, args, input);
+  if (ended.code !== 0)
+    throw new CommandFailedError([command, ...args].join(' '), ended.code, ended.stdout, ended.stderr);
   return ended.stdout;
 }
 
-/** Lines as for `ip`, all in one process; in the host's own namespace when `namespace` is undefined. Throws CommandFailed at the first that fails. */
-export async function ip(namespace: string | undefined, lines: readonly string[]): Promise<void> {
+/**
+ * Runs `ip` commands in one batch, in the host's own namespace if `namespace` is undefined. Throws `CommandFailedError`
+ * at the first failure.
+ */
+export async function runIpBatch(namespace: string | undefined, lines: readonly string[]): Promise<void> {
   if (lines.length === 0) return;
-  await run('ip', [...(namespace ? ['-n', namespace] : []), '-batch', '-'], lines.join('\n') + '\n');
+  await runOrThrow('ip', [...(namespace ? ['-n', namespace] : []), '-batch', '-'], lines.join('\n') + '\n');
 }
 
-/** One question to `ip -j`, answered as JSON. */
-export async function ipAsk<T>(namespace: string, words: readonly string[]): Promise<T[]> {
-  const text = await run('ip', ['-n', namespace, '-j', ...words]);
+/** Runs one `ip -j` query and returns the parsed JSON. */
+export async function queryIpJson<T>(namespace: string, args: readonly string[]): Promise<T[]> {
+  const text = await runOrThrow('ip', ['-n', namespace, '-j', ...args]);
   return text.trim() === '' ? [] : (JSON.parse(text) as T[]);
 }
 
-/** Writes files below /proc/sys of that namespace: `net/ipv6/conf/all/disable_ipv6` → value. */
+/** Sets sysctls in a namespace. The keys are paths under /proc/sys, such as `net/ipv6/conf/all/disable_ipv6`. */
 export async function setSysctls(namespace: string, values: Readonly<Record<string, string | number>>): Promise<void> {
   const script = Object.entries(values).map(([name, value]) => `echo ${value} > /proc/sys/${name}`);
-  if (script.length > 0) await run('ip', ['netns', 'exec', namespace, 'sh', '-ec', script.join('\n')]);
+  if (script.length > 0) await runOrThrow('ip', ['netns', 'exec', namespace, 'sh', '-ec', script.join('\n')]);
 }
 
-/** Rules for the netfilter tables of that namespace. */
-export async function nft(namespace: string, rules: string): Promise<void> {
-  await run('ip', ['netns', 'exec', namespace, 'nft', '-f', '-'], rules);
+/** Loads nftables rules in a namespace. */
+export async function loadNftRules(namespace: string, rules: string): Promise<void> {
+  await runOrThrow('ip', ['netns', 'exec', namespace, 'nft', '-f', '-'], rules);
 }
 
-/** A program that runs beside the lab until it is stopped, with all that it started. */
-export class Background {
+/** A background program in its own process group, which runs until it is stopped together with its children. */
+export class BackgroundProcess {
   readonly #child: ChildProcess;
   readonly ended: Promise<void>;
-  #said = '';
+  #stderrTail = '';
 
   constructor(command: string, args: readonly string[]) {
     this.#child = spawn(command, args, { stdio: ['ignore', 'ignore', 'pipe'], detached: true });
     this.ended = new Promise((resolve) => this.#child.on('close', () => resolve()).on('error', () => resolve()));
     this.#child.stderr!.setEncoding('utf8').on('data', (text: string) => {
-      this.#said = (this.#said + text).slice(-SAID_KEPT);
+      this.#stderrTail = (this.#stderrTail + text).slice(-STDERR_TAIL_LENGTH);
     });
   }
 
-  /** The end of what it said on stderr. */
-  get said(): string {
-    return this.#said.trim();
+  /** The last part of the program's stderr. */
+  get stderrTail(): string {
+    return this.#stderrTail.trim();
   }
 
   get pid(): number | undefined {
     return this.#child.pid;
   }
 
-  get runs(): boolean {
+  get isRunning(): boolean {
     return this.#child.exitCode === null && this.#child.signalCode === null;
   }
 
-  /** To it and all that it started. */
+  /** Sends a signal to the program's whole process group. */
   signal(signal: NodeJS.Signals): void {
-    if (!this.runs || this.#child.pid === undefined) return;
+    if (!this.isRunning || this.#child.pid === undefined) return;
     try {
       process.kill(-this.#child.pid, signal);
     } catch {
-      // It ended meanwhile.
+      // The process has already exited.
     }
   }
 

@@ -1,14 +1,22 @@
 /**
- * Faults of cables, ports, trunks and switches. Each gives back what heals it. Carriers are broken at the switch's end,
- * frames are dropped at the switch's port, so nothing of it is to be seen in the namespace of the node.
+ * Injects faults into cables, ports, trunks and switches. Each injection returns a function that undoes it. Links are
+ * cut and frames are dropped at the switch's end, so nothing changes in the node's own namespace.
  */
-import type { Fault } from '../../src/drill/scenario.js';
-import { SMALL_FRAME } from '../../src/drill/fault.js';
-import { ip, nft } from './shell.js';
-import type { NamespaceOf } from './topology.js';
-import { CLIENT_NIC, cableAt, cablesOf, portsOf, type Cable, type Port, type Wiring } from './wiring.js';
+import type { Fault } from '../scenario/scenario.js';
+import { SMALL_FRAME_MAX_BYTES } from '../scenario/fault.js';
+import { runIpBatch, loadNftRules } from './shell.js';
+import type { NamespaceResolver } from './topology.js';
+import {
+  CLIENT_NIC,
+  cableAtNic,
+  hostCables,
+  switchPorts,
+  type Cable,
+  type SwitchPort,
+  type CablingPlan,
+} from './wiring.js';
 
-export type Undo = () => Promise<void>;
+export type UndoFault = () => Promise<void>;
 
 export type WireFault = Extract<
   Fault,
@@ -29,26 +37,26 @@ export type WireFault = Extract<
   }
 >;
 
-export interface Wire {
-  wiring: Wiring;
-  /** Port, `left/p0` → how many faults hold it down; absent: none. */
+export interface LabNetwork {
+  wiring: CablingPlan;
+  /** For each port, such as `left/p0`, the number of faults that keep it down. A missing entry means zero. */
   held: Map<string, number>;
-  namespaceOf: NamespaceOf;
-  /** The client that has the arbiter. */
+  namespaceOf: NamespaceResolver;
+  /** The name of the client host that runs the arbiter. */
   arbiter?: string;
-  /** Ends what goes on by itself. */
+  /** Aborting this signal stops the lab's background tasks. */
   signal: AbortSignal;
-  /** Told of an error in what goes on by itself: the drill did not get the world that it wanted. */
+  /** Receives errors from background tasks, which mean that the scenario did not get the conditions that it asked for. */
   onFailure: (error: Error) => void;
 }
 
-/** `ingress`: from the cable into the switch. `egress`: out of the switch into the cable. */
+/** `ingress` filters frames from the cable into the switch, and `egress` filters frames from the switch into the cable. */
 type Hook = 'ingress' | 'egress';
 
 interface Filter {
-  port: Port;
+  port: SwitchPort;
   hooks: readonly Hook[];
-  /** nft statement: `drop`, or with a condition before it. */
+  /** An nft rule that ends in `drop`, optionally preceded by a condition. */
   rule: string;
 }
 
@@ -56,8 +64,8 @@ const BOTH: readonly Hook[] = ['ingress', 'egress'];
 
 let tables = 0;
 
-/** One netdev table per switch holds the filters of one fault. */
-async function filter(wire: Wire, filters: readonly Filter[]): Promise<Undo> {
+/** Installs one fault's filters, in one netdev table per switch. */
+async function filter(wire: LabNetwork, filters: readonly Filter[]): Promise<UndoFault> {
   const table = `fault${tables++}`;
   const switches = [...new Set(filters.map((f) => f.port.switch))];
   for (const name of switches) {
@@ -69,39 +77,49 @@ async function filter(wire: Wire, filters: readonly Filter[]): Promise<Undo> {
             `chain ${f.port.name}_${hook} { type filter hook ${hook} device "${f.port.name}" priority 0; ${f.rule}; }`,
         ),
       );
-    await nft(wire.namespaceOf(name), `table netdev ${table} {\n${chains.join('\n')}\n}\n`);
+    await loadNftRules(wire.namespaceOf(name), `table netdev ${table} {\n${chains.join('\n')}\n}\n`);
   }
   return async () => {
-    for (const name of switches) await nft(wire.namespaceOf(name), `delete table netdev ${table}\n`);
+    for (const name of switches) await loadNftRules(wire.namespaceOf(name), `delete table netdev ${table}\n`);
   };
 }
 
-/** How many faults hold that port down. */
-export function holdersOf({ held }: Wire, port: Port): number {
+/** Returns the number of faults that keep this port down. */
+export function countFaultsHoldingPortDown({ held }: LabNetwork, port: SwitchPort): number {
   return held.get(portKey(port)) ?? 0;
 }
 
-function portKey(port: Port): string {
+function portKey(port: SwitchPort): string {
   return `${port.switch}/${port.name}`;
 }
 
-/** Several faults may hold one port down: only the first and the last of them touch it. */
-function changing(wire: Wire, ports: readonly Port[], state: 'up' | 'down'): Port[] {
+/**
+ * Updates the ports' fault counts and returns the ports whose state must change. Several faults may keep one port down,
+ * so only the first and the last change it.
+ */
+function portsToChange(wire: LabNetwork, ports: readonly SwitchPort[], state: 'up' | 'down'): SwitchPort[] {
   return ports.filter((port) => {
-    const before = holdersOf(wire, port);
+    const before = countFaultsHoldingPortDown(wire, port);
     const now = Math.max(0, before + (state === 'down' ? 1 : -1));
     wire.held.set(portKey(port), now);
     return before === 0 || now === 0;
   });
 }
 
-/** All at the same moment, as far as several programs can. A port comes up when no fault holds it down any more. */
-export async function setPorts(wire: Wire, all: readonly Port[], state: 'up' | 'down'): Promise<void> {
-  const ports = changing(wire, all, state);
+/**
+ * Sets switch ports up or down, as simultaneously as separate processes allow. A port comes up only when no fault keeps
+ * it down.
+ */
+export async function setSwitchPorts(
+  wire: LabNetwork,
+  all: readonly SwitchPort[],
+  state: 'up' | 'down',
+): Promise<void> {
+  const ports = portsToChange(wire, all, state);
   const switches = [...new Set(ports.map((port) => port.switch))];
   await Promise.all(
     switches.map((name) =>
-      ip(
+      runIpBatch(
         wire.namespaceOf(name),
         ports.filter((port) => port.switch === name).map((port) => `link set ${port.name} ${state}`),
       ),
@@ -109,51 +127,54 @@ export async function setPorts(wire: Wire, all: readonly Port[], state: 'up' | '
   );
 }
 
-async function powerOff(wire: Wire, ports: readonly Port[]): Promise<Undo> {
-  await setPorts(wire, ports, 'down');
-  return () => setPorts(wire, ports, 'up');
+async function powerOff(wire: LabNetwork, ports: readonly SwitchPort[]): Promise<UndoFault> {
+  await setSwitchPorts(wire, ports, 'down');
+  return () => setSwitchPorts(wire, ports, 'up');
 }
 
-/** The watchers' own aside. */
-export function cablesOfAll({ wiring }: Wire): Cable[] {
+/** Returns the cables of all nodes and clients, but not the cables of the hosts that probe for address owners. */
+export function nodeAndClientCables({ wiring }: LabNetwork): Cable[] {
   return wiring.cables.filter((cable) => !wiring.watchers.includes(cable.owner));
 }
 
-/** Nothing that one of `from` sends reaches `to`: a switch leaves the source MAC of every frame as it is. */
-function deafTo(wire: Wire, to: string, from: readonly string[]): Filter[] {
-  const macs = from.flatMap((owner) => cablesOf(wire.wiring, owner).map((cable) => cable.mac));
+/**
+ * Returns filters that keep all frames of the `from` hosts from reaching `to`. They match on the source MAC, which a
+ * switch never changes.
+ */
+function blockFramesTo(wire: LabNetwork, to: string, from: readonly string[]): Filter[] {
+  const macs = from.flatMap((owner) => hostCables(wire.wiring, owner).map((cable) => cable.mac));
   if (macs.length === 0) return [];
   const rule = `ether saddr { ${macs.join(', ')} } drop`;
-  return cablesOf(wire.wiring, to).map((cable) => ({ port: cable.port, hooks: ['egress'], rule }));
+  return hostCables(wire.wiring, to).map((cable) => ({ port: cable.port, hooks: ['egress'], rule }));
 }
 
-/** Name of the client that stands for `arbiter`. */
-function standsFor(wire: Wire, name: string): string {
+/** Resolves the name `arbiter` to the client host that runs it. Other names are returned unchanged. */
+function resolveArbiterName(wire: LabNetwork, name: string): string {
   if (name !== 'arbiter') return name;
   if (wire.arbiter === undefined) throw new Error('the topology has no arbiter');
   return wire.arbiter;
 }
 
-function splitFilters(wire: Wire, groups: readonly string[][]): Filter[] {
-  const sides = groups.map((group) => group.map((name) => standsFor(wire, name)));
+function splitFilters(wire: LabNetwork, groups: readonly string[][]): Filter[] {
+  const sides = groups.map((group) => group.map((name) => resolveArbiterName(wire, name)));
   return sides.flatMap((side) => {
     const others = sides.filter((other) => other !== side).flat();
-    return side.flatMap((name) => deafTo(wire, name, others));
+    return side.flatMap((name) => blockFramesTo(wire, name, others));
   });
 }
 
-function lossFilters(wire: Wire, fault: Extract<Fault, { fault: 'loss' }>): Filter[] {
-  // nft compares with 0 to 99 only.
+function lossFilters(wire: LabNetwork, fault: Extract<Fault, { fault: 'loss' }>): Filter[] {
+  // nft accepts only 0 to 99 in this comparison, so 100 percent omits it.
   const rule = fault.percent === 100 ? 'drop' : `numgen random mod 100 < ${fault.percent} drop`;
-  if (fault.at) return [{ port: cableAt(wire.wiring, fault.at).port, hooks: BOTH, rule }];
+  if (fault.at) return [{ port: cableAtNic(wire.wiring, fault.at).port, hooks: BOTH, rule }];
   return [
-    ...cablesOfAll(wire).map((cable) => ({ port: cable.port, hooks: BOTH, rule })),
-    // Both ends of a trunk are ports of switches: one hook at each is one loss a direction.
+    ...nodeAndClientCables(wire).map((cable) => ({ port: cable.port, hooks: BOTH, rule })),
+    // Both ends of a trunk are switch ports, so one filter at each end applies the packet loss once per direction.
     ...wire.wiring.trunks.flatMap((trunk) => trunk.ends.map((port): Filter => ({ port, hooks: ['ingress'], rule }))),
   ];
 }
 
-/** Resolves when `at` (monotonic milliseconds) has come, or at once when aborted. */
+/** Resolves at the monotonic time `at`, or immediately when the signal is aborted. */
 function until(at: number, signal: AbortSignal): Promise<void> {
   return new Promise((resolve) => {
     if (signal.aborted) return resolve();
@@ -167,38 +188,38 @@ function until(at: number, signal: AbortSignal): Promise<void> {
   });
 }
 
-/** Keeps its period whatever `ip` takes. */
-async function flap(wire: Wire, fault: Extract<Fault, { fault: 'flap' }>, port: Port): Promise<void> {
+/** Flaps a port with a fixed period, regardless of how long `ip` takes. */
+async function flap(wire: LabNetwork, fault: Extract<Fault, { fault: 'flap' }>, port: SwitchPort): Promise<void> {
   let next = performance.now();
   for (let i = 0; i < fault.times && !wire.signal.aborted; i++) {
-    await setPorts(wire, [port], 'down');
+    await setSwitchPorts(wire, [port], 'down');
     await until((next += fault.downMs), wire.signal);
     if (wire.signal.aborted) return;
-    await setPorts(wire, [port], 'up');
+    await setSwitchPorts(wire, [port], 'up');
     await until((next += fault.upMs), wire.signal);
   }
 }
 
-/** Resolves when the fault is in force; null: it ends by itself. */
-export async function breakWire(wire: Wire, fault: WireFault): Promise<Undo | null> {
+/** Injects a network fault. Resolves to a function that undoes it, or to null if the fault ends by itself. */
+export async function injectWireFault(wire: LabNetwork, fault: WireFault): Promise<UndoFault | null> {
   const { wiring } = wire;
   switch (fault.fault) {
     case 'cut':
-      return powerOff(wire, [cableAt(wiring, fault.at).port]);
+      return powerOff(wire, [cableAtNic(wiring, fault.at).port]);
     case 'drop': {
       const hooks: Record<typeof fault.direction, readonly Hook[]> = { in: ['egress'], out: ['ingress'], both: BOTH };
-      return filter(wire, [{ port: cableAt(wiring, fault.at).port, hooks: hooks[fault.direction], rule: 'drop' }]);
+      return filter(wire, [{ port: cableAtNic(wiring, fault.at).port, hooks: hooks[fault.direction], rule: 'drop' }]);
     }
     case 'bind-port': {
-      const { port, mac } = cableAt(wiring, fault.at);
+      const { port, mac } = cableAtNic(wiring, fault.at);
       return filter(wire, [{ port, hooks: ['ingress'], rule: `ether saddr != ${mac} drop` }]);
     }
     case 'small-frames':
       return filter(wire, [
-        { port: cableAt(wiring, fault.at).port, hooks: BOTH, rule: `meta length > ${SMALL_FRAME} drop` },
+        { port: cableAtNic(wiring, fault.at).port, hooks: BOTH, rule: `meta length > ${SMALL_FRAME_MAX_BYTES} drop` },
       ]);
     case 'client-off': {
-      const cable = cableAt(wiring, { node: fault.client, nic: CLIENT_NIC });
+      const cable = cableAtNic(wiring, { node: fault.client, nic: CLIENT_NIC });
       return filter(wire, [{ port: cable.port, hooks: BOTH, rule: 'drop' }]);
     }
     case 'loss':
@@ -209,18 +230,21 @@ export async function breakWire(wire: Wire, fault: WireFault): Promise<Undo | nu
       return powerOff(wire, [trunk.ends[0]]);
     }
     case 'switch-off':
-      return powerOff(wire, portsOf(wiring, fault.switch));
+      return powerOff(wire, switchPorts(wiring, fault.switch));
     case 'switch-mute':
       return filter(
         wire,
-        portsOf(wiring, fault.switch).map((port) => ({ port, hooks: ['ingress'], rule: 'drop' })),
+        switchPorts(wiring, fault.switch).map((port) => ({ port, hooks: ['ingress'], rule: 'drop' })),
       );
     case 'block':
-      return filter(wire, deafTo(wire, standsFor(wire, fault.to), [standsFor(wire, fault.from)]));
+      return filter(
+        wire,
+        blockFramesTo(wire, resolveArbiterName(wire, fault.to), [resolveArbiterName(wire, fault.from)]),
+      );
     case 'split':
       return filter(wire, splitFilters(wire, fault.groups));
     case 'flap': {
-      const { port } = cableAt(wiring, fault.at);
+      const { port } = cableAtNic(wiring, fault.at);
       void flap(wire, fault, port).catch(wire.onFailure);
       return null;
     }

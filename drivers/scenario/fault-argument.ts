@@ -1,8 +1,8 @@
-/** The words that follow the verb of a fault: which field each of them fills, and how it is read. */
+/** Defines the arguments that follow the name of a fault: which field each one fills, and how it is parsed. */
 import * as z from 'zod';
-import type { Ms } from '../input.js';
+import type { Ms } from '../../src/core/input.js';
 
-/** `250ms`, `2s`, `1m` → milliseconds. */
+/** Parses a duration such as `250ms`, `2s` or `1m` into milliseconds. */
 export const duration = z
   .string()
   .regex(/^\d+(\.\d+)?(ms|s|m)$/, 'a duration such as 250ms, 2s or 1m')
@@ -13,47 +13,50 @@ export interface NicRef {
   nic: string;
 }
 
-/** Throws an Error whose message says what is wrong with the word; undefined: it is missing. */
-type Read<Value> = (text: string | undefined, verb: string) => Value;
+/**
+ * Parses one argument, or throws an Error that says what is wrong with it. `text` is undefined if the argument is
+ * missing.
+ */
+type ArgumentParser<Value> = (text: string | undefined, verb: string) => Value;
 
-export interface Argument<Field extends string = string, Value = unknown, Optional extends boolean = boolean> {
+export interface FaultArgument<Field extends string = string, Value = unknown, Optional extends boolean = boolean> {
   field: Field;
-  read: Read<Value>;
+  read: ArgumentParser<Value>;
   isOptional: Optional;
 }
 
-export function given<const Field extends string, Value>(
+export function requiredArg<const Field extends string, Value>(
   field: Field,
-  read: Read<Value>,
-): Argument<Field, Value, false> {
+  read: ArgumentParser<Value>,
+): FaultArgument<Field, Value, false> {
   return { field, read, isOptional: false };
 }
 
-export function maybe<const Field extends string, Value>(
+export function optionalArg<const Field extends string, Value>(
   field: Field,
-  read: Read<Value>,
-): Argument<Field, Value, true> {
+  read: ArgumentParser<Value>,
+): FaultArgument<Field, Value, true> {
   return { field, read, isOptional: true };
 }
 
-/** Names as in a cluster file. */
+/** Matches NODE.INTERFACE, with the same naming rules as in a configuration file. */
 const NIC = /^([A-Za-z0-9-]+)\.([^\s/:@,]+)$/;
 
-export const nicRef: Read<NicRef> = (text = '') => {
+export const parseNicRef: ArgumentParser<NicRef> = (text = '') => {
   const match = NIC.exec(text);
-  if (!match) throw new Error(`"${text}" is not a NIC; write node.nic, such as alpha.eth0`);
+  if (!match) throw new Error(`"${text}" is not a valid interface. Use the form NODE.INTERFACE, such as alpha.eth0.`);
   return { node: match[1]!, nic: match[2]! };
 };
 
-/** Any word. */
-export function named(what: string): Read<string> {
+/** Returns a parser that accepts any text, and fails only if the argument is missing. */
+export function anyStringParser(what: string): ArgumentParser<string> {
   return (text) => {
     if (text === undefined) throw new Error(`${what} is missing`);
     return text;
   };
 }
 
-export function oneOf<const Word extends string>(...words: readonly Word[]): Read<Word> {
+export function oneOf<const Word extends string>(...words: readonly Word[]): ArgumentParser<Word> {
   return (text = '', verb) => {
     const word = words.find((one) => one === text);
     if (word !== undefined) return word;
@@ -61,21 +64,21 @@ export function oneOf<const Word extends string>(...words: readonly Word[]): Rea
   };
 }
 
-export function counted(what: string): Read<number> {
+export function positiveIntegerParser(what: string): ArgumentParser<number> {
   return (text = '') => {
     const n = Number(text);
-    if (!Number.isInteger(n) || n < 1) throw new Error(`${what} is a whole number from 1 on, not "${text}"`);
+    if (!Number.isInteger(n) || n < 1) throw new Error(`${what} must be a whole number of at least 1, not "${text}"`);
     return n;
   };
 }
 
-export const span: Read<Ms> = (text = '') => {
+export const parseDurationArg: ArgumentParser<Ms> = (text = '') => {
   const read = duration.safeParse(text);
-  if (!read.success) throw new Error(`"${text}" is no time; write a duration such as 250ms, 2s or 1m`);
+  if (!read.success) throw new Error(`"${text}" is not a valid time. Use a duration such as 250ms, 2s or 1m.`);
   return read.data;
 };
 
-export function percentage(form = /^(\d{1,3})%$/): Read<number> {
+export function percentageParser(form = /^(\d{1,3})%$/): ArgumentParser<number> {
   return (text = '', verb) => {
     const percent = form.exec(text)?.[1];
     if (percent === undefined || Number(percent) > 100)
@@ -84,18 +87,21 @@ export function percentage(form = /^(\d{1,3})%$/): Read<number> {
   };
 }
 
-export const perMillion: Read<number> = (text) => {
-  const ppm = Number(named('the parts per million')(text, ''));
-  if (!Number.isFinite(ppm)) throw new Error(`the parts per million are a number, not "${text ?? ''}"`);
+export const parsePpm: ArgumentParser<number> = (text) => {
+  const ppm = Number(anyStringParser('the clock drift in parts per million')(text, ''));
+  if (!Number.isFinite(ppm))
+    throw new Error(`the clock drift must be a number (parts per million), not "${text ?? ''}"`);
   return ppm;
 };
 
-/** `alpha,beta|gamma` → groups of names. */
-export const groups: Read<string[][]> = (text) => {
-  const read = named('the groups (alpha,beta|gamma)')(text, '')
+/** Parses groups of node names, such as `alpha,beta|gamma`. */
+export const parseNodeGroups: ArgumentParser<string[][]> = (text) => {
+  const read = anyStringParser('the list of groups (such as alpha,beta|gamma)')(text, '')
     .split('|')
     .map((group) => group.split(','));
   if (read.length < 2 || read.flat().includes(''))
-    throw new Error(`"${text!}" are no two groups; write them without spaces: alpha,beta|gamma`);
+    throw new Error(
+      `"${text!}" does not specify two groups of nodes. Write them without spaces, such as alpha,beta|gamma.`,
+    );
   return read;
 };

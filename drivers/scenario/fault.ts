@@ -1,199 +1,283 @@
-/** What may befall a drilled world: every fault of the scenario language, with the words that follow it. */
-import { unknownWord } from '../config/problem.js';
+/** Defines every fault of the scenario language, with its arguments. */
+import { unknownNameMessage } from '../../src/config/problem.js';
 import {
-  counted,
-  given,
-  groups,
-  maybe,
-  named,
-  nicRef,
+  positiveIntegerParser,
+  requiredArg,
+  parseNodeGroups,
+  optionalArg,
+  anyStringParser,
+  parseNicRef,
   oneOf,
-  percentage,
-  perMillion,
-  span,
-  type Argument,
+  percentageParser,
+  parsePpm,
+  parseDurationArg,
+  type FaultArgument,
 } from './fault-argument.js';
 
-const nic = given('at', nicRef);
-/** Without it every cable is meant. */
-const maybeNic = maybe('at', nicRef);
-const node = given('node', named('the node'));
-const client = given('client', named('the client'));
-const address = given('address', named('the address'));
-const bridge = given('switch', named('the switch'));
-const trunk = given('trunk', named('the trunk (left-right)'));
-const device = given('device', named('the fence device'));
-const pack = given('package', named('the package'));
-const command = given('command', oneOf('start', 'halt', 'monitor'));
+const nic = requiredArg('at', parseNicRef);
+/** An optional NIC argument. If it is omitted, the fault affects every cable. */
+const maybeNic = optionalArg('at', parseNicRef);
+const node = requiredArg('node', anyStringParser('the node'));
+const client = requiredArg('client', anyStringParser('the client'));
+const address = requiredArg('address', anyStringParser('the address'));
+const bridge = requiredArg('switch', anyStringParser('the switch'));
+const trunk = requiredArg('trunk', anyStringParser('the trunk (such as left-right)'));
+const device = requiredArg('device', anyStringParser('the fence device'));
+const pack = requiredArg('package', anyStringParser('the package'));
+const command = requiredArg('command', oneOf('start', 'halt', 'monitor'));
 
 const FAULTS = {
-  /** The cable is out: carrier lost at the node. */
+  /** Unplugs the cable, so that the node loses the carrier. */
   cut: [nic],
-  /** Frames vanish, the carrier stays. `in`: towards the node. */
-  drop: [given('direction', oneOf('in', 'out', 'both')), nic],
-  /** The switch takes frames with the NIC's own MAC only, by that port (port security). */
+  /** Drops frames while the carrier stays up. `in` means toward the node. */
+  drop: [requiredArg('direction', oneOf('in', 'out', 'both')), nic],
+  /** Enables port security: the switch port accepts only frames from the NIC's own MAC. */
   'bind-port': [nic],
-  /** Random loss both ways. */
-  loss: [given('percent', percentage()), maybeNic],
+  /** Drops frames at random in both directions. */
+  loss: [requiredArg('percent', percentageParser()), maybeNic],
   trunk: [trunk],
-  /** Nothing goes from the first of these switches to the second: frames vanish. Simulator only. */
+  /** Drops all frames from the first switch of the trunk to the second. It works only in the simulator. */
   'drop-trunk': [trunk],
-  /** What is sent along waits, and comes all at once when it is healed. Simulator only. */
+  /** Queues all frames on the cable, and delivers them at once when the fault is healed. It works only in the simulator. */
   clog: [nic],
-  /** Frames longer than SMALL_FRAME are lost, both ways. */
+  /** Drops frames longer than `SMALL_FRAME_MAX_BYTES` in both directions. */
   'small-frames': [nic],
   'clog-trunk': [trunk],
-  /** The switch loses power: every port loses its carrier. */
+  /** Powers the switch off, so that every port loses its carrier. */
   'switch-off': [bridge],
-  /** The switch forwards nothing, carriers stay. */
+  /** Stops the switch from forwarding frames, while all carriers stay up. */
   'switch-mute': [bridge],
   'admin-down': [nic],
-  /** The card is taken out; heal puts a new one with the same name and MAC in. */
+  /**
+   * Runs `ifdown`, which removes the addresses of a primary NIC and sets it down. Healing runs `ifup`. It works only in
+   * the simulator.
+   */
+  ifdown: [nic],
+  /** Removes the NIC from the host. Healing adds a new one with the same name and MAC. */
   delete: [nic],
-  rename: [nic, given('to', named('the new name'))],
-  /** Cable out and in again, `times` times; ends by itself with the cable in. */
-  flap: [nic, given('downMs', span), given('upMs', span), given('times', counted('the number of times'))],
-  /** The client's port is dead both ways: a target that dies. */
+  rename: [nic, requiredArg('to', anyStringParser('the new name'))],
+  /** Unplugs and replugs the cable `times` times. The fault ends by itself with the cable plugged in. */
+  flap: [
+    nic,
+    requiredArg('downMs', parseDurationArg),
+    requiredArg('upMs', parseDurationArg),
+    requiredArg('times', positiveIntegerParser('the number of times')),
+  ],
+  /** Drops all frames to and from the client, to simulate a ping target that dies. */
   'client-off': [client],
-  /** SIGKILL to the daemon; heal starts it again. */
+  /** Sends SIGKILL to the daemon. Healing starts it again. */
   kill: [node],
-  /** SIGKILL as the hands are about to make their n-th change (from 1) of the kernel, counted from now; heal starts it again. */
-  'kill-at': [node, given('step', counted('the number of the step'))],
-  /** The daemon is started, if it does not run, and no `kill-at` waits for it any more. Simulator only. */
+  /**
+   * Sends SIGKILL just before the netlink worker makes its n-th kernel change from now (counted from 1). Healing starts
+   * the daemon again.
+   */
+  'kill-at': [node, requiredArg('step', positiveIntegerParser('the number of the step'))],
+  /** Starts the daemon if it is not running, and cancels any pending `kill-at`. It works only in the simulator. */
   start: [node],
-  /** SIGHUP, then started again at once. */
+  /** Sends SIGHUP to the daemon and starts it again immediately. */
   restart: [node],
-  /** The same, and the next daemon takes so long to start, as on a busy machine. */
-  'slow-restart': [node, given('forMs', span)],
-  /** SIGTERM; heal starts it again. */
+  /** Restarts the daemon like `restart`, but the new process takes the given time to start, as on a busy machine. */
+  'slow-restart': [node, requiredArg('forMs', parseDurationArg)],
+  /** Sends SIGTERM to the daemon. Healing starts it again. */
   stop: [node],
-  /** SIGSTOP; heal is SIGCONT. */
+  /** Sends SIGSTOP to the daemon. Healing sends SIGCONT. */
   freeze: [node],
-  /** The whole node goes dark without warning: its links are cut and its processes killed. Heal: it boots again, with its disk. */
+  /**
+   * Powers the node off without warning: its links are cut and its processes are killed. Healing boots it again with
+   * its disk intact.
+   */
   'power-off': [node],
-  /** A copy of the machine boots beside it: with its name, its addresses, its state directory, and cards of its own. Heal: it is off. */
+  /**
+   * Boots a clone of the node with the same name, addresses and state directory, but its own NICs. Healing powers the
+   * clone off.
+   */
   copy: [node],
-  /** SIGSTOP for so long; ends by itself. */
-  'freeze-for': [node, given('forMs', span)],
-  /** Frames come twice. */
-  duplicate: [given('percent', percentage()), maybeNic],
-  /** Frames of baton come damaged; of others the kernel sees nothing, for their checksum fails. Simulator only. */
-  corrupt: [given('percent', percentage()), maybeNic],
-  /** Each frame takes so much longer. Simulator only. */
-  delay: [given('byMs', span), maybeNic],
-  /** Frames overtake each other. */
-  reorder: [given('percent', percentage()), maybeNic],
-  /** All frames of baton that this switch has seen since the drill's start are played again, once. */
+  /** Stops the daemon with SIGSTOP for the given time. The fault ends by itself. */
+  'freeze-for': [node, requiredArg('forMs', parseDurationArg)],
+  /** Delivers the given percentage of frames twice. */
+  duplicate: [requiredArg('percent', percentageParser()), maybeNic],
+  /**
+   * Corrupts frames. Only baton's frames arrive corrupted, because the kernel drops others for their bad checksum. It
+   * works only in the simulator.
+   */
+  corrupt: [requiredArg('percent', percentageParser()), maybeNic],
+  /** Delays each frame by the given time. It works only in the simulator. */
+  delay: [requiredArg('byMs', parseDurationArg), maybeNic],
+  /** Delivers the given percentage of frames out of order. */
+  reorder: [requiredArg('percent', percentageParser()), maybeNic],
+  /** Resends, once, all baton frames that this switch has seen since the scenario began. */
   replay: [bridge],
-  /** No frame from one node reaches the other, on any net; the way back works. `arbiter` may stand for either. */
-  block: [given('from', named('the node that is not heard')), given('to', named('the deaf node'))],
-  /** Groups of nodes that do not hear each other, on any net; `arbiter` may stand in one, else all reach it. */
-  split: [given('groups', groups)],
-  /** The fence device never ends what it is told. */
+  /** Blocks all frames from one node to another on every network, in that direction only. Either node may be `arbiter`. */
+  block: [
+    requiredArg('from', anyStringParser('the sending node')),
+    requiredArg('to', anyStringParser('the receiving node')),
+  ],
+  /**
+   * Partitions the nodes into groups on every network. `arbiter` may be listed in a group, and otherwise all nodes can
+   * reach it.
+   */
+  split: [requiredArg('groups', parseNodeGroups)],
+  /** Makes the fence device hang on every command. */
   'fence-hang': [device],
   'fence-fail': [device],
-  /** It says that it is done, and does nothing. */
+  /** Makes the fence device report success without doing anything. */
   'fence-lie': [device],
-  /** It takes so much longer. */
-  'fence-slow': [device, given('forMs', span)],
-  /** The serial line is out at one end, and nobody is told. */
+  /** Delays each command of the fence device by the given time. */
+  'fence-slow': [device, requiredArg('forMs', parseDurationArg)],
+  /** Disconnects the serial cable at one end, without any error on either node. */
   'serial-cut': [],
-  /** The adapter is taken out of that node: its device is gone. */
+  /** Unplugs the node's serial adapter, so that its device disappears. */
   'serial-unplug': [node],
-  /** So many of all bytes are damaged, lost, or followed by one that nobody sent. */
-  'serial-noise': [given('percent', percentage(/^(\d{1,3}(?:\.\d+)?)%$/))],
-  /** The etcd, or that member of it. Heal starts it again, with its data. */
-  'arbiter-off': [maybe('member', named('the member'))],
-  'arbiter-freeze': [maybe('member', named('the member'))],
-  /** Its data is lost; ends by itself. */
+  /** Makes the given percentage of serial bytes arrive corrupted, get lost, or be followed by a spurious byte. */
+  'serial-noise': [requiredArg('percent', percentageParser(/^(\d{1,3}(?:\.\d+)?)%$/))],
+  /** Stops etcd, or the given etcd member. Healing starts it again with its data. */
+  'arbiter-off': [optionalArg('member', anyStringParser('the etcd member'))],
+  'arbiter-freeze': [optionalArg('member', anyStringParser('the etcd member'))],
+  /** Erases the arbiter's data. The fault ends by itself. */
   'arbiter-forget': [],
-  /** Etcd only: its data are copied. */
+  /** Takes a backup of the arbiter's data. It applies only to etcd. */
   'arbiter-backup': [],
-  /** Etcd only: its data are as they were at the drill's last `arbiter-backup`. */
+  /** Restores the arbiter's data from the scenario's last `arbiter-backup`. It applies only to etcd. */
   'arbiter-restore': [],
-  /** Each write and read takes so much longer; on the kernel an etcd's syncs. */
-  'arbiter-slow': [given('byMs', span)],
-  /** The files hold one that is over by its date, and the etcd starts anew, which ends the connections made before. Heal: good ones. Kernel lab only. */
-  'certificate-over': [given('holder', oneOf('server', 'client'))],
-  /** Disks only: that node's block fails its checksum, until the node writes it again. */
+  /** Delays each read and write of the arbiter by the given time. In the kernel lab, it delays etcd's disk syncs. */
+  'arbiter-slow': [requiredArg('byMs', parseDurationArg)],
+  /**
+   * Installs an expired certificate and restarts etcd, which closes existing connections. Healing installs valid
+   * certificates. It works only in the kernel lab.
+   */
+  'certificate-over': [requiredArg('holder', oneOf('server', 'client'))],
+  /**
+   * Makes the node's block on the arbiter disk fail its checksum until the node rewrites it. It applies only to a disk
+   * arbiter.
+   */
   'arbiter-torn': [node],
-  /** Disks only: reads show what was there when it began. */
+  /** Makes reads return the contents from the time when the fault began. It applies only to a disk arbiter. */
   'arbiter-stale': [],
-  /** Disks only: writes are refused, for want of right. */
+  /** Makes writes fail because the disk is read-only. It applies only to a disk arbiter. */
   'arbiter-read-only': [],
-  /** Disks only: writes are refused, for want of room. */
+  /** Makes writes fail because the disk is full. It applies only to a disk arbiter. */
   'arbiter-full': [],
-  /** Disks only: they hold another cluster's arbiter. */
+  /** Makes the disks appear to belong to another cluster. It applies only to a disk arbiter. */
   'arbiter-foreign': [],
-  /** A stranger, on that client, has this address too, and says so. */
+  /** Makes the client a conflicting host that also has this address and announces it. */
   claim: [client, address],
-  /** The same, but it never speaks first: it answers whoever asks for the address. */
+  /**
+   * Gives the client this address too, so that it conflicts with a node. Unlike with `claim`, it never announces the
+   * address and only answers requests for it.
+   */
   'claim-silently': [client, address],
-  /** Somebody adds this address to the NIC by hand, with prefix length. Heal: takes it off if it is still there. */
+  /**
+   * Adds the address, given with its prefix length, to the NIC as an administrator would. Healing removes it if it is
+   * still there.
+   */
   'add-address': [nic, address],
-  /** `nft flush ruleset`, once. */
+  /** Runs `nft flush ruleset` once. */
   'flush-firewall': [node],
-  /** Its firewall lets no heartbeat in: UDP, `port` of the cluster file. Polling frames pass. */
+  /**
+   * Makes the node's firewall drop incoming heartbeats (UDP on the configured `port`). The raw Ethernet frames that
+   * test links still pass.
+   */
   'close-port': [node],
-  /** The clock of the node runs wrong by so many parts per million. Simulator only. */
-  drift: [node, given('ppm', perMillion)],
-  /** The state directory takes nothing: ENOSPC. */
+  /** Makes the node's clock drift by the given parts per million. It works only in the simulator. */
+  drift: [node, requiredArg('ppm', parsePpm)],
+  /** Makes writes to the state directory fail with ENOSPC. */
   'disk-full': [node],
-  /** The state directory takes nothing: EROFS. Simulator only. */
+  /** Makes writes to the state directory fail with EROFS. It works only in the simulator. */
   'disk-read-only': [node],
-  /** The state directory is empty when the daemon next starts. */
+  /** Empties the state directory before the daemon next starts. */
   'disk-lost': [node],
-  /** The record in the state directory no longer fits its checksum. Simulator only. */
+  /** Corrupts the record in the state directory so that it fails its checksum. It works only in the simulator. */
   'disk-torn': [node],
-  /** What is stored takes so many times as long. Simulator only. */
-  'disk-slow': [node, given('times', counted('how many times as long it takes'))],
-  /** Calls of netlink and nftables take so much longer. Simulator only. */
-  'kernel-slow': [node, given('byMs', span)],
-  /** The process stands still for so long before its n-th effect (from 1, counted from now), or between two effects of its gate's hand. Simulator only. */
-  pause: [node, given('before', oneOf('effect', 'gate')), given('nth', counted('which one')), given('forMs', span)],
-  /** What stands behind that package does not run on the node: its checks fail there. */
-  'service-off': [node, pack],
-  /** That command of each program of the package ends so on the node; a service ends so when it is started. */
-  'program-fail': [node, pack, command, given('code', oneOf('0', '1', '2', 'killed'))],
-  /** It never ends, and ignores TERM. */
+  /** Slows down writes to the state directory by the given factor. It works only in the simulator. */
+  'disk-slow': [node, requiredArg('times', positiveIntegerParser('the slowdown factor'))],
+  /** Delays each netlink and nftables call by the given time. It works only in the simulator. */
+  'kernel-slow': [node, requiredArg('byMs', parseDurationArg)],
+  /**
+   * Pauses the daemon for the given time, either before the n-th action that it performs from now (counted from 1) or
+   * between two steps of an nftables lease write. It works only in the simulator.
+   */
+  pause: [
+    node,
+    requiredArg('before', oneOf('effect', 'gate')),
+    requiredArg('nth', positiveIntegerParser('the position')),
+    requiredArg('forMs', parseDurationArg),
+  ],
+  /**
+   * Stops the package's service on the node, so that all its health checks fail there, or only the n-th (counted from
+   * 1).
+   */
+  'service-off': [node, pack, optionalArg('nth', positiveIntegerParser('the number of the health check'))],
+  /**
+   * Makes the given command of each program of the package end with the given result on the node. A `service` program
+   * ends that way when it is started.
+   */
+  'program-fail': [node, pack, command, requiredArg('code', oneOf('0', '1', '2', 'killed'))],
+  /** Makes the given command hang forever and ignore SIGTERM. */
   'program-hang': [node, pack, command],
-  'program-slow': [node, pack, command, given('byMs', span)],
-  /** The process of a program is killed: of those that run there the n-th to have started. */
-  'program-die': [node, pack, given('nth', counted('which program'))],
-  /** SIGKILL to the process that runs the node's programs. */
+  'program-slow': [node, pack, command, requiredArg('byMs', parseDurationArg)],
+  /** Kills the process of the package's n-th running program on the node, counted in start order. */
+  'program-die': [node, pack, requiredArg('nth', positiveIntegerParser('the number of the program'))],
+  /** Makes the monitor of the package's n-th program hang forever. It works only in the simulator. */
+  'program-monitor-hang': [node, pack, requiredArg('nth', positiveIntegerParser('the number of the program'))],
+  /**
+   * Starts the package's n-th program outside baton, unless it is already running on the node. Healing stops it
+   * manually. It works only in the simulator.
+   */
+  'program-stray': [node, pack, requiredArg('nth', positiveIntegerParser('the number of the program'))],
+  /**
+   * Makes a container keep the package's file system mounted, even after an unmount. Healing stops the container. It
+   * works only in the simulator.
+   */
+  'program-mount-held': [node, pack],
+  /** Sends SIGKILL to the keeper, the process that supervises the node's programs. */
   'keeper-kill': [node],
-  /** When the daemon next starts the keeper is dead and its records are gone; mounts and units stay. Simulator only. */
+  /**
+   * Makes the daemon find, at its next start, that the keeper (the process supervisor) is dead and its records of
+   * running programs are lost. Mounts and units remain. It works only in the simulator.
+   */
   'keeper-forget': [node],
-  /** Its cluster file is replaced by the later one; the daemon reads that when it next starts. */
+  /**
+   * Replaces the node's configuration file with the scenario's `later` version, which the daemon reads at its next
+   * start.
+   */
   'new-file': [node],
-  /** The key file of one node is copied to another. */
-  'copy-key': [given('from', named('the node to copy from')), given('to', named('the node to copy to'))],
-  /** Kernel lab only: so many processes that do nothing but run. */
-  'cpu-busy': [given('processes', counted('the number of processes'))],
-  /** Kernel lab only: a firewall with a set of 100,000 elements is loaded again and again on that node. */
+  /** Copies the key file from one node to another. */
+  'copy-key': [
+    requiredArg('from', anyStringParser('the node to copy from')),
+    requiredArg('to', anyStringParser('the node to copy to')),
+  ],
+  /** Starts the given number of processes that only consume CPU time. It works only in the kernel lab. */
+  'cpu-busy': [requiredArg('processes', positiveIntegerParser('the number of processes'))],
+  /** Repeatedly loads a firewall with a set of 100,000 elements on the node. It works only in the kernel lab. */
   'firewall-busy': [node],
-  /** Another program removes this address once. */
+  /** Removes the address once, as another program might. */
   'remove-address': [node, address],
-  /** Somebody takes out the routes of the main table to that destination: `default`, `::/0`, `10.88.0.0/16`. */
-  'remove-route': [node, given('destination', named('the destination'))],
-  /** A network manager minds this NIC: at carrier loss it strips addresses and routes off it, at carrier return it puts back what it had seen. */
+  /** Removes the main table's routes to a destination such as `default`, `::/0` or `10.88.0.0/16`. */
+  'remove-route': [node, requiredArg('destination', anyStringParser('the destination'))],
+  /**
+   * Puts the NIC under a network manager that removes its addresses and routes on carrier loss, and restores them when
+   * the carrier returns.
+   */
   manager: [nic],
-  /** Kernel lab only: hundreds of veths are made and deleted, so that rtnl is held for long. */
+  /**
+   * Creates and deletes hundreds of veth devices, so that the rtnl lock is held for a long time. It works only in the
+   * kernel lab.
+   */
   'rtnl-busy': [],
-} as const satisfies Record<string, readonly Argument[]>;
+} as const satisfies Record<string, readonly FaultArgument[]>;
 
 type Faults = typeof FAULTS;
 type Verb = keyof Faults;
-type Fields<Word extends Argument> = {
+type Fields<Word extends FaultArgument> = {
   [One in Word as One['isOptional'] extends true ? never : One['field']]: ReturnType<One['read']>;
 } & {
   [One in Word as One['isOptional'] extends true ? One['field'] : never]?: ReturnType<One['read']>;
 };
 
-/** A blow, as `inflict` and `heal` take it: `fault` is the verb, and each word after it fills a field. */
+/** A parsed fault, as passed to `inflict` and `heal`. `fault` is its name, and each argument fills one field. */
 export type Fault = { [One in Verb]: { fault: One } & Fields<Faults[One][number]> }[Verb];
 
-/** Blows at the arbiter, wherever it is, and those that only disks know. */
+/** A fault of the arbiter, including the faults that apply only to a disk arbiter. */
 export type ArbiterFault = Extract<Fault, { fault: `arbiter-${string}` }>;
 const DISK_FAULTS: readonly string[] = [
   ...['arbiter-torn', 'arbiter-stale'],
@@ -208,30 +292,30 @@ export function isArbiterFault(fault: Fault): fault is ArbiterFault {
   return fault.fault.startsWith('arbiter-');
 }
 
-export function isDiskOnly(fault: ArbiterFault): fault is DiskOnlyFault {
+export function isDiskOnlyFault(fault: ArbiterFault): fault is DiskOnlyFault {
   return DISK_FAULTS.includes(fault.fault);
 }
 
-/** Blows at a fence device. */
+/** A fault of a fence device. */
 export type FenceFault = Extract<Fault, { fault: `fence-${string}` }>;
 
-/** Blows at the programs of packages. */
+/** A fault of a package's programs or of the keeper (the process supervisor) that runs them. */
 export type ProgramFault = Extract<Fault, { fault: `${'program' | 'keeper'}-${string}` }>;
 
-/** Blows at the serial line. */
+/** A fault of the serial line. */
 export type SerialFault = Extract<Fault, { fault: `serial-${string}` }>;
 
-/** In bytes: what a cable still passes that passes small frames only. */
-export const SMALL_FRAME = 1000;
+/** The largest frame, in bytes, that passes a cable with the `small-frames` fault. */
+export const SMALL_FRAME_MAX_BYTES = 1000;
 
-/** `drop in alpha.eth0` → Fault. Throws an Error whose message says what is wrong. */
+/** Parses a fault such as `drop in alpha.eth0`. Throws an Error that says what is wrong. */
 export function parseFault(text: string): Fault {
   const [verb = '', ...words] = text.trim().split(/\s+/);
-  if (!isVerb(verb)) throw new Error(unknownWord('fault', verb, Object.keys(FAULTS)));
-  const wanted: readonly Argument[] = FAULTS[verb];
-  // The fault would not be the one that was meant.
+  if (!isVerb(verb)) throw new Error(unknownNameMessage('fault', verb, Object.keys(FAULTS)));
+  const wanted: readonly FaultArgument[] = FAULTS[verb];
+  // Reject extra arguments, because ignoring them would inject a different fault than the author intended.
   const surplus = words.slice(wanted.length).join(' ');
-  if (surplus !== '') throw new Error(`"${surplus}" is too much; write one fault a step`);
+  if (surplus !== '') throw new Error(`unexpected argument "${surplus}". Specify only one fault in each step.`);
   const fault: Record<string, unknown> = { fault: verb };
   for (const [i, { field, read, isOptional }] of wanted.entries())
     if (words[i] !== undefined || !isOptional) fault[field] = read(words[i], verb);

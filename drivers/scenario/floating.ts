@@ -1,12 +1,12 @@
-/** Floating addresses of a scenario's cluster file, which may be one that a daemon refuses. */
+/** Extracts the floating addresses from a scenario's configuration file, even if a daemon would reject that file. */
 import type { Scenario } from './scenario.js';
 
-export interface Floating {
+export interface ScenarioFloatingAddress {
   package: string;
-  /** Without prefix length. */
+  /** The IP address without its prefix length. */
   address: string;
   net: string;
-  /** Of its own. */
+  /** The address's own MAC, if it has one. */
   mac?: string;
 }
 
@@ -18,7 +18,7 @@ interface WrittenNodes {
   [name: string]: Record<string, { primary?: string; standby?: string | string[] }>;
 }
 
-export function floatingAddresses(scenario: Scenario): Floating[] {
+export function floatingAddresses(scenario: Scenario): ScenarioFloatingAddress[] {
   const packages = (scenario.cluster['packages'] ?? {}) as WrittenPackages;
   return Object.entries(packages).flatMap(([name, given]) =>
     (given?.resources ?? []).flatMap(({ address, net, mac }) =>
@@ -36,28 +36,37 @@ export function floatingAddresses(scenario: Scenario): Floating[] {
   );
 }
 
-/** As it is once all nodes read the file that `new-file` puts in place. */
-export function withLaterFile(scenario: Scenario): Scenario {
+/**
+ * Returns the scenario with the replacement configuration that the `new-file` fault installs, as if all nodes had
+ * loaded it.
+ */
+export function scenarioAfterConfigChange(scenario: Scenario): Scenario {
   return { ...scenario, cluster: { ...scenario.cluster, ...scenario.later } };
 }
 
-/** What `apply NAME` applies, without `key`. Throws an Error where the scenario has no such file. */
-export function namedFile({ cluster, files }: Scenario, name: string): Record<string, unknown> {
-  if (!(name in files)) throw new Error(`the scenario has no file "${name}"; it has: ${Object.keys(files).join(', ')}`);
+/**
+ * Returns the configuration that the scenario step `apply NAME` applies, without its `key` setting. Throws an Error if
+ * the scenario has no such file.
+ */
+export function getNamedConfig({ cluster, files }: Scenario, name: string): Record<string, unknown> {
+  if (!(name in files))
+    throw new Error(
+      `the scenario does not define a file named "${name}". Its files are: ${Object.keys(files).join(', ')}`,
+    );
   return { ...cluster, ...files[name] };
 }
 
-/** Of the first file, and of those that may be applied. */
-function everFloating(scenario: Scenario): Floating[] {
-  const later = Object.keys(scenario.files).map((name) => ({ ...scenario, cluster: namedFile(scenario, name) }));
+/** Returns the floating addresses of the initial configuration and of every configuration that may be applied. */
+function allFloatingAddresses(scenario: Scenario): ScenarioFloatingAddress[] {
+  const later = Object.keys(scenario.files).map((name) => ({ ...scenario, cluster: getNamedConfig(scenario, name) }));
   return [scenario, ...later].flatMap(floatingAddresses);
 }
 
-/** Switch → floating addresses that may answer there, since a NIC of their net hangs on it. */
-export function floatingBySwitch(scenario: Scenario): Map<string, string[]> {
+/** Maps each switch to the floating addresses that may answer on it, because a NIC of their network is connected to it. */
+export function floatingAddressesBySwitch(scenario: Scenario): Map<string, string[]> {
   const nodes = (scenario.cluster['nodes'] ?? {}) as WrittenNodes;
   const found = new Map<string, string[]>();
-  for (const { address, net } of everFloating(scenario)) {
+  for (const { address, net } of allFloatingAddresses(scenario)) {
     for (const [node, nics] of Object.entries(scenario.topology.nodes)) {
       const { primary, standby } = nodes[node]?.[net] ?? {};
       for (const nic of [primary ?? [], standby ?? []].flat()) {

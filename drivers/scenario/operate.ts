@@ -1,7 +1,13 @@
-/** Operator commands of a scenario's `do`, as the command line takes them, for a lab that has no command line. */
+/** Parses the operator commands in a scenario's `do` steps, with the CLI's syntax, for a lab that has no CLI. */
 import { parseArgs } from 'node:util';
-import { REPORTED_STATES, type LockWords, type OperatorRequest } from '../request.js';
-import type { TextId } from '../revision.js';
+import {
+  isRequestName,
+  listRequestFields,
+  type NonConfigOperatorRequest,
+  type RequestField,
+} from '../../src/core/request-fields.js';
+import { REPORTED_STATES, type OperatorRequest } from '../../src/core/request.js';
+import type { ConfigTextId } from '../../src/core/revision.js';
 import { duration } from './scenario.js';
 
 const OPTIONS = {
@@ -20,7 +26,7 @@ const OPTIONS = {
   'dry-run': { type: 'boolean' },
 } as const;
 
-/** Where the request is called otherwise than its command. */
+/** Maps a daemon request to its CLI command, where the two names differ. */
 const COMMANDS: Partial<Record<OperatorRequest['ask'], string>> = {
   'poll-now': 'test',
   'cluster-keep': 'cluster halt --keep-packages',
@@ -29,8 +35,8 @@ const COMMANDS: Partial<Record<OperatorRequest['ask'], string>> = {
   'file-keep': 'apply --keep',
 };
 
-/** The command that asks for it. */
-export function commandOf(request: OperatorRequest): string {
+/** Returns the command line that sends the given request. */
+export function formatOperatorCommand(request: OperatorRequest): string {
   const words = (COMMANDS[request.ask] ?? request.ask.replace('-', ' ')).split(' ');
   for (const key of ['node', 'package', 'nic', 'state'] as const)
     if (key in request) words.push((request as unknown as Record<typeof key, string>)[key]);
@@ -50,138 +56,124 @@ function parsed(command: readonly string[]) {
   return parseArgs({ args: [...command], options: OPTIONS, allowPositionals: true });
 }
 
-/** Gives the daemon the scenario's cluster file of that name, and returns its id. */
-type Handing = (name: string) => TextId;
+/** Passes the scenario's configuration file of the given name to the daemon, and returns its ID. */
+type ConfigUploader = (name: string) => ConfigTextId;
 
-/** What to ask the daemon; a text says what is wrong with the command. */
-export function operatorRequestOf(
+/** Converts a command to a request for the daemon. Returns an error message if the command is invalid. */
+export function parseOperatorCommand(
   command: readonly string[],
-  hand: Handing = (name) => name,
+  upload: ConfigUploader = (name) => name,
 ): OperatorRequest | string {
   try {
-    return parse(command, hand);
+    return parse(command, upload);
   } catch (error) {
     return error instanceof Error ? error.message : String(error);
   }
 }
 
-function parse(command: readonly string[], hand: Handing): OperatorRequest {
+function parse(command: readonly string[], upload: ConfigUploader): OperatorRequest {
   const { values, positionals } = parsed(command);
   const [topic, verb, ...names] = positionals;
   switch (topic) {
     case 'test':
-      return { ask: 'poll-now', ...(values.net === undefined ? {} : { net: values.net }) };
+      return buildRequest('poll-now', [], values);
     case 'link':
       return linkRequest(verb, names, values);
     case 'agent':
-      return reportOf(names, values);
+      return agentReportRequest(names, values);
     case 'cluster':
     case 'node':
     case 'package':
-      return clusterRequest(`${topic} ${verb ?? ''}`, names, values);
+      return clusterRequest(topic, verb ?? '', names, values);
     case 'plan':
-      return { ask: 'file-plan', id: hand(needed(verb, 'plan needs a file')) };
+      return { ask: 'file-plan', id: upload(requireArg(verb, 'plan needs a file')) };
     case 'apply':
       if (values.keep) return { ask: 'file-keep' };
       return {
         ask: 'file-apply',
-        id: hand(needed(verb, 'apply needs a file')),
+        id: upload(requireArg(verb, 'apply needs a file')),
         ...(values.cold && { cold: true }),
         ...(values.confirm !== undefined && { confirmMs: duration.parse(values.confirm) }),
       };
     case 'takeover':
-      return { ask: 'takeover', node: needed(verb, 'takeover needs a node'), ...dryRunOf(values) };
     case 'surrender':
-      return { ask: 'surrender', ...toOf(values), ...dryRunOf(values) };
+      return buildRequest(topic, positionals.slice(1), values);
     default:
       throw new Error(
-        `"${command.join(' ')}" is no command of this lab; known: cluster, node, package, takeover, surrender, link, test, agent, plan, apply`,
+        `the command "${command.join(' ')}" is not available in the simulator. Use one of: cluster, node, package, takeover, surrender, link, test, agent, plan, apply`,
       );
   }
 }
 
-function dryRunOf(values: Values): { dryRun?: true } {
-  return values['dry-run'] === true ? { dryRun: true } : {};
-}
-
-function toOf({ to }: Values): { to?: string } {
-  return to === undefined ? {} : { to };
-}
-
-function clusterRequest(words: string, [name]: string[], values: Values): OperatorRequest {
-  const dryRun = dryRunOf(values);
-  const node = (): string => needed(name, `${words} needs a node`);
-  const one = (): string => needed(name, `${words} needs a package`);
-  switch (words) {
-    case 'cluster run':
-      return { ask: 'cluster-run', ...(values.force === true ? { force: true } : {}), ...dryRun };
-    case 'cluster halt':
-      return { ask: values['keep-packages'] ? 'cluster-keep' : 'cluster-halt', ...dryRun };
-    case 'node lock':
-      return { ask: 'node-lock', node: node(), ...lockOf(values) };
-    case 'node unlock':
-      return { ask: 'node-unlock', node: node(), ...dryRun };
-    case 'package lock':
-      return { ask: 'package-lock', package: one(), ...lockOf(values) };
-    case 'package unlock':
-      return { ask: 'package-unlock', package: one(), ...dryRun };
-    case 'package clear':
-      return { ask: 'package-clear', package: one(), ...(values.force && { force: true }), ...dryRun };
-    case 'node run':
-      return { ask: 'node-run', node: node(), ...dryRun };
-    case 'node halt':
-      return { ask: 'node-halt', node: node(), ...dryRun };
-    case 'node remove':
-      return { ask: 'node-remove', node: node(), ...dryRun };
-    case 'node fenced':
-      return { ask: 'node-fenced', node: node(), ...dryRun };
-    case 'node unfence':
-      return { ask: 'node-unfence', node: node(), ...dryRun };
-    case 'package halt':
-      return { ask: 'package-halt', package: one(), ...dryRun };
-    case 'package enable':
-      return { ask: 'package-enable', package: one(), ...dryRun };
-    case 'package disable':
-      return { ask: 'package-disable', package: one(), ...dryRun };
-    case 'package start':
-      return { ask: 'package-start', package: one(), ...toOf(values), ...dryRun };
-    case 'package move':
-      return { ask: 'package-move', package: one(), ...toOf(values), ...dryRun };
-    default:
-      throw new Error(
-        `"${words}" is no command; known: cluster run, halt; node run, halt, remove, fenced, unfence, lock, unlock; package start, move, halt, enable, disable, lock, unlock, clear`,
-      );
-  }
+function clusterRequest(topic: string, verb: string, names: string[], values: Values): OperatorRequest {
+  const ask = findRequestName(topic, verb);
+  if (ask === null)
+    throw new Error(
+      `unknown command "${topic} ${verb}". The supported commands are: cluster run, halt; node run, halt, remove, fenced, unfence, lock, unlock; package start, move, halt, enable, disable, lock, unlock, clear`,
+    );
+  return buildRequest(ask === 'cluster-halt' && values['keep-packages'] ? 'cluster-keep' : ask, names, values);
 }
 
 function linkRequest(verb: string | undefined, names: string[], values: Values): OperatorRequest {
-  const dryRun = dryRunOf(values);
-  switch (verb) {
-    case 'switch': {
-      const net = needed(values.net, 'link switch needs --net');
-      return { ask: 'link-switch', net, ...toOf(values), ...dryRun };
-    }
-    case 'lock':
-      return { ask: 'link-lock', nic: needed(names.at(-1), 'link lock needs a NIC'), ...lockOf(values) };
-    case 'unlock':
-      return { ask: 'link-unlock', nic: needed(names.at(-1), 'link unlock needs a NIC'), ...dryRun };
-    default:
-      throw new Error(`"link ${verb ?? ''}" is no command; known: switch, lock, unlock`);
+  const ask = findRequestName('link', verb ?? '');
+  if (ask === null)
+    throw new Error(`unknown command "link ${verb ?? ''}". The link commands are: switch, lock, unlock`);
+  return buildRequest(ask, names, values);
+}
+
+/** The command `agent report` has a syntax of its own, which `reportOf` parses. */
+type RegularRequestName = Exclude<NonConfigOperatorRequest['ask'], 'agent-report'>;
+
+function findRequestName(topic: string, verb: string): RegularRequestName | null {
+  const ask = `${topic}-${verb}`;
+  return isRequestName(ask) && ask !== 'agent-report' && COMMANDS[ask] === undefined ? ask : null;
+}
+
+function buildRequest(ask: RegularRequestName, names: string[], values: Values): OperatorRequest {
+  const request: Record<string, unknown> = { ask };
+  for (const field of listRequestFields(ask)) {
+    const value = readField(field, ask.replace('-', ' '), names, values);
+    if (value !== undefined) request[field.name] = value;
+  }
+  return request as OperatorRequest;
+}
+
+/** Returns the value that the command line gives for a field, or undefined if it omits an optional field. */
+function readField(
+  { name, isOptional }: RequestField<RegularRequestName>,
+  command: string,
+  names: string[],
+  values: Values,
+): string | number | boolean | undefined {
+  switch (name) {
+    case 'node':
+    case 'package':
+      return requireArg(names[0], `${command} needs a ${name}`);
+    case 'nic':
+      return requireArg(names.at(-1), `${command} needs an interface`);
+    case 'net':
+    case 'to':
+      return isOptional ? values[name] : requireArg(values[name], `${command} needs --${name}`);
+    case 'owner':
+      return values.owner ?? 'drill';
+    case 'reason':
+      return values.reason ?? '';
+    case 'forMs':
+      return values.for === undefined ? undefined : duration.parse(values.for);
+    case 'force':
+      return values.force;
+    case 'dryRun':
+      return values['dry-run'];
   }
 }
 
-function lockOf(values: Values): LockWords {
-  const forMs = values.for === undefined ? {} : { forMs: duration.parse(values.for) };
-  return { owner: values.owner ?? 'drill', reason: values.reason ?? '', ...forMs, ...dryRunOf(values) };
-}
-
-function reportOf([name, said]: string[], { program, text }: Values): OperatorRequest {
-  const state = REPORTED_STATES.find((one) => one === said);
+function agentReportRequest([name, stateArg]: string[], { program, text }: Values): OperatorRequest {
+  const state = REPORTED_STATES.find((one) => one === stateArg);
   if (state === undefined) throw new Error(`agent report needs a package, and one of ${REPORTED_STATES.join(', ')}`);
   return { ask: 'agent-report', package: name!, state, ...(program && { program }), ...(text && { text }) };
 }
 
-function needed(value: string | undefined, text: string): string {
+function requireArg(value: string | undefined, text: string): string {
   if (value === undefined) throw new Error(text);
   return value;
 }

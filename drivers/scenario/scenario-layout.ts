@@ -1,27 +1,30 @@
-/** What stands in a drill: nodes and their NICs, switches, clients, the arbiter, packages. Plain data, for reports. */
+/**
+ * Describes the layout of a scenario as plain data for reports: nodes and their NICs, switches, clients, the arbiter
+ * and packages.
+ */
 import { floatingAddresses } from './floating.js';
 import type { Scenario } from './scenario.js';
 
-export interface SettingNic {
+export interface ScenarioLayoutNic {
   name: string;
-  /** Of a bond or team one for each of its ports, else its own. */
+  /** The NIC's cable, or one cable per port for a bond or team. */
   cables: { card: string; switch: string }[];
-  /** Of the cluster file; null: baton leaves it alone. */
+  /** The NIC's network in the configuration file. It is null if baton does not manage the NIC. */
   net: string | null;
   role: 'primary' | 'standby' | null;
-  /** Does the net carry heartbeats alone? */
+  /** Whether the network carries only heartbeats. */
   private: boolean;
 }
 
-export interface Setting {
+export interface ScenarioLayout {
   switches: { name: string; private: boolean }[];
   trunks: { name: string; ends: [string, string] }[];
-  /** `addresses`: the stationary ones, without prefix length. */
-  nodes: { name: string; nics: SettingNic[]; addresses: string[] }[];
-  /** Nodes at the ends of the serial line; empty: there is none. */
+  /** The nodes. `addresses` lists a node's own (non-floating) addresses without prefix lengths. */
+  nodes: { name: string; nics: ScenarioLayoutNic[]; addresses: string[] }[];
+  /** The nodes at the ends of the serial line. It is empty if there is no serial line. */
   serial: string[];
   clients: { name: string; switch: string; addresses: string[]; arbiter: boolean }[];
-  /** How many shared disks are the arbiter. */
+  /** The number of shared disks that serve as the arbiter. */
   disks: number;
   packages: { name: string; nodes: string[]; addresses: string[] }[];
 }
@@ -40,16 +43,19 @@ interface WrittenFile {
   packages?: Record<string, { nodes?: string[] } | null>;
 }
 
-/** Of a cluster file as it is written, which a daemon may well refuse: what is not understood is left out. */
-export function settingOf(scenario: Scenario): Setting {
+/**
+ * Builds the layout from the configuration file as written, which may be invalid. Anything that is not understood is
+ * left out.
+ */
+export function describeScenarioLayout(scenario: Scenario): ScenarioLayout {
   const file = scenario.cluster as WrittenFile;
   const { topology } = scenario;
-  const nodes = Object.keys(topology.nodes).map((name) => nodeOf(scenario, file, name));
+  const nodes = Object.keys(topology.nodes).map((name) => describeNode(scenario, file, name));
   const members = [topology.arbiter, ...topology.members];
   const clients = Object.entries(topology.clients).map(([name, client]) => ({
     name,
     switch: client.switch,
-    addresses: client.addresses.map(bare),
+    addresses: client.addresses.map(stripPrefixLength),
     arbiter: members.includes(name),
   }));
   return {
@@ -60,11 +66,14 @@ export function settingOf(scenario: Scenario): Setting {
       const quiet = nics.length > 0 && nics.every((nic) => nic.private);
       return { name, private: quiet && !clients.some((client) => client.switch === name) };
     }),
-    trunks: topology.trunks.map((trunk) => ({ name: trunk, ends: trunkEnds(trunk, topology.switches) })),
+    trunks: topology.trunks.map((trunk) => ({
+      name: trunk,
+      ends: splitTrunkNameIntoSwitches(trunk, topology.switches),
+    })),
     nodes,
     serial: nodes.map(({ name }) => name).filter((name) => file.nodes?.[name]?.['serial']?.device !== undefined),
     clients,
-    disks: disksOf(file),
+    disks: countArbiterDisks(file),
     packages: Object.entries(file.packages ?? {}).map(([name, written]) => ({
       name,
       nodes: [...(written?.nodes ?? [])],
@@ -73,8 +82,8 @@ export function settingOf(scenario: Scenario): Setting {
   };
 }
 
-/** Names of switches may have dashes, too. */
-export function trunkEnds(name: string, switches: readonly string[]): [string, string] {
+/** Splits a trunk name into the names of its two switches, which may themselves contain dashes. */
+export function splitTrunkNameIntoSwitches(name: string, switches: readonly string[]): [string, string] {
   const words = name.split('-');
   for (let i = 1; i < words.length; i++) {
     const ends: [string, string] = [words.slice(0, i).join('-'), words.slice(i).join('-')];
@@ -83,13 +92,13 @@ export function trunkEnds(name: string, switches: readonly string[]): [string, s
   return [words[0]!, words.slice(1).join('-')];
 }
 
-function nodeOf({ topology }: Scenario, file: WrittenFile, name: string): Setting['nodes'][number] {
+function describeNode({ topology }: Scenario, file: WrittenFile, name: string): ScenarioLayout['nodes'][number] {
   const nets = Object.entries(file.nodes?.[name] ?? {});
   const lags = topology.lags[name] ?? {};
   const cards = topology.nodes[name] ?? {};
   const bundled = Object.values(lags).flatMap(({ ports }) => ports);
   const names = [...Object.keys(cards).filter((card) => !bundled.includes(card)), ...Object.keys(lags)];
-  const nics = names.map((nic): SettingNic => {
+  const nics = names.map((nic): ScenarioLayoutNic => {
     const ports = lags[nic]?.ports ?? [nic];
     const [net, written] = nets.find(([, given]) => [given?.primary, given?.standby].flat().includes(nic)) ?? [];
     return {
@@ -100,13 +109,13 @@ function nodeOf({ topology }: Scenario, file: WrittenFile, name: string): Settin
       private: net !== undefined && file.nets?.[net]?.heartbeat === 'private',
     };
   });
-  return { name, nics, addresses: nets.flatMap(([, given]) => [given?.address ?? []].flat()).map(bare) };
+  return { name, nics, addresses: nets.flatMap(([, given]) => [given?.address ?? []].flat()).map(stripPrefixLength) };
 }
 
-function disksOf({ quorum }: WrittenFile): number {
+function countArbiterDisks({ quorum }: WrittenFile): number {
   return typeof quorum === 'object' ? [quorum.arbiter?.disk ?? []].flat().length : 0;
 }
 
-function bare(address: string): string {
+function stripPrefixLength(address: string): string {
   return address.split('/')[0]!;
 }

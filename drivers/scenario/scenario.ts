@@ -1,6 +1,7 @@
 /**
- * The scenario language: topology, cluster file, timed steps, expectations. One YAML file, two labs.
- * This file is the schema, `fault.ts` the grammar of faults; `drill.ts` runs it and judges.
+ * Defines the schema of the scenario language: topology, configuration file, timed steps and expectations. The same
+ * YAML file runs in both labs. `fault.ts` has the grammar of faults, and `scenario-run.ts` runs a scenario and checks
+ * it.
  */
 import * as z from 'zod';
 import { duration } from './fault-argument.js';
@@ -10,38 +11,50 @@ export { duration, type NicRef } from './fault-argument.js';
 
 const name = z
   .string()
-  .regex(/^[a-z][a-z0-9]{0,11}$/, 'a name of lower-case letters and digits, a letter first, at most 12');
+  .regex(/^[a-z][a-z0-9]{0,11}$/, 'a name of at most 12 lowercase letters and digits that starts with a letter');
 
 const client = z.strictObject({
   switch: name,
   addresses: z.array(z.string()).min(1),
-  /** Addresses that it pings each millisecond. */
+  /** The addresses that the client pings every millisecond. */
   probes: z.array(z.string()).default([]),
-  /** Addresses to which it keeps one TCP connection, echoing a line each 10 ms. */
+  /** The addresses to which the client keeps a TCP connection open, echoing a line every 10 ms. */
   tcp: z.array(z.string()).default([]),
-  /** Its neighbour cache never asks again by itself: it learns a new MAC only when told. */
+  /**
+   * Whether the client's neighbor cache never revalidates entries, so that it learns a new MAC only from an
+   * announcement.
+   */
   stuck: z.boolean().default(false),
-  /** An address of a node of `masquerading`, through which it goes to everybody; its own address has the full prefix length then. */
+  /**
+   * The client's default gateway, which is an address of a node listed in `masquerading`. The client's own address must
+   * then have the full prefix length.
+   */
   gateway: z.string().optional(),
 });
 
-/** A device that shuts nodes from outside. Its command is `/lab/NAME` of that topology, for `fenceAgents`. */
+/**
+ * A device that fences nodes externally. Its command for `fenceAgents` is `/lab/NAME`, where NAME is its name in the
+ * topology.
+ */
 const fenceDevice = z.strictObject({
-  /** `ports`: it closes the node's ports at switches, and opens them again. `storage`: simulator only. */
+  /**
+   * The resource that the device cuts off. With `ports`, it disables and re-enables the node's switch ports. `storage`
+   * works only in the simulator.
+   */
   shuts: z.enum(['power', 'ports', 'storage']).default('ports'),
-  /** Of `ports`: at these switches only; none named: at all. */
+  /** The switches on which a `ports` device acts. If the list is empty, it acts on all switches. */
   switches: z.array(name).default([]),
-  /** From the command to its end. */
+  /** The time that a fence command takes. */
   takes: duration.default(50),
 });
 
 const topology = z.strictObject({
   switches: z.array(name).min(1),
-  /** `left-right` joins two switches. */
+  /** The links between switches. `left-right` connects the switches `left` and `right`. */
   trunks: z.array(z.string().regex(/^[a-z0-9]+-[a-z0-9]+$/)).default([]),
-  /** node → NIC → switch. */
+  /** Maps each node's NICs to the switches that they are plugged into. */
   nodes: z.record(name, z.record(z.string(), name)),
-  /** node → NIC that is a bond (active-backup, miimon 100) or team → which of the node's cards are its ports. */
+  /** Maps each node's bonds (active-backup, miimon 100) and teams to the NICs that are their ports. */
   lags: z
     .record(
       name,
@@ -53,152 +66,209 @@ const topology = z.strictObject({
     .default({}),
   clients: z.record(name, client).default({}),
   fences: z.record(name, fenceDevice).default({}),
-  /** An etcd (simulator: a register like it) on that client; the cluster file names it by the client's address, port 2379. */
+  /**
+   * The client that runs etcd, or an equivalent register in the simulator. The configuration file refers to it by the
+   * client's address and port 2379.
+   */
   arbiter: name.optional(),
-  /** Further members of that etcd, on these clients. Kernel lab only: the simulator's register is one. */
+  /**
+   * The clients that run further etcd members. This works only on a real kernel, because the simulator models etcd as a
+   * single key.
+   */
   members: z.array(name).default([]),
-  /** That etcd speaks TLS and demands a certificate; the cluster file gets the nodes' files. Kernel lab only. */
+  /**
+   * Whether etcd uses TLS and requires client certificates. The nodes' certificate files are added to the
+   * configuration. It works only in the kernel lab.
+   */
   certificates: z.boolean().optional(),
   /**
-   * Kernel lab: `plain` veth (iflink differs from ifindex, carrier events at once) or `physical`
-   * (iflink = ifindex: the kernel holds carrier events back as on a physical card).
+   * The kind of veth in the kernel lab. With `plain`, iflink differs from ifindex and carrier events are immediate.
+   * With `physical`, they are equal, so the kernel delays carrier events as for a physical NIC.
    */
   cards: z.enum(['plain', 'physical']).default('plain'),
-  /** node → NIC → how often that card updates the counts that it shows, as tg3 does once a second. Simulator only. */
+  /**
+   * The interval at which each node's NICs update their reported counters, as tg3 does once per second. It works only
+   * in the simulator.
+   */
   countPauses: z.record(name, z.record(z.string(), duration)).optional(),
-  /** node → lines as for `ip route add` / `ip -6 route add`, put in before the daemon starts, after the addresses of the file. */
+  /**
+   * Each node's routes in the syntax of `ip route add` or `ip -6 route add`. They are added after the configured
+   * addresses and before the daemon starts.
+   */
   routes: z.record(name, z.array(z.string())).default({}),
-  /** node → lines as for `ip neigh add` (permanent ones). */
+  /** Each node's permanent neighbor entries, in the syntax of `ip neigh add`. */
   neighbours: z.record(name, z.array(z.string())).default({}),
-  /** node → rules as for `nft -f`, loaded before the daemon starts. Kernel lab only. */
+  /** Each node's firewall rules for `nft -f`, loaded before the daemon starts. It works only in the kernel lab. */
   firewall: z.record(name, z.string()).default({}),
-  /** node → addresses that it pings each millisecond out of its own namespace, as a client does. */
+  /** The addresses that each node pings every millisecond from its own namespace, like a client. */
   asking: z.record(name, z.array(z.string())).default({}),
-  /** Nodes that forward for others, under an address of their own. */
+  /** The nodes that forward packets for other hosts with source NAT. */
   masquerading: z.array(name).optional(),
-  /** Nodes whose kernel has no hook at the egress of packet sockets (before 5.16). Simulator only. */
+  /** The nodes whose kernel has no egress hook for packet sockets (before 5.16). It works only in the simulator. */
   oldKernels: z.array(name).optional(),
-  /** A receiver on that node joins the group on its primary NIC, a client sends to it every 20 ms. */
+  /**
+   * A multicast stream: a receiver on the node joins the group on its primary NIC, and a client sends to the group
+   * every 20 ms.
+   */
   multicast: z.strictObject({ node: name, nic: z.string(), group: z.string(), from: name }).optional(),
-  /** Do the addresses of the cluster file lie on the primaries before the daemon starts? `no`: the daemon must raise them. */
+  /**
+   * Whether the configured addresses are already on the primary NICs when the daemon starts. If not, the daemon must
+   * add them.
+   */
   addressesAtBoot: z.boolean().default(true),
 });
 
 const health = z
   .string()
-  .regex(/^(up|suspect|down)( [a-z-]+)?$/, 'a health such as "up", "up split" or "down carrier"');
+  .regex(/^(up|suspect|down)( [a-z-]+)?$/, 'an interface state such as "up", "up split" or "down carrier"');
 
-/** What must come true; every line given must. */
+/** The conditions that a step expects. All conditions that are given must hold. */
 const expectation = z.strictObject({
   within: duration.default(2000),
-  /** It must hold from the first moment until `within` is over, instead of once. */
+  /** Whether the conditions must hold continuously until `within` has passed, instead of just once. */
   throughout: z.boolean().default(false),
-  /** address → `alpha.eth1`: on exactly this NIC and no other of the node. */
+  /** Maps an address to a NIC, such as `alpha.eth1`, that must be the only one on its node to have that address. */
   carried: z.record(z.string(), z.string()).optional(),
-  /** `alpha.eth0` → `down carrier`: as status says. */
+  /** Maps a NIC such as `alpha.eth0` to the health that status must report, such as `down carrier`. */
   health: z.record(z.string(), health).optional(),
-  /** `alpha.bond0` → its ports, as status says. */
+  /** Maps a bond such as `alpha.bond0` to the port states that status must report. */
   ports: z.record(z.string(), z.record(z.string(), z.enum(['active', 'backup', 'up', 'down']))).optional(),
-  /** Journal events since the step: event → exact count, per node: `alpha switch-done: 1`. */
+  /** The exact number of times that a node must log an event after the step, such as `alpha switch-done: 1`. */
   events: z.record(z.string(), z.number().int()).optional(),
-  /** Routes of these nodes equal those at the beginning, device aside. */
+  /** The nodes whose routes must be the same as at the start, apart from their device. */
   routesKept: z.array(name).optional(),
-  /** Node → words that must all stand among its alarms' `what`; or whole words that `what: text` begins with. */
+  /**
+   * The alarms that each node must have raised. An entry matches an alarm's code (`what`), or the beginning of `what:
+   * text`.
+   */
   alarms: z.record(name, z.array(z.string())).optional(),
   multicast: z.boolean().optional(),
-  /** Clients' probes of that address are answered now. */
+  /** The addresses that must currently answer the clients' pings. */
   answers: z.array(z.string()).optional(),
-  /** `client 10.77.0.100` → the MAC that it has for the address in its neighbour table. */
+  /** Maps a client and address, such as `client 10.77.0.100`, to the MAC that must be in that client's neighbor table. */
   neighbour: z.record(z.string(), z.string()).optional(),
-  /** Nobody answers for these. */
+  /** The addresses for which no node may answer. */
   dark: z.array(z.string()).optional(),
-  /** Package → node that answers for all its addresses, seen on the wire; null: nobody does. */
+  /** Maps a package to the node that must answer for all its addresses on the wire, or to null for no node. */
   holder: z.record(z.string(), z.string().nullable()).optional(),
-  /** `alpha.web` → how many programs of that package have a process on that node. */
+  /** Maps a node and package, such as `alpha.web`, to the number of its programs that must be running there. */
   programs: z
     .record(z.string().regex(/^[^.]+\.[^.]+$/, 'a node and a package, such as alpha.web'), z.number().int())
     .optional(),
-  /** All daemons that answer name this coordinator; null: there is none; `any`: the same one. */
+  /**
+   * The coordinator that all responding daemons must report. Null means no coordinator, and `any` means that they only
+   * have to agree.
+   */
   coordinator: z.string().nullable().optional(),
-  /** `alpha.beta` → what alpha says of beta. */
+  /** Maps a pair such as `alpha.beta` to the health that alpha must report for beta. */
   peers: z.record(z.string(), z.enum(['alive', 'suspect', 'lost', 'left', 'unheard'])).optional(),
-  /** `alpha.beta.private1` → as alpha says: `up`, `down`, `up rerouted`. */
+  /**
+   * Maps a heartbeat path such as `alpha.beta.private1` to the state that alpha must report: `up`, `down` or `up
+   * rerouted`.
+   */
   paths: z.record(z.string(), z.string()).optional(),
-  /** Node → words none of which may stand among its alarms' `what`; an empty list: it has no alarm at all. */
+  /** The alarms (by `what`) that each node must not have. An empty list means that the node must have no alarms at all. */
   noAlarms: z.record(name, z.array(z.string())).optional(),
-  /** Node → who votes, as it says: names, `@arbiter` among them. Voters that are being changed are none of these. */
+  /**
+   * The alarm codes (`what`) that each node must not have raised. An empty list means that the node must have no alarms
+   * at all.
+   */
   voters: z.record(name, z.array(z.string())).optional(),
-  /** Node → what it waits for, the beginning of its words. */
+  /** Maps a node to the text with which its reported reason for waiting must begin. */
   waiting: z.record(name, z.string()).optional(),
-  /** All is over for these nodes: they agree, and what they may run runs; where they are all nodes no alarm remains, either. */
+  /**
+   * The nodes that must have reached a steady state: they agree, and every package that they may run is running. If all
+   * nodes are listed, no alarm may remain either.
+   */
   peace: z.array(name).optional(),
-  /** Node → the revision of the cluster file that it runs, and how that stands: `2 settled`, `2 trial`. */
+  /**
+   * The configuration revision that each node must run, with its state, such as `2 trial` (on probation, so it may
+   * still be rolled back) or `2 settled` (final).
+   */
   revision: z.record(name, z.string()).optional(),
-  /** Node → its gate. */
+  /**
+   * The state that each node must report for its gate (the nftables rules that block floating addresses without a
+   * lease).
+   */
   gate: z.record(name, z.enum(['open', 'closed', 'off'])).optional(),
 });
 
 const step = z
   .strictObject({
     at: duration,
-    /** A sentence for whoever watches. */
+    /** A sentence that is shown to the person watching the run. */
     say: z.string().optional(),
     fault: z.string().optional(),
     heal: z.string().optional(),
-    /** `alpha: link switch --net public` */
+    /** An operator command to run on a node, such as `alpha: link switch --net public`. */
     do: z.string().optional(),
-    /** As `do`, but nobody waits for the answer. */
+    /** An operator command like `do`, except that the run does not wait for the answer. */
     ask: z.string().optional(),
-    /** Exit code of `do`. */
+    /** The expected exit code of the `do` command. */
     exit: z.number().int().default(0),
     expect: expectation.optional(),
   })
   .refine(
     (s) => [s.say, s.fault, s.heal, s.do, s.ask, s.expect].some((x) => x !== undefined),
-    'a step needs say, fault, heal, do, ask or expect',
+    'a step needs one of the keys say, fault, heal, do, ask or expect',
   );
 
-/** Bounds per lab where the real clock is noisy: one duration for both, or `{ simulator, kernel }`. */
+/**
+ * A time limit: either one duration, or separate ones as `{ simulator, kernel }` to allow for the jitter of a real
+ * clock.
+ */
 const bound = z.union([duration, z.strictObject({ simulator: duration, kernel: duration })]);
 
 export const scenarioSchema = z.strictObject({
   title: z.string(),
-  /** Labs it is for; both, unless the fault exists on one only: then `why` says so. */
+  /**
+   * The test environments (labs) in which the scenario runs. The default is both. If a fault exists in only one of
+   * them, `why` explains that.
+   */
   labs: z.array(z.enum(['simulator', 'kernel'])).default(['simulator', 'kernel']),
   why: z.string().optional(),
   topology,
-  /** Of the simulated world: its dice, and whether all daemons start in one moment. */
+  /** The settings of the simulated world: its PRNG seed, and whether all daemons start at the same instant. */
   world: z
     .strictObject({ seed: z.number().int(), start: z.enum(['in-turn', 'together']).default('in-turn') })
     .optional(),
-  /** The cluster file without `cluster` and `key`, which the drill adds. */
+  /** The configuration file without `cluster` and `key`, which the lab adds. */
   cluster: z.record(z.string(), z.unknown()),
-  /** Nodes whose cluster file or key differs: the file's top level keys that are replaced; `key: other` for another key. */
+  /**
+   * The top-level configuration keys that are overridden for individual nodes. `key: other` gives a node a different
+   * cluster key.
+   */
   differs: z.record(name, z.record(z.string(), z.unknown())).default({}),
-  /** The file's top level keys that `new-file` replaces. */
+  /** The top-level configuration keys that the `new-file` fault replaces. */
   later: z.record(z.string(), z.unknown()).default({}),
-  /** Cluster files for `plan NAME` and `apply NAME`: the top level keys that each replaces. */
+  /** The configuration files for `plan NAME` and `apply NAME`, each given as the top-level keys that it replaces. */
   files: z.record(name, z.record(z.string(), z.unknown())).default({}),
-  /** Faults in force before the daemons start. */
+  /** The faults that are injected before the daemons start. */
   before: z.array(z.string()).default([]),
   steps: z.array(step),
-  /** Length of the drill. */
+  /** The duration of the scenario. */
   until: duration,
   always: z
     .strictObject({
-      /** address → longest gap that any client may see in the whole drill. */
+      /** Maps an address to the longest outage that any client may see during the whole run. */
       outage: z.record(z.string(), bound).default({}),
-      /** All TCP connections live at the end. */
+      /** Whether all TCP connections must be alive at the end. */
       tcp: z.boolean().default(true),
-      /** No switch at all. */
+      /** Whether the run must have no interface failover at all. */
       still: z.boolean().default(false),
-      /** No package moves, no lease is lost. */
+      /** Whether the run must have no package move and no lost lease. */
       unmoved: z.boolean().default(false),
-      /** From then on nothing but bad weather befalls it: S10 holds (simulator only). */
+      /**
+       * The time from which only tolerable network noise is injected, so that no address or package may move (rule
+       * S10). It works only in the simulator.
+       */
       mildFrom: duration.optional(),
-      /** Invariants that the story breaks on purpose, within bounds that it sets itself: they are not judged. */
+      /**
+       * The invariants that are not checked, because the scenario violates them on purpose and sets its own limits
+       * instead.
+       */
       excused: z.array(z.string().regex(/^[SL]\d+$/, 'an invariant such as S1')).default([]),
-      /** Two nodes may answer for one floating address for so long in all. */
+      /** The total time for which two nodes may answer for the same floating address. */
       twoHolders: duration.default(0),
     })
     .prefault({}),

@@ -1,28 +1,35 @@
-/** A node's calls of the arbiter: one request over the network at a time, sent again as TCP does until its answer or its deadline comes. */
-import type { ArbiterAnswer, ArbiterRequest, RegisterAnswer } from '../../src/membership/arbiter-record.js';
-import type { Ms } from '../../src/input.js';
+/**
+ * Sends a node's requests to the simulated etcd arbiter, one at a time. Each request is retransmitted, as TCP would do,
+ * until it is answered or times out.
+ */
+import type {
+  ArbiterAnswer,
+  ArbiterRequest,
+  ArbiterRegisterResponse,
+} from '../../src/core/membership/arbiter-record.js';
+import type { Ms } from '../../src/core/input.js';
 import { ETCD_PORT, type ArbiterCall, type ArbiterReply } from './arbiter.js';
 import type { Host } from './host.js';
 
-/** Least retransmission time-out of Linux (TCP_RTO_MIN). */
+/** The minimum TCP retransmission timeout of Linux (TCP_RTO_MIN). */
 const RETRANSMIT_MS: Ms = 200;
 
-/** A daemon's way to its arbiter, whatever that is. */
-export interface ArbiterLine {
-  /** Answers once, within that time. */
-  ask(request: ArbiterRequest, withinMs: Ms, heard: (answer: ArbiterAnswer) => void): void;
-  /** A datagram for it has come. */
-  hear?(content: unknown): void;
-  /** The daemon is gone. */
+/** A daemon's connection to its arbiter, which is either etcd or a shared disk. */
+export interface ArbiterConnection {
+  /** Sends a request and invokes the callback exactly once, within `withinMs`. */
+  ask(request: ArbiterRequest, withinMs: Ms, onAnswer: (answer: ArbiterAnswer) => void): void;
+  /** Handles an incoming datagram from the arbiter. */
+  receive?(content: unknown): void;
+  /** Closes the connection when the daemon exits. */
   end(): void;
 }
 
-export class ArbiterCalls implements ArbiterLine {
+export class SimulatedEtcdClient implements ArbiterConnection {
   readonly #host: Host;
   readonly #address: string;
-  /** Distinguishes the calls of one run of the daemon from all others. */
+  /** An ID that distinguishes this daemon process from all others in its requests to the arbiter. */
   readonly #caller: string;
-  readonly #open = new Map<string, (answer: RegisterAnswer) => void>();
+  readonly #open = new Map<string, (answer: ArbiterRegisterResponse) => void>();
   #count = 0;
 
   constructor(host: Host, address: string, caller: string) {
@@ -31,12 +38,12 @@ export class ArbiterCalls implements ArbiterLine {
     this.#caller = caller;
   }
 
-  ask(request: ArbiterRequest, withinMs: Ms, heard: (answer: RegisterAnswer) => void): void {
+  ask(request: ArbiterRequest, withinMs: Ms, onAnswer: (answer: ArbiterRegisterResponse) => void): void {
     if (request.ask === 'look' || request.ask === 'put')
-      return heard({ outcome: 'unknown', text: 'an etcd has no blocks' });
+      return onAnswer({ outcome: 'unknown', text: 'an etcd arbiter does not support disk requests' });
     const { clock } = this.#host.world;
     const asked: ArbiterCall = { call: `${this.#caller} ${++this.#count}`, request: structuredClone(request) };
-    this.#open.set(asked.call, heard);
+    this.#open.set(asked.call, onAnswer);
     const send = (): void => {
       if (!this.#open.has(asked.call)) return;
       this.#host.routeDatagram(this.#address, ETCD_PORT, asked);
@@ -46,7 +53,7 @@ export class ArbiterCalls implements ArbiterLine {
     clock.after(withinMs, () => this.#close(asked.call, { outcome: 'unknown', text: 'no answer in time' }));
   }
 
-  hear(content: unknown): void {
+  receive(content: unknown): void {
     const { call, answer } = content as ArbiterReply;
     this.#close(call, answer);
   }
@@ -55,9 +62,9 @@ export class ArbiterCalls implements ArbiterLine {
     this.#open.clear();
   }
 
-  #close(call: string, answer: RegisterAnswer): void {
-    const heard = this.#open.get(call);
+  #close(call: string, answer: ArbiterRegisterResponse): void {
+    const onAnswer = this.#open.get(call);
     this.#open.delete(call);
-    heard?.(answer);
+    onAnswer?.(answer);
   }
 }

@@ -1,26 +1,30 @@
 /**
- * An etcd with one key, on a client of the topology: one register with revisions, asked over the network.
- * Its data outlive its process.
+ * Simulates an etcd with a single key, running on a client host of the topology. It is a register with revisions that
+ * is accessed over the network. Its data survives a restart of its process.
  */
-import type { Ms } from '../../src/input.js';
-import type { RegisterAnswer, ArbiterRecord, RegisterRequest } from '../../src/membership/arbiter-record.js';
+import type { Ms } from '../../src/core/input.js';
+import type {
+  ArbiterRegisterResponse,
+  ArbiterRecord,
+  ArbiterRegisterRequest,
+} from '../../src/core/membership/arbiter-record.js';
 import type { Host } from './host.js';
 import type { Random } from './random.js';
 import type { Datagram } from './wire.js';
 
 export const ETCD_PORT = 2379;
-/** A read goes round its members, a write is synced. */
+/** The time to serve a request. A read needs a round trip among the etcd members, and a write needs a disk sync. */
 const SERVE_MS = { from: 0.2, to: 4 };
 
-/** One request on a connection; it may come twice, and is done once. */
+/** One request on a connection. It may arrive twice, but is executed only once. */
 export interface ArbiterCall {
   call: string;
-  request: RegisterRequest;
+  request: ArbiterRegisterRequest;
 }
 
 export interface ArbiterReply {
   call: string;
-  answer: RegisterAnswer;
+  answer: ArbiterRegisterResponse;
 }
 
 interface Key {
@@ -31,7 +35,7 @@ interface Key {
 
 export class Arbiter {
   readonly host: Host;
-  /** What each answer takes beside its own time. */
+  /** The extra delay that is added to each answer. */
   slowMs: Ms = 0;
   readonly #random: Random;
   #key: Key | null = null;
@@ -39,7 +43,7 @@ export class Arbiter {
   #backup: { key: Key | null; revision: number } = { key: null, revision: 1 };
   #runs = true;
   #frozen = false;
-  /** Counts its starts: what an earlier process was about to do is not done. */
+  /** Counts restarts, so that requests that were pending in an earlier process are discarded. */
   #starts = 0;
   readonly #held: (() => void)[] = [];
   readonly #replies = new Map<string, ArbiterReply>();
@@ -47,7 +51,7 @@ export class Arbiter {
   constructor(host: Host) {
     this.host = host;
     this.#random = host.random.stream('arbiter');
-    host.onUdp = (_, datagram) => this.#hear(datagram);
+    host.onUdp = (_, datagram) => this.#receive(datagram);
   }
 
   get record(): ArbiterRecord | null {
@@ -78,7 +82,7 @@ export class Arbiter {
     for (const held of this.#held.splice(0)) held();
   }
 
-  /** Its data are lost: revisions begin anew. */
+  /** Erases the arbiter's data, so that revision numbers start over. */
   forget(): void {
     this.#key = null;
     this.#revision = 1;
@@ -88,7 +92,7 @@ export class Arbiter {
     this.#backup = { key: this.#key, revision: this.#revision };
   }
 
-  /** Its data are as they were then, revisions too. */
+  /** Restores the data and the revision counter from the last backup. */
   restore(): void {
     this.#key = this.#backup.key;
     this.#revision = this.#backup.revision;
@@ -96,7 +100,7 @@ export class Arbiter {
     this.#replies.clear();
   }
 
-  #hear({ port, source, content }: Datagram): void {
+  #receive({ port, source, content }: Datagram): void {
     if (port !== ETCD_PORT || !this.#runs) return;
     const { call, request } = content as ArbiterCall;
     const known = this.#replies.get(call);
@@ -118,20 +122,20 @@ export class Arbiter {
     });
   }
 
-  #answer(request: RegisterRequest): RegisterAnswer {
+  #answer(request: ArbiterRegisterRequest): ArbiterRegisterResponse {
     const key = this.#key;
     switch (request.ask) {
       case 'read':
-        return key === null ? { outcome: 'missing' } : { outcome: 'done', ...shown(key) };
+        return key === null ? { outcome: 'missing' } : { outcome: 'done', ...toStampedRecord(key) };
       case 'create':
-        if (key !== null) return { outcome: 'refused', ...shown(key) };
-        return { outcome: 'done', ...shown(this.#put(request.record)) };
+        if (key !== null) return { outcome: 'refused', ...toStampedRecord(key) };
+        return { outcome: 'done', ...toStampedRecord(this.#put(request.record)) };
       case 'write': {
         if (key === null) return { outcome: 'missing' };
         const { created, modified } = request.expect;
         if (created !== String(key.created) || modified !== String(key.modified))
-          return { outcome: 'refused', ...shown(key) };
-        return { outcome: 'done', ...shown(this.#put(request.record)) };
+          return { outcome: 'refused', ...toStampedRecord(key) };
+        return { outcome: 'done', ...toStampedRecord(this.#put(request.record)) };
       }
     }
   }
@@ -147,7 +151,7 @@ export class Arbiter {
 
 const CALLS_KEPT = 200;
 
-function shown({ created, modified, text }: Key): {
+function toStampedRecord({ created, modified, text }: Key): {
   stamp: { created: string; modified: string };
   record: ArbiterRecord;
 } {

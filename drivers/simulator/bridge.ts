@@ -1,15 +1,15 @@
 /**
- * A learning bridge (IEEE 802.1Q, 8.7 and 8.8). It believes that a MAC is where its last frame came from, and goes on
- * believing it until a frame comes from elsewhere, the port loses its carrier, or the entry is too old.
+ * Simulates a learning bridge (IEEE 802.1Q, 8.7 and 8.8). It maps each MAC to the port of its last frame, until a frame
+ * arrives on another port, the port loses its carrier, or the entry ages out.
  */
-import type { Ms } from '../../src/input.js';
-import { ETHERTYPE_POLL } from '../../src/frame/ethernet.js';
-import { isGroupMac } from '../../src/frame/mac.js';
+import type { Ms } from '../../src/core/input.js';
+import { ETHERTYPE_POLL } from '../../src/core/wire/ethernet.js';
+import { isMulticastMac } from '../../src/core/wire/mac.js';
 import { ETCD_PORT } from './arbiter.js';
 import { Cable, type CableEnd } from './cable.js';
-import type { Frame, World } from './wire.js';
+import type { Frame, SimulationEnvironment } from './wire.js';
 
-/** IEEE 802.1Q table 8-6, recommended value. */
+/** The MAC table aging time that IEEE 802.1Q recommends in table 8-6. */
 const AGEING_MS: Ms = 300_000;
 /** Addresses 01:80:c2:00:00:00 to 0f are never forwarded (IEEE 802.1Q, 8.6.3). */
 const LINK_LOCAL_GROUP = '01:80:c2:00:00:0';
@@ -20,14 +20,14 @@ const REPLAY_EVERY_MS: Ms = 0.02;
 export class Bridge {
   readonly name: string;
   readonly ports: Port[] = [];
-  readonly #world: World;
+  readonly #world: SimulationEnvironment;
   readonly #table = new Map<string, { port: Port; seenAt: Ms }>();
   #powered = true;
   #mute = false;
-  /** Frames of baton that it has seen; null: nobody wants to know. */
+  /** The baton frames that the bridge has recorded. It is null if recording is off. */
   #recording: Frame[] | null = null;
 
-  constructor(world: World, name: string) {
+  constructor(world: SimulationEnvironment, name: string) {
     this.#world = world;
     this.name = name;
   }
@@ -36,15 +36,15 @@ export class Bridge {
     return this.#powered;
   }
 
-  /** Without power all ports lose their carrier, and the table is lost. */
+  /** Turns the bridge on or off. Without power, all ports lose their carrier and the MAC table is cleared. */
   set powered(powered: boolean) {
     this.#powered = powered;
-    for (const port of this.ports) port.cable?.look();
+    for (const port of this.ports) port.cable?.updateCarrier();
     this.#table.clear();
     this.#world.changed();
   }
 
-  /** A mute bridge forwards nothing; its carriers stay. */
+  /** Mutes or unmutes the bridge. A muted bridge forwards no frames, but its ports keep their carrier. */
   set mute(mute: boolean) {
     this.#mute = mute;
     this.#world.changed();
@@ -54,46 +54,47 @@ export class Bridge {
     return this.#mute;
   }
 
-  /** From now on it keeps the frames of baton that it sees. */
+  /** Starts recording the baton frames that pass through the bridge. */
   record(): void {
     this.#recording ??= [];
   }
 
-  /** All that was recorded once more, in the order seen, to every port but the one where the sender is. */
+  /** Replays all recorded frames in their original order, to every port except the sender's. */
   replay(): void {
     for (const [n, frame] of [...(this.#recording ?? [])].entries()) {
       this.#world.clock.after(n * REPLAY_EVERY_MS, () => {
-        const origin = this.whereIs(frame.source);
+        const origin = this.lookupPort(frame.source);
         for (const port of this.ports) if (port !== origin) port.cable?.send(port, frame, 0);
       });
     }
   }
 
-  /** A new port; the cable is plugged in by `connect`. */
+  /** Adds a port to the bridge. Its cable is attached separately. */
   port(): Port {
     const port = new Port(this);
     this.ports.push(port);
     return port;
   }
 
-  /** Port on which the bridge believes that MAC to be. */
-  whereIs(mac: string): Port | undefined {
+  /** Returns the port on which the bridge has learned the MAC address. */
+  lookupPort(mac: string): Port | undefined {
     const entry = this.#table.get(mac);
     return entry !== undefined && this.#world.clock.now - entry.seenAt < AGEING_MS ? entry.port : undefined;
   }
 
   forward(port: Port, frame: Frame, hops: number): void {
     if (!this.#powered || this.#mute) return;
-    if (this.#recording && isOurs(frame) && this.#recording.length < RECORDED_MAX) this.#recording.push(frame);
+    if (this.#recording && isReplayableFrame(frame) && this.#recording.length < RECORDED_MAX)
+      this.#recording.push(frame);
     this.#learn(frame.source, port);
     if (frame.destination.startsWith(LINK_LOCAL_GROUP)) return;
-    const known = isGroupMac(frame.destination) ? undefined : this.whereIs(frame.destination);
+    const known = isMulticastMac(frame.destination) ? undefined : this.lookupPort(frame.destination);
     if (known === port) return;
     if (known) known.cable?.send(known, frame, hops);
     else for (const other of this.ports) if (other !== port) other.cable?.send(other, frame, hops);
   }
 
-  /** As Linux does for a port that lost its carrier. */
+  /** Removes the port's entries from the MAC table, as Linux does when a port loses its carrier. */
   flush(port: Port): void {
     for (const [mac, entry] of this.#table) if (entry.port === port) this.#table.delete(mac);
     this.#world.changed();
@@ -110,8 +111,11 @@ export class Bridge {
   }
 }
 
-/** What is said to an etcd goes over TCP, which takes nothing twice. */
-function isOurs({ datagram, etherType }: Frame): boolean {
+/**
+ * Returns whether the frame is baton traffic that can be replayed. Traffic to etcd is excluded because it uses TCP,
+ * which discards duplicates.
+ */
+function isReplayableFrame({ datagram, etherType }: Frame): boolean {
   return datagram === undefined ? etherType === ETHERTYPE_POLL : datagram.port !== ETCD_PORT;
 }
 
@@ -136,13 +140,13 @@ export class Port implements CableEnd {
   }
 }
 
-/** Joins two bridges. */
-export function trunk(world: World, left: Bridge, right: Bridge): Cable {
+/** Connects two bridges with a trunk cable. */
+export function connectBridgesWithTrunk(world: SimulationEnvironment, left: Bridge, right: Bridge): Cable {
   const one = left.port();
   const other = right.port();
   const cable = new Cable(world, `${left.name}-${right.name}`, one, other);
   one.cable = cable;
   other.cable = cable;
-  cable.look();
+  cable.updateCarrier();
   return cable;
 }

@@ -1,40 +1,46 @@
-/** A cable between two ends. Its faults are devices in the wire: cut, frames dropped one way or both, lost, doubled, held up at random. */
-import { ETHERNET_HEADER_LENGTH, ETHERTYPE_POLL } from '../../src/frame/ethernet.js';
-import { POLL_LENGTH_MAX } from '../../src/frame/poll.js';
-import type { Ms } from '../../src/input.js';
+/**
+ * Simulates a cable between two endpoints. It can be cut, drop all frames in one or both directions, or lose, duplicate
+ * and delay frames at random.
+ */
+import { ETHERNET_HEADER_LENGTH, ETHERTYPE_POLL } from '../../src/core/wire/ethernet.js';
+import { POLL_LENGTH_MAX } from '../../src/core/wire/poll.js';
+import type { Ms } from '../../src/core/input.js';
 import type { Random } from './random.js';
-import { HOPS_MAX, type Frame, type World } from './wire.js';
+import { HOPS_MAX, type Frame, type SimulationEnvironment } from './wire.js';
 
-/** How long a frame is held up that others overtake, or that comes twice. */
-const HELD_UP_MS: { from: Ms; to: Ms } = { from: 0.05, to: 20 };
+/** The delay of a frame that is reordered or duplicated. */
+const REORDER_DELAY_MS: { from: Ms; to: Ms } = { from: 0.05, to: 20 };
 
-/** As much as a switch keeps for a port; what comes on top is lost. */
+/** The number of frames that a switch buffers for one port. Further frames are dropped. */
 const CLOGGED_MAX = 5000;
 
-/** What a cable can be plugged into: a NIC, or a port of a bridge. */
+/** An endpoint that a cable can be plugged into: a NIC or a bridge port. */
 export interface CableEnd {
-  /** Does this end send light? */
+  /** Returns whether this end is powered and puts a signal on the cable. */
   powered(): boolean;
   carrierChanged(carrier: boolean): void;
-  /** `hops`: cables crossed so far. */
+  /** Receives a frame. `hops` is the number of cables that the frame has crossed so far. */
   receive(frame: Frame, hops: number): void;
 }
 
 export class Cable {
   readonly ends: readonly [CableEnd, CableEnd];
-  /** Faults: frames towards end 0, towards end 1, are lost. */
+  /** Injected fault: whether frames toward end 0 and toward end 1 are dropped. */
   readonly drops: [boolean, boolean] = [false, false];
-  /** Fault: towards end 1 only frames with this source pass; null: all. */
+  /** Injected fault: only frames with this source MAC pass toward end 1. If it is null, all frames pass. */
   bound: string | null = null;
-  /** Fault: longer frames are lost, both ways. */
+  /** Injected fault: frames longer than this are dropped in both directions. */
   longest = Infinity;
-  /** Fault: what each frame takes beside its own time. */
+  /** Injected fault: the extra delay that is added to each frame. */
   delayMs: Ms = 0;
-  readonly #world: World;
+  readonly #world: SimulationEnvironment;
   readonly #random: Random;
-  /** For long polls, which are few: what befalls them leaves the luck of all others as it is. */
+  /**
+   * A separate random stream for the rare large frames that test a link, so that they do not affect the random outcomes
+   * of other frames.
+   */
   readonly #randomOfLong: Random;
-  /** Fault: what waits in it; null: nothing does. */
+  /** Injected fault: the frames that are queued in a congested cable. It is null if the cable is not congested. */
   #clogged: { frame: Frame; end: CableEnd; hops: number }[] | null = null;
   #lossPercent = 0;
   #corruptPercent = 0;
@@ -44,7 +50,7 @@ export class Cable {
   #closed = false;
   #carrier = false;
 
-  constructor(world: World, name: string, one: CableEnd, other: CableEnd) {
+  constructor(world: SimulationEnvironment, name: string, one: CableEnd, other: CableEnd) {
     this.#world = world;
     this.#random = world.random.stream(`cable ${name}`);
     this.#randomOfLong = world.random.stream(`cable ${name} long`);
@@ -57,18 +63,19 @@ export class Cable {
 
   set cut(cut: boolean) {
     this.#cut = cut;
-    this.look();
+    this.updateCarrier();
   }
 
-  /** The port that it is plugged into was set down by a fence device, whatever else befalls it. */
+  /** Whether a fence device has disabled the switch port of this cable. This is independent of other faults. */
   get closed(): boolean {
     return this.#closed;
   }
 
   set closed(closed: boolean) {
     this.#closed = closed;
-    this.look();
-    // Who answers on it is another matter than its signal, which a cut one has lost before.
+    this.updateCarrier();
+    // Report the change even if the carrier stays the same (a cut cable has already lost it), because fencing affects
+    // which node can answer.
     this.#world.changed();
   }
 
@@ -86,7 +93,7 @@ export class Cable {
     this.#corruptPercent = percent;
   }
 
-  /** What is sent waits; what this gives back lets it all go, in its order. */
+  /** Starts queuing all frames, and returns a function that releases them in their original order. */
   clog(): () => void {
     this.#clogged ??= [];
     return () => {
@@ -104,13 +111,13 @@ export class Cable {
     this.#reorderPercent = percent;
   }
 
-  /** Can a frame come through towards that end, bad luck aside? */
+  /** Returns whether a frame can reach the given end, ignoring random loss. */
   passes(towards: 0 | 1): boolean {
     return this.#carrier && !this.drops[towards];
   }
 
-  /** To be called when an end gained or lost its power. */
-  look(): void {
+  /** Recomputes the carrier state. Call it when an end gains or loses power. */
+  updateCarrier(): void {
     const carrier = !this.#cut && !this.#closed && this.ends[0].powered() && this.ends[1].powered();
     if (carrier === this.#carrier) return;
     this.#carrier = carrier;
@@ -138,10 +145,10 @@ export class Cable {
 
   #sendDisturbed(end: CableEnd, sent: Frame, hops: number): void {
     const random = this.#randomFor(sent);
-    const frame = strikes(random, this.#corruptPercent) ? damaged(sent, random) : sent;
+    const frame = occursWithChance(random, this.#corruptPercent) ? damaged(sent, random) : sent;
     if (frame === null) return;
-    if (strikes(random, this.#duplicatePercent)) this.#receiveLate(end, frame, hops);
-    if (strikes(random, this.#reorderPercent)) this.#receiveLate(end, frame, hops);
+    if (occursWithChance(random, this.#duplicatePercent)) this.#receiveLate(end, frame, hops);
+    if (occursWithChance(random, this.#reorderPercent)) this.#receiveLate(end, frame, hops);
     else if (this.#clogged !== null) {
       if (this.#clogged.length < CLOGGED_MAX) this.#clogged.push({ frame, end, hops });
     } else if (this.delayMs > 0) this.#receiveAfter(this.delayMs, end, frame, hops);
@@ -153,7 +160,12 @@ export class Cable {
   }
 
   #receiveLate(end: CableEnd, frame: Frame, hops: number): void {
-    this.#receiveAfter(this.delayMs + this.#randomFor(frame).between(HELD_UP_MS.from, HELD_UP_MS.to), end, frame, hops);
+    this.#receiveAfter(
+      this.delayMs + this.#randomFor(frame).between(REORDER_DELAY_MS.from, REORDER_DELAY_MS.to),
+      end,
+      frame,
+      hops,
+    );
   }
 
   #receiveAfter(ms: Ms, end: CableEnd, frame: Frame, hops: number): void {
@@ -171,13 +183,13 @@ export class Cable {
   }
 }
 
-function strikes(random: Random, percent: number): boolean {
+function occursWithChance(random: Random, percent: number): boolean {
   return percent > 0 && random.unit() < percent / 100;
 }
 
 /**
- * One bit is wrong that no checksum of the wire saw. Null: nobody receives it, for the kernel drops what it can tell to be
- * damaged, and what is not baton's it can.
+ * Returns the frame with one bit flipped that the Ethernet checksum did not detect. Returns null for frames that are
+ * not baton's, because the kernel detects their corruption and drops them.
  */
 function damaged(frame: Frame, random: Random): Frame | null {
   const content = frame.datagram?.content;
@@ -187,7 +199,10 @@ function damaged(frame: Frame, random: Random): Frame | null {
   return { ...frame, bytes: flipped(frame.bytes, ETHERNET_HEADER_LENGTH, random) };
 }
 
-/** A second flip, on another cable, might make them whole again. */
+/**
+ * The buffers that are already corrupted. They are not corrupted again, because a second flip on another cable could
+ * undo the first.
+ */
 const damagedBytes = new WeakSet<Uint8Array>();
 
 function flipped(bytes: Uint8Array, from: number, random: Random): Uint8Array {

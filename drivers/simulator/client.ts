@@ -1,36 +1,39 @@
-/** A client: a host with one NIC that pings, keeps TCP connections, sends to a multicast group, and sees announcements. */
-import { decodeArp, isGratuitous } from '../../src/frame/arp.js';
-import { ETHERNET_HEADER_LENGTH, ETHERTYPE_ARP } from '../../src/frame/ethernet.js';
-import { ipFamily } from '../../src/frame/ip.js';
-import { decodeNdp } from '../../src/frame/ndp.js';
-import type { Ms } from '../../src/input.js';
-import type { AnnouncementSeen, ProbeReport, TcpReport } from '../lab.js';
-import { Asker } from './asker.js';
+/**
+ * Simulates a client: a host with one NIC that pings, keeps TCP connections open, sends to a multicast group, and
+ * records address announcements.
+ */
+import { decodeArp, isGratuitousArp } from '../../src/core/wire/arp.js';
+import { ETHERNET_HEADER_LENGTH, ETHERTYPE_ARP } from '../../src/core/wire/ethernet.js';
+import { ipFamily } from '../../src/core/wire/ip.js';
+import { decodeNdp } from '../../src/core/wire/ndp.js';
+import type { Ms } from '../../src/core/input.js';
+import type { ObservedAnnouncement, ClientProbeReport, TcpConnectionReport } from '../lab.js';
+import { PeriodicRequester } from './periodic-requester.js';
 import { Host } from './host.js';
 import type { Nic } from './nic.js';
-import type { Packet, Trace, World } from './wire.js';
+import type { Packet, PacketTrace, SimulationEnvironment } from './wire.js';
 
 export const CLIENT_NIC = 'eth0';
 const PROBE_EVERY_MS: Ms = 1;
 const GAP_MS: Ms = 5;
 const LINE_EVERY_MS: Ms = 10;
-/** Least retransmission time-out of Linux (TCP_RTO_MIN), doubled at each failure in a row. */
+/** The minimum TCP retransmission timeout of Linux (TCP_RTO_MIN). It doubles with each consecutive failure. */
 const RETRANSMIT_MS: Ms = 200;
 const RETRANSMIT_MAX_MS: Ms = 120_000;
 const STREAM_EVERY_MS: Ms = 20;
 
-export type Announced = Omit<AnnouncementSeen, 'at' | 'client'>;
+export type ParsedAnnouncement = Omit<ObservedAnnouncement, 'at' | 'client'>;
 
 export class Client {
   readonly host: Host;
-  readonly probes: Prober[] = [];
-  readonly connections: Connection[] = [];
-  readonly announcements: AnnouncementSeen[] = [];
+  readonly probes: SimulatedClientProber[] = [];
+  readonly connections: SimulatedTcpConnection[] = [];
+  readonly announcements: ObservedAnnouncement[] = [];
 
-  constructor(world: World, name: string, stuck: boolean) {
+  constructor(world: SimulationEnvironment, name: string, stuck: boolean) {
     this.host = new Host(world, name, stuck);
     this.host.onFrame = (_, bytes) => {
-      const seen = announcementOf(bytes);
+      const seen = parseAnnouncement(bytes);
       if (seen) this.announcements.push({ at: world.clock.now, client: name, ...seen });
     };
   }
@@ -40,30 +43,30 @@ export class Client {
   }
 
   probe(address: string): void {
-    const prober = new Prober(this.host, address);
+    const prober = new SimulatedClientProber(this.host, address);
     this.probes.push(prober);
     prober.asker.start();
   }
 
   connect(address: string): void {
-    const connection = new Connection(this.host, address);
+    const connection = new SimulatedTcpConnection(this.host, address);
     this.connections.push(connection);
     connection.asker.start();
   }
 
-  /** Is one question to that address answered now? */
+  /** Returns whether a single ping to the address would be answered now. */
   reaches(address: string): boolean {
     let answered = false;
-    question(this.host, address)({ answered: () => (answered = true), chance: 1, counted: [] });
+    createEchoRequest(this.host, address)({ answered: () => (answered = true), chance: 1, counted: [] });
     return answered;
   }
 
-  /** Sends a datagram to the group every 20 ms, for ever. */
+  /** Sends a datagram to the multicast group every 20 ms, until the simulation ends. */
   stream(group: string): void {
     const { world } = this.host;
     const family = ipFamily(group);
     const source = this.host.sourceFor(this.nic, group) ?? '';
-    const trace: Trace = { answered: () => {}, chance: null, counted: [] };
+    const trace: PacketTrace = { answered: () => {}, chance: null, counted: [] };
     const packet: Packet = { family, source, destination: group, what: 'datagram', trace };
     const send = (): void => {
       trace.counted.length = 0;
@@ -74,24 +77,27 @@ export class Client {
   }
 }
 
-/** A question to that address that is walked at once, and answered or lost. Whoever has the address asks itself. */
-function question(host: Host, address: string): (trace: Trace) => void {
+/**
+ * Returns a function that pings the address and determines the outcome immediately. A host that owns the address
+ * answers locally.
+ */
+function createEchoRequest(host: Host, address: string): (trace: PacketTrace) => void {
   return (trace) => {
     if (host.owns(address)) {
-      if (host.gate.lets(address)) trace.answered();
+      if (host.gate.allowsAddress(address)) trace.answered();
       return;
     }
-    const way = host.routes.lookup(address);
-    const source = way ? host.sourceFor(way.nic, way.gateway) : null;
+    const route = host.routes.lookup(address);
+    const source = route ? host.sourceFor(route.nic, route.gateway) : null;
     if (source !== null) host.send({ family: ipFamily(address), source, destination: address, what: 'echo', trace });
   };
 }
 
-export class Prober {
-  readonly asker: Asker;
+export class SimulatedClientProber {
+  readonly asker: PeriodicRequester;
   readonly #address: string;
   readonly #host: Host;
-  readonly #gaps: ProbeReport['gaps'] = [];
+  readonly #gaps: ClientProbeReport['gaps'] = [];
   #sent = 0;
   #answered = 0;
   #answeredAt: Ms;
@@ -101,15 +107,15 @@ export class Prober {
     this.#address = address;
     this.#answeredAt = host.world.clock.now;
     const random = host.random.stream(`probe ${address}`);
-    this.asker = new Asker(host.world, random, {
+    this.asker = new PeriodicRequester(host.world, random, {
       everyMs: PROBE_EVERY_MS,
-      ask: question(host, address),
-      heard: (answered, from, count) => this.#hear(answered, from, count),
+      ask: createEchoRequest(host, address),
+      heard: (answered, from, count) => this.#recordOutcome(answered, from, count),
     });
   }
 
-  /** Times are the world's. */
-  report(): ProbeReport {
+  /** Returns the probe statistics. Times are in global simulation time. */
+  report(): ClientProbeReport {
     this.asker.settle();
     const { now } = this.#host.world.clock;
     const open = now - this.#answeredAt > GAP_MS ? [{ fromMs: this.#answeredAt, toMs: now }] : [];
@@ -123,7 +129,7 @@ export class Prober {
     };
   }
 
-  #hear(answered: boolean, from: Ms, count: number): void {
+  #recordOutcome(answered: boolean, from: Ms, count: number): void {
     this.#sent += count;
     if (!answered) return;
     this.#answered += count;
@@ -132,9 +138,9 @@ export class Prober {
   }
 }
 
-/** One TCP connection over which a line is echoed every 10 ms; a line that is lost waits for its retransmission. */
-export class Connection {
-  readonly asker: Asker;
+/** Simulates a TCP connection over which a line is echoed every 10 ms. A lost line is delayed until its retransmission. */
+export class SimulatedTcpConnection {
+  readonly asker: PeriodicRequester;
   readonly #address: string;
   readonly #host: Host;
   #echoedAt: Ms;
@@ -146,37 +152,37 @@ export class Connection {
     this.#address = address;
     this.#echoedAt = host.world.clock.now;
     const random = host.random.stream(`connection ${address}`);
-    this.asker = new Asker(host.world, random, {
+    this.asker = new PeriodicRequester(host.world, random, {
       everyMs: LINE_EVERY_MS,
-      ask: question(host, address),
-      heard: (answered, from, count) => this.#hear(answered, from, count),
+      ask: createEchoRequest(host, address),
+      heard: (answered, from, count) => this.#recordOutcome(answered, from, count),
       retry: (failures) => Math.min(RETRANSMIT_MAX_MS, RETRANSMIT_MS * 2 ** (failures - 1)),
     });
   }
 
-  report(): TcpReport {
+  report(): TcpConnectionReport {
     this.asker.settle();
     const pauseMs = this.#host.world.clock.now - this.#echoedAt;
     const alive = this.#lines > 0 && pauseMs < 1000;
     return { client: this.#host.name, address: this.#address, alive, pauseMaxMs: Math.max(this.#pauseMaxMs, pauseMs) };
   }
 
-  #hear(answered: boolean, from: Ms, count: number): void {
+  #recordOutcome(answered: boolean, from: Ms, count: number): void {
     if (!answered) return;
-    // Until the first echo there is no connection that could pause.
+    // A pause counts only after the first echo, because no connection exists before that.
     if (this.#lines > 0) this.#pauseMaxMs = Math.max(this.#pauseMaxMs, from - this.#echoedAt);
     this.#lines += count;
     this.#echoedAt = from + (count - 1) * LINE_EVERY_MS;
   }
 }
 
-/** Null: the frame is none. */
-export function announcementOf(bytes: Uint8Array): Announced | null {
+/** Parses a gratuitous ARP or an unsolicited neighbor advertisement. Returns null for any other frame. */
+export function parseAnnouncement(bytes: Uint8Array): ParsedAnnouncement | null {
   const etherType = ((bytes[12] ?? 0) << 8) | (bytes[13] ?? 0);
   const payload = bytes.subarray(ETHERNET_HEADER_LENGTH);
   if (etherType === ETHERTYPE_ARP) {
     const arp = decodeArp(payload);
-    if (typeof arp === 'string' || !isGratuitous(arp)) return null;
+    if (typeof arp === 'string' || !isGratuitousArp(arp)) return null;
     return { address: arp.spa, mac: arp.sha, form: arp.op === 'request' ? 'arp-request' : 'arp-reply' };
   }
   const ndp = decodeNdp(payload);

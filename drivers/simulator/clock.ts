@@ -1,5 +1,8 @@
-/** Virtual time: a queue of events that jumps from one to the next. Events of one moment run in the order in which they were asked for. */
-import type { Ms } from '../../src/input.js';
+/**
+ * Implements virtual time as an event queue that jumps from one event to the next. Events with the same time run in the
+ * order in which they were scheduled.
+ */
+import type { Ms } from '../../src/core/input.js';
 
 export interface Timer {
   readonly at: Ms;
@@ -9,7 +12,7 @@ export interface Timer {
 interface Entry extends Timer {
   readonly order: number;
   readonly run: () => void;
-  /** Asked for next, for the same moment: it need not go through the queue. */
+  /** The entry that was scheduled right after this one for the same time. Chaining it here bypasses the heap. */
   next: Entry | null;
   isOver: boolean;
 }
@@ -24,14 +27,14 @@ export class Clock {
     return this.#now;
   }
 
-  /** A moment that has passed means now. */
+  /** Schedules a callback at the given time. A time in the past is treated as now. */
   at(when: Ms, run: () => void): Timer {
     const at = when > this.#now ? when : this.#now;
     const entry: Entry = { at, order: this.#order++, run, next: null, cancelled: false, isOver: false };
     const latest = this.#latest;
     this.#latest = entry;
     if (latest !== null && latest.at === at && !latest.isOver) latest.next = entry;
-    else this.#rise(entry);
+    else this.#push(entry);
     return entry;
   }
 
@@ -39,10 +42,10 @@ export class Clock {
     return this.at(this.#now + delayMs, run);
   }
 
-  /** Runs everything that is due up to and at that moment, what comes up meanwhile included. */
+  /** Runs all events that are due up to and including the given time, including those that are scheduled meanwhile. */
   runUntil(when: Ms): void {
     for (let first = this.#heap[0]; first !== undefined && first.at <= when; first = this.#heap[0]) {
-      this.#sink();
+      this.#pop();
       for (let entry: Entry | null = first; entry !== null; entry = entry.next) {
         if (!entry.cancelled) {
           this.#now = entry.at;
@@ -54,7 +57,7 @@ export class Clock {
     this.#now = Math.max(this.#now, when);
   }
 
-  #rise(entry: Entry): void {
+  #push(entry: Entry): void {
     const heap = this.#heap;
     let at = heap.length;
     heap.push(entry);
@@ -68,8 +71,8 @@ export class Clock {
     heap[at] = entry;
   }
 
-  /** Takes the first entry off. */
-  #sink(): void {
+  /** Removes the earliest entry from the heap. */
+  #pop(): void {
     const heap = this.#heap;
     const last = heap.pop();
     if (last === undefined || heap.length === 0) return;

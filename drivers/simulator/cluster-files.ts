@@ -1,47 +1,56 @@
-/** The cluster files of a scenario's nodes. Most nodes have the same one, and equal files are read once. */
+/**
+ * Provides the configuration files of a scenario's nodes. Most nodes have the same file, and identical files are parsed
+ * only once.
+ */
 import { stringify } from 'yaml';
 import type { Cluster } from '../../src/config/cluster.js';
 import { parseCluster } from '../../src/config/parse.js';
 import { ClusterFileError } from '../../src/config/problem.js';
-import { namedFile } from '../../src/drill/floating.js';
-import type { Scenario } from '../../src/drill/scenario.js';
+import { getNamedConfig } from '../scenario/floating.js';
+import type { Scenario } from '../scenario/scenario.js';
 
 const KEY = { key: '/etc/baton/cluster.key' };
 
-export class ClusterFiles {
+export class ScenarioConfigFiles {
   readonly #scenario: Scenario;
-  /** By what is in the file. */
+  /** Caches the YAML text of each file, keyed by its content as JSON. */
   readonly #texts = new Map<string, string>();
-  /** By text. */
+  /** Caches the parsed configurations, keyed by their text. */
   readonly #known = new Map<string, Cluster>();
 
   constructor(scenario: Scenario) {
     this.#scenario = scenario;
   }
 
-  /** As that node has it; `later`: after `new-file`. */
-  textOf(node: string, later = false): string {
+  /**
+   * Returns the text of the node's configuration file. With `later`, it returns the replacement that the `new-file`
+   * fault installs.
+   */
+  textForNode(node: string, later = false): string {
     const { cluster, differs, later: laterKeys } = this.#scenario;
-    return this.#written({ cluster: 'drill', ...KEY, ...cluster, ...differs[node], ...KEY, ...(later && laterKeys) });
+    return this.#serialize({ cluster: 'drill', ...KEY, ...cluster, ...differs[node], ...KEY, ...(later && laterKeys) });
   }
 
-  /** One that an operator may apply. Throws an Error where the scenario has none of that name. */
+  /**
+   * Returns the text of a named file that an operator can apply. Throws an Error if the scenario has no file of that
+   * name.
+   */
   named(name: string): string {
-    return this.#written({ cluster: 'drill', ...KEY, ...namedFile(this.#scenario, name) });
+    return this.#serialize({ cluster: 'drill', ...KEY, ...getNamedConfig(this.#scenario, name) });
   }
 
-  of(node: string, later = false): Cluster {
-    return this.read(this.textOf(node, later));
+  forNode(node: string, later = false): Cluster {
+    return this.read(this.textForNode(node, later));
   }
 
-  /** Throws ClusterFileError. */
+  /** Parses a configuration file. Throws `ClusterFileError` if it is invalid. */
   read(text: string): Cluster {
     const known = this.#known.get(text) ?? parseCluster(text, this.#scenario.name);
     this.#known.set(text, known);
     return known;
   }
 
-  /** Of those that an operator may apply, the ones that are valid. */
+  /** Returns the valid configurations among the files that an operator can apply. */
   applicable(): Cluster[] {
     return Object.keys(this.#scenario.files).flatMap((name) => {
       try {
@@ -53,7 +62,7 @@ export class ClusterFiles {
     });
   }
 
-  #written(file: object): string {
+  #serialize(file: object): string {
     const content = JSON.stringify(file);
     const text = this.#texts.get(content) ?? stringify(file);
     this.#texts.set(content, text);

@@ -1,26 +1,30 @@
 /**
- * A network manager that minds one NIC, as systemd-networkd and NetworkManager do: at carrier loss it strips addresses and
- * routes off, at carrier return it puts back what it had seen. A NIC that has no carrier when it comes it does not configure.
+ * Simulates a network manager, such as systemd-networkd or NetworkManager, that manages one NIC. It removes addresses
+ * and routes on carrier loss, and restores them when the carrier returns. It does not configure a NIC that has no
+ * carrier at startup.
  */
-import type { Address, Ms, Route } from '../../src/input.js';
-import { addAddress, deleteAddress, IFA_F } from './addresses.js';
+import type { Address, Ms, Route } from '../../src/core/input.js';
+import { addAddress, deleteAddress } from './addresses.js';
 import type { Host } from './host.js';
-import type { Nic } from './nic.js';
+import { IFA_F, type Nic } from './nic.js';
 import { isLinkLocal } from './prefix.js';
 
 const STRIP_MS: Ms = 5;
 const RESTORE_MS: Ms = 20;
-/** Between the last address and the first route: so that they come while the daemon mends the address. */
+/**
+ * The delay between restoring the last address and the first route, chosen so that the routes arrive while the daemon
+ * is repairing the address.
+ */
 const ROUTES_LATER_MS: Ms = 1;
 const PROTOCOL_KERNEL = 2;
 
-export class Rival {
+export class SimulatedNetworkManager {
   readonly #host: Host;
   readonly #nic: string;
   readonly #addresses: Address[];
   readonly #routes: Route[];
 
-  /** Minds the NIC from now on; what it has now is what it had seen. */
+  /** Starts managing the NIC, and saves its current addresses and routes as the configuration to restore. */
   constructor(host: Host, nic: Nic) {
     this.#host = host;
     this.#nic = nic.name;

@@ -1,106 +1,112 @@
-/** The cluster files of a simulated host: the one on its disk, and the texts and the record in its state directory. */
-import { changeBetween, refusalsBetween } from '../../src/config/change.js';
+/**
+ * Holds the configuration files of a simulated host: the file on its disk, and the stored texts and the record in its
+ * state directory.
+ */
+import { computeConfigChange, whyChangeIsRefused } from '../../src/config/change.js';
 import type { Cluster } from '../../src/config/cluster.js';
 import { ClusterFileError } from '../../src/config/problem.js';
-import type { FileReading, RunningFile, TextId } from '../../src/revision.js';
+import type { ConfigReadResult, RunningConfig, ConfigTextId } from '../../src/core/revision.js';
 import {
-  belongsOnDisk,
-  diskState,
-  firstRecord,
-  idOf,
-  startingFile,
-  withRunning,
-  type FileRecord,
-} from '../../src/daemon/file-record.js';
-import type { ClusterFiles } from './cluster-files.js';
-import type { Disk } from './disk.js';
+  shouldOverwriteConfigFile,
+  classifyConfigFileOnDisk,
+  initialRevisionRecord,
+  configTextId,
+  selectStartupConfig,
+  withRunningConfig,
+  type RevisionRecord,
+} from '../../src/core/revision-record.js';
+import type { ScenarioConfigFiles } from './cluster-files.js';
+import type { SimulatedStateDisk } from './disk.js';
 import type { Host } from './host.js';
 
-export class FileKeeper {
-  /** The cluster file itself. */
+export class SimulatedConfigStore {
+  /** The text of the configuration file on disk. */
   onDisk: string;
-  readonly #files: ClusterFiles;
+  readonly #files: ScenarioConfigFiles;
   readonly #host: Host;
-  readonly #disk: Disk;
-  readonly #stored = new Map<TextId, string>();
-  #storedRecord: FileRecord | null = null;
-  /** What the daemon has in memory. */
-  readonly #texts = new Map<TextId, string>();
-  #record: FileRecord;
+  readonly #disk: SimulatedStateDisk;
+  readonly #stored = new Map<ConfigTextId, string>();
+  #storedRecord: RevisionRecord | null = null;
+  /** The configuration texts that the daemon holds in memory. */
+  readonly #texts = new Map<ConfigTextId, string>();
+  #record: RevisionRecord;
 
-  constructor(files: ClusterFiles, host: Host, disk: Disk, onDisk: string) {
+  constructor(files: ScenarioConfigFiles, host: Host, disk: SimulatedStateDisk, onDisk: string) {
     this.#files = files;
     this.#host = host;
     this.#disk = disk;
     this.onDisk = onDisk;
-    this.#record = firstRecord(idOf(onDisk));
+    this.#record = initialRevisionRecord(configTextId(onDisk));
   }
 
-  /** Does the next daemon run what this one runs? */
+  /** Whether a restarted daemon would run the same configuration as the current one. */
   get isUnchanged(): boolean {
-    const stored = this.#storedRecord ?? firstRecord(idOf(this.onDisk));
-    return startingFile(stored, idOf(this.onDisk)).id === this.#record.running.id;
+    const stored = this.#storedRecord ?? initialRevisionRecord(configTextId(this.onDisk));
+    return selectStartupConfig(stored, configTextId(this.onDisk)).id === this.#record.running.id;
   }
 
-  /** What a starting daemon runs. */
-  start(): { cluster: Cluster; file: RunningFile } {
+  /** Returns the configuration that a starting daemon runs. */
+  start(): { cluster: Cluster; file: RunningConfig } {
     this.#texts.clear();
-    const diskId = this.hold(this.onDisk);
-    const record = this.#storedRecord ?? firstRecord(diskId);
-    const file = startingFile(record, diskId);
+    const diskId = this.addText(this.onDisk);
+    const record = this.#storedRecord ?? initialRevisionRecord(diskId);
+    const file = selectStartupConfig(record, diskId);
     this.#record = { ...record, running: file };
     return { cluster: this.clusterOf(file.id), file };
   }
 
-  /** The state directory is empty. */
+  /** Empties the state directory. */
   lose(): void {
     this.#stored.clear();
     this.#storedRecord = null;
   }
 
-  /** An operator hands it to the daemon. */
-  hold(text: string): TextId {
-    const id = idOf(text);
+  /** Keeps a configuration text that an operator passes to the daemon, and returns its ID. */
+  addText(text: string): ConfigTextId {
+    const id = configTextId(text);
     this.#texts.set(id, text);
     return id;
   }
 
-  clusterOf(id: TextId): Cluster {
+  clusterOf(id: ConfigTextId): Cluster {
     return this.#files.read(this.#textOf(id)!);
   }
 
-  /** A parcel is the text itself here. */
-  read(id: TextId, parcel: string | undefined, running: Cluster): FileReading | null {
-    if (parcel !== undefined && idOf(parcel) === id) this.hold(parcel);
+  /** Reads and validates a configuration. In the simulator, the transfer payload is the plain text of the file. */
+  read(id: ConfigTextId, payload: string | undefined, running: Cluster): ConfigReadResult | null {
+    if (payload !== undefined && configTextId(payload) === id) this.addText(payload);
     const text = this.#textOf(id);
     if (text === undefined) return null;
     try {
       const cluster = this.#files.read(text);
-      const problems = [...refusalsBetween(running, cluster), ...this.#missingNics(running, cluster)];
-      if (!this.#store([id])) problems.push(`the state directory takes nothing: ${this.#disk.refusal!.text}`);
-      return { parcel: text, problems, warnings: [], change: changeBetween(running, cluster) };
+      const problems = [...whyChangeIsRefused(running, cluster), ...this.#missingNics(running, cluster)];
+      if (!this.#store([id])) problems.push(`cannot write to the state directory: ${this.#disk.refusal!.text}`);
+      return { parcel: text, problems, warnings: [], change: computeConfigChange(running, cluster) };
     } catch (error) {
       if (!(error instanceof ClusterFileError)) throw error;
       return { parcel: text, problems: [error.message], warnings: [], change: null };
     }
   }
 
-  note(file: RunningFile): void {
+  recordRunningFile(file: RunningConfig): void {
     const before = this.#record.running.id;
-    this.#record = withRunning(this.#record, file);
+    this.#record = withRunningConfig(this.#record, file);
     if (!this.#store([before, file.id])) return;
-    if (belongsOnDisk(file) && diskState(this.#record, idOf(this.onDisk)) !== 'edited') {
+    if (
+      shouldOverwriteConfigFile(file) &&
+      classifyConfigFileOnDisk(this.#record, configTextId(this.onDisk)) !== 'edited'
+    ) {
       this.onDisk = this.#textOf(file.id)!;
       this.#record.onDisk = file.id;
     }
     this.#storedRecord = this.#record;
   }
 
-  #textOf(id: TextId): string | undefined {
+  #textOf(id: ConfigTextId): string | undefined {
     return this.#texts.get(id) ?? this.#stored.get(id);
   }
 
-  #store(ids: readonly TextId[]): boolean {
+  #store(ids: readonly ConfigTextId[]): boolean {
     if (this.#disk.refusal === null) for (const id of ids) this.#stored.set(id, this.#textOf(id)!);
     return this.#disk.refusal === null;
   }
@@ -111,6 +117,6 @@ export class FileKeeper {
         .find(({ name }) => name === this.#host.name)
         ?.nets.flatMap(({ primary, standby }) => [primary, ...standby]) ?? [];
     const missing = nicsIn(cluster).filter((nic) => !this.#host.nics.has(nic) && !nicsIn(running).includes(nic));
-    return missing.map((nic) => `there is no NIC ${nic}`);
+    return missing.map((nic) => `interface ${nic} does not exist`);
   }
 }

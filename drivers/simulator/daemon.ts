@@ -1,69 +1,91 @@
-/** The life of a simulated batond: the machine behind its driver, started, killed, frozen, ended; the run directory outlives it. */
-import type { Action, FileAction, Step } from '../../src/action.js';
-import { changeBetween } from '../../src/config/change.js';
+/**
+ * Simulates the life cycle of batond: the state machine and its driver can be started, killed, frozen and stopped. The
+ * run directory survives restarts of the daemon.
+ */
+import type { Action, ConfigFileAction, KernelNetworkChange } from '../../src/core/action.js';
+import { computeConfigChange } from '../../src/config/change.js';
 import type { Cluster } from '../../src/config/cluster.js';
-import { etcdHosts } from '../../src/config/etcd-hosts.js';
-import type { Input, ListenersInput, Ms } from '../../src/input.js';
-import { KeyedCalls, RECORDING_FORMAT, type RecordedInput, type RecordingStart } from '../../src/daemon/recording.js';
-import { Node } from '../../src/node.js';
-import type { JournalEntry, NodeStatus } from '../../src/status.js';
-import type { OperatorAnswer, OperatorRequest } from '../../src/request.js';
-import type { RunningFile } from '../../src/revision.js';
-import { heardArp } from '../../src/takeover/concern.js';
-import { floatingTexts } from '../../src/takeover/floating-address.js';
-import { hasGate } from '../../src/takeover/floating/gate-order.js';
-import { macvlansOf } from '../../src/takeover/places.js';
-import { packageVersion } from '../../src/version.js';
-import { ArbiterCalls, type ArbiterLine } from './arbiter-calls.js';
-import type { AgentLine } from '../agent/agent-port.js';
-import type { ClusterFiles } from './cluster-files.js';
-import { Disk } from './disk.js';
-import { DiskCalls, type DiskLine } from './disk-calls.js';
-import { SimulatorDriver, type DriverOptions, type OfFile, type Wiring } from './driver.js';
-import { FileKeeper } from './file-keeper.js';
-import type { RunDirectory } from './hands.js';
+import { etcdHosts } from '../../src/config/rules/etcd-hosts.js';
+import type { Input, MoveListenerInput, Ms } from '../../src/core/input.js';
+import {
+  CryptoCallRecorder,
+  RECORDING_FORMAT,
+  type RecordedInput,
+  type RecordingStart,
+} from '../../src/core/recording.js';
+import { Node } from '../../src/core/node.js';
+import type { JournalEntry, NodeStatus } from '../../src/core/status.js';
+import type { OperatorAnswer, OperatorRequest } from '../../src/core/request.js';
+import type { RunningConfig } from '../../src/core/revision.js';
+import { requiredArpFilterLevel } from '../../src/core/takeover/frame-filter.js';
+import { floatingAddressStrings } from '../../src/core/takeover/floating-address.js';
+import { usesGate } from '../../src/core/takeover/floating/gate-request.js';
+import { requiredMacvlans } from '../../src/core/takeover/floating-interfaces.js';
+import { packageVersion } from '../../src/config/version.js';
+import { SimulatedEtcdClient, type ArbiterConnection } from './arbiter-calls.js';
+import type { AgentChannel } from '../agent/agent-port.js';
+import type { ScenarioConfigFiles } from './cluster-files.js';
+import { SimulatedStateDisk } from './disk.js';
+import { SimulatedDiskClient, type DiskIoState } from './disk-calls.js';
+import {
+  SimulatorDriver,
+  type DriverOptions,
+  type SimulatorDriverConfig,
+  type SocketAndGateSettings,
+} from './driver.js';
+import { SimulatedConfigStore } from './config-store.js';
+import type { RunDirectory } from './netlink-worker.js';
 import type { Host } from './host.js';
 import type { Errno } from './routes.js';
 import type { SerialWire } from './serial-wire.js';
 import type { SimulatedKeys } from './key-file.js';
 import type { SharedDisk } from './shared-disk.js';
 
-/** From exec to the first input: Node starts, the file is read. */
+/** The time from exec to the first input, during which Node.js starts and the configuration file is read. */
 const START_MS: Ms = 300;
-const KEY_LOOK_MS: Ms = 1000;
-/** A process reads a cluster file and checks the host; sockets, hands and gate get ready for one. */
+const KEY_POLL_MS: Ms = 1000;
+/**
+ * The time that a process needs to read a configuration file and check the host. The next constant is the time to adapt
+ * the sockets, the netlink worker and the nftables rules to that file.
+ */
 const READ_MS = { from: 100, to: 400 };
-const TAKE_MS = { from: 0.5, to: 5 };
+const APPLY_MS = { from: 0.5, to: 5 };
+
+/** The version that simulated nodes report to each other. Nodes refuse `package reset-failed` while a peer reports an older one. */
+const VERSION = '0.3.0';
 
 export interface DaemonOptions {
   host: Host;
-  /** Whose dice it throws, if not those of its host's name. */
-  dice?: string;
-  files: ClusterFiles;
-  /** Its key file. */
+  /** The name of the daemon's random stream. It defaults to the name of the host. */
+  randomStreamName?: string;
+  files: ScenarioConfigFiles;
+  /** The daemon's key file. */
   keys: SimulatedKeys;
-  /** The arbiter, if that is on disks. */
+  /** The shared disk, if the cluster uses a disk arbiter. */
   sharedDisk?: SharedDisk;
-  /** The serial line, if its host has one. */
+  /** The serial line, if the host has one. */
   serial?: SerialWire;
   settle: () => void;
-  /** Programs on its host, for one run of it. Absent: there are none. */
-  agents?: () => AgentLine;
+  /** Creates the agent runner for one run of the daemon. If it is absent, the host has no agents. */
+  agents?: () => AgentChannel;
   journal: (at: Ms, entry: JournalEntry) => void;
-  made: (step: Step, code: Errno | null) => void;
-  /** Before each input. */
+  made: (step: KernelNetworkChange, code: Errno | null) => void;
+  /** Called before the node handles each input. */
   stepping?: (input: Input, node: Node, now: Ms) => void;
-  /** After each input: what was taken, and what came of it. */
+  /** Called after each input, with the input and the resulting actions. */
   stepped?: (input: Input, actions: readonly Action[], node: Node) => void;
-  /** As `DriverOptions.pauseMs`. */
+  /** See `DriverOptions.pauseMs`. */
   pauseMs?: DriverOptions['pauseMs'];
-  /** Takes each line of a flight recording; one that has `recording` begins another. */
+  /**
+   * Receives each line of the flight recording (the log of inputs for replay). A line with a `recording` field starts a
+   * new recording.
+   */
   record?: (line: RecordingStart | RecordedInput) => void;
 }
 
 interface Run {
-  /** Of a recorded run. */
-  calls: KeyedCalls | null;
+  /** The log of cryptographic calls. It is null unless the run is recorded. */
+  calls: CryptoCallRecorder | null;
   driver: SimulatorDriver;
   node: Node;
   offsetMs: Ms;
@@ -72,29 +94,32 @@ interface Run {
 
 export class Daemon {
   readonly #options: DaemonOptions;
-  readonly disk: Disk;
-  readonly files: FileKeeper;
-  readonly #diskLine: DiskLine = { busyIn: null };
+  readonly disk: SimulatedStateDisk;
+  readonly files: SimulatedConfigStore;
+  readonly #diskLine: DiskIoState = { busyIn: null };
   readonly #runDirectory: RunDirectory = {};
   #run: Run | null = null;
   #runs = 0;
   #asked = 0;
-  /** Changes until the blow falls. */
+  /** The number of kernel changes left until the injected kill takes effect. */
   #changesLeft = Infinity;
   #cluster: Cluster;
   #diskLost = false;
-  /** Stops that are to come: before which effect, counted from when. */
+  /**
+   * The scheduled pauses of the process. Each occurs before an action (`effect`) or a step of an nftables lease write
+   * (`gate`), once `left` has counted down.
+   */
   #pauses: { before: 'effect' | 'gate'; left: number; forMs: Ms }[] = [];
   #onExit: (() => void) | null = null;
-  /** Asked to stop. */
+  /** Whether the daemon has been asked to stop. */
   #ending = false;
 
   constructor(options: DaemonOptions) {
     this.#options = options;
     const { world, name } = options.host;
-    this.#cluster = options.files.of(name);
-    this.disk = new Disk(world, world.random.stream(`disk ${name}`));
-    this.files = new FileKeeper(options.files, options.host, this.disk, options.files.textOf(name));
+    this.#cluster = options.files.forNode(name);
+    this.disk = new SimulatedStateDisk(world, world.random.stream(`disk ${name}`));
+    this.files = new SimulatedConfigStore(options.files, options.host, this.disk, options.files.textForNode(name));
   }
 
   get keys(): SimulatedKeys {
@@ -105,7 +130,7 @@ export class Daemon {
     return this.#options.host;
   }
 
-  /** The cluster file that it runs, or ran last. */
+  /** The configuration that the daemon is running, or ran last. */
   get cluster(): Cluster {
     return this.#cluster;
   }
@@ -114,34 +139,34 @@ export class Daemon {
     return this.#run !== null;
   }
 
-  /** UDP port of its heartbeats. */
+  /** The UDP port for heartbeats. */
   get port(): number {
     return this.#cluster.port;
   }
 
-  /** Runs, and is not stopped. */
+  /** Whether the daemon is running and not frozen. */
   get awake(): boolean {
     return this.#run !== null && !this.#run.driver.frozen;
   }
 
-  /** The machine, for whoever judges it. */
+  /** The node's state machine, exposed for the invariant checkers. */
   get node(): Node | null {
     return this.#run?.node ?? null;
   }
 
-  /** This node's own clock, which its journal and status tell. */
+  /** Returns the time on this node's own clock, which its event log and status use. */
   now(): Ms {
     return this.#run?.driver.now() ?? 0;
   }
 
-  #arbiter(): ArbiterLine | null {
+  #arbiter(): ArbiterConnection | null {
     const { host, sharedDisk } = this.#options;
-    if (sharedDisk) return new DiskCalls(host, sharedDisk, this.#diskLine);
+    if (sharedDisk) return new SimulatedDiskClient(host, sharedDisk, this.#diskLine);
     const [address] = etcdHosts(this.#cluster);
-    return address === undefined ? null : new ArbiterCalls(host, address, `${host.name} ${this.#runs}`);
+    return address === undefined ? null : new SimulatedEtcdClient(host, address, `${host.name} ${this.#runs}`);
   }
 
-  /** After the time that a process needs to start; one that is still ending ends first. */
+  /** Starts the daemon after the process startup delay. If the previous process is still stopping, it exits first. */
   startSoon(startMs = START_MS): void {
     if (this.#run && this.#ending) {
       this.#onExit = () => this.startSoon(startMs);
@@ -158,11 +183,11 @@ export class Daemon {
     const { cluster, file } = this.files.start();
     this.#cluster = cluster;
     host.watchdog.timeoutMs = cluster.watchdog?.timeoutMs ?? Infinity;
-    const random = host.world.random.stream(`daemon ${this.#options.dice ?? host.name} ${this.#runs++}`);
+    const random = host.world.random.stream(`daemon ${this.#options.randomStreamName ?? host.name} ${this.#runs++}`);
     const offsetMs = Math.floor(random.between(10_000, 1_000_000));
     const driver = new SimulatorDriver({
       host,
-      ...ofFile(cluster, host.name),
+      ...driverConfigFor(cluster, host.name),
       random,
       runDirectory: this.#runDirectory,
       disk: this.disk,
@@ -177,12 +202,12 @@ export class Daemon {
     });
     const hex = (): string => (random.integer() >>> 0).toString(16).padStart(8, '0');
     const incarnation = hex() + hex();
-    const calls = this.#options.record ? new KeyedCalls() : null;
-    const { seal, cipher } = calls?.of(keys.ring) ?? keys.ring;
-    keys.holdAlone();
+    const calls = this.#options.record ? new CryptoCallRecorder() : null;
+    const { seal, cipher } = calls?.wrap(keys.ring) ?? keys.ring;
+    keys.reloadKeys();
     const seed = random.integer();
     const begun = { cluster, file, node: host.name, incarnation, keys: keys.ids, seed };
-    const node = new Node({ ...begun, seal, cipher }, driver.now());
+    const node = new Node({ ...begun, seal, cipher, version: VERSION }, driver.now());
     this.#options.record?.({
       recording: RECORDING_FORMAT,
       version: packageVersion(),
@@ -194,11 +219,11 @@ export class Daemon {
     this.#run = { calls, driver, node, offsetMs, answers: new Map() };
     this.#ending = false;
     this.#changesLeft = Infinity;
-    driver.start((input) => this.#take(input));
+    driver.start((input) => this.#handleInput(input));
     host.world.changed();
   }
 
-  /** SIGKILL: what it held in memory is gone, its run directory and the kernel's state stay. */
+  /** Simulates SIGKILL. The in-memory state is lost, but the run directory and the kernel state remain. */
   kill(): void {
     if (this.#run) {
       this.#run.driver.end();
@@ -212,47 +237,47 @@ export class Daemon {
     exited?.();
   }
 
-  /** The host loses its power: the run directory is gone too. */
+  /** Simulates a power loss, which kills the daemon and also clears the run directory. */
   powerOff(): void {
     this.#onExit = null;
     this.kill();
     for (const file of Object.keys(this.#runDirectory) as (keyof RunDirectory)[]) delete this.#runDirectory[file];
   }
 
-  /** The state directory is empty when it next starts. */
+  /** Makes the state directory empty at the next start. */
   loseDisk(): void {
     this.#diskLost = true;
   }
 
-  /** What it reads when it next starts. */
+  /** Replaces the configuration file that the daemon reads at its next start. */
   replaceFile(): void {
-    this.files.onDisk = this.#options.files.textOf(this.host.name, true);
+    this.files.onDisk = this.#options.files.textForNode(this.host.name, true);
   }
 
-  /** The key file holds these from now on: a look at it once a second tells. */
+  /** Writes these keys to the key file. The daemon notices the change because it polls the file once per second. */
   writeKeys(written: readonly number[]): void {
     const { host, keys } = this.#options;
     keys.put(written);
     const { random, clock } = host.world;
     const run = this.#run;
-    const tell = (): void => {
+    const reportKeys = (): void => {
       if (this.#run !== run || run === null) return;
-      if (run.driver.frozen) clock.after(KEY_LOOK_MS, tell);
+      if (run.driver.frozen) clock.after(KEY_POLL_MS, reportKeys);
       else {
-        this.#take({ kind: 'keys-read', keys: keys.ids });
+        this.#handleInput({ kind: 'keys-read', keys: keys.ids });
         if (this.#run === run) keys.ring.keepOnly(run.node.keys);
       }
     };
-    clock.after(random.stream(`keys ${host.name} ${clock.now}`).between(0, KEY_LOOK_MS), tell);
+    clock.after(random.stream(`keys ${host.name} ${clock.now}`).between(0, KEY_POLL_MS), reportKeys);
   }
 
-  /** Will the state directory be empty when it next starts? */
+  /** Whether the state directory will be empty at the next start. */
   get losesDisk(): boolean {
     return this.#diskLost;
   }
 
-  /** The record in the state directory is damaged. */
-  tearDisk(): void {
+  /** Corrupts the record in the state directory. */
+  corruptDisk(): void {
     this.disk.damage();
   }
 
@@ -268,11 +293,11 @@ export class Daemon {
     return ms;
   }
 
-  killAt(change: number): void {
+  killAtChange(change: number): void {
     this.#changesLeft = change;
   }
 
-  /** SIGTERM or SIGHUP; `exited` once its hands have done what they were told. */
+  /** Simulates SIGTERM or SIGHUP. `exited` is called once the netlink worker has finished its pending work. */
   stop(how: 'stop' | 'restart', exited?: () => void): void {
     if (!this.#run) {
       exited?.();
@@ -280,10 +305,14 @@ export class Daemon {
     }
     this.#onExit = exited ?? null;
     this.#ending = true;
-    this.#take({ kind: 'stop-asked', how, ...(how === 'restart' && this.files.isUnchanged && { asksForTime: true }) });
+    this.#handleInput({
+      kind: 'stop-asked',
+      how,
+      ...(how === 'restart' && this.files.isUnchanged && { asksForTime: true }),
+    });
   }
 
-  /** SIGSTOP; what it gives back is SIGCONT. Stops may overlap. */
+  /** Simulates SIGSTOP and returns a function that simulates SIGCONT. Freezes may overlap. */
   freeze(): () => void {
     const driver = this.#run?.driver;
     driver?.freeze();
@@ -293,12 +322,12 @@ export class Daemon {
   ask(request: OperatorRequest, answered: (answer: OperatorAnswer) => void): void {
     const id = ++this.#asked;
     this.#run?.answers.set(id, answered);
-    this.#take({ kind: 'operator-asked', id, request });
+    this.#handleInput({ kind: 'operator-asked', id, request });
   }
 
-  /** What programs on its host say that listen for moves. */
-  hearListeners(input: ListenersInput): void {
-    this.#take(input);
+  /** Delivers an input from the client programs on this host that have asked to be warned before a package moves. */
+  handleListenersInput(input: MoveListenerInput): void {
+    this.#handleInput(input);
   }
 
   status(): NodeStatus | null {
@@ -311,17 +340,17 @@ export class Daemon {
     return false;
   }
 
-  #take(input: Input): void {
+  #handleInput(input: Input): void {
     const run = this.#run;
     if (!run) return;
     const now = run.driver.now();
     this.#options.stepping?.(input, run.node, now);
     const actions = run.node.step(now, input);
     this.#record(run, now, input, actions);
-    for (const action of actions) this.#keep(run, action);
+    for (const action of actions) this.#handleAction(run, action);
     this.#options.stepped?.(input, actions, run.node);
-    // Whoever judges may have asked as well.
-    run.calls?.take();
+    // Discard any cryptographic calls that the invariant checkers made, so that they are not recorded.
+    run.calls?.takeRecorded();
     if (actions.length > 0) run.driver.perform(actions);
     run.driver.wakeAt(run.node.deadline());
     if (actions.some((action) => action.kind === 'exit')) run.driver.settle(() => this.kill());
@@ -331,13 +360,13 @@ export class Daemon {
     if (calls === null) return;
     const journal = actions.flatMap((action) => (action.kind === 'journal' ? [action.entry] : []));
     const commonAt = this.#options.host.world.clock.now;
-    this.#options.record?.({ at, commonAt, input, ...calls.take(), ...(journal.length > 0 && { journal }) });
+    this.#options.record?.({ at, commonAt, input, ...calls.takeRecorded(), ...(journal.length > 0 && { journal }) });
   }
 
-  /** What the daemon does with an action beside the driver. */
-  #keep(run: Run, action: Action): void {
+  /** Performs the parts of an action that the daemon handles itself, outside the driver. */
+  #handleAction(run: Run, action: Action): void {
     const { journal, host } = this.#options;
-    if (action.kind === 'journal') journal(host.clock.worldAt(action.entry.at - run.offsetMs), action.entry);
+    if (action.kind === 'journal') journal(host.clock.toWorldTime(action.entry.at - run.offsetMs), action.entry);
     if (action.kind === 'answer-operator') {
       run.answers.get(action.id)?.(action.answer);
       run.answers.delete(action.id);
@@ -346,52 +375,56 @@ export class Daemon {
       this.#file(run, action);
   }
 
-  #file({ driver }: Run, action: FileAction): void {
-    if (action.kind === 'note-file') return this.files.note(action.file);
+  #file({ driver }: Run, action: ConfigFileAction): void {
+    if (action.kind === 'note-file') return this.files.recordRunningFile(action.file);
     if (action.kind === 'read-file') {
       const { id, parcel } = action;
       return driver.later(READ_MS, () =>
-        this.#take({ kind: 'file-read', id, reading: this.files.read(id, parcel, this.#cluster) }),
+        this.#handleInput({ kind: 'file-read', id, reading: this.files.read(id, parcel, this.#cluster) }),
       );
     }
     const { file, restarts } = action;
     const cluster = this.files.clusterOf(file.id);
-    driver.later(TAKE_MS, () => {
-      this.files.note(file);
-      if (!restarts) return this.#follow(driver, cluster, file);
+    driver.later(APPLY_MS, () => {
+      this.files.recordRunningFile(file);
+      if (!restarts) return this.#applyConfig(driver, cluster, file);
       this.#onExit = () => this.startSoon();
       this.#ending = true;
-      this.#take({ kind: 'stop-asked', how: 'restart' });
+      this.#handleInput({ kind: 'stop-asked', how: 'restart' });
     });
   }
 
-  #follow(driver: SimulatorDriver, cluster: Cluster, file: RunningFile): void {
-    const { hasOtherArbiter } = changeBetween(this.#cluster, cluster);
+  #applyConfig(driver: SimulatorDriver, cluster: Cluster, file: RunningConfig): void {
+    const { hasOtherArbiter } = computeConfigChange(this.#cluster, cluster);
     this.#cluster = cluster;
-    driver.follow({ ...ofFile(cluster, this.host.name), ...(hasOtherArbiter && { arbiter: this.#arbiter() }) });
-    this.#take({ kind: 'file-taken', cluster, file });
+    driver.applyConfig({
+      ...driverConfigFor(cluster, this.host.name),
+      ...(hasOtherArbiter && { arbiter: this.#arbiter() }),
+    });
+    this.#handleInput({ kind: 'file-taken', cluster, file });
     this.host.world.changed();
   }
 }
 
-function ofFile(cluster: Cluster, name: string): OfFile {
+function driverConfigFor(cluster: Cluster, name: string): SimulatorDriverConfig {
   const self = cluster.nodes.find((node) => node.name === name);
   return {
     nics: [...new Set(self?.nets.flatMap((net) => [net.primary, ...net.standby]))],
-    macvlans: self ? macvlansOf(cluster, self).map((macvlan) => macvlan.name) : [],
+    macvlans: self ? requiredMacvlans(cluster, self).map((macvlan) => macvlan.name) : [],
     timing: cluster.timing,
-    wiring: wiringOf(cluster, name),
+    wiring: buildWiring(cluster, name),
+    packages: cluster.packages,
   };
 }
 
-function wiringOf(cluster: Cluster, name: string): Wiring {
+function buildWiring(cluster: Cluster, name: string): SocketAndGateSettings {
   const heartbeats = new Set(cluster.nets.filter((net) => net.heartbeat).map((net) => net.name));
   const nets = cluster.nodes.find((node) => node.name === name)?.nets.filter(({ net }) => heartbeats.has(net)) ?? [];
   const listens = new Set(nets.flatMap((net) => net.addresses.map(({ address }) => address)));
   return {
     listens,
     port: cluster.port,
-    arp: heardArp(cluster),
-    ...(hasGate(cluster) && { floating: floatingTexts(cluster) }),
+    arp: requiredArpFilterLevel(cluster),
+    ...(usesGate(cluster) && { floating: floatingAddressStrings(cluster) }),
   };
 }

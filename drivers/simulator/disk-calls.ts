@@ -1,46 +1,47 @@
 /**
- * A node's way to a shared disk: one write or read at a time, which may hang for long. A question whose time is over is
- * given up; what was begun for it ends when it ends, and until then nothing else is begun, by another run of the daemon neither.
+ * Simulates a node's access to a shared disk: one read or write at a time, which may hang for a long time. A request
+ * that times out is abandoned, but its I/O continues. No other I/O starts until that I/O ends, even after a restart of
+ * the daemon.
  */
-import type { Ms } from '../../src/input.js';
-import type { ArbiterAnswer, ArbiterRequest, DiskRequest } from '../../src/membership/arbiter-record.js';
-import type { ArbiterLine } from './arbiter-calls.js';
+import type { Ms } from '../../src/core/input.js';
+import type { ArbiterAnswer, ArbiterRequest, DiskRequest } from '../../src/core/membership/arbiter-record.js';
+import type { ArbiterConnection } from './arbiter-calls.js';
 import type { Host } from './host.js';
 import type { SharedDisk } from './shared-disk.js';
 
-/** Of one host, over all runs of its daemon. */
-export interface DiskLine {
-  /** The boot in which something was begun that is not done yet. */
+/** The disk I/O state of one host, shared by all runs of its daemon. */
+export interface DiskIoState {
+  /** The host's boot count at the time when the pending I/O started, or null if no I/O is pending. */
   busyIn: number | null;
 }
 
-export class DiskCalls implements ArbiterLine {
+export class SimulatedDiskClient implements ArbiterConnection {
   readonly #host: Host;
   readonly #disk: SharedDisk;
-  readonly #line: DiskLine;
+  readonly #line: DiskIoState;
   #ended = false;
 
-  constructor(host: Host, disk: SharedDisk, line: DiskLine) {
+  constructor(host: Host, disk: SharedDisk, line: DiskIoState) {
     this.#host = host;
     this.#disk = disk;
     this.#line = line;
   }
 
-  ask(request: ArbiterRequest, withinMs: Ms, heard: (answer: ArbiterAnswer) => void): void {
+  ask(request: ArbiterRequest, withinMs: Ms, onAnswer: (answer: ArbiterAnswer) => void): void {
     let open = true;
     const close = (answer: ArbiterAnswer): void => {
-      if (open && !this.#ended) heard(answer);
+      if (open && !this.#ended) onAnswer(answer);
       open = false;
     };
     this.#host.world.clock.after(withinMs, () => close({ outcome: 'unknown', text: 'the disk does not answer' }));
-    // What the boot before began is gone with it.
+    // Only I/O from the current boot blocks a request, because a reboot discards pending I/O.
     if (this.#line.busyIn === this.#host.boot) return;
     if (request.ask !== 'look' && request.ask !== 'put')
-      return close({ outcome: 'unknown', text: 'a disk is no register' });
+      return close({ outcome: 'unknown', text: 'a disk arbiter does not support etcd requests' });
     this.#begin(request, close);
   }
 
-  /** The daemon is gone; what it began is not. */
+  /** Stops delivering answers when the daemon exits. Pending I/O continues. */
   end(): void {
     this.#ended = true;
   }
@@ -61,7 +62,7 @@ export class DiskCalls implements ArbiterLine {
       });
     if (request.ask === 'look') return read();
     this.#disk.io(() => {
-      // A write that was under way when the power went may be there or not.
+      // A write that was in progress during a power loss may or may not have reached the disk.
       if (isGone() && this.#host.random.unit() < 0.5) return;
       const failure = this.#disk.write(name, request);
       if (failure !== null) end({ outcome: 'unknown', ...failure });

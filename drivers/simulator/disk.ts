@@ -1,15 +1,15 @@
 /**
- * The state directory of a host: one record, replaced whole. What is synced outlives a loss of power; the write under way
- * may be there afterwards or not, and what waits behind it is not.
+ * Simulates a host's state directory, which holds one record that is replaced atomically. Synced data survives a power
+ * loss, the write in progress may or may not survive, and queued writes are lost.
  */
-import type { Ms } from '../../src/input.js';
+import type { Ms } from '../../src/core/input.js';
 import type { Random } from './random.js';
-import type { World } from './wire.js';
+import type { SimulationEnvironment } from './wire.js';
 
-/** Write, sync, rename, sync of the directory. */
+/** The time to write, sync and rename the file, and then sync the directory. */
 const SYNC_MS = { from: 0.2, to: 8 };
 
-export interface Stored {
+export interface StoredRecord {
   durable: unknown;
   damaged: boolean;
 }
@@ -20,60 +20,63 @@ interface Write {
   done: (id: number, failed?: { code: string; text: string }) => void;
 }
 
-export class Disk {
-  /** Why nothing can be written; null: it can. */
+export class SimulatedStateDisk {
+  /** The error with which all writes fail, or null if the disk is writable. */
   refusal: { code: string; text: string } | null = null;
-  /** Its syncs take so many times as long. */
+  /** The factor by which disk syncs are slowed down. */
   slowness = 1;
-  readonly #world: World;
+  readonly #world: SimulationEnvironment;
   readonly #random: Random;
   #text: string | null = null;
   #damaged = false;
   #writing: Write | null = null;
   #waiting: Write | null = null;
 
-  constructor(world: World, random: Random) {
+  constructor(world: SimulationEnvironment, random: Random) {
     this.#world = world;
     this.#random = random;
   }
 
-  /** What a starting daemon finds. */
-  read(): Stored {
+  /** Returns the persisted node state that a starting daemon finds on the disk. */
+  read(): StoredRecord {
     if (this.#damaged) return { durable: null, damaged: true };
     return { durable: this.#text === null ? null : (JSON.parse(this.#text) as unknown), damaged: false };
   }
 
-  /** The record as it lies there, for whoever judges; null: none. */
+  /** The persisted node state as raw text, for the invariant checkers. It is null if nothing is stored. */
   get text(): string | null {
     return this.#text;
   }
 
-  /** Of several that wait only the newest is written; its `done` stands for those before it. */
+  /**
+   * Queues a write. If several writes are queued, only the newest is performed, and its `done` callback also
+   * acknowledges the earlier ones.
+   */
   write(id: number, record: unknown, done: Write['done']): void {
     this.#waiting = { id, text: JSON.stringify(record), done };
     if (this.#writing === null) this.#next();
   }
 
-  /** Its writer is gone, with the power or without it. */
+  /** Simulates the death of the writing process, with or without a power loss. */
   crash(): void {
     const writing = this.#writing;
     this.#writing = this.#waiting = null;
-    if (writing && this.#random.unit() < 0.5) this.#keep(writing);
+    if (writing && this.#random.unit() < 0.5) this.#commit(writing);
   }
 
-  /** Holds what is on that one. */
-  copyFrom(other: Disk): void {
+  /** Copies the contents of another disk onto this disk. */
+  copyFrom(other: SimulatedStateDisk): void {
     this.#text = other.#text;
     this.#damaged = other.#damaged;
   }
 
-  /** The directory is empty. */
+  /** Empties the state directory. */
   lose(): void {
     this.#text = null;
     this.#damaged = false;
   }
 
-  /** The record no longer fits its checksum. */
+  /** Corrupts the persisted node state so that it no longer matches its checksum. */
   damage(): void {
     this.#damaged = this.#text !== null;
   }
@@ -84,11 +87,11 @@ export class Disk {
     this.#writing = write;
     if (write === null) return;
     this.#world.clock.after(this.#syncMs(), () => {
-      // The writer died meanwhile.
+      // The writing process died during the sync.
       if (this.#writing !== write) return;
       if (this.refusal) write.done(write.id, this.refusal);
       else {
-        this.#keep(write);
+        this.#commit(write);
         write.done(write.id);
       }
       if (this.#writing === write) this.#next();
@@ -99,7 +102,7 @@ export class Disk {
     return this.#random.between(SYNC_MS.from, SYNC_MS.to) * this.slowness;
   }
 
-  #keep(write: Write): void {
+  #commit(write: Write): void {
     this.#text = write.text;
     this.#damaged = false;
   }

@@ -1,117 +1,131 @@
 /**
- * The driver of a simulated host: the same inputs, in the same order and with the same small delays, as the Linux
- * driver brings from a real one.
+ * The driver for a simulated host. It delivers the same inputs as the Linux driver, in the same order and with the same
+ * small delays.
  *
- *     host ──touched──▶ host-observed (within milliseconds)      hands ──▶ host-changed, host-observed
- *          ──carrier──▶ carrier-changed (on the carrierPoll grid)
- *          ──frames───▶ frame-received                            clock ──▶ counters-read (each poll), woke
- *          ──udp──────▶ datagram-received                         disk ───▶ persisted
- *          ──line─────▶ serial-received, serial-changed
- *                                                                 gate hand ──▶ gate-written, gate-lost
+ *     host change    ──▶ host-observed (within milliseconds)
+ *     carrier        ──▶ carrier-changed (at each carrierPoll tick)
+ *     frames         ──▶ frame-received
+ *     UDP            ──▶ datagram-received
+ *     serial line    ──▶ serial-received, serial-changed
+ *     netlink worker ──▶ host-changed, host-observed
+ *     clock          ──▶ counters-read (each poll), woke
+ *     disk           ──▶ persisted
+ *     gate worker    ──▶ gate-written, gate-lost
  */
-import type { Action, Step } from '../../src/action.js';
-import type { Timing } from '../../src/config/cluster.js';
-import { ETHERTYPE_ARP, ETHERTYPE_IPV6, ETHERTYPE_POLL } from '../../src/frame/ethernet.js';
-import { ipFamily } from '../../src/frame/ip.js';
-import type { ArbiterAnswer } from '../../src/membership/arbiter-record.js';
-import type { Counters, Input, Ms } from '../../src/input.js';
-import { isHeardArp, type HeardArp } from '../../src/takeover/concern.js';
-import type { AgentLine, ProgramAction, RunCheck } from '../agent/agent-port.js';
+import type { Action, KernelNetworkChange } from '../../src/core/action.js';
+import type { Package, Timing } from '../../src/config/cluster.js';
+import { ETHERTYPE_ARP, ETHERTYPE_IPV6, ETHERTYPE_POLL } from '../../src/core/wire/ethernet.js';
+import { ipFamily } from '../../src/core/wire/ip.js';
+import type { ArbiterAnswer } from '../../src/core/membership/arbiter-record.js';
+import type { NicCounters, Input, Ms } from '../../src/core/input.js';
+import { passesArpFilter, type ArpFilterLevel } from '../../src/core/takeover/frame-filter.js';
+import type { AgentChannel, FenceAgentAction, RunHealthCheckAction } from '../agent/agent-port.js';
 import type { Driver } from '../driver.js';
-import type { ArbiterLine } from './arbiter-calls.js';
+import type { ArbiterConnection } from './arbiter-calls.js';
 import type { Timer } from './clock.js';
-import type { Disk } from './disk.js';
-import { GateHand } from './gate-hand.js';
-import { Hands, type RunDirectory } from './hands.js';
+import type { SimulatedStateDisk } from './disk.js';
+import { SimulatedGateWorker } from './gate-worker.js';
+import { SimulatedNetlinkWorker, type RunDirectory } from './netlink-worker.js';
 import type { Host } from './host.js';
-import { observe } from './observation.js';
+import { observeSimulatedNic } from './observation.js';
 import type { Random } from './random.js';
 import type { Errno } from './routes.js';
 import type { SerialPort } from './serial-wire.js';
-import type { Datagram, Trace } from './wire.js';
+import type { Datagram, PacketTrace } from './wire.js';
 
-/** From a change in the kernel to its netlink message in the engine. */
+/** The delay between a change in the kernel and the arrival of its netlink message in the engine. */
 const OBSERVE_MS = { from: 0.2, to: 1.5 };
-/** How late the timer is. */
+/** How late a timer fires. */
 const LATE_MS = { from: 0.02, to: 0.15 };
 const ECHO_MS: Ms = 0.1;
-/** From the question to a service on the same host to what is known of it. */
+/** The time that a health check of a service on the same host takes. */
 const CHECK_MS: Ms = 0.5;
-/** Frames that wait in the sockets of a process that does not read; more are lost. */
+/** The number of frames that the sockets of a frozen process can buffer. Further frames are dropped. */
 const SOCKET_FRAMES_MAX = 1000;
 
-/** What a cluster file asks of a driver beside its NICs. */
-export interface Wiring {
-  /** Stationary addresses to which heartbeats come. */
+/** The socket and gate settings that the driver takes from the configuration file. */
+export interface SocketAndGateSettings {
+  /** The node's own (non-floating) addresses on which heartbeats are received. */
   listens: ReadonlySet<string>;
   port: number;
-  arp: HeardArp;
-  /** Floating addresses that the gate is to mind; absent: no gate. */
+  arp: ArpFilterLevel;
+  /**
+   * The floating addresses that the gate (the nftables rules that enforce the lease) controls. If it is absent, there
+   * is no gate.
+   */
   floating?: readonly string[];
 }
 
-/** All that follows from the cluster file. */
-export interface OfFile {
-  /** Names of the NICs of the cluster file. */
+/** All driver settings that are derived from the configuration file. */
+export interface SimulatorDriverConfig {
+  /** The names of the NICs in the configuration file. */
   nics: string[];
-  /** And of the macvlans of its floating addresses. */
+  /** The names of the macvlan interfaces of the floating addresses. */
   macvlans: string[];
   timing: Timing;
-  wiring: Wiring;
-  arbiter?: ArbiterLine | null;
+  wiring: SocketAndGateSettings;
+  /**
+   * The configured packages. They are needed only if an injected fault targets one particular health check of a
+   * package.
+   */
+  packages?: readonly Package[];
+  arbiter?: ArbiterConnection | null;
 }
 
-export interface DriverOptions extends OfFile {
+export interface DriverOptions extends SimulatorDriverConfig {
   host: Host;
   random: Random;
   runDirectory: RunDirectory;
-  disk: Disk;
-  /** Its end of the serial line. Absent: there is none. */
+  disk: SimulatedStateDisk;
+  /** This host's end of the serial line, if it has one. */
   line?: SerialPort;
-  /** Programs on this host. Absent: there are none. */
-  agents?: AgentLine<ProgramAction>;
-  /** How long the process stands still before its next effect, or between two effects of the gate's hand: mostly not at all. */
+  /** Runs agents on this host. If it is absent, the host has no agents. */
+  agents?: AgentChannel<FenceAgentAction>;
+  /**
+   * Returns how long the process pauses before its next action (`effect`), or between two steps of an nftables lease
+   * write (`gate`). The result is usually 0.
+   */
   pauseMs?: (where: 'effect' | 'gate') => Ms;
-  /** Zero of this node's own clock. */
+  /** The offset of this node's own clock from the host's clock. */
   offsetMs: Ms;
-  /** Programs count their traffic before counters are read. */
+  /** Lets the simulated programs account for their traffic before the NIC counters are read. */
   settle: () => void;
   mayChange: () => boolean;
-  made: (step: Step, code: Errno | null) => void;
+  made: (step: KernelNetworkChange, code: Errno | null) => void;
 }
 
 export class SimulatorDriver implements Driver {
   #options: DriverOptions;
-  readonly #hands: Hands;
-  /** All of which the machine is told. */
+  readonly #netlinkWorker: SimulatedNetlinkWorker;
+  /** All interfaces whose changes are reported to the state machine. */
   #watched: readonly string[];
   readonly #carriers = new Map<string, { state: 'up' | 'down' | 'admin' | 'missing'; changes: number }>();
   readonly #touched = new Set<string>();
-  /** Inputs that a frozen process has not read. */
+  /** The inputs that are queued while the process is frozen. */
   readonly #unread: Input[] = [];
-  #take: (input: Input) => void = () => {};
-  readonly #gate: GateHand | null;
+  #handleInput: (input: Input) => void = () => {};
+  readonly #gate: SimulatedGateWorker | null;
   #closed = false;
-  /** So many stops are in force. */
+  /** The number of overlapping freezes that are in effect. */
   #stops = 0;
   #frozenAt: Ms | null = null;
-  /** Slept, and not told yet. */
+  /** The time spent frozen that has not yet been reported to the state machine. */
   #sleptMs: Ms = 0;
-  /** What was to be done when the process stopped. */
-  #undone: Action[] = [];
+  /** The actions that were still pending when the process was frozen. */
+  #pendingActions: Action[] = [];
   #whenDone: (() => void)[] = [];
   #observing = false;
-  #looking = false;
+  #carrierPollScheduled = false;
   #openedAt: Ms = 0;
   #wake: { deadline: Ms; timer: Timer } | null = null;
-  /** The deadline came while the process was frozen. */
+  /** Whether the wake-up deadline passed while the process was frozen. */
   #overdue = false;
 
   constructor(options: DriverOptions) {
     this.#options = options;
     this.#watched = [...options.nics, ...options.macvlans];
     const { host, random, runDirectory, mayChange, made } = options;
-    this.#hands = new Hands({
+    this.#netlinkWorker = new SimulatedNetlinkWorker({
       host,
       random: random.stream('hands'),
       runDirectory,
@@ -119,24 +133,24 @@ export class SimulatorDriver implements Driver {
       made,
       observe: (nics) => this.#observe(nics.filter((nic) => this.#watched.includes(nic))),
       changed: (id, failed, undone, nics) => {
-        this.#give({ kind: 'host-changed', id, ...(failed === undefined ? {} : { failed }), undone });
+        this.#deliver({ kind: 'host-changed', id, ...(failed === undefined ? {} : { failed }), undone });
         this.#observe(nics.filter((nic) => this.#watched.includes(nic)));
       },
     });
     const { floating } = options.wiring;
-    this.#gate = floating === undefined ? null : this.#gateHand(floating);
+    this.#gate = floating === undefined ? null : this.#createGateWorker(floating);
   }
 
-  #gateHand(floating: readonly string[]): GateHand {
+  #createGateWorker(floating: readonly string[]): SimulatedGateWorker {
     const { host, random, timing, pauseMs } = this.#options;
-    return new GateHand({
+    return new SimulatedGateWorker({
       host,
       random: random.stream('gate'),
       floating,
       tokenMs: timing.renewLateMaxMs,
       now: () => this.now(),
-      written: (id, outcome, tookMs) => this.#give({ kind: 'gate-written', id, outcome, tookMs }),
-      lost: (text) => this.#give({ kind: 'gate-lost', text }),
+      written: (id, outcome, tookMs) => this.#deliver({ kind: 'gate-written', id, outcome, tookMs }),
+      lost: (text) => this.#deliver({ kind: 'gate-lost', text }),
       mayPause: () => {
         const ms = pauseMs?.('gate') ?? 0;
         if (ms > 0) this.freezeFor(ms);
@@ -144,17 +158,20 @@ export class SimulatorDriver implements Driver {
     });
   }
 
-  /** Before the machine is told that it runs another cluster file. */
-  follow(next: OfFile): void {
+  /** Switches the driver to a new configuration. Call it before the state machine is notified of the change. */
+  applyConfig(next: SimulatorDriverConfig): void {
     if (next.arbiter !== undefined) this.#options.arbiter?.end();
     this.#options = { ...this.#options, ...next };
     this.#watched = [...next.nics, ...next.macvlans];
     for (const nic of this.#carriers.keys()) if (!next.nics.includes(nic)) this.#carriers.delete(nic);
-    this.#gate?.follow(next.wiring.floating ?? [], next.timing.renewLateMaxMs);
-    this.#lookSoon();
+    this.#gate?.applyConfig(next.wiring.floating ?? [], next.timing.renewLateMaxMs);
+    this.#scheduleCarrierPoll();
   }
 
-  /** Work of the process that takes a while: it waits while that is stopped, and ends with it. */
+  /**
+   * Runs a callback after a random delay. The callback is postponed while the process is frozen, and dropped if the
+   * process exits.
+   */
   later({ from, to }: { from: Ms; to: Ms }, run: () => void): void {
     const go = (): void => {
       if (this.frozen) this.#whenDone.push(go);
@@ -171,17 +188,17 @@ export class SimulatorDriver implements Driver {
     return this.#frozenAt !== null;
   }
 
-  async open(take: (input: Input) => void): Promise<void> {
-    this.start(take);
+  async open(handleInput: (input: Input) => void): Promise<void> {
+    this.start(handleInput);
   }
 
-  /** As `open`, within the same event. */
-  start(take: (input: Input) => void): void {
+  /** Does the same as `open`, but synchronously within the current simulation event. */
+  start(handleInput: (input: Input) => void): void {
     const { host, runDirectory, timing, disk } = this.#options;
-    this.#take = take;
+    this.#handleInput = handleInput;
     this.#openedAt = host.world.clock.now;
     host.onTouched = (nic) => this.#hostTouched(nic);
-    host.onCarrier = () => this.#lookSoon();
+    host.onCarrier = () => this.#scheduleCarrierPoll();
     host.onFrame = (nic, bytes) => this.#frame(nic, bytes);
     host.onUdp = (nic, datagram) => this.#datagram(nic, datagram);
     const { switch: plan, ledger } = runDirectory;
@@ -189,11 +206,11 @@ export class SimulatorDriver implements Driver {
       switch: plan === undefined ? null : (JSON.parse(plan) as unknown),
       ledger: ledger === undefined ? null : (JSON.parse(ledger) as unknown),
     };
-    this.#options.agents?.onInput((input) => this.#give(input));
-    this.#options.line?.onInput((input) => this.#give(input));
-    host.keeper.onInput = (input) => this.#give(input);
+    this.#options.agents?.onInput((input) => this.#deliver(input));
+    this.#options.line?.onInput((input) => this.#deliver(input));
+    host.keeper.onInput = (input) => this.#deliver(input);
     const runs = host.keeper.open();
-    this.#give({
+    this.#deliver({
       kind: 'started',
       run: run.switch === null && run.ledger === null ? null : run,
       ...disk.read(),
@@ -201,7 +218,7 @@ export class SimulatorDriver implements Driver {
       ...(runs.length > 0 && { runs }),
     });
     this.#observe(this.#watched);
-    this.#look();
+    this.#pollCarriers();
     host.world.clock.after(timing.pollMs, () => this.#count());
   }
 
@@ -212,7 +229,7 @@ export class SimulatorDriver implements Driver {
       const stopMs = pauseMs === undefined ? 0 : pauseMs('effect');
       if (stopMs > 0) this.freezeFor(stopMs);
       if (this.frozen) {
-        this.#undone.push(...actions.slice(at));
+        this.#pendingActions.push(...actions.slice(at));
         return;
       }
       const action = actions[at]!;
@@ -227,7 +244,7 @@ export class SimulatorDriver implements Driver {
         case 'change-host':
         case 'persist':
         case 'observe':
-          this.#hands.post(action);
+          this.#netlinkWorker.post(action);
           break;
         case 'send-datagram':
           this.#send(action);
@@ -237,7 +254,7 @@ export class SimulatorDriver implements Driver {
           break;
         case 'store':
           this.#options.disk.write(action.id, action.record, (id, failed) =>
-            this.#give({ kind: 'persisted', id, ...(failed === undefined ? {} : { failed }) }),
+            this.#deliver({ kind: 'persisted', id, ...(failed === undefined ? {} : { failed }) }),
           );
           break;
         case 'write-gate':
@@ -254,7 +271,7 @@ export class SimulatorDriver implements Driver {
           break;
         case 'run-program':
           if (this.now() < (action.until ?? Infinity)) this.#options.host.keeper.post(action);
-          else this.#giveSoon({ kind: 'program-unsent', id: action.run.id });
+          else this.#deliverSoon({ kind: 'program-unsent', id: action.run.id });
           break;
         case 'end-program':
         case 'forget-program':
@@ -281,12 +298,12 @@ export class SimulatorDriver implements Driver {
 
   #feedWatchdog(): void {
     const { watchdog } = this.#options.host;
-    if (!watchdog.isOpen) this.#giveSoon({ kind: 'watchdog-changed', trouble: null });
+    if (!watchdog.isOpen) this.#deliverSoon({ kind: 'watchdog-changed', trouble: null });
     watchdog.feed();
   }
 
-  #giveSoon(input: Input): void {
-    this.#options.host.world.clock.after(0, () => this.#give(input));
+  #deliverSoon(input: Input): void {
+    this.#options.host.world.clock.after(0, () => this.#deliver(input));
   }
 
   wakeAt(deadline: Ms): void {
@@ -296,25 +313,25 @@ export class SimulatorDriver implements Driver {
     if (deadline === Infinity || this.#closed) return;
     const { host, offsetMs, random } = this.#options;
     const late = random.between(LATE_MS.from, LATE_MS.to);
-    const at = Math.max(host.clock.worldAt(deadline - offsetMs), host.world.clock.now) + late;
+    const at = Math.max(host.clock.toWorldTime(deadline - offsetMs), host.world.clock.now) + late;
     this.#wake = { deadline, timer: host.world.clock.at(at, () => this.#woke()) };
   }
 
-  /** All that the hands were told so far is done. */
+  /** Calls `done` once the netlink worker has finished all work that was queued so far. */
   settle(done: () => void): void {
     if (this.frozen) this.#whenDone.push(() => this.settle(done));
-    else this.#hands.settle(done);
+    else this.#netlinkWorker.settle(done);
   }
 
   async close(): Promise<void> {
     this.end();
   }
 
-  /** The process is gone: its sockets close, and the groups that it joined are left. */
+  /** Simulates the exit of the process, which closes its sockets and leaves its multicast groups. */
   end(): void {
     const { host } = this.#options;
     this.#closed = true;
-    this.#hands.end();
+    this.#netlinkWorker.end();
     this.#gate?.end();
     this.#options.arbiter?.end();
     this.#options.line?.end();
@@ -324,12 +341,12 @@ export class SimulatorDriver implements Driver {
     host.world.changed();
   }
 
-  /** Stops may overlap: it goes on when each has ended. */
+  /** Freezes the process. Freezes may overlap, and the process resumes when all of them have ended. */
   freeze(): void {
     this.#stops++;
     this.#frozenAt ??= this.#options.host.world.clock.now;
     if (this.#stops > 1) return;
-    this.#hands.freeze(true);
+    this.#netlinkWorker.freeze(true);
     this.#gate?.freeze();
     this.#options.host.world.changed();
   }
@@ -340,8 +357,8 @@ export class SimulatorDriver implements Driver {
   }
 
   /**
-   * What was about to be done is done first. Timers fire before sockets are read, as Node does it; but before them the
-   * process is told that it slept.
+   * Resumes the process. Pending actions run first, and then the state machine is notified of the stall. After that,
+   * timers fire before sockets are read, as in Node.js.
    */
   thaw(): void {
     if (this.#frozenAt === null || this.#closed || --this.#stops > 0) return;
@@ -349,35 +366,35 @@ export class SimulatorDriver implements Driver {
     this.#frozenAt = null;
     this.#options.host.world.changed();
     this.#gate?.thaw();
-    this.perform(this.#undone.splice(0));
+    this.perform(this.#pendingActions.splice(0));
     if (this.frozen) return;
     const forMs = this.#sleptMs;
     this.#sleptMs = 0;
-    if (forMs > this.#options.timing.pollMs / 2) this.#give({ kind: 'stalled', forMs });
-    this.#look();
+    if (forMs > this.#options.timing.pollMs / 2) this.#deliver({ kind: 'stalled', forMs });
+    this.#pollCarriers();
     this.#readCounters();
-    while (!this.frozen && this.#unread.length > 0) this.#give(this.#unread.shift()!);
+    while (!this.frozen && this.#unread.length > 0) this.#deliver(this.#unread.shift()!);
     if (this.frozen) return;
     this.#observeTouched();
-    this.#hands.freeze(false);
+    this.#netlinkWorker.freeze(false);
     for (const done of this.#whenDone.splice(0)) done();
     if (this.#overdue) this.#woke();
   }
 
-  #give(input: Input): void {
+  #deliver(input: Input): void {
     if (this.#closed) return;
-    if (this.#frozenAt === null) this.#take(input);
+    if (this.#frozenAt === null) this.#handleInput(input);
     else if (!fromSocket(input) || this.#unread.length < SOCKET_FRAMES_MAX) this.#unread.push(input);
   }
 
   #woke(): void {
     this.#wake = null;
     this.#overdue = this.#frozenAt !== null;
-    if (!this.#overdue) this.#give({ kind: 'woke' });
+    if (!this.#overdue) this.#deliver({ kind: 'woke' });
   }
 
   #hostTouched(nic: string): void {
-    this.#lookSoon();
+    this.#scheduleCarrierPoll();
     if (!this.#watched.includes(nic)) return;
     this.#touched.add(nic);
     if (this.#observing) return;
@@ -397,25 +414,28 @@ export class SimulatorDriver implements Driver {
 
   #observe(names: readonly string[]): void {
     const { host } = this.#options;
-    const nics = names.flatMap((name) => host.nics.get(name) ?? []).map((nic) => observe(host, nic));
+    const nics = names.flatMap((name) => host.nics.get(name) ?? []).map((nic) => observeSimulatedNic(host, nic));
     const missing = names.filter((name) => !host.nics.has(name));
-    if (names.length > 0) this.#give({ kind: 'host-observed', nics, missing });
+    if (names.length > 0) this.#deliver({ kind: 'host-observed', nics, missing });
   }
 
-  /** At the next moment of the carrierPoll grid. */
-  #lookSoon(): void {
-    if (this.#looking || this.#closed) return;
-    this.#looking = true;
+  /** Schedules a carrier poll for the next tick of the `carrierPoll` interval. */
+  #scheduleCarrierPoll(): void {
+    if (this.#carrierPollScheduled || this.#closed) return;
+    this.#carrierPollScheduled = true;
     const { host, timing } = this.#options;
     const periods = Math.floor((host.world.clock.now - this.#openedAt) / timing.carrierPollMs) + 1;
     host.world.clock.at(this.#openedAt + periods * timing.carrierPollMs, () => {
-      this.#looking = false;
-      this.#look();
+      this.#carrierPollScheduled = false;
+      this.#pollCarriers();
     });
   }
 
-  /** A process that is stopped on the way looks again when it goes on: what it had seen would come after what it sees then. */
-  #look(): void {
+  /**
+   * Polls the carrier of each NIC. If the process is frozen midway, it polls again on resuming, because otherwise stale
+   * readings would arrive after newer ones.
+   */
+  #pollCarriers(): void {
     for (const name of this.#options.nics) {
       if (this.#frozenAt !== null) return;
       const nic = this.#options.host.nics.get(name);
@@ -424,7 +444,7 @@ export class SimulatorDriver implements Driver {
       const before = this.#carriers.get(name);
       if (before?.state === state && (state !== 'up' || before.changes === changes)) continue;
       this.#carriers.set(name, { state, changes });
-      this.#give({ kind: 'carrier-changed', nic: name, state: before?.state === state ? 'blinked' : state });
+      this.#deliver({ kind: 'carrier-changed', nic: name, state: before?.state === state ? 'blinked' : state });
     }
   }
 
@@ -437,12 +457,12 @@ export class SimulatorDriver implements Driver {
 
   #readCounters(): void {
     this.#options.settle();
-    const counters: Counters[] = [];
+    const counters: NicCounters[] = [];
     for (const name of this.#options.nics) {
       const nic = this.#options.host.nics.get(name);
       if (nic) counters.push({ nic: name, rxPackets: nic.shown.rx, txPackets: nic.shown.tx, rxLinkLocal: 0 });
     }
-    this.#give({ kind: 'counters-read', counters });
+    this.#deliver({ kind: 'counters-read', counters });
   }
 
   #frame(nic: string, bytes: Uint8Array): void {
@@ -450,20 +470,20 @@ export class SimulatorDriver implements Driver {
     const wanted =
       etherType === ETHERTYPE_POLL ||
       etherType === ETHERTYPE_IPV6 ||
-      (etherType === ETHERTYPE_ARP && isHeardArp(this.#options.wiring.arp, bytes));
-    if (wanted && this.#options.nics.includes(nic)) this.#give({ kind: 'frame-received', nic, bytes });
+      (etherType === ETHERTYPE_ARP && passesArpFilter(this.#options.wiring.arp, bytes));
+    if (wanted && this.#options.nics.includes(nic)) this.#deliver({ kind: 'frame-received', nic, bytes });
   }
 
-  /** A socket is bound to each of its addresses, and to the NIC that has it. */
+  /** Delivers a received datagram. Each heartbeat socket is bound to one address and to the NIC that has that address. */
   #datagram(nic: string, { source, destination, port, content }: Datagram): void {
     const { wiring, host } = this.#options;
     if (port !== wiring.port) {
-      this.#options.arbiter?.hear?.(content);
+      this.#options.arbiter?.receive?.(content);
       return;
     }
     const bound = wiring.listens.has(destination) && host.nics.get(nic)?.has(destination) === true;
     if (!bound || !(content instanceof Uint8Array)) return;
-    this.#give({ kind: 'datagram-received', nic, to: destination, from: source, bytes: content });
+    this.#deliver({ kind: 'datagram-received', nic, to: destination, from: source, bytes: content });
   }
 
   #send({ nic, from, to, bytes, confirms }: Extract<Action, { kind: 'send-datagram' }>): void {
@@ -477,33 +497,40 @@ export class SimulatorDriver implements Driver {
       this.#gate.post(action);
       return;
     }
-    if (this.#options.host.gate.stands) this.#options.host.gate.forget();
+    if (this.#options.host.gate.isInstalled) this.#options.host.gate.forget();
     const written: Input = { kind: 'gate-written', id: action.id, outcome: { ok: true }, tookMs: 0 };
-    this.#options.host.world.clock.after(0, () => this.#give(written));
+    this.#options.host.world.clock.after(0, () => this.#deliver(written));
   }
 
   #ask({ id, request, withinMs }: Extract<Action, { kind: 'ask-arbiter' }>): void {
     const { arbiter } = this.#options;
-    const hear = (answer: ArbiterAnswer): void => this.#give({ kind: 'arbiter-answered', id, answer });
-    if (arbiter) arbiter.ask(request, withinMs, hear);
-    else this.#options.host.world.clock.after(0, () => hear({ outcome: 'unknown', text: 'there is no arbiter' }));
+    const onAnswer = (answer: ArbiterAnswer): void => this.#deliver({ kind: 'arbiter-answered', id, answer });
+    if (arbiter) arbiter.ask(request, withinMs, onAnswer);
+    else this.#options.host.world.clock.after(0, () => onAnswer({ outcome: 'unknown', text: 'there is no arbiter' }));
   }
 
-  #check({ id, package: name }: RunCheck): void {
-    const { host } = this.#options;
+  #check({ id, package: name, check }: RunHealthCheckAction): void {
+    const { host, packages } = this.#options;
+    const checks = packages?.find((one) => one.name === name)?.checks ?? [];
+    const nth = checks.findIndex(({ target }) => target === check) + 1;
     host.world.clock.after(CHECK_MS, () => {
-      const isOff = host.services.get(name)?.isOn === false;
-      this.#give({ kind: 'check-answered', id, result: isOff ? 'fails' : 'passes', text: isOff ? 'ECONNREFUSED' : '' });
+      const isOff = !host.services.stateForCheck(name, nth).isOn;
+      this.#deliver({
+        kind: 'check-answered',
+        id,
+        result: isOff ? 'fails' : 'passes',
+        text: isOff ? 'ECONNREFUSED' : '',
+      });
     });
   }
 
-  #runAgent(action: ProgramAction): void {
+  #runAgent(action: FenceAgentAction): void {
     const { agents, host } = this.#options;
     if (agents) return agents.post(action);
     if (action.kind === 'end-agent') return;
     const outcome = { how: 'refused', text: 'there is no such program' } as const;
     const exited: Input = { kind: 'agent-exited', id: action.id, outcome, output: '', tookMs: 0 };
-    host.world.clock.after(0, () => this.#give(exited));
+    host.world.clock.after(0, () => this.#deliver(exited));
   }
 
   #echo(name: string, target: string): void {
@@ -512,9 +539,9 @@ export class SimulatorDriver implements Driver {
     const source = nic ? host.sourceFor(nic, target) : null;
     if (!nic || source === null) return;
     const answered = (): void => {
-      host.world.clock.after(ECHO_MS, () => this.#give({ kind: 'echo-answered', nic: name, target }));
+      host.world.clock.after(ECHO_MS, () => this.#deliver({ kind: 'echo-answered', nic: name, target }));
     };
-    const trace: Trace = { answered, chance: null, counted: [] };
+    const trace: PacketTrace = { answered, chance: null, counted: [] };
     host.send({ family: ipFamily(target), source, destination: target, what: 'echo', trace }, nic);
   }
 }

@@ -1,38 +1,50 @@
-/** Every fault of the scenario language as a blow at the simulated world. Each returns what heals it; null: it ends by itself. */
-import { SMALL_FRAME, type Fault, type NicRef } from '../../src/drill/scenario.js';
-import type { Ms } from '../../src/input.js';
-import { setDown, setUp } from './addresses.js';
-import { strikeFence } from './fence-programs.js';
+/**
+ * Injects each fault of the scenario language into the simulated world. Each injection returns a function that heals
+ * the fault, or null if the fault ends by itself.
+ */
+import { SMALL_FRAME_MAX_BYTES, type Fault, type NicRef } from '../scenario/scenario.js';
+import type { Ms } from '../../src/core/input.js';
+import { programsOfPackage } from '../../src/core/takeover/program/stack.js';
+import { setNicAdminDown, setNicAdminUp } from './addresses.js';
+import { injectFenceFault } from './fence-programs.js';
 import type { Cable } from './cable.js';
 import type { Bridge } from './bridge.js';
 import type { Host } from './host.js';
+import { ifdown } from './ifupdown.js';
 import type { Nic } from './nic.js';
 import type { Network } from './network.js';
-import { block, claim, split, strikeArbiter, strikeDisk, strikeLine } from './net-faults.js';
-import { addByHand, strikeDaemon, strikeHost } from './node-faults.js';
-import type { Heal } from './power.js';
-import { Rival } from './rival.js';
+import {
+  blockTraffic,
+  injectAddressConflict,
+  partitionNetwork,
+  injectEtcdFault,
+  injectSharedDiskFault,
+  injectSerialFault,
+} from './net-faults.js';
+import { addAddressManually, injectDaemonFault, injectHostFault } from './node-faults.js';
+import { SimulatedNetworkManager } from './competing-software.js';
+import type { HealFault } from './wire.js';
 
-/** Ends of a cable between a NIC and a port: the NIC is the first. */
+/** The indexes of the two ends of a cable between a NIC and a switch port. The NIC is the first end. */
 const AT_NIC = 0;
 const AT_PORT = 1;
 
-function named<T>(map: Map<string, T>, name: string, what: string): T {
+function getOrThrow<T>(map: Map<string, T>, name: string, what: string): T {
   const found = map.get(name);
   if (found === undefined) throw new Error(`the topology has no ${what} "${name}"`);
   return found;
 }
 
 function cableAt(network: Network, at: NicRef): Cable {
-  return named(network.ports, `${at.node}.${at.nic}`, 'NIC').cable!;
+  return getOrThrow(network.ports, `${at.node}.${at.nic}`, 'NIC').cable!;
 }
 
 function nicAt(network: Network, at: NicRef): { host: Host; nic: Nic } {
-  const host = named(network.hosts, at.node, 'node');
-  return { host, nic: named(host.nics, at.nic, `NIC of ${at.node}`) };
+  const host = getOrThrow(network.hosts, at.node, 'node');
+  return { host, nic: getOrThrow(host.nics, at.nic, `interface on ${at.node}`) };
 }
 
-export function inflict(network: Network, fault: Fault): Heal | null {
+export function injectFault(network: Network, fault: Fault): HealFault | null {
   switch (fault.fault) {
     case 'cut':
       return cut(cableAt(network, fault.at));
@@ -47,32 +59,39 @@ export function inflict(network: Network, fault: Fault): Heal | null {
       return dropBetween(network, fault.trunk);
     case 'small-frames': {
       const cable = cableAt(network, fault.at);
-      cable.longest = SMALL_FRAME;
+      cable.longest = SMALL_FRAME_MAX_BYTES;
       return () => (cable.longest = Infinity);
     }
     case 'clog':
       return cableAt(network, fault.at).clog();
     case 'clog-trunk':
-      return named(network.trunks, fault.trunk, 'trunk').clog();
+      return getOrThrow(network.trunks, fault.trunk, 'trunk').clog();
     case 'delay':
       return delay(fault.at ? [cableAt(network, fault.at)] : allCables(network), fault.byMs);
     case 'loss':
       return lose(fault.at ? [cableAt(network, fault.at)] : allCables(network), fault.percent);
     case 'trunk':
-      return cut(named(network.trunks, fault.trunk, 'trunk'));
+      return cut(getOrThrow(network.trunks, fault.trunk, 'trunk'));
     case 'switch-off':
     case 'switch-mute':
-      return strikeSwitch(named(network.bridges, fault.switch, 'switch'), fault.fault);
+      return injectSwitchFault(getOrThrow(network.bridges, fault.switch, 'switch'), fault.fault);
     case 'flap':
       flap(network, cableAt(network, fault.at), fault);
       return null;
     case 'client-off':
-      return drop(named(network.clients, fault.client, 'client').nic.cable!, 'both');
+      return drop(getOrThrow(network.clients, fault.client, 'client').nic.cable!, 'both');
     case 'admin-down':
     case 'delete':
     case 'rename':
     case 'manager':
-      return strikeNic(network, fault);
+      return injectNicFault(network, fault);
+    case 'ifdown': {
+      const { host, nic } = nicAt(network, fault.at);
+      const { nodes } = getOrThrow(network.daemons, fault.at.node, 'node').cluster;
+      const net = nodes.find(({ name }) => name === fault.at.node)?.nets.find(({ primary }) => primary === nic.name);
+      if (net === undefined) throw new Error(`ifdown needs a primary interface, and ${nic.name} is not one`);
+      return ifdown(host, nic, net);
+    }
     case 'kill':
     case 'kill-at':
     case 'restart':
@@ -82,7 +101,7 @@ export function inflict(network: Network, fault: Fault): Heal | null {
     case 'freeze-for':
     case 'pause':
     case 'start':
-      return strikeDaemon(named(network.daemons, fault.node, 'node'), fault);
+      return injectDaemonFault(getOrThrow(network.daemons, fault.node, 'node'), fault);
     case 'power-off':
     case 'drift':
     case 'disk-full':
@@ -97,50 +116,58 @@ export function inflict(network: Network, fault: Fault): Heal | null {
     case 'service-off':
     case 'remove-address':
     case 'remove-route':
-      return strikeHost(network, named(network.daemons, fault.node, 'node'), fault);
+      return injectHostFault(network, getOrThrow(network.daemons, fault.node, 'node'), fault);
     case 'program-fail':
     case 'program-hang':
     case 'program-slow':
     case 'program-die':
     case 'keeper-kill':
     case 'keeper-forget':
-      return named(network.daemons, fault.node, 'node').host.keeper.strike(fault);
+    case 'program-monitor-hang':
+    case 'program-mount-held':
+      return getOrThrow(network.daemons, fault.node, 'node').host.keeper.injectFault(fault);
+    case 'program-stray': {
+      const { host, cluster } = getOrThrow(network.daemons, fault.node, 'node');
+      const program = programsOfPackage(cluster, fault.package)[fault.nth - 1];
+      if (program === undefined) throw new Error(`${fault.package} has no program number ${fault.nth}`);
+      return host.powered ? host.keeper.startStray(fault.package, program) : () => {};
+    }
     case 'copy':
       return network.copy(fault.node);
     case 'copy-key': {
-      const to = named(network.daemons, fault.to, 'node');
-      to.writeKeys(named(network.daemons, fault.from, 'node').keys.keys);
+      const to = getOrThrow(network.daemons, fault.to, 'node');
+      to.writeKeys(getOrThrow(network.daemons, fault.from, 'node').keys.keys);
       return null;
     }
     case 'add-address': {
       const { host, nic } = nicAt(network, fault.at);
-      return addByHand(host, nic, fault.address);
+      return addAddressManually(host, nic, fault.address);
     }
     case 'corrupt':
     case 'duplicate':
     case 'reorder':
       return disturb(fault.at ? [cableAt(network, fault.at)] : allCables(network), fault.fault, fault.percent);
     case 'replay':
-      named(network.bridges, fault.switch, 'switch').replay();
+      getOrThrow(network.bridges, fault.switch, 'switch').replay();
       return null;
     case 'block':
-      return block(network, fault.from, fault.to);
+      return blockTraffic(network, fault.from, fault.to);
     case 'split':
-      return split(network, fault.groups);
+      return partitionNetwork(network, fault.groups);
     case 'fence-hang':
     case 'fence-fail':
     case 'fence-lie':
     case 'fence-slow':
-      return strikeFence(network, fault);
+      return injectFenceFault(network, fault);
     case 'serial-cut':
     case 'serial-unplug':
     case 'serial-noise':
-      return strikeLine(network.serial, fault);
+      return injectSerialFault(network.serial, fault);
     case 'claim':
-      return claim(named(network.clients, fault.client, 'client'), fault.address);
+      return injectAddressConflict(getOrThrow(network.clients, fault.client, 'client'), fault.address);
     case 'claim-silently': {
-      const { host, nic } = named(network.clients, fault.client, 'client');
-      return addByHand(host, nic, fault.address);
+      const { host, nic } = getOrThrow(network.clients, fault.client, 'client');
+      return addAddressManually(host, nic, fault.address);
     }
     case 'arbiter-off':
     case 'arbiter-freeze':
@@ -154,25 +181,25 @@ export function inflict(network: Network, fault: Fault): Heal | null {
     case 'arbiter-full':
     case 'arbiter-foreign':
       return network.sharedDisk === null
-        ? strikeArbiter(network.arbiter, fault)
-        : strikeDisk(network.sharedDisk, fault);
+        ? injectEtcdFault(network.arbiter, fault)
+        : injectSharedDiskFault(network.sharedDisk, fault);
     case 'certificate-over':
-      throw new Error(`${fault.fault} is for the kernel lab only: the simulator's arbiter has no certificates`);
+      throw new Error(`the fault ${fault.fault} needs --on kernel, because the simulated arbiter has no certificates`);
     case 'rtnl-busy':
     case 'cpu-busy':
     case 'firewall-busy':
       throw new Error(
-        `${fault.fault} is for the kernel lab only: the simulator has no processor and no lock to keep busy`,
+        `the fault ${fault.fault} needs --on kernel, because the simulator does not model CPU load or kernel locks`,
       );
   }
 }
 
-function cut(cable: Cable): Heal {
+function cut(cable: Cable): HealFault {
   cable.cut = true;
   return () => (cable.cut = false);
 }
 
-function drop(cable: Cable, direction: 'in' | 'out' | 'both'): Heal {
+function drop(cable: Cable, direction: 'in' | 'out' | 'both'): HealFault {
   const ends = ([AT_NIC, AT_PORT] as const).filter(
     (end) => direction === 'both' || (end === AT_NIC) === (direction === 'in'),
   );
@@ -182,31 +209,31 @@ function drop(cable: Cable, direction: 'in' | 'out' | 'both'): Heal {
   };
 }
 
-/** `left-right`: from left to right. */
-function dropBetween(network: Network, trunk: string): Heal {
+/** Drops frames in one direction on a trunk. The name `left-right` means from left to right. */
+function dropBetween(network: Network, trunk: string): HealFault {
   const [from, to] = trunk.split('-') as [string, string];
   const straight = network.trunks.get(trunk);
-  const cable = straight ?? named(network.trunks, `${to}-${from}`, 'trunk');
+  const cable = straight ?? getOrThrow(network.trunks, `${to}-${from}`, 'trunk');
   const towards = straight ? 1 : 0;
   cable.drop(towards, true);
   return () => cable.drop(towards, false);
 }
 
-function delay(cables: Cable[], byMs: Ms): Heal {
+function delay(cables: Cable[], byMs: Ms): HealFault {
   for (const cable of cables) cable.delayMs = byMs;
   return () => {
     for (const cable of cables) cable.delayMs = 0;
   };
 }
 
-function lose(cables: Cable[], percent: number): Heal {
+function lose(cables: Cable[], percent: number): HealFault {
   for (const cable of cables) cable.lose(percent);
   return () => {
     for (const cable of cables) cable.lose(0);
   };
 }
 
-function disturb(cables: Cable[], how: 'corrupt' | 'duplicate' | 'reorder', percent: number): Heal {
+function disturb(cables: Cable[], how: 'corrupt' | 'duplicate' | 'reorder', percent: number): HealFault {
   for (const cable of cables) cable[how](percent);
   return () => {
     for (const cable of cables) cable[how](0);
@@ -218,7 +245,7 @@ function allCables(network: Network): Cable[] {
   return [...new Set(ports.flatMap((port) => port.cable ?? []))];
 }
 
-function strikeSwitch(bridge: Bridge, how: 'switch-off' | 'switch-mute'): Heal {
+function injectSwitchFault(bridge: Bridge, how: 'switch-off' | 'switch-mute'): HealFault {
   if (how === 'switch-off') {
     bridge.powered = false;
     return () => (bridge.powered = true);
@@ -236,18 +263,18 @@ function flap(network: Network, cable: Cable, fault: Extract<Fault, { fault: 'fl
   }
 }
 
-function strikeNic(
+function injectNicFault(
   network: Network,
   fault: Extract<Fault, { fault: 'admin-down' | 'delete' | 'rename' | 'manager' }>,
-): Heal {
+): HealFault {
   const { host, nic } = nicAt(network, fault.at);
   switch (fault.fault) {
     case 'admin-down':
-      setDown(host, nic);
-      return () => setUp(host, nic);
+      setNicAdminDown(host, nic);
+      return () => setNicAdminUp(host, nic);
     case 'delete': {
       const { name, mac, physical, countPauseMs } = nic;
-      const port = named(network.ports, `${fault.at.node}.${fault.at.nic}`, 'NIC');
+      const port = getOrThrow(network.ports, `${fault.at.node}.${fault.at.nic}`, 'NIC');
       host.unplug(name);
       return () => void (host.plug(name, mac, port, physical).countPauseMs = countPauseMs);
     }
@@ -255,8 +282,8 @@ function strikeNic(
       host.rename(nic.name, fault.to);
       return () => host.rename(fault.to, fault.at.nic);
     case 'manager': {
-      const rival = new Rival(host, nic);
-      return () => rival.leave();
+      const competingManager = new SimulatedNetworkManager(host, nic);
+      return () => competingManager.leave();
     }
   }
 }

@@ -1,20 +1,23 @@
-/** A device that shuts nodes from outside: a power switch, the ports of bridges, or the way to the shared disks. */
-import type { Scenario } from '../../src/drill/scenario.js';
-import type { Ms } from '../../src/input.js';
+/**
+ * Simulates a device that fences nodes externally by cutting their power, their switch ports or their access to the
+ * shared disks.
+ */
+import type { Scenario } from '../scenario/scenario.js';
+import type { Ms } from '../../src/core/input.js';
 import type { Cable } from './cable.js';
 import type { Bridge, Port } from './bridge.js';
 import type { Daemon } from './daemon.js';
-import { powerOff, type Heal } from './power.js';
-import type { World } from './wire.js';
+import { powerOff } from './power.js';
+import type { HealFault, SimulationEnvironment } from './wire.js';
 
 type Plan = Scenario['topology']['fences'][string];
 
-/** `lie`: says that it is done, and does nothing. */
-export type FenceTrouble = { how: 'hang' | 'fail' | 'lie' } | { how: 'slow'; forMs: Ms };
+/** A malfunction of a fence device. With `lie`, the device reports success but does nothing. */
+export type FenceDeviceFault = { how: 'hang' | 'fail' | 'lie' } | { how: 'slow'; forMs: Ms };
 
-/** What it can reach, by name; a port as `alpha.eth0`. */
-interface Reach {
-  world: World;
+/** The objects that the device can control, by name. A port is named like `alpha.eth0`. */
+interface FenceTargets {
+  world: SimulationEnvironment;
   hosts: ReadonlyMap<string, unknown>;
   daemons: ReadonlyMap<string, Daemon>;
   bridges: ReadonlyMap<string, Bridge>;
@@ -23,58 +26,66 @@ interface Reach {
 }
 
 export class FenceDevice {
-  readonly #reach: Reach;
+  readonly #targets: FenceTargets;
   readonly #plan: Plan;
-  readonly #shut = new Map<string, Heal>();
-  trouble: FenceTrouble | null = null;
+  readonly #fenced = new Map<string, HealFault>();
+  trouble: FenceDeviceFault | null = null;
 
-  constructor(reach: Reach, plan: Plan) {
-    this.#reach = reach;
+  constructor(targets: FenceTargets, plan: Plan) {
+    this.#targets = targets;
     this.#plan = plan;
   }
 
-  /** From the command to its end; null: it never ends by itself. */
+  /** The time that a fence command takes. It is null if the command hangs. */
   get tookMs(): Ms | null {
     if (this.trouble?.how === 'hang') return null;
     return this.#plan.takes + (this.trouble?.how === 'slow' ? this.trouble.forMs : 0);
   }
 
-  /** Does it; the exit code. */
+  /** Performs the fence action on the node and returns the exit code. */
   act(action: string, node: string): number {
     const { trouble } = this;
-    if (trouble?.how === 'fail' || !this.#reach.hosts.has(node)) return 1;
+    if (trouble?.how === 'fail' || !this.#targets.hosts.has(node)) return 1;
     if (trouble?.how === 'lie') return 0;
-    if (action === 'off' || action === 'reboot') this.#close(node);
-    if (action === 'on' || action === 'reboot') this.#open(node);
+    if (action === 'off' || action === 'reboot') this.#fence(node);
+    if (action === 'on' || action === 'reboot') this.#unfence(node);
     return 0;
   }
 
-  #close(node: string): void {
+  /**
+   * Simulates an administrator who logs in to the switch and enables the node's ports. It does nothing if this device
+   * fences by other means.
+   */
+  openPortsByHand(node: string): void {
+    if (this.#plan.shuts === 'ports') this.#unfence(node);
+  }
+
+  #fence(node: string): void {
     if (this.#plan.shuts === 'power') {
-      const daemon = this.#reach.daemons.get(node)!;
-      // One that it shut before may have been switched on by hand.
-      if (daemon.host.powered) this.#shut.set(node, powerOff(this.#reach.boots, daemon));
+      const daemon = this.#targets.daemons.get(node)!;
+      // Check the actual power state, because a node that was fenced earlier may have been powered on manually.
+      if (daemon.host.powered) this.#fenced.set(node, powerOff(this.#targets.boots, daemon));
       return;
     }
-    if (this.#shut.has(node)) return;
-    if (this.#plan.shuts === 'storage') return void this.#shut.set(node, this.#reach.world.storage.cut(node));
+    if (this.#fenced.has(node)) return;
+    if (this.#plan.shuts === 'storage') return void this.#fenced.set(node, this.#targets.world.storage.cut(node));
     const cables = this.#cables(node);
     for (const cable of cables) cable.closed = true;
-    this.#shut.set(node, () => {
+    this.#fenced.set(node, () => {
       for (const cable of cables) cable.closed = false;
     });
   }
 
   #cables(node: string): Cable[] {
     const { switches } = this.#plan;
-    const bridges = switches.length === 0 ? [...this.#reach.bridges.keys()] : switches;
-    const ports = [...this.#reach.ports].filter(([name]) => name.startsWith(`${node}.`)).map(([, port]) => port);
-    const closed = bridges.flatMap((name) => this.#reach.bridges.get(name)?.ports ?? []);
+    const bridges = switches.length === 0 ? [...this.#targets.bridges.keys()] : switches;
+    const ports = [...this.#targets.ports].filter(([name]) => name.startsWith(`${node}.`)).map(([, port]) => port);
+    const closed = bridges.flatMap((name) => this.#targets.bridges.get(name)?.ports ?? []);
     return ports.filter((port) => closed.includes(port)).flatMap((port) => port.cable ?? []);
   }
 
-  #open(node: string): void {
-    this.#shut.get(node)?.();
-    this.#shut.delete(node);
+  #unfence(node: string): void {
+    this.#fenced.get(node)?.();
+    this.#fenced.delete(node);
   }
 }

@@ -1,27 +1,30 @@
 /**
- * Programs called `/lab/NAME` on every host, which reach the fence device of that name: with the action and the node as last
- * words, as commands of `fenceAgents` are run.
+ * Simulates fence agents named `/lab/NAME` on every host, each of which controls the fence device of that name. The
+ * last two arguments are the action and the node, as for the commands in `fenceAgents`.
  */
-import type { FenceFault } from '../../src/drill/scenario.js';
-import type { AgentOutcome, Ms } from '../../src/input.js';
-import type { AgentInput, AgentLine, ProgramAction, RunAgent } from '../agent/agent-port.js';
-import type { FenceTrouble } from './fence-device.js';
+import type { FenceFault } from '../scenario/scenario.js';
+import type { AgentOutcome, Ms } from '../../src/core/input.js';
+import type { AgentExitedInput, AgentChannel, FenceAgentAction, RunFenceAgentAction } from '../agent/agent-port.js';
+import type { FenceDeviceFault } from './fence-device.js';
 import type { Network } from './network.js';
-import type { Heal } from './power.js';
+import type { HealFault } from './wire.js';
 
 const FOLDER = '/lab/';
-/** Agents of the fence-agents package that look whether others answer, by which nobody is shut. */
-const LOOKING = /^\/usr\/sbin\/fence_heuristics_/;
-const LOOKED_MS: Ms = 20;
+/**
+ * Matches the heuristics agents of the fence-agents package, which only check whether other hosts respond and never
+ * fence a node.
+ */
+const HEURISTICS_AGENT = /^\/usr\/sbin\/fence_heuristics_/;
+const HEURISTICS_MS: Ms = 20;
 
-export function strikeFence(network: Network, fault: FenceFault): Heal {
+export function injectFenceFault(network: Network, fault: FenceFault): HealFault {
   const device = network.fences.get(fault.device);
   if (!device) throw new Error(`the topology has no fence device "${fault.device}"`);
-  device.trouble = troubleOf(fault);
+  device.trouble = toDeviceFault(fault);
   return () => (device.trouble = null);
 }
 
-function troubleOf(fault: FenceFault): FenceTrouble {
+function toDeviceFault(fault: FenceFault): FenceDeviceFault {
   switch (fault.fault) {
     case 'fence-slow':
       return { how: 'slow', forMs: fault.forMs };
@@ -35,52 +38,52 @@ function troubleOf(fault: FenceFault): FenceTrouble {
 }
 
 interface Run {
-  action: RunAgent;
+  action: RunFenceAgentAction;
   begunAt: Ms;
 }
 
-/** The programs of one run of a daemon. They outlive it; what they say is then heard by nobody. */
-export class FencePrograms implements AgentLine<ProgramAction> {
+/** Runs the fence agents for one run of a daemon. The agents outlive the daemon, and their results are then discarded. */
+export class SimulatedFenceAgents implements AgentChannel<FenceAgentAction> {
   readonly #network: Network;
   readonly #runs = new Map<string, Run>();
-  #take: (input: AgentInput) => void = () => undefined;
+  #handleInput: (input: AgentExitedInput) => void = () => undefined;
 
   constructor(network: Network) {
     this.#network = network;
   }
 
-  onInput(take: (input: AgentInput) => void): void {
-    this.#take = take;
+  onInput(handleInput: (input: AgentExitedInput) => void): void {
+    this.#handleInput = handleInput;
   }
 
-  post(action: ProgramAction): void {
+  post(action: FenceAgentAction): void {
     const { clock } = this.#network.world;
-    if (action.kind === 'end-agent') return void this.#over(action.id, { how: 'ended' });
+    if (action.kind === 'end-agent') return void this.#finish(action.id, { how: 'ended' });
     const { command, withinMs } = action;
     const [program, verb, node] = [command[0]!, command.at(-2) ?? '', command.at(-1) ?? ''];
     const device = program.startsWith(FOLDER) ? this.#network.fences.get(program.slice(FOLDER.length)) : undefined;
     this.#runs.set(action.id, { action, begunAt: clock.now });
-    if (LOOKING.test(program)) {
-      clock.after(LOOKED_MS, () => this.#over(action.id, { how: 'exited', code: 0 }));
+    if (HEURISTICS_AGENT.test(program)) {
+      clock.after(HEURISTICS_MS, () => this.#finish(action.id, { how: 'exited', code: 0 }));
       return;
     }
     if (!device) {
-      clock.after(0, () => this.#over(action.id, { how: 'refused', text: `${program} cannot be looked at: ENOENT` }));
+      clock.after(0, () => this.#finish(action.id, { how: 'refused', text: `${program} cannot be accessed: ENOENT` }));
       return;
     }
     const { tookMs } = device;
     if (tookMs !== null && tookMs < withinMs)
       clock.after(tookMs, () => {
-        if (this.#runs.has(action.id)) this.#over(action.id, { how: 'exited', code: device.act(verb, node) });
+        if (this.#runs.has(action.id)) this.#finish(action.id, { how: 'exited', code: device.act(verb, node) });
       });
-    clock.after(withinMs, () => this.#over(action.id, { how: 'timed-out' }));
+    clock.after(withinMs, () => this.#finish(action.id, { how: 'timed-out' }));
   }
 
-  #over(id: string, outcome: AgentOutcome): void {
+  #finish(id: string, outcome: AgentOutcome): void {
     const run = this.#runs.get(id);
     if (!run) return;
     this.#runs.delete(id);
     const tookMs = this.#network.world.clock.now - run.begunAt;
-    this.#take({ kind: 'agent-exited', id, outcome, output: '', tookMs });
+    this.#handleInput({ kind: 'agent-exited', id, outcome, output: '', tookMs });
   }
 }

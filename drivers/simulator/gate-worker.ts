@@ -1,38 +1,45 @@
 /**
- * The gate's own hand in a simulated daemon: arm, check, act (rules G2 to G4), each transaction taking the time that
- * the kernel takes to commit it. The process may be stopped between any two of them; what the kernel was told goes on.
+ * Simulates the worker that writes the lease to nftables in three steps: add an expiring token, check the lease, and
+ * commit if the token still exists (rules G2 to G4). Each transaction takes as long as a kernel commit. The process may
+ * be frozen between any two steps, but a submitted transaction still completes.
  */
-import type { Action } from '../../src/action.js';
-import type { GateOutcome, Ms } from '../../src/input.js';
-import { gateWrite, type Answer, type Transaction } from '../gate-write.js';
+import type { Action } from '../../src/core/action.js';
+import type { GateOutcome, Ms } from '../../src/core/input.js';
+import { generateGateTransactions, type GateTransactionResult, type GateTransaction } from '../gate-write.js';
 import type { Host } from './host.js';
 import type { Random } from './random.js';
 
 type WriteGate = Extract<Action, { kind: 'write-gate' }>;
 
-/** What a commit takes; one in RARELY waits for another that holds the kernel's lock. */
+/**
+ * The duration of a commit. With probability `LOCK_CONTENTION_CHANCE`, it takes longer because another commit holds the
+ * kernel's lock.
+ */
 const COMMIT_MS = { from: 0.05, to: 1 };
-const HELD_UP_MS = { from: 5, to: 60 };
-const RARELY = 0.003;
-/** From the flush of the rules to the word of it. */
+const CONTENDED_COMMIT_MS = { from: 5, to: 60 };
+const LOCK_CONTENTION_CHANCE = 0.003;
+/** The delay between a flush of the nftables rules and the notification about it. */
 const NOTICE_MS = { from: 0.3, to: 3 };
 
-export interface GateHandOptions {
+export interface GateWorkerOptions {
   host: Host;
   random: Random;
-  /** Floating addresses of the cluster file. */
+  /** The floating addresses in the configuration file. */
   floating: readonly string[];
   tokenMs: Ms;
-  /** This node's own clock, in which leases are told. */
+  /** Returns the time on this node's own clock, in which leases are expressed. */
   now: () => Ms;
   written: (id: number, outcome: GateOutcome, tookMs: Ms) => void;
   lost: (text: string) => void;
-  /** Called between any two effects: there the whole process may be stopped, and this hand with it. */
+  /**
+   * Called between any two steps of a write, at the points where the whole process, including this worker, may be
+   * frozen.
+   */
   mayPause: () => void;
 }
 
-export class GateHand {
-  #options: GateHandOptions;
+export class SimulatedGateWorker {
+  #options: GateWorkerOptions;
   #waiting: WriteGate | null = null;
   #busy = false;
   #ended = false;
@@ -40,31 +47,40 @@ export class GateHand {
   #held: (() => void)[] = [];
   #key = 0;
   #floating: ReadonlySet<string>;
-  /** Those of former cluster files, until the first write under this one. */
-  #former: string[] = [];
-  /** Ids of the newest order, of the one that is being written, and of the newest one under a former cluster file. */
+  /** The floating addresses of earlier configurations. They are kept until the first write under the current one. */
+  #previousAddresses: string[] = [];
+  /**
+   * The IDs of three lease write requests: the newest, the one being written, and the newest under an earlier
+   * configuration.
+   */
   #posted = 0;
   #writing = 0;
-  #ofFormerFile = 0;
+  #lastIdOfPreviousConfig = 0;
 
-  constructor(options: GateHandOptions) {
+  constructor(options: GateWorkerOptions) {
     this.#options = options;
     this.#floating = new Set(options.floating);
     const { gate } = options.host;
-    gate.raise(options.floating);
-    gate.onFlushed = () => this.#after(NOTICE_MS, () => this.#putBack());
+    gate.install(options.floating);
+    gate.onFlushed = () => this.#after(NOTICE_MS, () => this.#restoreRules());
   }
 
-  /** The list grows at once, and shrinks with the first write that is ordered from now on. */
-  follow(floating: readonly string[], tokenMs: Ms): void {
+  /**
+   * Applies a new list of floating addresses. Additions take effect immediately, and removals with the first write that
+   * is requested after this call.
+   */
+  applyConfig(floating: readonly string[], tokenMs: Ms): void {
     this.#options = { ...this.#options, floating, tokenMs };
-    this.#former.push(...this.#floating);
+    this.#previousAddresses.push(...this.#floating);
     this.#floating = new Set(floating);
-    this.#ofFormerFile = this.#posted;
-    if (this.#options.host.gate.stands) this.#options.host.gate.raise(floating);
+    this.#lastIdOfPreviousConfig = this.#posted;
+    if (this.#options.host.gate.isInstalled) this.#options.host.gate.install(floating);
   }
 
-  /** Of several that wait only the newest is written. */
+  /**
+   * Queues a write of the lease to the simulated nftables rules. If several writes are queued, only the newest is
+   * performed.
+   */
   post(action: WriteGate): void {
     this.#waiting = action;
     this.#posted = action.id;
@@ -101,13 +117,17 @@ export class GateHand {
       this.#waiting = null;
       return newest;
     };
-    this.#goOn(gateWrite(action, { tokenMs, now, newer }), (outcome) => {
+    this.#advanceWrite(generateGateTransactions(action, { tokenMs, now, newer }), (outcome) => {
       written(newest.id, outcome, now() - startedAt);
       this.#next();
     });
   }
 
-  #goOn(write: ReturnType<typeof gateWrite>, answer: (outcome: GateOutcome) => void, last: Answer = 'done'): void {
+  #advanceWrite(
+    write: ReturnType<typeof generateGateTransactions>,
+    answer: (outcome: GateOutcome) => void,
+    last: GateTransactionResult = 'done',
+  ): void {
     const step = write.next(last);
     if (step.done) {
       answer(step.value);
@@ -118,16 +138,17 @@ export class GateHand {
         () => this.#transact(step.value),
         (done) => {
           if (done === 'missing') answer(MISSING);
-          // The real gate tries again at once; here the node hears of each refusal, and orders anew.
+          // The write came too late, because its token has expired. The Linux driver retries immediately, whereas the
+          // simulator reports each refusal to the node, which requests a new write.
           else if (done === 'token-over') answer({ ok: false, why: 'late' });
-          else this.#goOn(write, answer, done);
+          else this.#advanceWrite(write, answer, done);
         },
       );
     if (step.value.do === 'act') this.#pausing(transact);
     else transact();
   }
 
-  #transact(asked: Transaction): Answer | 'missing' {
+  #transact(asked: GateTransaction): GateTransactionResult | 'missing' {
     const { gate } = this.#options.host;
     switch (asked.do) {
       case 'arm':
@@ -141,32 +162,38 @@ export class GateHand {
     }
   }
 
-  /** With the first write the gate forgets the addresses of a former cluster file. */
+  /**
+   * Stops filtering the addresses of earlier configurations after the first successful lease write under the current
+   * one.
+   */
   #done<T extends string>(outcome: T): T {
-    if (outcome !== 'done' || this.#writing <= this.#ofFormerFile) return outcome;
-    this.#former = [];
-    this.#options.host.gate.mind(this.#floating);
+    if (outcome !== 'done' || this.#writing <= this.#lastIdOfPreviousConfig) return outcome;
+    this.#previousAddresses = [];
+    this.#options.host.gate.setFloatingAddresses(this.#floating);
     return outcome;
   }
 
-  /** The kernel commits whether the process runs on or not; the process reads the answer when it runs. */
+  /**
+   * Commits a transaction. The kernel commits even if the process is frozen, and the process reads the result once it
+   * runs.
+   */
   #commit<T>(effect: () => T, then: (result: T) => void): void {
     const { host, random } = this.#options;
-    const span = random.unit() < RARELY ? HELD_UP_MS : COMMIT_MS;
+    const span = random.unit() < LOCK_CONTENTION_CHANCE ? CONTENDED_COMMIT_MS : COMMIT_MS;
     const { boot } = host;
     host.world.clock.after(host.slowMs + random.between(span.from, span.to), () => {
-      // The power went meanwhile.
+      // The host lost power during the commit.
       if (host.boot !== boot) return;
       const result = effect();
       this.#pausing(() => then(result));
     });
   }
 
-  #putBack(): void {
+  #restoreRules(): void {
     const { host, lost } = this.#options;
     this.#commit(
-      () => host.gate.raise([...this.#floating, ...this.#former]),
-      () => lost('the rules of the gate were flushed'),
+      () => host.gate.install([...this.#floating, ...this.#previousAddresses]),
+      () => lost("baton's nftables tables were removed"),
     );
   }
 

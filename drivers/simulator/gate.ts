@@ -1,30 +1,34 @@
 /**
- * The gate in a simulated kernel: the rules, the set of addresses that are held, the lease element and the
- * token that arms a write. Without rules everything speaks.
+ * Simulates the gate, the nftables rules that block floating addresses without a lease. It has the set of addresses
+ * that the node holds, the lease element, and the expiring token that guards each write. Without the rules, all traffic
+ * passes.
  */
-import { ETHERTYPE_ARP, ETHERTYPE_IPV6, ETHERNET_HEADER_LENGTH } from '../../src/frame/ethernet.js';
-import { formatIp, readV4 } from '../../src/frame/ip.js';
-import type { Ms } from '../../src/input.js';
+import { ETHERTYPE_ARP, ETHERTYPE_IPV6, ETHERNET_HEADER_LENGTH } from '../../src/core/wire/ethernet.js';
+import { formatIp, readIpv4 } from '../../src/core/wire/ip.js';
+import type { Ms } from '../../src/core/input.js';
 import type { Timer } from './clock.js';
 import type { HostClock } from './host-clock.js';
 import type { Random } from './random.js';
-import type { World } from './wire.js';
+import type { SimulationEnvironment } from './wire.js';
 
-/** The kernel counts in jiffies and collects in its own time: an element lives so much longer than it was told. */
+/**
+ * How much longer than its timeout a set element can live, because the kernel counts in jiffies and removes expired
+ * elements lazily.
+ */
 const EXPIRY_LATE_MS = { from: 0, to: 8 };
-/** A clock that runs wrong does not come out even. */
+/** The tolerance for rounding errors that a drifting clock causes. */
 const ROUNDING_MS: Ms = 1e-3;
 const ARP_SENDER_AT = ETHERNET_HEADER_LENGTH + 14;
 const ICMP6_AT = ETHERNET_HEADER_LENGTH + 40;
 const NEIGHBOUR_ADVERTISEMENT = 136;
 const NA_TARGET_AT = ICMP6_AT + 8;
 
-export class Gate {
-  /** Somebody took the rules away. */
+export class SimulatedFirewallGate {
+  /** Called when the rules have been flushed externally. */
   onFlushed: () => void = () => {};
-  /** Does it stand at the egress of packet sockets too (kernel 5.16)? */
+  /** Whether the nftables rules also filter frames sent from packet sockets, which needs kernel 5.16. */
   egress = true;
-  readonly #world: World;
+  readonly #world: SimulationEnvironment;
   readonly #clock: HostClock;
   readonly #random: Random;
   #floating: ReadonlySet<string> | null = null;
@@ -33,13 +37,13 @@ export class Gate {
   #token: { key: number; end: Ms } | null = null;
   #timer: Timer | undefined;
 
-  constructor(world: World, clock: HostClock, random: Random) {
+  constructor(world: SimulationEnvironment, clock: HostClock, random: Random) {
     this.#world = world;
     this.#clock = clock;
     this.#random = random;
   }
 
-  get stands(): boolean {
+  get isInstalled(): boolean {
     return this.#floating !== null;
   }
 
@@ -47,34 +51,40 @@ export class Gate {
     return this.#held;
   }
 
-  /** Of the host's own clock; not positive: it is closed. */
+  /** The remaining lease time on the host's own clock. If it is not positive, all floating addresses are blocked. */
   get leaseLeftMs(): Ms {
     return this.#leaseEnd - this.#clock.now;
   }
 
   isOpen(): boolean {
-    return this.stands && this.#clock.now < this.#leaseEnd;
+    return this.isInstalled && this.#clock.now < this.#leaseEnd;
   }
 
-  /** May packets to and from that address of this host pass? */
-  lets(address: string): boolean {
+  /** Returns whether packets to and from this local address may pass. */
+  allowsAddress(address: string): boolean {
     if (this.#floating === null || !this.#floating.has(address)) return true;
     return this.#held.has(address) && this.#clock.now < this.#leaseEnd;
   }
 
-  /** May that frame leave? It speaks for an address if it is ARP with it as sender, or an advertisement of it. */
-  letsOut(bytes: Uint8Array): boolean {
+  /**
+   * Returns whether the frame may be sent. The gate filters ARP frames by their sender address, and neighbor
+   * advertisements by their target address.
+   */
+  allowsEgress(bytes: Uint8Array): boolean {
     if (this.#floating === null || !this.egress) return true;
     const etherType = ((bytes[12] ?? 0) << 8) | (bytes[13] ?? 0);
-    if (etherType === ETHERTYPE_ARP) return this.lets(readV4(bytes, ARP_SENDER_AT));
+    if (etherType === ETHERTYPE_ARP) return this.allowsAddress(readIpv4(bytes, ARP_SENDER_AT));
     if (etherType !== ETHERTYPE_IPV6 || bytes[ICMP6_AT] !== NEIGHBOUR_ADVERTISEMENT) return true;
-    return this.lets(formatIp(bytes.subarray(NA_TARGET_AT, NA_TARGET_AT + 16)));
+    return this.allowsAddress(formatIp(bytes.subarray(NA_TARGET_AT, NA_TARGET_AT + 16)));
   }
 
-  /** Makes the rules, closed. Those that stand stay as they are, and what they mind they go on minding until `mind`. */
-  raise(floating: Iterable<string>): void {
+  /**
+   * Installs the nftables rules with all floating addresses blocked. Existing rules are left as they are, and keep
+   * covering their addresses until `setFloatingAddresses` is called.
+   */
+  install(floating: Iterable<string>): void {
     if (this.#floating !== null) {
-      this.mind(new Set([...this.#floating, ...floating]));
+      this.setFloatingAddresses(new Set([...this.#floating, ...floating]));
       return;
     }
     this.#floating = new Set(floating);
@@ -84,8 +94,8 @@ export class Gate {
     this.#world.changed();
   }
 
-  /** These are the floating addresses from now on, and no others. */
-  mind(floating: ReadonlySet<string>): void {
+  /** Replaces the set of floating addresses that the gate controls. */
+  setFloatingAddresses(floating: ReadonlySet<string>): void {
     if (this.#floating === null) return;
     const known = this.#floating;
     if (floating.size === known.size && [...floating].every((address) => known.has(address))) return;
@@ -93,14 +103,14 @@ export class Gate {
     this.#world.changed();
   }
 
-  /** `nft flush ruleset`. */
+  /** Simulates `nft flush ruleset`. */
   flush(): void {
     if (this.#floating === null) return;
     this.forget();
     this.onFlushed();
   }
 
-  /** The kernel is gone, and all of it. */
+  /** Discards all gate state, as when the kernel goes down. */
   forget(): void {
     this.#floating = null;
     this.#held = new Set();
@@ -109,16 +119,22 @@ export class Gate {
     this.#world.changed();
   }
 
-  /** G2: a fresh key in a set that no rule reads. */
+  /**
+   * Rule G2: adds a token that expires after `forMs` to a set that no rule reads. The following `open` succeeds only
+   * while the token exists.
+   */
   arm(key: number, forMs: Ms): 'done' | 'missing' {
-    if (!this.stands) return 'missing';
+    if (!this.isInstalled) return 'missing';
     this.#token = { key, end: this.#clock.now + forMs + this.#lateMs() };
     return 'done';
   }
 
-  /** G4: one transaction, refused whole if the token has expired. The lease counts from now. */
+  /**
+   * Rule G4: allows the `held` addresses for `forMs` from now, in one transaction that fails as a whole if the token
+   * from `arm` has expired.
+   */
   open(key: number, held: readonly string[], forMs: Ms): 'done' | 'token-over' | 'missing' {
-    if (!this.stands) return 'missing';
+    if (!this.isInstalled) return 'missing';
     if (this.#token?.key !== key || this.#clock.now >= this.#token.end) return 'token-over';
     this.#token = null;
     this.#write(held, this.#clock.now + forMs + this.#lateMs());
@@ -126,7 +142,7 @@ export class Gate {
   }
 
   close(held: readonly string[]): 'done' | 'missing' {
-    if (!this.stands) return 'missing';
+    if (!this.isInstalled) return 'missing';
     this.#write(held, -Infinity);
     return 'done';
   }
@@ -141,7 +157,7 @@ export class Gate {
   #expectEnd(): void {
     if (this.#timer) this.#timer.cancelled = true;
     if (this.#leaseEnd === -Infinity) return;
-    this.#timer = this.#world.clock.at(this.#clock.worldAt(this.#leaseEnd) + ROUNDING_MS, () => {
+    this.#timer = this.#world.clock.at(this.#clock.toWorldTime(this.#leaseEnd) + ROUNDING_MS, () => {
       if (this.#clock.now >= this.#leaseEnd) this.#world.changed();
       else this.#expectEnd();
     });

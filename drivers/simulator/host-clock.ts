@@ -1,12 +1,12 @@
-/** The clock of one host, which may run wrong: its daemon and its kernel's time-outs go by it. */
-import type { Ms } from '../../src/input.js';
+/** Simulates the clock of one host, which may drift. The host's daemon and its kernel timeouts use this clock. */
+import type { Ms } from '../../src/core/input.js';
 import type { Clock } from './clock.js';
 
 export class HostClock {
   readonly #clock: Clock;
-  /** Milliseconds of this clock in one of the world's. */
+  /** The number of milliseconds that pass on this clock per millisecond of simulation time. */
   #rate = 1;
-  /** The moment of the world, and of this clock, from which on it runs at that rate. */
+  /** The simulation time and the host time at which the current rate took effect. */
   #from: { world: Ms; host: Ms } = { world: 0, host: 0 };
 
   constructor(clock: Clock) {
@@ -17,14 +17,14 @@ export class HostClock {
     return this.#from.host + (this.#clock.now - this.#from.world) * this.#rate;
   }
 
-  /** It goes on from where it is, so many parts per million too fast. */
+  /** Makes the clock run fast by `ppm` parts per million, continuing from its current value. */
   drift(ppm: number): void {
     this.#from = { world: this.#clock.now, host: this.now };
     this.#rate = 1 + ppm / 1e6;
   }
 
-  /** Which moment of the world that one is, as long as the rate stays. */
-  worldAt(at: Ms): Ms {
+  /** Converts a time on this clock to global simulation time, assuming that the rate stays the same. */
+  toWorldTime(at: Ms): Ms {
     return this.#from.world + (at - this.#from.host) / this.#rate;
   }
 }

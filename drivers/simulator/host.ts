@@ -1,89 +1,94 @@
 /**
- * A host: its NICs and what its kernel does with addresses, routes and neighbours. It answers for its addresses on any
- * NIC (RFC 1122 section 3.3.4.2, weak end system), as Linux does.
+ * Simulates a host: its NICs and the kernel's handling of addresses, routes and neighbors. Like Linux, it answers for
+ * its addresses on any NIC (the weak end system model of RFC 1122 section 3.3.4.2).
  */
-import { ETHERTYPE_IPV6 } from '../../src/frame/ethernet.js';
-import { groupMac, ipFamily, samePrefix } from '../../src/frame/ip.js';
-import type { Ms } from '../../src/input.js';
-import { IFA_F, setDown, setUp } from './addresses.js';
+import { ETHERTYPE_IPV6 } from '../../src/core/wire/ethernet.js';
+import { multicastMacAddress, ipFamily, samePrefix } from '../../src/core/wire/ip.js';
+import type { Ms } from '../../src/core/input.js';
+import { setNicAdminDown, setNicAdminUp } from './addresses.js';
 import { Cable, type CableEnd } from './cable.js';
-import { Gate } from './gate.js';
+import { SimulatedFirewallGate } from './gate.js';
 import { HostClock } from './host-clock.js';
 import { SimulatedKeeper } from './keeper.js';
-import { Lag } from './lag.js';
-import { Neighbours } from './neighbours.js';
+import { SimulatedBond } from './lag.js';
+import { NeighbourTable } from './neighbours.js';
 import { Macvlan } from './macvlan.js';
-import { Nic } from './nic.js';
+import { IFA_F, Nic } from './nic.js';
 import { isLinkLocal } from './prefix.js';
 import type { Random } from './random.js';
 import { Routes } from './routes.js';
+import { SimulatedCheckedServices } from './services.js';
 import { Sysctls } from './sysctls.js';
-import type { Datagram, Frame, Packet, World } from './wire.js';
+import type { Datagram, Frame, Packet, SimulationEnvironment } from './wire.js';
 import { SimulatedWatchdog } from './watchdog.js';
 
 export class Host {
-  readonly world: World;
+  readonly world: SimulationEnvironment;
   readonly name: string;
   readonly random: Random;
   readonly nics = new Map<string, Nic>();
   readonly routes: Routes;
-  readonly neighbours: Neighbours;
+  readonly neighbours: NeighbourTable;
   readonly sysctls = new Sysctls();
   readonly clock: HostClock;
-  readonly gate: Gate;
+  readonly gate: SimulatedFirewallGate;
   readonly keeper: SimulatedKeeper;
   readonly watchdog: SimulatedWatchdog;
-  /** MACs whose frames do not reach it. */
+  /** The source MACs whose frames do not reach this host. */
   readonly deafTo = new Map<string, number>();
-  /** UDP port that its firewall lets nothing in by. */
+  /** The UDP port that the host's firewall blocks for incoming traffic, if any. */
   closedPort: number | null = null;
-  /** How often it lost its power. */
+  /** The number of times that the host has lost power. */
   boot = 0;
   powered = true;
-  /** Of its own clock. */
+  /** The time of the last boot, on the host's own clock. */
   bootedAt: Ms = 0;
-  /** Does it forward what is for others, under an address of its own? */
+  /** Whether the host forwards packets for other hosts with source NAT. */
   masquerades = false;
-  /** Package → does what stands behind it run here, and since when? Absent: it always did. */
-  readonly services = new Map<string, { isOn: boolean; since: Ms }>();
-  /** What each call of netlink or nftables takes beside its own time. */
+  /** The services that the health checks of packages test on this host. */
+  readonly services = new SimulatedCheckedServices(() => this.world.clock.now);
+  /** The extra delay that is added to each netlink or nftables call. */
   slowMs: Ms = 0;
-  /** So long in all were calls of the daemon's hands held so far, the one under way in full. */
+  /** The total injected delay of the netlink worker's calls so far, including the full delay of the current call. */
   heldMs: Ms = 0;
-  /** When the kernel last looked at the carrier of a physical card. */
+  /** The time at which the kernel last processed a carrier change of a physical NIC. */
   linkwatchAt = -Infinity;
-  /** Netlink: something of that NIC changed. */
+  /** Called when something about the NIC has changed, like a netlink notification. */
   onTouched: (nic: string) => void = () => {};
-  /** Packet sockets: every frame of bytes for this host. */
+  /** Called for every raw frame that this host receives, like a packet socket. */
   onFrame: (nic: string, bytes: Uint8Array) => void = () => {};
-  /** The counters of some NIC tell another carrier, at once. */
+  /** Called immediately when the carrier of any NIC changes, before the kernel notices it. */
   onCarrier: () => void = () => {};
-  /** The kernel noticed it. */
+  /** Called when the kernel notices a carrier change. */
   onCarrierNoticed: (nic: Nic) => void = () => {};
-  /** Its start scripts are done. */
+  /** Called when the host's boot scripts have finished. */
   onBooted: () => void = () => {};
   onDatagram: (packet: Packet) => void = () => {};
-  /** A UDP datagram for an address of the host came in on that NIC. */
+  /** Called when a UDP datagram for an address of this host arrives on the given NIC. */
   onUdp: (nic: string, datagram: Datagram) => void = () => {};
   #nextIfindex = 2;
 
-  constructor(world: World, name: string, stuck = false) {
+  constructor(world: SimulationEnvironment, name: string, stuck = false) {
     this.world = world;
     this.name = name;
     this.random = world.random.stream(`host ${name}`);
     this.routes = new Routes(this);
-    this.neighbours = new Neighbours(this, stuck);
+    this.neighbours = new NeighbourTable(this, stuck);
     this.clock = new HostClock(world.clock);
-    this.gate = new Gate(world, this.clock, this.random.stream('gate'));
+    this.gate = new SimulatedFirewallGate(world, this.clock, this.random.stream('gate'));
     this.keeper = new SimulatedKeeper(world, name, this.random.stream('keeper'));
     this.watchdog = new SimulatedWatchdog(world.clock);
   }
 
-  setService(name: string, isOn: boolean): void {
-    this.services.set(name, { isOn, since: this.world.clock.now });
+  /**
+   * Starts or stops the simulated services that a package's health checks test. With `nth`, only that check (counted
+   * from 1) is affected.
+   */
+  setService(name: string, isOn: boolean, nth?: number): void {
+    this.services.set(name, isOn, nth);
   }
 
-  /** All links are dead at once, and with the kernel goes all that it held. */
+  /** Powers the host off. All links go down at once, and all kernel state is lost. */
   powerOff(): void {
     this.powered = false;
     this.boot++;
@@ -95,7 +100,7 @@ export class Host {
         this.unplug(nic.name);
         continue;
       }
-      setDown(this, nic);
+      setNicAdminDown(this, nic);
       nic.addresses.length = 0;
       nic.groups.programs.clear();
       nic.groups.daemon.clear();
@@ -105,61 +110,61 @@ export class Host {
     this.routes.removeWhere(() => true);
   }
 
-  /** The kernel is back, its NICs are up. */
+  /** Powers the host on and sets its NICs up. */
   powerOn(): void {
     this.powered = true;
     this.bootedAt = this.clock.now;
-    for (const nic of this.nics.values()) setUp(this, nic);
+    for (const nic of this.nics.values()) setNicAdminUp(this, nic);
   }
 
-  /** A new NIC, plugged into `end` and set up. */
+  /** Creates a NIC, connects it to `end` and sets it up. */
   plug(name: string, mac: string, end: CableEnd & { cable: Cable | undefined }, physical: boolean): Nic {
     const nic = new Nic(this, name, this.#nextIfindex++, mac, physical);
     this.nics.set(name, nic);
     nic.cable = new Cable(this.world, `${this.name}.${name}`, nic, end);
     end.cable = nic.cable;
-    setUp(this, nic);
+    setNicAdminUp(this, nic);
     return nic;
   }
 
-  /** A bond over ports that are plugged into these ends, set up. */
+  /** Creates a bond whose ports are connected to the given cable ends, and sets it up. */
   bond(name: string, mac: string, ends: Readonly<Record<string, CableEnd & { cable: Cable | undefined }>>): Nic {
     const nic = new Nic(this, name, this.#nextIfindex++, mac, false);
     this.nics.set(name, nic);
-    nic.lag = new Lag(nic, Object.keys(ends));
+    nic.lag = new SimulatedBond(nic, Object.keys(ends));
     for (const port of nic.lag.ports) {
       const end = ends[port.name]!;
       port.cable = new Cable(this.world, `${this.name}.${port.name}`, port, end);
       end.cable = port.cable;
     }
-    setUp(this, nic);
+    setNicAdminUp(this, nic);
     return nic;
   }
 
-  /** Set down, on the NIC `below`. */
+  /** Creates a macvlan on top of the NIC `below`. It is initially down. */
   addMacvlan(name: string, mac: string, below: Nic, alias: string): void {
     const macvlan = new Macvlan(this, name, this.#nextIfindex++, mac, below, alias);
     this.nics.set(name, macvlan);
     below.macvlans.push(macvlan);
-    this.touched(name);
-    this.touched(below.name);
+    this.notifyChanged(name);
+    this.notifyChanged(below.name);
   }
 
-  /** The card is taken out; all that hung on it goes. */
+  /** Removes the NIC from the host, together with everything that depends on it. */
   unplug(name: string): void {
     const nic = this.nics.get(name);
     if (!nic) return;
     for (const macvlan of [...nic.macvlans]) this.unplug(macvlan.name);
     if (nic instanceof Macvlan) nic.below.macvlans.splice(nic.below.macvlans.indexOf(nic), 1);
-    setDown(this, nic);
+    setNicAdminDown(this, nic);
     nic.remove();
     nic.addresses.length = 0;
     this.sysctls.forget(name);
     this.nics.delete(name);
-    this.touched(name);
+    this.notifyChanged(name);
   }
 
-  /** While it is up, as Linux allows since 6.2: all that hangs on it stays. */
+  /** Renames a NIC while it is up, as Linux allows since 6.2. Its addresses, routes and neighbors are kept. */
   rename(from: string, to: string): void {
     const nic = this.nics.get(from);
     if (!nic || this.nics.has(to)) return;
@@ -171,11 +176,11 @@ export class Host {
     this.routes.rename(from, to);
     this.neighbours.rename(from, to);
     this.sysctls.rename(from, to);
-    this.touched(from);
-    this.touched(to);
+    this.notifyChanged(from);
+    this.notifyChanged(to);
   }
 
-  touched(nic: string): void {
+  notifyChanged(nic: string): void {
     this.world.changed();
     this.world.onTouched?.(this.name);
     this.onTouched(nic);
@@ -184,56 +189,60 @@ export class Host {
   carrierNoticed(nic: Nic): void {
     if (!nic.running) this.neighbours.flush(nic.name, true);
     this.onCarrierNoticed(nic);
-    this.touched(nic.name);
+    this.notifyChanged(nic.name);
   }
 
   sysctl(group: string, nic: string, key: string): string | undefined {
     return this.sysctls.read(group, nic, key);
   }
 
-  /** The larger of the NIC's value and that of `all`, as the kernel takes most of them. */
-  effective(group: string, nic: string, key: string): number {
+  /**
+   * Returns the larger of the NIC's sysctl value and the value for `all`, which is how the kernel combines most of
+   * them.
+   */
+  effectiveSysctl(group: string, nic: string, key: string): number {
     return Math.max(Number(this.sysctls.read(group, 'all', key)), Number(this.sysctls.read(group, nic, key)));
   }
 
-  /** Has any NIC that address, and may it be used? */
+  /** Returns whether any NIC has the address and it is not tentative. */
   owns(address: string): boolean {
     for (const nic of this.nics.values()) if (nic.has(address)) return true;
     return false;
   }
 
-  /** Without `arp_ignore` a NIC answers for every address of the host. */
+  /** Returns whether the NIC answers an ARP request. Without `arp_ignore`, it answers for every address of the host. */
   answersArp(nic: Nic, address: string): boolean {
     if (!this.owns(address)) return false;
-    return nic.has(address) || this.effective('ipv4/conf', nic.name, 'arp_ignore') === 0;
+    return nic.has(address) || this.effectiveSysctl('ipv4/conf', nic.name, 'arp_ignore') === 0;
   }
 
   answersSolicitation(nic: Nic, address: string): boolean {
     return nic.has(address);
   }
 
-  /** The address of that NIC from which a packet to `destination` leaves; null if it has none. */
+  /** Returns the NIC's source address for a packet to `destination`, or null if it has none. */
   sourceOn(nic: Nic, destination: string): string | null {
     const family = ipFamily(destination);
     const usable = nic.addresses.filter((one) => one.family === family && (one.flags & IFA_F.tentative) === 0);
     const near = usable.find(({ local, prefixLength }) => samePrefix(local, destination, prefixLength));
-    // RFC 6724 section 5, rule 2: no router forwards what comes from a link-local address.
+    // RFC 6724 section 5, rule 2: prefer an address of the same scope, because routers do not forward packets from a
+    // link-local source.
     const ofScope = usable.find(({ local }) => isLinkLocal(local) === isLinkLocal(destination));
     return (near ?? ofScope ?? usable[0])?.local ?? null;
   }
 
   /**
-   * Which address of its own the host names when it asks for that neighbour; null if it has none to name. A NIC without an
-   * address lends one of another NIC (inet_select_addr), whatever arp_announce says.
+   * Returns the source address for resolving the given neighbor, or null if there is none. A NIC without an address
+   * borrows one from another NIC (inet_select_addr), regardless of `arp_announce`.
    */
   sourceFor(nic: Nic, address: string): string | null {
     const own = this.sourceOn(nic, address);
     if (own !== null || ipFamily(address) === 6) return own;
     for (const other of this.nics.values()) {
-      const lent = other.addresses.find(
+      const borrowed = other.addresses.find(
         ({ family, local, prefixLength }) => family === 4 && samePrefix(local, address, prefixLength),
       );
-      if (lent) return lent.local;
+      if (borrowed) return borrowed.local;
     }
     return null;
   }
@@ -242,30 +251,33 @@ export class Host {
     if (frame.datagram) {
       const { destination, port } = frame.datagram;
       if (port === this.closedPort) return;
-      if (this.owns(destination) && this.gate.lets(destination)) this.onUdp(nic.name, frame.datagram);
+      if (this.owns(destination) && this.gate.allowsAddress(destination)) this.onUdp(nic.name, frame.datagram);
       return;
     }
     if (frame.packet) {
       this.#arrive(nic, frame.packet);
       return;
     }
-    this.neighbours.hear(nic, frame);
+    this.neighbours.receive(nic, frame);
     this.onFrame(nic.name, frame.bytes);
   }
 
-  /** By the routes, or out of `nic` to a neighbour on its link. What waits for a MAC is sent when that is known, unless it is only a trace. */
+  /**
+   * Sends a packet according to the routing table, or through `out` to an on-link neighbor. A packet that waits for
+   * address resolution is sent afterward, unless it is only being traced.
+   */
   send(packet: Packet, out?: Nic, preferred?: Nic): void {
-    const way = out ? { nic: out, gateway: packet.destination } : this.routes.lookup(packet.destination, preferred);
-    if (!way) return;
-    const { nic, gateway } = way;
+    const route = out ? { nic: out, gateway: packet.destination } : this.routes.lookup(packet.destination, preferred);
+    if (!route) return;
+    const { nic, gateway } = route;
     const again = packet.trace.chance === null ? () => this.send(packet, out, preferred) : undefined;
     const mac = this.neighbours.resolve(nic, gateway, again);
     if (mac !== null) this.#transmit(nic, mac, packet);
   }
 
   /**
-   * From a socket bound to an address and a NIC: nothing leaves if the NIC does not have the address, or has no carrier.
-   * `confirms`: MSG_CONFIRM.
+   * Sends a datagram from a socket that is bound to an address and a NIC. Nothing is sent if the NIC lacks the address
+   * or a carrier. `confirms` stands for MSG_CONFIRM.
    */
   sendDatagram(out: string, datagram: Datagram, confirms = false): void {
     const nic = this.nics.get(out);
@@ -274,30 +286,30 @@ export class Host {
     if (confirms) this.neighbours.confirm(out, datagram.destination);
   }
 
-  /** From a socket that is bound to nothing: as the routes say. */
+  /** Sends a datagram from an unbound socket, according to the routing table. */
   routeDatagram(destination: string, port: number, content: unknown): void {
-    const way = this.routes.lookup(destination);
-    const source = way ? this.sourceOn(way.nic, destination) : null;
-    if (!way || source === null) return;
+    const route = this.routes.lookup(destination);
+    const source = route ? this.sourceOn(route.nic, destination) : null;
+    if (!route || source === null) return;
     const datagram = { family: ipFamily(destination), source, destination, port, content };
-    this.#sendDatagram(way.nic, way.gateway, datagram);
+    this.#sendDatagram(route.nic, route.gateway, datagram);
   }
 
   #sendDatagram(nic: Nic, neighbour: string, datagram: Datagram): void {
-    if (!nic.admin || !nic.carrier || !this.gate.lets(datagram.source)) return;
+    if (!nic.admin || !nic.carrier || !this.gate.allowsAddress(datagram.source)) return;
     const mac = this.neighbours.resolve(nic, neighbour, () => this.#sendDatagram(nic, neighbour, datagram));
     if (mac === null) return;
     const etherType = datagram.family === 4 ? ETHERTYPE_IPV4 : ETHERTYPE_IPV6;
     nic.transmit({ destination: mac, source: nic.mac, etherType, bytes: NOTHING, datagram });
   }
 
-  /** To a multicast group, out of one NIC. */
+  /** Sends a packet to a multicast group through one NIC. */
   multicast(packet: Packet, nic: Nic): void {
-    this.#transmit(nic, groupMac(packet.destination), packet);
+    this.#transmit(nic, multicastMacAddress(packet.destination), packet);
   }
 
   #transmit(nic: Nic, destination: string, packet: Packet): void {
-    if (this.gate.lets(packet.source)) this.#emit(nic, destination, packet);
+    if (this.gate.allowsAddress(packet.source)) this.#emit(nic, destination, packet);
   }
 
   #emit(nic: Nic, destination: string, packet: Packet): void {
@@ -314,7 +326,7 @@ export class Host {
       if (this.masquerades) this.#forward(packet);
       return;
     }
-    if (!this.gate.lets(packet.destination)) return;
+    if (!this.gate.allowsAddress(packet.destination)) return;
     if (packet.what === 'echo-answer') {
       if (packet.masked?.by === this.name) this.#forward({ ...packet, destination: packet.masked.source });
       else packet.trace.answered();
@@ -324,14 +336,17 @@ export class Host {
     this.send(answer, undefined, nic);
   }
 
-  /** For another host. The gate looks at what this one says itself, not at what it passes on. */
+  /**
+   * Forwards a packet for another host. baton's nftables rules filter only this host's own traffic, not forwarded
+   * traffic.
+   */
   #forward(packet: Packet): void {
-    const way = this.routes.lookup(packet.destination);
-    if (!way) return;
-    const own = packet.what === 'echo' ? this.sourceOn(way.nic, way.gateway) : null;
+    const route = this.routes.lookup(packet.destination);
+    if (!route) return;
+    const own = packet.what === 'echo' ? this.sourceOn(route.nic, route.gateway) : null;
     const passed = own === null ? packet : { ...packet, source: own, masked: { by: this.name, source: packet.source } };
-    const mac = this.neighbours.resolve(way.nic, way.gateway);
-    if (mac !== null) this.#emit(way.nic, mac, passed);
+    const mac = this.neighbours.resolve(route.nic, route.gateway);
+    if (mac !== null) this.#emit(route.nic, mac, passed);
   }
 }
 

@@ -1,44 +1,54 @@
 /**
- * The keeper of a simulated host, and the programs that it runs. It belongs to the host: it outlives daemons, and goes with the
- * power. Whatever its words, a start leaves a process behind and a halt ends that, unless a fault says otherwise. Only
- * the agent Filesystem is known by name: it mounts the disk of its package, which no signal undoes.
+ * Simulates the keeper (the process supervisor) of a host and the programs that it runs. It outlives the daemon and
+ * stops when the host loses power. Regardless of the command line, a start leaves a process running and a stop ends it,
+ * unless a fault is injected. Only the Filesystem agent is special: it mounts its package's disk, which no signal
+ * undoes.
  */
-import type { KeeperAction, RunProgram } from '../../src/action.js';
-import type { ProgramFault } from '../../src/drill/fault.js';
-import type { KeeperInput, Ms, ProgramRun } from '../../src/input.js';
-import { OCF } from '../../src/package/ocf.js';
-import { takeReport, type ProgramRecord } from '../keeper/records.js';
+import type { KeeperAction, RunProgramAction } from '../../src/core/action.js';
+import type { PackageProgram } from '../../src/config/cluster.js';
+import type { ProgramFault } from '../scenario/fault.js';
+import type { KeeperInput, Ms, ProgramRun } from '../../src/core/input.js';
+import { OCF_EXIT_CODE } from '../../src/core/placement/ocf.js';
+import { applyKeeperReport, type ProgramRecord } from '../keeper/records.js';
 import type { Clock } from './clock.js';
-import type { Heal } from './power.js';
 import type { Random } from './random.js';
-import type { Storage } from './storage.js';
-import type { World } from './wire.js';
+import type { SharedDiskMountTracker } from './storage.js';
+import type { HealFault, SimulationEnvironment } from './wire.js';
 
 const COMMAND_MS = { from: 2, to: 20 };
 const SIGNAL_MS: Ms = 1;
+const DEVICE_CHECK_MS: Ms = 2;
 
-type Trouble = Extract<ProgramFault, { command: string }>;
+type CommandFault = Extract<ProgramFault, { command: string } | { fault: 'program-monitor-hang' }>;
 
 const keyOf = (run: ProgramRun): string => `${run.package} ${run.program}`;
 
 export class SimulatedKeeper {
-  /** The daemon that listens. */
+  /** Delivers the reports of the simulated keeper (the process supervisor) to the connected daemon. */
   onInput: (input: KeeperInput) => void = () => {};
-  /** For whoever judges: that command is about to run. */
-  onRun: (action: RunProgram) => void = () => {};
+  /** Notifies the invariant checkers that a command is about to run. */
+  onRun: (action: RunProgramAction) => void = () => {};
+  hadStrays = false;
   readonly #clock: Clock;
   readonly #random: Random;
   readonly #records = new Map<string, ProgramRecord>();
-  /** The starts whose processes live. */
+  /** The start commands whose processes are still running. */
   readonly #alive = new Set<ProgramRun>();
-  readonly #troubles = new Set<Trouble>();
-  /** The programs that mount. */
+  /**
+   * The running programs in `#alive` that baton did not start. The supervisor has no record of them, and
+   * `SharedDiskMountTracker` does not count them.
+   */
+  readonly #strays = new WeakSet<ProgramRun>();
+  readonly #faults = new Set<CommandFault>();
+  /** The programs that mount a file system. */
   readonly #mounting = new Set<string>();
-  readonly #storage: Storage;
+  /** The packages whose file system is mounted in a container too. */
+  readonly #heldByContainer = new Set<string>();
+  readonly #storage: SharedDiskMountTracker;
   readonly #host: string;
   #losesRecords = false;
 
-  constructor({ clock, storage }: World, host: string, random: Random) {
+  constructor({ clock, storage }: SimulationEnvironment, host: string, random: Random) {
     this.#clock = clock;
     this.#storage = storage;
     this.#host = host;
@@ -49,19 +59,43 @@ export class SimulatedKeeper {
     return [...this.#records.values()].map(({ run }) => ({ ...run }));
   }
 
-  /** What a daemon finds at its start. */
+  /** Returns the recorded program runs that a starting daemon finds. */
   open(): ProgramRun[] {
     if (this.#losesRecords) {
-      for (const { run } of [...this.#records.values()]) this.#cut(run, 'lost');
+      for (const { run } of [...this.#records.values()]) this.#terminate(run, 'lost');
       this.#records.clear();
     }
     this.#losesRecords = false;
     return this.runs;
   }
 
-  /** The programs of that package that live, the oldest first. */
-  living(name: string): ProgramRun[] {
+  /** Returns the running programs of the package, oldest first. */
+  runningPrograms(name: string): ProgramRun[] {
     return [...this.#alive].filter((run) => run.package === name);
+  }
+
+  /** Returns the running programs of the package that baton did not start. */
+  strays(name: string): ProgramRun[] {
+    return this.runningPrograms(name).filter((run) => this.#strays.has(run));
+  }
+
+  hasMonitorFault(name: string): boolean {
+    return [...this.#faults].some((it) => it.package === name && 'command' in it && it.command === 'monitor');
+  }
+
+  /** Starts a program as a socket unit or an administrator would. Returns the function that ends it. */
+  startStray(owner: string, { id, name, kind, timeoutMs }: PackageProgram): HealFault {
+    const stray: ProgramRun = {
+      ...{ id: `stray-${id}`, package: owner, program: id, name, kind, timeoutMs, rank: -1, does: 'start' },
+      ...{ isCleanUp: false, isBegun: true, outcome: null, isGone: false },
+    };
+    const isStarted = [...this.#alive, ...this.runs].some((run) => run.does === 'start' && keyOf(run) === keyOf(stray));
+    if (!isStarted) {
+      this.#alive.add(stray);
+      this.#strays.add(stray);
+      this.hadStrays = true;
+    }
+    return () => void this.#alive.delete(stray);
   }
 
   post(action: KeeperAction): void {
@@ -70,13 +104,14 @@ export class SimulatedKeeper {
     else this.#records.delete(action.id);
   }
 
-  strike(fault: ProgramFault): Heal | null {
-    if (fault.fault === 'keeper-kill') for (const { run } of [...this.#records.values()]) this.#cut(run, 'lost');
-    else if (fault.fault === 'program-die') this.#die(this.living(fault.package)[fault.nth - 1]);
+  injectFault(fault: Exclude<ProgramFault, { fault: 'program-stray' }>): HealFault | null {
+    if (fault.fault === 'keeper-kill') for (const { run } of [...this.#records.values()]) this.#terminate(run, 'lost');
+    else if (fault.fault === 'program-die') this.#die(this.runningPrograms(fault.package)[fault.nth - 1]);
     else if (fault.fault === 'keeper-forget') this.#losesRecords = true;
+    else if (fault.fault === 'program-mount-held') return this.#startContainer(fault.package);
     else {
-      this.#troubles.add(fault);
-      return () => this.#troubles.delete(fault);
+      this.#faults.add(fault);
+      return () => this.#faults.delete(fault);
     }
     return null;
   }
@@ -84,47 +119,87 @@ export class SimulatedKeeper {
   powerOff(): void {
     this.#records.clear();
     this.#alive.clear();
+    this.#heldByContainer.clear();
     this.#storage.powerOff(this.#host);
   }
 
-  #run(action: RunProgram): void {
+  #run(action: RunProgramAction): void {
     this.onRun(action);
     const run = { ...action.run };
+    if (run.does === 'look' && run.device) return this.#checkDevice(run, action.killsHolders === true);
+    // If the program was already started outside baton, the start command adopts that instance.
+    for (const stray of run.does === 'start' ? this.strays(run.package) : [])
+      if (stray.program === run.program) this.#alive.delete(stray);
     this.#records.set(run.id, { run, isTaken: true });
     if (action.command?.[0]?.endsWith('/Filesystem')) this.#mounting.add(keyOf(run));
-    const { tookMs, failure } = this.#fateOf(run, run.does);
+    const { tookMs, failure } = this.#planOutcome(run, run.does);
     const mounts = run.does === 'start' && this.#mounting.has(keyOf(run));
-    // Late in its command, as after a check of the file system.
-    if (mounts) this.#after(run, 0.9 * Math.min(tookMs, action.withinMs!), () => this.#mount(run));
+    // The mount happens late in the command, as it would after a file system check.
+    if (mounts)
+      this.#after(run, 0.9 * Math.min(tookMs, action.withinMs!), () => this.#mount(run, action.mount?.device));
     this.#after(run, SIGNAL_MS, () => {
-      // A start that fails may have got half-way.
+      // Even a start that fails may leave a process running.
       if (run.does === 'start' && !mounts) this.#alive.add(run);
       this.#report(run, 'begun');
     });
     if (action.withinMs === null) {
-      if (failure !== null && tookMs < Infinity) this.#after(run, tookMs, () => this.#cut(run, failure));
-    } else if (tookMs >= action.withinMs) this.#after(run, action.withinMs, () => this.#cut(run, 'timed-out'));
+      if (failure !== null && tookMs < Infinity) this.#after(run, tookMs, () => this.#terminate(run, failure));
+    } else if (tookMs >= action.withinMs) this.#after(run, action.withinMs, () => this.#terminate(run, 'timed-out'));
     else this.#after(run, tookMs, () => this.#finish(run, failure));
   }
 
-  #mount(start: ProgramRun): void {
-    if (this.#storage.mount(this.#host, start.package)) this.#alive.add(start);
+  #mount(start: ProgramRun, device: string | undefined): void {
+    if (!this.#storage.mount(this.#host, start.package)) return;
+    this.#alive.add(start);
+    // Record the mounted block device. The daemon learns of it with the next progress report of this program run.
+    if (device !== undefined) applyKeeperReport(this.#records.get(start.id)!, `device 8:0 1 ${encodeURI(device)}`);
   }
 
-  /** Is the program made of processes that the keeper can end? Those of a unit are systemd's. */
+  /** A container gets a copy of the host's mounts, so it holds the file system only if that is mounted now. */
+  #startContainer(name: string): HealFault {
+    if (this.#storage.users(name).includes(this.#host)) this.#heldByContainer.add(name);
+    return () => this.#stopContainer(name);
+  }
+
+  #stopContainer(name: string): void {
+    const isMountedOnHost = this.runningPrograms(name).some(
+      (run) => this.#mounting.has(keyOf(run)) && !this.#strays.has(run),
+    );
+    if (this.#heldByContainer.delete(name) && !isMountedOnHost) this.#storage.unmount(this.#host, name);
+  }
+
+  #checkDevice(run: ProgramRun, killsHolders: boolean): void {
+    this.#records.set(run.id, { run, isTaken: true });
+    this.#after(run, DEVICE_CHECK_MS, () => {
+      if (killsHolders) this.#stopContainer(run.package);
+      this.#report(run, 'begun', `exited ${this.#storage.users(run.package).includes(this.#host) ? 1 : 0}`, 'gone');
+    });
+  }
+
+  /**
+   * Returns whether the keeper (the process supervisor) can kill the program. It cannot kill a systemd unit's processes
+   * or undo a mount.
+   */
   #isKept(run: ProgramRun): boolean {
     return run.kind !== 'systemd' && !this.#mounting.has(keyOf(run));
   }
 
-  #fateOf(run: ProgramRun, command: string): { tookMs: Ms; failure: string | null } {
+  #planOutcome(run: ProgramRun, command: string): { tookMs: Ms; failure: string | null } {
     let tookMs = this.#random.between(COMMAND_MS.from, COMMAND_MS.to);
     let failure: string | null = null;
-    for (const trouble of this.#troubles) {
-      // A look is as slow as a monitor, but it does not lie: nothing can be promised of agents that do.
-      const struck = command === 'look' && trouble.fault !== 'program-fail' ? 'monitor' : command;
-      if (trouble.package !== run.package || trouble.command !== struck) continue;
-      if (trouble.fault === 'program-fail') failure = trouble.code === 'killed' ? 'killed 9' : `exited ${trouble.code}`;
-      else tookMs += trouble.fault === 'program-slow' ? trouble.byMs : Infinity;
+    for (const injected of this.#faults) {
+      if (injected.fault === 'program-monitor-hang') {
+        const isAffected = injected.package === run.package && injected.nth === run.rank + 1;
+        if (isAffected && command === 'monitor') tookMs = Infinity;
+        continue;
+      }
+      // An injected monitor delay also affects a probe (`look`), but an injected monitor failure does not, because
+      // baton can guarantee nothing if agents report a false state.
+      const affectedCommand = command === 'look' && injected.fault !== 'program-fail' ? 'monitor' : command;
+      if (injected.package !== run.package || injected.command !== affectedCommand) continue;
+      if (injected.fault === 'program-fail')
+        failure = injected.code === 'killed' ? 'killed 9' : `exited ${injected.code}`;
+      else tookMs += injected.fault === 'program-slow' ? injected.byMs : Infinity;
     }
     return { tookMs, failure };
   }
@@ -133,35 +208,39 @@ export class SimulatedKeeper {
     const start = [...this.#alive].find((other) => keyOf(other) === keyOf(run));
     if (failure === null && (run.does === 'halt' || run.does === 'kill')) this.#die(start);
     if (run.does === 'look') run.lastLine = start ? 'active' : 'inactive';
-    const end = failure ?? `exited ${start ? 0 : this.#codeWithout(run)}`;
+    const end = failure ?? `exited ${start ? 0 : this.#exitCodeIfNotRunning(run)}`;
     if (start === run && this.#isKept(run)) this.#report(run, end);
     else this.#report(run, end, 'gone');
   }
 
-  /** Where its program is not there. As many real ones do, a halt fails then; that of an OCF agent must not. */
-  #codeWithout(run: ProgramRun): number {
+  /**
+   * Returns the exit code of a command whose program is not running. A stop fails then, as many real ones do, but an
+   * OCF agent's stop must succeed.
+   */
+  #exitCodeIfNotRunning(run: ProgramRun): number {
     if (run.does === 'start') return this.#mounting.has(keyOf(run)) ? 1 : 0;
-    if (run.kind === 'ocf') return run.does === 'halt' ? 0 : OCF.notRunning;
-    return run.does === 'look' ? OCF.notRunning : 1;
+    if (run.kind === 'ocf') return run.does === 'halt' ? 0 : OCF_EXIT_CODE.notRunning;
+    return run.does === 'look' ? OCF_EXIT_CODE.notRunning : 1;
   }
 
   #end(id: string, graceMs: Ms): void {
     const run = this.#records.get(id)?.run;
     if (run === undefined) return;
-    const tookMs = Math.min(this.#fateOf(run, 'halt').tookMs, graceMs);
-    this.#after(run, SIGNAL_MS + tookMs, () => this.#cut(run, 'ended'));
+    const tookMs = Math.min(this.#planOutcome(run, 'halt').tookMs, graceMs);
+    this.#after(run, SIGNAL_MS + tookMs, () => this.#terminate(run, 'ended'));
   }
 
   #die(start: ProgramRun | undefined): void {
     if (start === undefined) return;
     this.#alive.delete(start);
-    if (this.#mounting.has(keyOf(start))) this.#storage.unmount(this.#host, start.package);
+    if (this.#mounting.has(keyOf(start)) && !this.#heldByContainer.has(start.package))
+      this.#storage.unmount(this.#host, start.package);
     if (start.kind === 'service') this.#report(start, 'killed 9', 'gone');
     else if (start.outcome !== null) this.#report(start, 'gone');
   }
 
-  /** All processes of the run end. */
-  #cut(run: ProgramRun, why: string): void {
+  /** Ends all processes of the run. */
+  #terminate(run: ProgramRun, why: string): void {
     if (this.#isKept(run)) this.#alive.delete(run);
     this.#report(run, why, 'gone');
   }
@@ -175,8 +254,8 @@ export class SimulatedKeeper {
   #report(run: ProgramRun, ...reports: string[]): void {
     const record = this.#records.get(run.id);
     if (record === undefined || run.isGone) return;
-    for (const report of reports) takeReport(record, report);
-    const told = { ...run };
-    this.#clock.after(0, () => this.onInput({ kind: 'program-changed', run: told }));
+    for (const report of reports) applyKeeperReport(record, report);
+    const snapshot = { ...run };
+    this.#clock.after(0, () => this.onInput({ kind: 'program-changed', run: snapshot }));
   }
 }

@@ -1,13 +1,16 @@
-/** What a simulated kernel says to each change that the hands ask for: done, or the errno of the real one. */
-import type { Step } from '../../src/action.js';
-import type { Address } from '../../src/input.js';
-import { addAddress, deleteAddress, renewAddress, setDown, setUp } from './addresses.js';
+/**
+ * Applies each change that the netlink worker requests to a simulated kernel. The result is success or the errno that a
+ * real kernel would return.
+ */
+import type { KernelNetworkChange } from '../../src/core/action.js';
+import type { Address } from '../../src/core/input.js';
+import { addAddress, deleteAddress, renewAddress, setNicAdminDown, setNicAdminUp } from './addresses.js';
 import type { Host } from './host.js';
 import { Macvlan } from './macvlan.js';
 import type { Nic } from './nic.js';
 import type { Errno } from './routes.js';
 
-export function applyStep(host: Host, step: Step): Errno | null {
+export function applySimulatedKernelChange(host: Host, step: KernelNetworkChange): Errno | null {
   switch (step.do) {
     case 'replace-route':
       return host.routes.put(step.route, 'replace');
@@ -19,23 +22,26 @@ export function applyStep(host: Host, step: Step): Errno | null {
       return addMacvlan(host, step);
     case 'set-sysctl':
       if (!host.nics.has(step.nic) || !host.sysctls.write(step.name, step.value)) return 'ENOENT';
-      host.touched(step.nic);
+      host.notifyChanged(step.nic);
       return null;
     default:
       return applyToNic(host, step);
   }
 }
 
-type NicStep = Exclude<Step, { do: 'replace-route' | 'append-route' | 'delete-route' | 'add-macvlan' | 'set-sysctl' }>;
+type NicStep = Exclude<
+  KernelNetworkChange,
+  { do: 'replace-route' | 'append-route' | 'delete-route' | 'add-macvlan' | 'set-sysctl' }
+>;
 
 function applyToNic(host: Host, step: NicStep): Errno | null {
-  const nic = host.nics.get(step.nic) ?? (step.do === 'delete-address' ? renamed(host, step.nic) : undefined);
+  const nic = host.nics.get(step.nic) ?? (step.do === 'delete-address' ? findRenamedNic(host, step.nic) : undefined);
   if (!nic) return 'ENODEV';
   switch (step.do) {
     case 'add-address':
       return step.renew
-        ? renewAddress(host, nic, fitted(host, nic.name, step.address))
-        : addAddress(host, nic, fitted(host, nic.name, step.address));
+        ? renewAddress(host, nic, sanitizeAddress(host, nic.name, step.address))
+        : addAddress(host, nic, sanitizeAddress(host, nic.name, step.address));
     case 'delete-address':
       return deleteAddress(host, nic, step.address);
     case 'set-neighbour':
@@ -48,7 +54,7 @@ function applyToNic(host: Host, step: NicStep): Errno | null {
       return null;
     case 'join-group':
       nic.groups.daemon.add(step.group);
-      host.touched(nic.name);
+      host.notifyChanged(nic.name);
       return null;
     case 'delete-macvlan':
       if (!(nic instanceof Macvlan)) return 'EPERM';
@@ -56,20 +62,23 @@ function applyToNic(host: Host, step: NicStep): Errno | null {
       return null;
     case 'set-mac':
       nic.mac = step.mac;
-      // NETDEV_CHANGEADDR: permanent entries go as well.
+      // As on NETDEV_CHANGEADDR, permanent neighbor entries are flushed too.
       host.neighbours.flush(nic.name, false);
-      host.touched(nic.name);
+      host.notifyChanged(nic.name);
       return null;
     case 'set-link':
       return setLink(host, nic, step.up);
     case 'leave-group':
       nic.groups.daemon.delete(step.group);
-      host.touched(nic.name);
+      host.notifyChanged(nic.name);
       return null;
   }
 }
 
-function addMacvlan(host: Host, { nic, below, mac, alias }: Extract<Step, { do: 'add-macvlan' }>): Errno | null {
+function addMacvlan(
+  host: Host,
+  { nic, below, mac, alias }: Extract<KernelNetworkChange, { do: 'add-macvlan' }>,
+): Errno | null {
   const under = host.nics.get(below);
   const there = host.nics.get(nic);
   if (!under) return 'ENODEV';
@@ -78,31 +87,37 @@ function addMacvlan(host: Host, { nic, below, mac, alias }: Extract<Step, { do: 
   return null;
 }
 
-/** macvlan_open: nothing is up above what is down. */
+/** Sets a link up or down. As in macvlan_open, a macvlan cannot be set up while its lower device is down. */
 function setLink(host: Host, nic: Nic, up: boolean): Errno | null {
   if (up === nic.admin) return null;
   if (up && nic instanceof Macvlan && !nic.below.admin) return 'ENETDOWN';
-  if (up) setUp(host, nic);
-  else setDown(host, nic);
+  if (up) setNicAdminUp(host, nic);
+  else setNicAdminDown(host, nic);
   return null;
 }
 
-/** The hands know a NIC by its ifindex, whatever it is called now. */
-function renamed(host: Host, former: string): Nic | undefined {
+/**
+ * Finds a NIC by its previous name. The real netlink worker identifies a NIC by its ifindex, so renaming does not
+ * affect it.
+ */
+function findRenamedNic(host: Host, former: string): Nic | undefined {
   return [...host.nics.values()].find((nic) => nic.formerName === former);
 }
 
-/** Flags that a user may ask for (linux/if_addr.h), as the hands of a real kernel pass them on; a label follows the NIC's name. */
+/**
+ * The address flags that user space may set (linux/if_addr.h), which the real netlink worker passes on. An address
+ * label is adjusted to the NIC's name.
+ */
 const USER_FLAGS = 0x02 | 0x04 | 0x10 | 0x100 | 0x200 | 0x400;
 
-function fitted(host: Host, nic: string, address: Address): Address {
+function sanitizeAddress(host: Host, nic: string, address: Address): Address {
   const fit = { ...address, flags: address.flags & USER_FLAGS };
   const [owner = '', ...rest] = (address.label ?? '').split(':');
   return owner === nic || !host.nics.has(owner) ? fit : { ...fit, label: [nic, ...rest].join(':') };
 }
 
-/** Is the world as the step wants it although the kernel refused? Then a repeated step is a done one. */
-export function wasDone(step: Step, code: Errno): boolean {
+/** Returns whether the error means that the step's goal is already met. A repeated step then counts as successful. */
+export function isAlreadyApplied(step: KernelNetworkChange, code: Errno): boolean {
   switch (step.do) {
     case 'add-address':
     case 'append-route':
@@ -127,7 +142,7 @@ export function wasDone(step: Step, code: Errno): boolean {
   }
 }
 
-/** strerror(3). */
+/** The message for each errno, as from strerror(3). */
 export const ERROR_TEXT: Record<Errno, string> = {
   EEXIST: 'File exists',
   ENOENT: 'No such file or directory',
@@ -142,7 +157,7 @@ export const ERROR_TEXT: Record<Errno, string> = {
   EADDRNOTAVAIL: 'Cannot assign requested address',
 };
 
-/** NICs whose state the step may change. */
-export function nicsOf(step: Step): string[] {
+/** Returns the NICs whose state the step may change. */
+export function affectedNics(step: KernelNetworkChange): string[] {
   return 'route' in step ? (step.route.nextHops ?? [step.route]).map((leg) => leg.nic) : [step.nic];
 }

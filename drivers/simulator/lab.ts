@@ -1,59 +1,60 @@
 /**
- * The lab in memory: a scenario's network of bridges, cables, hosts and clients in virtual time. The same seed gives the
- * same drill, byte for byte.
+ * The in-memory lab, which simulates a scenario's bridges, cables, hosts and clients in virtual time. The same seed
+ * gives the same run, byte for byte.
  *
- *   clock, random ─▶ wire ─▶ cable, bridge, nic ─▶ host: addresses, routes, neighbours, sysctls
- *                                                   ├─▶ hands, driver ─▶ daemon (the machine)
- *                                                   └─▶ asker ─▶ client: probes, TCP, multicast
- *   network builds it, faults break it, trace writes it down.
+ *   clock, random ─▶ wire ─▶ cable, bridge, nic ─▶ host: addresses, routes, neighbors, sysctls
+ *                                                   ├─▶ netlink worker, driver ─▶ daemon (the state machine)
+ *                                                   └─▶ periodic requester ─▶ client: probes, TCP, multicast
+ *
+ * network.ts builds the world, faults.ts injects faults into it, and trace.ts records what happens.
  */
 import type { Cluster } from '../../src/config/cluster.js';
-import { operatorRequestOf } from '../../src/drill/operate.js';
-import type { Fault, Scenario } from '../../src/drill/scenario.js';
-import type { Ms, Route } from '../../src/input.js';
-import type { JournalEntry, NodeStatus } from '../../src/status.js';
-import type { OperatorAnswer, OperatorRequest } from '../../src/request.js';
-import { floatingTexts } from '../../src/takeover/floating-address.js';
+import { parseOperatorCommand } from '../scenario/operate.js';
+import type { Fault, Scenario } from '../scenario/scenario.js';
+import type { Ms, Route } from '../../src/core/input.js';
+import type { JournalEntry, NodeStatus } from '../../src/core/status.js';
+import type { OperatorAnswer, OperatorRequest } from '../../src/core/request.js';
+import { floatingAddressStrings } from '../../src/core/takeover/floating-address.js';
 import type {
-  AnnouncementSeen,
+  ObservedAnnouncement,
   CommandResult,
-  Hold,
-  Lab,
-  NodeTruth,
-  Overlap,
-  ProbeReport,
-  Stay,
-  TcpReport,
+  OwnershipInterval,
+  ScenarioTestEnvironment,
+  NodeKernelState,
+  SplitBrainInterval,
+  ClientProbeReport,
+  MacLocationInterval,
+  TcpConnectionReport,
 } from '../lab.js';
-import { isToldRoute, parseRoute, routeText } from '../route-text.js';
-import { CLIENT_NIC, Prober, type Client } from './client.js';
-import { ClusterFiles } from './cluster-files.js';
+import { isConfiguredRoute, parseRoute, formatRoute } from '../route-text.js';
+import { CLIENT_NIC, SimulatedClientProber, type Client } from './client.js';
+import { ScenarioConfigFiles } from './cluster-files.js';
 import { Daemon, type DaemonOptions } from './daemon.js';
-import { inflict } from './faults.js';
-import { FencePrograms } from './fence-programs.js';
+import { injectFault } from './faults.js';
+import { SimulatedFenceAgents } from './fence-programs.js';
 import type { Host } from './host.js';
 import { BOOT_MS, powerOff } from './power.js';
-import { buildNetwork, hasDiskArbiter, raiseCopy, type Network } from './network.js';
-import { PortWatch } from './port-watch.js';
+import { buildNetwork, hasDiskArbiter, createClonedHost, type Network } from './network.js';
+import { MacLocationTracker } from './port-watch.js';
 import { SimulatedKeys } from './key-file.js';
-import { makeKey } from './keygen.js';
+import { simulateKeygen } from './keygen.js';
 import { isLinkLocal } from './prefix.js';
-import { Recordings } from './recordings.js';
-import { writeTrace, type TraceLine } from './trace.js';
-import { Watcher } from './watcher.js';
-import { World } from './wire.js';
+import { SimulatedFlightRecordings } from './recordings.js';
+import { formatSimulationTrace, type TraceLine } from './trace.js';
+import { AddressOwnerWatcher } from './watcher.js';
+import { SimulationEnvironment } from './wire.js';
 
-/** Long enough for the kernels to have their link-local addresses before a daemon starts. */
+/** The time before any daemon starts, long enough for the kernels to set up their link-local addresses. */
 const SETTLE_MS: Ms = 3000;
-/** From a daemon's start to its first observation and a look at every NIC. */
+/** The time that a daemon needs after its start to observe the host and poll every NIC once. */
 const READY_MS: Ms = 50;
 const OPERATOR_WAITS_MS: Ms = 15_000;
-/** Of all nodes, but of those whose key differs. */
+/** The cluster key of all nodes, except nodes that the scenario gives a different key. */
 const KEY = 0xba;
 const OTHER_KEY = 0xbb;
 
-/** Told of all that daemons and their hands do, within the moment in which they do it. */
-export interface Witness {
+/** Receives synchronous notifications of everything that the daemons and their netlink workers do. */
+export interface SimulationObserver {
   stepping?: (node: string, ...rest: Parameters<NonNullable<DaemonOptions['stepping']>>) => void;
   stepped?: (node: string, ...rest: Parameters<NonNullable<DaemonOptions['stepped']>>) => void;
   made?: (node: string, ...rest: Parameters<DaemonOptions['made']>) => void;
@@ -61,33 +62,36 @@ export interface Witness {
 
 export interface SimulatorOptions {
   seed?: number;
-  /** After each input of a daemon. */
+  /** Called after a daemon has handled an input. */
   stepped?: (node: string, ...rest: Parameters<NonNullable<DaemonOptions['stepped']>>) => void;
-  /** How long a node's process stands still before its next effect, or between two effects of its gate's hand. */
+  /**
+   * Returns how long a node's process pauses before its next action (`effect`), or between two steps of an nftables
+   * lease write (`gate`).
+   */
   pauseMs?: (node: string, where: 'effect' | 'gate') => Ms;
 }
 
-export class SimulatorLab implements Lab {
+export class SimulatorLab implements ScenarioTestEnvironment {
   readonly name = 'simulator';
   readonly #network: Network;
-  /** Where MACs are sent from. */
-  readonly ports: PortWatch;
-  /** To be named before daemons start. */
-  witness: Witness | null = null;
+  /** Tracks the NIC from which each MAC address is sent. */
+  readonly ports: MacLocationTracker;
+  /** The observer of the simulation. It must be set before the daemons start. */
+  witness: SimulationObserver | null = null;
   readonly #healing = new Map<string, { fault: Fault; heal: () => void }>();
   readonly #journal: (JournalEntry & { node: string })[] = [];
   readonly #trace: TraceLine[] = [];
   readonly #datagrams: Ms[] = [];
-  /** Nodes that ask as clients do. */
-  readonly #asking: Prober[] = [];
+  /** The probers that run on nodes and ping addresses as clients do. */
+  readonly #asking: SimulatedClientProber[] = [];
   #zero: Ms = 0;
   #disturbedUntil: Ms = 0;
   #disturbances = 0;
-  #recordings: Recordings | null = null;
+  #recordings: SimulatedFlightRecordings | null = null;
   readonly #options: SimulatorOptions;
   #scenario: Scenario | null = null;
-  #files: ClusterFiles | null = null;
-  #watcher: Watcher | null = null;
+  #files: ScenarioConfigFiles | null = null;
+  #watcher: AddressOwnerWatcher | null = null;
 
   constructor(options: SimulatorOptions = {}) {
     this.#options = options;
@@ -102,44 +106,52 @@ export class SimulatorLab implements Lab {
       fences: new Map(),
     };
     const none = { arbiter: null, sharedDisk: null, serial: null };
-    this.#network = { world: new World(options.seed ?? 1), ...maps, ...none, copy: (node) => this.#copy(node) };
-    this.ports = new PortWatch(this.#network.world);
+    this.#network = {
+      world: new SimulationEnvironment(options.seed ?? 1),
+      ...maps,
+      ...none,
+      copy: (node) => this.#copy(node),
+    };
+    this.ports = new MacLocationTracker(this.#network.world);
   }
 
   record(folder: string): void {
-    this.#recordings = new Recordings(folder);
+    this.#recordings = new SimulatedFlightRecordings(folder);
   }
 
   async build(scenario: Scenario): Promise<void> {
     this.#scenario = scenario;
-    const files = new ClusterFiles(scenario);
+    const files = new ScenarioConfigFiles(scenario);
     this.#files = files;
     const { world, hosts, bridges } = this.#network;
-    const clusters = new Map(Object.keys(scenario.topology.nodes).map((name) => [name, files.of(name)]));
+    const clusters = new Map(Object.keys(scenario.topology.nodes).map((name) => [name, files.forNode(name)]));
     buildNetwork(this.#network, scenario, (name) => clusters.get(name)!);
     if ([...scenario.before, ...scenario.steps.map(({ fault }) => fault)].some((fault) => fault?.startsWith('replay')))
       for (const bridge of bridges.values()) bridge.record();
-    for (const [name, host] of hosts) this.#raiseDaemon(name, host, clusters.get(name)!);
-    const later = [...clusters.keys()].map((name) => files.of(name, true));
-    const floating = [...clusters.values(), ...later, ...files.applicable()].flatMap(floatingTexts);
-    this.#watcher = new Watcher(world, hosts, [...new Set(floating)]);
+    for (const [name, host] of hosts) this.#createDaemon(name, host, clusters.get(name)!);
+    const later = [...clusters.keys()].map((name) => files.forNode(name, true));
+    const floating = [...clusters.values(), ...later, ...files.applicable()].flatMap(floatingAddressStrings);
+    this.#watcher = new AddressOwnerWatcher(world, hosts, [...new Set(floating)]);
     world.clock.runUntil(SETTLE_MS);
   }
 
-  /** Its own word counts for nobody who judges, but the watcher sees what its kernel answers for. */
+  /**
+   * Boots a clone of the node. The invariant checkers ignore the state of its daemon, but the address watcher sees
+   * which addresses its kernel answers for.
+   */
   #copy(node: string): () => void {
     const { world, hosts } = this.#network;
-    const cluster = this.#files!.of(node);
+    const cluster = this.#files!.forNode(node);
     const copy = `${node}-copy`;
-    const host = raiseCopy(this.#network, this.#scenario!, cluster, node);
+    const host = createClonedHost(this.#network, this.#scenario!, cluster, node);
     hosts.set(copy, host);
     const daemon = new Daemon({
       host,
-      dice: copy,
+      randomStreamName: copy,
       files: this.#files!,
       keys: new SimulatedKeys(KEY),
       settle: () => this.#settle(),
-      journal: (at, entry) => this.#tell(copy, at, entry),
+      journal: (at, entry) => this.#logEvent(copy, at, entry),
       made: () => {},
     });
     daemon.disk.copyFrom(this.#daemon(node).disk);
@@ -151,7 +163,7 @@ export class SimulatorLab implements Lab {
     };
   }
 
-  #raiseDaemon(name: string, host: Host, cluster: Cluster): void {
+  #createDaemon(name: string, host: Host, cluster: Cluster): void {
     const { stepped, pauseMs } = this.#options;
     host.onDatagram = () => this.#datagrams.push(this.#network.world.clock.now);
     host.watchdog.onExpired = () => powerOff(this.#network.boots, daemon)();
@@ -161,15 +173,15 @@ export class SimulatorLab implements Lab {
       files: this.#files!,
       keys: new SimulatedKeys(key),
       settle: () => this.#settle(),
-      ...(this.#network.fences.size > 0 && { agents: () => new FencePrograms(this.#network) }),
-      journal: (at, entry) => this.#tell(name, at, entry),
+      ...(this.#network.fences.size > 0 && { agents: () => new SimulatedFenceAgents(this.#network) }),
+      journal: (at, entry) => this.#logEvent(name, at, entry),
       ...(this.#network.sharedDisk && hasDiskArbiter(cluster) && { sharedDisk: this.#network.sharedDisk }),
       ...(this.#network.serial && { serial: this.#network.serial }),
       made: (step, code) => {
         this.#note(name, `hands ${JSON.stringify(step)} ${code ?? 'done'}`);
         this.witness?.made?.(name, step, code);
       },
-      ...(this.#recordings && { record: this.#recordings.of(name) }),
+      ...(this.#recordings && { record: this.#recordings.writerFor(name) }),
       stepping: (...rest) => this.witness?.stepping?.(name, ...rest),
       stepped: (...rest) => {
         stepped?.(name, ...rest);
@@ -188,26 +200,29 @@ export class SimulatorLab implements Lab {
     this.#network.daemons.set(name, daemon);
   }
 
-  /** The world itself, for whoever judges it. */
+  /** The simulated network, exposed for the invariant checkers. */
   get network(): Network {
     return this.#network;
   }
 
-  get watcher(): Watcher {
+  get watcher(): AddressOwnerWatcher {
     return this.#watcher!;
   }
 
-  /** The cluster file as that node has it. */
+  /** Returns the parsed configuration file of the node. */
   clusterOf(node: string): Cluster {
-    return this.#files!.of(node);
+    return this.#files!.forNode(node);
   }
 
-  /** Has the scenario cluster files that an operator may apply? */
+  /** Whether the scenario has configuration files that an operator can apply. */
   get appliesFiles(): boolean {
     return Object.keys(this.#scenario!.files).length > 0;
   }
 
-  /** The name of the scenario's file that this node runs; null: none of those. */
+  /**
+   * Returns the name of the scenario's alternative configuration file that the node is running, or null if it runs none
+   * of them.
+   */
   appliedAt(node: string): string | null {
     const { digest } = this.#daemon(node).cluster;
     return (
@@ -217,18 +232,18 @@ export class SimulatorLab implements Lab {
     );
   }
 
-  /** What its own configuration gives that node, as far as the topology says. */
+  /** Returns the routes that the node's own network configuration sets up at boot, according to the topology. */
   routesAtBoot(node: string): Route[] {
     return (this.#scenario?.topology.routes[node] ?? []).map(parseRoute);
   }
 
-  /** That blow is not healed: it may be dealt again. */
+  /** Forgets an active fault without healing it, so that it can be injected again. */
   forget(fault: Fault): void {
     this.#healing.delete(JSON.stringify(fault));
   }
 
-  /** The drill's time of a moment of the world. */
-  drillTime(at: Ms): Ms {
+  /** Converts global simulation time to the time since the scenario began. */
+  toScenarioTime(at: Ms): Ms {
     return at - this.#zero;
   }
 
@@ -243,7 +258,7 @@ export class SimulatorLab implements Lab {
 
   begin(): void {
     const { world, clients } = this.#network;
-    // Probes come on whole milliseconds of the drill.
+    // Align the start so that probes are sent at whole milliseconds of scenario time.
     world.clock.runUntil(Math.ceil(world.clock.now));
     this.#zero = world.clock.now;
     for (const [name, client] of clients) {
@@ -253,7 +268,7 @@ export class SimulatorLab implements Lab {
     }
     const { multicast, asking } = this.#scenario!.topology;
     for (const [node, addresses] of Object.entries(asking))
-      for (const address of addresses) this.#asking.push(new Prober(this.#host(node), address));
+      for (const address of addresses) this.#asking.push(new SimulatedClientProber(this.#host(node), address));
     for (const prober of this.#asking) prober.asker.start();
     if (multicast) clients.get(multicast.from)?.stream(multicast.group);
   }
@@ -262,17 +277,20 @@ export class SimulatorLab implements Lab {
     this.#network.world.clock.runUntil(at + this.#zero);
   }
 
-  /** Moment of the world since which no blow fell, none was in force and no process stood still; Infinity: one is in force. */
+  /**
+   * Returns the simulation time since which no fault was injected or active and no process was paused. Returns Infinity
+   * if a fault is active.
+   */
   calmSince(): Ms {
     return this.#healing.size > 0 ? Infinity : this.#disturbedUntil;
   }
 
-  /** In force, and to be healed. */
-  get blows(): readonly Fault[] {
+  /** The faults that are active and have yet to be healed. */
+  get activeFaults(): readonly Fault[] {
     return [...this.#healing.values()].map(({ fault }) => fault);
   }
 
-  /** Rises whenever a blow falls or is healed, or a process stands still. */
+  /** A counter that increases whenever a fault is injected or healed, or a process is paused. */
   get disturbances(): number {
     return this.#disturbances;
   }
@@ -282,31 +300,33 @@ export class SimulatorLab implements Lab {
     this.#disturbedUntil = Math.max(this.#disturbedUntil, this.#network.world.clock.now + forMs);
   }
 
-  async inflict(fault: Fault): Promise<void> {
+  async injectFault(fault: Fault): Promise<void> {
     const key = JSON.stringify(fault);
-    if (this.#healing.has(key)) throw new Error(`${fault.fault} is in force already; heal it first`);
+    if (this.#healing.has(key))
+      throw new Error(`the fault ${fault.fault} is already active. Heal it before injecting it again.`);
     this.#note('world', `fault ${key}`);
-    this.#disturb(lastsMs(fault));
-    const heal = inflict(this.#network, fault);
+    this.#disturb(faultDurationMs(fault));
+    const heal = injectFault(this.#network, fault);
     if (heal) this.#healing.set(key, { fault, heal });
   }
 
-  async heal(fault: Fault): Promise<void> {
+  async clearFault(fault: Fault): Promise<void> {
     const key = JSON.stringify(fault);
-    const blow = this.#healing.get(key);
-    if (!blow) throw new Error(`${fault.fault} cannot be healed: it is not in force`);
+    const injection = this.#healing.get(key);
+    if (!injection) throw new Error(`the fault ${fault.fault} cannot be healed, because it is not active`);
     this.#note('world', `heal ${key}`);
     this.#healing.delete(key);
     this.#disturb(0);
-    blow.heal();
+    injection.heal();
   }
 
-  async operate(node: string, command: string[]): Promise<CommandResult> {
-    if (command[0] === 'keygen') return makeKey(this.#daemon(node), command);
-    const request = this.#requestOf(node, command);
+  async runCommand(node: string, command: string[]): Promise<CommandResult> {
+    if (command[0] === 'keygen') return simulateKeygen(this.#daemon(node), command);
+    const request = this.#parseRequest(node, command);
     if (typeof request === 'string') return { code: 2, stdout: '', stderr: `${request}\n` };
     const daemon = this.#daemon(node);
-    if (!daemon.runs) return { code: 3, stdout: '', stderr: `no batond answers on ${node}\n` };
+    if (!daemon.runs)
+      return { code: 3, stdout: '', stderr: `cannot connect to batond: it is not running on ${node}\n` };
     let answer: OperatorAnswer | undefined;
     daemon.ask(request, (given) => (answer = given));
     const until = this.now() + OPERATOR_WAITS_MS;
@@ -317,31 +337,31 @@ export class SimulatorLab implements Lab {
     return { code: answer.why === 'no-quorum' ? 4 : 1, stdout: '', stderr: text };
   }
 
-  ask(node: string, command: string[]): void {
+  startCommand(node: string, command: string[]): void {
     const daemon = this.#daemon(node);
     this.#note('world', `asks ${node} ${command.join(' ')}`);
     if (command[0] === 'keygen') {
-      makeKey(daemon, command);
+      simulateKeygen(daemon, command);
       return;
     }
-    const request = this.#requestOf(node, command);
+    const request = this.#parseRequest(node, command);
     if (typeof request === 'string') throw new Error(request);
     if (daemon.awake) daemon.ask(request, () => {});
   }
 
-  #requestOf(node: string, command: string[]): OperatorRequest | string {
-    return operatorRequestOf(command, (name) => this.#daemon(node).files.hold(this.#files!.named(name)));
+  #parseRequest(node: string, command: string[]): OperatorRequest | string {
+    return parseOperatorCommand(command, (name) => this.#daemon(node).files.addText(this.#files!.named(name)));
   }
 
-  async truth(node: string): Promise<NodeTruth> {
+  async kernelState(node: string): Promise<NodeKernelState> {
     const host = this.#host(node);
     const addresses = [...host.nics.values()].map((nic): [string, string[]] => {
-      const told = nic.addresses.filter((held) => !isLinkLocal(held.local));
-      return [nic.name, told.map((held) => `${held.local}/${held.prefixLength}`).sort()];
+      const reported = nic.addresses.filter((held) => !isLinkLocal(held.local));
+      return [nic.name, reported.map((held) => `${held.local}/${held.prefixLength}`).sort()];
     });
     return {
       addresses: Object.fromEntries(addresses),
-      routes: host.routes.list.filter(isToldRoute).map(routeText).sort(),
+      routes: host.routes.list.filter(isConfiguredRoute).map(formatRoute).sort(),
     };
   }
 
@@ -354,49 +374,57 @@ export class SimulatorLab implements Lab {
     return this.#journal.map((entry) => ({ ...entry, at: entry.at - this.#zero }));
   }
 
-  probes(): ProbeReport[] {
-    const drill = (at: Ms): Ms => at - this.#zero;
+  probes(): ClientProbeReport[] {
+    const toRelative = (at: Ms): Ms => at - this.#zero;
     return this.#probers().map((prober) => {
       const report = prober.report();
       return {
         ...report,
-        gaps: report.gaps.map((gap) => ({ fromMs: drill(gap.fromMs), toMs: drill(gap.toMs) })),
+        gaps: report.gaps.map((gap) => ({ fromMs: toRelative(gap.fromMs), toMs: toRelative(gap.toMs) })),
       };
     });
   }
 
-  connections(): TcpReport[] {
+  connections(): TcpConnectionReport[] {
     return this.#clients((client) => client.connections.map((connection) => connection.report()));
   }
 
-  announcements(): AnnouncementSeen[] {
+  announcements(): ObservedAnnouncement[] {
     const seen = this.#clients((client) => client.announcements);
     return seen.map((one) => ({ ...one, at: one.at - this.#zero })).sort((a, b) => a.at - b.at);
   }
 
   async programs(node: string, name: string): Promise<number> {
-    return this.#daemon(node).host.keeper.living(name).length;
+    return this.#daemon(node).host.keeper.runningPrograms(name).length;
   }
 
-  holder(address: string): string | null {
+  currentOwner(address: string): string | null {
     return this.#watcher?.holder(address) ?? null;
   }
 
-  holders(address: string): string[] {
+  allOwners(address: string): string[] {
     return this.#watcher?.holders(address) ?? [];
   }
 
-  holds(): Hold[] {
+  ownershipIntervals(): OwnershipInterval[] {
     const holds = this.#watcher?.holds() ?? [];
-    return holds.map((one) => ({ ...one, fromMs: this.drillTime(one.fromMs), toMs: this.drillTime(one.toMs) }));
+    return holds.map((one) => ({
+      ...one,
+      fromMs: this.toScenarioTime(one.fromMs),
+      toMs: this.toScenarioTime(one.toMs),
+    }));
   }
 
-  overlaps(): Overlap[] {
+  overlaps(): SplitBrainInterval[] {
     const overlaps = this.#watcher?.overlaps() ?? [];
-    return overlaps.map((one) => ({ ...one, fromMs: this.drillTime(one.fromMs), toMs: this.drillTime(one.toMs) }));
+    return overlaps.map((one) => ({
+      ...one,
+      fromMs: this.toScenarioTime(one.fromMs),
+      toMs: this.toScenarioTime(one.toMs),
+    }));
   }
 
-  stays(): Stay[] {
+  macLocations(): MacLocationInterval[] {
     return this.ports.stays(this.#zero);
   }
 
@@ -413,7 +441,7 @@ export class SimulatorLab implements Lab {
     return this.#datagrams.filter((at) => at - this.#zero >= since).length;
   }
 
-  /** The whole drill so far as text, for golden files. */
+  /** Returns the whole run so far as text, for golden files. */
   trace(): string {
     const heard = this.#clients((client) => client.announcements).map(
       ({ at, client, address, mac, form }): TraceLine => ({
@@ -422,7 +450,7 @@ export class SimulatorLab implements Lab {
         text: `hears ${form} ${address} is at ${mac}`,
       }),
     );
-    return writeTrace([...this.#trace, ...heard], this.#zero);
+    return formatSimulationTrace([...this.#trace, ...heard], this.#zero);
   }
 
   async destroy(): Promise<void> {
@@ -432,7 +460,7 @@ export class SimulatorLab implements Lab {
       map.clear();
   }
 
-  #tell(node: string, at: Ms, entry: JournalEntry): void {
+  #logEvent(node: string, at: Ms, entry: JournalEntry): void {
     this.#journal.push({ ...entry, at, node });
     const { event, ...rest } = entry;
     this.#trace.push({ at, who: node, text: `${event} ${JSON.stringify({ ...rest, at: undefined })}` });
@@ -449,7 +477,7 @@ export class SimulatorLab implements Lab {
     for (const { connections } of clients.values()) for (const { asker } of connections) asker.settle();
   }
 
-  #probers(): Prober[] {
+  #probers(): SimulatedClientProber[] {
     return [...this.#clients((client) => client.probes), ...this.#asking];
   }
 
@@ -475,8 +503,8 @@ export class SimulatorLab implements Lab {
   }
 }
 
-/** Of one that ends by itself. */
-function lastsMs(fault: Fault): Ms {
+/** Returns the duration of a fault that ends by itself. */
+function faultDurationMs(fault: Fault): Ms {
   if (fault.fault === 'freeze-for') return fault.forMs;
   return fault.fault === 'flap' ? fault.times * (fault.downMs + fault.upMs) : 0;
 }

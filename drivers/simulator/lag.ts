@@ -1,25 +1,24 @@
 /**
- * A bond in mode active-backup, or a team that does the same: one of its ports sends and receives for all. It looks at their
- * carriers each `miimon`, takes another port when the active one has none, and then tells the net where its MAC is now
+ * Simulates a bond in active-backup mode, or an equivalent team: one port carries all traffic. The bond checks the
+ * ports' carriers every `miimon`, fails over when the active port has none, and then announces its MAC
  * (Documentation/networking/bonding.rst: miimon, num_grat_arp).
  */
-import { gratuitousRequest } from '../../src/frame/arp.js';
-import { unsolicitedAdvertisement } from '../../src/frame/ndp.js';
-import type { LagPort, Ms } from '../../src/input.js';
-import { IFA_F } from './addresses.js';
+import { gratuitousArpRequest } from '../../src/core/wire/arp.js';
+import { unsolicitedAdvertisement } from '../../src/core/wire/ndp.js';
+import type { LagPort, Ms } from '../../src/core/input.js';
 import type { Cable, CableEnd } from './cable.js';
-import type { Nic } from './nic.js';
+import { IFA_F, type Nic } from './nic.js';
 import type { Frame } from './wire.js';
 
 const MIIMON_MS: Ms = 100;
 
-export class Port implements CableEnd {
-  readonly lag: Lag;
+export class BondPort implements CableEnd {
+  readonly lag: SimulatedBond;
   readonly name: string;
   cable: Cable | undefined;
   carrier = false;
 
-  constructor(lag: Lag, name: string) {
+  constructor(lag: SimulatedBond, name: string) {
     this.lag = lag;
     this.name = name;
   }
@@ -33,23 +32,23 @@ export class Port implements CableEnd {
     this.lag.portChanged();
   }
 
-  /** A port that waits hears the net and says nothing of it. */
+  /** Passes a frame to the bond if this port is active. A backup port discards what it receives. */
   receive(frame: Frame, hops: number): void {
     if (this.lag.active === this) this.lag.nic.receive(frame, hops);
   }
 }
 
-export class Lag {
+export class SimulatedBond {
   readonly nic: Nic;
-  readonly ports: readonly Port[];
-  #active: Port | null = null;
+  readonly ports: readonly BondPort[];
+  #active: BondPort | null = null;
 
   constructor(nic: Nic, ports: readonly string[]) {
     this.nic = nic;
-    this.ports = ports.map((name) => new Port(this, name));
+    this.ports = ports.map((name) => new BondPort(this, name));
   }
 
-  get active(): Port | null {
+  get active(): BondPort | null {
     return this.#active;
   }
 
@@ -62,9 +61,9 @@ export class Lag {
       .sort((a, b) => (a.nic < b.nic ? -1 : 1));
   }
 
-  /** The bond was set up or down. */
-  look(): void {
-    for (const port of this.ports) port.cable?.look();
+  /** Recomputes the carrier of each port after the bond was set up or down. */
+  updateCarrier(): void {
+    for (const port of this.ports) port.cable?.updateCarrier();
   }
 
   portChanged(): void {
@@ -79,7 +78,7 @@ export class Lag {
     const carrier = this.#active !== null;
     if (carrier !== this.nic.carrier) this.nic.carrierChanged(carrier);
     else if (this.#active !== before) this.#announce();
-    host.touched(this.nic.name);
+    host.notifyChanged(this.nic.name);
   }
 
   #announce(): void {
@@ -87,7 +86,7 @@ export class Lag {
     for (const { family, local, flags } of nic.addresses) {
       if ((flags & IFA_F.tentative) !== 0) continue;
       nic.transmitBytes(
-        family === 4 ? gratuitousRequest(nic.mac, local) : unsolicitedAdvertisement(nic.mac, local, false),
+        family === 4 ? gratuitousArpRequest(nic.mac, local) : unsolicitedAdvertisement(nic.mac, local, false),
       );
     }
   }

@@ -1,17 +1,17 @@
 /**
- * A macvlan in bridge mode (drivers/net/macvlan.c): frames to its MAC are its own, group frames go to it and to the NIC
- * below, and what it sends leaves by that NIC's cable. It has a carrier where that one has.
+ * Simulates a macvlan in bridge mode (drivers/net/macvlan.c). It receives frames for its own MAC, shares multicast and
+ * broadcast frames with the lower NIC, and sends through the lower NIC's cable. It has a carrier when the lower NIC has
+ * one.
  */
-import { isGroupMac } from '../../src/frame/mac.js';
-import type { Host } from './host.js';
-import { Nic } from './nic.js';
+import { isMulticastMac } from '../../src/core/wire/mac.js';
+import { Nic, type HostAccessForNic } from './nic.js';
 import type { Frame } from './wire.js';
 
 export class Macvlan extends Nic {
   readonly below: Nic;
   readonly alias: string;
 
-  constructor(host: Host, name: string, ifindex: number, mac: string, below: Nic, alias: string) {
+  constructor(host: HostAccessForNic, name: string, ifindex: number, mac: string, below: Nic, alias: string) {
     super(host, name, ifindex, mac, false);
     this.below = below;
     this.alias = alias;
@@ -32,11 +32,11 @@ export class Macvlan extends Nic {
     this.below.transmit(frame);
   }
 
-  /** A frame that came in below. True: it is nobody else's. */
-  hear(frame: Frame): boolean {
+  /** Handles a frame that arrived on the lower NIC. Returns true if the frame was addressed only to this macvlan. */
+  receiveFromLower(frame: Frame): boolean {
     if (!this.admin) return false;
     const isMine = frame.destination === this.mac;
-    if (!isMine && !isGroupMac(frame.destination)) return false;
+    if (!isMine && !isMulticastMac(frame.destination)) return false;
     this.rx++;
     frame.packet?.trace.counted.push({ counters: this, counter: 'rx' });
     this.host.receive(this, frame);

@@ -1,25 +1,25 @@
 /**
- * The neighbour table of a simulated kernel (net/core/neighbour.c): states, what a heard binding may overwrite, and the
- * asking. Also its two dialects, ARP (net/ipv4/arp.c) and neighbour discovery (net/ipv6/ndisc.c).
+ * Simulates the kernel's neighbor table (net/core/neighbour.c): the entry states, the rules for overwriting an entry,
+ * and address resolution. It covers both ARP (net/ipv4/arp.c) and IPv6 neighbor discovery (net/ipv6/ndisc.c).
  */
-import { arpProbe, arpReply, arpRequest, decodeArp, isGratuitous, type Arp } from '../../src/frame/arp.js';
-import { ETHERNET_HEADER_LENGTH, ETHERTYPE_ARP, ETHERTYPE_IPV6 } from '../../src/frame/ethernet.js';
-import { ipFamily, UNSPECIFIED_V4, UNSPECIFIED_V6 } from '../../src/frame/ip.js';
-import { MAC_ZERO, writeMac } from '../../src/frame/mac.js';
+import { arpProbe, arpReply, arpRequest, decodeArp, isGratuitousArp, type ArpPacket } from '../../src/core/wire/arp.js';
+import { ETHERNET_HEADER_LENGTH, ETHERTYPE_ARP, ETHERTYPE_IPV6 } from '../../src/core/wire/ethernet.js';
+import { ipFamily, UNSPECIFIED_V4, UNSPECIFIED_V6 } from '../../src/core/wire/ip.js';
+import { MAC_ZERO, writeMac } from '../../src/core/wire/mac.js';
 import {
   decodeNdp,
-  neighbourAnswer,
-  neighbourSolicitation,
-  type NeighbourAdvertisement,
-  type NeighbourSolicitation,
-} from '../../src/frame/ndp.js';
-import type { Ms } from '../../src/input.js';
+  neighborAdvertisementReply,
+  neighborSolicitationFrame,
+  type NeighborAdvertisement,
+  type NeighborSolicitation,
+} from '../../src/core/wire/ndp.js';
+import type { Ms } from '../../src/core/input.js';
 import type { Timer } from './clock.js';
-import type { Host } from './host.js';
 import type { Nic } from './nic.js';
-import type { Frame } from './wire.js';
+import type { Random } from './random.js';
+import type { Frame, SimulationEnvironment } from './wire.js';
 
-/** NUD_* of linux/neighbour.h. */
+/** The NUD_* neighbor states from linux/neighbour.h. */
 export const NUD = {
   incomplete: 0x01,
   reachable: 0x02,
@@ -32,20 +32,26 @@ export const NUD = {
 } as const;
 const VALID = NUD.reachable | NUD.stale | NUD.delay | NUD.probe | NUD.noarp | NUD.permanent;
 const CONNECTED = NUD.reachable | NUD.noarp | NUD.permanent;
-/** It holds a MAC that was learnt. */
+/** The states in which an entry holds a dynamically learned MAC. */
 const LEARNT = NUD.reachable | NUD.stale | NUD.delay | NUD.probe;
 
-/** Defaults of net.ipv4.neigh: base_reachable_time 30 s drawn between half and one and a half of it. */
+/**
+ * How long an entry stays reachable: a random 0.5 to 1.5 times `base_reachable_time`, which defaults to 30 s in
+ * net.ipv4.neigh.
+ */
 const REACHABLE_MS = { from: 15_000, to: 45_000 };
 const DELAY_PROBE_MS: Ms = 5000;
 const RETRANSMIT_MS: Ms = 1000;
-const ASKED_MAX = 3;
-/** Of several answers the first is kept, for so long (locktime). */
+const SOLICITATIONS_MAX = 3;
+/** The kernel's `locktime`: if several replies arrive within this time, the first one is kept. */
 const LOCK_MS: Ms = 1000;
 const QUEUE_MAX = 101;
 
-/** As the Linux driver tells it: a learnt entry is stale whatever the kernel thinks of it at present. 0: it holds no MAC. */
-export function toldState(state: number): number {
+/**
+ * Returns the state as the Linux driver reports it: a learned entry is always reported as stale. The result is 0 if the
+ * entry holds no MAC.
+ */
+export function reportedNeighbourState(state: number): number {
   return (state & LEARNT) === 0 ? state & (NUD.noarp | NUD.permanent) : NUD.stale;
 }
 
@@ -55,21 +61,33 @@ export interface NeighbourEntry {
   mac: string;
   state: number;
   updatedAt: Ms;
-  /** Who sends to it last said that it gets what is sent. */
+  /** The time at which a sender last confirmed that the neighbor is reachable. */
   confirmedAt: Ms;
   asked: number;
   timer?: Timer;
   queue: (() => void)[];
 }
 
-export class Neighbours {
-  /** NIC → address → entry. */
+/** The part of a host that its neighbor table uses. */
+interface NeighboursHost {
+  readonly world: SimulationEnvironment;
+  readonly random: Random;
+  readonly nics: ReadonlyMap<string, Nic>;
+  owns(address: string): boolean;
+  answersArp(nic: Nic, address: string): boolean;
+  answersSolicitation(nic: Nic, address: string): boolean;
+  sourceFor(nic: Nic, address: string): string | null;
+  notifyChanged(nic: string): void;
+}
+
+export class NeighbourTable {
+  /** The neighbor entries, by NIC name and then by address. */
   readonly #entries = new Map<string, Map<string, NeighbourEntry>>();
-  readonly #host: Host;
-  /** A cache that never asks again by itself: what it once knew stays until it is told otherwise. */
+  readonly #host: NeighboursHost;
+  /** Whether the cache never revalidates its entries. An entry then changes only when a received frame overwrites it. */
   readonly #stuck: boolean;
 
-  constructor(host: Host, stuck: boolean) {
+  constructor(host: NeighboursHost, stuck: boolean) {
     this.#host = host;
     this.#stuck = stuck;
   }
@@ -82,7 +100,7 @@ export class Neighbours {
     return [...(this.#entries.get(nic)?.values() ?? [])];
   }
 
-  /** The MAC to send to; null while it is asked for, `then` runs once it is known. */
+  /** Returns the neighbor's MAC, or null while it is being resolved. In that case, `then` runs once the MAC is known. */
   resolve(nic: Nic, address: string, then?: () => void): string | null {
     const entry = this.of(nic.name, address) ?? this.#create(nic.name, address);
     if ((entry.state & VALID) !== 0) {
@@ -97,7 +115,7 @@ export class Neighbours {
     return null;
   }
 
-  /** neigh_confirm: heeded when the entry's time is over. */
+  /** Simulates neigh_confirm. The confirmation takes effect when the entry's timer expires. */
   confirm(nic: string, address: string): void {
     const entry = this.of(nic, address);
     if (entry !== undefined && (entry.state & VALID) !== 0) entry.confirmedAt = this.#host.world.clock.now;
@@ -114,7 +132,7 @@ export class Neighbours {
     return entry !== undefined;
   }
 
-  /** At carrier loss permanent entries stay; when the NIC is set down they go too. */
+  /** Flushes the NIC's entries. Permanent entries survive a carrier loss, but not setting the NIC down. */
   flush(nic: string, keepPermanent: boolean): void {
     for (const entry of this.on(nic)) if (!(keepPermanent && entry.state === NUD.permanent)) this.#forget(entry);
   }
@@ -127,20 +145,20 @@ export class Neighbours {
     this.#entries.set(to, renamed);
   }
 
-  hear(nic: Nic, frame: Frame): void {
+  receive(nic: Nic, frame: Frame): void {
     if (frame.etherType === ETHERTYPE_ARP) {
       const arp = (frame.arp ??= decodeArp(frame.bytes.subarray(ETHERNET_HEADER_LENGTH)));
-      if (typeof arp !== 'string') this.#hearArp(nic, arp, frame.destination === nic.mac);
+      if (typeof arp !== 'string') this.#receiveArp(nic, arp, frame.destination === nic.mac);
     } else if (frame.etherType === ETHERTYPE_IPV6) {
       const ndp = (frame.ndp ??= decodeNdp(frame.bytes.subarray(ETHERNET_HEADER_LENGTH)));
       if (typeof ndp === 'string') return;
-      if (ndp.type === 'neighbour-solicitation') this.#hearSolicitation(nic, ndp, frame.source);
-      else this.#hearAdvertisement(nic, ndp);
+      if (ndp.type === 'neighbour-solicitation') this.#receiveSolicitation(nic, ndp, frame.source);
+      else this.#receiveAdvertisement(nic, ndp);
     }
   }
 
-  /** arp_process. */
-  #hearArp(nic: Nic, arp: Arp, unicast: boolean): void {
+  /** Handles a received ARP packet like the kernel's arp_process. */
+  #receiveArp(nic: Nic, arp: ArpPacket, unicast: boolean): void {
     if (arp.op === 'request' && this.#host.answersArp(nic, arp.tpa)) {
       if (arp.spa !== UNSPECIFIED_V4) {
         const asker = this.of(nic.name, arp.spa) ?? this.#create(nic.name, arp.spa);
@@ -152,35 +170,41 @@ export class Neighbours {
     if (arp.spa === UNSPECIFIED_V4) return;
     const entry = this.of(nic.name, arp.spa);
     if (!entry) return;
-    const gratuitous = isGratuitous(arp) && (arp.op === 'request' || arp.tha === arp.sha) && !this.#host.owns(arp.spa);
+    const gratuitous =
+      isGratuitousArp(arp) && (arp.op === 'request' || arp.tha === arp.sha) && !this.#host.owns(arp.spa);
     const override = gratuitous || this.#host.world.clock.now > entry.updatedAt + LOCK_MS;
     this.#update(entry, arp.sha, arp.op === 'reply' && unicast ? NUD.reachable : NUD.stale, override);
   }
 
-  #hearSolicitation(nic: Nic, asked: NeighbourSolicitation, askerMac: string): void {
+  #receiveSolicitation(nic: Nic, asked: NeighborSolicitation, askerMac: string): void {
     if (!this.#host.answersSolicitation(nic, asked.target)) return;
     if (asked.source !== UNSPECIFIED_V6 && asked.sourceLinkLayer !== undefined) {
       const asker = this.of(nic.name, asked.source) ?? this.#create(nic.name, asked.source);
       this.#update(asker, asked.sourceLinkLayer, NUD.stale, true);
-      // The answer is a packet like any other: to send it is to use the entry.
+      // The reply is an ordinary packet, so sending it counts as a use of the neighbor entry.
       this.resolve(nic, asked.source);
     }
-    nic.transmitBytes(neighbourAnswer(nic.mac, asked, askerMac, false));
+    nic.transmitBytes(neighborAdvertisementReply(nic.mac, asked, askerMac, false));
   }
 
-  #hearAdvertisement(nic: Nic, told: NeighbourAdvertisement): void {
-    const entry = this.of(nic.name, told.target);
-    if (!entry || told.targetLinkLayer === undefined) return;
-    const known = (entry.state & VALID) !== 0 && entry.mac !== told.targetLinkLayer;
-    // RFC 4861 section 7.2.5: without the override flag another MAC only makes a reachable entry doubtful.
-    if (known && !told.override) {
+  #receiveAdvertisement(nic: Nic, advertisement: NeighborAdvertisement): void {
+    const entry = this.of(nic.name, advertisement.target);
+    if (!entry || advertisement.targetLinkLayer === undefined) return;
+    const known = (entry.state & VALID) !== 0 && entry.mac !== advertisement.targetLinkLayer;
+    // RFC 4861 section 7.2.5: without the override flag, a different MAC only turns a reachable entry stale.
+    if (known && !advertisement.override) {
       if (entry.state === NUD.reachable) this.#enter(entry, NUD.stale);
       return;
     }
-    this.#update(entry, told.targetLinkLayer, told.solicited ? NUD.reachable : NUD.stale, told.override);
+    this.#update(
+      entry,
+      advertisement.targetLinkLayer,
+      advertisement.solicited ? NUD.reachable : NUD.stale,
+      advertisement.override,
+    );
   }
 
-  /** __neigh_update. */
+  /** Updates an entry like the kernel's __neigh_update. */
   #update(entry: NeighbourEntry, mac: string, wanted: number, override: boolean): void {
     let state = wanted;
     if ((entry.state & VALID) !== 0 && (wanted & NUD.permanent) === 0) {
@@ -216,29 +240,29 @@ export class Neighbours {
   #forget(entry: NeighbourEntry): void {
     if (entry.timer) entry.timer.cancelled = true;
     this.#entries.get(entry.nic)?.delete(entry.address);
-    this.#host.touched(entry.nic);
+    this.#host.notifyChanged(entry.nic);
   }
 
   #enter(entry: NeighbourEntry, state: number, mac = entry.mac): void {
-    const isNews = toldState(state) !== toldState(entry.state) || mac !== entry.mac;
+    const isNews = reportedNeighbourState(state) !== reportedNeighbourState(entry.state) || mac !== entry.mac;
     if (entry.timer) entry.timer.cancelled = true;
-    // What was sent before went to another card.
+    // Earlier confirmations applied to the old MAC, so discard them.
     if (mac !== entry.mac) entry.confirmedAt = -Infinity;
     entry.state = state;
     entry.mac = mac;
     if (state === NUD.reachable && !this.#stuck)
-      this.#doubtAfter(entry, this.#host.random.between(REACHABLE_MS.from, REACHABLE_MS.to));
+      this.#markStaleAfter(entry, this.#host.random.between(REACHABLE_MS.from, REACHABLE_MS.to));
     if (state === NUD.delay) this.#later(entry, DELAY_PROBE_MS, () => this.#endDelay(entry));
-    if (state === NUD.incomplete) this.#ask(entry);
-    if (isNews) this.#host.touched(entry.nic);
+    if (state === NUD.incomplete) this.#solicit(entry);
+    if (isNews) this.#host.notifyChanged(entry.nic);
     else this.#host.world.changed();
   }
 
-  /** neigh_timer_handler: a reachable one is stale so long after its last confirmation. */
-  #doubtAfter(entry: NeighbourEntry, reachableMs: Ms, leftMs = reachableMs): void {
+  /** Marks a reachable entry as stale `reachableMs` after its last confirmation, like the kernel's neigh_timer_handler. */
+  #markStaleAfter(entry: NeighbourEntry, reachableMs: Ms, leftMs = reachableMs): void {
     this.#later(entry, leftMs, () => {
       const left = entry.confirmedAt + reachableMs - this.#host.world.clock.now;
-      if (left > 0) this.#doubtAfter(entry, reachableMs, left);
+      if (left > 0) this.#markStaleAfter(entry, reachableMs, left);
       else this.#enter(entry, NUD.stale);
     });
   }
@@ -251,26 +275,26 @@ export class Neighbours {
   #startProbes(entry: NeighbourEntry): void {
     entry.asked = 0;
     this.#enter(entry, NUD.probe);
-    this.#ask(entry);
+    this.#solicit(entry);
   }
 
-  #ask(entry: NeighbourEntry): void {
+  #solicit(entry: NeighbourEntry): void {
     const nic = this.#host.nics.get(entry.nic);
-    if (!nic || entry.asked >= ASKED_MAX) {
+    if (!nic || entry.asked >= SOLICITATIONS_MAX) {
       entry.queue.length = 0;
       this.#enter(entry, NUD.failed);
       return;
     }
     entry.asked++;
-    this.#later(entry, RETRANSMIT_MS, () => this.#ask(entry));
-    const bytes = this.#question(nic, entry.address);
+    this.#later(entry, RETRANSMIT_MS, () => this.#solicit(entry));
+    const bytes = this.#buildSolicitation(nic, entry.address);
     if (entry.state === NUD.probe) writeMac(bytes, 0, entry.mac);
     nic.transmitBytes(bytes);
   }
 
-  #question(nic: Nic, address: string): Uint8Array {
+  #buildSolicitation(nic: Nic, address: string): Uint8Array {
     const source = this.#host.sourceFor(nic, address);
-    if (ipFamily(address) === 6) return neighbourSolicitation(nic.mac, source ?? UNSPECIFIED_V6, address);
+    if (ipFamily(address) === 6) return neighborSolicitationFrame(nic.mac, source ?? UNSPECIFIED_V6, address);
     return source === null ? arpProbe(nic.mac, address) : arpRequest(nic.mac, source, address);
   }
 

@@ -1,18 +1,21 @@
-/** Blows at what lies between nodes: who hears whom, what a switch saw comes again, a stranger, the arbiter. */
-import { isDiskOnly, type ArbiterFault, type SerialFault } from '../../src/drill/scenario.js';
-import { gratuitousReply, gratuitousRequest } from '../../src/frame/arp.js';
-import { ipFamily } from '../../src/frame/ip.js';
-import { unsolicitedAdvertisement } from '../../src/frame/ndp.js';
+/**
+ * Injects faults between nodes: blocked traffic and partitions, a conflicting host that claims an address, and failures
+ * of the arbiter or the serial line.
+ */
+import { isDiskOnlyFault, type ArbiterFault, type SerialFault } from '../scenario/scenario.js';
+import { gratuitousArpReply, gratuitousArpRequest } from '../../src/core/wire/arp.js';
+import { ipFamily } from '../../src/core/wire/ip.js';
+import { unsolicitedAdvertisement } from '../../src/core/wire/ndp.js';
 import type { Arbiter } from './arbiter.js';
 import type { Client } from './client.js';
 import type { Host } from './host.js';
 import type { Network } from './network.js';
-import { addByHand } from './node-faults.js';
-import type { Heal } from './power.js';
+import { addAddressManually } from './node-faults.js';
 import type { SerialWire } from './serial-wire.js';
 import type { SharedDisk } from './shared-disk.js';
+import type { HealFault } from './wire.js';
 
-/** In the place of a node's name it is the client on which the arbiter is. */
+/** Used in place of a node name, this refers to the client host that runs the arbiter. */
 const ARBITER = 'arbiter';
 
 export function hostNamed(network: Network, name: string): Host {
@@ -21,48 +24,49 @@ export function hostNamed(network: Network, name: string): Host {
   return host;
 }
 
-/** No frame from one reaches the other. Blows add up: each must be healed. */
-export function block(network: Network, from: string, to: string): Heal {
+/** Blocks all frames from one host to another. Blocks are cumulative, so each must be healed separately. */
+export function blockTraffic(network: Network, from: string, to: string): HealFault {
   if (network.sharedDisk !== null && (from === ARBITER || to === ARBITER))
     return network.sharedDisk.cutOff(from === ARBITER ? to : from);
-  const deaf = hostNamed(network, to);
+  const receiver = hostNamed(network, to);
   const macs = [...hostNamed(network, from).nics.values()].map((nic) => nic.mac);
-  for (const mac of macs) deaf.deafTo.set(mac, (deaf.deafTo.get(mac) ?? 0) + 1);
+  for (const mac of macs) receiver.deafTo.set(mac, (receiver.deafTo.get(mac) ?? 0) + 1);
   network.world.changed();
   return () => {
     for (const mac of macs) {
-      const left = (deaf.deafTo.get(mac) ?? 0) - 1;
-      if (left > 0) deaf.deafTo.set(mac, left);
-      else deaf.deafTo.delete(mac);
+      const left = (receiver.deafTo.get(mac) ?? 0) - 1;
+      if (left > 0) receiver.deafTo.set(mac, left);
+      else receiver.deafTo.delete(mac);
     }
     network.world.changed();
   };
 }
 
-export function split(network: Network, groups: readonly (readonly string[])[]): Heal {
-  const heals: Heal[] = [];
+export function partitionNetwork(network: Network, groups: readonly (readonly string[])[]): HealFault {
+  const heals: HealFault[] = [];
   for (const [n, group] of groups.entries())
     for (const [m, other] of groups.entries())
-      if (n !== m) for (const from of group) for (const to of other) heals.push(block(network, from, to));
+      if (n !== m) for (const from of group) for (const to of other) heals.push(blockTraffic(network, from, to));
   return () => {
     for (const heal of heals) heal();
   };
 }
 
-export function claim(client: Client, address: string): Heal {
+export function injectAddressConflict(client: Client, address: string): HealFault {
   const { nic, host } = client;
-  const heal = addByHand(host, nic, address);
+  const heal = addAddressManually(host, nic, address);
   if (ipFamily(address) === 4) {
-    nic.transmitBytes(gratuitousRequest(nic.mac, address));
-    nic.transmitBytes(gratuitousReply(nic.mac, address));
+    nic.transmitBytes(gratuitousArpRequest(nic.mac, address));
+    nic.transmitBytes(gratuitousArpReply(nic.mac, address));
   } else nic.transmitBytes(unsolicitedAdvertisement(nic.mac, address, false));
   return heal;
 }
 
-export function strikeArbiter(arbiter: Arbiter | null, fault: ArbiterFault): Heal | null {
+export function injectEtcdFault(arbiter: Arbiter | null, fault: ArbiterFault): HealFault | null {
   if (!arbiter) throw new Error('the topology has no arbiter');
-  if ('member' in fault) throw new Error('the arbiter of this lab has no members');
-  if (isDiskOnly(fault)) throw new Error(`${fault.fault} is for disks: the arbiter is an etcd`);
+  if ('member' in fault) throw new Error('the simulator does not model individual members of the arbiter');
+  if (isDiskOnlyFault(fault))
+    throw new Error(`the fault ${fault.fault} needs a disk arbiter, but this cluster uses etcd`);
   switch (fault.fault) {
     case 'arbiter-off':
       arbiter.stop();
@@ -85,8 +89,8 @@ export function strikeArbiter(arbiter: Arbiter | null, fault: ArbiterFault): Hea
   }
 }
 
-export function strikeDisk(disk: SharedDisk, fault: ArbiterFault): Heal | null {
-  const become = (state: SharedDisk['state']): Heal => {
+export function injectSharedDiskFault(disk: SharedDisk, fault: ArbiterFault): HealFault | null {
+  const become = (state: SharedDisk['state']): HealFault => {
     disk.state = state;
     return () => (disk.state = 'well');
   };
@@ -106,21 +110,21 @@ export function strikeDisk(disk: SharedDisk, fault: ArbiterFault): Heal | null {
       disk.slowMs = fault.byMs;
       return () => (disk.slowMs = 0);
     case 'arbiter-stale':
-      disk.stick();
-      return () => disk.unstick();
+      disk.startStaleReads();
+      return () => disk.stopStaleReads();
     case 'arbiter-torn':
-      disk.tear(fault.node);
+      disk.corruptBlock(fault.node);
       return null;
     case 'arbiter-backup':
     case 'arbiter-restore':
-      throw new Error(`${fault.fault} is for an etcd: the arbiter is on disks`);
+      throw new Error(`the fault ${fault.fault} needs an etcd arbiter, but this cluster uses a disk arbiter`);
     case 'arbiter-forget':
       disk.forget();
       return null;
   }
 }
 
-export function strikeLine(line: SerialWire | null, fault: SerialFault): Heal {
+export function injectSerialFault(line: SerialWire | null, fault: SerialFault): HealFault {
   if (line === null) throw new Error('the cluster has no serial line');
   switch (fault.fault) {
     case 'serial-cut':

@@ -1,52 +1,55 @@
-/** The hands of a simulated daemon: changes of the kernel and records of the run directory, one after the other, each taking its time. */
-import type { Action, RunRecord, Step } from '../../src/action.js';
-import type { SwitchFailure } from '../../src/input.js';
+/**
+ * Simulates the daemon's netlink worker, which applies kernel changes and writes run directory records one at a time,
+ * each with a realistic delay.
+ */
+import type { Action, RunDirectoryRecord, KernelNetworkChange } from '../../src/core/action.js';
+import type { KernelStepFailure } from '../../src/core/input.js';
 import type { Host } from './host.js';
-import { applyStep, ERROR_TEXT, nicsOf, wasDone } from './kernel.js';
+import { applySimulatedKernelChange, ERROR_TEXT, affectedNics, isAlreadyApplied } from './kernel.js';
 import type { Random } from './random.js';
 import type { Errno } from './routes.js';
 
-export type HandsAction = Extract<Action, { kind: 'change-host' | 'persist' | 'observe' }>;
+export type NetlinkWorkerAction = Extract<Action, { kind: 'change-host' | 'persist' | 'observe' }>;
 
-/** What one netlink request, and one record with its rename, take. */
+/** The duration of one netlink request. The next constant is the time to write and rename one record. */
 const STEP_MS = { from: 0.05, to: 0.3 };
 const RECORD_MS = { from: 0.1, to: 0.4 };
 
-/** The two files of a run directory, as JSON text: what outlives the daemon. */
-export type RunDirectory = Partial<Record<keyof RunRecord, string>>;
+/** The two files of the run directory as JSON text. They survive a restart of the daemon. */
+export type RunDirectory = Partial<Record<keyof RunDirectoryRecord, string>>;
 
-export interface HandsOptions {
+export interface NetlinkWorkerOptions {
   host: Host;
   random: Random;
   runDirectory: RunDirectory;
-  /** All steps of a change were made, or one failed. */
-  changed: (id: number, failed: SwitchFailure | undefined, undone: boolean, nics: string[]) => void;
+  /** Called when all steps of a change have been applied, or one has failed. */
+  changed: (id: number, failed: KernelStepFailure | undefined, undone: boolean, nics: string[]) => void;
   observe: (nics: string[]) => void;
-  /** About to make a change; false: the daemon was killed at this very moment. */
+  /** Called before each kernel change. It returns false if the daemon was killed at this point. */
   mayChange: () => boolean;
-  made: (step: Step, code: Errno | null) => void;
+  made: (step: KernelNetworkChange, code: Errno | null) => void;
 }
 
-export class Hands {
-  readonly #options: HandsOptions;
-  readonly #queue: HandsAction[] = [];
+export class SimulatedNetlinkWorker {
+  readonly #options: NetlinkWorkerOptions;
+  readonly #queue: NetlinkWorkerAction[] = [];
   #busy = false;
   #ended = false;
   #frozen = false;
-  /** What goes on once they are no longer frozen. */
+  /** The work to resume when the worker is no longer frozen. */
   #held: (() => void) | null = null;
   #idle: (() => void)[] = [];
 
-  constructor(options: HandsOptions) {
+  constructor(options: NetlinkWorkerOptions) {
     this.#options = options;
   }
 
-  post(action: HandsAction): void {
+  post(action: NetlinkWorkerAction): void {
     this.#queue.push(action);
     if (!this.#busy) this.#next();
   }
 
-  /** Calls back when all that was posted so far is done. */
+  /** Calls `done` when all work that was queued so far has finished. */
   settle(done: () => void): void {
     if (this.#busy) this.#idle.push(done);
     else done();
@@ -98,7 +101,7 @@ export class Hands {
     }
   }
 
-  #record(record: RunRecord | undefined, then: () => void): void {
+  #record(record: RunDirectoryRecord | undefined, then: () => void): void {
     if (record === undefined) {
       then();
       return;
@@ -110,48 +113,48 @@ export class Hands {
     });
   }
 
-  #change(action: Extract<HandsAction, { kind: 'change-host' }>, at: number): void {
+  #change(action: Extract<NetlinkWorkerAction, { kind: 'change-host' }>, at: number): void {
     const step = action.steps[at];
     if (step === undefined) {
       this.#finish(action, undefined, false);
       return;
     }
     this.#after(STEP_MS, () => {
-      const code = this.#make(step);
+      const code = this.#applyStep(step);
       if (code === 'killed') return;
       if (code === null) this.#change(action, at + 1);
       else this.#fail(action, { step: at, code, text: ERROR_TEXT[code] });
     });
   }
 
-  #fail(action: Extract<HandsAction, { kind: 'change-host' }>, failure: SwitchFailure): void {
+  #fail(action: Extract<NetlinkWorkerAction, { kind: 'change-host' }>, failure: KernelStepFailure): void {
     const undo = action.undo?.slice(0, failure.step).reverse();
-    const takeBack = (at: number): void => {
+    const rollBack = (at: number): void => {
       const step = undo?.[at];
       if (step === undefined) {
         this.#finish(action, failure, undo !== undefined);
         return;
       }
       this.#after(STEP_MS, () => {
-        if (this.#make(step) !== 'killed') takeBack(at + 1);
+        if (this.#applyStep(step) !== 'killed') rollBack(at + 1);
       });
     };
-    takeBack(0);
+    rollBack(0);
   }
 
-  #make(step: Step): Errno | 'killed' | null {
+  #applyStep(step: KernelNetworkChange): Errno | 'killed' | null {
     if (!this.#options.mayChange()) return 'killed';
-    const code = applyStep(this.#options.host, step);
+    const code = applySimulatedKernelChange(this.#options.host, step);
     this.#options.made(step, code);
-    return code !== null && wasDone(step, code) ? null : code;
+    return code !== null && isAlreadyApplied(step, code) ? null : code;
   }
 
   #finish(
-    action: Extract<HandsAction, { kind: 'change-host' }>,
-    failed: SwitchFailure | undefined,
+    action: Extract<NetlinkWorkerAction, { kind: 'change-host' }>,
+    failed: KernelStepFailure | undefined,
     undone: boolean,
   ): void {
-    const nics = [...new Set(action.steps.flatMap(nicsOf))];
+    const nics = [...new Set(action.steps.flatMap(affectedNics))];
     this.#options.changed(action.id, failed, undone, nics);
     this.#next();
   }

@@ -1,40 +1,76 @@
-/** A card in a host: carrier, counters, MAC. What the wire knows of it is here at once; the kernel notices its carrier in its own time. */
-import { ETHERTYPE_ARP, ETHERTYPE_IPV6 } from '../../src/frame/ethernet.js';
-import { isGroupMac, readMac } from '../../src/frame/mac.js';
-import type { Address, Ms } from '../../src/input.js';
-import { IFA_F } from './addresses.js';
+/**
+ * Simulates a NIC with its carrier, counters and MAC. The physical carrier changes immediately, but the kernel notices
+ * the change after a delay.
+ */
+import { ETHERTYPE_ARP, ETHERTYPE_IPV6 } from '../../src/core/wire/ethernet.js';
+import { isMulticastMac, readMac } from '../../src/core/wire/mac.js';
+import type { Address, LagPort, Ms } from '../../src/core/input.js';
 import type { Cable, CableEnd } from './cable.js';
-import type { Host } from './host.js';
-import type { Lag } from './lag.js';
-import type { Macvlan } from './macvlan.js';
-import { CABLE_DELAY_MS, type Frame } from './wire.js';
+import type { SimulatedFirewallGate } from './gate.js';
+import { CABLE_DELAY_MS, type Frame, type SimulationEnvironment } from './wire.js';
 
-/** The kernel looks at carriers of physical cards once a second at most (linkwatch). */
+/** The IFA_F_* address flags from linux/if_addr.h. */
+export const IFA_F = { secondary: 0x01, nodad: 0x02, tentative: 0x40, permanent: 0x80, noprefixroute: 0x200 } as const;
+
+/** The kernel processes carrier changes of physical NICs at most once per second (linkwatch). */
 const LINKWATCH_MS: Ms = 1000;
 const EVENT_DELAY_MS: Ms = 0.1;
 
+/** The part of a host that its interfaces use. */
+export interface HostAccessForNic {
+  readonly world: SimulationEnvironment;
+  readonly name: string;
+  readonly gate: SimulatedFirewallGate;
+  readonly deafTo: ReadonlyMap<string, number>;
+  linkwatchAt: Ms;
+  onCarrier(): void;
+  carrierNoticed(nic: Nic): void;
+  notifyChanged(nic: string): void;
+  receive(nic: Nic, frame: Frame): void;
+}
+
+/** An interface on top of another one, such as a macvlan. */
+interface UpperNic {
+  readonly name: string;
+  receiveFromLower(frame: Frame): boolean;
+}
+
+/** A member port of a bond. */
+interface BondPort extends CableEnd {
+  readonly name: string;
+  cable: Cable | undefined;
+}
+
+/** The ports of a bond interface, as lag.ts implements them. */
+interface Bond {
+  readonly ports: readonly BondPort[];
+  readonly active: BondPort | null;
+  observed(): LagPort[];
+  updateCarrier(): void;
+}
+
 export class Nic implements CableEnd {
-  readonly host: Host;
+  readonly host: HostAccessForNic;
   readonly ifindex: number;
   mac: string;
   readonly mtu = 1500;
   readonly addresses: Address[] = [];
-  /** Multicast groups that programs joined, and those that the daemon joined, which it leaves when it ends. */
+  /** The multicast groups that programs have joined, and the groups that the daemon has joined and leaves when it exits. */
   readonly groups = { programs: new Set<string>(), daemon: new Set<string>() };
   name: string;
-  /** What it was called before it was renamed. */
+  /** The name of the NIC before it was renamed. */
   formerName: string | undefined;
   cable: Cable | undefined;
-  /** On top of it; they hear its frames first. */
-  readonly macvlans: Macvlan[] = [];
-  /** Of a bond, which has cables by its ports only. */
-  lag: Lag | undefined;
+  /** The macvlans on top of this NIC. They see incoming frames first. */
+  readonly macvlans: UpperNic[] = [];
+  /** The bond, if this NIC is one. A bond has no cable of its own, only its ports do. */
+  lag: Bond | undefined;
   rx = 0;
   tx = 0;
-  /** The card updates the counts that it shows so often; 0: at once. */
+  /** The interval at which the NIC updates its reported counters. With 0, they are always current. */
   countPauseMs: Ms = 0;
   #shown = { rx: 0, tx: 0, update: -1 };
-  /** A card whose carrier events the kernel holds back. */
+  /** Whether this is a physical NIC, whose carrier events the kernel rate-limits. */
   readonly physical: boolean;
   #admin = false;
   #carrier = false;
@@ -42,7 +78,7 @@ export class Nic implements CableEnd {
   #running = false;
   #gone = false;
 
-  constructor(host: Host, name: string, ifindex: number, mac: string, physical: boolean) {
+  constructor(host: HostAccessForNic, name: string, ifindex: number, mac: string, physical: boolean) {
     this.host = host;
     this.name = name;
     this.ifindex = ifindex;
@@ -50,7 +86,7 @@ export class Nic implements CableEnd {
     this.physical = physical;
   }
 
-  /** What the kernel says of its counts. */
+  /** The packet counters as the kernel reports them. */
   get shown(): { rx: number; tx: number } {
     if (this.countPauseMs === 0) return this;
     const update = Math.floor(this.host.world.clock.now / this.countPauseMs);
@@ -62,40 +98,40 @@ export class Nic implements CableEnd {
     return this.#admin;
   }
 
-  /** What the card's counters say, at once. */
+  /** The actual carrier state, which changes without delay. */
   get carrier(): boolean {
     return this.#carrier;
   }
 
-  /** How often it was lost or came back (`carrier_changes`). */
+  /** The number of times that the carrier was lost or regained (`carrier_changes`). */
   get carrierChanges(): number {
     return this.#carrierChanges;
   }
 
-  /** What the kernel believes, and says by netlink. */
+  /** The carrier state that the kernel has noticed and reports over netlink. */
   get running(): boolean {
     return this.#running;
   }
 
   set admin(admin: boolean) {
     this.#admin = admin;
-    this.cable?.look();
-    this.lag?.look();
+    this.cable?.updateCarrier();
+    this.lag?.updateCarrier();
     this.host.onCarrier();
   }
 
-  /** Does it carry that address, for use? */
+  /** Returns whether the NIC has the address and it is not tentative. */
   has(address: string): boolean {
     for (const one of this.addresses) if (one.local === address && (one.flags & IFA_F.tentative) === 0) return true;
     return false;
   }
 
-  /** Is it in the group, by whomever? */
+  /** Returns whether a program or the daemon has joined the multicast group on this NIC. */
   joined(group: string): boolean {
     return this.groups.programs.has(group) || this.groups.daemon.has(group);
   }
 
-  /** Out of the host for good. */
+  /** Removes the NIC from the host permanently. */
   remove(): void {
     this.#gone = true;
     this.admin = false;
@@ -131,9 +167,9 @@ export class Nic implements CableEnd {
     outlet.cable.send(outlet, frame, 0);
   }
 
-  /** One frame of bytes. */
+  /** Transmits one raw frame, unless baton's nftables rules block it. */
   transmitBytes(bytes: Uint8Array): void {
-    if (!this.host.gate.letsOut(bytes)) return;
+    if (!this.host.gate.allowsEgress(bytes)) return;
     const etherType = ((bytes[12] ?? 0) << 8) | (bytes[13] ?? 0);
     const { onSpoken } = this.host.world;
     if (onSpoken && this.#carrier && (etherType === ETHERTYPE_ARP || etherType === ETHERTYPE_IPV6))
@@ -143,19 +179,19 @@ export class Nic implements CableEnd {
 
   receive(frame: Frame, hops: number): void {
     if (frame.packet) {
-      this.#take(frame);
+      this.#accept(frame);
       return;
     }
-    this.host.world.clock.after(hops * CABLE_DELAY_MS, () => this.#take(frame));
+    this.host.world.clock.after(hops * CABLE_DELAY_MS, () => this.#accept(frame));
   }
 
-  #take(frame: Frame): void {
+  #accept(frame: Frame): void {
     if (!this.#admin || !this.#carrier) return;
     if (this.host.deafTo.size > 0 && this.host.deafTo.has(frame.source)) return;
     this.rx++;
     frame.packet?.trace.counted.push({ counters: this, counter: 'rx' });
-    for (const macvlan of this.macvlans) if (macvlan.hear(frame)) return;
-    if (frame.destination !== this.mac && !isGroupMac(frame.destination)) return;
+    for (const macvlan of this.macvlans) if (macvlan.receiveFromLower(frame)) return;
+    if (frame.destination !== this.mac && !isMulticastMac(frame.destination)) return;
     this.host.receive(this, frame);
   }
 }

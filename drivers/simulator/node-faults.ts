@@ -1,13 +1,14 @@
-/** Blows at a node: its daemon, its power, its disk, its clock, its kernel's tables. */
-import type { Fault } from '../../src/drill/scenario.js';
+/** Injects faults into a node: its daemon, power, disk, clock or kernel tables. */
+import type { Fault } from '../scenario/scenario.js';
 import { isRouteTo } from '../route-text.js';
-import { ipFamily } from '../../src/frame/ip.js';
-import { addAddress, deleteAddress, IFA_F } from './addresses.js';
+import { ipFamily } from '../../src/core/wire/ip.js';
+import { addAddress, deleteAddress } from './addresses.js';
 import type { Daemon } from './daemon.js';
 import type { Host } from './host.js';
 import type { Network } from './network.js';
-import type { Nic } from './nic.js';
-import { powerOff, type Heal } from './power.js';
+import { IFA_F, type Nic } from './nic.js';
+import { powerOff } from './power.js';
+import type { HealFault } from './wire.js';
 
 export type DaemonFault = Extract<
   Fault,
@@ -33,15 +34,18 @@ export type HostFault = Extract<
 const NO_SPACE = { code: 'ENOSPC', text: 'No space left on device' };
 const READ_ONLY = { code: 'EROFS', text: 'Read-only file system' };
 
-export function strikeDaemon(daemon: Daemon, fault: DaemonFault): Heal | null {
+export function injectDaemonFault(daemon: Daemon, fault: DaemonFault): HealFault | null {
   switch (fault.fault) {
     case 'kill':
       daemon.kill();
       return () => daemon.startSoon();
     case 'kill-at':
-      daemon.killAt(fault.step);
+      daemon.killAtChange(fault.step);
       return () => {
-        if (daemon.runs) throw new Error(`${fault.node} lives: its hands made fewer than ${fault.step} changes`);
+        if (daemon.runs)
+          throw new Error(
+            `batond on ${fault.node} was not killed, because it made fewer than ${fault.step} network changes`,
+          );
         daemon.startSoon();
       };
     case 'restart':
@@ -56,7 +60,7 @@ export function strikeDaemon(daemon: Daemon, fault: DaemonFault): Heal | null {
     case 'freeze':
       return daemon.freeze();
     case 'start':
-      daemon.killAt(Infinity);
+      daemon.killAtChange(Infinity);
       if (!daemon.runs) daemon.startSoon();
       return null;
     case 'pause':
@@ -68,7 +72,7 @@ export function strikeDaemon(daemon: Daemon, fault: DaemonFault): Heal | null {
   }
 }
 
-export function strikeHost(network: Network, daemon: Daemon, fault: HostFault): Heal | null {
+export function injectHostFault(network: Network, daemon: Daemon, fault: HostFault): HealFault | null {
   const { host } = daemon;
   switch (fault.fault) {
     case 'power-off':
@@ -84,7 +88,7 @@ export function strikeHost(network: Network, daemon: Daemon, fault: HostFault): 
       daemon.disk.slowness = fault.times;
       return () => (daemon.disk.slowness = 1);
     case 'disk-torn':
-      daemon.tearDisk();
+      daemon.corruptDisk();
       return null;
     case 'kernel-slow':
       host.slowMs = fault.byMs;
@@ -102,8 +106,8 @@ export function strikeHost(network: Network, daemon: Daemon, fault: HostFault): 
       host.closedPort = daemon.port;
       return () => (host.closedPort = null);
     case 'service-off':
-      host.setService(fault.package, false);
-      return () => host.setService(fault.package, true);
+      host.setService(fault.package, false, fault.nth);
+      return () => host.setService(fault.package, true, fault.nth);
     case 'remove-address':
       removeAddress(host, fault.address);
       return null;
@@ -116,11 +120,11 @@ function removeAddress(host: Host, address: string): void {
   const holders = [...host.nics.values()].flatMap((nic) =>
     nic.addresses.filter((held) => held.local === address).map((held) => ({ nic, held })),
   );
-  if (holders.length === 0) throw new Error(`${host.name} does not hold ${address}`);
+  if (holders.length === 0) throw new Error(`${host.name} does not have the address ${address}`);
   for (const { nic, held } of holders) deleteAddress(host, nic, held);
 }
 
-function removeRoute(host: Host, destination: string): Heal {
+function removeRoute(host: Host, destination: string): HealFault {
   const found = host.routes.list.filter((route) => isRouteTo(route, destination));
   for (const route of found) host.routes.delete(route);
   return () => {
@@ -128,8 +132,8 @@ function removeRoute(host: Host, destination: string): Heal {
   };
 }
 
-/** `10.77.0.100/32`; it is usable at once. */
-export function addByHand(host: Host, nic: Nic, text: string): Heal {
+/** Adds an address such as `10.77.0.100/32`, as an administrator would. It is usable immediately. */
+export function addAddressManually(host: Host, nic: Nic, text: string): HealFault {
   const [local, length] = text.split('/') as [string, string | undefined];
   const family = ipFamily(local);
   const prefixLength = length === undefined ? (family === 4 ? 32 : 128) : Number(length);

@@ -1,21 +1,21 @@
-/** One NIC of a simulated host as rtnetlink and procfs show it. */
-import type { Address, NicObservation, Route } from '../../src/input.js';
-import { ipFamily } from '../../src/frame/ip.js';
-import { OBSERVED_SETTINGS } from '../../src/takeover/settings.js';
-import { validLeftS } from './addresses.js';
+/** Describes a NIC of a simulated host as rtnetlink and procfs would show it. */
+import type { Address, NicObservation, Route } from '../../src/core/input.js';
+import { ipFamily } from '../../src/core/wire/ip.js';
+import { OBSERVED_SYSCTLS } from '../../src/core/takeover/settings.js';
+import { remainingValidLifetimeSeconds } from './addresses.js';
 import type { Host } from './host.js';
 import { Macvlan } from './macvlan.js';
-import { toldState } from './neighbours.js';
+import { reportedNeighbourState } from './neighbours.js';
 import type { Nic } from './nic.js';
 
 const ETHERNET = 1;
-/** Each with its words, as kernels are asked for it. */
-const SETTINGS = OBSERVED_SETTINGS.map((name) => {
+/** The observed sysctls, each split into the group and key by which the simulated kernel looks it up. */
+const SETTINGS = OBSERVED_SYSCTLS.map((name) => {
   const [family, kind, , key] = name.split('/') as [string, string, string, string];
   return { name, group: `${family}/${kind}`, key };
 });
 
-export function observe(host: Host, nic: Nic): NicObservation {
+export function observeSimulatedNic(host: Host, nic: Nic): NicObservation {
   return {
     nic: nic.name,
     ifindex: nic.ifindex,
@@ -25,7 +25,7 @@ export function observe(host: Host, nic: Nic): NicObservation {
     ...kindOf(nic),
     admin: nic.admin,
     carrier: nic.running,
-    addresses: nic.addresses.map((held) => shown(host, held)),
+    addresses: nic.addresses.map((held) => withRemainingLifetime(host, held)),
     routes: host.routes.list.filter((route) => leavesBy(route, nic.name)).map((route) => ({ ...route })),
     neighbours: neighboursOf(host, nic),
     groups: [...new Set([...nic.groups.programs, ...nic.groups.daemon])],
@@ -41,8 +41,8 @@ function kindOf(nic: Nic): { kind?: string; below?: string } {
   return nic.physical ? {} : { kind: 'veth' };
 }
 
-function shown(host: Host, held: Address): Address {
-  const validS = validLeftS(host, held);
+function withRemainingLifetime(host: Host, held: Address): Address {
+  const validS = remainingValidLifetimeSeconds(host, held);
   return validS === undefined ? { ...held } : { ...held, validS };
 }
 
@@ -52,7 +52,7 @@ function leavesBy(route: Route, nic: string): boolean {
 
 function neighboursOf(host: Host, nic: Nic): NicObservation['neighbours'] {
   return host.neighbours.on(nic.name).flatMap(({ address, mac, state: present }) => {
-    const state = toldState(present);
+    const state = reportedNeighbourState(present);
     return state === 0 ? [] : [{ family: ipFamily(address), address, mac, state, flags: 0 }];
   });
 }

@@ -1,44 +1,57 @@
 /**
- * A program that asks the same thing again and again. Each question is walked through the world as it is at that moment;
- * while nothing of the world changes, the next questions fare alike, and are counted without being walked.
+ * Simulates a program that sends the same request periodically. A request is traced through the current simulated
+ * network. While the network does not change, later requests have the same outcome, so they are counted without being
+ * traced.
  */
-import type { Ms } from '../../src/input.js';
+import type { Ms } from '../../src/core/input.js';
 import type { Timer } from './clock.js';
 import type { Random } from './random.js';
-import type { Trace, World } from './wire.js';
+import type { PacketTrace, SimulationEnvironment } from './wire.js';
 
-/** A walk also keeps entries of bridges fresh, so one is made now and then, whatever happens. */
+/**
+ * The longest interval between fully simulated requests. They are needed even if nothing changes, because they refresh
+ * the bridges' MAC tables.
+ */
 const REPEAT_MS: Ms = 10_000;
 
 interface Outcome {
   answered: boolean;
   chance: number;
-  counted: Trace['counted'];
+  counted: PacketTrace['counted'];
 }
 
-export interface AskerOptions {
+export interface PeriodicRequesterOptions {
   everyMs: Ms;
-  /** Sends the question on its way. */
-  ask: (trace: Trace) => void;
-  /** `count` questions, the first at `from`, all answered or all not. */
+  /** Sends one request. */
+  ask: (trace: PacketTrace) => void;
+  /**
+   * Reports the outcome of `count` requests, the first of which was sent at `from`. Either all or none of them were
+   * answered.
+   */
   heard: (answered: boolean, from: Ms, count: number) => void;
-  /** Wait after the n-th failure (from 1) in a row; absent: the next question comes as ever. */
+  /**
+   * Returns the delay after the n-th consecutive failure, counted from 1. If it is absent, the next request follows at
+   * the normal interval.
+   */
   retry?: (failures: number) => Ms;
 }
 
-export class Asker {
-  readonly #world: World;
+export class PeriodicRequester {
+  readonly #world: SimulationEnvironment;
   readonly #random: Random;
-  readonly #options: AskerOptions;
+  readonly #options: PeriodicRequesterOptions;
   #next: Ms = Infinity;
-  /** How each question fares until the world changes; null: the next one must be walked. */
+  /**
+   * The cached outcome that every request has until the simulated network changes. It is null if the next request must
+   * be fully simulated.
+   */
   #outcome: Outcome | null = null;
   #timer: Timer | undefined;
   #failures = 0;
-  /** The world changed since the walk began. */
+  /** Whether the simulated world has changed since the current request was sent. */
   #disturbed = false;
 
-  constructor(world: World, random: Random, options: AskerOptions) {
+  constructor(world: SimulationEnvironment, random: Random, options: PeriodicRequesterOptions) {
     this.#world = world;
     this.#random = random;
     this.#options = options;
@@ -50,7 +63,7 @@ export class Asker {
     this.#schedule(this.#next);
   }
 
-  /** Counts the questions up to now. */
+  /** Counts all requests that were due up to the current time. */
   settle(): void {
     if (this.#outcome)
       this.#count(this.#outcome, Math.floor((this.#world.clock.now - this.#next) / this.#options.everyMs) + 1);
@@ -67,20 +80,20 @@ export class Asker {
 
   #schedule(at: Ms): void {
     if (this.#timer) this.#timer.cancelled = true;
-    this.#timer = this.#world.clock.at(at, () => this.#walk());
+    this.#timer = this.#world.clock.at(at, () => this.#simulateRequest());
   }
 
-  #walk(): void {
+  #simulateRequest(): void {
     if (this.#outcome) this.#worldChanged();
     if (this.#next > this.#world.clock.now) return;
     const outcome: Outcome = { answered: false, chance: 1, counted: [] };
-    const trace: Trace = { answered: () => (outcome.answered = true), chance: 1, counted: outcome.counted };
+    const trace: PacketTrace = { answered: () => (outcome.answered = true), chance: 1, counted: outcome.counted };
     this.#disturbed = false;
     this.#options.ask(trace);
     const steady = !this.#disturbed;
     outcome.chance = trace.chance ?? 1;
     const passed = outcome.answered && (outcome.chance === 1 || this.#random.unit() < outcome.chance);
-    this.#tell(passed, this.#next, 1);
+    this.#report(passed, this.#next, 1);
     this.#next += passed || !this.#options.retry ? this.#options.everyMs : this.#options.retry(this.#failures);
     const repeats = steady && !(this.#options.retry && (!passed || outcome.chance < 1));
     if (repeats) this.#outcome = outcome;
@@ -92,13 +105,13 @@ export class Asker {
     for (const { counters, counter } of outcome.counted) counters[counter] += count;
     const from = this.#next;
     this.#next += count * this.#options.everyMs;
-    if (!outcome.answered || outcome.chance === 1) this.#tell(outcome.answered, from, count);
+    if (!outcome.answered || outcome.chance === 1) this.#report(outcome.answered, from, count);
     else
       for (let i = 0; i < count; i++)
-        this.#tell(this.#random.unit() < outcome.chance, from + i * this.#options.everyMs, 1);
+        this.#report(this.#random.unit() < outcome.chance, from + i * this.#options.everyMs, 1);
   }
 
-  #tell(answered: boolean, from: Ms, count: number): void {
+  #report(answered: boolean, from: Ms, count: number): void {
     this.#failures = answered ? 0 : this.#failures + count;
     this.#options.heard(answered, from, count);
   }

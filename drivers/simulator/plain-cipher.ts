@@ -1,13 +1,13 @@
 /**
- * A seal and a cipher for drills: keyed and quick, and no secret to anybody. Whoever has another key, or changes a byte,
- * a counter or a channel, is found out by the tag; nothing is hidden.
+ * Provides a fast keyed authenticator and cipher for simulations, with no real security. The tag detects a wrong key or
+ * a changed byte, counter or channel, but nothing is encrypted.
  */
-import { cutBytes } from '../../src/frame/octet.js';
+import { allocateFromSlab } from '../../src/core/wire/octet.js';
 import type { KeyedCipher } from '../cipher.js';
 
 const TAG_LENGTH = 16;
 
-/** As FNV-1a, over 32 bits, twice with different starts and steps. */
+/** Computes two 32-bit hashes in the style of FNV-1a, with different initial values and multipliers. */
 class Hash {
   #a = 0;
   #b = 0;
@@ -34,7 +34,8 @@ class Hash {
   bytes(bytes: Uint8Array, length = bytes.length): this {
     let a = this.#a;
     let b = this.#b;
-    // Four at a time, for each step waits for the one before. Beyond the end there are zeros; the length follows.
+    // Hash four bytes at a time for speed, because each step depends on the previous one. The input is padded with
+    // zeros and followed by its length.
     for (let i = 0; i < length; i += 4) {
       let word = bytes[i]!;
       if (i + 1 < length) word |= bytes[i + 1]! << 8;
@@ -48,14 +49,14 @@ class Hash {
     return this.number(length);
   }
 
-  /** A whole number below 2^53. */
+  /** Adds an integer below 2^53 to the hash. */
   number(value: number): this {
     this.#add(value | 0);
     this.#add(Math.floor(value / 4294967296) | 0);
     return this;
   }
 
-  /** Writes the tag at `at`. */
+  /** Writes the tag into the buffer at offset `at`. */
   end(into: Uint8Array, at: number): void {
     for (const end = at + TAG_LENGTH; at < end; at += 8) {
       for (let i = 0; i < 4; i++) {
@@ -72,11 +73,11 @@ class Hash {
   }
 }
 
-/** One is reckoned at a time. */
+/** One shared instance is enough, because only one hash is computed at a time. */
 const hash = new Hash();
 const expected = new Uint8Array(TAG_LENGTH);
 
-export function plainSeal(key: number): (bytes: Uint8Array) => Uint8Array {
+export function createInsecureAuthenticator(key: number): (bytes: Uint8Array) => Uint8Array {
   return (bytes) => {
     const tag = new Uint8Array(TAG_LENGTH);
     hash.begin(key).bytes(bytes).end(tag, 0);
@@ -84,10 +85,10 @@ export function plainSeal(key: number): (bytes: Uint8Array) => Uint8Array {
   };
 }
 
-export function plainCipher(key: number): KeyedCipher {
+export function createInsecureCipher(key: number): KeyedCipher {
   return {
     seal(channel, counter, plain, associated) {
-      const sealed = cutBytes(plain.length + TAG_LENGTH);
+      const sealed = allocateFromSlab(plain.length + TAG_LENGTH);
       sealed.set(plain);
       hash.begin(key).text(channel).number(counter).bytes(associated).bytes(plain).end(sealed, plain.length);
       return sealed;

@@ -1,16 +1,19 @@
-/** From which NIC each MAC is sent. */
-import type { Ms } from '../../src/input.js';
-import type { Stay } from '../lab.js';
-import type { World } from './wire.js';
+/** Tracks the NIC from which each MAC address is sent. */
+import type { Ms } from '../../src/core/input.js';
+import type { MacLocationInterval } from '../lab.js';
+import type { SimulationEnvironment } from './wire.js';
 
-export class PortWatch {
-  /** A MAC left another NIC than before. */
-  onMoved: (from: Stay, to: Stay) => void = () => {};
-  readonly #stays = new Map<string, Stay[]>();
-  /** MAC → by which cable it was sent last: a NIC that was renamed still hangs on its port. */
+export class MacLocationTracker {
+  /** Called when a MAC is sent from a different NIC than before. */
+  onMoved: (from: MacLocationInterval, to: MacLocationInterval) => void = () => {};
+  readonly #stays = new Map<string, MacLocationInterval[]>();
+  /**
+   * Maps each MAC to the cable on which it was last sent. Cables are compared because a renamed NIC stays on the same
+   * port.
+   */
   readonly #cables = new Map<string, object>();
 
-  constructor(world: World) {
+  constructor(world: SimulationEnvironment) {
     world.onSent = (node, nic, cable, { source: mac }) => {
       const { now } = world.clock;
       let stays = this.#stays.get(mac);
@@ -26,8 +29,8 @@ export class PortWatch {
     };
   }
 
-  /** Times are counted from `zero`. */
-  stays(zero: Ms = 0): Stay[] {
+  /** Returns the periods that each MAC spent on each NIC, with times relative to `zero`. */
+  stays(zero: Ms = 0): MacLocationInterval[] {
     const all = [...this.#stays.values()].flat();
     return all.map((stay) => ({ ...stay, fromMs: stay.fromMs - zero, toMs: stay.toMs - zero }));
   }

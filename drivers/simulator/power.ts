@@ -1,20 +1,21 @@
-/** The power of a simulated node. */
-import type { Ms } from '../../src/input.js';
+/** Powers a simulated node off and on. */
+import type { Ms } from '../../src/core/input.js';
 import type { Daemon } from './daemon.js';
+import type { HealFault } from './wire.js';
 
-/** From power to the start of programs. */
+/** The time from power-on until programs start. */
 export const BOOT_MS: Ms = 500;
 
-/** What takes a blow back. */
-export type Heal = () => void;
-
-/** `boots`: node → what its start scripts make of a fresh kernel. */
-export function powerOff(boots: ReadonlyMap<string, () => void>, daemon: Daemon): Heal {
+/**
+ * Powers the node off and returns a function that powers it on. `boots` maps each node to the function that runs its
+ * boot scripts.
+ */
+export function powerOff(boots: ReadonlyMap<string, () => void>, daemon: Daemon): HealFault {
   const { host } = daemon;
   daemon.powerOff();
   host.powerOff();
   return () => {
-    // A fence device may have done so before.
+    // A fence device may already have powered the host on.
     if (host.powered) return;
     host.powerOn();
     boots.get(host.name)?.();

@@ -1,16 +1,16 @@
-/** Prefixes in canonical text, as routes and addresses carry them. */
-import { formatIp, ipBytes, ipFamily, samePrefix } from '../../src/frame/ip.js';
+/** Handles IP prefixes in the canonical text form that routes and addresses use. */
+import { formatIp, ipBytes, ipFamily, samePrefix } from '../../src/core/wire/ip.js';
 
-export interface Network {
+export interface IpPrefix {
   family: 4 | 6;
   base: string;
   length: number;
 }
 
-const known = new Map<string, Network>();
+const known = new Map<string, IpPrefix>();
 
-/** `10.77.0.0/24`, or an address alone for a host. */
-export function parseNetwork(text: string): Network {
+/** Parses a prefix such as `10.77.0.0/24`. An address without a length is a host prefix. */
+export function parseNetwork(text: string): IpPrefix {
   const found = known.get(text);
   if (found) return found;
   const [base, length] = text.split('/') as [string, string | undefined];
@@ -20,13 +20,13 @@ export function parseNetwork(text: string): Network {
   return network;
 }
 
-export function covers(destination: string, address: string): boolean {
+export function prefixContains(destination: string, address: string): boolean {
   const network = parseNetwork(destination);
   return network.family === ipFamily(address) && samePrefix(network.base, address, network.length);
 }
 
-/** `10.77.0.1`, 24 → `10.77.0.0/24`. */
-export function networkOf(address: string, length: number): string {
+/** Returns the prefix that contains the address: `10.77.0.1` and 24 give `10.77.0.0/24`. */
+export function networkPrefix(address: string, length: number): string {
   const bytes = ipBytes(address);
   for (let i = 0; i < bytes.length; i++) bytes[i]! &= 0xff & (0xff00 >> Math.min(8, Math.max(0, length - i * 8)));
   return `${formatIp(bytes)}/${length}`;
@@ -36,8 +36,8 @@ export function isLinkLocal(address: string): boolean {
   return /^fe[89ab]/.test(address);
 }
 
-/** The link-local address that the kernel makes of a MAC (RFC 4291 appendix A). */
-export function linkLocalOf(mac: string): string {
+/** Returns the link-local address that the kernel derives from a MAC (RFC 4291 appendix A). */
+export function linkLocalFromMac(mac: string): string {
   const octets = mac.split(':').map((octet) => parseInt(octet, 16));
   octets[0]! ^= 2;
   const id = [...octets.slice(0, 3), 0xff, 0xfe, ...octets.slice(3)];

@@ -1,4 +1,7 @@
-/** Seeded dice of the world (sfc32, by Chris Doty-Humphrey). Each use has a stream of its own, so that one more draw here moves nothing there. */
+/**
+ * The seeded PRNG of the simulation (sfc32, by Chris Doty-Humphrey). Each consumer has its own stream, so that an extra
+ * random number in one place does not affect any other.
+ */
 
 export class Random {
   readonly #seed: number;
@@ -15,24 +18,24 @@ export class Random {
     for (let i = 0; i < 12; i++) this.#next();
   }
 
-  /** A stream of its own, set by this one's seed and the name alone. */
+  /** Returns an independent stream that depends only on this generator's seed and the name. */
   stream(name: string): Random {
     let hash = this.#seed ^ 0x811c9dc5;
     for (let i = 0; i < name.length; i++) hash = Math.imul(hash ^ name.charCodeAt(i), 0x01000193);
     return new Random(hash);
   }
 
-  /** Uniform in [0, 1). */
+  /** Returns a uniformly distributed number in [0, 1). */
   unit(): number {
     return this.#next() / 4294967296;
   }
 
-  /** Uniform in [from, to). */
+  /** Returns a uniformly distributed number in [from, to). */
   between(from: number, to: number): number {
     return from + (to - from) * this.unit();
   }
 
-  /** A 32-bit whole number. */
+  /** Returns a random 32-bit integer. */
   integer(): number {
     return this.#next() | 0;
   }

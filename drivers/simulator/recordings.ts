@@ -1,33 +1,33 @@
-/** Flight recordings of simulated daemons: a file for each run, as batond writes them. */
+/** Writes flight recordings of simulated daemons in batond's format, one file per daemon run. */
 import { closeSync, mkdirSync, openSync, writeSync } from 'node:fs';
 import { join } from 'node:path';
-import { writeRecorded, type RecordedInput, type RecordingStart } from '../../src/daemon/recording.js';
+import { formatRecordingLine, type RecordedInput, type RecordingStart } from '../../src/core/recording.js';
 
-/** So much is written at once. */
+/** The number of characters that are buffered before they are written. */
 const CHUNK_CHARS = 1 << 20;
 
-interface Open {
+interface OpenRecording {
   file: number;
   text: string;
 }
 
-export class Recordings {
+export class SimulatedFlightRecordings {
   readonly #folder: string;
-  readonly #open = new Map<string, Open>();
+  readonly #open = new Map<string, OpenRecording>();
   readonly #runs = new Map<string, number>();
 
-  /** Made if it is not there; throws a `NodeJS.ErrnoException` if it cannot be. */
+  /** Creates the folder if it does not exist. Throws a `NodeJS.ErrnoException` if that fails. */
   constructor(folder: string) {
     mkdirSync(folder, { recursive: true });
     this.#folder = folder;
   }
 
-  of(node: string): (line: RecordingStart | RecordedInput) => void {
+  writerFor(node: string): (line: RecordingStart | RecordedInput) => void {
     return (line) => {
       if ('recording' in line) this.#begin(node);
       const open = this.#open.get(node);
       if (open === undefined) return;
-      open.text += writeRecorded(line);
+      open.text += formatRecordingLine(line);
       if (open.text.length >= CHUNK_CHARS) this.#write(open);
     };
   }
@@ -52,7 +52,7 @@ export class Recordings {
     closeSync(open.file);
   }
 
-  #write(open: Open): void {
+  #write(open: OpenRecording): void {
     writeSync(open.file, open.text);
     open.text = '';
   }

@@ -1,8 +1,10 @@
-/** The route tables of a simulated kernel: order within one key, what REPLACE and APPEND do, what goes with a NIC or an address. */
-import type { NextHop, Route } from '../../src/input.js';
-import type { Host } from './host.js';
+/**
+ * Simulates the kernel's routing tables: the order of routes with the same key, the effects of REPLACE and APPEND, and
+ * which routes are removed with a NIC or an address.
+ */
+import type { NextHop, Route } from '../../src/core/input.js';
 import type { Nic } from './nic.js';
-import { covers, isLinkLocal, networkOf, parseNetwork } from './prefix.js';
+import { prefixContains, isLinkLocal, networkPrefix, parseNetwork } from './prefix.js';
 
 export type Errno =
   | 'EEXIST'
@@ -24,18 +26,26 @@ const UNICAST = 1;
 const ONLINK = 4;
 const METRIC_PREFIX_V6 = 256;
 
-/** `add` is `ip route add`: CREATE and EXCL. */
-export type Mode = 'add' | 'replace' | 'append';
+/** How a route is inserted. `add` corresponds to `ip route add`, which sets the CREATE and EXCL flags. */
+export type RouteInsertMode = 'add' | 'replace' | 'append';
+
+/** The part of a host that its route tables use. */
+interface RoutesHost {
+  readonly nics: ReadonlyMap<string, Nic>;
+  sysctl(group: string, nic: string, key: string): string | undefined;
+  owns(address: string): boolean;
+  notifyChanged(nic: string): void;
+}
 
 export class Routes {
   readonly list: Route[] = [];
-  readonly #host: Host;
+  readonly #host: RoutesHost;
 
-  constructor(host: Host) {
+  constructor(host: RoutesHost) {
     this.#host = host;
   }
 
-  put(route: Route, mode: Mode): Errno | null {
+  put(route: Route, mode: RouteInsertMode): Errno | null {
     const refusal = route.family === 4 ? this.#refusalV4(route) : this.#refusalV6(route);
     if (refusal) return refusal;
     const complete = route.family === 6 && route.metric === undefined ? { ...route, metric: 1024 } : { ...route };
@@ -51,16 +61,16 @@ export class Routes {
     return this.#deleteLeg(route) ? null : 'ESRCH';
   }
 
-  /** The kernel's own route to the prefix of an address. */
+  /** Builds the route that the kernel creates for the prefix of an address. */
   prefixRoute(nic: Nic, family: 4 | 6, address: string, length: number, metric?: number): Route {
     const base = { family, table: MAIN, protocol: PROTOCOL_KERNEL, type: UNICAST, tos: 0, nic: nic.name, flags: 0 };
-    const destination = networkOf(address, length);
+    const destination = networkPrefix(address, length);
     if (family === 6) return { ...base, destination, scope: 0, metric: metric ?? METRIC_PREFIX_V6 };
     const routed: Route = { ...base, destination, scope: SCOPE_LINK, preferredSource: address };
     return metric === undefined ? routed : { ...routed, metric };
   }
 
-  /** Appended, as the kernel does with its own routes, whatever else leads to that prefix. */
+  /** Appends a prefix route, as the kernel does, even if other routes lead to the same prefix. */
   addPrefixRoute(route: Route): void {
     if (this.list.some((held) => sameKey(held, route, true) && matches(held, route))) return;
     this.list.push(route);
@@ -82,14 +92,14 @@ export class Routes {
     }
   }
 
-  /** All that leaves by that NIC; of a multipath route its leg. */
+  /** Removes all routes through the NIC. A multipath route loses only the next hops on that NIC. */
   flush(nic: string, family: 4 | 6): void {
     this.removeWhere((route) => route.family === family && !route.nextHops && route.nic === nic);
     for (const route of this.list.filter((held) => held.family === family && held.nextHops))
       this.#dropLegs(route, (leg) => leg.nic === nic);
   }
 
-  /** IPv6 routes stay when their source goes; they only no longer name it. */
+  /** Clears the preferred source of the IPv6 routes that use a removed address. The routes themselves stay. */
   forgetSource(nic: string, address: string): void {
     for (const [at, route] of this.list.entries()) {
       if (route.family !== 6 || route.nic !== nic || route.preferredSource !== address) continue;
@@ -100,7 +110,10 @@ export class Routes {
     }
   }
 
-  /** Where a packet to that address leaves; among equals the first, for IPv6 rather by `preferred`. */
+  /**
+   * Returns the NIC and gateway for a destination. Among equal routes the first wins, except that IPv6 favors a route
+   * through `preferred`.
+   */
   lookup(destination: string, preferred?: Nic): { nic: Nic; gateway: string } | null {
     let best: Route | undefined;
     for (const route of this.list) {
@@ -108,10 +121,10 @@ export class Routes {
         route.table !== MAIN ||
         route.type !== UNICAST ||
         !this.#usable(route) ||
-        !covers(route.destination, destination)
+        !prefixContains(route.destination, destination)
       )
         continue;
-      const order = best === undefined ? 1 : better(route, best);
+      const order = best === undefined ? 1 : comparePriority(route, best);
       if (
         order > 0 ||
         (order === 0 && route.family === 6 && route.nic === preferred?.name && best?.nic !== preferred.name)
@@ -162,12 +175,12 @@ export class Routes {
 
   #onLink(nic: Nic, gateway: string): boolean {
     return this.list.some(
-      (route) => route.nic === nic.name && route.gateway === undefined && covers(route.destination, gateway),
+      (route) => route.nic === nic.name && route.gateway === undefined && prefixContains(route.destination, gateway),
     );
   }
 
-  /** fib_table_insert of net/ipv4/fib_trie.c. */
-  #putV4(route: Route, mode: Mode): Errno | null {
+  /** Inserts an IPv4 route like fib_table_insert in net/ipv4/fib_trie.c. */
+  #putV4(route: Route, mode: RouteInsertMode): Errno | null {
     const first = this.list.findIndex((held) => sameKey(held, route, true));
     const twin = this.list.findIndex((held) => sameKey(held, route, true) && identical(held, route));
     if (first < 0) {
@@ -186,17 +199,17 @@ export class Routes {
     return null;
   }
 
-  /** fib6_add_rt2node of net/ipv6/ip6_fib.c. */
-  #putV6(route: Route, mode: Mode): Errno | null {
+  /** Inserts an IPv6 route like fib6_add_rt2node in net/ipv6/ip6_fib.c. */
+  #putV6(route: Route, mode: RouteInsertMode): Errno | null {
     const same = this.list.filter((held) => sameKey(held, route, true));
     if (mode === 'add' && same.length > 0) return 'EEXIST';
-    const alike = same.find((held) => sharesLoad(held) === sharesLoad(route));
+    const alike = same.find((held) => qualifiesForEcmp(held) === qualifiesForEcmp(route));
     if (mode === 'replace' && alike) {
       this.#touch(alike);
       this.list[this.list.indexOf(alike)] = route;
     } else if (mode === 'append' && same.some((held) => sameLeg(held, route))) {
       return 'EEXIST';
-    } else if (mode === 'append' && sharesLoad(route) && alike) {
+    } else if (mode === 'append' && qualifiesForEcmp(route) && alike) {
       const legs = alike.nextHops ?? [legOf(alike)];
       this.list[this.list.indexOf(alike)] = { ...alike, nextHops: [...legs, legOf(route)] };
     } else {
@@ -226,11 +239,11 @@ export class Routes {
     const [only] = left;
     if (only === undefined) this.list.splice(at, 1);
     else if (left.length > 1) this.list[at] = { ...route, nextHops: left };
-    else this.list[at] = overLeg(route, only);
+    else this.list[at] = toSinglePathRoute(route, only);
   }
 
   #touch(route: Route): void {
-    for (const leg of route.nextHops ?? [route]) this.#host.touched(leg.nic);
+    for (const leg of route.nextHops ?? [route]) this.#host.notifyChanged(leg.nic);
   }
 }
 
@@ -238,8 +251,8 @@ function metricOf(route: Route): number {
   return route.metric ?? (route.family === 4 ? 0 : 1024);
 }
 
-/** Longer prefix first, then lower metric: 1 if `a` goes first, 0 if equal. */
-function better(a: Route, b: Route): number {
+/** Compares two routes by longer prefix, then by lower metric. Returns 1 if `a` wins, -1 if `b` wins, and 0 for a tie. */
+function comparePriority(a: Route, b: Route): number {
   const longer = parseNetwork(a.destination).length - parseNetwork(b.destination).length;
   return Math.sign(longer !== 0 ? longer : metricOf(b) - metricOf(a));
 }
@@ -259,7 +272,7 @@ function sameLeg(held: Route, route: Route): boolean {
   return (held.nextHops ?? [legOf(held)]).some((leg) => leg.nic === wanted.nic && leg.gateway === wanted.gateway);
 }
 
-/** What a deletion names must fit; what it leaves out fits anything. */
+/** Returns whether a route matches a delete request. Fields that the request omits match any value. */
 function matches(held: Route, route: Route): boolean {
   return (
     !held.nextHops === !route.nextHops &&
@@ -285,12 +298,12 @@ function identical(held: Route, route: Route): boolean {
 }
 
 /** Only routes with a gateway join a multipath route (rt6_qualify_for_ecmp). */
-function sharesLoad(route: Route): boolean {
+function qualifiesForEcmp(route: Route): boolean {
   return route.nextHops !== undefined || route.gateway !== undefined;
 }
 
-/** The plain route that is left of a multipath one. */
-function overLeg(route: Route, leg: NextHop): Route {
+/** Converts a multipath route to an ordinary route through its only remaining next hop. */
+function toSinglePathRoute(route: Route, leg: NextHop): Route {
   const plain = { ...route, nic: leg.nic, flags: leg.flags };
   delete plain.nextHops;
   delete plain.gateway;

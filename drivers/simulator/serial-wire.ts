@@ -1,16 +1,16 @@
 /**
- * A serial line between two hosts: bytes at its baud rate, one after the other each way, through the very frames of the real
- * one. It can be cut, noisy, and its adapter taken out of a host.
+ * Simulates a serial line between two hosts. Bytes travel in order at the baud rate in each direction, with the same
+ * framing as on a real line. The line can be cut or noisy, and an adapter can be unplugged.
  */
-import { encodeSerialFrame, SerialReader } from '../../src/frame/serial.js';
-import type { Input, Ms } from '../../src/input.js';
+import { encodeSerialFrame, SerialReader } from '../../src/core/wire/serial.js';
+import type { Input, Ms } from '../../src/core/input.js';
 import type { Host } from './host.js';
 import type { Random } from './random.js';
-import type { World } from './wire.js';
+import type { SimulationEnvironment } from './wire.js';
 
 export type SerialInput = Extract<Input, { kind: 'serial-received' | 'serial-changed' }>;
 
-/** What a driver has of the line, for one run of the daemon. */
+/** A driver's handle on the serial line, for one run of the daemon. */
 export interface SerialPort {
   send(payload: Uint8Array): void;
   onInput(take: (input: SerialInput) => void): void;
@@ -18,9 +18,12 @@ export interface SerialPort {
 }
 
 const BITS_A_BYTE = 10;
-/** Bytes that the kernel and the hand keep for the line; what comes on top is lost. */
+/** The number of bytes that the kernel and the serial thread buffer for the line. Further bytes are dropped. */
 const BACKLOG_MAX = 8192;
-/** From a change of the device to the daemon, and between two tries to open it. */
+/**
+ * The delay until the daemon notices a change of the device. The next constant is the interval between attempts to open
+ * it.
+ */
 const NOTICE_MS = { from: 0.3, to: 2 };
 const RETRY_MS: Ms = 200;
 
@@ -35,22 +38,22 @@ interface Run {
 interface End {
   host: Host;
   isPlugged: boolean;
-  /** When the last byte that it sent leaves the line. */
+  /** The time at which the last byte sent from this end finishes transmitting. */
   busyUntil: Ms;
-  /** Of the daemon that has it now. */
+  /** The state of the daemon that currently uses this end, if any. */
   run: Run | null;
 }
 
 export class SerialWire {
-  readonly #world: World;
+  readonly #world: SimulationEnvironment;
   readonly #baud: number;
   readonly #random: Random;
   readonly #ends: readonly End[];
   #isCut = false;
-  /** So likely is each byte damaged, lost, or followed by one that nobody sent. */
+  /** The probability that a byte is corrupted, lost, or followed by a spurious byte. */
   noise = 0;
 
-  constructor(world: World, baud: number, hosts: readonly [Host, Host]) {
+  constructor(world: SimulationEnvironment, baud: number, hosts: readonly [Host, Host]) {
     this.#world = world;
     this.#baud = baud;
     this.#random = world.random.stream('serial line');
@@ -66,12 +69,12 @@ export class SerialWire {
     this.#world.changed();
   }
 
-  /** It can carry something, noise or not. */
-  get isWhole(): boolean {
+  /** Whether the line can carry data, regardless of noise. */
+  get isConnected(): boolean {
     return !this.isCut && this.#ends.every(({ isPlugged }) => isPlugged);
   }
 
-  /** For one run of the daemon on that host. */
+  /** Opens the line for one run of the daemon on the host. */
   open(host: Host): SerialPort {
     const end = this.#endOf(host.name);
     let run: Run | null = null;
@@ -91,7 +94,7 @@ export class SerialWire {
     };
   }
 
-  /** The adapter is taken out of that node; what it gives back puts it in again. */
+  /** Unplugs the node's serial adapter, and returns a function that plugs it back in. */
   unplug(node: string): () => void {
     const end = this.#endOf(node);
     end.isPlugged = false;
@@ -112,19 +115,19 @@ export class SerialWire {
 
   #endOf(node: string): End {
     const end = this.#ends.find(({ host }) => host.name === node);
-    if (!end) throw new Error(`no serial line ends at "${node}"`);
+    if (!end) throw new Error(`node "${node}" has no serial line`);
     return end;
   }
 
-  #tryOpen(end: End, run: Run, told: string): void {
+  #tryOpen(end: End, run: Run, reportedError: string): void {
     if (end.run !== run) return;
     if (!end.isPlugged) {
-      if (told !== GONE) this.#soon(() => run.take({ kind: 'serial-changed', state: 'down', text: GONE }));
+      if (reportedError !== GONE) this.#soon(() => run.take({ kind: 'serial-changed', state: 'down', text: GONE }));
       this.#world.clock.after(RETRY_MS, () => this.#tryOpen(end, run, GONE));
       return;
     }
     this.#soon(() => {
-      if (end.run !== run || !end.isPlugged) return this.#tryOpen(end, run, told);
+      if (end.run !== run || !end.isPlugged) return this.#tryOpen(end, run, reportedError);
       run.isOpen = true;
       run.reader = new SerialReader();
       run.take({ kind: 'serial-changed', state: 'up', text: '' });
@@ -151,16 +154,16 @@ export class SerialWire {
 
   #noisy(frame: Uint8Array): Uint8Array {
     if (this.noise === 0) return frame;
-    const heard: number[] = [];
+    const received: number[] = [];
     for (const byte of frame) {
-      if (this.#random.unit() >= this.noise) heard.push(byte);
+      if (this.#random.unit() >= this.noise) received.push(byte);
       else {
         const what = this.#random.unit();
-        if (what < 0.6) heard.push(byte ^ (1 << Math.floor(this.#random.unit() * 8)));
-        else if (what < 0.8) heard.push(byte, Math.floor(this.#random.unit() * 256));
+        if (what < 0.6) received.push(byte ^ (1 << Math.floor(this.#random.unit() * 8)));
+        else if (what < 0.8) received.push(byte, Math.floor(this.#random.unit() * 256));
       }
     }
-    return Uint8Array.from(heard);
+    return Uint8Array.from(received);
   }
 
   #soon(then: () => void): void {

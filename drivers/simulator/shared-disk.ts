@@ -1,55 +1,64 @@
 /**
- * Disks that all nodes share, as arbiter (rule A7): what is on them, and what befalls them. They are one here: a
- * write counts only when it is on all of them.
+ * Simulates the shared disks that serve as the arbiter, with their contents and faults. Each node writes its own block
+ * and then reads all others (rule A7). They are modeled as one disk, because a write counts only when it has reached
+ * all of them.
  */
-import type { ArbiterTrouble, DiskBlock, DiskRequest, DiskView } from '../../src/membership/arbiter-record.js';
-import { newestVersion } from '../../src/membership/disk-arbiter.js';
-import { compareVersions, type Document } from '../../src/membership/document.js';
-import type { Ms } from '../../src/input.js';
+import type {
+  ArbiterFailureReason,
+  ArbiterDiskBlock,
+  DiskRequest,
+  ArbiterDiskReadResult,
+} from '../../src/core/membership/arbiter-record.js';
+import { newestVersionInBlocks } from '../../src/core/membership/disk-arbiter.js';
+import { compareVersions, type ClusterState } from '../../src/core/membership/cluster-state.js';
+import type { Ms } from '../../src/core/input.js';
 import type { Random } from './random.js';
-import type { World } from './wire.js';
+import type { SimulationEnvironment } from './wire.js';
 
-/** One write or read, synced. */
+/** The duration of one synchronous read or write. */
 const IO_MS = { from: 0.1, to: 3 };
 
 interface Contents {
   storageId: string;
-  /** Null: torn. */
-  blocks: Record<string, DiskBlock | null>;
-  /** By node: the document in its block. */
-  documents: Record<string, Document>;
+  /** The block of each node. A block is null if it is corrupt (a torn write). */
+  blocks: Record<string, ArbiterDiskBlock | null>;
+  /** The cluster state that is stored in each node's block, by node name. */
+  documents: Record<string, ClusterState>;
 }
 
-/** Why nothing was read or written. */
+/** The reason why a read or write failed. */
 export interface DiskFailure {
   text: string;
-  why?: ArbiterTrouble;
+  why?: ArbiterFailureReason;
 }
 
 export type DiskState = 'well' | 'dead' | 'read-only' | 'full' | 'foreign';
 
 export class SharedDisk {
   state: DiskState = 'well';
-  /** What each write and read takes beside its own time. */
+  /** The extra delay that is added to each read and write. */
   slowMs: Ms = 0;
-  /** Node → how often its way to it is cut. */
+  /** The number of active faults that cut each node off from the disk. */
   readonly #cuts = new Map<string, number>();
-  readonly world: World;
+  readonly world: SimulationEnvironment;
   readonly #random: Random;
   #contents: Contents;
-  /** What reads show instead of what is there. */
+  /** The outdated contents that reads return instead of the current ones, or null if reads are current. */
   #stale: Contents | null = null;
   #frozen = false;
   readonly #held: (() => void)[] = [];
 
-  constructor(world: World) {
+  constructor(world: SimulationEnvironment) {
     this.world = world;
     this.#random = world.random.stream('shared disk');
     this.#contents = this.#blank();
   }
 
-  /** May it answer at all? A slow disk, and one that shows old blocks, now and then has the answer of a moment ago. */
-  get answers(): boolean {
+  /**
+   * Whether the disk can answer at all. A slow disk or one with stale reads counts as responsive, because it sometimes
+   * returns a recent answer.
+   */
+  get isResponsive(): boolean {
     return this.state === 'well' && !this.#frozen;
   }
 
@@ -57,12 +66,12 @@ export class SharedDisk {
     return this.#contents.storageId;
   }
 
-  /** The newest document on it. */
-  get document(): Document | null {
+  /** The newest cluster state on the disk. */
+  get document(): ClusterState | null {
     return viewOf(this.#contents).document;
   }
 
-  /** `go` when the disk has done what it was asked. */
+  /** Calls `go` when the simulated I/O operation completes. */
   io(go: () => void): void {
     this.world.clock.after(this.#random.between(IO_MS.from, IO_MS.to) + this.slowMs, () => {
       if (this.#frozen) this.#held.push(go);
@@ -76,7 +85,8 @@ export class SharedDisk {
     if (this.state === 'read-only') return { text: 'EROFS: read-only file system' };
     if (this.state === 'full') return { text: 'ENOSPC: no space left on device' };
     const contents = this.#contents;
-    // The survey before the write shows it.
+    // Skip the write if the disk was reinitialized, or if the node's block is corrupt and is not being repaired. The
+    // Linux driver detects both by reading before it writes.
     if (contents.storageId !== storageId || (contents.blocks[node] === null && !mend)) return null;
     contents.blocks[node] = structuredClone(block);
     contents.documents[node] = structuredClone(document);
@@ -84,20 +94,22 @@ export class SharedDisk {
     return null;
   }
 
-  read(node: string): DiskView | DiskFailure {
+  read(node: string): ArbiterDiskReadResult | DiskFailure {
     return this.#failure(node) ?? viewOf(this.#stale ?? this.#contents);
   }
 
   #failure(node: string): DiskFailure | null {
     if (this.state === 'dead' || !this.reaches(node)) return { text: 'EIO: i/o error' };
-    return this.state === 'foreign' ? { text: 'it is the arbiter of the cluster "other"', why: 'foreign' } : null;
+    return this.state === 'foreign'
+      ? { text: 'the disk is the arbiter of a different cluster, "other"', why: 'foreign' }
+      : null;
   }
 
   reaches(node: string): boolean {
     return (this.#cuts.get(node) ?? 0) === 0;
   }
 
-  /** Blows add up: each must be healed. */
+  /** Cuts the node off from the disk. Cuts are cumulative, so each must be healed separately. */
   cutOff(node: string): () => void {
     const add = (n: number): void => {
       this.#cuts.set(node, (this.#cuts.get(node) ?? 0) + n);
@@ -116,39 +128,42 @@ export class SharedDisk {
     for (const go of this.#held.splice(0)) go();
   }
 
-  /** From now on reads show what is there now. */
-  stick(): void {
+  /** Makes all later reads return the current contents, even after new writes. */
+  startStaleReads(): void {
     this.#stale = structuredClone(this.#contents);
   }
 
-  unstick(): void {
+  stopStaleReads(): void {
     this.#stale = null;
   }
 
-  /** That node's block fails its checksum. */
-  tear(node: string): void {
+  /** Corrupts the node's block so that it fails its checksum. */
+  corruptBlock(node: string): void {
     if (this.#contents.blocks[node] !== undefined) this.#contents.blocks[node] = null;
   }
 
-  /** Nodes whose block fails its checksum: until they write it again nothing that the disk shows counts. */
-  get torn(): string[] {
+  /**
+   * The nodes whose block fails its checksum. The disk's contents cannot be used for voting until they rewrite their
+   * blocks.
+   */
+  get corruptBlocks(): string[] {
     const { blocks } = this.#contents;
     return Object.keys(blocks).filter((name) => blocks[name] === null);
   }
 
-  /** Made anew: another voter. */
+  /** Reinitializes the disk with a new ID, which makes it a different voter. */
   forget(): void {
     this.#contents = this.#blank();
   }
 
   #blank(): Contents {
-    const word = (): string => (this.#random.integer() >>> 0).toString(16).padStart(8, '0');
-    return { storageId: word() + word() + word() + word(), blocks: {}, documents: {} };
+    const randomHex = (): string => (this.#random.integer() >>> 0).toString(16).padStart(8, '0');
+    return { storageId: randomHex() + randomHex() + randomHex() + randomHex(), blocks: {}, documents: {} };
   }
 }
 
-function viewOf({ storageId, blocks, documents }: Contents): DiskView {
-  const newest = newestVersion(blocks);
+function viewOf({ storageId, blocks, documents }: Contents): ArbiterDiskReadResult {
+  const newest = newestVersionInBlocks(blocks);
   const node = Object.keys(blocks).find(
     (name) => newest !== null && blocks[name] && compareVersions(blocks[name].version, newest) === 0,
   );

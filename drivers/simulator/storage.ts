@@ -1,19 +1,25 @@
-/** The truth about the shared disk of each package: who has it mounted, since when, and who can reach it. */
+/**
+ * Tracks the actual state of each package's shared disk: which hosts have it mounted, in what order, and which hosts
+ * can reach it.
+ */
 
 interface Mount {
   host: string;
   disk: string;
-  /** Another host has mounted the disk since: whatever this one writes, it writes by a picture that is out of date. */
+  /**
+   * Whether another host has mounted the disk since. Any write by this host is then based on an outdated view of the
+   * file system.
+   */
   isOutdated: boolean;
 }
 
-export class Storage {
-  /** For whoever judges: a file system is damaged, for that reason. */
+export class SharedDiskMountTracker {
+  /** Notifies the invariant checkers that a file system was corrupted, with the reason. */
   onHarm: (text: string) => void = () => {};
   #mounts: Mount[] = [];
   readonly #cut = new Set<string>();
 
-  /** The hosts that have it mounted, whether they still reach it or not. */
+  /** Returns the hosts that have the disk mounted, whether or not they can still reach it. */
   users(disk: string): string[] {
     return this.#mounts.filter((mount) => mount.disk === disk).map(({ host }) => host);
   }
@@ -22,12 +28,13 @@ export class Storage {
     return !this.#cut.has(host);
   }
 
-  /** False: the host does not reach the disk. */
+  /** Mounts the disk on the host. Returns false if the host cannot reach the disk. */
   mount(host: string, disk: string): boolean {
     if (!this.reaches(host)) return false;
     for (const other of this.#mounts.filter((mount) => mount.disk === disk && mount.host !== host)) {
       other.isOutdated = true;
-      if (this.reaches(other.host)) this.onHarm(`${host} mounts the disk of ${disk} while ${other.host} has it`);
+      if (this.reaches(other.host))
+        this.onHarm(`${host} mounted the disk of ${disk} while ${other.host} had it mounted`);
     }
     if (!this.users(disk).includes(host)) this.#mounts.push({ host, disk, isOutdated: false });
     return true;
@@ -38,7 +45,7 @@ export class Storage {
     this.#mounts = this.#mounts.filter((mount) => mount.host !== host || mount.disk !== disk);
   }
 
-  /** Returns what gives the disks back to that host. */
+  /** Cuts the host off from all disks, and returns a function that restores its access. */
   cut(host: string): () => void {
     this.#cut.add(host);
     return () => {
@@ -53,6 +60,6 @@ export class Storage {
 
   #writeBack(host: string, disk: string): void {
     if (this.reaches(host) && this.#mounts.some((it) => it.host === host && it.disk === disk && it.isOutdated))
-      this.onHarm(`${host} writes to the disk of ${disk} after another node has mounted it`);
+      this.onHarm(`${host} wrote to the disk of ${disk} after another node had mounted it`);
   }
 }

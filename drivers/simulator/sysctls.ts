@@ -1,6 +1,6 @@
-/** The files below /proc/sys/net of a simulated host, by NIC, with the defaults of a fresh kernel. */
+/** Simulates the per-NIC files under /proc/sys/net of a host, with the defaults of a fresh kernel. */
 
-/** `ipv4/conf/eth0/arp_ignore`: family and kind, NIC, key. */
+/** Splits a name such as `ipv4/conf/eth0/arp_ignore` into its group (family and kind), NIC and key. */
 const NAME = /^(ipv[46]\/(?:conf|neigh))\/([^/]+)\/(\w+)$/;
 
 const DEFAULTS: Record<string, string> = {
@@ -27,12 +27,12 @@ const DEFAULTS: Record<string, string> = {
 export class Sysctls {
   readonly #values = new Map<string, string>();
 
-  /** What is set, else the kernel's default; undefined for a file that does not exist. */
+  /** Returns the value that was set, or else the kernel's default. Returns undefined if the file does not exist. */
   read(group: string, nic: string, key: string): string | undefined {
     return this.#values.get(`${group}/${nic}/${key}`) ?? DEFAULTS[`${group}/${key}`];
   }
 
-  /** False if there is no such file. */
+  /** Sets a sysctl. Returns false if the file does not exist. */
   write(name: string, value: string): boolean {
     const match = NAME.exec(name);
     if (!match || DEFAULTS[`${match[1]!}/${match[3]!}`] === undefined) return false;

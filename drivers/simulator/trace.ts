@@ -1,5 +1,8 @@
-/** A drill as text, one line an event: when, at whom, what. Equal drills are equal texts. */
-import type { Ms } from '../../src/input.js';
+/**
+ * Formats a simulation run as text, with one line per event: time, host and description. Identical runs give identical
+ * text.
+ */
+import type { Ms } from '../../src/core/input.js';
 
 export interface TraceLine {
   at: Ms;
@@ -7,8 +10,8 @@ export interface TraceLine {
   text: string;
 }
 
-/** `zero` is where the drill's own time begins; lines before it have negative times. */
-export function writeTrace(lines: readonly TraceLine[], zero: Ms): string {
+/** Formats the trace. `zero` is the time at which the scenario begins, so earlier lines have negative times. */
+export function formatSimulationTrace(lines: readonly TraceLine[], zero: Ms): string {
   const ordered = [...lines].sort((a, b) => a.at - b.at);
   return ordered
     .map(({ at, who, text }) => `${(at - zero).toFixed(3).padStart(12)} ${who.padEnd(8)} ${text}\n`)

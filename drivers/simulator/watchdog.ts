@@ -1,11 +1,14 @@
-/** The watchdog of a simulated host. As Linux does, it takes the death of the process that has it open for one more feeding. */
-import type { Ms } from '../../src/input.js';
+/**
+ * Simulates the watchdog of a host. As in Linux, the death of the process that has it open counts as one last
+ * keepalive.
+ */
+import type { Ms } from '../../src/core/input.js';
 import type { Clock } from './clock.js';
 
 export class SimulatedWatchdog {
-  /** Resets the host. */
+  /** Called when the watchdog expires, to reset the host. */
   onExpired: () => void = () => {};
-  /** Of the cluster file. */
+  /** The watchdog timeout from the configuration file. */
   timeoutMs: Ms = Infinity;
   readonly #clock: Clock;
   #isOpen = false;
@@ -25,7 +28,7 @@ export class SimulatedWatchdog {
     this.#timer = this.#clock.after(this.timeoutMs, () => this.onExpired());
   }
 
-  /** Its process has ended. */
+  /** Handles the exit of the process that has the watchdog open. */
   abandon(): void {
     if (this.#isOpen) this.feed();
     this.#isOpen = false;

@@ -1,33 +1,33 @@
 /**
- * Who answers for a floating address? Looked up in the simulated kernels themselves, at every change of the world: which
- * hosts have the address on a NIC and let it speak through their gate.
+ * Tracks which hosts answer for each floating address. At every change, it checks in the simulated kernels which hosts
+ * have the address on a NIC and allow it through their nftables rules.
  */
-import type { Hold, Overlap } from '../lab.js';
+import type { OwnershipInterval, SplitBrainInterval } from '../lab.js';
 import { Port } from './bridge.js';
 import type { Cable } from './cable.js';
 import type { Host } from './host.js';
 import { Macvlan } from './macvlan.js';
 import type { Nic } from './nic.js';
-import type { World } from './wire.js';
+import type { SimulationEnvironment } from './wire.js';
 
-export class Watcher {
-  /** Called once for each moment at which something changed, after all that changed in it. */
+export class AddressOwnerWatcher {
+  /** Called once for each instant in which something changed, after all changes of that instant. */
   onLooked: () => void = () => {};
   readonly addresses: readonly string[];
-  readonly #world: World;
+  readonly #world: SimulationEnvironment;
   readonly #hosts: ReadonlyMap<string, Host>;
-  /** Address → names of the hosts that answer for it. */
+  /** Maps each address to the names of the hosts that currently answer for it. */
   readonly #answering = new Map<string, string[]>();
-  /** Address → every host that ever answered for it. */
+  /** Maps each address to every host that has ever answered for it. */
   readonly #holders = new Map<string, Set<string>>();
-  readonly #overlaps: Overlap[] = [];
-  /** Who answered for what, by the begin; what goes on has no end yet. */
-  readonly #holds: Hold[] = [];
-  /** Address → the overlap under way. */
-  readonly #open = new Map<string, Overlap>();
+  readonly #overlaps: SplitBrainInterval[] = [];
+  /** The periods in which a host answered for an address, ordered by start. A period that is ongoing ends at Infinity. */
+  readonly #holds: OwnershipInterval[] = [];
+  /** Maps each address to its ongoing split brain, if it has one. */
+  readonly #open = new Map<string, SplitBrainInterval>();
   #due = false;
 
-  constructor(world: World, hosts: ReadonlyMap<string, Host>, addresses: readonly string[]) {
+  constructor(world: SimulationEnvironment, hosts: ReadonlyMap<string, Host>, addresses: readonly string[]) {
     this.#world = world;
     this.#hosts = hosts;
     this.addresses = addresses;
@@ -35,54 +35,63 @@ export class Watcher {
       this.#answering.set(address, []);
       this.#holders.set(address, new Set());
     }
-    world.onChanged(() => this.#lookSoon());
+    world.onChanged(() => this.#scheduleCheck());
   }
 
-  /** Hosts that answer for it now: a node may speak for an address in the very moment in which it gets it. */
+  /**
+   * Returns the hosts that answer for the address now. It includes pending changes, because a node may use an address
+   * in the instant in which it gets it.
+   */
   answering(address: string): readonly string[] {
-    const looked = this.#answering.get(address);
-    if (looked === undefined) return [];
-    return this.#due ? this.#whoAnswers(address) : looked;
+    const cached = this.#answering.get(address);
+    if (cached === undefined) return [];
+    return this.#due ? this.#whoAnswers(address) : cached;
   }
 
-  /** Who answers for it on a switch, so that clients see it; null: nobody. */
+  /**
+   * Returns the host that answers for the address and is connected to a working switch, so that clients can see it.
+   * Returns null if there is none.
+   */
   holder(address: string): string | null {
-    return this.answering(address).find((name) => isSeen(this.#hosts.get(name)!, address)) ?? null;
+    return this.answering(address).find((name) => isVisibleToClients(this.#hosts.get(name)!, address)) ?? null;
   }
 
-  /** The first one first. */
+  /** Returns every host that has ever answered for the address, in chronological order. */
   holders(address: string): string[] {
     return [...(this.#holders.get(address) ?? [])];
   }
 
-  holds(): Hold[] {
+  holds(): OwnershipInterval[] {
     const now = this.#world.clock.now;
     return this.#holds.map((hold) => ({ ...hold, toMs: Math.min(hold.toMs, now) }));
   }
 
-  overlaps(): Overlap[] {
+  overlaps(): SplitBrainInterval[] {
     const now = this.#world.clock.now;
     return [...this.#overlaps, ...[...this.#open.values()].map((overlap) => ({ ...overlap, toMs: now }))];
   }
 
-  /** Addresses and gates are compared when the event is over: within one moment nobody can ask twice. */
-  #lookSoon(): void {
+  /**
+   * Schedules a check of which hosts answer for each address. It runs after the current event, because no client can
+   * observe states within a single instant.
+   */
+  #scheduleCheck(): void {
     if (this.#due) return;
     this.#due = true;
     this.#world.clock.after(0, () => {
       this.#due = false;
-      this.look();
+      this.check();
     });
   }
 
-  look(): void {
+  check(): void {
     for (const address of this.addresses) {
       const before = this.#answering.get(address)!;
       const nodes = this.#whoAnswers(address);
       if (nodes.length === before.length && nodes.every((name, i) => name === before[i])) continue;
       this.#answering.set(address, nodes);
       for (const name of nodes) this.#holders.get(address)!.add(name);
-      this.#book(address, nodes);
+      this.#recordOwners(address, nodes);
     }
     this.onLooked();
   }
@@ -93,7 +102,7 @@ export class Watcher {
     return nodes;
   }
 
-  #book(address: string, nodes: string[]): void {
+  #recordOwners(address: string, nodes: string[]): void {
     const now = this.#world.clock.now;
     const under = this.#holds.filter((hold) => hold.address === address && hold.toMs === Infinity);
     for (const hold of under) if (!nodes.includes(hold.node)) hold.toMs = now;
@@ -109,11 +118,11 @@ export class Watcher {
 }
 
 /**
- * Would it answer a question on some wire? Its word need not reach anybody now: the next moment it may; but a fence device
- * opens a port only when it is told.
+ * Returns whether the host would answer for the address on some cable. A broken link still counts, because it may
+ * recover at any time. A fenced switch port does not, because it reopens only on command.
  */
 function answers(host: Host, address: string): boolean {
-  if (!host.powered || !host.gate.lets(address)) return false;
+  if (!host.powered || !host.gate.allowsAddress(address)) return false;
   for (const nic of host.nics.values()) if (nic.admin && nic.has(address) && cableOf(nic)?.closed !== true) return true;
   return false;
 }
@@ -122,7 +131,7 @@ function cableOf(nic: Nic): Cable | null | undefined {
   return nic instanceof Macvlan ? nic.below.cable : nic.cable;
 }
 
-function isSeen(host: Host, address: string): boolean {
+function isVisibleToClients(host: Host, address: string): boolean {
   for (const nic of host.nics.values()) {
     const { cable } = nic instanceof Macvlan ? nic.below : nic;
     if (!nic.has(address) || !cable?.passes(0) || !cable.passes(1)) continue;

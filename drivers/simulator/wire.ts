@@ -1,39 +1,45 @@
 /**
- * What every part of the simulated world shares: its clock and dice, and the frame on the wire.
+ * Defines what all parts of the simulated world share: the clock, the PRNG and the frames on the wire.
  *
- * Frames of baton and of the kernels (poll, ARP, NDP) are real bytes and take their time. A packet of a user's
- * program (echo, TCP, multicast) goes the whole way at once, hop by hop through the same cables, tables and caches; its
- * trace says what it crossed, so that a program which asks a thousand times a second is walked once, and again only
- * after something of the world has changed.
+ * Frames from baton and the kernels (poll, ARP, NDP) are real bytes and take time to travel. An application packet
+ * (echo, TCP, multicast) travels its whole path instantly, hop by hop through the same cables, tables and caches. Its
+ * trace records what it crossed, so a program that sends a thousand requests per second is simulated once, and again
+ * only after the world has changed.
  */
-import type { decodeArp } from '../../src/frame/arp.js';
-import type { decodeNdp } from '../../src/frame/ndp.js';
-import type { Ms } from '../../src/input.js';
+import type { decodeArp } from '../../src/core/wire/arp.js';
+import type { decodeNdp } from '../../src/core/wire/ndp.js';
+import type { Ms } from '../../src/core/input.js';
 import { Clock } from './clock.js';
 import { Random } from './random.js';
-import { Storage } from './storage.js';
+import { SharedDiskMountTracker } from './storage.js';
 
 export interface Packet {
   family: 4 | 6;
   source: string;
   destination: string;
   what: 'echo' | 'echo-answer' | 'datagram';
-  trace: Trace;
-  /** Who gave it that source on its way, and what it was before; its answer finds back by this. */
+  trace: PacketTrace;
+  /** The host that applied source NAT to the packet, and the original source. The reply is routed back with this. */
   masked?: { by: string; source: string };
 }
 
-/** What one walk of a packet, and of its answer, met. */
-export interface Trace {
-  /** Called for the answer, where it arrived. */
+/** Records what a packet and its reply encountered on their path. */
+export interface PacketTrace {
+  /** Called when the reply reaches the sender. */
   answered: () => void;
-  /** Product of the chances to pass at each lossy cable. Null: dice are thrown at once, on the way. */
+  /**
+   * The product of the probabilities of passing each lossy cable. If it is null, loss is decided at random on each
+   * cable instead.
+   */
   chance: number | null;
-  /** Counters that a repetition of this walk raises once more. */
+  /**
+   * The NIC counters on this packet's path. They are incremented for each identical later request, which is not
+   * simulated again.
+   */
   counted: { counters: { rx: number; tx: number }; counter: 'rx' | 'tx' }[];
 }
 
-/** A UDP datagram: it takes its time as frames do. What it carries is handed over as it is. */
+/** A UDP datagram, which takes time to travel like a frame. Its content is delivered without serialization. */
 export interface Datagram {
   family: 4 | 6;
   source: string;
@@ -46,29 +52,29 @@ export interface Frame {
   destination: string;
   source: string;
   etherType: number;
-  /** Whole frame; empty where `packet` or `datagram` says what it carries. */
+  /** The bytes of the whole frame. They are empty if `packet` or `datagram` describes the payload. */
   bytes: Uint8Array;
   packet?: Packet;
   datagram?: Datagram;
-  /** Read once for all who hear it. */
+  /** The decoded payload, cached so that it is parsed only once for all receivers. */
   arp?: ReturnType<typeof decodeArp>;
   ndp?: ReturnType<typeof decodeNdp>;
 }
 
-/** Time that a frame spends on one cable. */
+/** The time that a frame takes to cross one cable. */
 export const CABLE_DELAY_MS: Ms = 0.01;
-/** More cables than any real path has: it ends a loop of switches. */
+/** The hop limit that ends a switching loop. It is higher than the length of any real path. */
 export const HOPS_MAX = 16;
 
-export class World {
+export class SimulationEnvironment {
   readonly clock = new Clock();
-  readonly storage = new Storage();
+  readonly storage = new SharedDiskMountTracker();
   readonly random: Random;
-  /** ARP and neighbour discovery that leave a host, past its gate. */
+  /** Called for each ARP or neighbor discovery frame that passes a host's nftables rules and is sent. */
   onSpoken: ((host: string, bytes: Uint8Array) => void) | null = null;
-  /** A frame left that NIC of a host, or port of its bond, by that cable. */
+  /** Called when a frame leaves a host's NIC or bond port on the given cable. */
   onSent: ((host: string, nic: string, cable: object, frame: Frame) => void) | null = null;
-  /** A table of that host changed, or a NIC of it, be it noticed by its kernel or not. */
+  /** Called when a kernel table or a NIC of the host changes, whether or not its kernel has noticed. */
   onTouched: ((host: string) => void) | null = null;
   readonly #changed: (() => void)[] = [];
 
@@ -76,12 +82,18 @@ export class World {
     this.random = new Random(seed);
   }
 
-  /** To be called by whatever changes a table, a cache, a carrier or a cable. */
+  /**
+   * Notifies all subscribers that the simulated network has changed. Call it after changing any table, cache, carrier
+   * or cable.
+   */
   changed(): void {
-    for (const told of this.#changed) told();
+    for (const listener of this.#changed) listener();
   }
 
-  onChanged(told: () => void): void {
-    this.#changed.push(told);
+  onChanged(listener: () => void): void {
+    this.#changed.push(listener);
   }
 }
+
+/** A function that undoes an injected fault. */
+export type HealFault = () => void;

@@ -1,16 +1,23 @@
-/** Is every node ready for its packages, as the running daemons tell each other? For `baton check --cluster`. */
-import type { ProgramFinding } from '../daemon/program-finding.js';
-import type { NodeStatus } from '../status.js';
+/**
+ * Implements `baton check --cluster`, which uses the reports of the running daemons to check that every node is ready
+ * for its packages.
+ */
+import type { ProgramFinding } from '../host/programs/program-finding.js';
+import type { NodeStatus } from '../core/status.js';
 
-export function checkCluster({ packages }: NodeStatus): ProgramFinding[] {
-  const wrong = (text: string, fix: string): ProgramFinding => ({ severity: 'error', text, fix });
+export function checkClusterPrerequisites({ packages }: NodeStatus): ProgramFinding[] {
+  const errorFinding = (text: string, fix: string): ProgramFinding => ({ severity: 'error', text, fix });
   return packages.flatMap(({ name, programs, lacks }) => {
-    const silent = (who: string): ProgramFinding =>
-      wrong(`${who} not told what it has for ${name}`, 'start batond there, or ask again in a few seconds');
-    if (lacks === undefined) return programs === undefined ? [] : silent('the cluster has');
+    const notReported = (who: string): ProgramFinding =>
+      errorFinding(
+        `${who} not yet reported whether the prerequisites of package ${name} are installed`,
+        'Make sure that batond is running on every node, and retry in a few seconds.',
+      );
+    if (lacks === undefined) return programs === undefined ? [] : notReported('the cluster has');
     return Object.entries(lacks).flatMap(
       ([node, texts]) =>
-        texts?.map((text) => wrong(`${name}: ${text}`, `see baton check --host on ${node}`)) ?? silent(`${node} has`),
+        texts?.map((text) => errorFinding(`${name}: ${text}`, `Run on ${node}: baton check --host`)) ??
+        notReported(`${node} has`),
     );
   });
 }

@@ -1,21 +1,24 @@
-/** Base of all commands: the flags for the paths of daemon and cluster file, and how errors are shown. */
+/**
+ * The base class of all commands. It defines the path flags for the daemon and the configuration file, and formats
+ * errors.
+ */
 import { Command, Errors, Flags, ux, type Interfaces } from '@oclif/core';
 import { Control, NoDaemon, Refused } from '../client/control.js';
-import { allVisible, jsonOf } from '../config/characters.js';
+import { escapeControlCharactersDeep, toTerminalSafeJson } from '../config/reading/characters.js';
 import { KeyError } from '../config/key.js';
 import { ClusterFileError } from '../config/problem.js';
-import { PLACES } from '../daemon/places.js';
-import { Unready } from '../daemon/unready.js';
-import { FaultError, RehearsalError } from '../drill/foresight/fault-error.js';
-import { ScenarioError } from '../drill/scenario-error.js';
+import { DEFAULT_PATHS } from '../host/default-paths.js';
+import { StartupError } from '../host/startup-error.js';
+import { FaultError, SimulationError } from '../simulation/what-if/fault-error.js';
+import { ScenarioError } from '../../drivers/scenario/scenario-error.js';
 import { EXIT } from './exit.js';
-import { harmless } from './output/paint.js';
+import { sanitizeForTerminal } from '../render/text/colors.js';
 
 export { EXIT };
 
-/** Refused or failed: the message says what to do next. */
-export class Failure extends Error {
-  override readonly name = 'Failure';
+/** An error for a command that was refused or has failed. Its message tells the user what to do next. */
+export class CommandFailure extends Error {
+  override readonly name = 'CommandFailure';
   constructor(
     message: string,
     readonly exitCode: number = EXIT.refused,
@@ -24,57 +27,64 @@ export class Failure extends Error {
   }
 }
 
-export const HELP_GROUP = 'PLACES';
+export const PATH_FLAGS_HELP_GROUP = 'PATH';
 
-const places = {
+const pathFlags = {
   config: Flags.string({
-    description: 'cluster file',
-    env: PLACES.config.env,
-    default: PLACES.config.preset,
-    helpGroup: HELP_GROUP,
+    description: 'Path of the configuration file',
+    env: DEFAULT_PATHS.config.env,
+    default: DEFAULT_PATHS.config.preset,
+    helpGroup: PATH_FLAGS_HELP_GROUP,
   }),
   'run-dir': Flags.string({
-    description: 'directory of control socket and ledger',
-    env: PLACES['run-dir'].env,
-    default: PLACES['run-dir'].preset,
-    helpGroup: HELP_GROUP,
+    description: 'Runtime directory, which holds the control socket',
+    env: DEFAULT_PATHS['run-dir'].env,
+    default: DEFAULT_PATHS['run-dir'].preset,
+    helpGroup: PATH_FLAGS_HELP_GROUP,
   }),
   'state-dir': Flags.string({
-    description: 'directory of durable state',
-    env: PLACES['state-dir'].env,
-    default: PLACES['state-dir'].preset,
-    helpGroup: HELP_GROUP,
+    description: 'State directory, which holds the cluster state, event log and revisions',
+    env: DEFAULT_PATHS['state-dir'].env,
+    default: DEFAULT_PATHS['state-dir'].preset,
+    helpGroup: PATH_FLAGS_HELP_GROUP,
   }),
 };
 
-/** Exit code of an error, or null for one that nobody foresaw. */
-export function exitCodeOf(error: unknown): number | null {
-  if (error instanceof Failure || error instanceof Unready) return error.exitCode;
+/** Returns the exit code for an error, or null if the error is unexpected. */
+export function exitCodeForError(error: unknown): number | null {
+  if (error instanceof CommandFailure || error instanceof StartupError) return error.exitCode;
   if (error instanceof NoDaemon) return EXIT.noDaemon;
-  if (error instanceof Refused || error instanceof RehearsalError) return EXIT.refused;
+  if (error instanceof Refused || error instanceof SimulationError) return EXIT.refused;
   if (error instanceof ClusterFileError || error instanceof KeyError) return EXIT.usage;
   if (error instanceof ScenarioError || error instanceof FaultError) return EXIT.usage;
-  return isUsage(error) ? EXIT.usage : null;
+  return isUsageError(error) ? EXIT.usage : null;
 }
 
-/** Whether oclif refused the flags or arguments. */
-function isUsage(error: unknown): error is Errors.CLIError {
+/** Returns whether the error means that oclif rejected the flags or arguments. */
+function isUsageError(error: unknown): error is Errors.CLIError {
   return error instanceof Errors.CLIError && error.oclif.exit === EXIT.usage;
 }
 
-/** One or two lines: what oclif says, without its heading and on one line, and where help is. */
-function messageOf(error: Error, id: string): string {
-  if (!isUsage(error)) return error.message;
-  const found = error.message.split('\n').map((line) => line.trim());
-  const said = found.filter((line) => line !== '' && !/^(The following error|See more help)/.test(line));
-  const text = said.join('; ').replaceAll(':; ', ': ').replaceAll('  ', ', ');
-  return `${text}\nhow it is used: baton ${id.replaceAll(':', ' ')} --help`;
+/**
+ * Returns the message to print for an error. A usage error becomes two lines: oclif's message without its heading, and
+ * a pointer to `--help`.
+ */
+function formatErrorMessage(error: Error, id: string): string {
+  if (!isUsageError(error)) return error.message;
+  // oclif wraps the description of a missing argument, and indents the lines that continue it.
+  const found = error.message
+    .replace(/ *\n {3,}/g, ' ')
+    .split('\n')
+    .map((line) => line.trim());
+  const relevant = found.filter((line) => line !== '' && !/^(The following error|See more help)/.test(line));
+  const text = relevant.join('; ').replaceAll(':; ', ': ').replaceAll('  ', ', ');
+  return `${text}\nFor usage, run: baton ${id.replaceAll(':', ' ')} --help`;
 }
 
 export abstract class BatonCommand extends Command {
-  static override baseFlags = places;
+  static override baseFlags = pathFlags;
 
-  /** Asks the daemon; the connection is closed whatever happens. */
+  /** Runs `use` with a connection to the daemon, and always closes the connection afterward. */
   protected async withDaemon<T>(runDir: string, use: (control: Control) => Promise<T>): Promise<T> {
     const control = await this.connect(runDir);
     try {
@@ -84,27 +94,30 @@ export abstract class BatonCommand extends Command {
     }
   }
 
-  /** For people, control characters in texts are made visible; JSON escapes them itself. Throws NoDaemon. */
+  /**
+   * Connects to the daemon, or throws `NoDaemon`. For text output, control characters in responses are made visible;
+   * JSON escapes them anyway.
+   */
   protected connect(runDir: string): Promise<Control> {
-    return this.jsonEnabled() ? Control.connect(runDir) : Control.connect(runDir, allVisible);
+    return this.jsonEnabled() ? Control.connect(runDir) : Control.connect(runDir, escapeControlCharactersDeep);
   }
 
   override log(message = ''): void {
-    super.log(harmless(message));
+    super.log(sanitizeForTerminal(message));
   }
 
   override logToStderr(message = ''): void {
-    super.logToStderr(harmless(message));
+    super.logToStderr(sanitizeForTerminal(message));
   }
 
   override logJson(json: unknown): void {
-    ux.stdout(jsonOf(json, 2));
+    ux.stdout(toTerminalSafeJson(json, 2));
   }
 
   protected override async catch(error: Interfaces.CommandError): Promise<unknown> {
-    const known = exitCodeOf(error);
+    const known = exitCodeForError(error);
     if (known === null) return super.catch(error);
-    const message = messageOf(error, this.id ?? 'help');
+    const message = formatErrorMessage(error, this.id ?? 'help');
     if (this.jsonEnabled()) this.logJson({ error: { message, exitCode: known } });
     for (const line of message.split('\n')) this.logToStderr(`baton: ${line}`);
     this.exit(known);

@@ -1,27 +1,30 @@
-/** Base of the `copy` commands. They do their work themselves, under the same locks and rules as the schedule. */
+/**
+ * The base class of the `copy` commands. They copy files in their own process, under the same locks and rules as
+ * scheduled copies.
+ */
 import { Args, Flags } from '@oclif/core';
 import type { Control } from '../client/control.js';
 import { parseCluster, readClusterFile } from '../config/parse.js';
-import { unknownWord } from '../config/problem.js';
-import { NotHolder, runRound, type Round } from '../copy/round.js';
-import { tasksOf, type Outcome, type Task } from '../copy/task.js';
-import { programOf } from '../daemon/secrets.js';
-import { isSame } from '../equality.js';
-import { BatonCommand, EXIT, Failure } from './command.js';
-import { interruptible } from './interruption.js';
-import { outcomeLines } from './output/copy-text.js';
-import { paintFor } from './output/paint.js';
-import { count } from './output/words.js';
+import { unknownNameMessage } from '../config/problem.js';
+import { NotActiveNodeError, runCopyJob, type CopyRunOptions } from '../companion/copy/run.js';
+import { copyTasksForNode, type CopyOutcome, type CopyTask } from '../companion/copy/task.js';
+import { redactArguments } from '../config/redaction/secrets.js';
+import { isDeepEqual } from '../core/equality.js';
+import { BatonCommand, EXIT, CommandFailure } from './command.js';
+import { runInterruptible } from './interruption.js';
+import { copyOutcomeLines } from './output/copy-text.js';
+import { colorizerFor } from '../render/text/colors.js';
+import { formatCount } from '../render/text/words.js';
 import { ProgressLine } from './progress-line.js';
 
-export const packageArg = { package: Args.string({ description: 'the package', required: true }) };
+export const packageArg = { package: Args.string({ description: 'Name of the package', required: true }) };
 
-export const choiceFlags = {
-  path: Flags.string({ description: 'only the job with this path' }),
-  to: Flags.string({ description: 'only this other node' }),
+export const copySelectionFlags = {
+  path: Flags.string({ description: 'Select only the copy job for this directory' }),
+  to: Flags.string({ description: 'Select only this standby node' }),
 };
 
-interface Choice {
+interface CopySelection {
   config: string;
   'run-dir': string;
   'state-dir': string;
@@ -29,30 +32,40 @@ interface Choice {
   to?: string | undefined;
 }
 
-export interface Copies {
-  copies: (Outcome & { package: string; path: string })[];
+export interface CopyResults {
+  copies: (CopyOutcome & { package: string; path: string })[];
 }
 
-export abstract class CopyCommand extends BatonCommand {
-  /** Prints each outcome. The exit code is 1 unless all nodes are up to date, or would be. */
-  protected async rounds(name: string, choice: Choice, wishes: Omit<Round, 'task'>): Promise<Copies> {
-    if (process.getuid?.() !== 0) throw new Failure("copies read all users' files: run this as root");
-    const copies: Copies['copies'] = [];
+export abstract class FileReplicationCommand extends BatonCommand {
+  /**
+   * Runs the selected copy jobs and prints each outcome. The exit code is 1 unless all nodes are up to date (or would
+   * be, in a dry run).
+   */
+  protected async runCopyJobs(
+    name: string,
+    selection: CopySelection,
+    options: Omit<CopyRunOptions, 'task'>,
+  ): Promise<CopyResults> {
+    if (process.getuid?.() !== 0)
+      throw new CommandFailure('this command must be run as root, because it reads files that belong to other users');
+    const copies: CopyResults['copies'] = [];
     const line = new ProgressLine();
-    await this.withDaemon(choice['run-dir'], async (control) => {
-      const tasks = chosen(await tasksInForce(control, choice), name, choice);
-      await interruptible(async (signal) => {
+    await this.withDaemon(selection['run-dir'], async (control) => {
+      const tasks = selectTasks(await activeCopyTasks(control, selection), name, selection);
+      await runInterruptible(async (signal) => {
         for (const task of tasks) {
-          if (signal.aborted) throw new Failure('called off');
+          if (signal.aborted) throw new CommandFailure('the command was canceled');
           const { path } = task.job;
-          line.show(`${path}: looking`);
-          const progress = (to: string, changes: number): void => line.show(`${path} to ${to}: ${count(changes)}`);
-          const outcomes = await runRound({ ...wishes, task, progress }, control, signal)
-            .catch(asFailure)
+          line.show(`${path}: scanning files`);
+          const progress = (to: string, changes: number): void =>
+            line.show(`${path} to ${to}: ${formatCount(changes)}`);
+          const outcomes = await runCopyJob({ ...options, task, progress }, control, signal)
+            .catch(rethrowAsFailure)
             .finally(() => line.end());
           for (const outcome of outcomes) {
             copies.push({ package: name, path, ...outcome });
-            for (const text of outcomeLines(task, outcome, wishes.does, paintFor(process.stdout))) this.log(text);
+            for (const text of copyOutcomeLines(task, outcome, options.does, colorizerFor(process.stdout)))
+              this.log(text);
           }
         }
       });
@@ -62,43 +75,48 @@ export abstract class CopyCommand extends BatonCommand {
   }
 }
 
-function asFailure(error: NodeJS.ErrnoException): never {
-  if (error instanceof NotHolder) throw new Failure(error.message);
-  throw error.syscall === undefined ? error : new Failure(`the results cannot be stored: ${error.message}`);
+function rethrowAsFailure(error: NodeJS.ErrnoException): never {
+  if (error instanceof NotActiveNodeError) throw new CommandFailure(error.message);
+  throw error.syscall === undefined
+    ? error
+    : new CommandFailure(`cannot save the results of the copy: ${error.message}`);
 }
 
-/** batond tells the cluster file without the words of commands, so the jobs are read from the disk, and compared with those in force. */
-export async function tasksInForce(control: Control, choice: Choice): Promise<Task[]> {
+/**
+ * Returns the file replication jobs of the active configuration. batond omits command arguments when it reports its
+ * configuration, so the jobs are read from the file on disk and compared with the active ones.
+ */
+export async function activeCopyTasks(control: Control, selection: CopySelection): Promise<CopyTask[]> {
   const { node } = (await control.status()).status;
-  const tasks = tasksOf(readClusterFile(choice.config).cluster, node, choice['state-dir']);
-  const inForce = tasksOf(parseCluster((await control.clusterFile()).text), node, choice['state-dir']);
-  const shown = (all: Task[]): object[] =>
+  const tasks = copyTasksForNode(readClusterFile(selection.config).cluster, node, selection['state-dir']);
+  const active = copyTasksForNode(parseCluster((await control.clusterFile()).text), node, selection['state-dir']);
+  const shown = (all: CopyTask[]): object[] =>
     all.map(({ job, ...rest }) => ({
       ...rest,
       ...job,
-      ssh: programOf(job.ssh),
-      when: job.when && programOf(job.when),
+      ssh: redactArguments(job.ssh),
+      when: job.when && redactArguments(job.when),
     }));
-  if (isSame(shown(tasks), shown(inForce))) return tasks;
-  throw new Failure(
-    `the copy jobs of ${choice.config} are not those in force\nsee: baton file diff; then: baton apply`,
+  if (isDeepEqual(shown(tasks), shown(active))) return tasks;
+  throw new CommandFailure(
+    `the copy jobs in ${selection.config} differ from the active configuration\nReview the differences with "baton file diff", then run: baton apply`,
   );
 }
 
-function chosen(all: readonly Task[], name: string, { path, to }: Choice): Task[] {
-  const demand = (what: string, word: string | undefined, known: string[]): void => {
-    if (word !== undefined && !known.includes(word))
-      throw new Failure(unknownWord(what, word, [...new Set(known)]), EXIT.usage);
+function selectTasks(all: readonly CopyTask[], name: string, { path, to }: CopySelection): CopyTask[] {
+  const requireKnown = (what: string, value: string | undefined, known: string[]): void => {
+    if (value !== undefined && !known.includes(value))
+      throw new CommandFailure(unknownNameMessage(what, value, [...new Set(known)]), EXIT.usage);
   };
   const folder = path?.replace(/\/+$/, '');
   const tasks = all.filter((task) => task.package === name);
   const packages = all.map((task) => task.package);
-  demand('package with copy jobs on this node', name, packages);
+  requireKnown('package with copy jobs on this node', name, packages);
   const paths = tasks.map(({ job }) => job.path);
-  demand('path', folder, paths);
+  requireKnown('path', folder, paths);
   const others = tasks[0]!.targets.map(({ node }) => node);
-  if (others.length === 0) throw new Failure(`${name} has no other node to copy to`);
-  demand('other node', to, others);
+  if (others.length === 0) throw new CommandFailure(`${name} has no standby node to copy files to`);
+  requireKnown('standby node', to, others);
   return tasks
     .filter(({ job }) => folder === undefined || job.path === folder)
     .map((task) => ({ ...task, targets: task.targets.filter(({ node }) => to === undefined || node === to) }));

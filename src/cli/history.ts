@@ -1,40 +1,49 @@
-/** The revisions of the cluster file that this node has taken, from its state directory. No daemon is needed. */
+/** Reads the history of this node's configuration revisions from its state directory. No daemon is needed. */
 import { join } from 'node:path';
-import type { Logged } from '../daemon/file-record.js';
-import { Shelf } from '../daemon/shelf.js';
-import { EXIT, Failure } from './command.js';
+import type { RevisionLogEntry } from '../core/revision-record.js';
+import { RevisionStore } from '../daemon/revisions/revision-store.js';
+import { EXIT, CommandFailure } from './command.js';
 
-export class History {
-  /** The oldest first. */
-  readonly revisions: readonly Logged[];
-  readonly #shelf: Shelf;
+export class RevisionHistory {
+  /** The stored revisions, oldest first. */
+  readonly revisions: readonly RevisionLogEntry[];
+  readonly #store: RevisionStore;
 
-  /** Throws Failure. */
+  /** Reads the list of revisions. Throws `CommandFailure` if the state directory is not readable. */
   constructor(stateDir: string) {
-    this.#shelf = new Shelf(stateDir);
+    this.#store = new RevisionStore(stateDir);
     try {
-      this.revisions = this.#shelf.record()?.log ?? [];
+      this.revisions = this.#store.record()?.log ?? [];
     } catch {
-      throw new Failure(
-        `${join(stateDir, 'files')} may not be read by this user: cluster files may hold passwords\nrun this as root`,
+      throw new CommandFailure(
+        `only root may read ${join(stateDir, 'files')}, because configuration files can contain passwords\nRun this command as root.`,
       );
     }
   }
 
-  /** Absent: the newest. Throws Failure. */
-  revision(number?: number): Logged {
+  /** Returns the revision with this number, or the newest one if no number is given. Throws `CommandFailure` if there is none. */
+  revision(number?: number): RevisionLogEntry {
     const found = number === undefined ? this.revisions.at(-1) : this.revisions.find((it) => it.number === number);
     if (found !== undefined) return found;
-    if (this.revisions.length === 0) throw new Failure('no cluster file was applied yet, so there are no revisions');
+    if (this.revisions.length === 0)
+      throw new CommandFailure('there are no revisions, because no configuration has been applied yet');
     const known = this.revisions.map((it) => it.number).join(', ');
-    throw new Failure(`this node has no revision ${number}; it has ${known}`, EXIT.usage);
+    throw new CommandFailure(`this node has no revision ${number}; the available revisions are ${known}`, EXIT.usage);
   }
 
-  /** Throws Failure. */
-  async text({ number, id }: Logged): Promise<string> {
-    const text = await this.#shelf.text(id);
+  /** Returns the configuration text of a revision. Throws `CommandFailure` if it is missing on this node. */
+  async text({ number, id }: RevisionLogEntry): Promise<string> {
+    const text = await this.#store.text(id);
     if (text === null)
-      throw new Failure(`the text of revision ${number} is not in this node's state directory; try another node`);
+      throw new CommandFailure(
+        `revision ${number} is missing from this node's state directory. Try the command on another node.`,
+      );
     return text;
   }
+}
+
+/** Returns the newest revision that differs from the active one and was not itself rolled back. `revisions` is oldest first. */
+export function previousRevision(revisions: readonly RevisionLogEntry[]): RevisionLogEntry | undefined {
+  const active = revisions.at(-1);
+  return revisions.filter(({ id }, i) => id !== active?.id && revisions[i + 1]?.cause !== 'went-back').at(-1);
 }

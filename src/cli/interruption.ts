@@ -1,8 +1,11 @@
-/** How commands that run for long are called off. */
+/** Handles the cancellation of long-running commands. */
 const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
 
-/** Calls back when nobody reads the output any more (`| head`), until the returned function is called. */
-function whenUnread(then: () => void): () => void {
+/**
+ * Calls the callback when the reader of standard output goes away (as with `| head`). Returns a function that removes
+ * the listener.
+ */
+function onStdoutClosed(then: () => void): () => void {
   const onError = (error: NodeJS.ErrnoException): void => {
     if (error.code === 'EPIPE') then();
   };
@@ -10,25 +13,28 @@ function whenUnread(then: () => void): () => void {
   return () => process.stdout.off('error', onError);
 }
 
-/** Ends a command that would otherwise run for ever, when nobody reads its output any more. */
-export function endWithReader(): void {
-  whenUnread(() => process.exit(0));
+/**
+ * Exits the process when the reader of standard output goes away. It is meant for commands that would otherwise run
+ * forever.
+ */
+export function exitWhenStdoutCloses(): void {
+  onStdoutClosed(() => process.exit(0));
 }
 
 /**
- * Work that can be called off: by Ctrl-C, SIGTERM, a closed terminal, or a reader of its output who went away (`| head`).
- * The first of them aborts the signal that the work is given. The others change nothing until the work, which then cleans
- * up after itself, has ended. It then ends as any work does: whoever asks finds the signal aborted.
+ * Runs work that can be canceled by Ctrl-C, SIGTERM, a closed terminal or a closed output pipe (`| head`). The first
+ * such event aborts the signal that is passed to `work`. Further events are ignored until `work` has cleaned up and
+ * finished. Its result is returned as usual, so check the signal to find out whether it was canceled.
  */
-export async function interruptible<T>(work: (signal: AbortSignal) => Promise<T>): Promise<T> {
+export async function runInterruptible<T>(work: (signal: AbortSignal) => Promise<T>): Promise<T> {
   const ended = new AbortController();
-  const onSignal = (signal: NodeJS.Signals): void => ended.abort(new Error(`called off by ${signal}`));
+  const onSignal = (signal: NodeJS.Signals): void => ended.abort(new Error(`interrupted by ${signal}`));
   for (const signal of SIGNALS) process.on(signal, onSignal);
-  const forgetReader = whenUnread(() => ended.abort(new Error('called off: nobody reads what it says')));
+  const stopWatchingStdout = onStdoutClosed(() => ended.abort(new Error('interrupted because the output was closed')));
   try {
     return await work(ended.signal);
   } finally {
     for (const signal of SIGNALS) process.off(signal, onSignal);
-    forgetReader();
+    stopWatchingStdout();
   }
 }

@@ -1,22 +1,22 @@
-/** What the locks of NICs, packages and nodes are given. */
+/** The flags of the commands that lock a NIC, a package or a node. */
 import { Flags, type Interfaces } from '@oclif/core';
 import { userInfo } from 'node:os';
-import { parseDuration } from '../config/duration.js';
-import type { LockWords } from '../request.js';
+import { parseDuration } from '../config/values/duration.js';
+import type { LockParameters } from '../core/request.js';
 import { dryRunFlag } from './cluster-command.js';
-import { EXIT, Failure } from './command.js';
+import { EXIT, CommandFailure } from './command.js';
 
 export const lockFlags = {
-  for: Flags.string({ description: 'how long, such as 2h (default: until unlocked)' }),
-  reason: Flags.string({ description: 'why', default: 'no reason given' }),
-  owner: Flags.string({ description: 'who (default: this user)' }),
+  for: Flags.string({ description: 'How long the lock lasts, such as 30m or 2h (default: until it is unlocked)' }),
+  reason: Flags.string({ description: 'Reason for the lock, shown in baton status', default: 'no reason given' }),
+  owner: Flags.string({ description: 'Name to record as the owner of the lock (default: the current user)' }),
   ...dryRunFlag,
 };
 
-export function lockWords(flags: Interfaces.InferredFlags<typeof lockFlags>): LockWords {
+export function parseLockFlags(flags: Interfaces.InferredFlags<typeof lockFlags>): LockParameters {
   const forMs = flags.for === undefined ? undefined : parseDuration(flags.for);
   if (forMs === null || forMs === 0)
-    throw new Failure(`--for: found "${flags.for}"; expected a duration such as 30m or 2h`, EXIT.usage);
+    throw new CommandFailure(`--for: found "${flags.for}"; expected a duration such as 30m or 2h`, EXIT.usage);
   return {
     owner: flags.owner ?? process.env['SUDO_USER'] ?? userInfo().username,
     reason: flags.reason,

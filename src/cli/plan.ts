@@ -1,71 +1,113 @@
-/** What applying a cluster file would do, as `plan` shows it and `apply` before it begins. */
+/**
+ * Computes what applying a configuration file would do. `baton plan` shows the result, and so does `baton apply` before
+ * it starts.
+ */
+import { alarmSubject } from '../core/alarm/subject.js';
 import type { Control } from '../client/control.js';
-import { changeBetween, hasOtherPrograms } from '../config/change.js';
+import { computeConfigChange, haveProgramsChanged } from '../config/change.js';
 import type { Cluster } from '../config/cluster.js';
-import { differences, type Difference } from '../config/difference.js';
+import { diffConfigs, type ConfigDifference } from '../config/difference.js';
 import type { ClusterFile } from '../config/parse.js';
-import { textWithoutSecrets } from '../daemon/shown-file.js';
-import type { AddressOutlook } from '../drill/foresight/file-change.js';
-import { situationOfFile, situationOfNode, type Situation } from '../drill/foresight/situation.js';
-import type { FileSurvey, FileVerdict } from '../revision.js';
-import type { NodeStatus } from '../status.js';
+import { textWithoutSecrets } from '../config/redaction/redacted-config.js';
+import type { AddressImpact } from '../simulation/what-if/config-change.js';
+import {
+  whatIfInputFromConfig,
+  whatIfInputFromStatus,
+  type WhatIfClusterInput,
+} from '../simulation/what-if/situation.js';
+import type { ClusterConfigValidation, NodeConfigValidation } from '../core/revision.js';
+import type { NodeStatus } from '../core/status.js';
+import { CommandFailure } from './command.js';
+import { RevisionHistory } from './history.js';
 
-export interface Plan {
+export interface ConfigChangePlan {
   file: string;
-  /** The one in force. */
+  /** The number of the active revision. */
   revision: number;
-  /** Passwords and the words of commands are hidden, so that a change of those alone is not listed. */
-  changes: Difference[];
-  /** What each node that is heard says. */
-  nodes: Record<string, FileVerdict>;
-  /** Of the file in force: they take the new one when they return. */
+  /**
+   * The differences from the active configuration. Passwords and command arguments are redacted, so a change to only
+   * those is not listed.
+   */
+  changes: ConfigDifference[];
+  /** The result of validating the file on each online node. */
+  nodes: Record<string, NodeConfigValidation>;
+  /** The offline nodes of the active configuration. They load the new configuration when they return. */
   away: string[];
-  /** Of the new file alone: they get it by `baton join`. */
+  /** The nodes that only the new configuration lists. They get it through `baton join`. */
   joining: string[];
-  /** Keys for which all daemons have to restart. */
+  /** The changed configuration keys that require a restart of all daemons. */
   cold: string[];
-  /** Packages that may not stay on their node, and where each goes first; null: where the coordinator sees fit. */
+  /**
+   * The packages that the new configuration does not allow on their current node, and where each is moved before the
+   * change. If `to` is null, the coordinator chooses the node.
+   */
   moves: { package: string; from: string; to: string | null }[];
-  /** Running packages whose programs are halted or started. */
+  /** The running packages whose programs the change stops or starts. */
   restarted: string[];
-  /** Exclusive ones among those: an operator halts them first. */
+  /** The running packages with exclusive storage that an operator must stop before the change. */
   toHalt: string[];
-  /** From the simulator. Null: it was not asked, or could not tell, and why. */
-  addresses: AddressOutlook[] | null;
+  /**
+   * The simulator's prediction for each address. It is null if no simulation was run, or if it failed for the reason in
+   * `unrehearsed`.
+   */
+  addresses: AddressImpact[] | null;
   unrehearsed?: string;
+  /** The nodes that run a different configuration from this node. It is absent if there are none. */
+  differing?: string[];
+  /** Whether `changes` is incomplete, because some nodes run a different configuration of which this node has no copy. */
+  isIncomplete?: true;
 }
 
-export async function makePlan(
+export async function planConfigChange(
   control: Control,
   runDir: string,
   name: string,
   { text }: ClusterFile,
-  rehearses: boolean,
-): Promise<Plan> {
+  shouldSimulate: boolean,
+  stateDir?: string,
+): Promise<ConfigChangePlan> {
   const [running, { status }] = await Promise.all([control.clusterFile(), control.status()]);
-  const now = situationOfNode(running.text, running.path, status);
-  const next = situationOfFile(textWithoutSecrets(text), name);
+  const now = whatIfInputFromStatus(running.text, running.path, status);
+  const next = whatIfInputFromConfig(textWithoutSecrets(text), name);
   const answer = await control.file(runDir, { does: 'plan', text });
-  const { verdicts, away } = (answer.data as FileSurvey | undefined) ?? { verdicts: {}, away: [] };
-  const { cold, halts } = changeBetween(now.cluster, next.cluster);
+  const { verdicts, away } = (answer.data as ClusterConfigValidation | undefined) ?? { verdicts: {}, away: [] };
+  // If this node was restarted with an edited file, it runs that file while the cluster still runs the stored revision.
+  // The plan must then be compared with that revision.
+  const revised =
+    status.file?.departs === 'edited' && stateDir !== undefined
+      ? await loadRevision(stateDir, status.file.number)
+      : null;
+  const base = revised ?? now;
+  const changes = diffConfigs(base.file, next.file);
+  // Read the status again, and count only the nodes whose configuration differed both times, because nodes also differ
+  // briefly while a new revision spreads.
+  const stillDiffering = differingNodes((await control.status()).status);
+  const differing = differingNodes(status).filter((node) => stillDiffering.includes(node));
+  const hasMajority = status.membership?.quorum === true && now.cluster.quorum !== 'none';
+  const isIncomplete =
+    differing.length > 0 &&
+    revised === null &&
+    !hasMajority &&
+    (changes.length === 0 || status.membership?.quorum === false);
+  const { cold, halts } = computeConfigChange(base.cluster, next.cluster);
   const isRunning = (one: string): boolean =>
     status.packages.some((it) => it.name === one && it.state !== 'halted' && it.node !== null);
-  const plan: Plan = {
+  const plan: ConfigChangePlan = {
     file: name,
     revision: status.file?.number ?? 1,
-    changes: differences(now.file, next.file),
+    changes,
     nodes:
       answer.data === undefined && !answer.ok ? { [status.node]: { problems: [answer.text], warnings: [] } } : verdicts,
     away: away.filter((node) => hasNode(next.cluster, node)),
-    joining: next.cluster.nodes.map((node) => node.name).filter((node) => !hasNode(now.cluster, node)),
+    joining: next.cluster.nodes.map((node) => node.name).filter((node) => !hasNode(base.cluster, node)),
     cold,
-    moves: movesFirst(status, now.cluster, next.cluster, away),
+    moves: movesBeforeChange(status, now.cluster, next.cluster, away),
     restarted: now.cluster.packages
       .filter(
         (one) =>
           isRunning(one.name) &&
           one.exclusive !== undefined &&
-          hasOtherPrograms(
+          haveProgramsChanged(
             one,
             next.cluster.packages.find((it) => it.name === one.name),
           ),
@@ -73,12 +115,39 @@ export async function makePlan(
       .map((one) => one.name),
     toHalt: halts.filter(isRunning),
     addresses: null,
+    ...(differing.length > 0 && { differing }),
+    ...(isIncomplete && { isIncomplete }),
   };
-  return rehearses && problemsOf(plan).length === 0 && plan.changes.length > 0 ? rehearsed(plan, now, next) : plan;
+  // Skip the simulation if this node runs an edited file, because the simulator starts from this node's configuration,
+  // which then differs from the cluster's.
+  const canSimulate = revised === null && whyConfigPlanIsBlocked(plan).length === 0 && changes.length > 0;
+  return shouldSimulate && canSimulate ? withSimulatedOutcome(plan, now, next) : plan;
 }
 
-async function rehearsed(plan: Plan, now: Situation, next: Situation): Promise<Plan> {
-  const { rehearseChange } = await import('../drill/foresight/file-change.js');
+function differingNodes(status: NodeStatus): string[] {
+  return status.alarms.filter(({ what }) => what === 'other-file').map((alarm) => alarmSubject(alarm, status));
+}
+
+/** Loads a revision from the state directory. Returns null if the directory does not have that revision. */
+async function loadRevision(stateDir: string, number: number): Promise<WhatIfClusterInput | null> {
+  try {
+    const history = new RevisionHistory(stateDir);
+    return whatIfInputFromConfig(
+      textWithoutSecrets(await history.text(history.revision(number))),
+      `revision ${number}`,
+    );
+  } catch (error) {
+    if (error instanceof CommandFailure) return null;
+    throw error;
+  }
+}
+
+async function withSimulatedOutcome(
+  plan: ConfigChangePlan,
+  now: WhatIfClusterInput,
+  next: WhatIfClusterInput,
+): Promise<ConfigChangePlan> {
+  const { simulateConfigChange: rehearseChange } = await import('../simulation/what-if/config-change.js');
   const moves = plan.moves.map((move) => [
     'package',
     'move',
@@ -94,8 +163,17 @@ async function rehearsed(plan: Plan, now: Situation, next: Situation): Promise<P
 
 const hasNode = ({ nodes }: Cluster, node: string): boolean => nodes.some(({ name }) => name === node);
 
-/** Where both files allow it a package leaves beforehand. From a node that leaves the cluster it has to: nobody hears that one let go. */
-function movesFirst({ packages }: NodeStatus, now: Cluster, next: Cluster, away: readonly string[]): Plan['moves'] {
+/**
+ * Returns the moves to make before the change. A package is moved in advance if both configurations allow a common
+ * target node. It must always be moved off a node that leaves the cluster, because that node could no longer report
+ * that it has released the package.
+ */
+function movesBeforeChange(
+  { packages }: NodeStatus,
+  now: Cluster,
+  next: Cluster,
+  away: readonly string[],
+): ConfigChangePlan['moves'] {
   return packages.flatMap(({ name, node, state }) => {
     const [was, is] = [now, next].map((cluster) => cluster.packages.find((one) => one.name === name));
     if (node === null || state === 'halted' || away.includes(node) || !was || !is || is.nodes.includes(node)) return [];
@@ -104,10 +182,21 @@ function movesFirst({ packages }: NodeStatus, now: Cluster, next: Cluster, away:
   });
 }
 
-/** Why it cannot be applied as things are. */
-export function problemsOf({ nodes, toHalt }: Plan): string[] {
+/** Returns the reasons why the plan cannot be applied now. */
+export function whyConfigPlanIsBlocked(
+  { nodes, toHalt, differing = [], isIncomplete }: ConfigChangePlan,
+  isForced = false,
+): string[] {
+  const incompletePlanLines = [
+    `cannot show what this file would change on ${differing.join(', ')}: a different configuration is active there, and this node has no copy to compare with`,
+    `To see the changes, copy the file to ${differing[0]} and run there: baton plan FILE`,
+    'To replace the configuration on all nodes without seeing the changes, run: baton apply --force',
+  ];
   return [
+    ...(isIncomplete && !isForced ? incompletePlanLines : []),
     ...Object.entries(nodes).flatMap(([node, { problems }]) => problems.map((text) => `${node}: ${text}`)),
-    ...toHalt.map((name) => `${name} is exclusive, and has to be halted for this change: baton package halt ${name}`),
+    ...toHalt.map(
+      (name) => `package ${name} is exclusive and must be stopped for this change. Run: baton package halt ${name}`,
+    ),
   ];
 }

@@ -1,31 +1,44 @@
-/** Waits until a revision of the cluster file has passed its trial, or was given up. The daemon may restart meanwhile. */
+/**
+ * Waits until a configuration revision has passed its probation period or has been rolled back. The daemon may restart
+ * in the meantime.
+ */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Control, NoDaemon } from '../client/control.js';
-import type { NodeStatus } from '../status.js';
-import { Failure } from './command.js';
+import type { NodeStatus } from '../core/status.js';
+import { CommandFailure } from './command.js';
 
-const LOOK_EACH_MS = 50;
-const RESTART_WITHIN_MS = 30_000;
+const POLL_INTERVAL_MS = 50;
+const RESTART_TIMEOUT_MS = 30_000;
 
-/** `left`: the revision has taken this node out of the cluster, which tells it nothing any more. */
-export type TrialEnd = 'settled' | 'unconfirmed' | 'left';
+/**
+ * How the wait for a configuration revision ended: it is final (`settled`), it awaits the operator's confirmation
+ * (`unconfirmed`), or it removed this node from the cluster, so that the node gets no further updates (`left`).
+ */
+export type ConfigProbationOutcome = 'settled' | 'unconfirmed' | 'left';
 
-/** Throws Failure if the cluster went back, NoDaemon if the daemon stays away. */
-export async function trialEnd(runDir: string, number: number, show: (text: string) => void): Promise<TrialEnd> {
+/**
+ * Polls the daemon until the revision's probation (the period in which it may be rolled back) ends. Throws
+ * `CommandFailure` if the cluster rolled back, and `NoDaemon` if the daemon does not return.
+ */
+export async function waitForConfigProbationEnd(
+  runDir: string,
+  number: number,
+  show: (text: string) => void,
+): Promise<ConfigProbationOutcome> {
   let control: Control | null = null;
   try {
-    for (let heardAt = performance.now(); ; await sleep(LOOK_EACH_MS)) {
+    for (let lastResponseAt = performance.now(); ; await sleep(POLL_INTERVAL_MS)) {
       try {
         control ??= await Control.connect(runDir);
         const { status } = await control.status();
-        heardAt = performance.now();
-        const end = endIn(status, number);
+        lastResponseAt = performance.now();
+        const end = outcomeFromStatus(status, number);
         if (end !== null) return end;
         show(waitingText(status, number));
       } catch (error) {
-        if (!(error instanceof NoDaemon) || performance.now() - heardAt > RESTART_WITHIN_MS) throw error;
+        if (!(error instanceof NoDaemon) || performance.now() - lastResponseAt > RESTART_TIMEOUT_MS) throw error;
         control = null;
-        show('batond restarts');
+        show('Waiting for batond to restart');
       }
     }
   } finally {
@@ -33,23 +46,25 @@ export async function trialEnd(runDir: string, number: number, show: (text: stri
   }
 }
 
-function endIn({ file, alarms }: NodeStatus, number: number): TrialEnd | null {
+function outcomeFromStatus({ file, alarms }: NodeStatus, number: number): ConfigProbationOutcome | null {
   const alarm = (what: string): string | undefined => alarms.find((it) => it.what === what)?.text;
   if (alarm('node-removed') !== undefined) return 'left';
-  const trouble = alarm('file-not-taken') ?? alarm('file-stays');
-  if (trouble !== undefined) throw new Failure(trouble);
+  const problem = alarm('file-not-taken') ?? alarm('file-stays');
+  if (problem !== undefined) throw new CommandFailure(problem);
   if (file === undefined || file.number < number) return null;
   if (file.number > number && file.cause === 'went-back')
-    throw new Failure(
-      `revision ${number} was given up, for ${file.why}; the file before is in force again, as revision ${file.number}`,
+    throw new CommandFailure(
+      `revision ${number} was rolled back: ${file.why}\nThe previous configuration is active again, as revision ${file.number}.`,
     );
   if (file.number > number) return 'settled';
   if (file.departs === 'went-back')
-    throw new Failure(`this node has gone back to the file before: it had no coordinator under revision ${number}`);
+    throw new CommandFailure(
+      `this node rolled back to the previous configuration because it could not reach a coordinator after loading revision ${number}`,
+    );
   return file.departs === undefined && (file.state === 'settled' || file.state === 'unconfirmed') ? file.state : null;
 }
 
 function waitingText({ file, now }: NodeStatus, number: number): string {
-  if (file?.backAt === undefined) return `revision ${number} is being taken`;
-  return `revision ${number} is on trial; it goes back in ${Math.max(0, Math.ceil((file.backAt - now) / 1000))} s unless the cluster is well`;
+  if (file?.backAt === undefined) return `Activating revision ${number}`;
+  return `Revision ${number} is on probation, and rolls back in ${Math.max(0, Math.ceil((file.backAt - now) / 1000))} s unless the cluster is healthy`;
 }

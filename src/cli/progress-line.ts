@@ -1,4 +1,4 @@
-/** Tells how far work is, on a terminal only; the line goes away with `end`. */
+/** Shows a one-line progress message, but only on a terminal. `end` erases the line. */
 export class ProgressLine {
   #shown = false;
 

@@ -1,16 +1,25 @@
-/** The client for programs that run longer than one batond does. `Control` is a single connection; this makes them as needed. */
+/**
+ * Provides the client for programs that outlive a single batond process. `Control` is one connection, and `Baton` opens
+ * such connections as needed.
+ */
 import { setMaxListeners } from 'node:events';
-import type { OperatorAnswer, OperatorRequest, ReportedState } from '../request.js';
-import { HeldCalls, type Calls, type CallsOptions } from './calls.js';
-import { closeOn, connectWithin, rest } from './connection.js';
+import type { OperatorAnswer, OperatorRequest, ReportedState } from '../core/request.js';
+import { MoveAwareCalls, type Calls, type CallsOptions } from './calls.js';
+import { closeOnAbort, connectWithin, pauseBeforeReconnect } from './connection.js';
 import { NoDaemon, Refused, Unresponsive, type Control } from './control.js';
 import type { DaemonStatus, JournalLine } from './document.js';
 import { MoveWatch, type MoveListener } from './move-watch.js';
 
 export interface BatonOptions {
-  /** Default: `BATON_RUN_DIR` of the environment, else `/run/baton`. */
+  /**
+   * The directory of batond's control socket. It defaults to the environment variable `BATON_RUN_DIR`, or else
+   * `/run/baton`.
+   */
   runDir?: string;
-  /** How long a request waits for a batond that is not there. Default 15000, which is what a cluster grants a restart. */
+  /**
+   * How long a request waits for batond to become available, in milliseconds. The default of 15000 matches the grace
+   * period that a cluster allows for a restart.
+   */
   waitMs?: number;
 }
 
@@ -25,36 +34,47 @@ export class Baton {
     setMaxListeners(0, this.#closing.signal);
   }
 
-  /** Throws NoDaemon, as all below do, when no batond answers within `waitMs`. */
+  /** Returns the daemon's status. Like all methods below, it throws `NoDaemon` if no batond answers within `waitMs`. */
   status(): Promise<DaemonStatus> {
-    return this.#repeating((control) => control.status());
+    return this.#requestWithRetry((control) => control.status());
   }
 
-  /** An operator's order. It is never sent twice: NoDaemon after it was sent leaves open whether it was carried out. */
+  /**
+   * Sends an operator command. It is never sent twice, so if `NoDaemon` is thrown after sending, it is unknown whether
+   * the command was executed.
+   */
   ask(request: OperatorRequest): Promise<OperatorAnswer> {
-    return this.#once((control) => control.ask(request));
+    return this.#requestOnce((control) => control.ask(request));
   }
 
-  /** Tells how a program with `reportsWithin` is. Throws Refused if the package has none that runs on this node. */
+  /**
+   * Reports the health of a program that must report regularly (`reportsWithin` in the configuration). Throws `Refused`
+   * if the package has no such program running on this node.
+   */
   async report(name: string, state: ReportedState, more: { program?: string; text?: string } = {}): Promise<void> {
     const send = (control: Control) => control.ask({ ask: 'agent-report', package: name, state, ...more });
-    // A `failed` that came twice could be held against the program that was started in place of the failed one.
-    const answer = await (state === 'failed' ? this.#once(send) : this.#repeating(send));
+    // Never resend a `failed` report, because a duplicate could be attributed to the program that replaced the failed
+    // one.
+    const answer = await (state === 'failed' ? this.#requestOnce(send) : this.#requestWithRetry(send));
     if (!answer.ok) throw new Refused(answer.text);
   }
 
-  /** The `last` lines of this node's journal, then each new one, once, through any restart. It ends with `close`. */
+  /**
+   * Yields the `last` entries of this node's event log and then each new entry exactly once, across daemon restarts.
+   * The iteration ends when `close` is called.
+   */
   async *events({ last = 0 }: { last?: number } = {}): AsyncIterable<JournalLine> {
     const { signal } = this.#closing;
     try {
-      // One more than is wanted, so that there is a line to go on from.
-      const past = await this.#repeating((control) => lastLines(control, last + 1));
-      // A copy, for the caller may change the lines that it gets.
+      // Fetch one more event log entry than requested, so that there is always an entry after which to resume following
+      // the log.
+      const past = await this.#requestWithRetry((control) => lastLines(control, last + 1));
+      // Keep a copy, because the caller may modify the entries that it receives.
       let after = structuredClone(past.at(-1));
       yield* past.slice(Math.max(0, past.length - last));
       for (;;) {
         const control = await connectWithin(this.runDir, Infinity, signal);
-        const close = closeOn(signal, control);
+        const close = closeOnAbort(signal, control);
         try {
           for await (const line of control.events({ follow: true, ...(after && { after }) })) {
             after = structuredClone(line);
@@ -63,27 +83,33 @@ export class Baton {
         } finally {
           close();
         }
-        await rest(signal);
+        await pauseBeforeReconnect(signal);
       }
     } catch (error) {
       if (!signal.aborted) throw error;
     }
   }
 
-  /** Tells the listener when the package leaves its node, and when it runs again. Throws Refused if there is no such package. */
+  /**
+   * Notifies the listener when the package leaves its node and when it runs again. Throws `Refused` if there is no such
+   * package.
+   */
   async whenMoved(name: string, listener: MoveListener): Promise<{ stop(): void }> {
-    demandTime('lookEveryMs', listener.lookEveryMs);
-    return this.#again(async (waitMs) => {
+    assertValidTimeout('lookEveryMs', listener.lookEveryMs);
+    return this.#retryAcrossRestarts(async (waitMs) => {
       const watch = new MoveWatch(name, listener);
       await watch.start(this.runDir, waitMs, this.#closing.signal);
       return watch;
     });
   }
 
-  /** Calls that are made through the result are finished before a move that waits, held during any move, and repeated. */
+  /**
+   * Returns a wrapper for requests to the package's service. A planned move waits for running calls to finish, new
+   * calls are held during any move, and failed calls are retried.
+   */
   async callsTo(name: string, options: CallsOptions = {}): Promise<Calls> {
-    demandTime('withinMs', options.withinMs);
-    const calls = new HeldCalls(options);
+    assertValidTimeout('withinMs', options.withinMs);
+    const calls = new MoveAwareCalls(options);
     const watch = await this.whenMoved(name, {
       ...options,
       before: (leaving) => calls.before(leaving),
@@ -98,23 +124,26 @@ export class Baton {
     return { repeatable: (call) => calls.run(call, true), once: (call) => calls.run(call, false), stop };
   }
 
-  /** Ends all that this client does, so that the process can exit. */
+  /** Stops all activity of this client, so that the process can exit. */
   close(): void {
     this.#closing.abort();
   }
 
-  async #once<T>(use: (control: Control) => Promise<T>, waitMs = this.#waitMs): Promise<T> {
+  async #requestOnce<T>(use: (control: Control) => Promise<T>, waitMs = this.#waitMs): Promise<T> {
     const control = await connectWithin(this.runDir, waitMs, this.#closing.signal);
-    const close = closeOn(this.#closing.signal, control);
+    const close = closeOnAbort(this.#closing.signal, control);
     return use(control).finally(close);
   }
 
-  #repeating<T>(use: (control: Control) => Promise<T>): Promise<T> {
-    return this.#again((waitMs) => this.#once(use, waitMs));
+  #requestWithRetry<T>(use: (control: Control) => Promise<T>): Promise<T> {
+    return this.#retryAcrossRestarts((waitMs) => this.#requestOnce(use, waitMs));
   }
 
-  /** Tries the next batond if this one ends before it has answered. `attempt` is given what is left of the time to wait. */
-  async #again<T>(attempt: (waitMs: number) => Promise<T>): Promise<T> {
+  /**
+   * Retries with the next batond if the current one exits before it answers. `attempt` receives the remaining waiting
+   * time.
+   */
+  async #retryAcrossRestarts<T>(attempt: (waitMs: number) => Promise<T>): Promise<T> {
     const until = performance.now() + this.#waitMs;
     for (;;) {
       try {
@@ -122,20 +151,24 @@ export class Baton {
       } catch (error) {
         if (!(error instanceof NoDaemon) || error instanceof Unresponsive || performance.now() >= until) throw error;
       }
-      await rest(this.#closing.signal);
+      await pauseBeforeReconnect(this.#closing.signal);
     }
   }
 }
 
 async function lastLines(control: Control, last: number): Promise<JournalLine[]> {
   const lines = await control.journal(last);
-  // A list that was cut off ends as a whole one does. Only a batond that has sent all of it answers this.
+  // If batond exits while it sends the event log, the truncated list looks complete. A reply to this extra request
+  // proves that it sent the whole list.
   await control.status();
   return lines;
 }
 
-/** Node's timers take any other number for one millisecond. */
-function demandTime(name: string, ms: number | undefined): void {
+/**
+ * Throws a RangeError for a timeout outside the range of Node's timers, which would silently treat it as one
+ * millisecond.
+ */
+function assertValidTimeout(name: string, ms: number | undefined): void {
   if (ms !== undefined && !(ms >= 1 && ms < 2 ** 31))
-    throw new RangeError(`${name}: milliseconds from 1 to ${2 ** 31 - 1} are wanted, not ${ms}`);
+    throw new RangeError(`${name} must be between 1 and ${2 ** 31 - 1} milliseconds, but is ${ms}`);
 }

@@ -1,25 +1,34 @@
-/** An application's calls to a floating address: held back while its package moves, and repeated where that does no harm. */
+/**
+ * Wraps an application's calls to a floating address. Calls are held while the package moves, and are retried where
+ * that is safe.
+ */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { MoveListener } from './move-watch.js';
 import type { Leaving, Moved } from './whereabouts.js';
 
-/** One request to the server. The signal aborts when its answer is no longer waited for. */
+/** One request to the server. The signal is aborted when the result is no longer needed. */
 export type Call<T> = (signal: AbortSignal) => Promise<T>;
 
-/** If the move waits, `before` is called when no call is under way any more. `after` is called before the held calls go on. */
+/**
+ * The options for `callsTo`. If a planned move waits for clients to get ready, `before` is called once no call is in
+ * flight. `after` is called before the calls that were held during the move resume.
+ */
 export interface CallsOptions extends MoveListener {
-  /** How long a call may take, with all waiting and repeating. Default 30000. */
+  /** The total time that a call may take, including waiting and retries, in milliseconds. The default is 30000. */
   withinMs?: number;
-  /** Is this an error of the connection? For libraries whose errors do not carry Node's `code`. */
+  /** Returns whether an error is a connection error. Provide it for libraries whose errors lack Node's `code` property. */
   isBroken?(error: unknown): boolean;
 }
 
 export interface Calls {
-  /** For what may be done twice. It is repeated when its connection breaks, or when the package has moved under it. */
+  /** Runs an idempotent call. It is retried if its connection breaks or the package moves while it is in flight. */
   repeatable<T>(call: Call<T>): Promise<T>;
-  /** For what must not be done twice. It is repeated only if no connection came about, so that nothing was sent. */
+  /**
+   * Runs a call that must not be executed twice. It is retried only if no connection was established, so that nothing
+   * was sent.
+   */
   once<T>(call: Call<T>): Promise<T>;
-  /** Moves are no longer followed, and calls no longer held. */
+  /** Stops following moves and holding calls. */
   stop(): void;
 }
 
@@ -27,15 +36,15 @@ export class CallTimedOut extends Error {
   override readonly name = 'CallTimedOut';
 }
 
-const REPEAT_AFTER_MS = 25;
-const REPEAT_AFTER_MAX_MS = 500;
-const BROKEN = /^(?:ECONNRESET|ECONNABORTED|EPIPE|ETIMEDOUT|E(?:HOST|NET)UNREACH|UND_ERR_SOCKET)$/;
+const RETRY_DELAY_MS = 25;
+const RETRY_DELAY_MAX_MS = 500;
+const CONNECTION_ERROR_CODES = /^(?:ECONNRESET|ECONNABORTED|EPIPE|ETIMEDOUT|E(?:HOST|NET)UNREACH|UND_ERR_SOCKET)$/;
 
-/** Its `before` and `after` are those of a listener to the package's moves. */
-export class HeldCalls {
+/** Holds and retries calls while a package moves. Its `before` and `after` methods serve as the move listener. */
+export class MoveAwareCalls {
   readonly #options: CallsOptions;
-  readonly #underWay = new Map<AbortController, { mayRepeat: boolean; ended: Promise<unknown> }>();
-  /** Null: calls go through. */
+  readonly #inFlight = new Map<AbortController, { mayRepeat: boolean; ended: Promise<unknown> }>();
+  /** The barrier at which new calls wait while the package moves. It is null while calls pass through. */
   #hold: { over: Promise<void>; release: () => void } | null = null;
 
   constructor(options: CallsOptions) {
@@ -46,19 +55,21 @@ export class HeldCalls {
     const hold = { over: Promise.resolve(), release: (): void => {} };
     hold.over = new Promise((resolve) => (hold.release = resolve));
     this.#hold = hold;
-    if (leaving.order !== null) await Promise.allSettled([...this.#underWay.values()].map(({ ended }) => ended));
+    if (leaving.order !== null) await Promise.allSettled([...this.#inFlight.values()].map(({ ended }) => ended));
     if (this.#hold === hold) await this.#options.before?.(leaving);
   }
 
   async after(moved: Moved): Promise<void> {
     const hold = this.#hold;
-    // A node that has died resets no connection. A call that may not be repeated is let be: it may have reached the new node.
+    // If the package moved to another node, abort the idempotent calls so that they are retried, because a dead node
+    // does not reset its connections. Other calls are left alone, since they may have reached the new node.
     if (moved.to !== null && moved.to !== moved.from)
-      for (const [attempt, { mayRepeat }] of this.#underWay) if (mayRepeat) attempt.abort();
+      for (const [attempt, { mayRepeat }] of this.#inFlight) if (mayRepeat) attempt.abort();
     try {
       await this.#options.after?.(moved);
     } finally {
-      // The next move may have begun meanwhile, with a hold of its own.
+      // Clear the barrier that blocks calls only if it is still this move's, because the next move may already have
+      // installed its own.
       if (this.#hold === hold) this.#hold = null;
       hold?.release();
     }
@@ -73,15 +84,16 @@ export class HeldCalls {
     const { withinMs = 30_000 } = this.#options;
     const deadline = new AbortController();
     let cause: unknown;
-    const giveUp = (): void => deadline.abort(new CallTimedOut(`no answer within ${withinMs} ms`, { cause }));
+    const giveUp = (): void =>
+      deadline.abort(new CallTimedOut(`the call did not complete within ${withinMs} ms`, { cause }));
     const timer = setTimeout(giveUp, withinMs);
     try {
-      for (let pauseMs = REPEAT_AFTER_MS; ; pauseMs = Math.min(2 * pauseMs, REPEAT_AFTER_MAX_MS)) {
+      for (let pauseMs = RETRY_DELAY_MS; ; pauseMs = Math.min(2 * pauseMs, RETRY_DELAY_MAX_MS)) {
         while (this.#hold !== null) await unlessAborted(this.#hold.over, deadline.signal);
         const attempt = new AbortController();
         deadline.signal.addEventListener('abort', () => attempt.abort(), { signal: attempt.signal });
         const ended = unlessAborted((async () => call(attempt.signal))(), attempt.signal);
-        this.#underWay.set(attempt, { mayRepeat, ended });
+        this.#inFlight.set(attempt, { mayRepeat, ended });
         try {
           return await ended;
         } catch (error) {
@@ -91,7 +103,7 @@ export class HeldCalls {
           cause = error;
           attempt.abort();
         } finally {
-          this.#underWay.delete(attempt);
+          this.#inFlight.delete(attempt);
         }
         await unlessAborted(sleep(pauseMs), deadline.signal);
       }
@@ -101,24 +113,27 @@ export class HeldCalls {
   }
 
   #isBroken(error: unknown): boolean {
-    return causesOf(error).some(({ code = '' }) => BROKEN.test(code)) || this.#options.isBroken?.(error) === true;
+    return (
+      errorChain(error).some(({ code = '' }) => CONNECTION_ERROR_CODES.test(code)) ||
+      this.#options.isBroken?.(error) === true
+    );
   }
 }
 
 function wasNeverSent(error: unknown): boolean {
-  return causesOf(error).some(
+  return errorChain(error).some(
     ({ code, syscall }) => syscall === 'connect' || code === 'ECONNREFUSED' || code === 'UND_ERR_CONNECT_TIMEOUT',
   );
 }
 
-/** The error, and those that caused it: `fetch` wraps the socket's. */
-function causesOf(error: unknown): NodeJS.ErrnoException[] {
+/** Returns the error and its chain of causes, because `fetch` wraps the socket's error. */
+function errorChain(error: unknown): NodeJS.ErrnoException[] {
   const chain = new Set<Error>();
   for (let it = error; it instanceof Error && !chain.has(it); it = it.cause) chain.add(it);
   return [...chain];
 }
 
-/** Does not depend on the call heeding its signal. */
+/** Rejects as soon as the signal is aborted, even if the call ignores the signal. */
 function unlessAborted<T>(promise: Promise<T>, signal: AbortSignal): Promise<T> {
   return new Promise((resolve, reject) => {
     const abort = (): void => reject(signal.reason as Error);

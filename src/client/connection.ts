@@ -2,9 +2,12 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Control, NoDaemon } from './control.js';
 
-const TRY_EACH_MS = 100;
+const RETRY_INTERVAL_MS = 100;
 
-/** Throws NoDaemon once `waitMs` have passed, and an AbortError when the signal aborts. */
+/**
+ * Connects to batond, retrying for up to `waitMs`. Throws `NoDaemon` after that time, and an AbortError if the signal
+ * is aborted.
+ */
 export async function connectWithin(runDir: string, waitMs: number, signal: AbortSignal): Promise<Control> {
   const until = performance.now() + waitMs;
   for (;;) {
@@ -14,12 +17,12 @@ export async function connectWithin(runDir: string, waitMs: number, signal: Abor
     } catch (error) {
       if (!(error instanceof NoDaemon) || performance.now() >= until) throw error;
     }
-    await rest(signal);
+    await pauseBeforeReconnect(signal);
   }
 }
 
-/** Closes the connection when the signal aborts. Returns what closes it earlier. */
-export function closeOn(signal: AbortSignal, control: Control): () => void {
+/** Closes the connection when the signal is aborted. Returns a function that closes it earlier. */
+export function closeOnAbort(signal: AbortSignal, control: Control): () => void {
   const close = (): void => {
     signal.removeEventListener('abort', close);
     control.close();
@@ -29,7 +32,7 @@ export function closeOn(signal: AbortSignal, control: Control): () => void {
   return close;
 }
 
-/** The pause before the next connection. It ends early when the signal aborts. */
-export async function rest(signal: AbortSignal): Promise<void> {
-  await sleep(TRY_EACH_MS, undefined, { signal }).catch(() => undefined);
+/** Waits before the next connection attempt. The wait ends early if the signal is aborted. */
+export async function pauseBeforeReconnect(signal: AbortSignal): Promise<void> {
+  await sleep(RETRY_INTERVAL_MS, undefined, { signal }).catch(() => undefined);
 }

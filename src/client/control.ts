@@ -1,40 +1,40 @@
-/** The control socket's client: for the commands, the console and other people's programs. */
+/** Implements the client of batond's control socket, which the CLI, the web console and third-party programs use. */
 import { statSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { connect, type Socket } from 'node:net';
 import { join } from 'node:path';
-import type { OperatorAnswer, OperatorRequest } from '../request.js';
-import type { ClusterFileText, DaemonStatus, JournalLine, Note } from './document.js';
-import { Lines } from './lines.js';
+import type { OperatorAnswer, OperatorRequest } from '../core/request.js';
+import type { ConfigFileText, DaemonStatus, JournalLine, CompanionEvent } from './document.js';
+import { LineSplitter } from './lines.js';
 import {
-  PASS_NAME,
+  ROOT_TOKEN_FILE_NAME,
   SOCKET_NAME,
   type ControlAnswer,
   type ControlRequest,
-  type EventsWanted,
-  type FileOrder,
-  type MoveNews,
+  type EventsQuery,
+  type ConfigFileCommand,
+  type MoveNotification,
 } from './protocol.js';
 
-/** Nobody answers on the control socket; the message says where it was looked for and what to do. */
+/** Thrown if no daemon answers on the control socket. The message names the socket path and suggests a fix. */
 export class NoDaemon extends Error {
   override readonly name = 'NoDaemon';
 }
 
-/** A daemon is there, but does not answer in time. */
+/** Thrown if a daemon is listening but does not answer in time. */
 export class Unresponsive extends NoDaemon {}
 
-/** The daemon answered that it cannot or will not. */
+/** Thrown if the daemon rejects the request or cannot execute it. */
 export class Refused extends Error {
   override readonly name = 'Refused';
 }
 
-type Shown = <T>(answer: T) => T;
+type Sanitizer = <T>(answer: T) => T;
 
 type Unnumbered<T> = T extends { id: number } ? Omit<T, 'id'> : never;
 
 const ANSWER_TIMEOUT_MS = 5000;
-const LOCAL_ASKS: readonly OperatorRequest['ask'][] = [
+const LOCAL_REQUESTS: readonly OperatorRequest['ask'][] = [
   'link-switch',
   'link-lock',
   'link-unlock',
@@ -46,13 +46,13 @@ const LOCAL_ASKS: readonly OperatorRequest['ask'][] = [
 export class Control {
   readonly #socket: Socket;
   readonly #waiting = new Map<number, (answer: ControlAnswer | null) => void>();
-  readonly #shown: Shown;
+  readonly #sanitize: Sanitizer;
   #nextId = 1;
 
-  private constructor(socket: Socket, shown: Shown) {
+  private constructor(socket: Socket, sanitize: Sanitizer) {
     this.#socket = socket;
-    this.#shown = shown;
-    const lines = new Lines();
+    this.#sanitize = sanitize;
+    const lines = new LineSplitter();
     socket.setEncoding('utf8').on('data', (piece: string) => {
       for (const line of lines.add(piece)) {
         const answer = JSON.parse(line) as ControlAnswer;
@@ -67,93 +67,102 @@ export class Control {
   }
 
   /**
-   * Throws NoDaemon when nobody listens there, or when the socket's owner is neither root nor this user. `shown`: what status
-   * and journal go through, for texts that people wrote anywhere in the cluster stand in them.
+   * Connects to the control socket. Throws `NoDaemon` if nothing listens there, or if the socket is owned by neither
+   * root nor the current user. `sanitize` is applied to status and event log responses, because they contain text that
+   * was entered anywhere in the cluster.
    */
-  static async connect(runDir: string, shown: Shown = (answer) => answer): Promise<Control> {
+  static async connect(runDir: string, sanitize: Sanitizer = (answer) => answer): Promise<Control> {
     const path = join(runDir, SOCKET_NAME);
     try {
       const { uid } = statSync(path);
       if (uid !== 0 && uid !== process.getuid?.())
-        throw new NoDaemon(`${path} belongs to user ${uid}, not to root: not trusted`);
+        throw new NoDaemon(
+          `the control socket ${path} is not trusted, because it belongs to user ${uid} instead of root`,
+        );
     } catch (error) {
       if (error instanceof NoDaemon) throw error;
-      throw new NoDaemon(unreached(`no batond answers: ${path}`, error));
+      throw new NoDaemon(connectFailureMessage(path, error));
     }
     const socket = connect(path);
     await new Promise<void>((resolve, reject) => {
       socket.once('connect', resolve);
-      socket.once('error', (error) => reject(new NoDaemon(unreached(`no batond answers on ${path}:`, error))));
+      socket.once('error', (error) => reject(new NoDaemon(connectFailureMessage(path, error))));
     });
     socket.removeAllListeners('error');
-    return new Control(socket, shown);
+    return new Control(socket, sanitize);
   }
 
   async status(): Promise<DaemonStatus> {
-    const answer = await this.#one({ ask: 'status' });
+    const answer = await this.#singleRequest({ ask: 'status' });
     if (!('status' in answer)) throw new Refused(`unexpected answer: ${Object.keys(answer).join(', ')}`);
-    return this.#shown(answer.status);
+    return this.#sanitize(answer.status);
   }
 
-  async clusterFile(): Promise<ClusterFileText> {
-    const answer = await this.#one({ ask: 'cluster-file' });
+  async clusterFile(): Promise<ConfigFileText> {
+    const answer = await this.#singleRequest({ ask: 'cluster-file' });
     if (!('clusterFile' in answer)) throw new Refused(`unexpected answer: ${Object.keys(answer).join(', ')}`);
     return answer.clusterFile;
   }
 
   async ask(request: OperatorRequest): Promise<OperatorAnswer> {
-    const answer = await this.#one({ ask: 'operator', request }, !LOCAL_ASKS.includes(request.ask));
+    const answer = await this.#singleRequest({ ask: 'operator', request }, !LOCAL_REQUESTS.includes(request.ask));
     if (!('operator' in answer)) throw new Refused(`unexpected answer: ${Object.keys(answer).join(', ')}`);
     return answer.operator;
   }
 
-  /** Adds a line to the journal of this node. */
-  async note(note: Note): Promise<void> {
-    await this.#one({ ask: 'note', note });
+  /** Adds an entry to this node's event log. */
+  async note(note: CompanionEvent): Promise<void> {
+    await this.#singleRequest({ ask: 'note', note });
   }
 
-  /** For root alone. Throws Refused for anybody else. */
-  async file(runDir: string, order: FileOrder): Promise<OperatorAnswer> {
-    const pass = await readFile(join(runDir, PASS_NAME), 'utf8').catch((error: NodeJS.ErrnoException) => {
+  /** Plans, applies or confirms a configuration file. Only root may do so, and `Refused` is thrown for any other user. */
+  async file(runDir: string, order: ConfigFileCommand): Promise<OperatorAnswer> {
+    const pass = await readFile(join(runDir, ROOT_TOKEN_FILE_NAME), 'utf8').catch((error: NodeJS.ErrnoException) => {
       throw new Refused(
         error.code === 'ENOENT'
-          ? 'this batond takes no cluster file while it runs: it is a shadow, or has to be restarted with this version of baton'
-          : 'a cluster file names programs that run as root, so only root may plan or apply one',
+          ? 'this batond cannot change its configuration while it runs, because it is in shadow mode or is an older version; restart it instead'
+          : 'only root may plan or apply a configuration, because it contains commands that run as root',
       );
     });
-    const answer = await this.#one({ ask: 'file', pass, ...order }, true);
+    const answer = await this.#singleRequest({ ask: 'file', pass, ...order }, true);
     if (!('operator' in answer)) throw new Refused(`unexpected answer: ${Object.keys(answer).join(', ')}`);
-    return this.#shown(answer.operator);
+    return this.#sanitize(answer.operator);
   }
 
-  /** The last entries of the journal (all that are kept, without `last`), then, with `follow`, each new one until the daemon ends. */
-  async *events(options: EventsWanted): AsyncIterable<JournalLine> {
-    for await (const answer of this.#many({ ask: 'events', ...options }))
-      if ('event' in answer) yield this.#shown(answer.event);
+  /**
+   * Yields the `last` entries of the event log, or all stored entries if `last` is absent. With `follow`, it then
+   * yields each new entry until the daemon exits.
+   */
+  async *events(options: EventsQuery): AsyncIterable<JournalLine> {
+    for await (const answer of this.#streamRequest({ ask: 'events', ...options }))
+      if ('event' in answer) yield this.#sanitize(answer.event);
   }
 
-  /** The `last` entries of the journal as one list; without it, all that are kept. */
+  /** Returns the `last` entries of the event log as an array, or all stored entries if `last` is absent. */
   async journal(last?: number): Promise<JournalLine[]> {
     const lines: JournalLine[] = [];
     for await (const line of this.events({ follow: false, ...(last !== undefined && { last }) })) lines.push(line);
     return lines;
   }
 
-  /** Warnings of the package's planned moves, until the daemon ends. Each move waits for `ready`, at most for that time. */
-  async *moves(name: string, readyWithinMs: number): AsyncIterable<MoveNews> {
-    for await (const answer of this.#many({ ask: 'moves', package: name, readyWithinMs }))
+  /**
+   * Yields notifications about the package's planned moves until the daemon exits. Each move waits for a call to
+   * `ready`, for at most `readyWithinMs`.
+   */
+  async *moves(name: string, readyWithinMs: number): AsyncIterable<MoveNotification> {
+    for await (const answer of this.#streamRequest({ ask: 'moves', package: name, readyWithinMs }))
       if ('move' in answer) yield answer.move;
   }
 
   async ready(warning: number): Promise<void> {
-    await this.#one({ ask: 'ready', warning });
+    await this.#singleRequest({ ask: 'ready', warning });
   }
 
   close(): void {
     this.#socket.destroy();
   }
 
-  async *#many(request: Unnumbered<ControlRequest>): AsyncIterable<ControlAnswer> {
+  async *#streamRequest(request: Unnumbered<ControlRequest>): AsyncIterable<ControlAnswer> {
     const queue: (ControlAnswer | null)[] = [];
     let wake = (): void => {};
     const id = this.#nextId++;
@@ -175,8 +184,11 @@ export class Control {
     }
   }
 
-  /** `mayLast`: it is answered when it is done, which takes as long as programs do; it is waited for while the daemon lives. */
-  async #one(request: Unnumbered<ControlRequest>, mayLast = false): Promise<ControlAnswer> {
+  /**
+   * Sends a request and returns its single response. A long-running request is answered only when its programs have
+   * finished, so it waits as long as the daemon stays responsive.
+   */
+  async #singleRequest(request: Unnumbered<ControlRequest>, isLongRunning = false): Promise<ControlAnswer> {
     const id = this.#nextId++;
     const answer = await new Promise<ControlAnswer | null>((resolve, reject) => {
       const giveUp = (): void => {
@@ -184,11 +196,11 @@ export class Control {
         this.#waiting.delete(id);
         reject(
           new Unresponsive(
-            `batond did not answer within ${ANSWER_TIMEOUT_MS / 1000} s: is it stopped?\nsee its STAT, where T is stopped: ps ax -o pid,stat,args | grep baton`,
+            `batond did not answer within ${ANSWER_TIMEOUT_MS / 1000} s\nThe process may be suspended (state T) or blocked on a disk (state D). Run: ps ax -o pid,stat,args | grep baton`,
           ),
         );
       };
-      const timer = setInterval(mayLast ? () => void this.status().catch(giveUp) : giveUp, ANSWER_TIMEOUT_MS);
+      const timer = setInterval(isLongRunning ? () => void this.status().catch(giveUp) : giveUp, ANSWER_TIMEOUT_MS);
       this.#waiting.set(id, (got) => {
         clearInterval(timer);
         this.#waiting.delete(id);
@@ -196,7 +208,7 @@ export class Control {
       });
       this.#send({ id, ...request });
     });
-    if (answer === null) throw new NoDaemon('batond hung up');
+    if (answer === null) throw new NoDaemon('batond closed the connection');
     if ('error' in answer) throw new Refused(answer.error);
     return answer;
   }
@@ -207,17 +219,17 @@ export class Control {
   }
 }
 
-/** Two lines: what was tried and why it failed, and what to do. */
-function unreached(tried: string, error: unknown): string {
+/** Returns a two-line error message that says why the connection failed and how to fix it. */
+function connectFailureMessage(path: string, error: unknown): string {
   const code = (error as NodeJS.ErrnoException).code;
   if (code === 'EACCES' || code === 'EPERM')
-    return `${tried} may not be opened by this user\nrun this as root, or name a group of yours in the cluster file: group: NAME`;
-  return `${tried} ${reasonOf(error)}\nstart it with: baton daemon, or as a service: systemctl start batond`;
+    return `permission denied on batond's control socket ${path}\nRun the command as root, or set "group: NAME" in the configuration file to one of your groups.`;
+  return `cannot connect to batond: the control socket ${path} ${reasonOf(error)}\nTo start batond, run: systemctl start batond (or, in the foreground: baton daemon)`;
 }
 
 function reasonOf(error: unknown): string {
   const code = (error as NodeJS.ErrnoException).code;
   if (code === 'ENOENT') return 'does not exist';
   if (code === 'ECONNREFUSED') return 'has no listener';
-  return code ?? String(error);
+  return `cannot be opened (${code ?? String(error)})`;
 }

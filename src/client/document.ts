@@ -1,9 +1,9 @@
-/** What the control socket says: `status` of one daemon, and one line of its journal. */
-import type { DutyName } from '../cause.js';
-import type { JournalEntry, NodeStatus } from '../status.js';
+/** Defines the data that the control socket returns: a daemon's status and the entries of its event log. */
+import type { CompanionServiceName } from '../core/cause.js';
+import type { JournalEntry, NodeStatus } from '../core/status.js';
 
-/** How late the engine woke after its deadline, over the last minute and since start. */
-export interface Lateness {
+/** How late the engine thread woke up after its deadlines, over the last minute and since startup. */
+export interface WakeUpLatency {
   p99Ms: number;
   maxMs: number;
 }
@@ -11,34 +11,43 @@ export interface Lateness {
 export interface DaemonStatus {
   version: string;
   pid: number;
-  /** Milliseconds since the daemon started. */
+  /** The milliseconds since the daemon started. */
   uptimeMs: number;
-  lateness: Lateness;
+  lateness: WakeUpLatency;
   shadow: boolean;
-  /** Inputs taken and steps made since start. */
+  /** The number of inputs that the state machine has handled since startup. */
   inputs: number;
   status: NodeStatus;
-  /** The cluster file on this node's disk. Absent: it is what runs, or cannot be read. */
-  diskFile?: DiskFile;
+  /**
+   * The state of the configuration file on this node's disk. It is absent if the file matches the running configuration
+   * or cannot be read.
+   */
+  diskFile?: DiskConfigStatus;
 }
 
-export interface DiskFile {
-  /** `old`: the cluster has gone on, and it was not replaced yet. */
+export interface DiskConfigStatus {
+  /**
+   * How the configuration file on disk relates to the running configuration: it matches (`in-force`), it has not yet
+   * been replaced by the cluster's newer revision (`old`), or it was `edited`.
+   */
   state: 'in-force' | 'old' | 'edited';
-  /** It was edited before the revision in force came, and may lack what that has changed. */
+  /** Whether the file was edited before the active revision was applied, so that it may lack that revision's changes. */
   isOfOlder?: boolean;
-  /** A daemon that starts now runs it, and not the cluster's. */
+  /** Whether a daemon that starts now would run this file instead of the cluster's revision. */
   runsAtRestart?: boolean;
 }
 
-/** The cluster file that the daemon runs. */
-export interface ClusterFileText {
+/** The path and text of the configuration file that the daemon runs. */
+export interface ConfigFileText {
   path: string;
   text: string;
 }
 
-/** A journal entry as it is kept and shown: with the node's name and the wall clock's time for human eyes. */
+/** An event log entry as it is stored and displayed, with the node's name and the wall-clock time. */
 export type JournalLine = JournalEntry & { node: string; time: string };
 
-/** What a program beside batond adds to the journal. */
-export type Note = { event: DutyName } & Pick<JournalEntry, 'cause' | 'package' | 'peer' | 'from' | 'to' | 'evidence'>;
+/** An entry that a program running alongside batond adds to the event log. */
+export type CompanionEvent = { event: CompanionServiceName } & Pick<
+  JournalEntry,
+  'cause' | 'package' | 'peer' | 'from' | 'to' | 'evidence'
+>;

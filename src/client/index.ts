@@ -1,6 +1,9 @@
-/** What `import { ... } from 'baton'` gives: the client for other people's programs (docs/client.md). */
-export type { ClusterRequest, MoveOrder, OperatorAnswer, OperatorRequest, ReportedState } from '../request.js';
-export type { Alarm, JournalEvent, NicStatus, NodeStatus, PackageStatus, PeerStatus } from '../status.js';
+/**
+ * The public API that `import { ... } from 'baton'` provides: the client for third-party programs
+ * (docs/reference/client-api.md).
+ */
+export type { ClusterRequest, MoveOrder, OperatorAnswer, OperatorRequest, ReportedState } from '../core/request.js';
+export type { Alarm, JournalEvent, NicStatus, NodeStatus, PackageStatus, PeerStatus } from '../core/status.js';
 export { Baton, type BatonOptions } from './baton.js';
 export { CallTimedOut, type Call, type Calls, type CallsOptions } from './calls.js';
 export { Control, NoDaemon, Refused, Unresponsive } from './control.js';

@@ -1,6 +1,6 @@
-/** Cuts text that arrives in pieces into lines. */
-export class Lines {
-  /** The text after the last line end. */
+/** Splits text that arrives in chunks into lines. */
+export class LineSplitter {
+  /** The text after the last newline. */
   #rest = '';
 
   get rest(): string {
@@ -8,11 +8,11 @@ export class Lines {
   }
 
   /**
-   * Returns the lines that this piece completes. Only \n ends a line; readline would also split at U+2028, which JSON texts
-   * may hold.
+   * Returns the lines that this chunk completes. Only a line feed ends a line, whereas readline would also split at
+   * U+2028, which JSON may contain.
    */
-  add(piece: string): string[] {
-    const lines = (this.#rest + piece).split('\n');
+  add(chunk: string): string[] {
+    const lines = (this.#rest + chunk).split('\n');
     this.#rest = lines.pop()!;
     return lines;
   }

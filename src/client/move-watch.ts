@@ -1,70 +1,83 @@
 /**
- * Follows one package for `whenMoved`, through restarts of batond. Warnings come by themselves. All else is read from the status,
- * because the journal of a node that neither gives, takes nor coordinates says nothing of a move.
+ * The callbacks and options for `whenMoved`, which follows one package across restarts of batond. The daemon pushes
+ * warnings of planned moves. Everything else is read from the status, because a move appears only in the event logs of
+ * its source, its target and the coordinator.
  */
-import { closeOn, connectWithin, rest } from './connection.js';
+import { closeOnAbort, connectWithin, pauseBeforeReconnect } from './connection.js';
 import { NoDaemon, Refused, type Control } from './control.js';
-import { Whereabouts, type Leaving, type Moved } from './whereabouts.js';
+import { MoveTracker, type Leaving, type Moved } from './whereabouts.js';
 
 export interface MoveListener {
-  /** The package leaves its node. If `leaving.order` is set, the move waits for the promise that this returns. */
+  /**
+   * Called when the package leaves its node. For a planned move that waits for clients (`leaving.order` is set), the
+   * move waits for the returned promise.
+   */
   before?(leaving: Leaving): unknown;
-  /** It runs again. Called once for each `before`, even if that has not finished. */
+  /** Called when the package runs again. It is called once for each `before`, even if that call has not finished. */
   after?(moved: Moved): unknown;
-  /** What the two above throw, and what a restarted batond refuses. Default: a warning of the process. */
+  /**
+   * Receives errors thrown by `before` and `after`, and refusals from a restarted batond. By default they are emitted
+   * as process warnings.
+   */
   onError?(error: unknown): void;
-  /** How long a planned move waits for `before`. Default 1000, at most 30000. */
+  /** How long a planned move waits for `before`, in milliseconds. The default is 1000 and the maximum is 30000. */
   readyWithinMs?: number;
-  /** How often the status is read while nothing happens. Default 250. */
+  /** The interval at which the status is polled while nothing happens, in milliseconds. The default is 250. */
   lookEveryMs?: number;
 }
 
-/** After any sign of a move the status is read again this soon, and then half as often each time. */
-const FIRST_LOOK_MS = 2;
-const TELLING_EVENTS = ['package', 'placed', 'peer-health'];
+/** The delay before the status is polled after any sign of a move. It doubles with each further poll. */
+const FIRST_POLL_MS = 2;
+const MOVE_RELATED_EVENTS = ['package', 'placed', 'peer-health'];
 
 export class MoveWatch {
   readonly #name: string;
   readonly #listener: MoveListener;
-  readonly #whereabouts: Whereabouts;
+  readonly #tracker: MoveTracker;
   readonly #ending = new AbortController();
-  /** Settles when the latest `before` has finished. */
+  /** A promise that settles when the latest `before` callback has finished. */
   #prepared: Promise<void> = Promise.resolve();
-  #pauseMs = FIRST_LOOK_MS;
+  #pauseMs = FIRST_POLL_MS;
   #wake = (): void => {};
 
   constructor(name: string, listener: MoveListener) {
     this.#name = name;
     this.#listener = listener;
-    this.#whereabouts = new Whereabouts(name, {
+    this.#tracker = new MoveTracker(name, {
       before: (leaving) => {
         this.#prepared = this.#call(() => listener.before?.(leaving));
-        this.#hurry();
+        this.#pollSoon();
       },
       after: (moved) => void this.#call(() => listener.after?.(moved)),
     });
   }
 
-  /** Resolves once batond warns. Throws NoDaemon or Refused; later troubles are outlived. `signal` stops it, too. */
+  /**
+   * Starts watching the package's moves, and resolves once batond has registered this client. Until then it may throw
+   * `NoDaemon` or `Refused`; later errors lead to a reconnect. Aborting `signal` also stops the watch.
+   */
   async start(runDir: string, waitMs: number, signal: AbortSignal): Promise<void> {
     signal.throwIfAborted();
     signal.addEventListener('abort', () => this.stop(), { signal: this.#ending.signal });
     try {
       const control = await connectWithin(runDir, waitMs, this.#ending.signal);
-      await new Promise<void>((resolve, reject) => void this.#keep(runDir, control, resolve).catch(reject));
+      await new Promise<void>((resolve, reject) => void this.#stayConnected(runDir, control, resolve).catch(reject));
     } catch (error) {
       this.stop();
       throw error;
     }
   }
 
-  /** Nothing is told after this, and no move waits for this listener. */
+  /** Stops watching. No callback is called after this, and planned moves no longer wait for this client. */
   stop(): void {
     this.#ending.abort();
   }
 
-  /** Throws only what ends the first connection before batond has begun to warn. */
-  async #keep(runDir: string, first: Control, onListening: () => void): Promise<void> {
+  /**
+   * Watches the package's moves, and reconnects whenever the connection ends. It throws only if the first connection
+   * fails before batond has registered this client.
+   */
+  async #stayConnected(runDir: string, first: Control, onListening: () => void): Promise<void> {
     const { signal } = this.#ending;
     let hasListened = false;
     let refusal = '';
@@ -75,49 +88,55 @@ export class MoveWatch {
         onListening();
       });
       if (!hasListened) throw error;
-      if (error instanceof Refused && error.message !== refusal) this.#complain(error);
+      if (error instanceof Refused && error.message !== refusal) this.#reportError(error);
       refusal = error instanceof Refused ? error.message : '';
-      this.#whereabouts.lose();
-      await rest(signal);
+      this.#tracker.reset();
+      await pauseBeforeReconnect(signal);
       control = await connectWithin(runDir, Infinity, signal).catch(() => null);
     }
   }
 
-  /** Follows for as long as this connection lasts, and returns what ended it. */
+  /** Follows the package for as long as this connection lasts, and returns the error that ended it. */
   async #follow(control: Control, onListening: () => void): Promise<unknown> {
-    const close = closeOn(this.#ending.signal, control);
+    const close = closeOnAbort(this.#ending.signal, control);
     try {
       const { status } = await control.status();
       const names = status.packages.map(({ name }) => name);
       if (!names.includes(this.#name))
-        throw new Refused(`there is no package ${this.#name}; there is ${names.join(', ') || 'none'}`);
-      this.#whereabouts.see(status, performance.now());
-      await Promise.race([this.#hear(control, onListening), this.#read(control), this.#look(control)]);
-      return new NoDaemon('batond hung up');
+        throw new Refused(
+          `there is no package ${this.#name}; the configured packages are: ${names.join(', ') || 'none'}`,
+        );
+      this.#tracker.handleStatus(status, performance.now());
+      await Promise.race([
+        this.#receiveWarnings(control, onListening),
+        this.#watchEvents(control),
+        this.#pollStatus(control),
+      ]);
+      return new NoDaemon('batond closed the connection');
     } catch (error) {
       return error;
     } finally {
       close();
-      this.#hurry();
+      this.#pollSoon();
     }
   }
 
-  async #hear(control: Control, onListening: () => void): Promise<void> {
-    for await (const news of control.moves(this.#name, this.#listener.readyWithinMs ?? 1000)) {
-      this.#whereabouts.hear(news, performance.now());
-      if (news.is === 'listening') onListening();
-      else if (news.is === 'over') this.#hurry();
-      // If batond has gone meanwhile, nothing waits for the answer.
-      else this.#prepared.then(() => control.ready(news.warning)).catch(() => undefined);
+  async #receiveWarnings(control: Control, onListening: () => void): Promise<void> {
+    for await (const notice of control.moves(this.#name, this.#listener.readyWithinMs ?? 1000)) {
+      this.#tracker.handleNotification(notice, performance.now());
+      if (notice.is === 'listening') onListening();
+      else if (notice.is === 'over') this.#pollSoon();
+      // Ignore a failure to send `ready`, because nothing waits for it if batond has exited.
+      else this.#prepared.then(() => control.ready(notice.warning)).catch(() => undefined);
     }
   }
 
-  async #read(control: Control): Promise<void> {
+  async #watchEvents(control: Control): Promise<void> {
     for await (const { event } of control.events({ follow: true, last: 0 }))
-      if (TELLING_EVENTS.includes(event)) this.#hurry();
+      if (MOVE_RELATED_EVENTS.includes(event)) this.#pollSoon();
   }
 
-  async #look(control: Control): Promise<never> {
+  async #pollStatus(control: Control): Promise<never> {
     for (;;) {
       const pauseMs = Math.min(this.#pauseMs, this.#listener.lookEveryMs ?? 250);
       this.#pauseMs = 2 * pauseMs;
@@ -128,12 +147,12 @@ export class MoveWatch {
           resolve();
         };
       });
-      this.#whereabouts.see((await control.status()).status, performance.now());
+      this.#tracker.handleStatus((await control.status()).status, performance.now());
     }
   }
 
-  #hurry(): void {
-    this.#pauseMs = FIRST_LOOK_MS;
+  #pollSoon(): void {
+    this.#pauseMs = FIRST_POLL_MS;
     this.#wake();
   }
 
@@ -141,12 +160,12 @@ export class MoveWatch {
     try {
       if (!this.#ending.signal.aborted) await callback();
     } catch (error) {
-      this.#complain(error);
+      this.#reportError(error);
     }
   }
 
-  #complain(error: unknown): void {
+  #reportError(error: unknown): void {
     if (this.#listener.onError) this.#listener.onError(error);
-    else process.emitWarning(`whenMoved of ${this.#name}: ${String(error)}`);
+    else process.emitWarning(`The whenMoved handler for ${this.#name} failed: ${String(error)}`);
   }
 }

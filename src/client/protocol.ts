@@ -1,54 +1,75 @@
 /**
- * The control socket's language: one JSON object a line, both ways. Each request carries an `id`; answers carry it back.
- * `moves`, and `events` with `follow`, answer with lines until the client hangs up; every other request has one answer.
+ * A request on the control socket. The protocol is one JSON object per line in both directions, and each response
+ * repeats its request's `id`. `moves`, and `events` with `follow`, stream responses until the client disconnects. Every
+ * other request has one response.
  */
-import type { OperatorAnswer, OperatorRequest, WarningNews } from '../request.js';
-import type { ClusterFileText, DaemonStatus, JournalLine, Note } from './document.js';
+import type { OperatorAnswer, OperatorRequest, PlannedMoveNotice } from '../core/request.js';
+import type { ConfigFileText, DaemonStatus, JournalLine, CompanionEvent } from './document.js';
 
 export type ControlRequest =
   | { id: number; ask: 'status' }
-  /** The cluster file under which the daemon runs, without passwords. */
+  /** Requests the configuration file that the daemon runs, with passwords redacted. */
   | { id: number; ask: 'cluster-file' }
-  | ({ id: number; ask: 'events' } & EventsWanted)
-  /** Warn of each planned move of the package, and hold it back until `ready`, but no longer than this. */
+  | ({ id: number; ask: 'events' } & EventsQuery)
+  /**
+   * Subscribes to advance warnings of the package's planned moves. Each move then waits until this client sends
+   * `ready`, for at most `readyWithinMs`.
+   */
   | { id: number; ask: 'moves'; package: string; readyWithinMs: number }
-  /** The number of a warning. Answered by `end`. */
+  /**
+   * Tells batond that this client, which subscribed with `moves`, is ready for the move that the numbered warning
+   * announced. The response is `end`.
+   */
   | { id: number; ask: 'ready'; warning: number }
   | { id: number; ask: 'operator'; request: OperatorRequest }
-  /** A line for this node's journal. Answered by `end`. */
-  | { id: number; ask: 'note'; note: Note }
-  /** Has the answer of `operator`. `pass`: what stands in the file PASS_NAME of the run directory. */
-  | ({ id: number; ask: 'file'; pass: string } & FileOrder);
+  /** Adds an entry to this node's event log. The response is `end`. */
+  | { id: number; ask: 'note'; note: CompanionEvent }
+  /**
+   * Runs a command that changes the configuration, and is answered like an `operator` request. `pass` proves that the
+   * caller is root: it is the content of the file `ROOT_TOKEN_FILE_NAME` in the run directory.
+   */
+  | ({ id: number; ask: 'file'; pass: string } & ConfigFileCommand);
 
-export interface EventsWanted {
+export interface EventsQuery {
   follow: boolean;
-  /** Begin with so many of the newest lines. Absent: with all that are kept. */
+  /** The number of most recent entries to start with. If absent, all stored entries are sent. */
   last?: number;
-  /** Of those, only the ones that were written after this line. */
+  /** If set, only the entries that were written after this entry are sent. */
   after?: JournalLine;
 }
 
-/** The answers to `moves`: first `listening`, then two for each planned move. */
-export type MoveNews = { is: 'listening' } | WarningNews;
+/** The responses to a `moves` request: first `listening`, and then a `warning` and an `over` for each planned move. */
+export type MoveNotification = { is: 'listening' } | PlannedMoveNotice;
 
-/** `text`: of a cluster file. `rewrite` replaces an old file on this node's disk by the one in force. */
-export type FileOrder =
+/**
+ * A command that changes the configuration. `text` is the content of a configuration file. `rewrite` replaces an
+ * outdated file on this node's disk with the active one.
+ */
+export type ConfigFileCommand =
   | { does: 'plan'; text: string }
   | { does: 'apply'; text: string; cold?: boolean; confirmMs?: number }
   | { does: 'keep' | 'rewrite' };
 
 export type ControlAnswer =
   | { id: number; status: DaemonStatus }
-  | { id: number; clusterFile: ClusterFileText }
+  | { id: number; clusterFile: ConfigFileText }
   | { id: number; event: JournalLine }
-  | { id: number; move: MoveNews }
+  | { id: number; move: MoveNotification }
   | { id: number; end: true }
   | { id: number; operator: OperatorAnswer }
   | { id: number; error: string };
 
-/** Longest line either side accepts, bytes: a status with a thousand NICs fits. */
-export const LINE_MAX = 16 * 1024 * 1024;
+/** The longest line that either side accepts, in bytes. It is enough for a status with a thousand NICs. */
+export const CONTROL_LINE_MAX_BYTES = 16 * 1024 * 1024;
 
 export const SOCKET_NAME = 'control.sock';
-/** Only root can read it. A group may use the socket, but a cluster file names programs that run as root. */
-export const PASS_NAME = 'root.pass';
+/**
+ * The name of the token file that only root can read. A group may use the socket, but only root may change the
+ * configuration, because it names programs that run as root.
+ */
+export const ROOT_TOKEN_FILE_NAME = 'root.pass';
+
+// These aliases keep the old type names available, because the manual of version 0.2.0 tells client programs to import
+// them from this file.
+export type { ConfigFileCommand as FileOrder, EventsQuery as EventsWanted, MoveNotification as MoveNews };
+export { CONTROL_LINE_MAX_BYTES as LINE_MAX, ROOT_TOKEN_FILE_NAME as PASS_NAME };

@@ -1,90 +1,116 @@
-/** Makes pairs of "it leaves" and "it has arrived" out of batond's warnings and of looks at its status. It does no I/O. */
-import { moveKindOf, type PlacementCause } from '../cause.js';
-import type { MoveOrder } from '../request.js';
-import type { NodeStatus, PackageStatus } from '../status.js';
-import type { MoveNews } from './protocol.js';
+/**
+ * Describes a package that is leaving its node. This file turns batond's warnings and status snapshots into matching
+ * pairs of departure and arrival events, without doing any I/O.
+ */
+import { moveKindOf, type PlacementCause } from '../core/cause.js';
+import type { MoveOrder } from '../core/request.js';
+import type { NodeStatus, PackageStatus } from '../core/status.js';
+import type { MoveNotification } from './protocol.js';
 
 export interface Leaving {
   package: string;
   from: string;
-  /** Null: not known yet. */
+  /** The node that the package moves to, or null if that is not known yet. */
   to: string | null;
-  /** The planned move that waits for the listener. Null: nothing waits, the package has stopped answering on `from` already. */
+  /**
+   * The kind of planned move that is waiting for the subscribed program to get ready. It is null if no move is waiting,
+   * because the package has already stopped answering on the node `from`.
+   */
   order: MoveOrder | null;
 }
 
 export interface Moved {
   package: string;
   from: string;
-  /** Where it runs now; `from` if it has stayed or come back. Null: batond has ended meanwhile, or the package is gone. */
+  /**
+   * The node on which the package runs now, which equals `from` if it stayed or came back. It is null if batond has
+   * exited in the meantime or the package no longer exists.
+   */
   to: string | null;
-  /** Why it came there, as in the journal: `operator`, `failback`, `node-lost`. Null: it did not come to another node, or batond cannot tell. */
+  /**
+   * The cause of the move as in the event log, such as `operator`, `failback` or `node-lost`. It is null if the package
+   * did not change nodes or the cause is unknown.
+   */
   cause: string | null;
-  /** It was ordered, or is a failback or an orderly stop; not a failure. */
+  /** Whether the move resulted from an operator command, a failback or an orderly stop, rather than from a failure. */
   planned: boolean;
-  /** `before` was called while the move still waited for it. */
+  /**
+   * Whether the subscriber was warned in time, meaning that its `before` callback ran while the move was still waiting
+   * for it.
+   */
   warned: boolean;
 }
 
-interface Told {
+interface MoveCallbacks {
   before(leaving: Leaving): void;
   after(moved: Moved): void;
 }
 
-/** The end of a warning may reach this node before the heartbeats that show the move. So long may the status lag. */
+/**
+ * The maximum time by which this node's status may lag behind a move. The notice that a planned move is over can arrive
+ * before the heartbeats that show the package on its new node.
+ */
 const LAG_MAX_MS = 2000;
 
-/** As the journal has them; that of any other order is `operator`. */
+/** Maps kinds of planned move to their causes in the event log. All other kinds have the cause `operator`. */
 const CAUSES: Partial<Record<MoveOrder, PlacementCause>> = {
   'node-halt': 'node-halted',
   failback: 'failback',
   stop: 'node-leaving',
 };
 
-export class Whereabouts {
+export class MoveTracker {
   readonly #package: string;
-  readonly #tell: Told;
-  /** Where it was last seen running. */
+  readonly #callbacks: MoveCallbacks;
+  /** The node on which the package was last seen running. */
   #node: string | null = null;
-  /** `before` was told, `after` not yet. */
+  /**
+   * The move in progress, for which the subscriber's `before` callback has been called but its `after` callback has
+   * not.
+   */
   #open: { from: string; warned: boolean } | null = null;
-  /** Until then a status that contradicts the end of a warning is taken to be old. */
+  /** Until this time, a status that contradicts batond's notice that a planned move is over is treated as stale. */
   #lagsUntil = -Infinity;
-  /** By the numbers of the warnings that are not over. */
+  /** The kind of each planned move that is still in progress, by warning number. */
   readonly #orders = new Map<number, MoveOrder>();
 
-  constructor(name: string, tell: Told) {
+  constructor(name: string, callbacks: MoveCallbacks) {
     this.#package = name;
-    this.#tell = tell;
+    this.#callbacks = callbacks;
   }
 
-  /** `now`, here and below: monotonic milliseconds. */
-  hear(news: MoveNews, now: number): void {
-    if (news.is === 'warning') {
-      this.#orders.set(news.warning, news.order);
-      this.#leave(news.from, news.to, news.order);
-    } else if (news.is === 'over') {
-      const cause = CAUSES[this.#orders.get(news.warning) ?? 'package-move'] ?? 'operator';
-      this.#orders.delete(news.warning);
-      if (news.done) this.#lagsUntil = now + LAG_MAX_MS;
-      if (news.to !== null && this.#orders.size === 0) this.#arrive(news.to, cause);
+  /** Handles a move notification from batond. `now` is in monotonic milliseconds, here and in `handleStatus`. */
+  handleNotification(notice: MoveNotification, now: number): void {
+    if (notice.is === 'warning') {
+      this.#orders.set(notice.warning, notice.order);
+      this.#leave(notice.from, notice.to, notice.order);
+    } else if (notice.is === 'over') {
+      const cause = CAUSES[this.#orders.get(notice.warning) ?? 'package-move'] ?? 'operator';
+      this.#orders.delete(notice.warning);
+      if (notice.done) this.#lagsUntil = now + LAG_MAX_MS;
+      if (notice.to !== null && this.#orders.size === 0) this.#arrive(notice.to, cause);
     }
   }
 
-  see(status: NodeStatus, now: number): void {
-    const seen = status.packages.find(({ name }) => name === this.#package);
-    if (seen === undefined) return this.lose();
-    const isOld = this.#open ? seen.node === this.#open.from : seen.node !== this.#node || seen.state !== 'running';
+  handleStatus(status: NodeStatus, now: number): void {
+    const current = status.packages.find(({ name }) => name === this.#package);
+    if (current === undefined) return this.reset();
+    const isOld = this.#open
+      ? current.node === this.#open.from
+      : current.node !== this.#node || current.state !== 'running';
     if (isOld && now < this.#lagsUntil) return;
     this.#lagsUntil = -Infinity;
-    if (this.#node !== null && hasLeft(this.#node, seen, status))
-      this.#leave(this.#node, seen.node === this.#node ? null : seen.node, null);
-    if (seen.state === 'running' && this.#orders.size === 0)
-      this.#arrive(seen.node, seen.reasons?.at(-1)?.cause ?? null);
+    if (this.#node !== null && hasLeft(this.#node, current, status))
+      this.#leave(this.#node, current.node === this.#node ? null : current.node, null);
+    if (current.state === 'running' && this.#orders.size === 0)
+      this.#arrive(current.node, current.reasons?.at(-1)?.cause ?? null);
   }
 
-  /** batond has gone, or the package has left the cluster file. Nobody may be left waiting for the end of a move. */
-  lose(): void {
+  /**
+   * Ends any move in progress because batond has exited or the package was removed from the configuration, so that no
+   * subscriber keeps waiting for the package to arrive.
+   */
+  reset(): void {
     this.#orders.clear();
     this.#arrive(null, null);
   }
@@ -92,28 +118,30 @@ export class Whereabouts {
   #leave(from: string, to: string | null, order: MoveOrder | null): void {
     if (this.#open !== null) return;
     this.#open = { from, warned: order !== null };
-    this.#tell.before({ package: this.#package, from, to, order });
+    this.#callbacks.before({ package: this.#package, from, to, order });
   }
 
-  #arrive(to: string | null, whyThere: string | null): void {
+  #arrive(to: string | null, arrivalCause: string | null): void {
     this.#node = to ?? this.#node;
     if (this.#open === null) return;
     const { from, warned } = this.#open;
     this.#open = null;
-    const cause = to === from ? null : whyThere;
-    // A package that follows another one has no cause of its own.
+    const cause = to === from ? null : arrivalCause;
+    // A package that moves only to follow another package has no cause of its own, so its move counts as planned if it
+    // was announced in advance.
     const planned = cause === null || cause === 'follows' ? warned : moveKindOf(cause) === 'planned';
-    this.#tell.after({ package: this.#package, from, to, cause, planned, warned });
+    this.#callbacks.after({ package: this.#package, from, to, cause, planned, warned });
   }
 }
 
 /**
- * A package also shows as `halted` or `starting` while its holder's batond restarts, or while this node's has not heard the
- * holder yet. It goes on answering then.
+ * Returns whether the package has left its owner. The states `halted` and `starting` also appear while the owner's
+ * batond restarts, or before this node has received a heartbeat from the owner, and the package keeps answering in
+ * those cases.
  */
-function hasLeft(holder: string, { node, state }: PackageStatus, { peers }: NodeStatus): boolean {
-  if (node !== holder) return node !== null;
+function hasLeft(owner: string, { node, state }: PackageStatus, { peers }: NodeStatus): boolean {
+  if (node !== owner) return node !== null;
   if (state !== 'halted') return state !== 'running' && state !== 'starting';
-  const peer = peers.find((one) => one.node === holder);
+  const peer = peers.find((one) => one.node === owner);
   return peer?.health !== 'unheard' && peer?.isRestarting !== true;
 }

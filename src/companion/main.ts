@@ -1,67 +1,81 @@
 /**
- * The companion: the process beside batond that serves the live page and the metrics, sends notifications, and runs drills and copies.
- * It is apart so that no browser, mail server or library can hold up the daemon, and so that it costs nothing where none of this is
- * asked for.
+ * The entry point of the companion process, which runs next to batond. It serves the web console and the metrics, sends
+ * notifications, and runs drills and file replication. It is a separate process so that no browser, mail server or
+ * library can block the daemon, and so that it costs nothing if these features are unused.
  */
 import { readdirSync, writeFileSync } from 'node:fs';
 import { setPriority } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { DutyName } from '../cause.js';
+import type { CompanionServiceName } from '../core/cause.js';
 import { Control } from '../client/control.js';
-import { dutiesOf, MAKES_WAY_WITHIN_MS, type Assignment, type Trouble } from './assignment.js';
-import type { Charge, Duty } from './duty.js';
+import {
+  enabledCompanionServices,
+  COMPANION_SHUTDOWN_TIMEOUT_MS,
+  type CompanionConfig,
+  type CompanionAlarmMessage,
+} from './protocol.js';
+import type { CompanionContext, CompanionService } from './service.js';
 
-const AGAIN_MS = 5000;
+const RESTART_DELAY_MS = 5000;
 
-/** Each is loaded only where it is asked for. */
-const LOAD: Readonly<Record<DutyName, () => Promise<{ duty: Duty }>>> = {
-  console: () => import('../console/duty.js'),
-  notify: () => import('../notify/duty.js'),
-  drill: () => import('../practice/duty.js'),
-  copy: () => import('../copy/duty.js'),
+/** Each companion service is imported only if it is enabled. */
+const SERVICE_LOADERS: Readonly<
+  Record<CompanionServiceName, () => Promise<{ runCompanionService: CompanionService }>>
+> = {
+  console: () => import('./console/service.js'),
+  notify: () => import('./notify/service.js'),
+  drill: () => import('./drill/service.js'),
+  copy: () => import('./copy/service.js'),
 };
 
-async function keepAt(name: DutyName, charge: Charge): Promise<void> {
-  const { signal, alarm } = charge;
+async function runWithRestarts(name: CompanionServiceName, context: CompanionContext): Promise<void> {
+  const { signal, alarm } = context;
   while (!signal.aborted) {
     try {
-      const { duty } = await LOAD[name]();
-      await duty(charge);
+      const { runCompanionService } = await SERVICE_LOADERS[name]();
+      await runCompanionService(context);
     } catch (error) {
       if (!signal.aborted) alarm(error instanceof Error ? error.message : String(error));
     }
-    await sleep(AGAIN_MS, undefined, { signal }).catch(() => undefined);
+    await sleep(RESTART_DELAY_MS, undefined, { signal }).catch(() => undefined);
   }
 }
 
-async function serve(assignment: Assignment, signal: AbortSignal): Promise<void> {
+async function serve(assignment: CompanionConfig, signal: AbortSignal): Promise<void> {
   const control = await Control.connect(assignment.runDir);
-  const tell = (trouble: Trouble): void => void (process.connected && process.send!(trouble));
+  const sendAlarm = (message: CompanionAlarmMessage): void => void (process.connected && process.send!(message));
   await Promise.all(
-    dutiesOf(assignment).map((duty) =>
-      keepAt(duty, { ...assignment, control, signal, alarm: (text) => tell({ duty, text }) }),
+    enabledCompanionServices(assignment).map((name) =>
+      runWithRestarts(name, { ...assignment, control, signal, alarm: (text) => sendAlarm({ duty: name, text }) }),
     ),
   );
 }
 
-/** It has inherited batond's greater share of the processor, and its shelter when memory runs out. The programs of packages come first. */
-function becomeOrdinary(): void {
+/**
+ * Drops the raised CPU priority and the OOM protection that this process inherited from batond, because the programs of
+ * packages matter more.
+ */
+function resetPriority(): void {
   try {
     writeFileSync('/proc/self/oom_score_adj', '0');
     for (const task of readdirSync('/proc/self/task')) setPriority(Number(task), 0);
   } catch {
-    // batond was started with less than that, and may not give more.
+    // This fails if batond was started with a lower priority than normal and may not raise it.
   }
 }
 
-becomeOrdinary();
-const ending = new AbortController();
+resetPriority();
+const shutdown = new AbortController();
 process.title = 'baton-companion';
-// Ctrl+C reaches the whole group of processes. The companion goes on until batond has ended, to tell of that, too.
+// Ctrl+C reaches the whole process group. Keep running until batond has exited, so that its shutdown can still be
+// reported.
 process.on('SIGINT', () => undefined).on('SIGHUP', () => undefined);
 process.once('disconnect', () => {
-  ending.abort();
-  // Without batond nobody else ends a duty that hangs.
-  setTimeout(() => process.exit(1), MAKES_WAY_WITHIN_MS).unref();
+  shutdown.abort();
+  // Once batond is gone, nothing else would kill a companion service that hangs.
+  setTimeout(() => process.exit(1), COMPANION_SHUTDOWN_TIMEOUT_MS).unref();
 });
-process.once('message', (assignment: Assignment) => void serve(assignment, ending.signal).then(() => process.exit()));
+process.once(
+  'message',
+  (assignment: CompanionConfig) => void serve(assignment, shutdown.signal).then(() => process.exit()),
+);

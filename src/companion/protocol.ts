@@ -1,35 +1,44 @@
-/** What batond and its companion say to each other. All else goes by way of the control socket, as for any other program. */
-import { DUTIES, type DutyName } from '../cause.js';
+/**
+ * Defines the IPC messages between batond and its companion process. Everything else goes through the control socket,
+ * as for any other client.
+ */
+import { COMPANION_SERVICES, type CompanionServiceName } from '../core/cause.js';
 import type { Cluster } from '../config/cluster.js';
 
-/** When batond has hung up, the companion has so long to put its things away. */
-export const MAKES_WAY_WITHIN_MS = 5000;
+/** The time that the companion process has to clean up after batond disconnects. */
+export const COMPANION_SHUTDOWN_TIMEOUT_MS = 5000;
 
-/** It holds for the companion's whole life: under another cluster file batond starts another. */
-export interface Assignment {
-  /** With its passwords. */
+/**
+ * The configuration that batond sends to the companion process. It never changes, because batond starts a new companion
+ * process for a new configuration.
+ */
+export interface CompanionConfig {
+  /** The cluster configuration, including its passwords. */
   cluster: Cluster;
   node: string;
-  /** Path of the cluster file. */
+  /** The path of the configuration file. */
   config: string;
   runDir: string;
   stateDir: string;
 }
 
-/** `text` null: the alarm of that duty is over. */
-export interface Trouble {
-  duty: DutyName;
+/** Raises or updates the alarm of a companion service. If `text` is null, the alarm is cleared. */
+export interface CompanionAlarmMessage {
+  duty: CompanionServiceName;
   text: string | null;
 }
 
-/** None: no companion runs. */
-export function dutiesOf({ cluster, node }: Pick<Assignment, 'cluster' | 'node'>): DutyName[] {
+/** Returns the companion services that this node must run. If there are none, no companion process is started. */
+export function enabledCompanionServices({
+  cluster,
+  node,
+}: Pick<CompanionConfig, 'cluster' | 'node'>): CompanionServiceName[] {
   const mine = cluster.packages.filter(({ nodes }) => nodes.includes(node));
-  const isAsked: Record<DutyName, boolean> = {
+  const isEnabled: Record<CompanionServiceName, boolean> = {
     console: cluster.console !== undefined,
     notify: cluster.notify.length > 0,
     drill: mine.some(({ drill }) => drill !== undefined),
     copy: mine.some(({ copy }) => copy !== undefined),
   };
-  return DUTIES.filter((duty) => isAsked[duty]);
+  return COMPANION_SERVICES.filter((service) => isEnabled[service]);
 }

@@ -1,62 +1,83 @@
-/** What it takes to go from one cluster file to another while the cluster runs. docs/changing.md has the same as a table. */
-import { leaseMs, surelyOverMs } from '../membership/span.js';
-import type { FileChange } from '../revision.js';
-import { arbiterOf } from './arbiter.js';
-import type { Cluster, Package, Resource } from './cluster.js';
+/**
+ * Determines what is needed to switch from one configuration to another while the cluster runs.
+ * docs/operating/changing-configuration.md has the same information as a table.
+ */
+import { leaseMs, safeWaitForLeaseExpiryMs } from '../core/membership/lease-duration.js';
+import type { ConfigChangeImpact } from '../core/revision.js';
+import { configuredArbiter } from './model/arbiter.js';
+import type { Cluster, Package, PackageResource } from './cluster.js';
+import { reservedNodeNameProblem } from './rules/reserved-names.js';
 
-/** The bar stands in the document, which goes out whole. */
-const BARRED_MAX = 200;
+/**
+ * The maximum number of floating addresses that a single configuration change may reassign to other packages. The limit
+ * exists because they are listed in the cluster state, which is always sent whole.
+ */
+const BLOCKED_ADDRESSES_MAX = 200;
 
-type Floating = Resource & { kind: 'address'; package: string };
+type Floating = PackageResource & { kind: 'address'; package: string };
 
-const isAlike = (one: unknown, other: unknown): boolean => JSON.stringify(one) === JSON.stringify(other);
+const isJsonEqual = (one: unknown, other: unknown): boolean => JSON.stringify(one) === JSON.stringify(other);
 
-export function changeBetween(before: Cluster, after: Cluster): FileChange {
+export function computeConfigChange(before: Cluster, after: Cluster): ConfigChangeImpact {
   const hasPackages = [before, after].map(({ packages }) => packages.length > 0);
   const restartKeys = keysForRestart(before, after);
-  // Without packages no client waits for a daemon.
+  // The settings that need a daemon restart disrupt clients only if both the old and the new configuration have
+  // packages.
   const cold = hasPackages.every(Boolean) ? restartKeys : [];
   const exclusive = before.packages.filter((one) => one.exclusive === true || packageIn(after, one.name)?.exclusive);
   const restarts = restartKeys.length > 0 || hasPackages[0] !== hasPackages[1];
   return {
     from: before.digest,
     digest: after.digest,
-    overMs: surelyOverMs(leaseMs(after.timing), after.timing),
+    overMs: safeWaitForLeaseExpiryMs(leaseMs(after.timing), after.timing),
     nodes: after.nodes.map(({ name }) => name),
     packages: after.packages.filter(({ enabled }) => enabled).map(({ name }) => name),
-    goneNics: goneNics(before, after),
-    barred: barredBetween(before, after),
+    goneNics: removedNics(before, after),
+    barred: reassignedAddresses(before, after),
     halts: exclusive
-      .filter((one) => restarts || hasOtherPrograms(one, packageIn(after, one.name)))
+      .filter((one) => restarts || haveProgramsChanged(one, packageIn(after, one.name)))
       .map(({ name }) => name),
     cold,
     restarts,
-    hasOtherArbiter: !isAlike(arbiterOf(before), arbiterOf(after)),
-    hasOtherAgents: !isAlike(before.fenceAgents, after.fenceAgents),
+    hasOtherArbiter: !isJsonEqual(configuredArbiter(before), configuredArbiter(after)),
+    hasOtherAgents: !isJsonEqual(before.fenceAgents, after.fenceAgents),
   };
 }
 
-/** Why that cannot be done in one step, each with the way that works. */
-export function refusalsBetween(before: Cluster, after: Cluster): string[] {
+/** Returns the reasons why the change cannot be made in one step, each with a procedure that works. */
+export function whyChangeIsRefused(before: Cluster, after: Cluster): string[] {
   const refusals: string[] = [];
-  const [floatedBefore, floatsAfter] = [floatingIn(before), floatingIn(after)];
+  const reserved = reservedNodeNameProblem(after);
+  if (reserved !== null && reservedNodeNameProblem(before) === null) refusals.push(reserved);
+  const [floatedBefore, floatsAfter] = [floatingAddressMap(before), floatingAddressMap(after)];
   const converted = [
-    ...stationaryIn(after).filter((address) => floatedBefore.has(address)),
-    ...stationaryIn(before).filter((address) => floatsAfter.has(address)),
+    ...stationaryAddresses(after).filter((address) => floatedBefore.has(address)),
+    ...stationaryAddresses(before).filter((address) => floatsAfter.has(address)),
   ];
   if (converted.length > 0)
-    refusals.push(`${converted.join(', ')} goes between a node and a package: apply a file without it first`);
-  if (barredBetween(before, after).length > BARRED_MAX)
-    refusals.push(`more than ${BARRED_MAX} addresses change their package: apply a file without them first`);
+    refusals.push(
+      `${converted.join(', ')} cannot be converted from a node's own address to a virtual IP, or the reverse, in one step; first apply a configuration without the address, then add it back`,
+    );
+  if (reassignedAddresses(before, after).length > BLOCKED_ADDRESSES_MAX)
+    refusals.push(
+      `one change can move at most ${BLOCKED_ADDRESSES_MAX} virtual IPs to other packages; first apply a configuration without them, then add them back`,
+    );
   if (before.quorum !== 'none' || before.packages.length === 0 || after.packages.length === 0) return refusals;
   if (after.quorum !== 'none')
-    refusals.push('from quorum: none to voters an operator has to vouch for the last holder: see docs/voters.md');
+    refusals.push(
+      'a running cluster cannot change from quorum: none to a quorum with baton apply, because you must confirm which node was active last; see docs/operating/changing-configuration.md',
+    );
   else if (before.nodes.some(({ name }, i) => after.nodes.some((node, k) => node.name === name && k !== i)))
-    refusals.push('with quorum: none a node has to keep its place among the nodes');
+    refusals.push(
+      'with quorum: none, the order of the nodes cannot change while the cluster is running; keep each node at its current position under nodes',
+    );
   return refusals;
 }
 
-/** The daemon opens these at its start, or its threads are made for them. */
+/**
+ * Returns the changed keys that need a daemon restart, because the daemon opens these resources or creates its threads
+ * for them at startup.
+ */
 function keysForRestart(before: Cluster, after: Cluster): string[] {
   const lines = ({ nodes }: Cluster): unknown => nodes.flatMap(({ name, serial }) => (serial ? [[name, serial]] : []));
   const same = {
@@ -64,13 +85,13 @@ function keysForRestart(before: Cluster, after: Cluster): string[] {
     port: before.port === after.port,
     fence: before.fence === after.fence,
     quorum: (before.quorum === 'none') === (after.quorum === 'none'),
-    watchdog: isAlike(before.watchdog, after.watchdog),
-    serial: isAlike(lines(before), lines(after)),
+    watchdog: isJsonEqual(before.watchdog, after.watchdog),
+    serial: isJsonEqual(lines(before), lines(after)),
   };
   return Object.entries(same).flatMap(([key, isSame]) => (isSame ? [] : key));
 }
 
-function goneNics(before: Cluster, after: Cluster): string[] {
+function removedNics(before: Cluster, after: Cluster): string[] {
   return before.nodes.flatMap(({ name, nets }) =>
     nets.flatMap(({ net, primary, standby }) => {
       const next = after.nodes.find((node) => node.name === name)?.nets.find((it) => it.net === net);
@@ -86,34 +107,40 @@ function packageIn({ packages }: Cluster, name: string): Package | undefined {
   return packages.find((one) => one.name === name);
 }
 
-/** Time-outs and monitors may change under a program; what it is, and how it is kept from running twice, may not. */
-export function hasOtherPrograms(before: Package, after: Package | undefined): boolean {
+/**
+ * Returns whether the package's programs, or the way it is kept from running twice, have changed. Timeouts and monitor
+ * commands may change while a program runs, and are ignored.
+ */
+export function haveProgramsChanged(before: Package, after: Package | undefined): boolean {
   const programs = ({ resources, exclusive, onLeaseLoss }: Package): unknown => [
     resources.flatMap((resource) => (resource.kind === 'address' ? [] : resource.id)),
     exclusive,
     onLeaseLoss,
   ];
-  return after === undefined || !isAlike(programs(before), programs(after));
+  return after === undefined || !isJsonEqual(programs(before), programs(after));
 }
 
-/** By address. */
-export function floatingIn({ packages }: Cluster): Map<string, Floating> {
+/** Returns all floating addresses with their packages, keyed by address. */
+export function floatingAddressMap({ packages }: Cluster): Map<string, Floating> {
   const all = packages.flatMap(({ name, resources }) =>
     resources.flatMap((resource) => (resource.kind === 'address' ? { ...resource, package: name } : [])),
   );
   return new Map(all.map((floating) => [floating.address.address, floating]));
 }
 
-function stationaryIn({ nodes }: Cluster): string[] {
+function stationaryAddresses({ nodes }: Cluster): string[] {
   return nodes.flatMap(({ nets }) => nets.flatMap(({ addresses }) => addresses.map(({ address }) => address)));
 }
 
-/** F4: the addresses that another package had, or whose MAC another package had. */
-function barredBetween(before: Cluster, after: Cluster): string[] {
-  const former = floatingIn(before);
+/**
+ * Returns the floating addresses that belonged to another package in the old configuration, or whose MAC address did.
+ * Rule F4 puts them on hold, so that no node serves them while their old owner still might.
+ */
+function reassignedAddresses(before: Cluster, after: Cluster): string[] {
+  const former = floatingAddressMap(before);
   const macs = new Map([...former.values()].map(({ mac, package: owner }) => [mac, owner]));
   const wasOthers = ({ address, mac, package: owner }: Floating): boolean =>
     (former.get(address.address)?.package ?? owner) !== owner ||
     (mac !== undefined && (macs.get(mac) ?? owner) !== owner);
-  return [...floatingIn(after).values()].filter(wasOthers).map(({ address }) => address.address);
+  return [...floatingAddressMap(after).values()].filter(wasOthers).map(({ address }) => address.address);
 }

@@ -1,9 +1,12 @@
-/** The cluster file as the machine sees it: every default filled in, durations in milliseconds, addresses canonical. */
-import type { Ms } from '../time.js';
-import type { CopyJob } from './copy-job.js';
-import type { DrillPlan } from './drill-plan.js';
-import type { Notification } from './notification.js';
-import type { WebPage } from './web-page.js';
+/**
+ * Defines the parsed configuration that the state machine uses. All defaults are filled in, durations are in
+ * milliseconds and addresses are canonical.
+ */
+import type { Ms } from '../core/time.js';
+import type { CopyJob } from './model/copy-job.js';
+import type { DrillPlan } from './model/drill-plan.js';
+import type { Notification } from './model/notification.js';
+import type { WebConsoleConfig } from './model/web-console.js';
 
 export interface Timing {
   pollMs: Ms;
@@ -15,9 +18,9 @@ export interface Timing {
   renewLateMaxMs: Ms;
 }
 
-export interface Prefix {
+export interface IpPrefix {
   family: 4 | 6;
-  /** Canonical text. */
+  /** The IP address in canonical form. */
   address: string;
   prefixLength: number;
 }
@@ -25,7 +28,7 @@ export interface Prefix {
 export interface Net {
   name: string;
   heartbeat?: 'public' | 'private';
-  /** On-link addresses that should always answer. */
+  /** The ping targets: on-link addresses that should always answer. */
   targets: { family: 4 | 6; address: string }[];
   failureDetection: 'inonly_or_inout' | 'inout';
   autoSwitchBack: boolean;
@@ -33,33 +36,39 @@ export interface Net {
   flapMax: number;
   flapWindowMs: Ms;
   announceEveryMs: Ms;
-  /** Announcements a second; absent: no limit. */
+  /** The maximum number of address announcements per second. If absent, there is no limit. */
   announceRate?: number;
-  /** `follow`: the MAC moves with the addresses in a local switch. Absent: it stays with the NIC. */
+  /**
+   * If set to `follow`, the MAC address moves to the standby NIC together with the IP addresses when a NIC fails. If
+   * absent, each NIC keeps its own MAC address.
+   */
   mac?: 'follow';
 }
 
-/** The NICs and addresses of one node on one net. */
+/** The NICs and addresses of one node on one network. */
 export interface NodeNet {
   net: string;
   primary: string;
   standby: string[];
-  /** Stationary addresses of the file; may be empty: then what the primary carries is learnt. */
-  addresses: Prefix[];
+  /**
+   * The node's own (not virtual) IP addresses on this network. If the list is empty, they are learned from the primary
+   * NIC.
+   */
+  addresses: IpPrefix[];
 }
 
 export interface ClusterNode {
   name: string;
   nets: NodeNet[];
-  /** Serial line to the other of two nodes. */
+  /** The serial heartbeat line to the other node of a two-node cluster. */
   serial?: { device: string; baud: number };
-  /** The total weight of packages that the node can run; absent: any. */
+  /** The total weight of packages that the node can run. If absent, there is no limit. */
   capacity?: number;
 }
 
 export type Arbiter =
   | { kind: 'etcd'; endpoints: string[]; ca?: string; cert?: string; key?: string }
-  /** One or two block devices or files; of two both are needed. */
+  /** A disk arbiter on one or two block devices or files. If there are two, both are required. */
   | { kind: 'disk'; paths: string[] };
 
 export interface Quorum {
@@ -68,149 +77,207 @@ export interface Quorum {
   startWaitMs: Ms;
 }
 
-/** Command with its arguments, no shell. */
+/** A command and its arguments, which are run without a shell. */
 export type CommandLine = string[];
 
-export type Resource =
+export type PackageResource =
   | {
       kind: 'address';
-      /** A floating address, with the prefix length of the file, else /32 or /128. */
-      address: Prefix;
+      /** The floating address. Its prefix length is the configured one, or else /32 or /128. */
+      address: IpPrefix;
       net: string;
       mac?: string;
-      /** May it be chosen as source of new connections? */
+      /** Whether the kernel may choose the address as the source of new connections. */
       source: boolean;
-      /** Name to compare with DNS. */
+      /** The host name whose DNS record is compared with the address. */
       name?: string;
     }
-  | Program;
+  | PackageProgram;
 
-/** What is started and halted with its package. */
-export interface Program {
+/** A program that is started and stopped with its package. */
+export interface PackageProgram {
   kind: 'exec' | 'systemd' | 'script' | 'service' | 'ocf';
-  /** Stands for its kind and the command that starts it: under a cluster file that has the same, it is the same program. */
+  /**
+   * Identifies the program by its kind and start command. A program with the same ID in a new configuration is the same
+   * program.
+   */
   id: string;
-  /** For people; no other program of its package has it. */
+  /** The display name, which is unique within the package. */
   name: string;
-  /** The `start` of a service is the service itself. `kill` ends the processes of a unit, `force` the users of a file system. */
+  /**
+   * The program's commands. For a service, `start` is the service process itself. `kill` ends the processes of a unit,
+   * and `force` ends the processes that use a file system.
+   */
   commands: { start: CommandLine; halt?: CommandLine; monitor?: CommandLine; kill?: CommandLine; force?: CommandLine };
-  /** Of an OCF agent. `depths`: check level → how often its monitor goes so deep. */
+  /**
+   * The settings of an OCF resource agent. `depths` maps each check level to the interval at which the monitor runs at
+   * that level.
+   */
   ocf?: { provider: string; type: string; parameters: Record<string, string>; depths: Record<string, Ms> };
-  /** Where it mounts a file system. */
+  /** The directory at which the program mounts a file system. */
   mountPoint?: string;
-  /** The name that it gives the host. */
+  /** The host name that the program sets. */
   hostname?: string;
-  /** It runs on every node of its package, so that it is ready when the package comes. */
+  /** Whether the program runs on every node of its package, so that it is ready when the package arrives. */
   warm?: true;
-  /** It tells how it is by `baton agent report`, and has failed when it is silent for so long. */
+  /**
+   * If set, the program reports its health with `baton agent report`, and counts as failed after this long without a
+   * report.
+   */
   reportsWithinMs?: Ms;
-  /** It starts when the package answers, after all others. */
+  /** Whether the program starts only after all others, once the package answers clients. */
   deferred: boolean;
   everyMs: Ms;
-  /** Of each command, and from TERM to KILL. */
+  /** The default timeout for the program's commands, and also the time from SIGTERM to SIGKILL. */
   timeoutMs: Ms;
+  startTimeoutMs?: Ms;
+  stopTimeoutMs?: Ms;
+  monitorTimeoutMs?: Ms;
+  /** The user that its start, stop and monitor commands run as. If absent, they run as root. */
+  user?: string;
   restarts: number;
   restartWindowMs: Ms;
 }
 
 export type CheckTarget =
-  /** It takes a connection. */
+  /** A check that passes if the port accepts a TCP connection. */
   | { kind: 'tcp'; host: string; port: number }
-  /** It answers with a status from 200 to 399. */
+  /** A check that passes if the URL answers with a status from 200 to 399. */
   | { kind: 'http'; url: string }
-  /** It ends with 0. */
-  | { kind: 'command'; command: CommandLine }
-  /** One of that name runs. */
+  /** A check that passes if the command exits with 0. It runs as `user`, or as root if that is absent. */
+  | { kind: 'command'; command: CommandLine; user?: string }
+  /** A check that passes if a process with that name is running. */
   | { kind: 'process'; name: string }
-  /** It is there, or is not. */
+  /** A check that passes if the file exists or, if `isThere` is false, if it does not. */
   | { kind: 'file'; path: string; isThere: boolean };
 
-/** What each node that may run a package looks at, to know whether that is of use there. */
-export interface Check {
+/** A health check that every eligible node runs, to determine whether the package would work there. */
+export interface HealthCheck {
   target: CheckTarget;
   everyMs: Ms;
   timeoutMs: Ms;
-  /** So many failures in a row, and then so many successes, change the verdict. */
+  /** The check fails after `fall` consecutive failures, and passes again after `rise` consecutive successes. */
   fall: number;
   rise: number;
+  /** If set, the package runs only on a node that passes this check, even if it then runs nowhere. */
+  required?: true;
+  /**
+   * If set, the check passes only on the node that other software has elected as its leader, and the package runs only
+   * on a node that passes it.
+   */
+  leader?: true;
 }
 
 export interface Package {
   name: string;
-  /** The first is the primary node, the others are adoptive nodes. */
+  /** The nodes that may run the package. The first is its primary node, and the others are standbys. */
   nodes: string[];
   failover: 'configured-node' | 'min-package-node' | 'manual' | 'never';
   failback: 'manual' | 'automatic';
   enabled: boolean;
   onLeaseLoss: 'halt' | 'kill' | 'reboot';
+  /** No automatic failback happens after this many automatic moves within `movesWindowMs`. */
   movesMax: number;
   movesWindowMs: Ms;
+  /** Automatic failover stops after this many failovers in a row. If absent, it never stops. */
+  stopAfterMoves?: number;
   priority: number;
   weight: number;
   dependsOn: string[];
   excludes: string[];
-  /** Absent: none, so that such a file has the digest that it always had. */
-  checks?: Check[];
-  /** Would its programs do harm on two nodes at once? Absent: it has none. */
+  /**
+   * The package's health checks. The property is absent if there are none, so that the hash of a configuration without
+   * checks is the same as in older versions.
+   */
+  checks?: HealthCheck[];
+  /**
+   * Whether running the package's programs on two nodes at once would do harm. It is absent if the package has no
+   * programs.
+   */
   exclusive?: boolean;
-  /** Each address answers as soon as it is there. Absent: when all programs run. */
+  /**
+   * With `in-order`, each address answers as soon as it is added. If absent, the addresses answer once all programs are
+   * running.
+   */
   answers?: 'in-order';
-  /** Its programs are killed when one has failed. Absent: they are halted in order. */
+  /** With `kill`, all programs are killed when one fails. If absent, they are stopped in order. */
   onFailure?: 'kill';
-  /** It is halted for a package of higher priority even if no other node can take it. */
+  /** If set, the package is stopped to make room for a higher-priority package even if no other node can take it. */
   givesWay?: true;
-  /** Absent: none. */
+  /** The jobs that copy the package's files to its other nodes. It is absent if there are none. */
   copy?: CopyJob[];
   drill?: DrillPlan;
-  /** Started in this order, halted in the reverse. */
-  resources: Resource[];
+  /** The package's resources, which are started in this order and stopped in reverse. */
+  resources: PackageResource[];
 }
 
 export interface FenceAgent {
-  /** Nodes that it can shut; absent in the file: all. */
+  /** The nodes that this agent can fence. The default in the configuration file is all nodes. */
   nodes: string[];
   /**
-   * `agent`: of the fence-agents package, `fence_ipmilan`; in its parameters `{node}` stands for the node's name; `plugs`: node
-   * → its plug. `command`: with the action and the node's name as last arguments.
+   * The executable to run. `agent` names one from the fence-agents package, such as `fence_ipmilan`; `{node}` in its
+   * parameters is replaced by the node's name, and `plugs` maps each node to its plug. A custom `command` gets the
+   * action and the node's name as its last arguments.
    */
   run: { agent: string; parameters: Record<string, string>; plugs: Record<string, string> } | { command: CommandLine };
-  /** `off`: the node stays shut until it is opened again. `reboot`: it comes back by itself. */
+  /** With `off`, the node stays fenced until it is unfenced. With `reboot`, it comes back by itself. */
   action: 'off' | 'reboot';
-  /** When what was shut by `off` is opened again: as soon as the node is heard and has let go of all, or by an operator only. */
+  /**
+   * When a node that was fenced with the action `off` is unfenced: automatically once it is back and has released all
+   * its resources (`heard`), or only by an operator (`manual`).
+   */
   unfence: 'heard' | 'manual';
-  /** What it takes from the node. Absent: the file has no exclusive package, and need not say. */
+  /**
+   * The resource that the fence agent cuts off from the node. It may be absent if no package is exclusive (unsafe to
+   * run on two nodes at once).
+   */
   cuts?: 'power' | 'storage' | 'ports';
   timeoutMs: Ms;
-  /** The file names no time: an agent whose own parameters need longer gets longer. */
+  /** Set if no timeout is configured. The agent then gets more time if its own parameters require it. */
   mayTakeLonger?: true;
 }
 
 export interface Cluster {
   name: string;
-  /** Path of the key file. */
+  /** The path of the key file. */
   key: string;
   nets: Net[];
   nodes: ClusterNode[];
   timing: Timing;
   port: number;
-  /** Quorum as in the file. Absent: majority of nodes. */
+  /** The quorum settings as configured. If absent, a majority of the nodes forms the quorum. */
   quorum?: 'none' | Quorum;
-  /** How a node without a lease is kept from serving. */
+  /**
+   * How a node without a lease is kept from serving virtual IPs: nftables rules block them (`gate`), their address
+   * lifetimes expire (`lifetime`), or not at all (`none`).
+   */
   fence: 'gate' | 'lifetime' | 'none';
   fenceAgents: FenceAgent[];
-  /** Resets a node that holds storage without a lease. Absent: no package has `onLeaseLoss: reboot`. */
+  /**
+   * The watchdog that resets a node that holds storage without a lease. It is absent if no package has `onLeaseLoss:
+   * reboot`.
+   */
   watchdog?: { device: string; timeoutMs: Ms };
   packages: Package[];
-  /** The web page. Absent: off. */
-  console?: WebPage;
+  /** The settings of the web console, which is disabled if they are absent. */
+  console?: WebConsoleConfig;
   notify: Notification[];
-  /** Which NICs hang on which switch, `alpha.eth0`: hints for `audit`. */
+  /** The NICs that are connected to each switch, named like `alpha.eth0`. `baton audit` uses this as a hint. */
   switches?: Record<string, string[]>;
-  /** Write the flight recording. */
+  /** Whether the daemon records its inputs in a flight recording, which can be replayed later. */
   record: boolean;
-  log: { level: 'trace' | 'debug' | 'info' | 'warn' | 'error'; file?: string; keep: number };
-  /** Group that may use the control socket. */
+  log: {
+    level: 'trace' | 'debug' | 'info' | 'warn' | 'error';
+    /**
+     * The log format, which is JSON if this is absent. The default is not stored, so that the hash of an existing
+     * configuration stays the same as in older versions.
+     */
+    format?: 'text';
+    file?: string;
+    keep: number;
+  };
+  /** The Unix group that may use the control socket. */
   group?: string;
-  /** SHA-256 of the canonical content, hex. */
+  /** The SHA-256 digest of the canonical configuration, in hex. */
   digest: string;
 }

@@ -1,27 +1,41 @@
 /**
- * Turns the form of the cluster file into the form that the machine uses: defaults filled in, lists with names instead of
- * mappings.
+ * Converts the configuration file's structure into the form that the state machine uses, with defaults filled in and
+ * lists of named items instead of mappings. It also computes the digest of the configuration. Nodes with different
+ * digests never count toward the same quorum.
  */
-import type { Arbiter, Cluster, ClusterNode, FenceAgent, Net, Package, Quorum, Resource, Timing } from './cluster.js';
-import type { Ms } from '../input.js';
-import { composeCheck } from './check-schema.js';
-import { composeCopy } from './copy-schema.js';
-import { digestOf } from './digest.js';
-import { composeNotification } from './notify-schema.js';
-import { composeProgram, isStorage } from './program-schema.js';
-import type { ClusterOfFile, NodeNetOfFile } from './schema.js';
-import { completeTiming, profiles } from './timing.js';
+import { createHash } from 'node:crypto';
+import type { Ms } from '../core/input.js';
+import type {
+  Arbiter,
+  Cluster,
+  ClusterNode,
+  FenceAgent,
+  Net,
+  Package,
+  Quorum,
+  PackageResource,
+  Timing,
+} from './cluster.js';
+import { buildHealthCheckFromConfig } from './schema/check-schema.js';
+import { buildCopyJobFromConfig } from './schema/copy-schema.js';
+import { buildNotificationFromConfig } from './schema/notify-schema.js';
+import { buildProgramFromConfig, isStorageResource } from './schema/program-schema.js';
+import type { ParsedClusterConfig, ParsedNodeNetSection } from './schema/schema.js';
+import { withDefaultTimingSettings, TIMING_PROFILES } from './timing.js';
 
-type NetOfFile = ClusterOfFile['nets'][string];
-type PackageOfFile = ClusterOfFile['packages'][string];
+type NetOfFile = ParsedClusterConfig['nets'][string];
+type PackageOfFile = ParsedClusterConfig['packages'][string];
 type ResourceOfFile = PackageOfFile['resources'][number];
 
 type Present<T> = { [K in keyof T as undefined extends T[K] ? never : K]: T[K] } & {
   [K in keyof T as undefined extends T[K] ? K : never]?: Exclude<T[K], undefined>;
 };
 
-/** Without the keys that are undefined: `exactOptionalPropertyTypes` and the digest want them absent. */
-function present<T extends object>(object: T): Present<T> {
+/**
+ * Returns the object without its undefined properties, which must be absent for `exactOptionalPropertyTypes` and for
+ * the configuration's hash.
+ */
+function omitUndefined<T extends object>(object: T): Present<T> {
   const kept: Record<string, unknown> = {};
   for (const [key, value] of Object.entries(object)) if (value !== undefined) kept[key] = value;
   return kept as Present<T>;
@@ -29,7 +43,7 @@ function present<T extends object>(object: T): Present<T> {
 
 function composeNet(name: string, net: NetOfFile): Net {
   const { upDelay, flapWindow, announceEvery, ...rest } = net;
-  return present({
+  return omitUndefined({
     name,
     ...rest,
     upDelayMs: upDelay,
@@ -38,20 +52,20 @@ function composeNet(name: string, net: NetOfFile): Net {
   });
 }
 
-function composeNode(name: string, node: ClusterOfFile['nodes'][string], nets: readonly string[]): ClusterNode {
+function composeNode(name: string, node: ParsedClusterConfig['nodes'][string], nets: readonly string[]): ClusterNode {
   const { serial, capacity } = node;
-  const of = node as unknown as Record<string, NodeNetOfFile | undefined>;
+  const of = node as unknown as Record<string, ParsedNodeNetSection | undefined>;
   const mine = nets.flatMap((net) => {
     const nics = of[net];
     return nics ? [{ net, primary: nics.primary, standby: nics.standby, addresses: nics.address }] : [];
   });
-  return present({ name, nets: mine, serial, capacity });
+  return omitUndefined({ name, nets: mine, serial, capacity });
 }
 
-function composeTiming(timing: ClusterOfFile['timing']): Timing {
-  if (typeof timing === 'string') return { ...profiles[timing] };
-  return completeTiming(
-    present({
+function composeTiming(timing: ParsedClusterConfig['timing']): Timing {
+  if (typeof timing === 'string') return { ...TIMING_PROFILES[timing] };
+  return withDefaultTimingSettings(
+    omitUndefined({
       pollMs: timing.poll,
       pollMisses: timing.pollMisses,
       carrierPollMs: timing.carrierPoll,
@@ -63,20 +77,24 @@ function composeTiming(timing: ClusterOfFile['timing']): Timing {
   );
 }
 
-function composeQuorum(quorum: Exclude<ClusterOfFile['quorum'], undefined | string>): Quorum {
+function composeQuorum(quorum: Exclude<ParsedClusterConfig['quorum'], undefined | string>): Quorum {
   const { etcd, disk } = quorum.arbiter ?? {};
   const arbiter: Arbiter | undefined = etcd
-    ? present({ kind: 'etcd' as const, ...etcd })
+    ? omitUndefined({ kind: 'etcd' as const, ...etcd })
     : disk && { kind: 'disk', paths: disk };
-  return present({ arbiter, onArbiterLoss: quorum.onArbiterLoss, startWaitMs: quorum.startWait });
+  return omitUndefined({ arbiter, onArbiterLoss: quorum.onArbiterLoss, startWaitMs: quorum.startWait });
 }
 
-function composeResource(resource: ResourceOfFile, before: readonly Resource[], forceHalt: boolean): Resource {
+function composeResource(
+  resource: ResourceOfFile,
+  before: readonly PackageResource[],
+  forceHalt: boolean,
+): PackageResource {
   const { address, net, mac, source, name } = resource;
   if (address && net !== undefined) {
-    return present({ kind: 'address' as const, address, net, mac, source: source ?? false, name });
+    return omitUndefined({ kind: 'address' as const, address, net, mac, source: source ?? false, name });
   }
-  return composeProgram(
+  return buildProgramFromConfig(
     resource,
     before.filter((other) => 'commands' in other),
     forceHalt,
@@ -86,9 +104,10 @@ function composeResource(resource: ResourceOfFile, before: readonly Resource[], 
 function composePackage(name: string, pack: PackageOfFile): Package {
   const {
     movesWindow,
+    stopAfterMoves,
     resources: written,
     checks,
-    exclusive: said,
+    exclusive: configuredExclusive,
     answers,
     onFailure,
     forceHalt,
@@ -97,38 +116,39 @@ function composePackage(name: string, pack: PackageOfFile): Package {
     drill,
     ...rest
   } = pack;
-  const resources: Resource[] = [];
+  const resources: PackageResource[] = [];
   for (const resource of written) resources.push(composeResource(resource, resources, forceHalt));
-  const exclusive = said ?? (resources.some(isStorage) || undefined);
+  const exclusive = configuredExclusive ?? (resources.some(isStorageResource) || undefined);
   return {
     name,
     ...rest,
     movesWindowMs: movesWindow,
-    ...(checks.length > 0 && { checks: checks.map(composeCheck) }),
+    ...(stopAfterMoves !== undefined && { stopAfterMoves }),
+    ...(checks.length > 0 && { checks: checks.map(buildHealthCheckFromConfig) }),
     ...(exclusive !== undefined && { exclusive }),
     ...(answers !== 'whole' && { answers }),
     ...(onFailure !== 'halt' && { onFailure }),
     ...(givesWay && { givesWay }),
-    ...(copy.length > 0 && { copy: copy.map(composeCopy) }),
+    ...(copy.length > 0 && { copy: copy.map(buildCopyJobFromConfig) }),
     ...(drill && { drill }),
     resources,
   };
 }
 
-/** The time for fencing if the file gives none. It is longer if the agent's own metadata show that it needs more. */
-const FENCES_WITHIN_MS: Ms = 20_000;
+/** The fence agent timeout if none is configured. It is extended if the agent's metadata shows that it needs more. */
+const DEFAULT_FENCE_TIMEOUT_MS: Ms = 20_000;
 
-function composeFenceAgent(agent: ClusterOfFile['fenceAgents'][number], nodes: readonly string[]): FenceAgent {
-  const { parameters, plugs = {}, action, unfence, cuts, timeout = FENCES_WITHIN_MS } = agent;
+function composeFenceAgent(agent: ParsedClusterConfig['fenceAgents'][number], nodes: readonly string[]): FenceAgent {
+  const { parameters, plugs = {}, action, unfence, cuts, timeout = DEFAULT_FENCE_TIMEOUT_MS } = agent;
   const run = agent.command ? { command: agent.command } : { agent: agent.agent ?? '', parameters, plugs };
   const named = agent.nodes ?? (agent.plugs === undefined ? [...nodes] : Object.keys(agent.plugs));
   return { nodes: named, run, action, unfence, ...(cuts && { cuts }), timeoutMs: timeout };
 }
 
-export function compose(file: ClusterOfFile): Cluster {
+export function buildClusterFromParsedFile(file: ParsedClusterConfig): Cluster {
   const nets = Object.keys(file.nets);
   const nodes = Object.keys(file.nodes);
-  const content: Omit<Cluster, 'digest'> = present({
+  const content: Omit<Cluster, 'digest'> = omitUndefined({
     name: file.cluster,
     key: file.key,
     nets: Object.entries(file.nets).map(([name, net]) => composeNet(name, net)),
@@ -140,16 +160,36 @@ export function compose(file: ClusterOfFile): Cluster {
     packages: Object.entries(file.packages).map(([name, pack]) => composePackage(name, pack)),
     watchdog: file.watchdog && { device: file.watchdog.device, timeoutMs: file.watchdog.timeout },
     port: file.port,
-    log: present(file.log),
+    log: omitUndefined({ ...file.log, format: file.log.format === 'text' ? file.log.format : undefined }),
     group: file.group,
     record: file.record,
     console: file.console,
-    notify: file.notify.map(composeNotification),
+    notify: file.notify.map(buildNotificationFromConfig),
     switches: file.switches,
   });
-  // Beside the digest: a file that names the default is no other file.
+  // Keep the flag `mayTakeLonger` (no timeout was configured) out of the configuration's hash, so that a file that
+  // states the default timeout counts as the same configuration.
   const fenceAgents = content.fenceAgents.map((agent, i): FenceAgent => {
     return file.fenceAgents[i]!.timeout === undefined ? { ...agent, mayTakeLonger: true } : agent;
   });
-  return { ...content, fenceAgents, digest: digestOf(content) };
+  return { ...content, fenceAgents, digest: computeConfigDigest(content) };
+}
+
+/** Serializes a value with its keys sorted by code point, so that the order of keys in the file has no effect. */
+function canonical(value: unknown): string {
+  if (Array.isArray(value)) return `[${value.map(canonical).join(',')}]`;
+  if (typeof value !== 'object' || value === null) return JSON.stringify(value);
+  const entries = Object.entries(value).filter(([, inner]) => inner !== undefined);
+  entries.sort(([a], [b]) => (a < b ? -1 : 1));
+  return `{${entries.map(([key, inner]) => `${JSON.stringify(key)}:${canonical(inner)}`).join(',')}}`;
+}
+
+/**
+ * Returns the SHA-256 of the canonical configuration as 64 hex digits. Comments, whitespace, explicit defaults and the
+ * path of the key file do not affect it.
+ */
+function computeConfigDigest(content: Omit<Cluster, 'digest'>): string {
+  return createHash('sha256')
+    .update(canonical({ ...content, key: undefined }))
+    .digest('hex');
 }

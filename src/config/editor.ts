@@ -1,21 +1,24 @@
-/** Puts values into the text of a cluster file. Its comments stay, and so does the spelling of its values. */
+/** Edits the text of a configuration file while preserving its comments and the spelling of its values. */
 import { isScalar, isSeq, visit, type Document } from 'yaml';
-import { readDocument } from '../config/document.js';
+import { parseYamlDocument } from './reading/yaml-reader.js';
 
 interface Layout {
-  /** All of it on one line. Else only lists of plain values, and the entries of other lists, are. */
+  /**
+   * Whether to write the whole value on one line. Otherwise only lists of scalars, and the entries of other lists, are
+   * written inline.
+   */
   isLine?: boolean;
   comment?: string;
 }
 
-export class Editor {
+export class ConfigEditor {
   readonly #document: Document;
 
   constructor(text: string) {
-    this.#document = readDocument(text, { asWritten: true }).document;
+    this.#document = parseYamlDocument(text, { asWritten: true }).document;
   }
 
-  /** Numbers and truth values are given as texts, as baton reads them. */
+  /** Sets the value at a key path. Numbers and booleans must be passed as strings, which is how baton reads them. */
   set(path: readonly string[], value: unknown, { isLine = false, comment }: Layout = {}): void {
     const node = this.#document.createNode(value, { flow: isLine, aliasDuplicateObjects: false });
     visit(node, {

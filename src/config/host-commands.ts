@@ -1,22 +1,25 @@
 /**
- * The commands behind the resources `hostname`, `route` and `rule`. Each may run twice without harm. They fail with 2, so that another
- * node may try, and their monitors end with 7 for what is surely gone.
+ * Builds the commands for the `hostname`, `route` and `rule` resources. Each is idempotent. A failure exits with 2, so
+ * that another node may try, and a monitor exits with 7 if the resource is certainly absent.
  */
-import { PACKAGE_ROUTE } from '../input.js';
-import type { CommandLine, Program } from './cluster.js';
+import { PACKAGE_ROUTE_PROTOCOL } from '../core/input.js';
+import type { CommandLine, PackageProgram } from './cluster.js';
 
-/** The words that `ip route show` and `ip rule show` can select by, each with its value. Not `dev`: a local switch changes that. */
+/**
+ * The keywords by which `ip route show` and `ip rule show` can filter, each followed by a value. `dev` is excluded,
+ * because an interface failover changes it.
+ */
 const SELECTORS = {
   route: ['table', 'via', 'metric'],
   rule: ['from', 'to', 'fwmark', 'iif', 'oif', 'table', 'lookup', 'pref', 'priority'],
 };
-/** The addresses behind these are not where a route leads. */
+/** The keywords that are followed by an address other than the route's destination. */
 const BEFORE_OTHER_ADDRESS = ['via', 'inet', 'inet6', 'src', 'dev'];
 
-/** The schema lets no character through that means something to the shell. */
+/** Wraps a script in a shell command. This is safe because the schema allows no shell metacharacters in the values. */
 const shell = (script: string): CommandLine => ['/bin/sh', '-c', script];
 
-export function hostnameCommands(name: string): Program['commands'] {
+export function hostnameResourceCommands(name: string): PackageProgram['commands'] {
   return {
     start: shell(`hostname ${name} || exit 2`),
     halt: shell('hostname -F /etc/hostname || hostname "$BATON_NODE" || exit 2'),
@@ -24,20 +27,21 @@ export function hostnameCommands(name: string): Program['commands'] {
   };
 }
 
-/** Undefined: these words of a route have none. */
-export function destinationIn(words: readonly string[]): string | undefined {
-  return words.find(
-    (word, i) => /^default$|^[\da-f]*[.:/]/i.test(word) && !BEFORE_OTHER_ADDRESS.includes(words[i - 1] ?? ''),
+/** Returns the destination among the arguments of a route, or undefined if there is none. */
+export function findRouteDestination(tokens: readonly string[]): string | undefined {
+  return tokens.find(
+    (token, i) => /^default$|^[\da-f]*[.:/]/i.test(token) && !BEFORE_OTHER_ADDRESS.includes(tokens[i - 1] ?? ''),
   );
 }
 
-export function routingCommands(what: 'route' | 'rule', text: string): Program['commands'] {
-  const words = text.split(' nexthop ')[0]!.trim().split(/ +/);
+export function routingResourceCommands(what: 'route' | 'rule', text: string): PackageProgram['commands'] {
+  const tokens = text.split(' nexthop ')[0]!.trim().split(/ +/);
   const ip = `ip ${text.includes(':') ? '-6' : '-4'} ${what}`;
-  const selectors = words.flatMap((word, i) => (SELECTORS[what].includes(word) ? words.slice(i, i + 2) : []));
-  // By that tag the local switch knows that it is not to put back a route which was halted.
-  const tag = `proto ${PACKAGE_ROUTE}`;
-  if (what === 'route') selectors.unshift(tag, destinationIn(words) ?? '');
+  const selectors = tokens.flatMap((token, i) => (SELECTORS[what].includes(token) ? tokens.slice(i, i + 2) : []));
+  // Tag the route with baton's routing protocol number, so that a failover between NICs does not restore a route that
+  // its package has removed.
+  const tag = `proto ${PACKAGE_ROUTE_PROTOCOL}`;
+  if (what === 'route') selectors.unshift(tag, findRouteDestination(tokens) ?? '');
   const [add, remove] =
     what === 'route' ? [`append ${tag} ${text}`, `flush ${selectors.join(' ')}`] : [`add ${text}`, `delete ${text}`];
   const isThere = `${ip} show ${selectors.join(' ')} 2>/dev/null | grep -q .`;

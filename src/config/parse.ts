@@ -1,52 +1,68 @@
 /**
- * Cluster file → Cluster. All problems are found in one go, and each knows its place:
+ * Parses a configuration file into a `Cluster`. All problems are found in one pass, each with its position in the file:
  *
- *   text ──yaml──▶ document ──schema──▶ ClusterOfFile ──consistency, timing──▶ compose ──▶ Cluster
+ *   text ──yaml──▶ document ──schema──▶ ClusterOfFile ──compose──▶ Cluster ──▶ consistency and timing checks
  */
 import type { z } from 'zod';
 import type { Cluster } from './cluster.js';
-import { compose } from './compose.js';
-import { inconsistencies } from './consistency.js';
-import { DocumentError, readDocument, type Reading } from './document.js';
-import { doubts } from './doubts.js';
-import { foreignFile } from './foreign-file.js';
-import { locate } from './place.js';
-import { ClusterFileError, closest, show, unknownWord, type FilePath, type Finding, type Problem } from './problem.js';
-import { clusterSchema } from './schema.js';
-import { readTextFile, TOO_LARGE } from './text-file.js';
-import { brokenRules } from './timing.js';
+import { buildClusterFromParsedFile } from './compose.js';
+import { findInconsistencies } from './rules/consistency.js';
+import { YamlDocumentError, parseYamlDocument, type ParsedYaml } from './reading/yaml-reader.js';
+import { findConfigWarnings } from './rules/warnings.js';
+import { detectOtherConfigFormat } from './reading/foreign-file.js';
+import { addLineAndColumnToFinding } from './reading/position.js';
+import {
+  ClusterFileError,
+  closestMatch,
+  describeConfigValue,
+  unknownNameMessage,
+  type ConfigKeyPath,
+  type ConfigFinding,
+  type LocatedConfigProblem,
+} from './problem.js';
+import { clusterSchema } from './schema/schema.js';
+import { readTextFile, FILE_TOO_LARGE_MESSAGE } from './reading/text-file.js';
+import { findTimingViolations } from './timing.js';
 
 export interface ClusterFile {
   cluster: Cluster;
   text: string;
-  /** Valid, but not what one wants: `check` shows them. */
-  warnings: Problem[];
+  /** The settings that are valid but probably unintended. `baton check` shows them. */
+  warnings: LocatedConfigProblem[];
 }
 
-function findings(issue: z.core.$ZodIssue): Finding[] {
-  const path: FilePath = issue.path.map((part) => (typeof part === 'symbol' ? String(part) : part));
+function findings(issue: z.core.$ZodIssue): ConfigFinding[] {
+  const path: ConfigKeyPath = issue.path.map((part) => (typeof part === 'symbol' ? String(part) : part));
   if (issue.code === 'unrecognized_keys') {
     const known = issue.message.split('\n');
     return issue.keys.map((key) => ({
       path: [...path, key],
       atKey: true,
-      text: unknownWord(wordFor(path), key, known),
+      text: unknownNameMessage(keyKindAt(path), key, known),
     }));
   }
   if (issue.code === 'invalid_key') {
     return [
-      { path, atKey: true, text: `found ${show(path.at(-1))}; expected ${issue.issues[0]?.message ?? 'another name'}` },
+      {
+        path,
+        atKey: true,
+        text: `found ${describeConfigValue(path.at(-1))}; expected ${issue.issues[0]?.message ?? 'another name'}`,
+      },
     ];
   }
+  if (issue.code === 'custom' && issue.params?.['isRule'] === true) return [{ path, text: issue.message }];
   if (issue.input === undefined && issue.code === 'invalid_type') {
-    return [{ path, text: `missing; expected ${issue.message}` }];
+    return [{ path, text: `this required key is missing; expected ${issue.message}` }];
   }
-  return [{ path, text: `found ${show(issue.input)}; expected ${issue.message}` }];
+  return [{ path, text: `found ${describeConfigValue(issue.input)}; expected ${issue.message}` }];
 }
 
-/** In a node, every key but two is a net. */
-function wordFor(path: FilePath): string {
-  return path.length === 2 && path[0] === 'nodes' ? 'net' : 'key';
+/**
+ * Returns what to call an unknown key in a message. Within a node, all keys except `serial` and `capacity` are network
+ * names.
+ */
+function keyKindAt(path: ConfigKeyPath): string {
+  return path.length === 2 && path[0] === 'nodes' ? 'network' : 'key';
 }
 
 function netsOf(value: unknown): string[] {
@@ -54,101 +70,105 @@ function netsOf(value: unknown): string[] {
   return typeof nets === 'object' && nets !== null && !Array.isArray(nets) ? Object.keys(nets) : [];
 }
 
-/** Throws ClusterFileError with every problem. `file` is the name used in messages. */
+/**
+ * Parses and validates a configuration. Throws `ClusterFileError` with all problems. `file` is the name used in
+ * messages.
+ */
 export function parseClusterFile(text: string, file: string): ClusterFile {
-  const { document, lines, value, doubts: doubted } = readingOf(text, file);
-  const place = (found: Finding[]): Problem[] => inOrder(found.map((finding) => locate(document, lines, finding)));
+  const { document, lines, value, doubts: yamlWarnings } = parseYamlOrThrow(text, file);
+  const place = (found: ConfigFinding[]): LocatedConfigProblem[] =>
+    inOrder(found.map((finding) => addLineAndColumnToFinding(document, lines, finding)));
   if (value === null || value === undefined) {
-    const text = 'the file is empty; it needs at least cluster, key, nets and nodes';
+    const text = 'the file is empty; it needs at least the keys cluster, key, nets and nodes';
     throw new ClusterFileError(file, [{ line: 1, column: 1, at: '', text }]);
   }
   const result = clusterSchema(netsOf(value)).safeParse(value, { reportInput: true });
   if (!result.success) {
     const { issues } = result.error;
-    throw new ClusterFileError(file, place([...issues.flatMap(findings), ...wrongBesides(value, issues)]));
+    throw new ClusterFileError(file, place([...issues.flatMap(findings), ...findErrorsBesidesTypos(value, issues)]));
   }
-  const cluster = compose(result.data);
-  const wrong = wrongWith(cluster);
+  const cluster = buildClusterFromParsedFile(result.data);
+  const wrong = findErrors(cluster);
   if (wrong.length > 0) throw new ClusterFileError(file, place(wrong));
-  const warnings = inOrder([...doubted, ...place(doubts(cluster))]);
+  const warnings = inOrder([...yamlWarnings, ...place(findConfigWarnings(cluster))]);
   return { cluster, text, warnings };
 }
 
-function inOrder(problems: Problem[]): Problem[] {
+function inOrder(problems: LocatedConfigProblem[]): LocatedConfigProblem[] {
   return problems.sort((a, b) => a.line - b.line || a.column - b.column);
 }
 
-/** Throws ClusterFileError, also for the file of another program. */
-function readingOf(text: string, file: string): Reading {
-  const foreign = /^cluster\s*:/m.test(text) ? null : foreignFile(text);
+/** Parses the YAML. Throws `ClusterFileError` if it is invalid or is another program's configuration. */
+function parseYamlOrThrow(text: string, file: string): ParsedYaml {
+  const foreign = /^cluster\s*:/m.test(text) ? null : detectOtherConfigFormat(text);
   if (foreign !== null) {
     const before = text.slice(0, foreign.offset).split('\n');
     const place = { line: before.length, column: before.at(-1)!.length + 1 };
     throw new ClusterFileError(file, [{ ...place, at: '', text: foreign.text }]);
   }
   try {
-    return readDocument(text, { asWritten: true });
+    return parseYamlDocument(text, { asWritten: true });
   } catch (error) {
-    if (error instanceof DocumentError) throw new ClusterFileError(file, error.problems);
+    if (error instanceof YamlDocumentError) throw new ClusterFileError(file, error.problems);
     throw error;
   }
 }
 
-function wrongWith(cluster: Cluster): Finding[] {
-  const timing = brokenRules(cluster.timing).map(({ key, text }) => ({ path: ['timing', key], text }));
-  return [...timing, ...inconsistencies(cluster)];
+function findErrors(cluster: Cluster): ConfigFinding[] {
+  const timing = findTimingViolations(cluster.timing).map(({ key, text }) => ({ path: ['timing', key], text }));
+  return [...timing, ...findInconsistencies(cluster)];
 }
 
 /**
- * If unknown keys are the only errors of form: what else is wrong, with each of them read as the known key that was probably
- * meant.
+ * If unknown keys are the only schema errors, returns the further errors that the file would have with each key
+ * corrected to the one that was probably meant.
  */
-function wrongBesides(value: unknown, issues: readonly z.core.$ZodIssue[]): Finding[] {
+function findErrorsBesidesTypos(value: unknown, issues: readonly z.core.$ZodIssue[]): ConfigFinding[] {
   const meant = structuredClone(value);
   for (const issue of issues) {
     if (issue.code !== 'unrecognized_keys') return [];
     const parent = issue.path.reduce((part, key) => (part as Record<PropertyKey, unknown>)[key], meant);
     const map = parent as Record<string, unknown>;
     for (const key of issue.keys) {
-      const known = closest(key, issue.message.split('\n'));
+      const known = closestMatch(key, issue.message.split('\n'));
       if (known !== null && !(known in map)) map[known] = map[key];
       delete map[key];
     }
   }
   const again = clusterSchema(netsOf(meant)).safeParse(meant);
-  return again.success ? wrongWith(compose(again.data)) : [];
+  return again.success ? findErrors(buildClusterFromParsedFile(again.data)) : [];
 }
 
-/** The cluster of a text that is known to be good; throws ClusterFileError otherwise. */
+/** Parses a configuration that is expected to be valid. Throws `ClusterFileError` if it is not. */
 export function parseCluster(text: string, file = 'cluster.yaml'): Cluster {
   return parseClusterFile(text, file).cluster;
 }
 
-/** Throws ClusterFileError, also when the file cannot be read. */
+/** Reads and parses a configuration file. Throws `ClusterFileError` if it is invalid or cannot be read. */
 export function readClusterFile(file: string): ClusterFile {
   return parseClusterFile(readClusterText(file), file);
 }
 
-/** Throws UnreadableFile. */
+/** Reads the text of a configuration file. Throws `UnreadableConfigError` on failure. */
 export function readClusterText(file: string): string {
   try {
     return readTextFile(file);
   } catch (error) {
-    throw new UnreadableFile(file, (error as NodeJS.ErrnoException).code ?? String(error));
+    throw new UnreadableConfigError(file, (error as NodeJS.ErrnoException).code ?? String(error));
   }
 }
 
 const WHY: Record<string, string> = {
   ENOENT: 'there is no such file',
-  EACCES: 'this user may not read it',
+  EACCES: 'permission denied',
   EISDIR: 'it is a directory',
   ENOTDIR: 'a part of the path is not a directory',
-  EFBIG: TOO_LARGE,
+  EFBIG: FILE_TOO_LARGE_MESSAGE,
 };
 
-export class UnreadableFile extends ClusterFileError {
+export class UnreadableConfigError extends ClusterFileError {
   constructor(file: string, code: string) {
     super(file, []);
-    this.message = `cannot read the cluster file ${file}: ${WHY[code] ?? code}; name it with --config or BATON_CONFIG, or copy it from another node`;
+    this.message = `cannot read the configuration file ${file}: ${WHY[code] ?? code}; ${code === 'EACCES' ? 'run the command as root' : 'give its path with --config or BATON_CONFIG, or copy it from another node'}`;
   }
 }

@@ -1,82 +1,91 @@
-/** Problems in a cluster file: how they are described, located and shown. */
+/** Describes, locates and formats the problems in a configuration file. */
 
-/** Keys and list positions from the top of the file. */
-export type FilePath = (string | number)[];
+/** The keys and list indexes that lead from the top of the file to a value. */
+export type ConfigKeyPath = (string | number)[];
 
-/** Wrong or doubtful, before its place in the text is known. */
-export interface Finding {
-  path: FilePath;
+/** An error or warning about the configuration, before its line and column are known. */
+export interface ConfigFinding {
+  path: ConfigKeyPath;
   text: string;
-  /** The key itself is meant, not its value. */
+  /** Whether the finding refers to the key itself rather than to its value. */
   atKey?: boolean;
   /**
-   * The setting does nothing. `check` refuses it; batond starts all the same, because it accepts such files of older
-   * versions.
+   * Whether the setting has no effect. `baton check` rejects it, but batond still starts, because older versions
+   * accepted such files.
    */
   hasNoEffect?: true;
+  /**
+   * If set, `baton check` reports this warning as an error. batond still starts, so that an upgrade does not stop a
+   * cluster.
+   */
+  failsCheck?: true;
 }
 
-export interface Problem {
-  /** Counted from 1. */
+export interface LocatedConfigProblem {
+  /** The line number, starting at 1. */
   line: number;
-  /** Counted from 1. */
+  /** The column number, starting at 1. */
   column: number;
-  /** `nodes.alpha.public.standby[0]`; empty for the file as a whole. */
+  /** The key path, such as `nodes.alpha.public.standby[0]`. It is empty for a problem with the file as a whole. */
   at: string;
   text: string;
-  /** See `Finding`. */
+  /** Whether the setting has no effect, and whether the warning makes `baton check` fail. See `ConfigFinding`. */
   hasNoEffect?: true;
+  failsCheck?: true;
 }
 
-export function showPath(path: FilePath): string {
+export function formatKeyPath(path: ConfigKeyPath): string {
   return path.map((part, i) => (typeof part === 'number' ? `[${part}]` : i === 0 ? part : `.${part}`)).join('');
 }
 
-/** `/etc/baton/cluster.yaml:3:5: nets.public: ...` */
-export function showProblem(file: string, problem: Problem): string {
+/** Formats a problem like `/etc/baton/cluster.yaml:3:5: nets.public: ...`. */
+export function formatConfigProblem(file: string, problem: LocatedConfigProblem): string {
   const at = problem.at === '' ? '' : `${problem.at}: `;
   return `${file}:${problem.line}:${problem.column}: ${at}${problem.text}`;
 }
 
-/** So many problems are shown. When there are more, they usually have one cause. */
-const TOLD_MAX = 50;
+/** The maximum number of problems that are shown. If there are more, they usually share one cause. */
+const SHOWN_MAX = 50;
 
-/** A line for each of the first ones, and how many there are beyond. */
-export function firstLines(lines: readonly string[]): string {
-  const more = lines.length - TOLD_MAX;
-  return [...lines.slice(0, TOLD_MAX), ...(more > 0 ? [`and ${more} more`] : [])].join('\n');
+/** Joins the first problems, one per line, and adds the number of omitted ones. */
+export function truncateProblemList(lines: readonly string[]): string {
+  const more = lines.length - SHOWN_MAX;
+  return [...lines.slice(0, SHOWN_MAX), ...(more > 0 ? [`and ${more} more`] : [])].join('\n');
 }
 
-/** All problems of one file at once. */
+/** Thrown for an invalid configuration file, with all of its problems. */
 export class ClusterFileError extends Error {
   override readonly name = 'ClusterFileError';
   constructor(
     readonly file: string,
-    readonly problems: Problem[],
+    readonly problems: LocatedConfigProblem[],
   ) {
-    super(firstLines(problems.map((problem) => showProblem(file, problem))));
+    super(truncateProblemList(problems.map((problem) => formatConfigProblem(file, problem))));
   }
 }
 
-/** A value of the file as one would say it, cut short. */
-export function show(value: unknown): string {
+/** Describes a configuration value for an error message, truncating it if it is long. */
+export function describeConfigValue(value: unknown): string {
   if (value === undefined || value === null) return 'nothing';
   if (Array.isArray(value)) return value.length === 0 ? 'an empty list' : 'a list';
   if (typeof value === 'object') return 'a mapping';
-  // Numbers come as texts, which they need not be for whoever wrote them.
+  // Show numbers and booleans without quotes. They are parsed as strings, but the author did not write them that way.
   const text = JSON.stringify(value).replace(/^"(-?\d+(?:\.\d+)?|true|false)"$/, '$1');
   return text.length > 60 ? `${text.slice(0, 57)}..."` : text;
 }
 
-/** `"a"`, `"a" or "b"`, `"a", "b" or "c"`. */
-export function oneOf(words: readonly string[]): string {
+/** Joins alternatives as `a`, `a or b`, or `a, b or c`. */
+export function joinWithOr(words: readonly string[]): string {
   if (words.length === 0) return 'nothing';
   if (words.length === 1) return words[0]!;
   return `${words.slice(0, -1).join(', ')} or ${words.at(-1)!}`;
 }
 
-/** Insertions, deletions, replacements and swaps of neighbours that make one word of the other (Damerau 1964). */
-function distance(a: string, b: string): number {
+/**
+ * Returns the number of insertions, deletions, substitutions and adjacent transpositions that turn one string into the
+ * other (Damerau 1964).
+ */
+function editDistance(a: string, b: string): number {
   const rows: number[][] = [];
   for (let i = 0; i <= a.length; i++) {
     rows.push([i]);
@@ -95,21 +104,21 @@ function distance(a: string, b: string): number {
   return rows[a.length]![b.length]!;
 }
 
-/** The known word that was probably meant, or null. */
-export function closest(word: string, known: readonly string[]): string | null {
+/** Returns the known name that was probably meant, or null if none is similar enough. */
+export function closestMatch(word: string, known: readonly string[]): string | null {
   let best: string | null = null;
   let least = Infinity;
   for (const candidate of known) {
-    const steps = distance(word.toLowerCase().slice(0, 64), candidate.toLowerCase());
+    const steps = editDistance(word.toLowerCase().slice(0, 64), candidate.toLowerCase());
     const allowed = Math.max(1, Math.floor(Math.max(word.length, candidate.length) / 3));
     if (steps <= allowed && steps < least) [best, least] = [candidate, steps];
   }
   return best;
 }
 
-/** `unknown key "nett"; did you mean "nets"?` or a list of what there is. */
-export function unknownWord(what: string, word: string, known: readonly string[]): string {
-  const meant = closest(word, known);
+/** Builds a message such as `unknown key "nett"; did you mean "nets"?`. Without a similar name, it lists the known ones. */
+export function unknownNameMessage(what: string, word: string, known: readonly string[]): string {
+  const meant = closestMatch(word, known);
   const hint = meant === null ? `known: ${known.join(', ') || 'none'}` : `did you mean "${meant}"?`;
   return `unknown ${what} "${word}"; ${hint}`;
 }

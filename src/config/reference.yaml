@@ -1,87 +1,116 @@
-# The cluster file of baton, with every key. One file, identical on every node.
+# Reference for the baton configuration file, with an example of every section. The file must be the same on every node.
 #
-# A key that stands here with its default says "default"; leave it out and nothing changes. Durations are texts such as
-# 200ms, 1s, 5m, 2h. Unknown keys are errors. `baton check FILE` tells everything that is wrong, with line and column;
-# `baton check --host` compares the file with the NICs of this host.
+# Each comment of the form "key: description" documents one key. The values shown are examples, not always defaults.
+# Durations are written as 200ms, 1s, 5m or 2h. Unknown keys are errors. `baton check FILE` reports all errors with line
+# and column, and `baton check --host` also compares the file with this host. The configuration reference in the manual
+# and the man page baton-config(5) are generated from these comments.
 #
-# The shortest useful file is one node with two cards (no quorum, no packages):
+# The shortest useful file describes one server with two interfaces, and needs no quorum or packages:
 #
 #   cluster: lone
 #   key: /etc/baton/cluster.key
 #   nets: { public: { targets: [10.77.0.254] } }
 #   nodes: { alpha: { public: { primary: eth0, standby: [eth1] } } }
 
-# Name of the cluster: letters, digits, dashes. Frames of another cluster on the same net are dropped.
+# cluster: The name of the cluster. baton ignores frames from clusters with another name on the same network.
 cluster: shop
 
-# Key file, made by `baton keygen`: one line of 64 hex digits, mode 0600. The same on every node.
+# key: The file that contains the cluster key, which authenticates all messages between nodes. Create it with
+#   `baton keygen`. It has one line of 64 hex digits and mode 0600, and its content must be the same on every node.
 key: /etc/baton/cluster.key
 
-# How fast failures are found. A profile (default, fast, calm), or a mapping; what it leaves out is as in `default`.
+# timing: How quickly baton detects failures. Give the name of a profile, or a mapping of individual values. Values that
+#   the mapping omits come from the default profile. A node's lease, which is its time-limited right to serve virtual
+#   IPs, lasts (nodeTimeout / 1.001 - margin) * 0.999, so that it has expired before other nodes take over.
+#   Default: `default`.
 #
-#                default   fast   calm
-#   poll           200ms   20ms  500ms   interval of poll frames
-#   pollMisses         3      3      4   full polls that must be missed before a NIC is condemned; at least 2
-#   carrierPoll     20ms   10ms   50ms   interval of looks at the carrier; at most poll
-#   heartbeat      200ms   20ms  500ms   interval of heartbeats; at most a quarter of the lease
-#   nodeTimeout       1s  200ms     5s   silence after which a node is lost
-#   margin          50ms   40ms  250ms   how late the gate may close; at least 15ms
-#   renewLateMax    20ms   10ms   50ms   how late a renewal may reach the kernel; at most a tenth of the lease
-#
-# The lease is the longest that is surely over by nodeTimeout: (nodeTimeout / 1.001 - margin) * 0.999.
+#   Profile        default   fast   calm
+#   poll             200ms   20ms  500ms
+#   pollMisses           3      3      4
+#   carrierPoll       20ms   10ms   50ms
+#   heartbeat        200ms   20ms  500ms
+#   nodeTimeout         1s  200ms     5s
+#   margin            50ms   40ms  250ms
+#   renewLateMax      20ms   10ms   50ms
 timing:
+  # poll: The interval between poll frames, the Ethernet frames with which baton tests interfaces. It must be at least
+  #   5ms. Default: `200ms`.
   poll: 200ms
+  # pollMisses: The number of consecutive polls that an interface must miss before baton marks it as down. It must be at
+  #   least 2. Default: `3`.
   pollMisses: 3
+  # carrierPoll: How often baton checks each interface for carrier. It must not be longer than `poll`. Default: `20ms`.
   carrierPoll: 20ms
+  # heartbeat: The interval between heartbeats. It must be at most a quarter of the lease. Default: `200ms`.
   heartbeat: 200ms
+  # nodeTimeout: How long a node can be silent before the other nodes declare it offline. Default: `1s`.
   nodeTimeout: 1s
+  # margin: The time allowed for the kernel to block a node's virtual IPs after the node's lease expires. It must be at
+  #   least 15ms. Default: `50ms`.
   margin: 50ms
+  # renewLateMax: The longest time that a lease renewal may take to reach the kernel. It must be at most a tenth of the
+  #   lease. Default: `20ms`, or a tenth of the lease if that is shorter.
   renewLateMax: 20ms
 
-# The bridged nets: NICs that reach each other at layer 2, over all nodes. A net may be empty: `public: {}`.
+# nets: The networks, by name. A network is a set of interfaces, across all nodes, that can reach each other at layer 2.
+#   A network needs no settings, so `public: {}` is valid. A network cannot be named `serial` or `capacity`.
 nets:
   public:
-    # public: heartbeats as a standing check, and in full when every private path is silent. private: always in full.
-    # Default: none.
+    # heartbeat: Whether the network carries heartbeats between the nodes. A `private` network always carries them. A
+    #   `public` network carries only enough to verify the path, and takes over when all private paths fail. Default: no
+    #   heartbeats.
     heartbeat: public
-    # On-link addresses that should always answer, such as the router. They prove a NIC in both directions. Default: [].
+    # targets: Ping targets: addresses in the local subnet that should always answer, such as the router. A reply proves
+    #   that an interface can both send and receive.
     targets: [10.77.0.254, 'fd77::fe']
-    # inonly_or_inout (default): a NIC that no longer receives, or no longer sends, is down. inout: only one that does
-    # neither.
+    # failureDetection: When baton marks an interface as down. With `inonly_or_inout`, an interface is down if it cannot
+    #   receive or cannot send. With `inout`, it is down only if it can do neither. Default: `inonly_or_inout`.
     failureDetection: inonly_or_inout
-    # follow: the MAC of the primary moves with the addresses in a local switch, once a frame under it was answered.
-    # Default: it stays with the card.
+    # mac: With `follow`, the MAC address of the primary interface moves with the IP addresses in an interface failover,
+    #   after a test frame from that MAC address has been answered. Default: each interface keeps its MAC address.
     mac: follow
-    # Addresses return to the primary NIC when it is up again. Default: true.
+    # autoSwitchBack: Whether addresses move back to the primary interface when it has recovered. Default: `true`.
     autoSwitchBack: true
-    # How long frames must be received on a repaired NIC before it is up (spanning tree takes 30 s). Default: 5s.
+    # upDelay: How long a recovered interface must receive frames before baton considers it up. A switch port with
+    #   spanning tree can take 30 seconds to start forwarding. Default: `5s`.
     upDelay: 5s
-    # More failures than flapMax within flapWindow: no switch back for a doubling delay. Defaults: 3, 10m.
+    # flapMax: If an interface fails more often than this within `flapWindow`, baton delays moving addresses back to it.
+    #   The delay doubles with each further failure. Default: `3`.
     flapMax: 3
+    # flapWindow: The period in which failures are counted for `flapMax`. Default: `10m`.
     flapWindow: 10m
-    # Announcements of floating addresses are repeated this often, spread evenly. Default: 30s.
+    # announceEvery: How often baton repeats the gratuitous ARP or neighbor advertisement for each virtual IP. The
+    #   announcements are spread evenly over this interval. Default: `30s`.
     announceEvery: 30s
-    # At most so many announcements a second, where switches inspect ARP. Default: no limit.
+    # announceRate: The maximum number of address announcements per second. Set this if your switches use ARP inspection
+    #   with a rate limit. Default: no limit.
     announceRate: 10
   private1:
     heartbeat: private
 
-# The servers. A node is called like its host, or named with `baton daemon --node`.
+# nodes: The servers of the cluster, by name. A node's name must match its host name, unless you start batond with
+#   `baton daemon --node NAME`. The name `arbiter` is reserved.
 nodes:
   alpha:
-    # For each net: the NIC that carries its addresses, those that wait, and the stationary addresses. Without addresses
-    # they are learnt from the NIC; with them a node that booted with a dead primary raises them on the standby.
-    # A NIC may stand by for several nets, which then are one bridged net with several primaries: standbys are used in
-    # turn, and one carries for several if it must. Such nets must agree in failureDetection, upDelay, flapMax and
-    # flapWindow.
-    # A bond, a team or a VLAN (bond0, bond0.7) counts as one NIC: name it, not its ports.
+    # NETWORK: The node's interfaces and addresses on one network. Use the network's name as the key. A bond, team or
+    #   VLAN counts as one interface, so list `bond0` or `bond0.7` and not its ports.
+    # NETWORK.primary: The interface that has the addresses in normal operation.
+    # NETWORK.standby: Interfaces that take over the addresses when the primary interface fails. One interface can be
+    #   the standby for several networks on the same layer 2 segment. Free standbys are used first, and one standby
+    #   serves several networks if necessary. Such networks must have the same `failureDetection`, `upDelay`, `flapMax`
+    #   and `flapWindow`.
+    # NETWORK.address: The node's own (stationary) addresses, which move only between the node's interfaces. Heartbeats
+    #   are sent to these addresses. If they are listed, a node that boots with a failed primary interface can configure
+    #   them on a standby. Default: baton learns the addresses from the interface.
     public: { primary: eth0, standby: [eth1], address: [10.77.0.1/24, 'fd77::1/64'] }
     private1: { primary: hb0, address: 10.78.0.1/24 }
-    # Serial line (null modem cable, RS-232 or USB adapter) to the other of two nodes: one more way for the heartbeats,
-    # so that a broken net is not taken for a dead server. No getty and no console on it. Default: none; baud 115200,
-    # the same at both. With the default timing 38400 is enough; `check` says so where it is not.
+    # serial: A serial line (null modem cable, RS-232 or USB adapter) to the other node of a two-node cluster. It is an
+    #   additional heartbeat path, so that a network failure is not mistaken for a dead server.
+    # serial.device: The serial device. No getty or kernel console may use it.
+    # serial.baud: The speed of the line, which must be the same on both nodes. 38400 is enough for the default timing,
+    #   and `baton check` reports a speed that is too low. Default: `115200`.
     serial: { device: /dev/ttyS0, baud: 115200 }
-    # Weight of packages that it takes. Default: any.
+    # capacity: The maximum total `weight` of the packages that run on this node. Default: no limit.
     capacity: 100
   beta:
     public: { primary: eth0, standby: [eth1], address: [10.77.0.2/24, 'fd77::2/64'] }
@@ -89,221 +118,367 @@ nodes:
     serial: { device: /dev/ttyS0 }
     capacity: 100
 
-# Who may serve after a split. Default: the majority of nodes. `quorum: none`: two nodes without an arbiter (both may
-# serve while they cannot hear each other). Or a mapping:
+# quorum: Decides which nodes may serve after a network partition. A two-node cluster with packages needs either an
+#   arbiter or `quorum: none`. With `none`, both nodes may serve while they cannot reach each other (split brain). See
+#   docs/configuring/quorum.md. Default: a majority of the nodes.
 quorum:
-  # An outside voter: etcd, or one or two shared disks or files, made by `baton arbiter init`, of which both are needed:
-  # { disk: /dev/disk/by-id/shared } or { disk: [/dev/disk/by-id/one, /dev/disk/by-id/two] }. See docs/disk-arbiter.md.
+  # arbiter: A tie-breaker outside the cluster that has one vote. Set either `etcd` or `disk`.
   arbiter:
+    # disk: One or two shared disks or files to use as the arbiter, such as `/dev/disk/by-id/shared`. Initialize them
+    #   with `baton arbiter init`. If you list two, both must be reachable. See docs/configuring/disk-arbiter.md.
+    # etcd: An etcd server or etcd cluster to use as the arbiter. See docs/configuring/etcd-arbiter.md.
     etcd:
+      # endpoints: The client URLs of the etcd members.
       endpoints: ['https://10.79.0.9:2379']
+      # ca: A PEM file with the certificate authority that signed etcd's server certificate.
       ca: /etc/baton/etcd-ca.pem
+      # cert: A PEM file with the client certificate that baton presents to etcd.
       cert: /etc/baton/etcd.pem
+      # key: A PEM file with the private key of the client certificate.
       key: /etc/baton/etcd.key
-  # When only one node is left. surrender (default): it needs the arbiter for every lease, and is dark without; the node
-  # that was lost may go on with the arbiter, if this one is lost too. keep: about two seconds after the loss it is the
-  # only voter, and serves on without the arbiter; if then it is lost too, the other waits for it, arbiter or not.
+  # onArbiterLoss: Whether the last remaining node depends on the arbiter. With `surrender`, that node stops serving if
+  #   it loses the arbiter, but if that node fails too, the other node can return and serve with the arbiter's vote.
+  #   With `keep`, the remaining node becomes the only voter about two seconds after the other node fails, and then
+  #   keeps serving without the arbiter. If the only voter then fails, the other node must wait for it, even if the
+  #   arbiter is reachable. Default: `surrender`.
   onArbiterLoss: surrender
-  # A node that has quorum only through the arbiter waits for its peers until its host has been up for so long, the boot
-  # included: take more where servers boot slowly. Default: 10s.
+  # startWait: A node that has quorum only with the arbiter's vote waits for the other nodes until its host has been up
+  #   for this long, including the boot. Increase this if your servers boot slowly. Default: `10s`.
   startWait: 10s
 
-# What keeps a node without lease from answering: gate (default, nftables), lifetime (address lifetimes), none.
+# fence: How a node without a lease is prevented from answering for virtual IPs. `gate` blocks the addresses with
+#   nftables rules. `lifetime` gives the addresses a lifetime so that the kernel removes them, and needs a `margin` of
+#   at least 1.1s. With `none`, the kernel does not enforce the lease, so a hung batond can cause split brain. See
+#   docs/configuring/gate.md. Default: `gate`.
 fence: gate
 
-# What shuts a lost node before its packages start elsewhere (docs/fencing.md). Default: none. Of several for one node
-# each is tried in this order until one succeeds.
+# fenceAgents: Agents that fence (power off or isolate) an offline node before its exclusive packages start on another
+#   node. If several agents cover a node, baton tries them in order until one succeeds. Each entry needs either `agent`
+#   or `command`. See docs/configuring/fencing.md.
 fenceAgents:
-  # Any agent of the fence-agents package, by name, with its parameters (`fence_ipmilan -o metadata`); {node} in one of
-  # them stands for the node's name.
+  # agent: The name of an agent from the fence-agents package.
   - agent: fence_ipmilan
+    # parameters: The agent's parameters, as listed by a command such as `fence_ipmilan -o metadata`. In a value,
+    #   `{node}` is replaced with the name of the node to fence.
     parameters: { ip: 'bmc-{node}.example.net', username: baton, password_script: /etc/baton/ipmi-password }
-    # Which nodes it can shut. Default: those of `plugs`, else all.
+    # nodes: The nodes that this agent can fence. Default: the nodes in `plugs`, or all nodes.
     nodes: [alpha]
-    # off (default): the node stays shut. reboot: it comes back by itself.
+    # action: With `off`, the node stays fenced until it is unfenced. With `reboot`, the node comes back automatically.
+    #   Default: `off`.
     action: reboot
-    # What it takes from the node: power, storage, ports. Required where a package is exclusive; ports do not free one.
+    # cuts: What the agent disconnects the node from. This key is required if any package is exclusive. Cutting only the
+    #   network `ports` does not allow an exclusive package to fail over.
     cuts: power
-    # An agent that has not ended by then is killed, and counts as failed. Default: 20s, or longer where its own
-    # parameters need more.
+    # timeout: If the agent has not finished after this time, baton kills it and treats the attempt as failed.
+    #   Default: `20s`, or longer if the agent's own parameters need more time.
     timeout: 20s
-  # One device for many nodes: which of its plugs is whose.
   - agent: fence_apc_snmp
     parameters: { ip: 10.79.0.20, snmp_priv_passwd_script: /etc/baton/pdu-password }
+    # plugs: The plug (outlet or port) of each node, for a device that controls several nodes.
     plugs: { alpha: 3, beta: 4 }
     cuts: power
-  # Or a command: it gets the action (off, on, reboot) and the node's name as last arguments, and exits with 0 once
-  # that is done.
+  # command: Your own fence command. baton appends two arguments: the action (`off`, `on` or `reboot`) and the node
+  #   name. The command must exit with 0 only after the action is complete.
   - command: [/usr/local/sbin/close-switch-port, --now]
     nodes: beta
     cuts: ports
-    # What `off` has shut is opened again, by `on`: heard (default), once the node is heard and has let go of all;
-    # manual, by `baton node unfence NODE`.
+    # unfence: When baton runs the `on` action for a node that was fenced with `off`. With `heard`, baton does so as
+    #   soon as the node is online again and has released all its resources. With `manual`, you run
+    #   `baton node unfence NODE`. Default: `heard`.
     unfence: heard
 
-# For packages with onLeaseLoss: reboot. Default: none; of its keys: /dev/watchdog, 30s.
+# watchdog: The watchdog that reboots a node for packages with `onLeaseLoss: reboot`.
+# watchdog.device: The watchdog device. Default: `/dev/watchdog`.
+# watchdog.timeout: The watchdog's timeout, in whole seconds. Below 10s, restarting batond may reboot the node.
+#   Default: `30s`.
 watchdog: { device: /dev/watchdog, timeout: 30s }
 
-# What runs on one node at a time.
+# packages: The packages, by name. A package is a resource group: virtual IPs (also called floating addresses) and
+#   programs that run on one node at a time and fail over together.
 packages:
   web:
-    # The first is the primary node, the others are adoptive.
+    # nodes: The nodes that may run the package, in order of preference.
     nodes: [alpha, beta]
-    # Where it goes: configured-node (default, in the order above), min-package-node, manual, never.
+    # failover: Where the package goes when its active node fails. `configured-node` chooses the first eligible node in
+    #   `nodes`. `min-package-node` chooses the eligible node that runs the fewest packages. With `manual`, only an
+    #   operator moves the package. With `never`, the package runs only on its first node. Default: `configured-node`.
     failover: configured-node
-    # Does it go home after repair? manual (default), automatic.
+    # failback: Whether the package returns automatically to its preferred node after that node has recovered.
+    #   Default: `manual`.
     failback: manual
-    # Started by itself? Default: true.
+    # enabled: Whether baton starts the package automatically. Default: `true`.
     enabled: true
-    # More moves than movesMax within movesWindow: it stays, with an alarm. Defaults: 3, 10m.
+    # movesMax: After this many automatic moves within `movesWindow`, baton suspends automatic failback. The package
+    #   still fails over. See docs/configuring/failover.md. Default: `3`.
     movesMax: 3
+    # movesWindow: The period in which moves are counted for `movesMax`. A node on which one of the package's programs
+    #   failed is also banned for this long. Default: `10m`.
     movesWindow: 10m
-    # Who goes first, and how much of a node's capacity it takes. Defaults: 0, 0.
+    # stopAfterMoves: After this many failovers, each within `movesWindow` of the previous one, baton stops failing
+    #   over, even if the package is down. Default: no limit.
+    stopAfterMoves: 20
+    # priority: When packages compete for a node, baton places the package with the higher priority first. Default: `0`.
     priority: 10
+    # weight: How much of a node's `capacity` the package uses. Default: `0`.
     weight: 20
-    # Only where that package runs; never where that package runs. Defaults: [].
-    # A package goes where what depends on it can run, too, if there is such a node. What is down for the sake of
-    # another, or of where its dependency runs, comes up as soon as those can run elsewhere: they go there, unless
-    # `failover` or an operator's move keeps them.
+    # dependsOn: Packages that must be running on the same node as this package. baton prefers to place a package on a
+    #   node where the packages that depend on it can also run.
     dependsOn: [store]
+    # excludes: Packages that must not run on the same node as this package. If a package keeps another one down through
+    #   `dependsOn` or `excludes`, baton moves it to a different node when possible, unless its `failover` setting or an
+    #   operator's move keeps it in place.
     excludes: [batch]
-    # Moved to a standby and back for practice (docs/drills.md). Default: never. `within`: the longest outage of each
-    # move; default 1s and the time-outs of its programs. `notice`: from the announcement to the first move, default 1m.
-    # `stay`: on the standby, default 5s. `days`, `hours`: when a drill may begin, default always; `zone`: default UTC.
+    # drill: Schedules failover drills, which move the package to a standby node and back. See docs/operating/drills.md.
+    #   Default: no drills.
+    # drill.every: The interval between drills. This key also accepts days, as in `30d`.
+    # drill.within: The longest downtime that each of the two moves may cause. Default: 1s plus the timeouts of the
+    #   package's programs.
+    # drill.notice: The time between announcing the drill and the first move. Default: `1m`.
+    # drill.stay: How long the package stays on the standby node. Default: `5s`.
+    # drill.days: The days of the week on which a drill may start. Default: every day.
+    # drill.hours: The hours during which a drill may start, such as `9-17`. Default: any time.
+    # drill.zone: The time zone for `days` and `hours`. Default: `UTC`.
     drill: { every: 30d, within: 10s, notice: 1m, stay: 5s, days: [tue, wed], hours: 9-11, zone: UTC }
-    # Looked at on every node that may run it: it goes where all pass (docs/checks.md). Default: none.
-    # One of: tcp (a port, or address:port), http (a URL), command (a path, or a list), process (a name), file,
-    # noFile (a path that is there, is not there). Defaults: every 2s, timeout 1s, fall 3, rise 2.
+    # checks: Health checks, which run on every node that may run the package. baton moves the package to a node where
+    #   all of them pass. Each check needs exactly one of `tcp`, `http`, `command`, `process`, `file` and `noFile`. See
+    #   docs/configuring/health-checks.md.
     checks:
+      # tcp: Passes if this port accepts a TCP connection. A port without an address refers to 127.0.0.1.
+      # http: Passes if this URL answers with a status from 200 to 399. The URL cannot contain a user name or password.
+      # process: Passes if a process with this name is running.
+      # file: Passes if this path exists.
+      # noFile: Passes if this path does not exist.
+      # every: The interval between runs of the check. Default: `2s`.
+      # timeout: A run of the check fails if it takes longer than this. Default: `1s`.
+      # fall: The number of consecutive failures after which the check counts as failed. Default: `3`.
+      # rise: The number of consecutive successes after which a failed check counts as passing again. Default: `2`.
       - { http: 'http://127.0.0.1/health', every: 2s, timeout: 1s, fall: 3, rise: 2 }
-      - command: [/usr/local/bin/check-web, --quick]
-    # Folders that go from the holder to the package's other nodes, by rsync over ssh (docs/copies.md). Default: none.
+      # command: Passes if this command exits with 0.
+      # required: Whether the package must stay off every node that does not pass this check, even if no other node is
+      #   available. Default: `false`.
+      # leader: Marks a required check that passes only on a leader elected by other software, such as a database
+      #   primary. Standby nodes are expected to fail this check, and the moves that it causes are never delayed.
+      #   Default: `false`.
+      # user: The user that a `command` check runs as. Default: root.
+      - { command: [/usr/local/bin/check-web, --quick], required: true, leader: false, user: www-data }
+    # copy: Directories that baton copies from the active node to the package's other nodes, using rsync over SSH. See
+    #   docs/configuring/replication.md.
     copy:
+      # path: The directory to copy.
       - path: /srv/www
-        # Only these paths below it; never what fits these patterns of rsync. Defaults: all of it, [].
+        # include: Copy only these paths, which are relative to `path`. Default: the whole directory.
         include: [htdocs, 'sites/*/uploads']
+        # exclude: Files that match these rsync patterns are never copied.
         exclude: ['*.log', cache/]
-        # Delete there what the holder does not have. Default: false.
+        # delete: Whether to delete files on the other nodes that do not exist on the active node. Default: `false`.
         delete: false
-        # When it is due: copy (default); compare, and only tell of drift.
+        # does: With `copy`, each scheduled run copies the files. With `compare`, it only reports differences.
+        #   Default: `copy`.
         does: copy
-        # So often, and at these local times. Default: every 5m, unless there is an `at`.
+        # every: The interval between runs. Default: `5m`, unless `at` is set.
         every: 5m
+        # at: Times of day at which to run, in local time.
         at: ['02:30']
-        # Nothing is copied unless this command ends with 0. Default: none.
+        # when: A command that must exit with 0 before anything is copied.
         when: [/usr/bin/test, '!', -e, /srv/www/deploying]
-        # How other nodes are reached, as root. Defaults: /usr/bin/ssh; by their names, not their address on a net.
+        # ssh: The SSH command and options with which baton logs in to the other nodes as root. Default: `/usr/bin/ssh`.
         ssh: [/usr/bin/ssh, -i, /etc/baton/copy.key]
+        # net: Connect to the other nodes at their addresses on this network. Default: connect to their node names.
         net: public
-        # Bytes a second, and the time for each node. Defaults: no limit, 1h.
+        # bandwidth: The maximum transfer rate. Default: no limit.
         bandwidth: 20M
+        # timeout: The time limit for copying to each node, at most 168h. Default: `1h`.
         timeout: 1h
-    # A package with programs must say whether they do harm on two nodes at once (docs/programs.md).
+    # exclusive: Whether the package's programs would cause damage if they ran on two nodes at once. An exclusive
+    #   package fails over only after the old node is known to have stopped it. A package with programs must set this
+    #   key, unless it has storage. See docs/configuring/storage.md. Default: `true` if the package has an OCF storage
+    #   agent or a `mountPoint`.
     exclusive: false
-    # When addresses answer: whole (default), once all programs run; in-order, each as soon as it is there.
+    # answers: When the virtual IPs start answering. With `whole`, they answer once all programs are running. With
+    #   `in-order`, each one answers as soon as it has been added. Default: `whole`.
     answers: whole
-    # When a program has failed for good: halt (default) the others in order; kill them, for a shorter outage.
+    # onFailure: What happens to the other programs when one program has failed and has no restarts left. `halt` stops
+    #   them in reverse order. `kill` kills them, which shortens the downtime. Default: `halt`.
     onFailure: halt
-    # Started in this order, halted in the reverse.
+    # resources: The virtual IPs and programs of the package. baton starts them in this order and stops them in reverse
+    #   order. Each resource needs exactly one of `address`, `exec`, `ocf`, `systemd`, `script`, `service`, `hostname`,
+    #   `route` and `rule`. Commands need absolute paths and do not run in a shell. See docs/configuring/services.md.
     resources:
-      # A floating address: /32 or /128 unless a prefix is given. In a subnet where the nodes have no address it needs
-      # one: its holder gets the route to that subnet with it (docs/addresses.md). `mac`: an own MAC that travels with
-      # it, locally administered; addresses of one package and net may share one. `source`: an IPv6 address may be
-      # chosen for new connections (default false). `name`: compared with DNS by `check --host`.
+      # address: A virtual IP. Without a prefix length, it is a /32 or /128. If the nodes have no address in its subnet,
+      #   give the prefix length, so that the active node also gets a route to that subnet. See
+      #   docs/configuring/networks.md.
+      # net: The network of the virtual IP. This key is required with `address`.
+      # mac: A locally administered MAC address that moves with the virtual IP. Virtual IPs in the same package and
+      #   network can share one. Default: the MAC address of the interface.
+      # source: Whether the kernel may choose this IPv6 virtual IP as the source address of outgoing connections.
+      #   Default: `false`.
+      # name: For a virtual IP, a DNS name that `baton check --host` compares with the address. For a program, the name
+      #   shown in the status and the event log. Default: a program is named after its unit or command.
       - { address: 10.77.0.100, net: public, mac: '02:00:5e:00:01:64', source: false, name: www.example.com }
       - { address: 'fd77::100', net: public }
-      # A program: absolute paths, no shell. It is restarted `restarts` times within `restartWindow`, then the package
-      # moves. Defaults: no monitor, every 10s, timeout 60s, restarts 0, restartWindow 10m.
+      # exec: A program that is controlled by separate start, stop and monitor commands.
+      # exec.start: The command that starts the program.
+      # exec.stop: The command that stops the program.
+      # exec.monitor: A command that exits with 0 while the program is working. Default: the program is not monitored.
+      # KIND.every: How often baton monitors the program. Default: `10s`.
+      # KIND.timeout: The time limit for each of the program's commands. Default: `60s`.
+      # KIND.startTimeout: The time limit for starting the program. Default: the value of `timeout`.
+      # KIND.stopTimeout: The time limit for stopping the program. Default: the value of `timeout`.
+      # KIND.monitorTimeout: The time limit for the monitor command. Default: the value of `timeout`.
+      # KIND.restarts: How many times baton restarts a failed program on the same node within `restartWindow`. After
+      #   that, the package fails over. Default: `0`.
+      # KIND.restartWindow: The period in which restarts are counted. Default: `10m`.
       - exec:
           start: [/usr/local/sbin/web, start]
           stop: [/usr/local/sbin/web, stop]
           monitor: [/usr/local/sbin/web, status]
           every: 2s
           timeout: 30s
+          startTimeout: 2m
+          stopTimeout: 1m
+          monitorTimeout: 10s
           restarts: 2
           restartWindow: 10m
-      # A systemd unit; short: `- systemd: nginx.service`.
+        # user: The user that the commands of an `exec`, `script`, `service` or `ocf` resource run as. Default: root.
+        user: www-data
+      # systemd: A systemd unit. The short form is `systemd: nginx.service`. See docs/configuring/systemd-units.md.
+      # systemd.unit: The name of the unit.
       - systemd: { unit: nginx.service, every: 10s, timeout: 60s, restarts: 0 }
-      # Called with `start` or `halt`; exit code 0 done, 1 failed, 2 failed here. Short: `- script: PATH`.
+      # script: A script that baton calls with the argument `start` or `halt`. Exit code 0 means success, 1 disables the
+      #   package on all nodes, and 2 means that it failed on this node only. The short form is `script: PATH`.
+      # script.path: The path of the script.
       - script: { path: /etc/baton/web.sh, timeout: 60s }
-      # A program that stays in the foreground; short: `- service: COMMAND`. Every kind of program may have a `name` for
-      # status and journal, and may be `deferred` (default false): it starts last, when the package answers.
+      # service: A program that stays in the foreground and is supervised by baton. The short form is
+      #   `service: COMMAND`.
+      # service.command: The program and its arguments.
       - service: { command: [/usr/local/sbin/indexer, --foreground], timeout: 60s, restarts: 3, restartWindow: 10m }
         name: search
+        # deferred: Whether the program starts last, after the package's virtual IPs have started answering.
+        #   Default: `false`.
         deferred: true
   store:
     nodes: [alpha, beta]
-    # Never on two nodes (docs/storage.md). Default: true with an agent for storage, or a mountPoint.
     exclusive: true
-    # When the lease is over: halt (default) in order; kill first; reboot, by the watchdog, unless the halt succeeds.
+    # onLeaseLoss: What a node does with an exclusive package after losing its lease. `halt` stops the programs in
+    #   reverse order. `kill` kills them first. `reboot` lets the watchdog reboot the node unless the package stops
+    #   successfully. Default: `halt`.
     onLeaseLoss: reboot
-    # Kill the users of a file system that does not unmount, and try once more. Default: false.
+    # forceHalt: If a file system cannot be unmounted, whether baton kills the processes that use it and retries once.
+    #   Default: `false`.
     forceHalt: true
     resources:
-      # `warm`: it runs on every node of the package, ready for it. Such programs come first. Default: false.
-      # `reportsWithin`: it says `baton agent report` so often, or has failed. Default: it need not.
+      # warm: Whether the program runs on all of the package's nodes, so that it is ready before a failover. Warm
+      #   programs must come first in the list. Default: `false`.
+      # reportsWithin: The program must run `baton agent report` at least this often, or baton treats it as failed.
+      #   Default: no reports are needed.
       - { service: /usr/local/sbin/store-cache, warm: true, reportsWithin: 30s }
-      # Any OCF resource agent. `depths`: how often its monitor runs at which deeper check level. Default: none.
+      # ocf: An OCF resource agent, as used by Pacemaker. See docs/configuring/ocf-agents.md.
       - ocf:
+          # agent: The agent, written as `ocf:PROVIDER:TYPE`.
           agent: ocf:heartbeat:Filesystem
+          # parameters: The agent's parameters.
           parameters: { device: /dev/vg0/store, directory: /srv/store, fstype: xfs }
+          # depths: Deeper monitor levels (`OCF_CHECK_LEVEL`), each with the interval at which it runs.
           depths: { 10: 1m }
           every: 20s
           timeout: 60s
           restarts: 0
-      # `mountPoint`: where a program mounts, for forceHalt and check. Default: the directory of a Filesystem.
+      # mountPoint: The directory on which the program mounts a file system. `forceHalt` and `baton check --host` use
+      #   it. Default: the `directory` parameter of an OCF Filesystem agent.
       - { systemd: srv-logs.mount, mountPoint: /srv/logs }
-      # The holder's name, and routes and rules in the words of ip(8).
+      # hostname: A host name that the active node takes while it runs the package.
       - hostname: store
+      # route: A route that exists on the active node, written as the arguments of `ip route add`.
       - route: 10.88.0.0/16 via 10.77.0.254 table 100
+      # rule: A routing rule that exists on the active node, written as the arguments of `ip rule add`.
       - rule: to 10.88.0.0/16 table 100
   batch:
     nodes: [beta, alpha]
-    # It is halted for a package of higher priority that needs its place, if it cannot move. Default: false.
+    # givesWay: Whether baton may stop this package, if it cannot move, to make room for a package with a higher
+    #   `priority`. Default: `false`.
     givesWay: true
     resources:
       - { address: 10.77.0.101/24, net: public }
 
-# UDP port of heartbeats. With `console` the pages of the nodes ask each other on the same port by TCP. Default: 7789.
+# port: The UDP port for heartbeats. If `console` is set, the nodes' web consoles also query each other on the TCP port
+#   with the same number. Default: `7789`.
 port: 7789
 
-# Level: trace, debug, info (default), warn, error. Without `file` the log goes to standard output; with it, it is
-# rotated daily and at 10 MB, and `keep` files are kept (default 7).
-log: { level: info, file: /var/log/baton/baton.log, keep: 7 }
+# log: Settings for batond's log.
+# log.level: The lowest level of messages to log. Default: `info`.
+# log.format: With `json`, each message is a JSON object. With `text`, each message is one readable line. baton 0.2.0
+#   does not accept this key, so add it only after all nodes have been upgraded. Default: `json`.
+# log.file: The log file, which is rotated daily and when it reaches 10 MB. Default: standard output, which systemd
+#   sends to its journal.
+# log.keep: The number of rotated log files to keep. Default: `7`.
+log: { level: info, format: json, file: /var/log/baton/baton.log, keep: 7 }
 
-# Members of this group may use the commands. Default: root only.
+# group: A Unix group whose members may run baton commands against the daemon. Default: only root may.
 group: baton
 
-# Write every input to the state directory: `baton scenario replay FILE` plays it again. Default: false.
+# record: Whether batond records all its inputs in the state directory, so that `baton scenario replay FILE` can replay
+#   them. Default: `false`.
 record: false
 
-# The live page and the metrics (docs/console.md); `baton console` prints the address with its token. Default: off.
-# The page changes nothing unless `control: true`. With `cert` and `key`, the paths of two PEM files, it speaks HTTPS;
-# default: none, plain HTTP.
+# console: Enables the web console and the Prometheus metrics. `baton console` prints the URL with its access token. See
+#   docs/operating/web-console.md. Default: `off`.
+# console.listen: The address and port to listen on. Default: `127.0.0.1:7780`.
+# console.control: Whether the web console can make changes, such as moving a package. Default: `false`.
+# console.cert: A PEM file with the server certificate. With `cert` and `key`, the web console uses HTTPS.
+#   Default: plain HTTP.
+# console.key: A PEM file with the private key of the server certificate.
 console: { listen: '127.0.0.1:7780', control: false }
 
-# Who is told of failures, moves, drills and copies (docs/notifications.md). Default: [].
+# notify: The receivers of notifications about failures, moves, drills and file replication. Each entry needs exactly
+#   one of `webhook`, `mail`, `syslog`, `snmp` and `exec`. See docs/operating/notifications.md.
 notify:
-  # A URL alone will do. `secret` signs each request. Default: no secret, no headers.
+  # webhook: Sends each notification as an HTTP request. The short form is `webhook: URL`.
+  # webhook.url: The URL to send notifications to.
+  # webhook.secret: A secret with which baton signs each request. Default: requests are not signed.
+  # webhook.headers: Additional HTTP headers for each request.
   - webhook: { url: 'http://127.0.0.1:9000/alert', secret: change-me, headers: { X-Team: ops } }
-    # Any receiver may have the following keys. The least that is told: info, warning or critical. Default: info.
+    # severity: The lowest severity that this receiver gets. Default: `info`.
     severity: info
-    # Only these events or topics (default: all), and not those (default: []).
+    # events: Send only these events or topics to this receiver. Default: all events.
     events: [nodes, packages, no-quorum]
+    # except: Do not send these events or topics to this receiver.
     except: [node-started]
-    # What is more waits, and goes as one digest. Critical messages are counted apart. This is the default.
+    # limit: A rate limit. Notifications over the limit are held back and sent together as one digest. Critical
+    #   notifications are counted separately. Default: `{ messages: 20, per: 5m }`.
+    # limit.messages: The number of notifications allowed in each period.
+    # limit.per: The length of the period.
     limit: { messages: 20, per: 5m }
-    # Gather what is not critical for so long. Default: none, each is told at once.
+    # digest: Collect notifications that are not critical for this long, and send them as one message. Default: each
+    #   notification is sent separately.
     digest: 1h
-  # smtp:// or smtps://. Default: no `user` and `password`.
+    # group: With `true`, the receiver gets one notification and one recovery for each incident. With `false`, it gets
+    #   every event separately. baton 0.2.0 does not accept this key. Default: `true` for email and chat webhooks whose
+    #   `events` name no individual event, and otherwise `false`.
+    group: false
+  # mail: Sends notifications by email.
+  # mail.to: The recipients.
+  # mail.from: The sender address.
+  # mail.server: The mail server, as an `smtp://` or `smtps://` URL.
+  # mail.user: The user name for the mail server. Set it together with `password`. Default: no authentication.
+  # mail.password: The password for the mail server.
   - mail: { to: [admin@example.com], from: baton@example.com, server: 'smtp://127.0.0.1:25' }
-  # udp://HOST:514, tcp://HOST:514 or a local socket; that alone will do. Default facility: daemon.
+  # syslog: Sends notifications to a syslog server. The short form is `syslog: SERVER`.
+  # syslog.server: The syslog server, as `udp://HOST:514`, `tcp://HOST:514` or the path of a local socket.
+  # syslog.facility: The syslog facility. Default: `daemon`.
   - syslog: { server: /dev/log, facility: daemon }
-  # SNMPv2c. An inform is acknowledged, a trap is not. All but the host are the defaults.
+  # snmp: Sends notifications as SNMPv2c traps or informs.
+  # snmp.host: The host name or address of the SNMP manager.
+  # snmp.port: The UDP port of the SNMP manager. Default: `162`.
+  # snmp.community: The community string. Default: `public`.
+  # snmp.inform: Whether to send informs, which the manager acknowledges, instead of traps. Default: `false`.
   - snmp: { host: 10.79.0.30, port: 162, community: public, inform: false }
-  - exec: [/usr/local/sbin/page-somebody]
+  # exec: A command that baton runs for each notification.
+  # user: The user that the `exec` command runs as. Default: root.
+  - { exec: [/usr/local/sbin/page-somebody], user: nobody }
 
-# Which NICs hang on which switch: hints for `baton audit` and `baton links --matrix`. Default: none, they are learnt.
+# switches: The interfaces that are connected to each network switch, written as `NODE.INTERFACE`. `baton audit`,
+#   `baton what-if` and `baton links --matrix` use this information. Default: baton infers the switches from which
+#   interfaces can reach each other.
 switches:
   left: [alpha.eth0, beta.eth0]
   right: [alpha.eth1, beta.eth1]

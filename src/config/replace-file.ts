@@ -1,23 +1,29 @@
-/** Replaces a file so that a crash at any moment leaves the old one or the new one, whole. */
+/**
+ * Replaces a file atomically, so that a crash at any moment leaves either the complete old file or the complete new
+ * one.
+ */
 import { open, realpath, rename, rm, stat } from 'node:fs/promises';
 import { dirname } from 'node:path';
 
-/** Owner and mode stay; a new file gets `mode`. A symbolic link stays, too, and what it leads to is replaced. Throws ErrnoException. */
+/**
+ * Replaces the file and keeps its owner and mode. A new file gets `mode`. If the path is a symbolic link, its target is
+ * replaced. Throws an ErrnoException on failure.
+ */
 export async function replaceFile(named: string, text: string, mode = 0o600): Promise<void> {
   const path = await realpath(named).catch(() => named);
   const before = await stat(path).catch(() => null);
-  const draft = `${path}.new`;
-  await rm(draft, { force: true });
-  const file = await open(draft, 'wx', 0o600);
+  const temporaryPath = `${path}.new`;
+  await rm(temporaryPath, { force: true });
+  const file = await open(temporaryPath, 'wx', 0o600);
   try {
     await file.writeFile(text);
-    // First the mode: without CAP_FOWNER that cannot be set of another user's file.
+    // Set the mode before the owner, because changing the mode of another user's file needs CAP_FOWNER.
     await file.chmod(before === null ? mode : before.mode & 0o7777);
     if (before !== null) await file.chown(before.uid, before.gid);
     await file.sync();
-    await rename(draft, path);
+    await rename(temporaryPath, path);
   } catch (error) {
-    await rm(draft, { force: true });
+    await rm(temporaryPath, { force: true });
     throw error;
   } finally {
     await file.close();

@@ -1,15 +1,15 @@
 /**
- * Timing profiles, and the rules that a timing must keep. A lease must be over for sure before an observer gives up
- * waiting for it, and a NIC must be asked more than once before it is condemned.
+ * Defines the timing profiles and the rules that timing settings must satisfy. A lease must have certainly expired
+ * before another node stops waiting for it, and a NIC must be polled more than once before it is marked down.
  */
 import type { Timing } from './cluster.js';
-import type { Ms } from '../input.js';
-import { leaseMs, surelyOverMs } from '../membership/span.js';
-import { showDuration } from './duration.js';
+import type { Ms } from '../core/input.js';
+import { leaseMs, safeWaitForLeaseExpiryMs } from '../core/membership/lease-duration.js';
+import { formatConfigDuration } from './values/duration.js';
 
 export type TimingProfile = 'default' | 'fast' | 'calm';
 
-export const profiles: Readonly<Record<TimingProfile, Timing>> = {
+export const TIMING_PROFILES: Readonly<Record<TimingProfile, Timing>> = {
   default: {
     pollMs: 200,
     pollMisses: 3,
@@ -39,57 +39,64 @@ export const profiles: Readonly<Record<TimingProfile, Timing>> = {
   },
 };
 
-export const MARGIN_MIN_MS = 15;
+export const LEASE_SAFETY_MARGIN_MIN_MS = 15;
 
-export interface BrokenRule {
-  /** Key of the file to which the problem belongs. */
+export interface TimingViolation {
+  /** The configuration key at which the violation is reported. */
   key: 'poll' | 'pollMisses' | 'carrierPoll' | 'heartbeat' | 'nodeTimeout' | 'margin' | 'renewLateMax';
   text: string;
 }
 
-/** Every rule that the timing breaks, with the numbers. */
-export function brokenRules(timing: Timing): BrokenRule[] {
+/** Returns every rule that the timing settings violate, with the values involved. */
+export function findTimingViolations(timing: Timing): TimingViolation[] {
   const { pollMs, pollMisses, carrierPollMs, heartbeatMs, nodeTimeoutMs, marginMs, renewLateMaxMs } = timing;
   const longestMs = leaseMs(timing);
-  const show = showDuration;
-  const broken: BrokenRule[] = [];
-  const refuse = (key: BrokenRule['key'], text: string): void => void broken.push({ key, text });
+  const show = formatConfigDuration;
+  const broken: TimingViolation[] = [];
+  const refuse = (key: TimingViolation['key'], text: string): void => void broken.push({ key, text });
 
-  if (pollMs < 5) refuse('poll', `poll is ${show(pollMs)}; at least 5ms, for the kernel's own delays come near it`);
+  if (pollMs < 5)
+    refuse(
+      'poll',
+      `the polling interval (poll) is ${show(pollMs)}; use at least 5ms, because ordinary kernel delays can be almost 5ms`,
+    );
   if (pollMisses < 2)
-    refuse('pollMisses', `pollMisses is ${pollMisses}; at least 2, for one lost frame must not condemn a NIC`);
-  if (carrierPollMs < 1) refuse('carrierPoll', `carrierPoll is ${show(carrierPollMs)}; at least 1ms`);
+    refuse(
+      'pollMisses',
+      `pollMisses is ${pollMisses}; use at least 2, so that one lost frame does not mark an interface as down`,
+    );
+  if (carrierPollMs < 1) refuse('carrierPoll', `carrierPoll is ${show(carrierPollMs)}; use at least 1ms`);
   if (carrierPollMs > pollMs) {
     refuse(
       'carrierPoll',
-      `carrierPoll is ${show(carrierPollMs)}, longer than poll (${show(pollMs)}); at most ${show(pollMs)}`,
+      `carrierPoll is ${show(carrierPollMs)}, which is longer than poll (${show(pollMs)}); use at most ${show(pollMs)}`,
     );
   }
-  if (heartbeatMs < 1) refuse('heartbeat', `heartbeat is ${show(heartbeatMs)}; at least 1ms`);
-  if (marginMs < MARGIN_MIN_MS) {
+  if (heartbeatMs < 1) refuse('heartbeat', `heartbeat is ${show(heartbeatMs)}; use at least 1ms`);
+  if (marginMs < LEASE_SAFETY_MARGIN_MIN_MS) {
     refuse(
       'margin',
-      `margin is ${show(marginMs)}; at least ${show(MARGIN_MIN_MS)}, for the gate itself may be that late`,
+      `the safety margin between lease expiry and failover (margin) is ${show(marginMs)}; use at least ${show(LEASE_SAFETY_MARGIN_MIN_MS)}, because the kernel can take that long to block a virtual IP after its lease expires`,
     );
   }
   if (longestMs <= 0) {
     refuse(
       'nodeTimeout',
-      `nodeTimeout is ${show(nodeTimeoutMs)}, which leaves no lease: it must exceed margin (${show(marginMs)}) with the clock error, ${show(surelyOverMs(0, timing))}`,
+      `nodeTimeout is ${show(nodeTimeoutMs)}, which leaves no time for a lease; it must be longer than ${show(safeWaitForLeaseExpiryMs(0, timing))}, which is margin (${show(marginMs)}) plus an allowance for clock drift`,
     );
     return broken;
   }
-  const lease = `the lease of ${show(longestMs)} that nodeTimeout ${show(nodeTimeoutMs)} and margin ${show(marginMs)} leave`;
+  const lease = `the lease (${show(longestMs)}, derived from nodeTimeout ${show(nodeTimeoutMs)} and margin ${show(marginMs)})`;
   if (heartbeatMs > longestMs / 4) {
     refuse(
       'heartbeat',
-      `heartbeat is ${show(heartbeatMs)}, more than a quarter of ${lease}; at most ${show(floor(longestMs / 4))}`,
+      `heartbeat is ${show(heartbeatMs)}, which is more than a quarter of ${lease}; use at most ${show(floor(longestMs / 4))}`,
     );
   }
   if (renewLateMaxMs > longestMs / 10) {
     refuse(
       'renewLateMax',
-      `renewLateMax is ${show(renewLateMaxMs)}, more than a tenth of ${lease}; at most ${show(floor(longestMs / 10))}`,
+      `renewLateMax is ${show(renewLateMaxMs)}, which is more than a tenth of ${lease}; use at most ${show(floor(longestMs / 10))}`,
     );
   }
   return broken;
@@ -99,9 +106,12 @@ function floor(ms: Ms): Ms {
   return Math.floor(ms * 10) / 10;
 }
 
-/** A mapping in the file, with what it leaves out: the default profile, and no renewLateMax that its own lease forbids. */
-export function completeTiming(given: Partial<Timing>): Timing {
-  const timing = { ...profiles.default, ...given };
+/**
+ * Fills in the missing timing settings from the default profile. The default `renewLateMax` is lowered if the resulting
+ * lease would not allow it.
+ */
+export function withDefaultTimingSettings(given: Partial<Timing>): Timing {
+  const timing = { ...TIMING_PROFILES.default, ...given };
   if (given.renewLateMaxMs === undefined) {
     const tenth = floor(leaseMs(timing) / 10);
     if (tenth > 0) timing.renewLateMaxMs = Math.min(timing.renewLateMaxMs, tenth);

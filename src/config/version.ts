@@ -1,14 +1,17 @@
 import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 
-/** Folder that holds package.json: the parent of `src` in a checkout run by a test, two up from `dist/src` otherwise. */
+/**
+ * Returns the directory that holds package.json. It is the parent of `src` when tests run from a checkout, and
+ * otherwise two levels above `dist/src`.
+ */
 export function packageRoot(): URL {
   const here = new URL('./', import.meta.url);
-  return new URL(here.pathname.endsWith('/dist/src/') ? '../../' : '../', here);
+  return new URL(here.pathname.endsWith('/dist/src/config/') ? '../../../' : '../../', here);
 }
 
-/** The file of the `baton` command, for those who run it in a process of its own. */
-export function batonProgram(): string {
+/** Returns the path of the `baton` command, for callers that run it as a separate process. */
+export function batonExecutablePath(): string {
   return fileURLToPath(new URL('bin/baton.js', packageRoot()));
 }
 

@@ -1,154 +1,232 @@
 /**
- * All that a node may ask for, as one closed union in the imperative. A driver performs them in the order given;
- * what comes of them comes back as inputs. There are no timer actions: deadlines live in the state.
+ * Defines every action that a node's state machine can request, as one closed union with imperative names. A driver
+ * performs the actions in order, and their results come back as inputs. There are no timer actions, because deadlines
+ * are kept in the state.
  */
 import type { Cause } from './cause.js';
-import type { CheckTarget, Program } from './config/cluster.js';
+import type { CheckTarget, PackageProgram } from '../config/cluster.js';
 import type { Address, Ms, Neighbour, ProgramRun, Route } from './input.js';
 import type { ArbiterRequest } from './membership/arbiter-record.js';
 import type { JournalEntry } from './status.js';
-import type { OperatorAnswer, WarningNews } from './request.js';
-import type { RunningFile, TextId } from './revision.js';
+import type { OperatorAnswer, PlannedMoveNotice } from './request.js';
+import type { RunningConfig, ConfigTextId } from './revision.js';
 
-/** One change of the kernel's state. Each is idempotent: done twice it is done once (the driver takes EEXIST on add, ENOENT, ESRCH and EADDRNOTAVAIL on delete for done). */
-export type Step =
-  /** `renew`: it is there already, and its flags and lifetimes become these (RTM_NEWADDR with REPLACE; a driver that leaves it as it is does no harm). */
+/**
+ * One change to the kernel's network state. Every step is idempotent: the driver treats EEXIST on add, and ENOENT,
+ * ESRCH and EADDRNOTAVAIL on delete, as success.
+ */
+export type KernelNetworkChange =
+  /**
+   * With `renew`, the address already exists and only its flags and lifetimes are updated (RTM_NEWADDR with REPLACE). A
+   * driver may safely leave such an address unchanged.
+   */
   | { do: 'add-address'; nic: string; address: Address; renew?: true }
   | { do: 'delete-address'; nic: string; address: Address }
-  /** RTM_NEWROUTE with CREATE and REPLACE: takes the place of the route with the same key (destination, tos, metric, table). */
+  /**
+   * Replaces the route that has the same key (destination, tos, metric, table), using RTM_NEWROUTE with CREATE and
+   * REPLACE.
+   */
   | { do: 'replace-route'; route: Route }
-  /** RTM_NEWROUTE with CREATE and APPEND: IPv4, and IPv6 routes without a gateway, which make no multipath. */
+  /**
+   * Appends a route, using RTM_NEWROUTE with CREATE and APPEND. This is used for IPv4 routes and for IPv6 routes
+   * without a gateway, which the kernel does not merge into a multipath route.
+   */
   | { do: 'append-route'; route: Route }
   | { do: 'delete-route'; route: Route }
   | { do: 'set-neighbour'; nic: string; neighbour: Neighbour }
   | { do: 'delete-neighbour'; nic: string; neighbour: Neighbour }
-  /** Forgets what the NIC has learnt of its neighbours, questions under way among it; permanent entries stay. */
+  /**
+   * Flushes the NIC's learned neighbor entries, including those that are still being resolved. Permanent entries are
+   * kept.
+   */
   | { do: 'flush-neighbours'; nic: string }
   | { do: 'join-group'; nic: string; group: string }
   | { do: 'leave-group'; nic: string; group: string }
-  /** A macvlan in bridge mode on the NIC `below`, set down. One that is there with that MAC on that NIC counts as done, whatever its state. */
+  /**
+   * Creates a macvlan in bridge mode on the NIC `below` and leaves it down. An existing macvlan with that MAC on that
+   * NIC counts as success, whatever its state.
+   */
   | { do: 'add-macvlan'; nic: string; below: string; mac: string; alias: string }
-  /** Refused (EPERM) for a device without baton's mark in its alias. */
+  /** Deletes a macvlan. The step fails with EPERM if the device does not have baton's marker in its alias. */
   | { do: 'delete-macvlan'; nic: string }
-  /** While it is up, if its driver can; else the NIC is set down for it, which costs what a NIC loses by that. Its learnt neighbours are forgotten. */
+  /**
+   * Changes the MAC address while the NIC is up, if its driver allows that. Otherwise the NIC is set down for the
+   * change, with the usual loss of configuration. Its learned neighbor entries are flushed.
+   */
   | { do: 'set-mac'; nic: string; mac: string }
-  /** IFF_UP. */
+  /** Sets or clears the NIC's IFF_UP flag. */
   | { do: 'set-link'; nic: string; up: boolean }
-  /** A file below /proc/sys/net, `{nic}` already filled in: `ipv4/conf/eth0/arp_ignore`. */
+  /**
+   * Writes a sysctl. `name` is a path below /proc/sys/net with `{nic}` already substituted, such as
+   * `ipv4/conf/eth0/arp_ignore`.
+   */
   | { do: 'set-sysctl'; nic: string; name: string; value: string };
 
-/** What a program is run with. */
-export interface RunAgentWords {
+/** The command line, input and limits with which an agent is run. */
+export interface RunAgentOptions {
   command: string[];
-  /** All that it can read there. */
+  /** The complete standard input of the agent. */
   stdin: string;
-  /** On top of a clean one. */
+  /** The variables that are added to a clean environment. */
   environment: Record<string, string>;
-  /** Then its process group is killed. */
+  /** The timeout after which the agent's process group is killed. */
   withinMs: Ms;
-  /** Bytes of its output that are kept, of the end. */
+  /** The number of bytes that are kept from the end of the agent's output. */
   outputMax: number;
-  /** Masked in the output. */
+  /** The secret strings that are masked in the output. */
   secrets: string[];
 }
 
-/** One command for a program of a package. It outlives the daemon. Results: `program-changed`, until the run is gone. */
-export interface RunProgram {
+/**
+ * Runs one command for a program of a package. The command outlives the daemon. `program-changed` inputs report its
+ * progress until all of its processes are gone.
+ */
+export interface RunProgramAction {
   kind: 'run-program';
   run: ProgramRun;
-  /** Null: the program has left the cluster file, and the command is that of `undo` at its start, with the OCF variables of then. */
+  /**
+   * The command to run. It is null if the program was removed from the configuration file. In that case the matching
+   * command is taken from those saved in `undo` when the program started, and is run with the OCF variables saved at
+   * that time.
+   */
   command: string[] | null;
-  /** On top of a clean one. */
+  /** The variables that are added to a clean environment. */
   environment: Record<string, string>;
-  /** Then all its processes are gone; null: it may run for ever. */
+  /** The time within which all processes of the command must have exited. It is null if the command may run forever. */
   withinMs: Ms | null;
-  /** Do the processes live on that the command leaves behind? */
+  /** Whether processes that the command leaves behind keep running. */
   leaves: boolean;
-  /** It is not gone while one of its processes hangs in the kernel, for that may still write. */
+  /**
+   * If set, the command does not count as finished while one of its processes hangs in the kernel, because that process
+   * may still write.
+   */
   awaitsStuck?: true;
-  /** The end of the lease: a request that has waited longer is not run (`program-unsent`). */
+  /**
+   * The time at which the lease expires. A request that is still queued then is not run, and is answered with
+   * `program-unsent`.
+   */
   until?: Ms;
-  undo?: Program['commands'];
+  undo?: PackageProgram['commands'];
+  /** The user that the command runs as. If absent, it runs as root. */
+  user?: string;
+  /** Where the program mounts a file system, and from which device if the configuration names one. */
+  mount?: { point: string; device?: string };
+  /**
+   * If set, the check that a block device is free also kills the processes that keep it in use (the `forceHalt`
+   * setting).
+   */
+  killsHolders?: true;
 }
 
 export type WatchdogAction =
-  /** Arms it first, if need be. One that has waited beyond `until` does nothing. */
+  /** Feeds the watchdog, arming it first if necessary. A request that is still queued after `until` does nothing. */
   { kind: 'feed-watchdog'; until: Ms | null } | { kind: 'disarm-watchdog' };
 
 export type KeeperAction =
-  | RunProgram
-  /** All processes of that run get TERM, and KILL after `graceMs`; with 0 KILL alone. */
+  | RunProgramAction
+  /** Sends SIGTERM to all processes of the run, and SIGKILL after `graceMs`. If `graceMs` is 0, only SIGKILL is sent. */
   | { kind: 'end-program'; id: string; graceMs: Ms }
-  /** Of a run that is gone: no later daemon is told of it. */
+  /** Discards the stored result of a finished command, so that it is not reported again after the daemon restarts. */
   | { kind: 'forget-program'; id: string };
 
-export type FileAction =
-  /** Keeps that text, which the parcel brings or the node has, and checks it against this host. Result: `file-read`. */
-  | { kind: 'read-file'; id: TextId; parcel?: string }
-  /** Puts a text in force that was read. Result: `file-taken`; or, if it `restarts`, a new run of the daemon under that text. */
-  | { kind: 'take-file'; file: RunningFile; restarts: boolean }
-  /** The same text runs on, and this is to be kept of it. */
-  | { kind: 'note-file'; file: RunningFile };
+export type ConfigFileAction =
+  /**
+   * Stores a configuration text and validates it against this host. The text either comes from another node, compressed
+   * and encrypted in `parcel`, or is already on this node. The result is the input `file-read`.
+   */
+  | { kind: 'read-file'; id: ConfigTextId; parcel?: string }
+  /**
+   * Activates a configuration text that was read earlier. The result is `file-taken` or, if `restarts` is set, a
+   * restart of the daemon with that text.
+   */
+  | { kind: 'take-file'; file: RunningConfig; restarts: boolean }
+  /** Updates the stored metadata of the running configuration without changing its text. */
+  | { kind: 'note-file'; file: RunningConfig };
 
 export type Action =
   /**
-   * One Ethernet frame out of one NIC, without FCS. `until`: not from that moment on, for the right to say it is over then;
-   * asked again right before it is sent (rule G7).
+   * Sends one Ethernet frame, without FCS, on one NIC. If the frame is still queued at `until`, when the node's lease
+   * expires, it is dropped. Rule G7 requires this check right before sending, because packet sockets bypass the
+   * nftables rules that block virtual IPs.
    */
   | { kind: 'send-frame'; nic: string; bytes: Uint8Array; until?: Ms }
-  /** ICMP or ICMPv6 echo request to an on-link target out of a NIC that has an address. */
+  /** Sends an ICMP or ICMPv6 echo request to an on-link target, from a NIC that has an address. */
   | { kind: 'send-echo'; nic: string; target: string }
   /**
-   * Done by the hands, in order; `record` is put into the run directory first (write, rename), so that a daemon killed
-   * half-way finds it. On a failed step the `undo` of those already done run in reverse, if given.
-   * Result: `host-changed` with this id, followed by `host-observed` of the NICs touched.
+   * Has the netlink worker apply these kernel changes in order. `record` is first saved in the run directory (write,
+   * then rename), so that the next daemon can recover if this one is killed halfway. If a step fails and `undo` is
+   * given, the completed steps are undone in reverse order. The result is the input `host-changed` with this id,
+   * followed by `host-observed` for the affected NICs.
    */
-  | { kind: 'change-host'; id: number; steps: Step[]; undo?: Step[]; record?: RunRecord }
-  /** Put into the run directory, in order with `change-host`. */
-  | { kind: 'persist'; record: RunRecord }
+  | {
+      kind: 'change-host';
+      id: number;
+      steps: KernelNetworkChange[];
+      undo?: KernelNetworkChange[];
+      record?: RunDirectoryRecord;
+    }
   /**
-   * Out of that NIC, from that local address and the cluster file's port, to the same port of `to`. `confirms`: that one was
-   * just seen to get what is sent to it, so the kernel need not doubt its MAC (RFC 4861 section 7.3.1).
+   * Saves the state that a restarted daemon needs (any address move in progress, and the kernel objects that baton
+   * added) in the run directory. It stays in order with `change-host` actions.
+   */
+  | { kind: 'persist'; record: RunDirectoryRecord }
+  /**
+   * Sends a UDP datagram on that NIC, from that local address and the configured port to the same port on `to`.
+   * `confirms` means that the destination was just confirmed to be reachable, so the kernel need not revalidate its MAC
+   * address (RFC 4861 section 7.3.1).
    */
   | { kind: 'send-datagram'; nic: string; from: string; to: string; bytes: Uint8Array; confirms?: boolean }
-  /** One frame out of the serial line; what cannot go out soon is lost. */
+  /** Sends one frame on the serial line. A frame that cannot be sent soon is dropped. */
   | { kind: 'send-serial'; bytes: Uint8Array }
   /**
-   * The durable record, whole and on the disk when it is answered. In the order asked for;
-   * of several that wait only the newest need be written, and its `persisted` stands for those before it.
+   * Writes the node's persistent state to disk, and is answered with a `persisted` input once it is completely stored.
+   * Writes happen in the order requested. If several are queued, only the newest has to be written, and its answer also
+   * covers the earlier ones.
    */
   | { kind: 'store'; id: number; record: unknown }
-  /** One at a time; no answer within `withinMs` is the answer `unknown`. */
+  /** Sends a request to the arbiter, one at a time. If there is no response within `withinMs`, the answer is `unknown`. */
   | { kind: 'ask-arbiter'; id: number; request: ArbiterRequest; withinMs: Ms }
   /**
-   * What the gate lets speak: these floating addresses, until `leaseEnd` of this node's clock. Armed, checked and written
-   * as rules G2 to G4 say; with `leaseEnd` null it is closed at once, unarmed. Of several that wait only the newest is
-   * written. Result: `gate-written`.
+   * Updates the gate (the nftables rules that block virtual IPs) to allow the addresses in `held` until `leaseEnd` on
+   * this node's clock. The write is guarded by a short-lived kernel token, so that it takes effect promptly or not at
+   * all (rules G2 to G4). If `leaseEnd` is null, the gate closes immediately, without a token. If several writes are
+   * queued, only the newest is applied. The result is `gate-written`.
    */
   | { kind: 'write-gate'; id: number; held: string[]; leaseEnd: Ms | null }
   /**
-   * One program with its arguments, without a shell, in a process group of its own. It must be root's alone.
-   * `id`: the stage that asks, and its count: `fence 3`. Several may run at a time. Result: `agent-exited`.
+   * Runs one executable with its arguments, without a shell, in its own process group. Only root may be able to modify
+   * the executable. `id` consists of the requesting stage and a counter, such as `fence 3`. Several agents may run at
+   * once. The result is `agent-exited`.
    */
-  | ({ kind: 'run-agent'; id: string } & RunAgentWords)
-  /** Its process group is killed; its `agent-exited` comes all the same. */
+  | ({ kind: 'run-agent'; id: string } & RunAgentOptions)
+  /** Kills the agent's process group. An `agent-exited` input is still delivered. */
   | { kind: 'end-agent'; id: string }
-  /** Looks once whether that is so; no answer within `withinMs` is a failure. Result: `check-answered`. */
+  /** Runs a health check once. The check fails if there is no answer within `withinMs`. The result is `check-answered`. */
   | { kind: 'run-check'; id: number; package: string; check: CheckTarget; withinMs: Ms }
   | KeeperAction
   | WatchdogAction
-  | FileAction
-  /** Look again at these NICs. */
+  | ConfigFileAction
+  /** Reads the kernel state of these NICs again. */
   | { kind: 'observe'; nics: string[] }
   | { kind: 'journal'; entry: JournalEntry & { cause: Cause } }
   | { kind: 'answer-operator'; id: number; answer: OperatorAnswer }
-  /** Result of a warning: `listeners-ready`, also where nobody listens any more. */
-  | { kind: 'tell-listeners'; package: string; news: WarningNews }
-  /** The last action ever: all before it that went to the hands are done when the process exits. */
+  /**
+   * Notifies the local programs that have subscribed to a package's planned moves. A warning is always answered with
+   * the input `listeners-ready`, even if no subscriber is left.
+   */
+  | { kind: 'tell-listeners'; package: string; news: PlannedMoveNotice }
+  /**
+   * Exits the process. This is always the last action, and all earlier actions that were passed to the netlink worker
+   * complete before the exit.
+   */
   | { kind: 'exit'; code: number };
 
-/** Two files of the run directory: `switch` → switch.json, `ledger` → ledger.json. Absent: leave as it is. */
-export interface RunRecord {
+/**
+ * The state that a restarted daemon reads from the run directory. `switch` (an address move between NICs) goes to
+ * switch.json, and `ledger` (the kernel objects that baton added) to ledger.json. If a property is absent, its file is
+ * left unchanged.
+ */
+export interface RunDirectoryRecord {
   switch?: unknown;
   ledger?: unknown;
 }

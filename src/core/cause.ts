@@ -1,17 +1,22 @@
 /**
- * The words for why something was done, and for what is wrong: journal, alarms, commands and tests share them. A typing error in
- * one of them does not compile. What another version of baton said, in a recording or a document, may hold words that are not here.
+ * Defines the codes for why something was done and for what is wrong. The event log, alarms, commands and tests share
+ * them, so a misspelled code does not compile. A recording or cluster state written by another version of baton may
+ * contain codes that are not listed here.
  */
 import type { OperatorRequest } from './request.js';
 
-/** Why a NIC is down, and what is noted of one that is up. */
+/** The reasons why a NIC is down. `NicUpCaveat` lists the caveats for a NIC that is up. */
 export type DownReason = 'missing' | 'admin' | 'carrier' | 'silent' | 'deaf' | 'mute' | 'unreachable';
-export type UpNote = 'split' | 'one-way' | 'isolated' | 'unproven' | 'small-frames';
-/** `waiting`: carrier is back, frames were not yet received for `upDelay`. `missed`: a poll was missed, full polling asks. */
+export type NicUpCaveat = 'split' | 'one-way' | 'isolated' | 'unproven' | 'small-frames';
+/**
+ * The reasons why a NIC is suspect. `waiting` means that carrier is back, but frames have not yet been received for
+ * `upDelay`. `missed` means that an expected test frame did not arrive, and the NIC is now being tested at a faster
+ * rate.
+ */
 export type SuspectReason = 'missed' | 'waiting';
-export type HealthReason = DownReason | UpNote | SuspectReason;
+export type HealthReason = DownReason | NicUpCaveat | SuspectReason;
 
-/** Why the coordinator places a package, or leaves it where it is. */
+/** The reasons why the coordinator places a package on a node, or leaves it where it is. */
 export type PlacementCause =
   | 'first-placement'
   | 'node-lost'
@@ -20,28 +25,34 @@ export type PlacementCause =
   | 'node-halted'
   | 'node-removed'
   | 'net-down'
-  /** One of its checks fails there, and passes elsewhere. */
+  /** One of the package's health checks fails on its node and passes on another. */
   | 'check-failed'
-  /** One of its programs did not start, halt or keep running there. */
+  /** One of the package's programs failed to start, stop or keep running on its node. */
   | 'program-failed'
-  /** Something of it is not seen gone on its node. */
+  /** Some resource of the package is not confirmed to be stopped on its node. */
   | 'unclean'
-  /** An operator has locked it, or its node. */
+  /** An operator has locked the package or its node. */
   | 'locked'
-  /** `baton cluster halt --keep-packages`. */
+  /**
+   * The cluster was stopped with `baton cluster halt --keep-packages`, so it is in maintenance and the package is left
+   * where it is.
+   */
   | 'kept'
   | 'not-started'
-  /** Its node is heard, but its disk takes nothing; or it answers the coordinator no more. Either ends its lease. */
+  /**
+   * The package's node sends heartbeats but cannot write to its disk (`cannot-store`), or no longer answers the
+   * coordinator (`no-answer`). Either condition ends its lease.
+   */
   | 'cannot-store'
   | 'no-answer'
-  /** Its node keeps no lease for long, and others do. */
+  /** The package's node keeps losing its lease, while other nodes keep theirs. */
   | 'loses-lease'
   | 'failback'
   | 'operator'
   | 'follows'
-  /** So that another, which is down, can run there. */
+  /** The package moves away so that another package, which is down, can run on its node. */
   | 'gives-way'
-  /** So that what depends on it can run, too. */
+  /** The package moves so that the packages that depend on it can run too. */
   | 'rallies'
   | 'resumed'
   | 'cluster-halted'
@@ -51,7 +62,10 @@ export type PlacementCause =
   | 'never-placed'
   | 'settled';
 
-/** `planned`: by an order, an orderly stop or the cluster file. `for-another`: for the sake of another package. */
+/**
+ * Classifies a move. A `planned` move results from an operator command, an orderly stop or the configuration file. A
+ * `for-another` move is made for the benefit of another package.
+ */
 export type MoveKind = 'planned' | 'for-another' | 'failure';
 
 const MOVE_KINDS: Readonly<Record<PlacementCause, MoveKind>> = {
@@ -85,14 +99,17 @@ const MOVE_KINDS: Readonly<Record<PlacementCause, MoveKind>> = {
   'loses-lease': 'failure',
 };
 
-/** A cause that only another version of baton knows is taken for a failure. */
+/** Classifies a move by its cause. An unknown cause, from another version of baton, counts as a failure. */
 export function moveKindOf(cause: string): MoveKind {
   return Object.hasOwn(MOVE_KINDS, cause) ? MOVE_KINDS[cause as PlacementCause] : 'failure';
 }
 
 export type PlacementAlarm = 'net-down-nowhere-to-go' | 'check-failed-nowhere-to-go' | 'too-many-moves';
 
-/** NICs, paths, nodes and keys, as frames and heartbeats tell. */
+/**
+ * The causes of events about NICs, heartbeat paths, nodes and keys, as detected from the NICs' test frames and from
+ * heartbeats.
+ */
 type HealthCause =
   | 'all-know'
   | 'asked'
@@ -117,7 +134,7 @@ type HealthCause =
   | 'unfit'
   | 'up-delay-over';
 
-/** Elections, votes, leases and fencing. */
+/** The causes of events about elections, votes, leases and fencing. */
 type MembershipCause =
   | 'all-present'
   | 'cluster-file'
@@ -136,10 +153,10 @@ type MembershipCause =
   | 'voters-differ'
   | 'voters-joint';
 
-/** Departure of a node, and what is read from the document. */
+/** The causes of events about a node's departure and about changes read from the cluster state. */
 type PackageCause = 'document' | 'nobody-can-receive' | 'too-late';
 
-/** How addresses move, on this node and to it. */
+/** The causes of address moves, both between this node's NICs and onto this node. */
 type TakeoverCause =
   | 'adopted'
   | 'asked-again'
@@ -197,13 +214,16 @@ type TakeoverCause =
   | 'unfinished'
   | 'unheard';
 
-/** Why a node runs another cluster file, and how a change of it goes on. */
+/** The reasons why a node switches to another configuration file, and the causes of the later steps of that change. */
 type ChangeCause = 'applied' | 'went-back' | 'own-file' | 'new-file' | 'bar-lifted' | 'trial-passed' | 'trial-failed';
 
-/** Of the node as a whole, and of a recording that begins in the middle. */
+/**
+ * The causes of events about the node as a whole, and about a recording of the daemon's inputs that begins while the
+ * daemon is already running.
+ */
 type OtherCause = 'started' | 'own-stall' | 'held-back' | 'rehearsed' | 'stands';
 
-/** As the kernel names what it refuses. */
+/** An errno name, such as `EEXIST`. */
 export type ErrorCode = `E${string}`;
 
 export type Cause =
@@ -219,7 +239,7 @@ export type Cause =
   | OperatorRequest['ask']
   | ErrorCode;
 
-/** What a node says is wrong with NICs, nodes and keys. */
+/** The alarms that a node raises about NICs, nodes and keys. */
 type NodeAlarm =
   | 'cabling'
   | 'clock-rate'
@@ -238,7 +258,7 @@ type NodeAlarm =
   | 'rerouted'
   | 'standby-unfit';
 
-/** What is wrong with the cluster and its votes. */
+/** The alarms about the cluster and its quorum. */
 type ClusterAlarm =
   | 'arbiter-foreign'
   | 'arbiter-lost'
@@ -255,7 +275,10 @@ type ClusterAlarm =
   | 'state-not-stored'
   | 'unfencing-failed';
 
-/** What is wrong with addresses and the gate. */
+/**
+ * The alarms about addresses and about the gate, which is the set of nftables rules that blocks virtual IPs while the
+ * node has no lease.
+ */
 type AddressAlarm =
   | 'address-conflict'
   | 'announce-unconfirmed'
@@ -271,16 +294,22 @@ export type ProgramAlarm =
   | 'program-failed'
   | 'program-degraded'
   | 'unclean'
-  /** This node has storage of a package that was given to another one. */
+  /** This node still has storage of a package that was assigned to another node. */
   | 'stale-storage'
   | 'watchdog'
   | 'adoptive-not-ready';
 
-/** What the companion does beside batond. Each has an alarm, and an event of the journal, of its name. */
-export const DUTIES = ['console', 'notify', 'drill', 'copy'] as const;
-export type DutyName = (typeof DUTIES)[number];
+/**
+ * The optional services that run in the companion process, a separate process beside batond. Each has an alarm and an
+ * event type of the same name.
+ */
+export const COMPANION_SERVICES = ['console', 'notify', 'drill', 'copy'] as const;
+export type CompanionServiceName = (typeof COMPANION_SERVICES)[number];
 
-/** The daemon's own files, port, keeper and companion. */
+/**
+ * The alarms about the daemon's own files and port, and about its two auxiliary processes: the program supervisor
+ * (keeper) and the companion process, which runs optional services such as the web console.
+ */
 export type DaemonAlarm =
   | 'state-directory'
   | 'log'
@@ -290,13 +319,13 @@ export type DaemonAlarm =
   | 'keeper'
   | 'file-not-written'
   | 'companion'
-  | DutyName;
+  | CompanionServiceName;
 
 export type AlarmName =
   NodeAlarm | ClusterAlarm | AddressAlarm | PlacementAlarm | 'package-down' | ProgramAlarm | DaemonAlarm;
 
-/** Why something that came from outside was not taken: counted by this word. */
-export type HealthDrop =
+/** The reasons why the health stage drops incoming data. Drops are counted per reason. */
+export type HealthInputDropReason =
   | 'check-unasked'
   | 'heartbeat-copied'
   | 'heartbeat-duplicate'
@@ -340,7 +369,7 @@ export type HealthDrop =
   | 'unknown-nic'
   | 'unknown-peer';
 
-export type MembershipDrop =
+export type MembershipInputDropReason =
   | 'agent-unknown'
   | 'answer-other-term'
   | 'answer-unasked'
@@ -356,7 +385,7 @@ export type MembershipDrop =
   | 'proposal-untimely'
   | 'standing-malformed';
 
-export type PackageDrop =
+export type PlacementInputDropReason =
   | 'equipment-damaged'
   | 'errand-damaged'
   | 'errand-not-coordinator'
@@ -366,7 +395,7 @@ export type PackageDrop =
   | 'outcome-unasked'
   | 'warning-damaged';
 
-export type TakeoverDrop =
+export type TakeoverInputDropReason =
   | 'host-changed-unknown'
   | 'inquiry-damaged'
   | 'inquiry-foreign-address'
@@ -376,3 +405,6 @@ export type TakeoverDrop =
   | 'sighting-damaged'
   | 'trial-damaged'
   | 'trial-too-many';
+
+/** These causes of an outage mean that the node repaired the fault without moving the package. */
+export const IN_PLACE_REPAIR_CAUSES: readonly string[] = ['local-switch', 'restart'];

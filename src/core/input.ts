@@ -1,14 +1,16 @@
 /**
- * All that can happen to a node, as one closed union in the past tense. The drivers make inputs; `node.ts` takes them.
+ * Defines every event that a node's state machine can receive, as one closed union with past-tense names. The drivers
+ * produce inputs and `node.ts` handles them.
  *
  *   driver (linux, simulator) ──Input──▶ node.step(now, input) ──Action[]──▶ driver
  *
- * Everything here is plain data: it goes over `postMessage`, into the flight recorder as one JSON line, and back.
+ * All inputs are plain data, so they can pass through `postMessage`, be written to the flight recorder as one JSON
+ * line, and be read back.
  */
-import type { Cluster, Program } from './config/cluster.js';
+import type { Cluster, PackageProgram } from '../config/cluster.js';
 import type { ArbiterAnswer } from './membership/arbiter-record.js';
 import type { OperatorRequest } from './request.js';
-import type { FileReading, RunningFile, TextId } from './revision.js';
+import type { ConfigReadResult, RunningConfig, ConfigTextId } from './revision.js';
 import type { Ms } from './time.js';
 
 export type { Ms };
@@ -16,68 +18,80 @@ export type { Ms };
 /** One address as rtnetlink shows it (RTM_NEWADDR). */
 export interface Address {
   family: 4 | 6;
-  /** Canonical text without prefix length (RFC 5952 for IPv6). */
+  /** The address in canonical text form, without the prefix length (RFC 5952 for IPv6). */
   local: string;
   prefixLength: number;
-  /** Peer of a point-to-point address; absent when it equals `local`. */
+  /** The peer of a point-to-point address. It is absent if it equals `local`. */
   peer?: string;
   broadcast?: string;
-  /** IFA_LABEL as found; the driver renames `eth0:1` to the new NIC's name where the label starts with the NIC's own name. */
+  /**
+   * The address label (IFA_LABEL). If it starts with the NIC's name, as in `eth0:1`, the driver substitutes the new
+   * NIC's name when the address moves.
+   */
   label?: string;
   scope: number;
-  /** IFA_F_* bits as the kernel shows them (also tentative, dadfailed, secondary: the planner masks those). */
+  /**
+   * The IFA_F_* bits as the kernel reports them. They include tentative, dadfailed and secondary, which the planner
+   * masks out.
+   */
   flags: number;
-  /** Seconds that were left when observed; absent: forever. */
+  /** The remaining lifetimes in seconds at the time of observation. An absent lifetime is infinite. */
   validS?: number;
   preferredS?: number;
-  /** IFA_PROTO (Linux 5.18); absent: 0. */
+  /** The protocol that created the address (IFA_PROTO, since Linux 5.18). It is 0 if absent. */
   protocol?: number;
-  /** IFA_RT_PRIORITY: metric of its prefix route. */
+  /** The metric of the address's prefix route (IFA_RT_PRIORITY). */
   metric?: number;
 }
 
 export interface NextHop {
   nic: string;
   gateway?: string;
-  /** RTNH_F_* bits that a user sets (onlink, pervasive). */
+  /** The user-settable RTNH_F_* bits (onlink, pervasive). */
   flags: number;
-  /** rtnh_hops: weight minus one. */
+  /** The weight of the next hop minus one (rtnh_hops). */
   hops: number;
-  /** As `Route.other`, of this leg. */
+  /** The unrecognized attributes of this next hop, in the same form as `Route.other`. */
   other?: Record<string, string>;
 }
 
-/** One route as rtnetlink shows it (RTM_NEWROUTE). The text forms are canonical, so equal routes are equal texts. */
+/** One route as rtnetlink reports it (RTM_NEWROUTE). All strings are canonical, so equal routes have equal strings. */
 export interface Route {
   family: 4 | 6;
-  /** `10.0.0.0/8`; a default route is `0.0.0.0/0` or `::/0`. */
+  /** The destination prefix, such as `10.0.0.0/8`. A default route has `0.0.0.0/0` or `::/0`. */
   destination: string;
   source?: string;
   table: number;
   protocol: number;
   scope: number;
-  /** RTN_UNICAST 1 and so on. */
+  /** The RTN_* route type, such as 1 for RTN_UNICAST. */
   type: number;
   tos: number;
-  /** RTA_PRIORITY; absent: 0 for IPv4, 1024 for IPv6 (the kernel's own default is filled in by it). */
+  /** The route metric (RTA_PRIORITY). If absent, the kernel fills in its default, which is 0 for IPv4 and 1024 for IPv6. */
   metric?: number;
   nic: string;
-  /** Next hop of the same family, or of the other one (RTA_VIA). */
+  /** The next-hop address. It may belong to the other address family (RTA_VIA). */
   gateway?: string;
   preferredSource?: string;
-  /** RTNH_F_* bits that a user sets (onlink 4, pervasive 2). */
+  /** The user-settable RTNH_F_* bits (onlink is 4, pervasive is 2). */
   flags: number;
-  /** RTAX_* number → value (mtu, advmss, window, ...). RTAX_LOCK (1) is the mask of locked ones. */
+  /**
+   * Maps RTAX_* numbers (mtu, advmss, window and so on) to their values. RTAX_LOCK (1) is the bit mask of the locked
+   * metrics.
+   */
   metrics?: Record<string, number>;
-  /** RTA_PREF of IPv6 (RFC 4191). */
+  /** The IPv6 router preference (RTA_PREF, RFC 4191). */
   preference?: number;
-  /** Seconds left when observed; absent: forever. */
+  /** The remaining lifetime in seconds at the time of observation. It is absent if the route never expires. */
   expiresS?: number;
-  /** Multipath legs, this NIC's among them; absent for a plain route. */
+  /** The next hops of a multipath route, including the one on this NIC. It is absent for an ordinary route. */
   nextHops?: NextHop[];
-  /** RTA_NH_ID: a nexthop object. Such routes are named, never moved. */
+  /** The ID of the route's nexthop object (RTA_NH_ID). Such routes are reported to the operator but never moved. */
   nextHopId?: number;
-  /** Attributes that baton has no name for, kept verbatim: rta_type → payload in hex; a text among the metrics is `8.16`. */
+  /**
+   * The attributes that baton does not interpret, kept verbatim as a map from rta_type to the payload in hex. A
+   * string-valued metric has a key such as `8.16`.
+   */
   other?: Record<string, string>;
 }
 
@@ -85,79 +99,92 @@ export interface Neighbour {
   family: 4 | 6;
   address: string;
   mac: string;
-  /** NUD_* state bits: 0x80 is permanent. */
+  /** The NUD_* state bits. 0x80 means permanent. */
   state: number;
-  /** NTF_* bits (router 0x80, proxy 0x08). */
+  /** The NTF_* flag bits (router is 0x80, proxy is 0x08). */
   flags: number;
-  /** NDA_PROTOCOL (Linux 4.20); absent: 0. */
+  /** The protocol that created the entry (NDA_PROTOCOL, since Linux 4.20). It is 0 if absent. */
   protocol?: number;
 }
 
 /**
- * One port of a bond or team. `active`: it sends for all, alone or with others; `backup`: it waits; `up`: it has carrier, and
- * the kernel does not say which of the two (a team); `down`: no carrier, set down, or the bond has given it up.
+ * One port of a bond or team. An `active` port carries traffic, alone or with others, and a `backup` port is on
+ * standby. `up` means that the port has carrier but the kernel does not report its role, as in a team. `down` means
+ * that it has no carrier, is administratively down, or was marked as failed by the bond.
  */
 export interface LagPort {
   nic: string;
   state: 'active' | 'backup' | 'up' | 'down';
 }
 
-/** What the kernel says of one NIC, whole. `settings` holds the sysctls that baton sets or reads, by the names of `takeover/settings`. */
+/**
+ * The complete kernel state of one NIC. `settings` holds the sysctls that baton sets or reads, under the names used in
+ * `takeover/settings`.
+ */
 export interface NicObservation {
   nic: string;
   ifindex: number;
-  /** `02:00:00:00:00:01`. */
+  /** The MAC address, such as `02:00:00:00:00:01`. */
   mac: string;
   mtu: number;
-  /** ARPHRD_*: 1 is Ethernet. */
+  /** The ARPHRD_* link type. 1 is Ethernet. */
   linkType: number;
-  /** IFLA_INFO_KIND (`veth`, `bond`, `vlan`); absent for most physical cards. */
+  /** The device kind (IFLA_INFO_KIND), such as `veth`, `bond` or `vlan`. It is absent for most physical NICs. */
   kind?: string;
-  /** The NIC that a macvlan lives on. */
+  /** The parent NIC of a macvlan. */
   below?: string;
-  /** Name of the bridge, bond, team or VRF it is a port of. */
+  /** The name of the bridge, bond, team or VRF that this NIC is a port of. */
   master?: string;
   masterKind?: string;
-  /** IFF_UP. */
+  /** Whether the NIC is administratively up (IFF_UP). */
   admin: boolean;
   carrier: boolean;
   addresses: Address[];
-  /** Every route with a leg over this NIC, all tables, but those of type local, broadcast, multicast and anycast. */
+  /** The routes in all tables that have a next hop on this NIC, except local, broadcast, multicast and anycast routes. */
   routes: Route[];
-  /** Permanent ones, and those of gateways and peers. */
+  /** The permanent neighbor entries, and the entries of gateways and peers. */
   neighbours: Neighbour[];
-  /** IPv4 and IPv6 multicast groups joined on the NIC (`/proc/net/igmp`, `igmp6`), without those that the kernel joins by itself. */
+  /**
+   * The IPv4 and IPv6 multicast groups joined on the NIC (`/proc/net/igmp`, `igmp6`), except those that the kernel
+   * joins automatically.
+   */
   groups: string[];
   settings: Record<string, string>;
-  /** Of a bond or team, and of a VLAN on one: its ports, by name. Absent for every other kind of NIC. */
+  /**
+   * The ports of a bond or team, or of the bond or team beneath a VLAN, sorted by name. It is absent for every other
+   * kind of NIC.
+   */
   ports?: LagPort[];
-  /** Names of its VLAN, macvlan and ipvlan children: they are named to the operator, not moved. */
+  /** The names of the NIC's VLAN, macvlan and ipvlan children. They are reported to the operator but not moved. */
   children: string[];
 }
 
-/** Lock-free counters of one NIC (sysfs `statistics/*`, `carrier_changes`). */
-export interface Counters {
+/** The counters of one NIC that can be read without taking a kernel lock (sysfs `statistics/*`, `carrier_changes`). */
+export interface NicCounters {
   nic: string;
   rxPackets: number;
   txPackets: number;
-  /** Frames received to link-local group addresses 01:80:c2:00:00:0x: not counted as moving. */
+  /**
+   * The number of frames received for the link-local group addresses 01:80:c2:00:00:0x. They do not count as evidence
+   * that the NIC receives traffic.
+   */
   rxLinkLocal: number;
 }
 
-export interface SwitchFailure {
-  /** Index of the step that failed. */
+export interface KernelStepFailure {
+  /** The index of the step that failed. */
   step: number;
-  /** `EEXIST`. */
+  /** The errno name, such as `EEXIST`. */
   code: string;
-  /** The kernel's own text (extended ack) or strerror. */
+  /** The kernel's error message (extended ack), or else the strerror text. */
   text: string;
 }
 
 export type GateOutcome = { ok: true } | { ok: false; why: 'late' } | { ok: false; why: 'failed'; text: string };
 
 /**
- * How a program ended. `timed-out`, `ended` (by `end-agent`, or with the daemon): its process group was killed. `refused`: it
- * was not run, and why.
+ * Describes how a command ended. With `timed-out` and `ended` (by `end-agent`, or because the daemon exited), its
+ * process group was killed. With `refused`, it was never run and `text` gives the reason.
  */
 export type AgentOutcome =
   | { how: 'exited'; code: number }
@@ -166,62 +193,101 @@ export type AgentOutcome =
   | { how: 'ended' }
   | { how: 'refused'; text: string };
 
-/** What a fence agent that is installed says of itself, as far as it matters when it is run. */
-export interface AgentTraits {
-  /** Those that it knows. */
+/** The metadata that an installed fence agent reports about itself, as far as it is needed to run the agent. */
+export interface FenceAgentMetadata {
+  /** The actions that the agent supports. */
   actions: string[];
-  /** Its `on` is for the node itself to run: it gives back what only that node can take, such as a key on a shared disk. */
+  /**
+   * Whether the fenced node must run the agent's `on` action itself to be unfenced, because the action restores
+   * something that only that node can acquire, such as a key on a shared disk.
+   */
   opensItself: boolean;
-  /** How long each may take by its own parameters: one that is ended before has perhaps shut the node all the same. */
+  /**
+   * How long each action may take according to the agent's own parameters. An agent that is killed earlier may still
+   * have fenced the node.
+   */
   needsMs: { off: Ms; on: Ms; reboot: Ms; monitor: Ms };
 }
 
-/** One command that the keeper runs for a program of a package, and what has become of it. */
+/** One command that the keeper (baton's process supervisor) runs for a program of a package, and its current state. */
 export interface ProgramRun {
-  /** No other run on this host has it. */
+  /** The ID of the run, which is unique on this host. */
   id: string;
   package: string;
-  /** Id, name, kind and time-out of the program: it may have left the cluster file by the time that it is halted. */
+  /**
+   * The ID, name, kind and timeouts of the program. They are copied here because the program may have been removed from
+   * the configuration file by the time it is stopped.
+   */
   program: string;
   name: string;
-  kind: Program['kind'];
+  kind: PackageProgram['kind'];
   timeoutMs: Ms;
+  startTimeoutMs?: Ms;
+  stopTimeoutMs?: Ms;
+  monitorTimeoutMs?: Ms;
   /** How many programs of the package were started before this one. */
   rank: number;
-  /** `look`: the monitor, run to see whether the program is gone. */
+  /**
+   * The operation that the command performs. `look` is a probe: it runs the monitor command to check whether the
+   * program has stopped.
+   */
   does: 'start' | 'halt' | 'kill' | 'force' | 'monitor' | 'look';
-  /** Of the start of a program that no two nodes may run: the placement's epoch, and whether a monitor can look at it. */
+  /** Whether this run is the periodic check that the program is not also running on a standby node (rule X8). */
+  isProbe?: true;
+  /**
+   * Set on the start command of an exclusive program, which must never run on two nodes. It holds the version (epoch)
+   * of the package's placement on this node, and whether the program has a monitor command.
+   */
   exclusive?: { epoch: { term: number; revision: number }; hasMonitor: boolean };
-  /** The program had failed, or was killed, before this command. */
+  /** Whether the program had failed or had been killed before this command. */
   isCleanUp: boolean;
-  /** Of the halt of a package that was well: its exit code 1 disables the package, if that is still placed in this epoch. */
+  /**
+   * Set on the stop command of a healthy package, to the version (epoch) of the package's placement. If the command
+   * exits with 1 and the placement is still the same, the package is disabled.
+   */
   decidesIn?: string;
-  /** The command's process was started. */
+  /** Whether the command's process has been started. */
   isBegun: boolean;
-  /** Null: the command has not ended. */
+  /** How the command ended. It is null until then. */
   outcome: AgentOutcome | null;
-  /** Its processes were ended: by `end-program`, or because their keeper was killed. */
+  /**
+   * Why the command's processes were terminated: `order` means that an `end-program` action asked for it, and `loss`
+   * that the supervisor process (the keeper) was killed.
+   */
   endedBy?: 'order' | 'loss';
-  /** No process of it is left, of those that forked away neither. Nothing changes after that. */
+  /** Whether all processes of the run have exited, including daemonized ones. The run never changes after that. */
   isGone: boolean;
-  /** A process has outlived KILL: it hangs in the kernel. Told of runs with `awaitsStuck` only. */
+  /** Whether a process has survived SIGKILL and hangs in the kernel. This is reported only for runs with `awaitsStuck`. */
   isStuck?: true;
   lastLine?: string;
+  /**
+   * For a start command, the block device that the program has mounted. For a probe, the device that must be free,
+   * which is checked instead of running a monitor command. `number` is `MAJOR:MINOR`. `diskseq` distinguishes disks
+   * that had the same number, and is empty if the kernel has none.
+   */
+  device?: { path: string; number: string; diskseq: string };
 }
 
-/** A script, unit, agent, user or mount point, in words → a digest of it; null: it is missing. */
-export type Equipment = Record<string, string | null>;
+/**
+ * Maps the description of each script, unit, agent, user or mount point that a package needs to its digest, or to null
+ * if it is missing.
+ */
+export type PackagePrerequisites = Record<string, string | null>;
 
 export type KeeperInput =
   | { kind: 'program-changed'; run: ProgramRun }
-  /** The request never reached a keeper: nothing was run, and the run is forgotten. */
+  /**
+   * Reports that the request to run a command never reached the process supervisor (the keeper), so nothing was run and
+   * the request is forgotten.
+   */
   | { kind: 'program-unsent'; id: string };
 
 export type Input =
   /**
-   * First of all. `run` is what an earlier run left in the run directory (`switch.json` and `ledger.json`), null if nothing
-   * or damaged. `durable`: the record of the state directory (`state.record`), null if there is none or its checksum fails,
-   * which `damaged` tells apart. `hostUpMs`: since the host's start.
+   * The first input that a node receives. `run` is the state that an earlier daemon left in the run directory
+   * (`switch.json` and `ledger.json`), or null if that is missing or damaged. `durable` is the node's persistent state
+   * from the file `state.record`, or null if it is missing or its checksum fails; `damaged` distinguishes the two
+   * cases. `hostUpMs` is the host's uptime.
    */
   | {
       kind: 'started';
@@ -229,84 +295,126 @@ export type Input =
       durable: unknown;
       damaged: boolean;
       hostUpMs: Ms;
-      /** What earlier runs of the daemon asked of the keeper, and have not forgotten. Absent: nothing. */
+      /**
+       * The commands that earlier daemons asked the process supervisor (the keeper) to run, and whose results they have
+       * not yet discarded. It is absent if there are none.
+       */
       runs?: ProgramRun[];
     }
-  /** Fresh truth about the NICs named, macvlans of floating addresses among them; NICs of the cluster file that do not exist are in `missing`. Sent at start, and within milliseconds of any change of it. */
+  /**
+   * Reports the current kernel state of the listed NICs, including the macvlans of floating addresses. Configured NICs
+   * that do not exist are listed in `missing`. It is sent at startup and within milliseconds of any change.
+   */
   | { kind: 'host-observed'; nics: NicObservation[]; missing: string[] }
   /**
-   * From the lock-free poll, each `carrierPoll`, only when it differs from the last one sent. `blinked`: up, as it was at the
-   * last poll, and lost and regained in between.
+   * Reports a carrier change found by the lock-free poll, which runs every `carrierPoll`. It is sent only if the state
+   * differs from the last one sent. `blinked` means that carrier was lost and regained between two polls.
    */
   | { kind: 'carrier-changed'; nic: string; state: 'up' | 'down' | 'admin' | 'missing' | 'blinked' }
-  /** Each `poll`. */
-  | { kind: 'counters-read'; counters: Counters[] }
-  /** One Ethernet frame of a protocol that baton asked for (poll frames; ARP; NDP), without FCS. */
+  /** Reports the NIC counters, once per `poll` interval. */
+  | { kind: 'counters-read'; counters: NicCounters[] }
+  /** Delivers one Ethernet frame, without FCS, of a protocol that baton listens for (poll frames, ARP or NDP). */
   | { kind: 'frame-received'; nic: string; bytes: Uint8Array }
   | { kind: 'echo-answered'; nic: string; target: string }
-  /** Outcome of `change-host`: all steps done, or the failed one; `undone` tells whether the done ones were taken back. */
-  | { kind: 'host-changed'; id: number; failed?: SwitchFailure; undone: boolean }
-  /** One UDP datagram to the heartbeat socket of that NIC and local address, from that source address. */
+  /**
+   * The result of `change-host`. `failed` identifies the step that failed, if any, and `undone` is whether the
+   * completed steps were rolled back.
+   */
+  | { kind: 'host-changed'; id: number; failed?: KernelStepFailure; undone: boolean }
+  /** Delivers one UDP datagram from the address `from`, received on the heartbeat socket of that NIC and local address. */
   | { kind: 'datagram-received'; nic: string; to: string; from: string; bytes: Uint8Array }
-  /** One frame off the serial line, its checksum right. */
+  /** Delivers one frame with a valid checksum from the serial line. */
   | { kind: 'serial-received'; bytes: Uint8Array }
-  /** The line's device was opened, or it cannot be, or is gone, and why (`ENOENT: no such file or directory`). It is tried again and again. */
+  /**
+   * Reports that the serial device was opened, or that it cannot be opened or has disappeared. `text` gives the reason,
+   * such as `ENOENT: no such file or directory`. The driver keeps retrying.
+   */
   | { kind: 'serial-changed'; state: 'up' | 'down'; text: string }
-  /** Outcome of `store`: it is on the disk; or why not (`ENOSPC`). */
+  /**
+   * The result of a `store` action. The node's persistent state is on disk, unless `failed` gives an error such as
+   * `ENOSPC`.
+   */
   | { kind: 'persisted'; id: number; failed?: { code: string; text: string } }
   | { kind: 'arbiter-answered'; id: number; answer: ArbiterAnswer }
   /**
-   * Outcome of `write-gate`, of the newest of those that waited together. `late`: the kernel refused the batch, or the lease
-   * left too little; the gate is as it was. `tookMs`: from the arming to the kernel's answer.
+   * The result of `write-gate`, which updates the nftables rules that block virtual IPs, or of the newest one if
+   * several were queued. `late` means that the rules are unchanged, because the kernel refused the transaction or too
+   * little of the lease was left. `tookMs` is the time from the write's first step (arming) to the kernel's reply.
    */
   | { kind: 'gate-written'; id: number; outcome: GateOutcome; tookMs: Ms }
-  /** The gate's rules or sets are not as they were written: somebody flushed them. They are put back, closed; the next `write-gate` opens. */
-  | { kind: 'gate-lost'; text: string }
-  /** Outcome of `run-agent`. `output`: the end of stdout and stderr together, secrets masked. */
-  | { kind: 'agent-exited'; id: string; outcome: AgentOutcome; output: string; tookMs: Ms }
   /**
-   * Outcome of `run-check`. `unknown`: whoever looked stood still itself. `text`: why it fails, in words.
+   * Reports that another program flushed or changed the gate, which is the set of nftables rules that blocks virtual
+   * IPs without a lease. The rules are restored in the blocking state until the next `write-gate` action.
    */
+  | { kind: 'gate-lost'; text: string }
+  /** The result of `run-agent`. `output` is the tail of the combined stdout and stderr, with secrets masked. */
+  | { kind: 'agent-exited'; id: string; outcome: AgentOutcome; output: string; tookMs: Ms }
+  /** The result of `run-check`. `unknown` means that the checker itself was stalled. `text` explains a failure. */
   | { kind: 'check-answered'; id: number; result: 'passes' | 'fails' | 'unknown'; text: string }
   | KeeperInput
-  | ListenersInput
-  /** After the first `feed-watchdog`, and whenever a later one ends otherwise. `trouble`: why it is not armed; null: it is. */
-  | { kind: 'watchdog-changed'; trouble: string | null }
-  /** Package → what this host has of all that its programs need. At the start, and when that changes. */
-  | { kind: 'equipment-seen'; packages: Record<string, Equipment> }
-  /** Of each of `fenceAgents`, in the order of the file; null: it says nothing, as a command. Comes some time after the start. */
-  | { kind: 'agents-described'; agents: (AgentTraits | null)[] }
+  | MoveListenerInput
   /**
-   * What the key file holds now, by ids, the newest last; each can be sealed and opened with from now on. `trouble`: it cannot
-   * be read, and why; then there are none.
+   * Reports the result of the first `feed-watchdog`, and of any later one whose result differs. `trouble` is the reason
+   * why the watchdog is not armed, or null if it is armed.
+   */
+  | { kind: 'watchdog-changed'; trouble: string | null }
+  /**
+   * Reports, for each package, which prerequisites of its programs this host has. It is sent at startup and on every
+   * change.
+   */
+  | { kind: 'equipment-seen'; packages: Record<string, PackagePrerequisites> }
+  /**
+   * Reports the metadata of each entry of `fenceAgents`, in configuration order. An entry is null if the agent provides
+   * none, as with a plain command. It arrives some time after startup.
+   */
+  | { kind: 'agents-described'; agents: (FenceAgentMetadata | null)[] }
+  /**
+   * Reports the IDs of the keys now in the key file, newest last. From now on, each can be used to send and verify
+   * messages. If the file cannot be read, `trouble` gives the reason and `keys` is empty.
    */
   | { kind: 'keys-read'; keys: string[]; trouble?: string }
   | { kind: 'operator-asked'; id: number; request: OperatorRequest }
-  /** Outcome of `read-file`. Null: the text is not on this node, or the parcel is damaged. */
-  | { kind: 'file-read'; id: TextId; reading: FileReading | null }
-  /** Outcome of `take-file`: sockets, hands and gate are ready for this cluster file, and it is in force from now on. */
-  | { kind: 'file-taken'; cluster: Cluster; file: RunningFile }
+  /** The result of `read-file`. `reading` is null if the text is not on this node or the transferred payload is damaged. */
+  | { kind: 'file-read'; id: ConfigTextId; reading: ConfigReadResult | null }
   /**
-   * `restart`: everything stays, the next start adopts it. `stop`: addresses go home, settings are put back. `asksForTime`: the next
-   * daemon runs the same cluster file, so the cluster is asked to wait for it (rule U1).
+   * The result of a `take-file` action, which activates a new configuration. The sockets, the netlink worker and the
+   * nftables rules are ready for this configuration, which is active from now on.
+   */
+  | { kind: 'file-taken'; cluster: Cluster; file: RunningConfig }
+  /**
+   * Asks the daemon to exit. With `restart`, everything stays in place for the next daemon to adopt. With `stop`,
+   * addresses return to their original NICs and settings are restored. `asksForTime` means that the next daemon will
+   * run the same configuration, so the cluster is asked for a grace period before it fails over (rule U1).
    */
   | { kind: 'stop-asked'; how: 'stop' | 'restart'; asksForTime?: true }
-  /** The engine itself slept; sent before anything that waited meanwhile. */
+  /**
+   * Reports that the engine thread itself was stalled. It is delivered before any input that was queued during the
+   * stall.
+   */
   | { kind: 'stalled'; forMs: Ms }
-  /** The deadline has come, and every socket was drained first. */
+  /** Reports that the deadline has been reached. Every socket was drained first. */
   | { kind: 'woke' };
 
-/** Of the programs on this node that want to be warned before a package moves. */
-export type ListenersInput =
-  /** Package → the longest time that one of its listeners may take to get ready. */
+/** The inputs about listeners: local programs that want to be warned before a package moves. */
+export type MoveListenerInput =
+  /**
+   * Reports, for each package, the longest time that any local program that has subscribed to its planned moves may
+   * take to get ready for one.
+   */
   | { kind: 'listeners-changed'; packages: Record<string, Ms> }
-  /** Answers the warning of a `tell-listeners`. `lateMs`: the time that one of them let pass; null: all have answered. */
+  /**
+   * Reports that the local programs that were warned of a planned move (by a `tell-listeners` action) are ready or out
+   * of time. `lateMs` is the timeout that a program exceeded, or null if all answered.
+   */
   | { kind: 'listeners-ready'; warning: number; lateMs: Ms | null };
 
-/** Most of what comes is such. To the stages after health it matters by the verdicts that follow from it. */
-export function tellsOfNics({ kind }: Input): boolean {
+/**
+ * Returns whether the input reports NIC traffic, as most inputs do. Only health monitoring handles such inputs, and the
+ * later stages see just the resulting changes in health.
+ */
+export function isNicTrafficInput({ kind }: Input): boolean {
   return kind === 'frame-received' || kind === 'counters-read' || kind === 'echo-answered';
 }
 
-/** The `protocol` of the routes that are resources of packages. */
-export const PACKAGE_ROUTE = 184;
+/** The routing protocol number that marks the routes that are resources of packages. */
+export const PACKAGE_ROUTE_PROTOCOL = 184;

@@ -1,50 +1,56 @@
-/** What a stage says of itself: journal, alarms, and the last decisions for `why`. The stages to the right say it in this way too. */
+/**
+ * Provides the functions with which all stages log events, raise and clear alarms, and record recent decisions for
+ * `baton why`.
+ */
 import type { AlarmName, Cause } from './cause.js';
 import type { Action } from './action.js';
 import type { AgentOutcome, Ms } from './input.js';
-import type { Alarm, Decision, JournalEntry } from './status.js';
+import type { Alarm, DecisionExplanation, JournalEntry } from './status.js';
 
-/** As many as `why` can want. */
+/** The number of recent decisions to keep, which is enough for `baton why`. */
 const DECISIONS_KEPT = 100;
 
-/** One step of a stage, as far as it is told of. */
+/** The part of a stage's step context that is needed to log events and alarms. */
 interface Context {
-  state: { alarms: Record<string, Alarm>; decisions: Decision[] };
+  state: { alarms: Record<string, Alarm>; decisions: DecisionExplanation[] };
   now: Ms;
   out: Action[];
 }
 
-/** What the alarm is about, for the journal; evidence goes before its text. */
-type About = Pick<JournalEntry, 'net' | 'nic' | 'peer' | 'package' | 'evidence'>;
+/** The subject of an alarm, as written to the event log. The alarm's text is appended to `evidence`. */
+type AlarmSubject = Pick<JournalEntry, 'net' | 'nic' | 'peer' | 'package' | 'evidence'>;
 
-export function journal({ now, out }: Context, entry: Omit<JournalEntry, 'at' | 'cause'> & { cause: Cause }): void {
+export function logEvent({ now, out }: Context, entry: Omit<JournalEntry, 'at' | 'cause'> & { cause: Cause }): void {
   out.push({ kind: 'journal', entry: { at: now, ...entry } });
 }
 
-/** How a program ended, to be put behind its name. */
-export function outcomeText(outcome: AgentOutcome): string {
+/** Describes how a command ended, as a phrase that follows the command's name. */
+export function describeAgentOutcome(outcome: AgentOutcome): string {
   switch (outcome.how) {
     case 'exited':
-      return `ended with exit code ${outcome.code}`;
+      return `exited with code ${outcome.code}`;
     case 'killed':
       return `was killed (${outcome.signal})`;
     case 'timed-out':
-      return 'did not end in time';
+      return 'timed out';
     case 'ended':
-      return 'was ended';
+      return 'was terminated';
     case 'refused':
-      return `was not run: ${outcome.text}`;
+      return `could not be run: ${outcome.text}`;
   }
 }
 
-/** What a program said last, to be put behind how it ended; empty: nothing. */
-export function lastLine(output: string): string {
+/**
+ * Returns the last line of a command's output as a suffix for an error message, or an empty string if there was no
+ * output.
+ */
+export function lastOutputLineAsErrorSuffix(output: string): string {
   const line = output.trim().split('\n').at(-1) ?? '';
   return line === '' ? '' : `: ${line.slice(0, 200)}`;
 }
 
-/** Kept for `why`, the last ones only. */
-export function record(
+/** Records a decision for `baton why`. Only the most recent decisions are kept. */
+export function recordDecision(
   { state, now }: Context,
   subject: string,
   text: string,
@@ -55,24 +61,24 @@ export function record(
   if (state.decisions.length > DECISIONS_KEPT) state.decisions.shift();
 }
 
-/** Raises the alarm of that key; one that is raised already only gets the new words. */
-export function raise(
+/** Raises the alarm with that key. If it is already raised, it is only updated and no event is logged. */
+export function raiseAlarm(
   context: Context,
   key: string,
   what: AlarmName,
   text: string,
-  { evidence, ...about }: About = {},
+  { evidence, ...about }: AlarmSubject = {},
 ): void {
   const { alarms } = context.state;
   const known = alarms[key];
   alarms[key] = { since: known?.since ?? context.now, what, text };
   if (known !== undefined) return;
-  journal(context, { event: 'alarm-raised', ...about, cause: what, evidence: { ...evidence, text } });
+  logEvent(context, { event: 'alarm-raised', ...about, cause: what, evidence: { ...evidence, text } });
 }
 
-export function clear(context: Context, key: string, about: About = {}): void {
+export function clearAlarm(context: Context, key: string, about: AlarmSubject = {}): void {
   const { alarms } = context.state;
-  // Mostly there is none: to look up a key that was just put together costs more than to see that.
+  // Usually there are no alarms, and checking for that is cheaper than looking up a newly concatenated key.
   if (!hasAlarms(context.state)) return;
   const known = alarms[key];
   if (known === undefined) return;
@@ -80,7 +86,7 @@ export function clear(context: Context, key: string, about: About = {}): void {
   const { since, what, text } = known;
   const forMs = context.now - since;
   const { evidence, ...rest } = about;
-  journal(context, {
+  logEvent(context, {
     event: 'alarm-cleared',
     ...rest,
     cause: what as AlarmName,
@@ -93,8 +99,11 @@ export function hasAlarms({ alarms }: Context['state']): boolean {
   return false;
 }
 
-/** Ends the alarms about things that have left the cluster file. An alarm's key has the name of what it is about. */
-export function clearAbout(context: Context, gone: ReadonlySet<string>): void {
+/**
+ * Clears the alarms about things that were removed from the configuration file. An alarm's key contains the name of its
+ * subject.
+ */
+export function clearAlarmsForRemovedSubjects(context: Context, gone: ReadonlySet<string>): void {
   for (const key of Object.keys(context.state.alarms))
-    if (key.split(' ').some((word) => gone.has(word))) clear(context, key);
+    if (key.split(' ').some((word) => gone.has(word))) clearAlarm(context, key);
 }

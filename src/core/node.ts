@@ -1,68 +1,69 @@
 /**
- * One node of the cluster as a pure machine: inputs and time in, actions out.
+ * Implements one cluster node as a pure state machine that turns inputs and time into actions.
  *
- *            ┌───────────────────────────── step(now, input) ─────────────────────────────┐
- *   input ──▶│ host (latest observation) ──▶ health ──▶ membership ──▶ package ──▶ takeover │──▶ actions
- *            │                               what is up  who is the     who runs   how it  │
- *            │                                           cluster        what       moves   │
- *            │                                                 ──▶ change: the next file  │
- *            └───────────────────────── deadline(): when to wake ─────────────────────────┘
+ *            ┌──────────────────────── step(now, input) ────────────────────────┐
+ *   input ──▶│ host ──▶ health ──▶ membership ──▶ placement ──▶ takeover ──▶    │──▶ actions
+ *            │                                                      reconfig    │
+ *            └──────────────────── deadline(): when to wake ────────────────────┘
  *
- * Stages run in the order of the data and look at the verdicts of those before them, never at events of theirs,
- * so that a stage which missed one (a restart, a snapshot) decides the same. The state is plain data.
+ * `host` is the latest observation of the kernel. Health decides what is up, membership who belongs to the cluster,
+ * placement which node runs each package, takeover how addresses move, and reconfig which configuration is next.
+ *
+ * The stages run in data-flow order. Each reads the state of the earlier stages, never their events, so a stage that
+ * missed an event (after a restart or a snapshot) still makes the same decision. The state is plain data.
  */
 import type { Action } from './action.js';
-import * as change from './change/change.js';
-import type { Cluster, ClusterNode } from './config/cluster.js';
+import * as change from './reconfig/change.js';
+import type { Cluster, ClusterNode } from '../config/cluster.js';
 import * as health from './health/monitor.js';
 import type { Input, Ms, NicObservation } from './input.js';
-import { draw } from './random.js';
-import { FIRST_FILE, type RunningFile } from './revision.js';
+import { nextRandom } from './random.js';
+import { INITIAL_RUNNING_CONFIG, type RunningConfig } from './revision.js';
 import type { NodeStatus } from './status.js';
 import * as membership from './membership/member.js';
-import * as packages from './package/packages.js';
+import * as packages from './placement/packages.js';
 import * as takeover from './takeover/takeover.js';
-import type { Cipher, KeyId, Seal } from './frame/seal.js';
-import type { Job, World } from './world.js';
+import type { Cipher, KeyId, HmacFunction } from './wire/crypto.js';
+import type { LocalPackageState, NodeContext } from './world.js';
 
 export interface NodeOptions {
   cluster: Cluster;
-  /** This node's name in the cluster file; throws a RangeError if it is not there. */
+  /** This node's name in the configuration file. The constructor throws a RangeError if the name is not listed there. */
   node: string;
-  seal: Seal;
+  seal: HmacFunction;
   cipher: Cipher;
-  /** As `World.keys`. */
+  /** The IDs of the cluster keys at startup. See `World.keys`. */
   keys: readonly KeyId[];
-  /** 16 hex digits, random per start. */
+  /** The ID of this daemon run: 16 hex digits, chosen at random on each start. */
   incarnation: string;
   seed: number;
-  /** Which text and revision `cluster` is. Absent: none was ever applied. */
-  file?: RunningFile | undefined;
-  /** Of baton. Absent: 0.1.0. */
+  /** The text ID and revision of the configuration in `cluster`. It is absent if no revision was ever applied. */
+  file?: RunningConfig | undefined;
+  /** The version of baton. It defaults to 0.1.0. */
   version?: string;
 }
 
 export interface NodeState {
   random: { seed: number };
   host: Record<string, NicObservation>;
-  /** As `World.moving`. */
+  /** The NICs that are being reconfigured. See `World.moving`. */
   moving: Record<string, number>;
   health: health.HealthState;
   membership: membership.MembershipState;
   packages: packages.PackagesState;
   takeover: takeover.TakeoverState;
-  change: change.ChangeState;
-  /** As `World.jobs`. */
-  jobs: Record<string, Job>;
+  change: change.ReconfigState;
+  /** The local state of each package. See `World.jobs`. */
+  jobs: Record<string, LocalPackageState>;
 }
 
 export class Node {
   readonly state: NodeState;
-  /** What it was made with. */
+  /** The options that the node was created with. */
   readonly options: NodeOptions;
-  #world: World;
+  #world: NodeContext;
 
-  /** `restored` is the state of a snapshot, to go on from there. */
+  /** Creates a node. If `restored` is given, the node resumes from that snapshot of its state. */
   constructor(options: NodeOptions, now: Ms, restored?: NodeState) {
     this.options = options;
     const random = restored?.random ?? { seed: options.seed };
@@ -71,14 +72,14 @@ export class Node {
     const jobs = restored?.jobs ?? {};
     this.#world = {
       cluster: options.cluster,
-      self: selfIn(options.cluster, options.node),
-      file: restored?.change.file ?? options.file ?? FIRST_FILE,
+      self: requireClusterNode(options.cluster, options.node),
+      file: restored?.change.file ?? options.file ?? INITIAL_RUNNING_CONFIG,
       version: options.version ?? '0.1.0',
       incarnation: options.incarnation,
       seal: options.seal,
       cipher: options.cipher,
       keys: options.keys,
-      random: () => draw(random),
+      random: () => nextRandom(random),
       host,
       moving,
       heard: [],
@@ -89,28 +90,28 @@ export class Node {
       random,
       host,
       moving,
-      health: health.start(this.#world, now),
-      membership: membership.start(this.#world, now),
-      packages: packages.start(this.#world, now),
-      takeover: takeover.start(this.#world, now),
-      change: change.start(this.#world.file, now),
+      health: health.initialState(this.#world, now),
+      membership: membership.initialState(this.#world, now),
+      packages: packages.initialState(this.#world, now),
+      takeover: takeover.initialState(this.#world, now),
+      change: change.initialState(this.#world.file, now),
       jobs,
     };
   }
 
-  /** The cluster file in force. */
+  /** The active configuration. */
   get cluster(): Cluster {
     return this.#world.cluster;
   }
 
-  /** Ids of all cluster keys that it takes messages under and speaks under. */
+  /** The IDs of all cluster keys that this node uses to accept and send messages. */
   get keys(): readonly KeyId[] {
-    return health.takenKeys(this.state.health);
+    return health.acceptedKeys(this.state.health);
   }
 
   step(now: Ms, input: Input): Action[] {
     const actions: Action[] = [];
-    this.#follow(input);
+    this.#trackMovingNics(input);
     if (input.kind === 'started') {
       const entry = {
         at: now,
@@ -123,7 +124,7 @@ export class Node {
       for (const missing of input.missing) delete this.state.host[missing];
       for (const observed of input.nics) this.state.host[observed.nic] = observed;
     } else if (input.kind === 'file-taken') {
-      this.#followFile(now, input, actions);
+      this.#applyConfig(now, input, actions);
     } else if (input.kind === 'stalled') {
       actions.push({
         kind: 'journal',
@@ -131,13 +132,29 @@ export class Node {
       });
     }
     const { state } = this;
-    // Most inputs bring no beat, and to set a length costs much more than to look at it.
+    // Most inputs bring no heartbeat, and setting an array's length costs much more than reading it.
     if (this.#world.heard.length > 0) this.#world.heard.length = 0;
     if (this.#world.mail.length > 0) this.#world.mail.length = 0;
-    health.take(this.#world, state.health, now, input, actions);
-    const looked = membership.take(this.#world, state.membership, now, state.health, input, actions);
-    packages.take(this.#world, state.packages, now, state.health, state.membership, input, actions, looked);
-    takeover.take(
+    health.handleInput(this.#world, state.health, now, input, actions);
+    const membershipEvaluated = membership.handleInput(
+      this.#world,
+      state.membership,
+      now,
+      state.health,
+      input,
+      actions,
+    );
+    packages.handleInput(
+      this.#world,
+      state.packages,
+      now,
+      state.health,
+      state.membership,
+      input,
+      actions,
+      membershipEvaluated,
+    );
+    takeover.handleInput(
       this.#world,
       state.takeover,
       now,
@@ -146,39 +163,45 @@ export class Node {
       state.packages,
       input,
       actions,
-      looked,
+      membershipEvaluated,
     );
-    if (change.isConcerned(this.#world, state.change, state.membership, now, input)) {
+    if (change.hasWork(this.#world, state.change, state.membership, now, input)) {
       const stages = { health: state.health, membership: state.membership, takeover: state.takeover };
-      change.take({ world: this.#world, state: state.change, now, ...stages, out: actions }, input);
+      change.handleInput({ world: this.#world, state: state.change, now, ...stages, out: actions }, input);
     }
     if (actions.length === 0) return actions;
-    this.#sayFarewell(now, actions);
-    return this.#heldBack(actions);
+    this.#announceDeparture(now, actions);
+    return this.#dropUnsafeSends(actions);
   }
 
-  /** Each stage keeps what stands in both files. The membership comes after the takeover stage, for it tells of that one's jobs. */
-  #followFile(now: Ms, { cluster, file }: Input & { kind: 'file-taken' }, out: Action[]): void {
+  /**
+   * Switches all stages to a new configuration. Each stage keeps its state for whatever is in both files. The
+   * membership stage is switched after the takeover stage, because it reports that stage's package states.
+   */
+  #applyConfig(now: Ms, { cluster, file }: Input & { kind: 'file-taken' }, out: Action[]): void {
     const { state } = this;
     const before = this.#world.cluster;
-    const world = { ...this.#world, cluster, file, self: selfIn(cluster, this.options.node) };
+    const world = { ...this.#world, cluster, file, self: requireClusterNode(cluster, this.options.node) };
     this.#world = world;
-    health.followFile({ world, state: state.health, now, out }, before);
-    takeover.followFile({ world, state: state.takeover, now, out }, before);
-    membership.followFile({ world, state: state.membership, now, out }, state.health, before);
-    packages.followFile(world, state.packages);
+    health.applyConfig({ world, state: state.health, now, out }, before);
+    takeover.applyConfig({ world, state: state.takeover, now, out }, before);
+    membership.applyConfig({ world, state: state.membership, now, out }, state.health, before);
+    packages.applyConfig(world, state.packages);
   }
 
-  /** The last word before a clean stop, or a restart that was given time: nobody waits for this node to find that it is silent. */
-  #sayFarewell(now: Ms, actions: Action[]): void {
+  /**
+   * Sends a final heartbeat before a clean stop or an announced restart, so that the peers need not wait for a timeout
+   * to notice that this node is gone.
+   */
+  #announceDeparture(now: Ms, actions: Action[]): void {
     const exit = actions.findIndex((action) => action.kind === 'exit');
     if (exit < 0 || !(this.state.health.stopping || this.state.membership.restart?.until != null)) return;
-    const words: Action[] = [];
-    health.leave(this.#world, this.state.health, now, words);
-    actions.splice(exit, 0, ...words);
+    const farewellActions: Action[] = [];
+    health.announceLeaving(this.#world, this.state.health, now, farewellActions);
+    actions.splice(exit, 0, ...farewellActions);
   }
 
-  #follow(input: Input): void {
+  #trackMovingNics(input: Input): void {
     const { moving } = this.state;
     if (input.kind === 'host-changed') {
       for (const nic of Object.keys(moving)) if (moving[nic] === input.id) moving[nic] = 0;
@@ -189,11 +212,11 @@ export class Node {
   }
 
   /**
-   * Without the echo requests of NICs whose addresses are on the move: the kernel sends one from a NIC that has just lost
-   * its address under that very address, asks by ARP first, and so tells the whole net the wrong MAC. And without frames
-   * under the MAC that a NIC had: another one may have it by now.
+   * Filters out two kinds of unsafe packets. The first is echo requests on NICs whose addresses are moving: the kernel
+   * would still use the address that the NIC has just lost, send an ARP request first, and so teach the whole network
+   * the wrong MAC. The second is frames from a MAC that a NIC no longer has, because another NIC may have it by now.
    */
-  #heldBack(actions: Action[]): Action[] {
+  #dropUnsafeSends(actions: Action[]): Action[] {
     const { moving } = this.state;
     for (const action of actions) {
       if (action.kind !== 'change-host') continue;
@@ -201,11 +224,11 @@ export class Node {
     }
     return actions.filter((action) => {
       if (action.kind === 'send-echo') return moving[action.nic] === undefined;
-      return action.kind !== 'send-frame' || !takeover.isFormerMac(this.#world, this.state.takeover, action);
+      return action.kind !== 'send-frame' || !takeover.usesOutdatedMac(this.#world, this.state.takeover, action);
     });
   }
 
-  /** When `woke` is due at the latest; Infinity if nothing waits. */
+  /** Returns the latest time at which the node needs a `woke` input, or Infinity if no timer is pending. */
   deadline(): Ms {
     return Math.min(
       health.deadline(this.#world, this.state.health),
@@ -218,22 +241,25 @@ export class Node {
 
   status(now: Ms): NodeStatus {
     const { state } = this;
-    const seen = health.status(this.#world, state.health, now);
-    const met = membership.status(this.#world, state.membership, now);
+    const healthStatus = health.status(this.#world, state.health, now);
+    const membershipStatus = membership.status(this.#world, state.membership, now);
     const run = packages.status(this.#world, state.packages, now, state.health, state.membership);
     const moved = takeover.status(this.#world, state.takeover, now);
     const changed = change.status(this.#world, state.change, state.membership);
-    const stages = [seen, met, run, moved, changed];
+    const stages = [healthStatus, membershipStatus, run, moved, changed];
     return {
       cluster: this.#world.cluster.name,
       node: this.#world.self.name,
       now,
       alarms: stages.flatMap((stage) => stage.alarms).sort((a, b) => a.since - b.since),
-      nics: seen.nics.map((nic) => ({ carrying: [], ...nic, ...moved.nics[nic.name] })),
-      nets: seen.nets.map((net) => ({ switching: false, switches: 0, ...net, ...moved.nets[net.name] })),
-      peers: seen.peers.map((peer) => ({ ...peer, ...membership.peerFacts(state.membership, peer.node) })),
-      paths: seen.paths,
-      membership: met.membership,
+      nics: healthStatus.nics.map((nic) => ({ carrying: [], ...nic, ...moved.nics[nic.name] })),
+      nets: healthStatus.nets.map((net) => ({ switching: false, switches: 0, ...net, ...moved.nets[net.name] })),
+      peers: healthStatus.peers.map((peer) => ({
+        ...peer,
+        ...membership.peerVersionStatus(state.membership, peer.node),
+      })),
+      paths: healthStatus.paths,
+      membership: membershipStatus.membership,
       gate: moved.gate,
       packages: run.packages.map((one) => {
         const programs = moved.programs[one.name];
@@ -245,14 +271,14 @@ export class Node {
       ...(changed.file && { file: changed.file }),
       decisions: stages.flatMap((stage) => stage.decisions).sort((a, b) => a.at - b.at),
       dropped: Object.assign({}, ...stages.map((stage) => stage.dropped)) as Record<string, number>,
-      keys: seen.keys,
+      keys: healthStatus.keys,
     };
   }
 }
 
-/** Throws a RangeError where the file has no such node. */
-export function selfIn(cluster: Cluster, name: string): ClusterNode {
+/** Returns the named node's configuration. Throws a RangeError if there is no such node. */
+export function requireClusterNode(cluster: Cluster, name: string): ClusterNode {
   const self = cluster.nodes.find((node) => node.name === name);
-  if (!self) throw new RangeError(`node ${name} is not in the cluster file`);
+  if (!self) throw new RangeError(`node ${name} is not in the configuration file`);
   return self;
 }

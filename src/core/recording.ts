@@ -1,56 +1,63 @@
 /**
- * The flight recording: one JSON line for the start (or a snapshot), then one for each input with its time, what the
- * functions that have the key said meanwhile (so that a recording needs no key and holds none), and the journal that came of it.
- * Read back by `drill/replay`, which must come to the same journal, byte for byte.
+ * The format of a flight recording. The first JSON line holds the start or a snapshot. Each further line holds one
+ * input, its time, the results of the cryptographic calls in that step, and the resulting event log entries. A
+ * recording therefore neither needs nor contains the key. `simulation/replay` reads it back, and must reproduce the same
+ * event log byte for byte.
  */
 import type { Cluster } from '../config/cluster.js';
-import type { Input, Ms } from '../input.js';
-import type { NodeState } from '../node.js';
-import type { RunningFile } from '../revision.js';
-import type { JournalEntry } from '../status.js';
-import type { Cipher, Seal } from '../frame/seal.js';
+import type { Input, Ms } from './input.js';
+import type { NodeState } from './node.js';
+import type { RunningConfig } from './revision.js';
+import type { JournalEntry } from './status.js';
+import type { Cipher, HmacFunction } from './wire/crypto.js';
 
-/** Raised when an older reader would misread a recording. */
+/** The format version, which is incremented whenever an older reader would misread a recording. */
 export const RECORDING_FORMAT = 1;
 
 export interface RecordingStart {
   recording: typeof RECORDING_FORMAT;
   version: string;
   at: Ms;
-  /** Id of the kernel's boot: those of one boot have one monotonic clock. Absent: not known. */
+  /** The kernel's boot ID, if it is known. Recordings from the same boot share one monotonic clock. */
   boot?: string;
-  /** See `commonAt` of a recorded input. */
+  /** The same moment on the cluster-wide clock. See `commonAt` in `RecordedInput`. */
   commonAt?: Ms;
   cluster: Cluster;
   node: string;
   incarnation: string;
-  /** Ids of the cluster's keys as the daemon started. */
+  /** The IDs of the cluster keys when the daemon started. */
   keys: string[];
   seed: number;
-  /** Absent: no cluster file was ever applied. */
-  file?: RunningFile;
-  /** State to go on from; null: a fresh start. */
+  /** The running configuration revision. It is absent if no configuration was ever applied. */
+  file?: RunningConfig;
+  /** The state to continue from, or null for a fresh start. */
   state: NodeState | null;
 }
 
 export interface RecordedInput {
   at: Ms;
-  /** The same moment in a clock that all recordings of the cluster share, where there is one beside their own (simulator). */
+  /** The same moment on a clock that all of the cluster's recordings share, if there is one (as in the simulator). */
   commonAt?: Ms;
   input: Input;
-  /** What `world.seal` returned, call by call, in hex. */
+  /** The result of each call to `world.seal`, which authenticates a message, in hex. */
   seals?: string[];
-  /** What `world.cipher.open` returned, call by call, in hex. What `world.cipher.seal` returned decides nothing. */
+  /**
+   * The result of each decryption (`world.cipher.open`), in hex. Encryption results are not recorded, because they
+   * affect no decision.
+   */
   opened?: (string | null)[];
   journal?: JournalEntry[];
 }
 
-/** Keeps what the two say, until it is taken for the next line. */
-export class KeyedCalls {
+/**
+ * Records the results of the authentication and decryption functions, until they are collected for the next recording
+ * line.
+ */
+export class CryptoCallRecorder {
   #seals: string[] = [];
   #opened: (string | null)[] = [];
 
-  seal(seal: Seal): Seal {
+  seal(seal: HmacFunction): HmacFunction {
     return (...rest) => {
       const sealed = seal(...rest);
       this.#seals.push(toHex(sealed));
@@ -69,21 +76,24 @@ export class KeyedCalls {
     };
   }
 
-  of({ seal, cipher }: { seal: Seal; cipher: Cipher }): { seal: Seal; cipher: Cipher } {
+  wrap({ seal, cipher }: { seal: HmacFunction; cipher: Cipher }): { seal: HmacFunction; cipher: Cipher } {
     return { seal: this.seal(seal), cipher: this.cipher(cipher) };
   }
 
-  /** As `of`, and nothing is kept while `isRecording` says no. */
-  whileRecording(plain: { seal: Seal; cipher: Cipher }, isRecording: () => boolean): { seal: Seal; cipher: Cipher } {
-    const kept = this.of(plain);
-    const chosen = (): { seal: Seal; cipher: Cipher } => (isRecording() ? kept : plain);
+  /** Works like `wrap`, but records nothing while `isRecording` returns false. */
+  whileRecording(
+    plain: { seal: HmacFunction; cipher: Cipher },
+    isRecording: () => boolean,
+  ): { seal: HmacFunction; cipher: Cipher } {
+    const kept = this.wrap(plain);
+    const chosen = (): { seal: HmacFunction; cipher: Cipher } => (isRecording() ? kept : plain);
     return {
       seal: (...rest) => chosen().seal(...rest),
       cipher: { seal: (...rest) => plain.cipher.seal(...rest), open: (...rest) => chosen().cipher.open(...rest) },
     };
   }
 
-  take(): Pick<RecordedInput, 'seals' | 'opened'> {
+  takeRecorded(): Pick<RecordedInput, 'seals' | 'opened'> {
     const [seals, opened] = [this.#seals, this.#opened];
     this.#seals = [];
     this.#opened = [];
@@ -91,14 +101,14 @@ export class KeyedCalls {
   }
 }
 
-/** Throws a SyntaxError if the line is not JSON. */
-export function readRecorded(line: string): RecordingStart | RecordedInput {
+/** Parses one line of a recording. Throws a SyntaxError if the line is not JSON. */
+export function parseRecordingLine(line: string): RecordingStart | RecordedInput {
   return JSON.parse(line, (_, value: unknown) =>
     isBytes(value) ? new Uint8Array(Buffer.from(value.$bytes, 'hex')) : value,
   ) as RecordingStart | RecordedInput;
 }
 
-export function writeRecorded(entry: RecordingStart | RecordedInput): string {
+export function formatRecordingLine(entry: RecordingStart | RecordedInput): string {
   return (
     JSON.stringify(entry, (_, value: unknown) => (value instanceof Uint8Array ? { $bytes: toHex(value) } : value)) +
     '\n'

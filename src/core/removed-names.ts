@@ -1,8 +1,11 @@
-/** What a node forgets when it goes from one cluster file to the next. */
-import type { Cluster } from './config/cluster.js';
+/** Finds the state that a node must discard when it switches to a new configuration file. */
+import type { Cluster } from '../config/cluster.js';
 
-/** Names of the nodes, nets, packages and floating addresses that the next file lacks; of NICs as `alpha/eth0`, of own ones as `eth0` too. */
-export function goneFrom(before: Cluster, after: Cluster, self: string): Set<string> {
+/**
+ * Returns the names of the nodes, networks, packages, floating addresses and NICs that the new configuration no longer
+ * has. NICs are named like `alpha/eth0`, and this node's own NICs also like `eth0`.
+ */
+export function namesRemovedFromConfig(before: Cluster, after: Cluster, self: string): Set<string> {
   const staying = namesIn(after, self);
   return new Set([...namesIn(before, self)].filter((name) => !staying.has(name)));
 }
@@ -17,7 +20,7 @@ function namesIn({ nodes, nets, packages }: Cluster, self: string): Set<string> 
   return new Set(names);
 }
 
-/** Deletes the entries for which `stays` does not hold. */
-export function keepOnly<T>(record: Record<string, T>, stays: (key: string, value: T) => boolean): void {
+/** Deletes the entries for which `stays` returns false. */
+export function retainEntries<T>(record: Record<string, T>, stays: (key: string, value: T) => boolean): void {
   for (const [key, value] of Object.entries(record)) if (!stays(key, value)) delete record[key];
 }

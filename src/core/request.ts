@@ -1,77 +1,112 @@
-/** What an operator can ask of a node, and what is answered. */
-import type { TextId } from './revision.js';
+/** Defines the requests that an operator can send to a node, and their responses. */
+import type { ConfigTextId } from './revision.js';
 
-export interface LockWords {
+export interface LockParameters {
   owner: string;
   reason: string;
-  /** Absent: until it is unlocked. */
+  /** The duration of the lock. If absent, the lock lasts until it is released. */
   forMs?: number;
   dryRun?: boolean;
 }
 
 export type OperatorRequest =
-  /** Move the addresses of a net on this node; `to` absent: the best other NIC. */
+  /** Moves a network's addresses to another NIC of this node. If `to` is absent, the best other NIC is chosen. */
   | { ask: 'link-switch'; net: string; to?: string; dryRun?: boolean }
-  /** No switch to or from this NIC by itself. */
-  | ({ ask: 'link-lock'; nic: string } & LockWords)
+  /** Prevents automatic failover to or from this NIC. */
+  | ({ ask: 'link-lock'; nic: string } & LockParameters)
   | { ask: 'link-unlock'; nic: string; dryRun?: boolean }
-  /** Full polling of one net or all, for one window: for `baton test`. */
+  /**
+   * Makes one network, or all networks, test its NICs with full instead of light polling for one polling window. `baton
+   * test` uses this.
+   */
   | { ask: 'poll-now'; net?: string }
-  /** The operator vouches that what makes the package unclean on this node is gone. `force`: though its monitor sees it. */
+  /**
+   * The operator confirms that nothing is left running of a package that baton could not confirm as stopped on this
+   * node (state `unclean`). `force` clears that state even if the monitor command still detects leftovers.
+   */
   | { ask: 'package-clear'; package: string; force?: boolean; dryRun?: boolean }
-  /** A program on this node tells how it is. `program` absent: the only one of the package that reports. */
+  /**
+   * A program on this node reports its own health. If `program` is absent, the report applies to the package's only
+   * self-reporting program.
+   */
   | { ask: 'agent-report'; package: string; state: ReportedState; program?: string; text?: string; dryRun?: boolean }
-  | FileRequest
+  | ConfigFileRequest
   | ClusterRequest;
 
-/** For root alone: a cluster file names programs that run as root. The text is on this node. */
-export type FileRequest =
-  /** Every node that is heard checks the text. The answer's data is a `FileSurvey`. */
-  | { ask: 'file-plan'; id: TextId }
+/**
+ * The requests that change the configuration. Only root may send them, because a configuration file names programs that
+ * run as root. The text must already be on this node.
+ */
+export type ConfigFileRequest =
+  /** Has every reachable node validate the configuration text. The response data is a `ClusterConfigValidation`. */
+  | { ask: 'file-plan'; id: ConfigTextId }
   /**
-   * The same, and the coordinator commits it. The answer's data has the `number` of the revision, which is on trial then. `cold`: even if
-   * all daemons have to restart. `confirmMs`: the cluster goes back unless `file-keep` comes within that time.
+   * Validates the text like `file-plan`, and then has the coordinator commit it. The response data holds the `number`
+   * of the new revision, which is then on probation. `cold` applies it even if all daemons have to restart. With
+   * `confirmMs`, the cluster rolls back unless `file-keep` arrives within that time.
    */
-  | { ask: 'file-apply'; id: TextId; cold?: boolean; confirmMs?: number }
+  | { ask: 'file-apply'; id: ConfigTextId; cold?: boolean; confirmMs?: number }
   | { ask: 'file-keep' };
 
 export const REPORTED_STATES = ['ok', 'degraded', 'failed'] as const;
 export type ReportedState = (typeof REPORTED_STATES)[number];
 
-/** What the coordinator does, whichever node is asked. */
+/** The requests that the coordinator executes, regardless of which node receives them. */
 export type ClusterRequest =
-  /** `force`: with the nodes reachable now; the operator vouches that the others are off (rule P3). */
+  /**
+   * Starts the cluster. With `force`, it starts with only the nodes that are reachable now, and the operator confirms
+   * that the others are powered off (rule P3).
+   */
   | { ask: 'cluster-run'; force?: boolean; dryRun?: boolean }
-  /** `cluster-keep`: packages stay as they are, with or without daemons, until `cluster-run`. */
+  /**
+   * Stops the cluster. With `cluster-keep`, packages stay as they are until `cluster-run`, whether or not the daemons
+   * are running.
+   */
   | { ask: 'cluster-halt' | 'cluster-keep'; dryRun?: boolean }
-  | ({ ask: 'package-lock'; package: string } & LockWords)
-  | ({ ask: 'node-lock'; node: string } & LockWords)
+  | ({ ask: 'package-lock'; package: string } & LockParameters)
+  | ({ ask: 'node-lock'; node: string } & LockParameters)
   | { ask: 'package-unlock'; package: string; dryRun?: boolean }
   | { ask: 'node-unlock'; node: string; dryRun?: boolean }
   | { ask: 'node-run' | 'node-halt' | 'node-remove'; node: string; dryRun?: boolean }
-  /** The operator vouches that the node is off; fence agents are to open it again. */
+  /**
+   * With `node-fenced`, the operator confirms that the node is powered off. With `node-unfence`, the fence agents are
+   * asked to unfence it.
+   */
   | { ask: 'node-fenced' | 'node-unfence'; node: string; dryRun?: boolean }
-  | { ask: 'package-halt' | 'package-enable' | 'package-disable'; package: string; dryRun?: boolean }
+  | {
+      ask: 'package-halt' | 'package-enable' | 'package-disable' | 'package-reset-failed';
+      package: string;
+      dryRun?: boolean;
+    }
   | { ask: 'package-start' | 'package-move'; package: string; to?: string; dryRun?: boolean }
-  /** All that `node` runs comes to the node that was asked. */
+  /** Moves all packages from `node` to the node that received the request. */
   | { ask: 'takeover'; node: string; dryRun?: boolean }
-  /** All that the node that was asked runs goes away. */
+  /** Moves all packages away from the node that received the request. */
   | { ask: 'surrender'; to?: string; dryRun?: boolean };
 
-/** `no-quorum`: nobody may decide now. */
+/** The response to an operator request. `no-quorum` means that no node may make a decision at the moment. */
 export type OperatorAnswer =
   { ok: true; text: string; data?: unknown } | { ok: false; text: string; why?: 'no-quorum'; data?: unknown };
 
-/** The moves that wait for listeners: operators' orders, an automatic failback, and the `stop` of the holder's batond. */
-export const MOVE_ORDERS = ['package-move', 'takeover', 'surrender', 'node-halt', 'failback', 'stop'] as const;
-export type MoveOrder = (typeof MOVE_ORDERS)[number];
+/**
+ * The kinds of move that wait until subscribed programs are ready: operator commands, an automatic failback, and a
+ * `stop` of batond on the active node.
+ */
+export const PLANNED_MOVE_KINDS = ['package-move', 'takeover', 'surrender', 'node-halt', 'failback', 'stop'] as const;
+export type MoveOrder = (typeof PLANNED_MOVE_KINDS)[number];
 
-/** The longest time for which a listener may hold a move back, in milliseconds. */
-export const READY_WITHIN_MAX_MS = 30_000;
+/** The longest time for which a program that is warned of a move may delay it, in milliseconds. */
+export const LISTENER_TIMEOUT_MAX_MS = 30_000;
 
-/** What listeners are told of one move: a `warning`, and then `over` with the same number. */
-export type WarningNews =
-  /** `to` is null where no node can receive the package. */
+/**
+ * The notifications that a subscribed program receives about one package move: first `warning`, and then `over` with
+ * the same number.
+ */
+export type PlannedMoveNotice =
+  /** Announces an upcoming move. `to` is null if no node can receive the package. */
   | { is: 'warning'; warning: number; order: MoveOrder; from: string; to: string | null }
-  /** `done`: it has left. `to`: it runs there, as the warning said; null: the status tells where it is. */
+  /**
+   * Ends a warning. `done` is whether the package has left its node. `to` is the announced target if the package now
+   * runs there; if it is null, the status shows where the package is.
+   */
   | { is: 'over'; warning: number; done: boolean; to: string | null };

@@ -1,60 +1,70 @@
 /**
- * What a node keeps of its cluster files, and what follows from it: which text a starting daemon runs, and when the file on the disk is
- * replaced. No I/O: batond and the simulator both go by it.
+ * A node's record of its configuration revisions. It determines which text a starting daemon runs, and when the file on
+ * disk is replaced. It does no I/O, so that batond and the simulator can share it.
  */
 import { createHash } from 'node:crypto';
-import type { Origin, RunningFile, TextId } from '../revision.js';
+import type { RevisionOrigin, RunningConfig, ConfigTextId } from './revision.js';
 
-/** Where each node has its key is its own affair. */
+/** Matches the `key:` line, which may differ between nodes because each chooses where to store its key. */
 const KEY_LINE = /^key\s*:.*$/m;
-/** So many revisions can be shown, and applied again. */
+/** The number of revisions that can be shown and applied again. */
 const LOG_KEPT = 20;
 
-export interface Logged extends Partial<Origin> {
+export interface RevisionLogEntry extends Partial<RevisionOrigin> {
   number: number;
-  id: TextId;
-  /** When this node took it, by its wall clock. Absent: it ran before the first change. */
+  id: ConfigTextId;
+  /**
+   * The wall clock time at which this node applied the revision. It is absent for the configuration that ran before the
+   * first change.
+   */
   time?: string;
 }
 
-/** `record.json` among the texts. */
-export interface FileRecord {
+/** The contents of `record.json`, which is stored next to the revision texts. */
+export interface RevisionRecord {
   version: 1;
-  running: RunningFile;
-  /** What the file on the disk was when it was last seen to be in force. Anything else there was edited. */
-  onDisk: TextId;
-  /** The cluster has tried this text, and has gone back. */
-  rejected?: TextId;
-  /** The newest last. */
-  log: Logged[];
+  running: RunningConfig;
+  /**
+   * The ID of the configuration file's text when the file on disk last matched the active configuration. If the file
+   * now has another ID, it has been edited.
+   */
+  onDisk: ConfigTextId;
+  /** The ID of a text that the cluster tried and rolled back. */
+  rejected?: ConfigTextId;
+  /** The history of revisions, with the newest last. */
+  log: RevisionLogEntry[];
 }
 
-export function idOf(text: string): TextId {
+export function configTextId(text: string): ConfigTextId {
   return createHash('sha256').update(text.replace(KEY_LINE, 'key:')).digest('hex').slice(0, 32);
 }
 
-/** `text` with the line of `own` that says where the key is. */
-export function withKeyOf(own: string, text: string): string {
+/** Returns `text` with its `key:` line replaced by the one from `own`. */
+export function withLocalClusterKeySetting(own: string, text: string): string {
   const [line] = KEY_LINE.exec(own) ?? [];
   return line === undefined ? text : text.replace(KEY_LINE, () => line);
 }
 
-/** Of a node that has taken no revision yet, and began with that text. */
-export function firstRecord(id: TextId): FileRecord {
+/** Returns the record of a node that started with this text and has not applied any revision yet. */
+export function initialRevisionRecord(id: ConfigTextId): RevisionRecord {
   return { version: 1, running: { id, revision: null }, onDisk: id, log: [{ number: 1, id }] };
 }
 
 /**
- * What a daemon runs that finds this text in its cluster file: the revision in force, unless somebody has edited the file. Who edits and
- * restarts means it, and may have to repair a cluster that cannot decide anything.
+ * Selects the configuration that a starting daemon runs, given the text on disk. It is the active revision unless the
+ * file was edited. An edit followed by a restart is taken as intentional, because it may be needed to repair a cluster
+ * that cannot make decisions.
  */
-export function startingFile({ running, onDisk, rejected }: FileRecord, diskId: TextId): RunningFile {
+export function selectStartupConfig(
+  { running, onDisk, rejected }: RevisionRecord,
+  diskId: ConfigTextId,
+): RunningConfig {
   if ([running.id, onDisk, rejected].includes(diskId)) return running;
   return { id: diskId, revision: running.revision, ...(running.revision && { departs: 'edited' }) };
 }
 
-/** The record once the node runs `file`. */
-export function withRunning(record: FileRecord, file: RunningFile, time?: string): FileRecord {
+/** Returns the updated record for a node that now runs `file`. */
+export function withRunningConfig(record: RevisionRecord, file: RunningConfig, time?: string): RevisionRecord {
   const { running, log } = record;
   const number = file.revision?.number;
   const isNew = number !== undefined && file.departs === undefined && log.at(-1)?.number !== number;
@@ -68,13 +78,22 @@ export function withRunning(record: FileRecord, file: RunningFile, time?: string
   };
 }
 
-/** Is the text that runs to be the one on the disk? Not while it is on trial: going back leaves no trace there. */
-export function belongsOnDisk({ fallback, departs, leftWith }: RunningFile): boolean {
+/**
+ * Returns whether the running configuration should replace the file on disk. It must not while it is on probation and
+ * may still be rolled back, so that a rollback leaves no trace in the file.
+ */
+export function shouldOverwriteConfigFile({ fallback, departs, leftWith }: RunningConfig): boolean {
   return fallback === undefined && departs === undefined && leftWith === undefined;
 }
 
-/** `old`: the cluster has gone on, and nobody has touched the file. */
-export function diskState({ running, onDisk }: FileRecord, diskId: TextId): 'in-force' | 'old' | 'edited' {
+/**
+ * Classifies the file on disk. `old` means that the cluster has moved to a newer revision and the file has not been
+ * edited.
+ */
+export function classifyConfigFileOnDisk(
+  { running, onDisk }: RevisionRecord,
+  diskId: ConfigTextId,
+): 'in-force' | 'old' | 'edited' {
   if (diskId === running.id) return 'in-force';
   return diskId === onDisk ? 'old' : 'edited';
 }

@@ -1,99 +1,111 @@
-/** The words for a cluster file that changes while the cluster runs (rules F1 to F7 of docs/membership.md). Plain data. */
+/**
+ * Defines the plain-data types for changing the configuration file while the cluster runs (rules F1 to F7 of
+ * docs/reference/internals/membership.md).
+ */
 import type { Ms } from './time.js';
 
-/** 32 hex digits of a hash of a cluster file's text. */
-export type TextId = string;
+/** Identifies the text of a configuration file by 32 hex digits of its hash. */
+export type ConfigTextId = string;
 
-/** A cluster file that the cluster has committed. The same text, applied once more, is another revision. */
+/** A configuration file that the cluster has committed. Applying the same text again creates a new revision. */
 export interface Revision {
-  /** For people. The file that ran before the first change counts as 1. */
+  /** The revision number shown to operators. The configuration that ran before the first change is number 1. */
   number: number;
-  /** Version of the document that brought it. It tells two revisions of one number apart, which `quorum: none` can make. */
+  /**
+   * The version of the cluster state that introduced this revision. It distinguishes two revisions with the same
+   * number, which can occur with `quorum: none`.
+   */
   since: { term: number; revision: number };
-  id: TextId;
+  id: ConfigTextId;
 }
 
-export interface Origin {
-  /** The node where it was applied, or whose own file it is. */
+export interface RevisionOrigin {
+  /** The node on which the revision was applied, or whose local file it came from. */
   by: string;
   cause: 'applied' | 'went-back' | 'own-file';
-  /** Of one that went back: what was wrong with the one before. */
+  /** For a rollback, the problem with the previous revision. */
   why?: string;
 }
 
-/** The cluster file that a node runs. It is kept in the state directory. */
-export interface RunningFile {
-  id: TextId;
-  /** The newest revision that this node has taken; null: none was ever applied. */
+/** Identifies the configuration that a node runs. It is stored in the state directory. */
+export interface RunningConfig {
+  id: ConfigTextId;
+  /** The newest revision that this node has activated. It is null if none was ever applied. */
   revision: Revision | null;
-  /** Why it runs another text than that revision: it was started with a file edited by hand, or has gone back by itself (F7). */
+  /**
+   * Why the node runs a text other than that revision's: it was started with a manually edited file, or it rolled back
+   * on its own (rule F7).
+   */
   departs?: 'edited' | 'went-back';
-  /** While the revision is on trial: the text that ran before. */
-  fallback?: TextId;
-  /** How that revision came, if this node had its document. */
-  origin?: Origin;
-  /** This revision has taken the node out of the cluster. */
+  /** The previous configuration text, kept while the revision is on probation. */
+  fallback?: ConfigTextId;
+  /** How the revision came about. It is known only if this node received the cluster state that introduced it. */
+  origin?: RevisionOrigin;
+  /** The revision that removed this node from the cluster. */
   leftWith?: Revision;
 }
 
-/** What it means for the cluster to go from the file in force to another one. */
-export interface FileChange {
-  /** Digests of the two files. */
+/** Describes the effects on the cluster of switching from the active configuration to a new one. */
+export interface ConfigChangeImpact {
+  /** The digests of the active configuration (`from`) and the new one (`digest`). */
   from: string;
   digest: string;
-  /** When a lease of the other file is surely over. */
+  /** The time after which a lease granted under the new configuration has certainly expired. */
   overMs: Ms;
   nodes: string[];
-  /** The packages that are enabled in it. */
+  /** The packages that are enabled in the new configuration. */
   packages: string[];
-  /** NICs that leave a net which stays, as `alpha/eth1`. */
+  /** The NICs that are removed from a network that still exists, named like `alpha/eth1`. */
   goneNics: string[];
-  /** Floating addresses that have another owner in it (F4). */
+  /** The floating addresses that have a different owner in the new configuration (rule F4). */
   barred: string[];
-  /** Exclusive packages that have to be halted first. */
+  /** The exclusive packages that must be stopped first. */
   halts: string[];
-  /** Keys that a running daemon cannot follow: clients may notice while all daemons restart. */
+  /**
+   * The changed configuration keys that a running daemon cannot apply. Clients may notice an outage while all daemons
+   * restart.
+   */
   cold: string[];
-  /** The daemon restarts to take it. */
+  /** Whether the daemon must restart to apply the change. */
   restarts: boolean;
   hasOtherArbiter: boolean;
   hasOtherAgents: boolean;
 }
 
-/** What one node says of a cluster file, in sentences. With a problem it is not applied. */
-export interface FileVerdict {
+/** The result of validating a configuration file on one node, as messages. A file with any problem is not applied. */
+export interface NodeConfigValidation {
   problems: string[];
   warnings: string[];
 }
 
-export interface FileReading extends FileVerdict {
-  /** The text, packed and sealed for other nodes. One character is one byte. */
+export interface ConfigReadResult extends NodeConfigValidation {
+  /** The configuration text, compressed and encrypted for transfer to other nodes. Each character represents one byte. */
   parcel: string;
-  /** Null: it is no cluster file that this version of baton can run. */
-  change: FileChange | null;
+  /** The effects of the change. It is null if the text is not a configuration that this version of baton can run. */
+  change: ConfigChangeImpact | null;
 }
 
-/** What came of asking all nodes about a cluster file. */
-export interface FileSurvey {
-  verdicts: Record<string, FileVerdict>;
-  /** Nodes that are not heard. */
+/** The results of validating a configuration file on all nodes. */
+export interface ClusterConfigValidation {
+  verdicts: Record<string, NodeConfigValidation>;
+  /** The nodes that are unreachable. */
   away: string[];
 }
 
-/** What a node has that has never taken a revision, where nobody asks for its text. */
-export const FIRST_FILE: RunningFile = { id: '0'.repeat(32), revision: null };
+/** The placeholder for a node that has never applied a revision, used where the ID of its text is not needed. */
+export const INITIAL_RUNNING_CONFIG: RunningConfig = { id: '0'.repeat(32), revision: null };
 
-export function numberOf(revision: Revision | null | undefined): number {
+export function revisionNumber(revision: Revision | null | undefined): number {
   return revision?.number ?? 1;
 }
 
-/** Negative: `a` is older. None is older than all. */
+/** Returns a negative number if `a` is older than `b`. A missing revision is older than any other. */
 export function compareRevisions(a: Revision | null | undefined, b: Revision | null | undefined): number {
   if (!a || !b) return Number(Boolean(a)) - Number(Boolean(b));
   return a.number - b.number || a.since.term - b.since.term || a.since.revision - b.since.revision;
 }
 
-/** Does the node run exactly that revision? */
-export function runs(file: RunningFile, revision: Revision | null): boolean {
+/** Returns whether the node runs exactly that revision. */
+export function runsRevision(file: RunningConfig, revision: Revision | null): boolean {
   return file.departs === undefined && compareRevisions(file.revision, revision) === 0;
 }

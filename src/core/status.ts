@@ -1,59 +1,65 @@
-/** The words that daemon, command, console and tests share: journal entries and the status document. */
-import type { DutyName, HealthReason } from './cause.js';
+/** Defines the event log entries and status types that the daemon, the CLI, the web console and the tests share. */
+import type { CompanionServiceName, HealthReason } from './cause.js';
 
-export type { DownReason, HealthReason, SuspectReason, UpNote } from './cause.js';
+export type { DownReason, HealthReason, SuspectReason, NicUpCaveat } from './cause.js';
 import type { LagPort, Ms, ProgramRun } from './input.js';
-import type { Origin } from './revision.js';
+import type { RevisionOrigin } from './revision.js';
 
 export type NicHealth = 'up' | 'suspect' | 'down';
 
-/** One line per transition: old → new, cause, evidence. `at` is the node's own monotonic milliseconds. */
+/**
+ * One event log entry, which records a transition with its old and new value, cause and evidence. `at` is in
+ * milliseconds on the node's monotonic clock.
+ */
 export interface JournalEntry {
   at: Ms;
-  /** What kind of thing changed, a closed list; tests and `events` filter by it. */
+  /** The type of the event, from a closed list. Tests and `baton events` filter by it. */
   event: JournalEvent;
   net?: string;
   nic?: string;
   address?: string;
-  /** Name of another node. */
+  /** The name of the other node that the event is about. */
   peer?: string;
-  /** Name of a package. */
+  /** The name of the package that the event is about. */
   package?: string;
   from?: string;
   to?: string;
-  /** One of `Cause`, or of another version's. */
+  /** A `Cause` code, or a code from another version of baton. */
   cause: string;
-  /** What was seen, for `why`: plain data. */
+  /** The observations behind the event, as plain data for `baton why`. */
   evidence?: Record<string, unknown>;
 }
 
 export type JournalEvent =
   | 'node-started'
   | 'node-stopping'
-  /** from, to: `up`, `up split`, `suspect missed`, `down carrier`. */
+  /** A NIC's health changed. `from` and `to` are values such as `up`, `up split`, `suspect missed` and `down carrier`. */
   | 'nic-health'
-  /** Light ↔ full polling of a net. */
+  /** A network switched between the light and the full mode of polling, in which its NICs exchange test frames. */
   | 'polling'
-  /** Frames of another net were heard: evidence names both ends. */
+  /** A NIC received frames from a different network. The evidence names both ends. */
   | 'cabling'
-  /** Addresses begin to move: from NIC, to NIC. */
+  /** Addresses began to move from the NIC `from` to the NIC `to`. */
   | 'switch-started'
   | 'switch-done'
   | 'switch-failed'
   | 'mac-taken'
   | 'mac-tested'
-  /** There is a reason to switch but it is not done: locked, no fit standby, flapping. */
+  /**
+   * An interface failover is called for but was refused because of a lock, flapping, or the lack of an eligible
+   * standby.
+   */
   | 'switch-refused'
-  /** What something else changed was put right. */
+  /** baton repaired a setting or address that something else had changed. */
   | 'mended'
-  /** The address set of a net was taken over from the kernel by a starting daemon. */
+  /** A starting daemon adopted a network's existing addresses from the kernel. */
   | 'adopted'
   | 'settings'
   | 'announced'
-  /** Things baton does not move are named. */
+  /** This event lists the kernel objects on a NIC that baton does not move in an interface failover. */
   | 'not-moved'
   | 'readiness'
-  /** A port of a bond or team. from, to: `active`, `backup`, `up`, `down`, `gone`. */
+  /** A port of a bond or team changed state. `from` and `to` are `active`, `backup`, `up`, `down` or `gone`. */
   | 'port'
   | 'alarm-raised'
   | 'alarm-cleared'
@@ -61,96 +67,133 @@ export type JournalEvent =
   | 'link-unlocked'
   | 'operator'
   | 'stalled'
-  /** Only with --shadow: the steps that were held back, or what the simulator says of another program's failover. */
+  /**
+   * This event is logged only with `--shadow`, in which baton only observes. It lists the steps that baton would have
+   * taken, or the simulator's assessment of another program's failover.
+   */
   | 'shadow'
   | 'clash'
-  /** Of a peer. from, to: `alive`, `suspect`, `lost`, `left`. */
+  /** A peer's health changed. `from` and `to` are `alive`, `suspect`, `lost` or `left`. */
   | 'peer-health'
-  /** Cluster keys, by their ids: the file has changed; every node knows the newest; the older one is given up. */
+  /**
+   * The key file changed, every node now has the newest cluster key, or the older key was retired. Keys are identified
+   * by their IDs.
+   */
   | 'keys'
-  /** Of a way to a peer. from, to: `up`, `down`. */
+  /** A heartbeat path to a peer changed state. `from` and `to` are `up` or `down`. */
   | 'path'
-  /** To a peer: the private paths are silent; and back. from, to: `private`, `public`. */
+  /**
+   * Heartbeats to a peer moved to the public network because the private paths are silent, or moved back. `from` and
+   * `to` are `private` or `public`.
+   */
   | 'rerouted'
-  /** Of this node. from, to: `follower`, `pre-candidate`, `candidate`, `coordinator`. */
+  /** This node's role changed. `from` and `to` are `follower`, `pre-candidate`, `candidate` or `coordinator`. */
   | 'role'
-  /** Another coordinator is heard, or none. from, to: node's name. */
+  /** This node now sees a different coordinator, or none. `from` and `to` are node names. */
   | 'coordinator'
-  /** A document was committed: evidence has the version and what it changed. */
+  /** A cluster state was committed. The evidence holds its version and its changes. */
   | 'committed'
-  /** Who votes, as this node learns of it; cause: `joint` while both the new and the former ones count, then `final`. */
+  /**
+   * This node learned that the voters changed. The cause is `joint` while both the old and the new voters count, and
+   * then `final`.
+   */
   | 'voters'
-  /** This node's lease: from, to `valid`, `over`. */
+  /** This node's lease changed state. `from` and `to` are `valid` or `over`. */
   | 'lease'
   | 'gate'
-  /** The durable record is missing or damaged: this node is a new voter. */
+  /** The durable record is missing or damaged, so this node counts as a new voter. */
   | 'state-lost'
   /**
-   * The coordinator has a lost node shut by fence agents, and opened again. to: `begun`, `done`, `failed`, `given-up`;
-   * `went-on`: an agent succeeded that shuts nobody.
+   * The coordinator uses fence agents to fence a lost node, and later to unfence it. `to` is `begun`, `done`, `failed`
+   * or `given-up`, or `went-on` if an agent succeeded that does not isolate the node.
    */
   | 'fencing'
   | 'unfencing'
   | 'formed'
-  /** A package here: from, to the state of its job. */
+  /** A package changed state on this node. `from` and `to` are its old and new local state. */
   | 'package'
-  /** Is a package served anywhere, as far as this node can tell? batond's, not the machine's: see report/service.ts. */
+  /**
+   * Records whether a package is being served anywhere, as far as this node knows. batond logs this event outside the
+   * state machine; see uptime/service.ts.
+   */
   | 'service'
-  /** The coordinator places a package: from, to node's name. */
+  /** The coordinator placed a package. `from` and `to` are node names. */
   | 'placed'
-  /** Of a package, on this node. from, to: `passes`, `fails`. */
+  /** The result of a package's health check changed on this node. `from` and `to` are `passes` or `fails`. */
   | 'check'
-  /** Of a package, on this node. from, to: `halted`, `starting`, `running`, `failed`, `halting`. */
+  /**
+   * A package's program changed state on this node. `from` and `to` are `halted`, `starting`, `running`, `failed` or
+   * `halting`.
+   */
   | 'program'
-  /** A line that a program wrote; the cause is its command: `start`, `halt`, `kill`. */
+  /** A program printed a line. The cause names the command: `start`, `halt` or `kill`. */
   | 'output'
-  /** Of the cluster file. to: `taken`, `on-trial`, `kept`, `going-back`; evidence has the revision's number. */
+  /**
+   * A configuration change progressed. `to` is `taken`, `on-trial`, `kept` or `going-back`, and the evidence holds the
+   * revision number.
+   */
   | 'file'
-  /** Noted by way of the control socket: who steered from the page, a drill, a copy, a notification. */
-  | DutyName
+  /**
+   * The events that the companion process logs through the control socket: an admin command from the web console, a
+   * drill, a file copy or a notification.
+   */
+  | CompanionServiceName
   | 'announce-confirmed'
   | 'address-conflict'
   | 'rival';
 
 export interface Alarm {
   since: Ms;
-  /** Stable word: `cabling`, `flapping`, `rival-manager`, `standby-unfit`, `clash`, `switch-failed`. */
+  /**
+   * The stable name of the alarm, such as `cabling`, `flapping`, `rival-manager`, `standby-unfit`, `clash` or
+   * `switch-failed`.
+   */
   what: string;
   text: string;
 }
 
 export interface NicStatus {
   name: string;
-  /** Of several, the first in the file. */
+  /** The NIC's network. If it has several, this is the first one in the configuration file. */
   net: string;
-  /** All nets for which it stands by, if there are several. */
+  /** All networks for which the NIC is a standby, if there are several. */
   nets?: string[];
   role: 'primary' | 'standby';
   health: NicHealth;
   reason?: HealthReason;
   since: Ms;
-  /** Addresses of the net that it carries now, `10.77.0.1/24`. */
+  /** The network's addresses that are currently on this NIC, such as `10.77.0.1/24`. */
   carrying: string[];
-  /** Is it the poller of its net on this node? */
+  /** Whether this is the NIC that sends this node's poll frames (periodic link test frames) on its network. */
   poller: boolean;
   rxPackets: number;
   txPackets: number;
-  /** Polls of other NICs since batond's start: those that came, and those lost between two that came. Absent: an older batond. */
+  /**
+   * The number of poll frames received from other NICs since batond started, and the number lost between received ones.
+   * An older batond omits this.
+   */
   polls?: { heard: number; lost: number };
-  /** Whom it heard in the last window: `beta/eth0` → milliseconds ago. */
+  /**
+   * Maps each NIC that this NIC received frames from in the last window, such as `beta/eth0`, to how many milliseconds
+   * ago that was.
+   */
   hears: Record<string, Ms>;
-  /** Who says that it heard it, in the same form. */
+  /** The NICs that report having received frames from this NIC, in the same form as `hears`. */
   heardBy: Record<string, Ms>;
-  /** Of a bond or team, or a VLAN on one. */
+  /** The ports of a bond or team, or of the bond or team beneath a VLAN. */
   ports?: LagPort[];
-  /** Target → answered, how long ago, and how long its newest timely answer took. */
+  /**
+   * For each ping target, whether it answers, how long ago it last did, and the round-trip time of its latest timely
+   * reply.
+   */
   targets: Record<string, { answers: boolean; agoMs?: Ms; roundTripMs?: Ms; note?: 'probe-blocked' }>;
-  /** Fit to take over now? If not, why not, in words. Standbys only. */
+  /** Whether the NIC is ready to take over now and, if not, the reasons. It is present only for standbys. */
   ready?: { ok: boolean; why: string[] };
   locked?: { owner: string; reason: string; until?: Ms };
   /**
-   * MACs under which it speaks that are not the card's own, of floating addresses or of a net that says `mac: follow`. `wait`: a
-   * test frame under it was not answered yet; `plain`: it was not heard, so the card's own is announced instead.
+   * The MAC addresses that the NIC uses besides its own, for floating addresses or for a network whose MAC moves with
+   * its addresses (`mac: follow`). `wait` means that a test frame from that MAC has not been answered yet. `plain`
+   * means that the test failed, so the NIC's own MAC is announced instead.
    */
   macs?: { mac: string; of: 'floating' | 'net'; net?: string; use: 'wait' | 'mac' | 'plain' }[];
 }
@@ -158,47 +201,59 @@ export interface NicStatus {
 export interface NetStatus {
   name: string;
   polling: 'light' | 'full';
-  /** NIC that carries the addresses of the net on this node. */
+  /** The active NIC, which holds the network's addresses on this node. */
   carrier?: string;
   switching: boolean;
   switches: number;
-  /** Whole hearing of the net as this node knows it: who heard whom, `node/nic`, milliseconds ago. */
+  /**
+   * The network's connectivity matrix as this node knows it: which NIC (`node/nic`) received frames from which, and how
+   * many milliseconds ago.
+   */
   hearing: { from: string; to: string; agoMs: Ms }[];
 }
 
-/** Why a NIC has its health, or a net its carrier: the last decisions, newest last. */
-export interface Decision {
+/**
+ * A recorded decision that explains, for example, a NIC's health or the choice of a network's active NIC. Decisions are
+ * listed newest last.
+ */
+export interface DecisionExplanation {
   at: Ms;
   subject: string;
   text: string;
-  /** The named cause, or in words. */
+  /** A cause code, or a free-text reason. */
   cause: string;
   evidence: Record<string, unknown>;
 }
 
 export type PeerHealth = 'alive' | 'suspect' | 'lost' | 'left';
 
-export interface PathStatus {
+export interface HeartbeatPathStatus {
   peer: string;
   net: string;
   kind: 'private' | 'public' | 'serial';
   state: 'up' | 'down';
-  /** It carries the heartbeats because the private paths are silent. */
+  /** Whether this path over the public network carries the heartbeats because the private paths are silent. */
   rerouted: boolean;
 }
 
 export interface PeerStatus {
   node: string;
-  /** `unheard`: not since this daemon started. */
+  /** The peer's health. `unheard` means that nothing was received from it since this daemon started. */
   health: PeerHealth | 'unheard';
   since: Ms;
-  /** Of baton; absent: it has not said yet, or the cluster has no packages. */
+  /** The peer's baton version. It is absent if the peer has not reported it yet, or if the cluster has no packages. */
   version?: string;
-  /** It restarts on purpose, and its packages wait for it. */
+  /** Whether the peer is in an announced restart, during which its packages are not moved. */
   isRestarting?: true;
-  /** NIC → `up`, `down carrier`: as it last said; absent: it has not said yet. */
+  /**
+   * The last reported health of each of the peer's NICs, such as `up` or `down carrier`. It is absent until the first
+   * report.
+   */
   nics?: Record<string, string>;
-  /** Of a heartbeat and its answer, measured every two seconds. Absent: not yet, or it is not alive. */
+  /**
+   * The heartbeat round-trip time, measured every two seconds. It is absent before the first measurement and while the
+   * peer is not alive.
+   */
   roundTripMs?: Ms;
 }
 
@@ -206,109 +261,147 @@ export interface ProgramStatus {
   name: string;
   kind: ProgramRun['kind'];
   state: 'halted' | 'starting' | 'running' | 'degraded' | 'halting' | 'failed' | 'unclean';
-  /** Within its `restartWindow`. */
+  /** The number of restarts within the program's `restartWindow`. */
   restarts: number;
 }
 
 export interface PackageStatus {
   name: string;
-  /** As the node says that has it, else as the document places it. */
+  /**
+   * The state that the package's owner reports or, without a report, the state implied by its placement in the cluster
+   * state.
+   */
   state: 'running' | 'starting' | 'halting' | 'halted' | 'failed' | 'unclean';
   since: Ms;
-  /** Where it runs, or is to run. */
+  /** The node on which the package runs or is meant to run. */
   node: string | null;
   epoch: string | null;
   enabled: boolean;
   locked: boolean;
   addresses: string[];
+  /** An operator has stopped the package or the whole cluster. A daemon of version 0.2.0 never reports this. */
+  isStopped?: true;
+  /** The package's networks that are down on the node where it runs. Absent if there are none, and in version 0.2.0. */
+  netsDown?: string[];
   /**
-   * Would it run elsewhere if its node died now? If not, why not, in words. Absent: it does not run, or the cluster file gives it
-   * no other node.
+   * `ok` says whether the package would run elsewhere if its node died now. `why` gives the reasons why it would not
+   * or, if `ok` is true, why the node that would take it is not healthy. The field is absent if the package does not
+   * run, has no other node, or would move to wherever its service elects a new leader.
    */
   ready?: { ok: boolean; why: string[] };
   /**
-   * Node → do its checks pass there? Null: not known yet. `fails`: the first that does not, as `tcp 80`. Absent: it has none, or an
-   * older batond.
+   * The health check result on each node. `passes` is null while unknown, and `fails` names the first failing check,
+   * such as `tcp 80`. `isRequired` means that the failing check is required. `isReplica` means that it is a leader
+   * check, which a standby normally fails. The property is absent if the package has no checks, and in an older batond.
    */
-  checks?: Record<string, { passes: boolean | null; fails?: string }>;
-  /** As they are on the node that answers, in the order in which they start. Absent: it has none. */
+  checks?: Record<string, { passes: boolean | null; fails?: string; isRequired?: true; isReplica?: true }>;
+  /**
+   * The state of the package's programs on the responding node, in start order. It is absent if the package has no
+   * programs.
+   */
   programs?: ProgramStatus[];
-  /** Nodes where its programs have failed lately: it goes there only by an operator's word, or for want of another. Absent: none. */
+  /**
+   * The nodes on which the package's programs failed recently. The package moves there only on an operator's command,
+   * or if no other node is available. It is absent if there are none.
+   */
   barred?: string[];
-  /** Node → what it lacks for the programs, or has otherwise than the holder; null: it has not told. Absent: no node has. */
+  /** The number of failovers in a row, each within `movesWindow` of the previous one. Absent if there was none. */
+  failovers?: number;
+  /**
+   * For each node, the program prerequisites that are missing or that differ from those on the active node, or null if
+   * the node has not reported them. It is absent if no node has such a problem.
+   */
   lacks?: Record<string, string[] | null>;
-  /** Why it is where it is, the newest reason first; the last one is why it came to its node, `from` another one. Absent: an older batond. */
+  /**
+   * The reasons for the package's current placement, newest first. The last one explains why it moved to its node, and
+   * `from` names the previous node. An older batond omits this.
+   */
   reasons?: { cause: string; text: string; from?: string }[];
 }
 
-/** What this node knows of the cluster; null in `NodeStatus` where there is none: no packages. */
+/**
+ * This node's view of cluster membership. It is null in `NodeStatus` if no packages are configured, because no cluster
+ * is formed then.
+ */
 export interface MembershipStatus {
   coordinator: string | null;
   role: 'follower' | 'pre-candidate' | 'candidate' | 'coordinator';
   term: number;
-  /** Is there a coordinator with a majority, as far as this node knows? */
+  /** Whether there is a coordinator with a majority, as far as this node knows. */
   quorum: boolean;
-  /** What it waits for, in words: `waits for beta, gamma`. */
+  /** A description of what the node is waiting for, such as `waits for beta, gamma`. */
   waiting?: string;
   version: string;
   committed: string | null;
-  /** `@arbiter` is one of them. */
+  /** The names of the voters. The arbiter is listed as `@arbiter`. */
   voters: string[];
-  /** While they change: the former ones, of which a majority is needed too. */
+  /** During a voter change, the previous voters, of whom a majority is also required. */
   previousVoters?: string[];
-  /** Nodes that are shut by fence agents, or are to be; the coordinator knows more of it. */
+  /**
+   * The nodes that are fenced or due to be fenced by fence agents. The coordinator reports more detail than other
+   * nodes.
+   */
   fences: { node: string; state: 'due' | 'under-way' | 'failed' | 'shut' | 'opening'; agent?: string; text?: string }[];
-  /** Is this node, with the storage that it has now, a voter? */
+  /** Whether this node is a voter. A node that has lost its stored state is not one until it is added again. */
   hasVote: boolean;
   leaseLeftMs: Ms | null;
   arbiter?: {
     reachable: boolean;
     agoMs: Ms | null;
     kind: 'etcd' | 'disk';
-    /** Why its newest question came to nothing. */ trouble?: string;
+    /** Why the latest request to the arbiter failed. */ trouble?: string;
   };
 }
 
 export interface NodeStatus {
   cluster: string;
   node: string;
-  /** The node's own monotonic now, to which all `at` and `since` belong. */
+  /** The current time on the node's monotonic clock, which all `at` and `since` values also use. */
   now: Ms;
   alarms: Alarm[];
   nics: NicStatus[];
   nets: NetStatus[];
   peers: PeerStatus[];
-  paths: PathStatus[];
+  paths: HeartbeatPathStatus[];
   membership: MembershipStatus | null;
   gate: 'open' | 'closed' | 'off';
   packages: PackageStatus[];
-  /** Node → what it is to the packages, for all nodes of the cluster file. */
+  /**
+   * For each node, whether it runs no packages (`idle`), its own (`primary`), other nodes' (`takeover`) or both
+   * (`dual`).
+   */
   roles: Record<string, 'idle' | 'primary' | 'takeover' | 'dual'>;
-  /** Nodes that an operator halted or removed. */
+  /** The nodes that an operator has stopped or removed. */
   halted: string[];
-  /** Absent: none. */
+  /** The locks on packages and nodes. It is absent if there are none. */
   locks?: LockStatus[];
-  /** Packages are kept as they are, with or without daemons. */
+  /** Whether the cluster is in maintenance, in which packages stay as they are whether or not the daemons are running. */
   maintenance?: boolean;
-  /** Absent: no cluster file was ever applied. */
-  file?: FileStatus;
-  decisions: Decision[];
-  /** Drop reason → count, over all stages. */
+  /** The status of the configuration revision. It is absent if no revision was ever applied. */
+  file?: ConfigRevisionStatus;
+  decisions: DecisionExplanation[];
+  /** The number of dropped messages per reason, across all stages. */
   dropped: Record<string, number>;
-  keys: KeysStatus;
+  keys: ClusterKeysStatus;
 }
 
-/** How it came is absent on a node that was away then. */
-export interface FileStatus extends Partial<Origin> {
-  /** Of the newest revision that this node has taken. */
+/**
+ * The status of the configuration revision. The origin fields are absent on a node that was offline when the revision
+ * was applied.
+ */
+export interface ConfigRevisionStatus extends Partial<RevisionOrigin> {
+  /** The number of the newest revision that this node has activated. */
   number: number;
-  /** Of the text that it runs. */
+  /** The ID of the configuration text that this node runs. */
   id: string;
-  /** Why that is not the revision's text. */
+  /** Why the running text differs from the revision's text. */
   departs?: 'edited' | 'went-back';
-  /** `changing`: the next one has to wait. `unconfirmed`: it goes back unless an operator keeps it. */
+  /**
+   * The progress of the change. While it is `changing`, the next change has to wait. An `unconfirmed` revision is
+   * rolled back unless an operator keeps it.
+   */
   state: 'changing' | 'trial' | 'unconfirmed' | 'settled';
-  /** When it goes back at the latest, as far as this node can tell. */
+  /** The latest time at which the revision will be rolled back, as far as this node knows. */
   backAt?: Ms;
 }
 
@@ -317,32 +410,38 @@ export interface LockStatus {
   name: string;
   owner: string;
   reason: string;
-  /** Absent: until it is unlocked. */
+  /** The time at which the lock expires. If absent, the lock lasts until it is released. */
   until?: Ms;
 }
 
-/** Cluster keys by their ids, 8 hex digits each. Two are in the file while one replaces the other. */
-export interface KeysStatus {
-  /** Of the key file, the newest last. */
+/** The status of the cluster keys, each identified by 8 hex digits. The key file holds two keys during a rotation. */
+export interface ClusterKeysStatus {
+  /** The keys in the key file, newest last. */
   file: string[];
-  /** Of those, the ones that are taken. */
+  /** The keys in the key file that this node accepts. */
   taken: string[];
-  /** What all hear is sealed with it. */
+  /** The key that authenticates the messages that all nodes receive. */
   speaks: string;
-  /** While the file holds two: nodes that do not know the newest, and those that were not heard since batond's start. */
+  /**
+   * During a key rotation, `lacking` lists the nodes that do not have the newest key, and `unheard` the nodes that have
+   * been silent since batond started.
+   */
   lacking: string[];
   unheard: string[];
-  /** Keys that have left the file and are still taken. */
+  /** The keys that were removed from the key file but are still accepted. */
   leaving: string[];
   peers: PeerKeysStatus[];
 }
 
 export interface PeerKeysStatus {
   node: string;
-  /** As it last said, the newest last; none: it was not heard since batond's start. */
+  /**
+   * The keys that the peer last reported accepting, newest last. It is empty if the peer has been silent since batond
+   * started.
+   */
   takes: string[];
-  /** Its last message was sealed with it; null: none was heard. */
+  /** The key that authenticated the peer's last message. It is null if no message was received. */
   sends: string | null;
-  /** What goes to it alone is sealed with it next. */
+  /** The key that will authenticate the next message addressed only to this peer. */
   spokenTo: string;
 }

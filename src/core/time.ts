@@ -1,2 +1,2 @@
-/** Monotonic milliseconds of the reader's own clock. Fractions are allowed; the zero point means nothing. */
+/** Milliseconds on the local monotonic clock. Fractions are allowed, and the zero point is arbitrary. */
 export type Ms = number;

@@ -1,73 +1,110 @@
-/** What every stage may look at besides its own state: the cluster file in force, the host, and what is heard. */
-import type { Cluster, ClusterNode } from './config/cluster.js';
-import type { Part } from './frame/part.js';
-import type { Cipher, KeyId, Seal } from './frame/seal.js';
+/**
+ * Defines what every stage may read besides its own state: the active configuration, the host's NICs and the received
+ * heartbeats.
+ */
+import type { Cluster, ClusterNode } from '../config/cluster.js';
+import type { HeartbeatPart } from './wire/part.js';
+import type { Cipher, KeyId, HmacFunction } from './wire/crypto.js';
 import type { Ms, NicObservation } from './input.js';
-import type { Version } from './membership/document.js';
-import type { RunningFile } from './revision.js';
+import type { StateVersion } from './membership/cluster-state.js';
+import type { RunningConfig } from './revision.js';
 
-/** A heartbeat of a peer that was admitted: good seal, present session, this cluster file, not heard before. */
-export interface HeardBeat {
+/**
+ * A peer's heartbeat that passed all checks: it is authentic, belongs to the current session, matches this
+ * configuration and is not a duplicate.
+ */
+export interface AcceptedHeartbeat {
   node: string;
-  /** Of the peer's daemon, 16 hex digits. */
+  /** The ID of the peer's daemon run, as 16 hex digits. */
   incarnation: string;
   sequence: number;
-  /** Those that the health stage has no use for. */
-  parts: Part[];
+  /** The parts of the heartbeat that the health stage does not consume itself. */
+  parts: HeartbeatPart[];
 }
 
-/** What this node has of one package. */
-export interface Job {
-  /** `suspended`: the lease is over, addresses are off, it goes on if the same epoch may be served again. */
+/** The state of one package on this node. */
+export interface LocalPackageState {
+  /**
+   * The package's state on this node. `suspended` means that the lease has expired and the addresses are removed; the
+   * package resumes if the node may serve the same placement again.
+   */
   state: 'halted' | 'starting' | 'running' | 'halting' | 'suspended';
-  /** Of the placement that it serves or served last; null: none since the daemon's start. */
-  epoch: Version | null;
+  /**
+   * The cluster state version of the placement under which this node serves or last served the package. It is null if
+   * it has not served the package since the daemon started.
+   */
+  epoch: StateVersion | null;
   since: Ms;
   /**
-   * The kernel has, or may have, one of its floating addresses, the gate may let one speak, or one of its programs is not halted.
-   * False only once all were seen to be gone (rules N5, R5).
+   * Whether the node may still hold something of the package: the kernel has or may have one of its floating addresses,
+   * baton's nftables rules may allow one, or one of its programs is not stopped. It becomes false only when all of
+   * these are confirmed gone (rules N5, R5).
    */
   held: boolean;
-  /** It is held for the sake of its programs alone: no address of it is here. */
-  isDark?: true;
-  /** While it halts: addresses stay until the programs behind them are halted. `mute`: they never answered. */
+  /** Whether only programs of the package remain on this node, and none of its addresses. */
+  isUnreachable?: true;
+  /**
+   * Set while the package stops and its addresses stay until the programs behind them have stopped. `mute` means that
+   * the addresses never answered clients.
+   */
   draining?: 'answering' | 'mute';
-  /** It was announced on a NIC that was down, where nobody heard it. */
+  /** Whether the package's addresses were announced on a NIC that was down, so that no host received the announcement. */
   isUntold?: true;
-  /** One of its programs is being started or halted. */
+  /** Whether one of the package's programs is being started or stopped. */
   isBusy?: true;
-  /** Something of an exclusive package is not seen gone, and baton has nothing left to try (rule X5). */
+  /** Whether part of an exclusive package is not confirmed stopped, and baton has nothing left to try (rule X5). */
   isUnclean?: true;
-  /** While the document speaks of maintenance: gate and watchdog go by the lease (rule K3). */
+  /**
+   * Whether this node's nftables rules and watchdog depend on its lease again, although the cluster state still lists
+   * it as exempt because of maintenance mode (rule K3).
+   */
   isLeased?: true;
-  /** Its programs failed in `epoch`. `here`: another node may try. `everywhere`: the package is to be disabled. */
+  /**
+   * Set if the package's programs failed under the placement `epoch`. With `here`, another node may try to run it. With
+   * `everywhere`, the package must be disabled.
+   */
   failure?: 'here' | 'everywhere';
 }
 
-export interface World {
+export interface NodeContext {
   readonly cluster: Cluster;
-  /** This node's part of the cluster file. */
+  /** This node's section of the configuration file. */
   readonly self: ClusterNode;
-  /** Which text and revision `cluster` is. The change stage writes it. */
-  file: RunningFile;
-  /** Of baton: `0.2.0`. */
+  /** The text ID and revision number of the configuration that this node runs. The `reconfig` stage updates it. */
+  file: RunningConfig;
+  /** The version of baton, such as `0.2.0`. */
   readonly version: string;
-  /** 16 hex digits, random per start of the daemon. */
+  /** The ID of this daemon run: 16 hex digits, chosen at random on each start. */
   readonly incarnation: string;
-  /** What the key file held at the daemon's start, the newest last; `keys-read` tells of what it holds later. */
+  /** The IDs of the keys that were in the key file at startup, newest last. Later changes arrive as `keys-read` inputs. */
   readonly keys: readonly KeyId[];
-  readonly seal: Seal;
+  readonly seal: HmacFunction;
   readonly cipher: Cipher;
-  /** Uniform in [0, 1), from the seeded generator whose state is part of the node's state. */
+  /** Returns a uniform random number in [0, 1), from a seeded generator whose state is part of the node's state. */
   readonly random: () => number;
-  /** The latest observation of each existing NIC of the cluster file, and of each macvlan of its floating addresses. A NIC that is not in it is missing, or was not looked at yet. */
+  /**
+   * The latest observation of each configured NIC and of each macvlan of a floating address. A NIC that is not listed
+   * either does not exist or has not been observed yet.
+   */
   readonly host: Readonly<Record<string, NicObservation>>;
-  /** NICs that the hands are changing → id of the change; 0: done, but not looked at since. What `host` says of them may be out of date. */
+  /**
+   * Maps each NIC that the netlink worker is reconfiguring to the ID of the change, or to 0 if the change is done but
+   * the NIC has not been observed since. The `host` entries of these NICs may be stale.
+   */
   readonly moving: Readonly<Record<string, number>>;
-  /** Beats that came with this input: health writes them, the stages after it read them, and they are gone with the step. */
-  readonly heard: HeardBeat[];
-  /** As `heard`: parts about cluster files, which are taken whatever file their sender runs. */
-  readonly mail: { node: string; part: Part }[];
-  /** Package → what this node has of it. The takeover stage writes it; what stages before it read is that of the last step. */
-  readonly jobs: Record<string, Job>;
+  /**
+   * The heartbeats that arrived with the current input. The health stage writes them, later stages read them, and they
+   * are discarded after the step.
+   */
+  readonly heard: AcceptedHeartbeat[];
+  /**
+   * The configuration transfer messages that arrived with the current input. They are discarded after the step like
+   * other received heartbeats, but are accepted whichever configuration the sender runs.
+   */
+  readonly mail: { node: string; part: HeartbeatPart }[];
+  /**
+   * The local state of each package. The takeover stage writes it, so earlier stages see the values from the previous
+   * step.
+   */
+  readonly jobs: Record<string, LocalPackageState>;
 }

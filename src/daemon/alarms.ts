@@ -1,26 +1,26 @@
 /**
- * Alarms about the daemon's own files and port, of which the machine knows nothing. They are reported like the machine's
- * alarms.
+ * Tracks alarms about the daemon's own files and port, which the state machine does not know about. They are reported
+ * like the state machine's alarms.
  */
-import { monotonicMs } from '../../drivers/linux/wake.js';
-import type { DaemonAlarm } from '../cause.js';
-import type { Alarm, JournalEntry } from '../status.js';
+import { monotonicMs } from '../../drivers/linux/wake-timer.js';
+import type { DaemonAlarm } from '../core/cause.js';
+import type { Alarm, JournalEntry } from '../core/status.js';
 
-export class Alarms {
+export class DaemonAlarms {
   readonly #raised = new Map<DaemonAlarm, Alarm>();
-  readonly #tell: (entry: JournalEntry) => void;
+  readonly #logEvent: (entry: JournalEntry) => void;
 
-  /** `tell`: for journal and log. */
-  constructor(tell: (entry: JournalEntry) => void) {
-    this.#tell = tell;
+  /** `logEvent` writes an entry to the event log and the daemon's log. */
+  constructor(logEvent: (entry: JournalEntry) => void) {
+    this.#logEvent = logEvent;
   }
 
-  /** If the alarm is raised already, only its text changes. */
+  /** Raises an alarm. If it is already raised, only its text is updated. */
   raise(what: DaemonAlarm, text: string): void {
     const known = this.#raised.get(what);
     const now = monotonicMs();
     this.#raised.set(what, { since: known?.since ?? now, what, text });
-    if (known === undefined) this.#tell({ at: now, event: 'alarm-raised', cause: what, evidence: { text } });
+    if (known === undefined) this.#logEvent({ at: now, event: 'alarm-raised', cause: what, evidence: { text } });
   }
 
   clear(what: DaemonAlarm): void {
@@ -29,11 +29,11 @@ export class Alarms {
     this.#raised.delete(what);
     const now = monotonicMs();
     const evidence = { text: known.text, forMs: now - known.since };
-    this.#tell({ at: now, event: 'alarm-cleared', cause: what, evidence });
+    this.#logEvent({ at: now, event: 'alarm-cleared', cause: what, evidence });
   }
 
-  /** These alarms and those of the machine (`others`), the oldest first. */
-  among(others: readonly Alarm[]): Alarm[] {
+  /** Returns these alarms together with the state machine's (`others`), with the oldest first. */
+  mergedWith(others: readonly Alarm[]): Alarm[] {
     return [...others, ...this.#raised.values()].sort((a, b) => a.since - b.since);
   }
 }

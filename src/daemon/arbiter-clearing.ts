@@ -1,117 +1,147 @@
 /**
- * Removes from the arbiter what a former cluster left there, so that a cluster of the same name can be formed anew. A running
- * cluster writes to its arbiter now and then: if somebody does, nothing is removed, unless it is forced.
+ * Removes a previous cluster's data from the arbiter, so that a new cluster with the same name can be formed. A running
+ * cluster writes to its arbiter periodically. If such writes are detected, nothing is removed unless forced.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { claimOn, wipe, type Claim } from '../../drivers/arbiter/disk/clearance.js';
+import { readArbiterDisk, wipeArbiterDisk, type ArbiterDiskSnapshot } from '../../drivers/arbiter/disk/wipe.js';
 import { DiskError } from '../../drivers/arbiter/disk/device.js';
-import { Etcd } from '../../drivers/arbiter/etcd.js';
-import { refusalText, type Refusal } from '../../drivers/arbiter/refusal.js';
+import { EtcdArbiter } from '../../drivers/arbiter/etcd.js';
+import { formatEtcdFailure, type EtcdFailure } from '../../drivers/arbiter/etcd-errors.js';
 import type { Arbiter, Cluster } from '../config/cluster.js';
-import type { Ms } from '../input.js';
-import { REWRITE_MS } from '../membership/arbiter.js';
-import { REWRITE_TIMEOUTS } from '../membership/disk-arbiter.js';
-import { ARBITER } from '../membership/document.js';
+import type { Ms } from '../core/input.js';
+import { ARBITER_WRITE_INTERVAL_MAX_MS } from '../core/membership/arbiter.js';
+import { NODE_TIMEOUTS_PER_DISK_REWRITE } from '../core/membership/disk-arbiter.js';
+import { ARBITER_VOTER_NAME } from '../core/membership/cluster-state.js';
 
-/** What stands in one place of the arbiter. */
-export interface Remains {
+/** The data found in one arbiter location, which is an etcd key or a disk. */
+export interface DataFoundInArbiter {
   place: string;
-  /** Nodes of the cluster that wrote it; empty: nothing of baton is there. */
+  /** The nodes of the cluster that wrote the data. The list is empty if baton did not write it. */
   nodes: string[];
-  /** Since when nobody has written; null: not known. */
+  /** The time of the last write, or null if it is unknown. */
   writtenAt: string | null;
 }
 
-export interface Cleared {
-  /** Empty: nothing was there. */
-  found: Remains[];
+export interface ClearArbiterResult {
+  /** The data that was found in the arbiter. The list is empty if there was none. */
+  found: DataFoundInArbiter[];
   did: 'cleared' | 'nothing';
 }
 
-export interface How {
-  /** Clear it even if a cluster may still use it. */
+export interface ClearArbiterOptions {
+  /** Whether to clear the arbiter even if a cluster may still be using it. */
   force: boolean;
   dryRun: boolean;
-  /** Called before a disk is watched for a while to see whether somebody writes to it. */
+  /** Called before a disk is watched for `forMs` to see whether a node still writes to it. */
   watching: (path: string, forMs: Ms) => void;
 }
 
-/** The arbiter was left as it is: the message says why, and what to do. */
-export class Uncleared extends Error {
-  override readonly name = 'Uncleared';
+/**
+ * The error thrown when baton declines to remove a previous cluster's data from the arbiter. The message explains why,
+ * and what to do.
+ */
+export class ArbiterNotClearedError extends Error {
+  override readonly name = 'ArbiterNotClearedError';
 }
 
 const ANSWERS_WITHIN_MS: Ms = 5000;
-/** Beyond the time within which a living cluster writes: clocks differ, and a write may fail once. */
+/** A safety factor on the interval at which a running cluster writes, because clocks differ and a write may fail once. */
 const SLACK = 1.25;
 
-/** Throws Uncleared. */
-export async function clearArbiter(cluster: Cluster, arbiter: Arbiter, how: How): Promise<Cleared> {
-  if (arbiter.kind === 'disk') return clearDisks(cluster, arbiter.paths, how).catch(asUncleared);
-  const etcd = new Etcd({ cluster: cluster.name, arbiter });
+/** Clears this cluster's data from the arbiter. Throws `ArbiterNotClearedError`. */
+export async function clearArbiter(
+  cluster: Cluster,
+  arbiter: Arbiter,
+  options: ClearArbiterOptions,
+): Promise<ClearArbiterResult> {
+  if (arbiter.kind === 'disk') return clearDisks(cluster, arbiter.paths, options).catch(rethrowAsNotCleared);
+  const etcd = new EtcdArbiter({ cluster: cluster.name, arbiter });
   try {
-    return await clearEtcd(cluster.name, etcd, how);
+    return await clearEtcd(cluster.name, etcd, options);
   } finally {
     etcd.close();
   }
 }
 
-function asUncleared(error: unknown): never {
-  throw error instanceof DiskError ? new Uncleared(error.message) : error;
+function rethrowAsNotCleared(error: unknown): never {
+  throw error instanceof DiskError ? new ArbiterNotClearedError(error.message) : error;
 }
 
-async function clearEtcd(cluster: string, etcd: Etcd, { force, dryRun }: How): Promise<Cleared> {
+async function clearEtcd(
+  cluster: string,
+  etcd: EtcdArbiter,
+  { force, dryRun }: ClearArbiterOptions,
+): Promise<ClearArbiterResult> {
   const place = `the etcd key /baton/${cluster}/voter`;
-  const held = answered(await etcd.look(ANSWERS_WITHIN_MS));
-  if (held === 'missing') return { found: [], did: 'nothing' };
-  const { record, writtenAt, stamp } = held;
-  const nodes = (record?.document.voters.next ?? []).map(({ name }) => name).filter((name) => name !== ARBITER);
+  const contents = requireAnswer(await etcd.inspect(ANSWERS_WITHIN_MS));
+  if (contents === 'missing') return { found: [], did: 'nothing' };
+  const { record, writtenAt, stamp } = contents;
+  const nodes = (record?.document.voters.next ?? [])
+    .map(({ name }) => name)
+    .filter((name) => name !== ARBITER_VOTER_NAME);
   const found = [{ place, nodes, writtenAt: writtenAt?.toISOString() ?? null }];
   if (!force) {
-    if (record === null) throw new Uncleared(`${place} holds nothing of baton; if nobody needs it: --force`);
-    const of = `${place} is of the cluster of ${nodes.join(', ')}`;
+    if (record === null)
+      throw new ArbiterNotClearedError(
+        `${place} was not written by baton; if nothing else needs it, delete it with --force`,
+      );
+    const of = `${place} belongs to the cluster with the nodes ${nodes.join(', ')}`;
     if (writtenAt === null)
-      throw new Uncleared(`${of}, and an older baton wrote it, which told no time; if that cluster is gone: --force`);
-    const waitMs = writtenAt.getTime() + SLACK * REWRITE_MS - Date.now();
+      throw new ArbiterNotClearedError(
+        `${of}. An older version of baton wrote it without a timestamp. If that cluster no longer exists, use --force.`,
+      );
+    const waitMs = writtenAt.getTime() + SLACK * ARBITER_WRITE_INTERVAL_MAX_MS - Date.now();
     if (waitMs > 0)
-      throw new Uncleared(
-        `${of}, which may live: it wrote at ${writtenAt.toISOString()}, and does so every ${REWRITE_MS / 60_000} minutes\n` +
-          `if these servers were all set up anew, or batond is stopped on all of them: --force; else try again in ${Math.ceil(waitMs / 60_000)} min`,
+      throw new ArbiterNotClearedError(
+        `${of}, which may still be running: the key was last written at ${writtenAt.toISOString()}, and a running cluster writes it every ${ARBITER_WRITE_INTERVAL_MAX_MS / 60_000} minutes\n` +
+          `If all of those nodes were reinstalled, or batond is stopped on all of them, use --force. Otherwise try again in ${Math.ceil(waitMs / 60_000)} min.`,
       );
   }
   if (dryRun) return { found, did: 'nothing' };
-  if (answered(await etcd.remove(stamp, ANSWERS_WITHIN_MS)) === 'written')
-    throw new Uncleared(
-      `${place} was written to just now: a cluster of that name lives; stop batond on all its nodes first`,
+  if (requireAnswer(await etcd.remove(stamp, ANSWERS_WITHIN_MS)) === 'written')
+    throw new ArbiterNotClearedError(
+      `${place} was written to just now, so a cluster with that name is running; stop batond on all its nodes first`,
     );
   return { found, did: 'cleared' };
 }
 
-function answered<T>(answer: T | Refusal): T {
+function requireAnswer<T>(answer: T | EtcdFailure): T {
   if (typeof answer === 'object' && answer !== null && 'text' in answer)
-    throw new Uncleared(`the arbiter cannot be asked: ${refusalText(answer)}`);
+    throw new ArbiterNotClearedError(`the arbiter is unreachable: ${formatEtcdFailure(answer)}`);
   return answer;
 }
 
-async function clearDisks(cluster: Cluster, paths: readonly string[], how: How): Promise<Cleared> {
-  const claims = paths.map(claimOn).filter((claim) => claim !== null);
-  for (const { path, header } of claims)
+async function clearDisks(
+  cluster: Cluster,
+  paths: readonly string[],
+  options: ClearArbiterOptions,
+): Promise<ClearArbiterResult> {
+  const snapshots = paths.map(readArbiterDisk).filter((snapshot) => snapshot !== null);
+  for (const { path, header } of snapshots)
     if (header.cluster !== cluster.name)
-      throw new Uncleared(`${path} is the arbiter of the cluster "${header.cluster}"; it is left as it is`);
-  if (!how.force) for (const claim of claims) await watch(claim, cluster, how);
-  if (!how.dryRun) for (const claim of claims) wipe(claim);
-  const found = claims.map(({ path, header }) => ({ place: path, nodes: header.nodes, writtenAt: null }));
-  return { found, did: how.dryRun || claims.length === 0 ? 'nothing' : 'cleared' };
+      throw new ArbiterNotClearedError(
+        `${path} was not changed, because it is the arbiter of another cluster ("${header.cluster}")`,
+      );
+  if (!options.force) for (const snapshot of snapshots) await assertNoWriter(snapshot, cluster, options);
+  if (!options.dryRun) for (const snapshot of snapshots) wipeArbiterDisk(snapshot);
+  const found = snapshots.map(({ path, header }) => ({ place: path, nodes: header.nodes, writtenAt: null }));
+  return { found, did: options.dryRun || snapshots.length === 0 ? 'nothing' : 'cleared' };
 }
 
-/** Every node of a living cluster writes its block now and then. */
-async function watch({ path, blocks, header }: Claim, { timing }: Cluster, { watching }: How): Promise<void> {
-  const forMs = SLACK * REWRITE_TIMEOUTS * timing.nodeTimeoutMs;
+/** Watches the disk and throws if its blocks change. Every node of a running cluster rewrites its block periodically. */
+async function assertNoWriter(
+  { path, blocks, header }: ArbiterDiskSnapshot,
+  { timing }: Cluster,
+  { watching }: ClearArbiterOptions,
+): Promise<void> {
+  const forMs = SLACK * NODE_TIMEOUTS_PER_DISK_REWRITE * timing.nodeTimeoutMs;
   watching(path, forMs);
   for (const end = performance.now() + forMs; performance.now() < end; await sleep(250)) {
-    const now = claimOn(path);
+    const now = readArbiterDisk(path);
     const writer = header.nodes.find((_, place) => now?.blocks[place] !== blocks[place]);
     if (writer !== undefined)
-      throw new Uncleared(`${path}: ${writer} writes to it, so its cluster lives; stop batond on all its nodes first`);
+      throw new ArbiterNotClearedError(
+        `${writer} is writing to ${path}, so its cluster is still running; stop batond on all its nodes first`,
+      );
   }
 }

@@ -1,103 +1,114 @@
 /**
- * batond: the daemon's main thread. It may stall without harm to polling, heartbeats and the gate: those are the engine's.
+ * The main thread of batond. It can stall without affecting polling, heartbeats or the gate, which run in the engine
+ * thread.
  *
- *   a process that ends ── reads the cluster file, unless a restart finds it unchanged   (reader-process.ts)
- *   main (this) ── control socket, log, journal, recording, arbiter; fence agents, checks, the keeper   (runners.ts)
- *     ├─ a process that ends ── checks a cluster file that is to be applied   (file-keeper.ts, text-check.ts)
- *     ├─ the companion, a process ── live page, metrics, notifications, drills, copies; only if the file has any   (companion.ts)
- *     └─ engine ── the machine, packet and heartbeat sockets, timer, sysfs counters, state store, the gate's logic   (engine.ts)
- *          ├─ hands ── rtnetlink, sysctls, records of the run directory     (drivers/linux/hands-thread.ts)
- *          ├─ gate ── the system calls of nftables, without JavaScript      (drivers/linux/courier.c)
- *          └─ serial ── only with a serial line                             (drivers/linux/serial)
+ *   short-lived process ── reads the configuration, unless a restart finds it unchanged   (reader-process.ts)
+ *   main (this) ── control socket, log, event log, recording, arbiter; fence agents, checks, keeper   (runners.ts)
+ *     ├─ short-lived process ── validates a configuration that is to be applied   (config-file-coordinator.ts, config-text-check.ts)
+ *     ├─ companion process ── web console, metrics, notifications, drills, copies; if configured   (companion.ts)
+ *     └─ engine ── state machine, packet and heartbeat sockets, timer, counters, state store, gate   (engine.ts)
+ *          ├─ netlink worker ── rtnetlink, sysctls, run directory records   (drivers/linux/netlink-worker.ts)
+ *          ├─ gate ── nftables system calls, without JavaScript             (drivers/linux/courier.c)
+ *          └─ serial ── only if there is a serial line                      (drivers/linux/serial)
  */
 import type bunyan from 'bunyan';
 import { randomBytes } from 'node:crypto';
 import { readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { raiseProcess } from '../../drivers/linux/priority.js';
-import { replaceProcess, returnFreedMemory } from '../../drivers/linux/socket.js';
-import { monotonicMs } from '../../drivers/linux/wake.js';
-import type { DaemonAlarm } from '../cause.js';
-import type { DaemonStatus, JournalLine } from '../client/document.js';
+import { raiseProcessPriority } from '../../drivers/linux/priority.js';
+import { replaceProcess, makeMallocReleaseFreedMemory } from '../../drivers/linux/socket.js';
+import { monotonicMs } from '../../drivers/linux/wake-timer.js';
+import type { DaemonAlarm } from '../core/cause.js';
+import type { DaemonStatus } from '../client/document.js';
 import { SOCKET_NAME } from '../client/protocol.js';
 import type { Cluster } from '../config/cluster.js';
 import { keyId } from '../config/key.js';
-import { isSame } from '../equality.js';
-import { packagesWithPrograms } from '../package/programs.js';
-import { stopLatestMs } from '../takeover/stop-limits.js';
-import { packageVersion } from '../version.js';
-import { Alarms } from './alarms.js';
-import { Attendants } from './attendants.js';
-import { ControlServer } from './control-server.js';
-import { EngineHandle } from './engine-handle.js';
-import type { EngineSettings, NamedKeys } from './engine-port.js';
-import { FileKeeper } from './file-keeper.js';
-import { NO_FILE_ORDERS, takeFileOrders } from './file-orders.js';
-import { Journal } from './journal.js';
+import { isDeepEqual } from '../core/equality.js';
+import { packagesWithPrograms } from '../core/placement/programs.js';
+import { stopTimeoutMs } from '../core/takeover/stop-limits.js';
+import { packageVersion } from '../config/version.js';
+import { DaemonAlarms } from './alarms.js';
+import { MainThreadServices } from './main-thread-services.js';
+import { ControlServer } from './control/control-server.js';
+import { EngineHandle } from './engine/engine-handle.js';
+import type { EngineSettings, ClusterKeysById } from './engine/engine-port.js';
+import { ConfigFileCoordinator } from './revisions/config-file-coordinator.js';
+import { REJECT_CONFIG_REQUESTS, createConfigRequestHandler } from './control/config-requests.js';
+import { Journal } from './logging/journal.js';
 import { watchKeyFile } from './key-file.js';
-import { openLog } from './log.js';
-import { OptimizerPace } from './optimizer.js';
-import { portFindings } from './port-holder.js';
-import { preflight, type DaemonOptions, type Ready } from './preflight.js';
-import { Recorder } from './recorder.js';
-import { Runners } from './runners.js';
-import { isService, restBeforeEnd, tellService } from './service.js';
-import { forecaster } from './shadow-forecast.js';
-import { lockState } from './state-lock.js';
-import { Threads } from './threads.js';
-import { Unready } from './unready.js';
+import { logEvent, openLog } from './logging/log.js';
+import { V8OptimizerScheduler } from './startup/optimizer.js';
+import { checkUdpPort } from '../host/network/port-holder.js';
+import { preflight, type DaemonOptions, type PreflightResult } from './startup/preflight.js';
+import { FlightRecorder } from './logging/recorder.js';
+import { MainThreadActionRunner } from './runners.js';
+import { isSystemdService, delayBeforeFailedExit, notifySystemd } from './startup/systemd-notify.js';
+import { createFailoverForecaster } from './engine/shadow-forecast.js';
+import { lockStateDirectory } from './startup/state-lock.js';
+import { DaemonThreads } from './engine/threads.js';
+import { StartupError } from '../host/startup-error.js';
 
-/** So long after the engine should have stopped main ends the process, and the next start adopts what is there. */
+/**
+ * The main thread ends the process this long after the engine thread should have stopped. The next daemon adopts
+ * whatever is left on the host.
+ */
 const STOP_SLACK_MS = 2000;
-/** Timers of Node count in 32 bits. */
+/** The longest delay that Node's 32-bit timers support. */
 const TIMER_MAX_MS = 2 ** 31 - 1;
 
-/** Runs until a signal ends it. Resolves with the process's exit code; throws what preflight finds. */
+/**
+ * Runs the daemon until a signal stops it, and resolves to the process's exit code. Throws if the preflight checks
+ * fail.
+ */
 export async function runDaemon(options: DaemonOptions): Promise<number> {
-  returnFreedMemory();
-  raiseProcess();
-  // This comes first, since it starts the reader of the cluster file, which takes longest.
-  const beginning = begin(options);
-  const threads = new Threads();
-  const ready = await beginning.catch((error: unknown) => {
-    threads.dismiss();
+  makeMallocReleaseFreedMemory();
+  raiseProcessPriority();
+  // Prepare the startup first, because that starts the process that reads the configuration file, which is the slowest
+  // step.
+  const startup = prepareStartup(options);
+  const threads = new DaemonThreads();
+  const ready = await startup.catch((error: unknown) => {
+    threads.terminate();
     throw error;
   });
-  return new Daemon(options, ready, threads.fitting(ready.cluster, ready.node)).run();
+  return new Daemon(options, ready, threads).run();
 }
 
 /**
- * Throws Unready. The unit lets a daemon be that ended with 2, as with a file that only an operator can mend: what may pass ends
- * with 1.
+ * Runs the preflight checks and locks the state directory, or throws `StartupError`. systemd does not restart the daemon
+ * after exit code 2, which is for problems that only an operator can fix, so temporary problems exit with 1.
  */
-async function begin(options: DaemonOptions): Promise<Ready> {
+async function prepareStartup(options: DaemonOptions): Promise<PreflightResult> {
   try {
     const ready = await preflight(options);
-    lockState(options.stateDir);
+    lockStateDirectory(options.stateDir);
     return ready;
   } catch (error) {
-    if (!(error instanceof Unready) || !error.mayPass || !isService()) throw error;
-    await restBeforeEnd(error.message.split('\n')[0]!);
-    throw new Unready(error.message, 1);
+    if (!(error instanceof StartupError) || !error.mayPass || !isSystemdService()) throw error;
+    await delayBeforeFailedExit(error.message.split('\n')[0]!);
+    throw new StartupError(error.message, 1);
   }
 }
 
 class Daemon {
   readonly #options: DaemonOptions;
   readonly #node: string;
-  readonly #alarms = new Alarms((entry) => this.#journal.add(entry));
+  readonly #alarms = new DaemonAlarms((entry) => this.#journal.add(entry));
   readonly #journal: Journal;
-  readonly #runners: Runners;
+  readonly #runners: MainThreadActionRunner;
   readonly #engine: EngineHandle;
-  readonly #recorder: Recorder;
-  readonly #attendants: Attendants;
-  readonly #files: FileKeeper;
+  readonly #recorder: FlightRecorder;
+  readonly #services: MainThreadServices;
+  readonly #files: ConfigFileCoordinator;
   #logging: ReturnType<typeof openLog> & { settings: Cluster['log'] };
   #keys: readonly Uint8Array[];
-  /** What follows the engine's end. `anew`: this process begins again, under a cluster file that it could not follow. */
+  /**
+   * The action to take once the engine thread has stopped: `exit`, or `anew` to re-execute the process for a
+   * configuration that it could not apply while running.
+   */
   #ending: 'exit' | 'anew' | null = null;
 
-  constructor(options: DaemonOptions, ready: Ready, threads: Threads) {
+  constructor(options: DaemonOptions, ready: PreflightResult, threads: DaemonThreads) {
     const { runDir, stateDir, shadow } = options;
     const { cluster, node } = ready;
     this.#options = options;
@@ -105,35 +116,38 @@ class Daemon {
     this.#keys = ready.keys;
     this.#logging = this.#openLog(cluster);
     for (const warning of ready.warnings) this.#log.warn(warning);
-    const unwritten = `the journal cannot be written to ${stateDir}, and waits in memory`;
-    this.#journal = new Journal(stateDir, node, this.#trouble('state-directory', unwritten));
-    this.#journal.follow((line) => this.#writeToLog(line));
-    // At a crash of this thread, too.
+    const unwritten = `batond cannot write the event log to ${stateDir}, and is keeping new events in memory`;
+    this.#journal = new Journal(stateDir, node, this.#alarmReporter('state-directory', unwritten));
+    this.#journal.follow((line) => logEvent(this.#log, line));
+    // The event log is flushed even if this thread crashes.
     process.once('exit', () => this.#journal.flush());
-    this.#runners = new Runners({
+    this.#runners = new MainThreadActionRunner({
       runDir,
       watchdog: cluster.watchdog,
       take: (input) => this.#engine.send({ ask: 'take', input }),
       tell: (entry) => this.#journal.add(entry),
-      trouble: this.#trouble('keeper', 'no program can be started or halted'),
+      trouble: this.#alarmReporter(
+        'keeper',
+        'batond cannot start or stop programs, because the keeper process is not available',
+      ),
     });
     const runs = shadow ? [] : this.#runners.keeper.runs;
     this.#engine = new EngineHandle(
       threads,
-      settingsOf(options, ready, runs),
+      engineSettings(options, ready, runs),
       (entry) => this.#journal.add(entry),
       () => this.#log,
     );
-    this.#recorder = new Recorder(
+    this.#recorder = new FlightRecorder(
       stateDir,
       () => this.#engine.send({ ask: 'snapshot' }),
-      this.#trouble('recording', 'no flight recording is written until it can be again'),
+      this.#alarmReporter('recording', 'batond cannot write its diagnostic recording, and will keep retrying'),
     );
-    const house = { ...options, node, engine: this.#engine, runners: this.#runners, alarms: this.#alarms };
-    this.#attendants = new Attendants({ ...house, keys: () => this.#keys, log: () => this.#log });
-    this.#attendants.follow(cluster);
+    const context = { ...options, node, engine: this.#engine, runners: this.#runners, alarms: this.#alarms };
+    this.#services = new MainThreadServices({ ...context, keys: () => this.#keys, log: () => this.#log });
+    this.#services.applyConfig(cluster);
     if (runs.length > 0) this.#runners.openKeeper();
-    this.#files = this.#keepFiles(ready);
+    this.#files = this.#createFileKeeper(ready);
     this.#listenToEngine();
   }
 
@@ -151,9 +165,9 @@ class Daemon {
     const server = await this.#openSocket();
     const endWatch = watchKeyFile(this.#cluster.key, this.#keys, (found) => {
       if (found.keys.length > 0) this.#keys = found.keys;
-      engine.send({ ask: 'keys', ...found, keys: named(found.keys) });
+      engine.send({ ask: 'keys', ...found, keys: keysById(found.keys) });
     });
-    const endForecasts = shadow ? this.#forecast() : undefined;
+    const endForecasts = shadow ? this.#startForecasts() : undefined;
     const onStop = (): void => void this.#stop('stop', 'exit');
     const onRestart = (): void => void this.#stop('restart', 'exit');
     process.on('SIGTERM', onStop).on('SIGINT', onStop).on('SIGHUP', onRestart);
@@ -167,23 +181,24 @@ class Daemon {
     this.#log.info({ code }, 'batond ends');
     endWatch();
     endForecasts?.();
-    await this.#attendants.close();
+    await this.#services.close();
     await server.close();
     rmSync(join(runDir, SOCKET_NAME), { force: true });
     await Promise.all([this.#journal.close(), this.#recorder.close(), this.#files.close(), this.#logging.close()]);
     if (this.#ending === 'anew') replaceProcess([process.execPath, ...process.execArgv, ...process.argv.slice(1)]);
-    if (code !== 0 && !engine.wasReady) await restBeforeEnd('the engine failed as it began: see the log');
+    if (code !== 0 && !engine.wasReady)
+      await delayBeforeFailedExit('batond failed during startup; the log has the reason');
     return code;
   }
 
   #listenToEngine(): void {
     const engine = this.#engine;
-    const pace = new OptimizerPace();
+    const pace = new V8OptimizerScheduler();
     engine.onReady = () => pace.begin();
-    this.#journal.follow(() => pace.disturb());
-    // Whoever has an answer finds in the log what led to it.
+    this.#journal.follow(() => pace.noteActivity());
+    // The event log is flushed before each reply, so that a client can find the events that led to the reply.
     engine.beforeAnswer = () => this.#journal.flush();
-    engine.onArbiter = (action) => void this.#attendants.askArbiter(action);
+    engine.onArbiter = (action) => void this.#services.askArbiter(action);
     engine.onAgent = (action) => this.#runners.perform(action);
     engine.onFile = (action) => this.#files.perform(action);
     engine.onRecorded = (lines) => this.#recorder.add(lines);
@@ -193,36 +208,42 @@ class Daemon {
     };
     engine.onPortTaken = (addresses) => {
       const { port } = this.#cluster;
-      const [found] = portFindings(port, addresses, (pid) => pid === process.pid);
-      const text = found ? `${found.text}; ${found.fix}` : `UDP port ${port} is taken by another program`;
+      const [found] = checkUdpPort(port, addresses, (pid) => pid === process.pid);
+      const text = found ? `${found.text}; ${found.fix}` : `UDP port ${port} is in use by another program`;
       if (addresses.length > 0) this.#alarms.raise('port-taken', text);
       else this.#alarms.clear('port-taken');
     };
   }
 
-  /** Returns what ends it. */
-  #forecast(): () => void {
+  /**
+   * In shadow mode, where baton only observes, starts predicting what baton would have done in each failover by another
+   * program. Returns a function that stops that.
+   */
+  #startForecasts(): () => void {
     const ending = new AbortController();
     const of = { config: this.#options.config, cluster: this.#cluster, node: this.#node };
-    this.#journal.follow(forecaster({ ...of, tell: (entry) => this.#journal.add(entry), signal: ending.signal }));
+    this.#journal.follow(
+      createFailoverForecaster({ ...of, tell: (entry) => this.#journal.add(entry), signal: ending.signal }),
+    );
     return () => ending.abort();
   }
 
-  #keepFiles(ready: Ready): FileKeeper {
+  #createFileKeeper(ready: PreflightResult): ConfigFileCoordinator {
     const { config, runDir, stateDir } = this.#options;
-    const unwritten = 'the cluster file in force is not written; when that is mended: baton apply --reload';
-    return new FileKeeper({
+    const unwritten =
+      'batond cannot write the active configuration to its file (fix the cause, then run: baton apply --reload)';
+    return new ConfigFileCoordinator({
       ...{ config, runDir, stateDir, ready },
       keys: () => this.#keys,
       take: (input) => this.#engine.send({ ask: 'file', input }),
       follow: ({ cluster }) => {
-        this.#attendants.follow(cluster);
-        if (isSame(this.#logging.settings, cluster.log)) return;
+        this.#services.applyConfig(cluster);
+        if (isDeepEqual(this.#logging.settings, cluster.log)) return;
         void this.#logging.close();
         this.#logging = this.#openLog(cluster);
       },
       restart: () => void this.#stop('restart', 'anew'),
-      trouble: this.#trouble('file-not-written', unwritten),
+      trouble: this.#alarmReporter('file-not-written', unwritten),
     });
   }
 
@@ -232,76 +253,75 @@ class Daemon {
       status: () => this.#status(),
       clusterFile: () => ({ path: config, text: this.#files.reading.shown }),
       ask: (request) => this.#engine.ask(request),
-      file: shadow ? NO_FILE_ORDERS : takeFileOrders(runDir, this.#files, this.#engine),
+      file: shadow ? REJECT_CONFIG_REQUESTS : createConfigRequestHandler(runDir, this.#files, this.#engine),
       listeners: (input) => this.#engine.send({ ask: 'listeners', input }),
       note: (note) => this.#journal.add({ ...note, at: monotonicMs() }),
       last: (count) => this.#journal.last(count),
       follow: (onLine) => this.#journal.follow(onLine),
     });
-    this.#engine.onListeners = (name, news) => server.warnings.hear(name, news);
-    this.#attendants.attend(server);
+    this.#engine.onListeners = (name, news) => server.warnings.handleEngineEvent(name, news);
+    this.#services.attachControlServer(server);
     return server;
   }
 
-  /** The engine knows neither this thread's alarms nor the disk. */
+  /** Adds this thread's alarms and the state of the configuration file on disk to the engine's status. */
   async #status(): Promise<DaemonStatus> {
     const [daemon, diskFile] = await Promise.all([this.#engine.status(this.#options.shadow), this.#files.onDisk()]);
-    const status = { ...daemon.status, alarms: this.#alarms.among(daemon.status.alarms) };
+    const status = { ...daemon.status, alarms: this.#alarms.mergedWith(daemon.status.alarms) };
     return { ...daemon, status, ...(diskFile !== null && diskFile.state !== 'in-force' && { diskFile }) };
   }
 
   async #stop(how: 'stop' | 'restart', then: 'exit' | 'anew'): Promise<void> {
-    // A signal has the last word.
+    // An exit that a signal requested takes precedence over a re-execution.
     if (this.#ending !== 'exit') this.#ending = then;
     this.#log.info({ how }, 'asked to end');
-    const withinMs = Math.min(stopLatestMs(this.#cluster) + STOP_SLACK_MS, TIMER_MAX_MS);
-    if (then === 'exit') tellService('STOPPING=1');
-    // Programs may take longer to halt than the unit's TimeoutStopSec.
+    const withinMs = Math.min(stopTimeoutMs(this.#cluster) + STOP_SLACK_MS, TIMER_MAX_MS);
+    if (then === 'exit') notifySystemd('STOPPING=1');
+    // Ask systemd to extend the stop timeout, because the packages' programs may take longer to stop than the unit's
+    // TimeoutStopSec.
     if (packagesWithPrograms(this.#cluster).length > 0)
-      tellService(`EXTEND_TIMEOUT_USEC=${Math.ceil(withinMs + STOP_SLACK_MS) * 1000}`);
+      notifySystemd(`EXTEND_TIMEOUT_USEC=${Math.ceil(withinMs + STOP_SLACK_MS) * 1000}`);
     setTimeout(() => {
-      this.#log.error(`the engine did not end within ${withinMs} ms`);
+      this.#log.error(`batond did not finish stopping within ${withinMs} ms, and exits now`);
       this.#engine.end(1);
     }, withinMs).unref();
-    // A daemon with another file counts for nothing: nobody should wait for that one.
+    // Before a restart, check whether the configuration file on disk has changed. A daemon that restarts with a
+    // different one cannot take part in the cluster, so the other nodes should not wait for it.
     const disk = how === 'restart' && then === 'exit' ? await this.#files.onDisk() : null;
     this.#engine.send({ ask: 'stop', how, ...(disk !== null && !disk.runsAtRestart && { asksForTime: true }) });
   }
 
   #openLog({ log: settings }: Cluster): ReturnType<typeof openLog> & { settings: Cluster['log'] } {
-    const trouble = this.#trouble('log', `the log ${settings.file} cannot be written, and waits in memory`);
-    return { ...openLog(settings, this.#node, trouble), settings };
+    const onError = this.#alarmReporter(
+      'log',
+      `batond cannot write the log file ${settings.file}, and is keeping new lines in memory`,
+    );
+    return { ...openLog(settings, this.#node, onError), settings };
   }
 
-  #trouble(what: DaemonAlarm, text: string): (error: Error | null) => void {
+  #alarmReporter(what: DaemonAlarm, text: string): (error: Error | null) => void {
     return (error) =>
       error === null ? this.#alarms.clear(what) : this.#alarms.raise(what, `${text}: ${error.message}`);
   }
-
-  #writeToLog({ time, at: _at, node: _node, ...entry }: JournalLine): void {
-    const { event } = entry;
-    const grave = event === 'alarm-raised' || event === 'switch-failed' || event === 'clash';
-    this.#log[grave ? 'warn' : 'info']({ ...entry, time: new Date(time) }, event);
-  }
 }
 
-function settingsOf(
+function engineSettings(
   { runDir, stateDir, shadow }: DaemonOptions,
-  ready: Ready,
+  ready: PreflightResult,
   runs: EngineSettings['runs'],
 ): EngineSettings {
   const { cluster, node, keys, record } = ready;
-  const drawn = { incarnation: randomBytes(8).toString('hex'), seed: randomBytes(4).readInt32LE() };
-  const host = { runDir, stateDir, shadow, runs, version: packageVersion(), ...bootOf() };
-  return { cluster, file: record.running, node, keys: named(keys), ...drawn, ...host };
+  const random = { incarnation: randomBytes(8).toString('hex'), seed: randomBytes(4).readInt32LE() };
+  const host = { runDir, stateDir, shadow, runs, version: packageVersion(), ...readBootId() };
+  return { cluster, file: record.running, node, keys: keysById(keys), ...random, ...host };
 }
 
-function named(keys: readonly Uint8Array[]): NamedKeys {
+function keysById(keys: readonly Uint8Array[]): ClusterKeysById {
   return new Map(keys.map((key) => [keyId(key), key]));
 }
 
-/** The id of the kernel's boot: recordings from one boot share one clock. */
-function bootOf(): { boot?: string } {
+/** Reads the kernel's boot ID. Recordings from the same boot share one clock. */
+function readBootId(): { boot?: string } {
   try {
     return { boot: readFileSync('/proc/sys/kernel/random/boot_id', 'utf8').trim() };
   } catch {

@@ -1,15 +1,15 @@
-/** Starts a thread or process of batond from its bundle (`bin/bundle.mjs` makes them, `bin/load.cjs` runs them). */
+/** Starts a batond thread or process from its bundle. `bin/bundle.mjs` builds the bundles, and `bin/load.cjs` runs them. */
 import { fileURLToPath } from 'node:url';
 import { Worker, type WorkerOptions } from 'node:worker_threads';
-import { packageRoot } from '../version.js';
+import { packageRoot } from '../config/version.js';
 
-/** Takes the name of a bundle as its argument. */
-export const LOADER = fileURLToPath(new URL('bin/load.cjs', packageRoot()));
+/** The path of the loader script, which takes a bundle's name as its argument. */
+export const BUNDLE_LOADER_PATH = fileURLToPath(new URL('bin/load.cjs', packageRoot()));
 
 export function bundlePath(name: string): string {
   return fileURLToPath(new URL(`dist/bundles/${name}.js`, packageRoot()));
 }
 
-export function startThread(name: string, options: WorkerOptions): Worker {
-  return new Worker(LOADER, { ...options, name, argv: [name] });
+export function startBundledThread(name: string, options: WorkerOptions): Worker {
+  return new Worker(BUNDLE_LOADER_PATH, { ...options, name, argv: [name] });
 }

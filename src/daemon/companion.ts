@@ -1,37 +1,54 @@
-/** batond's side of the companion (src/companion): it runs while the cluster file has a duty for it, and is started again if it dies. */
+/**
+ * Supervises the companion process (src/companion), which runs the web console, metrics, notifications and similar
+ * services. It runs while the configuration enables at least one of them, and is restarted if it dies.
+ */
 import { fork, type ChildProcess } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
-import { DUTIES } from '../cause.js';
-import { dutiesOf, MAKES_WAY_WITHIN_MS, type Assignment, type Trouble } from '../companion/assignment.js';
-import { packageRoot } from '../version.js';
-import type { Alarms } from './alarms.js';
+import { COMPANION_SERVICES } from '../core/cause.js';
+import {
+  enabledCompanionServices,
+  COMPANION_SHUTDOWN_TIMEOUT_MS,
+  type CompanionConfig,
+  type CompanionAlarmMessage,
+} from '../companion/protocol.js';
+import { packageRoot } from '../config/version.js';
+import type { DaemonAlarms } from './alarms.js';
 
 const PROGRAM = fileURLToPath(new URL('dist/src/companion/main.js', packageRoot()));
-const AGAIN_MS = 2000;
-/** One that has lived so long is well again. */
-const WELL_AFTER_MS = 10_000;
-/** A restart of batond waits for it, and may have only its lease. */
-const ENDS_WITHIN_MS = 300;
+const RESTART_DELAY_MS = 2000;
+/**
+ * The alarm about a failed companion process (web console, metrics, notifications) is cleared once the process has been
+ * running this long.
+ */
+const HEALTHY_AFTER_MS = 10_000;
+/**
+ * The time that the companion process (web console, metrics, notifications) gets to exit. It is short because a batond
+ * restart waits for it, and may have to finish within the lease.
+ */
+const EXIT_TIMEOUT_MS = 300;
 
-export class Companion {
-  readonly #alarms: Alarms;
-  #assignment: Assignment | null = null;
+export class CompanionSupervisor {
+  readonly #alarms: DaemonAlarms;
+  #assignment: CompanionConfig | null = null;
   #child: ChildProcess | null = null;
   #timer: NodeJS.Timeout | undefined;
 
-  constructor(alarms: Alarms) {
+  constructor(alarms: DaemonAlarms) {
     this.#alarms = alarms;
   }
 
-  /** The former one has ended before the next begins, since both want the same port and files. */
-  assign(assignment: Assignment): void {
+  /**
+   * Restarts the companion for a new configuration. The old process exits before the new one starts, because both use
+   * the same port and files.
+   */
+  applyConfig(assignment: CompanionConfig): void {
     if (assignment.cluster.digest === this.#assignment?.cluster.digest) return;
-    const duties = dutiesOf(assignment);
-    this.#assignment = duties.length > 0 ? assignment : null;
-    for (const duty of DUTIES) if (!duties.includes(duty)) this.#alarms.clear(duty);
-    if (duties.length === 0) this.#alarms.clear('companion');
+    const services = enabledCompanionServices(assignment);
+    this.#assignment = services.length > 0 ? assignment : null;
+    for (const service of COMPANION_SERVICES) if (!services.includes(service)) this.#alarms.clear(service);
+    if (services.length === 0) this.#alarms.clear('companion');
     if (this.#child === null) this.#start();
-    else this.#dismiss(this.#child, MAKES_WAY_WITHIN_MS);
+    else this.#terminate(this.#child, COMPANION_SHUTDOWN_TIMEOUT_MS);
   }
 
   async close(): Promise<void> {
@@ -39,11 +56,11 @@ export class Companion {
     clearTimeout(this.#timer);
     const child = this.#child;
     if (child === null) return;
-    this.#dismiss(child, ENDS_WITHIN_MS);
+    this.#terminate(child, EXIT_TIMEOUT_MS);
     await new Promise((resolve) => child.once('exit', resolve).once('error', resolve));
   }
 
-  #dismiss(child: ChildProcess, withinMs: number): void {
+  #terminate(child: ChildProcess, withinMs: number): void {
     if (child.connected) child.disconnect();
     const timer = setTimeout(() => child.kill('SIGKILL'), withinMs);
     child.once('exit', () => clearTimeout(timer));
@@ -53,7 +70,7 @@ export class Companion {
     clearTimeout(this.#timer);
     const assignment = this.#assignment;
     if (assignment === null) return;
-    // Without NOTIFY_SOCKET nothing that it starts can speak to systemd in batond's name.
+    // NOTIFY_SOCKET is removed so that nothing the companion starts can notify systemd on batond's behalf.
     const child = fork(PROGRAM, [], { env: { ...process.env, NOTIFY_SOCKET: undefined }, execArgv: [] });
     this.#child = child;
     const ended = (how: string): void => {
@@ -61,16 +78,19 @@ export class Companion {
       this.#child = null;
       clearTimeout(this.#timer);
       if (this.#assignment !== assignment) return this.#start();
-      this.#alarms.raise('companion', `the process for ${dutiesOf(assignment).join(', ')} ${how}; the log may say why`);
-      this.#timer = setTimeout(() => this.#start(), AGAIN_MS);
+      this.#alarms.raise(
+        'companion',
+        `the companion process (${enabledCompanionServices(assignment).join(', ')}) ${how}; batond's log may have the reason`,
+      );
+      this.#timer = setTimeout(() => this.#start(), RESTART_DELAY_MS);
     };
-    child.on('exit', (code, signal) => ended(`ended with ${signal ?? code}`));
+    child.on('exit', (code, signal) => ended(signal ? `was killed by ${signal}` : `exited with code ${code}`));
     child.on('error', (error) => child.pid === undefined && ended(`cannot be started: ${error.message}`));
     if (child.pid === undefined) return;
-    child.on('message', ({ duty, text }: Trouble) =>
-      text === null ? this.#alarms.clear(duty) : this.#alarms.raise(duty, text),
+    child.on('message', ({ duty: service, text }: CompanionAlarmMessage) =>
+      text === null ? this.#alarms.clear(service) : this.#alarms.raise(service, text),
     );
     child.send(assignment);
-    this.#timer = setTimeout(() => this.#alarms.clear('companion'), WELL_AFTER_MS);
+    this.#timer = setTimeout(() => this.#alarms.clear('companion'), HEALTHY_AFTER_MS);
   }
 }

@@ -1,37 +1,46 @@
-/** Tests each fence agent's device by the action `monitor`, which changes nothing. */
+/** Tests each fence agent's device with the `monitor` action, which changes nothing. */
 import { readMetadata } from '../../drivers/agent/metadata.js';
-import { runOnce } from '../../drivers/agent/run-once.js';
+import { runConfiguredCommand } from '../../drivers/agent/run-once.js';
 import type { Cluster, FenceAgent } from '../config/cluster.js';
-import { agentName, agentPath, runOf } from '../membership/fence-agent.js';
-import { traitsOf } from './fence-traits.js';
+import { fenceAgentName, fenceAgentPath, buildFenceAgentRun } from '../core/membership/fence-agent.js';
+import { fenceAgentTraits } from '../host/quorum/fence-traits.js';
 
-export interface FenceTest {
+export interface FenceTestResult {
   agent: string;
   node: string;
-  /** Null: it was not asked, and `text` says why. */
+  /** Whether the device answered. It is null if the device was not tested, and `text` then says why. */
   answers: boolean | null;
   text: string;
 }
 
-/** `monitor` for each node that it can shut. Commands are not asked: one that does not look at its action would shut the node. */
-export async function testFencing(cluster: Cluster, self: string): Promise<FenceTest[]> {
+/**
+ * Runs `monitor` for each node that this node can fence. Custom commands are skipped, because one that ignores its
+ * action argument would fence the node.
+ */
+export async function testFencing(cluster: Cluster, self: string): Promise<FenceTestResult[]> {
   const tests = await Promise.all(cluster.fenceAgents.map((agent) => testAgent(cluster, agent, self)));
   return tests.flat();
 }
 
-async function testAgent(cluster: Cluster, agent: FenceAgent, self: string): Promise<FenceTest[]> {
-  const name = agentName(agent);
+async function testAgent(cluster: Cluster, agent: FenceAgent, self: string): Promise<FenceTestResult[]> {
+  const name = fenceAgentName(agent);
   const nodes = agent.nodes.filter((node) => node !== self);
-  const all = (text: string): FenceTest[] => nodes.map((node) => ({ agent: name, node, answers: null, text }));
-  if (!('agent' in agent.run)) return all('a command is not tried');
-  const metadata = await readMetadata(agentPath(agent));
+  const all = (text: string): FenceTestResult[] => nodes.map((node) => ({ agent: name, node, answers: null, text }));
+  if (!('agent' in agent.run)) return all('a custom fence command cannot be tested safely');
+  const metadata = await readMetadata(fenceAgentPath(agent));
   if (typeof metadata === 'string') return nodes.map((node) => ({ agent: name, node, answers: false, text: metadata }));
-  if (!metadata.actions.includes('monitor')) return all('it has no action monitor');
-  const found: FenceTest[] = [];
-  // One after the other: many devices take one session at a time.
+  if (!metadata.actions.includes('monitor')) return all('the agent does not support the monitor action');
+  const found: FenceTestResult[] = [];
+  // The nodes are tested in sequence, because many fence devices accept only one session at a time.
   for (const node of nodes) {
-    const { command, stdin, withinMs, secrets } = runOf(cluster, agent, 'monitor', node, traitsOf(agent, metadata));
-    const { outcome, output } = await runOnce(command, stdin, withinMs, secrets);
+    const { command, stdin, withinMs, secrets } = buildFenceAgentRun(
+      cluster,
+      agent,
+      'monitor',
+      node,
+      fenceAgentTraits(agent, metadata),
+    );
+    const { outcome, output } = await runConfiguredCommand(command, { stdin, withinMs, secrets });
     const answers = outcome.how === 'exited' && outcome.code === 0;
     found.push({ agent: name, node, answers, text: answers ? '' : (output.split('\n').at(-1) ?? outcome.how) });
   }

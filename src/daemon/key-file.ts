@@ -1,42 +1,42 @@
-/** Watches the key file for changes, once a second, so that a rotation of the key needs no restart. */
+/** Checks the key file for changes once per second, so that a key rotation needs no restart. */
 import { stat } from 'node:fs/promises';
-import { keyId, readKeys } from '../config/key.js';
-import { stampOf } from './file-stamp.js';
+import { keyId, readClusterKeys } from '../config/key.js';
+import { fileChangeStamp } from './revisions/file-stamp.js';
 
-const LOOK_EVERY_MS = 1000;
+const POLL_INTERVAL_MS = 1000;
 
-export interface FoundKeys {
-  /** The newest last; none: the file cannot be used. */
+export interface KeyFileContents {
+  /** The keys, with the newest last. The list is empty if the file is unusable. */
   keys: Uint8Array[];
   trouble?: string;
 }
 
-/** Tells each change, and each new trouble, once. Returns what ends it. */
+/** Reports each change of the keys, and each new error, once. Returns a function that stops the watch. */
 export function watchKeyFile(
   path: string,
   present: readonly Uint8Array[],
-  onFound: (found: FoundKeys) => void,
+  onFound: (found: KeyFileContents) => void,
 ): () => void {
-  let told = present.map(keyId).join();
-  let seen = '';
-  const look = async (): Promise<void> => {
-    const now = await stat(path, { bigint: true }).then(stampOf, String);
-    if (now === seen) return;
-    seen = now;
+  let lastReported = present.map(keyId).join();
+  let lastStamp = '';
+  const poll = async (): Promise<void> => {
+    const now = await stat(path, { bigint: true }).then(fileChangeStamp, String);
+    if (now === lastStamp) return;
+    lastStamp = now;
     const found = read(path);
-    const tells = found.trouble ?? found.keys.map(keyId).join();
-    if (tells === told) return;
-    told = tells;
+    const summary = found.trouble ?? found.keys.map(keyId).join();
+    if (summary === lastReported) return;
+    lastReported = summary;
     onFound(found);
   };
-  const timer = setInterval(() => void look(), LOOK_EVERY_MS);
+  const timer = setInterval(() => void poll(), POLL_INTERVAL_MS);
   timer.unref();
   return () => clearInterval(timer);
 }
 
-function read(path: string): FoundKeys {
+function read(path: string): KeyFileContents {
   try {
-    return { keys: readKeys(path) };
+    return { keys: readClusterKeys(path) };
   } catch (error) {
     return { keys: [], trouble: (error as Error).message };
   }

@@ -1,117 +1,130 @@
-/** What the main thread keeps open or watches because the cluster file says so. Under another file each that differs is made anew. */
+/**
+ * Manages the connections and watchers that the main thread keeps open for the configuration. When the configuration
+ * changes, the affected ones are recreated.
+ */
 import type bunyan from 'bunyan';
 import type { ArbiterAction } from '../../drivers/arbiter/arbiter-port.js';
-import { askerOf, type Asker } from '../../drivers/arbiter/asker.js';
-import { arbiterOf } from '../config/arbiter.js';
+import { createArbiterClient, type ArbiterClient } from '../../drivers/arbiter/arbiter-client.js';
+import { configuredArbiter } from '../config/model/arbiter.js';
 import type { Cluster } from '../config/cluster.js';
-import { isSame } from '../equality.js';
-import { packagesWithPrograms } from '../package/programs.js';
-import type { Alarms } from './alarms.js';
-import { Companion } from './companion.js';
-import type { ControlServer } from './control-server.js';
-import type { EngineHandle } from './engine-handle.js';
-import { watchEquipment } from './equipment.js';
-import { awaitGroup } from './group.js';
-import type { DaemonOptions } from './preflight.js';
-import { askReader } from './reader.js';
-import type { Runners } from './runners.js';
+import { isDeepEqual } from '../core/equality.js';
+import { packagesWithPrograms } from '../core/placement/programs.js';
+import type { DaemonAlarms } from './alarms.js';
+import { CompanionSupervisor } from './companion.js';
+import type { ControlServer } from './control/control-server.js';
+import type { EngineHandle } from './engine/engine-handle.js';
+import { watchPrerequisites } from '../host/prerequisites.js';
+import { retryGroupLookupUntilFound } from '../host/group.js';
+import type { DaemonOptions } from './startup/preflight.js';
+import { runConfigReaderProcess } from './startup/reader.js';
+import type { MainThreadActionRunner } from './runners.js';
 
-export interface Household extends DaemonOptions {
+export interface MainThreadContext extends DaemonOptions {
   node: string;
   keys: () => readonly Uint8Array[];
   engine: EngineHandle;
-  runners: Runners;
-  alarms: Alarms;
+  runners: MainThreadActionRunner;
+  alarms: DaemonAlarms;
   log: () => bunyan;
 }
 
-export class Attendants {
-  readonly #house: Household;
-  readonly #companion: Companion;
+export class MainThreadServices {
+  readonly #context: MainThreadContext;
+  readonly #companion: CompanionSupervisor;
   #cluster: Cluster | null = null;
-  #asker: Promise<Asker | null> = Promise.resolve(null);
+  #arbiterClient: Promise<ArbiterClient | null> = Promise.resolve(null);
   #server: ControlServer | null = null;
-  #endGroup = (): void => undefined;
-  #endEquipment = (): void => undefined;
+  #stopGroupWatch = (): void => undefined;
+  #stopPrerequisiteWatch = (): void => undefined;
 
-  constructor(house: Household) {
-    this.#house = house;
-    this.#companion = new Companion(house.alarms);
+  constructor(context: MainThreadContext) {
+    this.#context = context;
+    this.#companion = new CompanionSupervisor(context.alarms);
   }
 
-  /** At the start, and before the engine takes another file. Nothing is waited for. */
-  follow(cluster: Cluster): void {
-    const { node, shadow, keys, engine, runners } = this.#house;
+  /**
+   * Applies a configuration without waiting for anything. It is called at startup, and before the engine switches to a
+   * new configuration.
+   */
+  applyConfig(cluster: Cluster): void {
+    const { node, shadow, keys, engine, runners } = this.#context;
     const before = this.#cluster;
     this.#cluster = cluster;
-    if (!isSame(before ? arbiterOf(before) : undefined, arbiterOf(cluster))) {
-      void this.#asker.then((asker) => asker?.close());
-      this.#asker = askerOf({ cluster, node, keys: keys() });
+    if (!isDeepEqual(before ? configuredArbiter(before) : undefined, configuredArbiter(cluster))) {
+      void this.#arbiterClient.then((client) => client?.close());
+      this.#arbiterClient = createArbiterClient({ cluster, node, keys: keys() });
     }
     if (!shadow && packagesWithPrograms(cluster).some(({ nodes }) => nodes.includes(node))) runners.openKeeper();
-    if (!isSame(before?.fenceAgents, cluster.fenceAgents)) this.#describeAgents(cluster);
-    if (before?.group !== cluster.group) this.#share();
-    this.#assign();
-    this.#endEquipment();
-    this.#endEquipment = watchEquipment(cluster, node, (input) => engine.send({ ask: 'take', input }));
+    if (!shadow && cluster.fenceAgents.length > 0) runners.openLauncher();
+    if (!isDeepEqual(before?.fenceAgents, cluster.fenceAgents)) this.#describeAgents(cluster);
+    if (before?.group !== cluster.group) this.#shareSocketWithGroup();
+    this.#configureCompanion();
+    this.#stopPrerequisiteWatch();
+    this.#stopPrerequisiteWatch = watchPrerequisites(cluster, node, (input) => engine.send({ ask: 'take', input }));
   }
 
-  /** From now on the file's group may use that socket, and the companion does. */
-  attend(server: ControlServer): void {
+  /** Makes the control socket available to the configured group, and starts the companion process that uses it. */
+  attachControlServer(server: ControlServer): void {
     this.#server = server;
-    this.#share();
-    this.#assign();
+    this.#shareSocketWithGroup();
+    this.#configureCompanion();
   }
 
   async askArbiter(action: ArbiterAction): Promise<void> {
-    const answer = (await (await this.#asker)?.ask(action)) ?? { outcome: 'unknown', text: 'there is no arbiter' };
-    this.#house.engine.send({ ask: 'take-answer', input: { kind: 'arbiter-answered', id: action.id, answer } });
+    const answer = (await (await this.#arbiterClient)?.ask(action)) ?? {
+      outcome: 'unknown',
+      text: 'no arbiter is configured',
+    };
+    this.#context.engine.send({ ask: 'take-answer', input: { kind: 'arbiter-answered', id: action.id, answer } });
   }
 
   async close(): Promise<void> {
-    this.#endEquipment();
-    this.#endGroup();
+    this.#stopPrerequisiteWatch();
+    this.#stopGroupWatch();
     await this.#companion.close();
   }
 
-  /** A shadow tells nobody anything, and moves nothing. */
-  #assign(): void {
-    const { node, shadow, config, runDir, stateDir } = this.#house;
+  /**
+   * Passes the configuration to the companion process (web console, metrics and notifications). That process does not
+   * run in shadow mode, in which the daemon only observes and must not notify anyone or move anything.
+   */
+  #configureCompanion(): void {
+    const { node, shadow, config, runDir, stateDir } = this.#context;
     const cluster = this.#cluster;
     if (shadow || cluster === null || this.#server === null) return;
-    this.#companion.assign({ cluster, node, config, runDir, stateDir });
+    this.#companion.applyConfig({ cluster, node, config, runDir, stateDir });
   }
 
-  #share(): void {
-    const { alarms } = this.#house;
+  #shareSocketWithGroup(): void {
+    const { alarms } = this.#context;
     const [server, group] = [this.#server, this.#cluster?.group];
-    this.#endGroup();
+    this.#stopGroupWatch();
     alarms.clear('group');
-    server?.unshare();
+    server?.restrictToRoot();
     if (server === null || group === undefined) return;
     const refuse = (why: string): void => alarms.raise('group', why);
     const share = (gid: number): void => {
       try {
-        server.share(gid);
+        server.grantGroupAccess(gid);
         alarms.clear('group');
       } catch (error) {
-        refuse(`group: the control socket cannot be given to ${group}: ${(error as Error).message}`);
+        refuse(`batond cannot give the group ${group} access to the control socket: ${(error as Error).message}`);
       }
     };
-    this.#endGroup = awaitGroup(group, share, refuse);
+    this.#stopGroupWatch = retryGroupLookupUntilFound(group, share, refuse);
   }
 
-  /** Fence agents take their time to tell of themselves: the daemon runs meanwhile. */
+  /** Reads the fence agents' metadata in the background, because the agents can be slow to answer. */
   #describeAgents(cluster: Cluster): void {
-    const { engine, log } = this.#house;
+    const { engine, log } = this.#context;
     if (cluster.fenceAgents.length === 0) return;
-    askReader({ ask: 'agents', cluster }).then(
+    runConfigReaderProcess({ ask: 'agents', cluster }).then(
       ({ findings, traits }) => {
-        if (!isSame(this.#cluster?.fenceAgents, cluster.fenceAgents)) return;
+        if (!isDeepEqual(this.#cluster?.fenceAgents, cluster.fenceAgents)) return;
         engine.send({ ask: 'take', input: { kind: 'agents-described', agents: traits } });
         for (const { text, fix } of findings) log().warn(`${text}; ${fix}`);
       },
-      (error: Error) => log().warn(`the fence agents were not asked for their metadata: ${error.message}`),
+      (error: Error) => log().warn(`batond could not read the metadata of the fence agents: ${error.message}`),
     );
   }
 }

@@ -1,16 +1,19 @@
 /**
- * `baton daemon` as the service starts it. It does without the library that the other commands use, which would stay in memory
- * for as long as the daemon runs.
+ * The entry point of `baton daemon` as the service starts it. It does not use oclif, which would stay in memory for as
+ * long as the daemon runs.
  */
 import { parseArgs } from 'node:util';
-import { allVisible } from '../config/characters.js';
+import { escapeControlCharactersDeep } from '../config/reading/characters.js';
 import { runDaemon } from './batond.js';
-import { placeOf } from './places.js';
-import type { DaemonOptions } from './preflight.js';
-import { Unready } from './unready.js';
+import { resolvePathOption } from '../host/default-paths.js';
+import type { DaemonOptions } from './startup/preflight.js';
+import { StartupError } from '../host/startup-error.js';
 
-/** Null: these are words for the command itself, such as `--help`, `--gate-only` or a typing error. */
-export function optionsIn(words: readonly string[], env: NodeJS.ProcessEnv = process.env): DaemonOptions | null {
+/**
+ * Parses the daemon's arguments. Returns null if the full CLI must handle them, as for `--help`, `--gate-only` or a
+ * typo.
+ */
+export function parseDaemonArgs(args: readonly string[], env: NodeJS.ProcessEnv = process.env): DaemonOptions | null {
   const text = { type: 'string' } as const;
   const options = {
     config: text,
@@ -21,29 +24,29 @@ export function optionsIn(words: readonly string[], env: NodeJS.ProcessEnv = pro
   } as const;
   let values;
   try {
-    ({ values } = parseArgs({ args: [...words], options, strict: true }));
+    ({ values } = parseArgs({ args: [...args], options, strict: true }));
   } catch {
     return null;
   }
   return {
-    config: placeOf('config', values.config, env),
-    runDir: placeOf('run-dir', values['run-dir'], env),
-    stateDir: placeOf('state-dir', values['state-dir'], env),
+    config: resolvePathOption('config', values.config, env),
+    runDir: resolvePathOption('run-dir', values['run-dir'], env),
+    stateDir: resolvePathOption('state-dir', values['state-dir'], env),
     ...(values.node !== undefined && { node: values.node }),
     shadow: values.shadow ?? false,
   };
 }
 
-/** Runs until the daemon ends, and ends the process with it. Returns at once where the words are not for it. */
-export async function startDaemon(words: readonly string[]): Promise<void> {
-  const options = optionsIn(words);
+/** Runs the daemon and then exits the process. Returns immediately if the full CLI must handle the arguments. */
+export async function startDaemon(args: readonly string[]): Promise<void> {
+  const options = parseDaemonArgs(args);
   if (options === null) return;
   try {
-    // Nobody who reads its log keeps it from ending.
+    // The process exits explicitly, so that a slow reader of its log cannot keep it alive.
     process.exit(await runDaemon(options));
   } catch (error) {
-    if (!(error instanceof Unready)) throw error;
-    for (const line of error.message.split('\n')) console.error(`baton: ${allVisible(line)}`);
+    if (!(error instanceof StartupError)) throw error;
+    for (const line of error.message.split('\n')) console.error(`baton: ${escapeControlCharactersDeep(line)}`);
     process.exit(error.exitCode);
   }
 }

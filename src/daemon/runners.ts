@@ -1,37 +1,42 @@
-/** All that the main thread runs for the engine: fence agents, checks, the watchdog, and by way of the keeper the programs of packages. */
-import type { AgentAction, AgentNews, RunCheck } from '../../drivers/agent/agent-port.js';
-import { runCheck } from '../../drivers/agent/check-runner.js';
+/**
+ * Runs everything that the main thread executes for the engine thread: fence agents, health checks, the watchdog and,
+ * through the keeper (the process supervisor), the packages' programs.
+ */
+import type { AgentAction, AgentChannelInput, RunHealthCheckAction } from '../../drivers/agent/agent-port.js';
+import { runCheck, UnknownCheckResultTimeout } from '../../drivers/agent/check-runner.js';
+import { getCommandLauncher, reserveLauncherOrDirectSpawn } from '../../drivers/agent/launcher.js';
 import { AgentRunner } from '../../drivers/agent/runner.js';
-import { Keeper, type KeeperOptions } from '../../drivers/keeper/keeper.js';
-import { monotonicMs } from '../../drivers/linux/wake.js';
+import { KeeperClient, type KeeperOptions } from '../../drivers/keeper/keeper.js';
+import { monotonicMs } from '../../drivers/linux/wake-timer.js';
 import { Watchdog } from '../../drivers/linux/watchdog.js';
 import type { Cluster } from '../config/cluster.js';
-import type { JournalEntry } from '../status.js';
-import { isService } from './service.js';
+import type { JournalEntry } from '../core/status.js';
+import { isSystemdService } from './startup/systemd-notify.js';
 
 interface RunnersOptions extends Pick<KeeperOptions, 'runDir' | 'trouble'> {
   watchdog: Cluster['watchdog'];
-  take: (input: AgentNews) => void;
-  /** For journal and log. */
+  take: (input: AgentChannelInput) => void;
+  /** Writes an entry to the event log and the daemon's log. */
   tell: (entry: JournalEntry) => void;
 }
 
-export class Runners {
-  readonly keeper: Keeper;
+export class MainThreadActionRunner {
+  readonly keeper: KeeperClient;
   readonly #agents: AgentRunner;
   readonly #watchdog: Watchdog | undefined;
-  /** What ends each check that is under way. */
+  /** The abort controllers of the health checks in progress. */
   readonly #checks = new Set<AbortController>();
+  readonly #unknownResults = new UnknownCheckResultTimeout();
   #isKeeperOpen = false;
   readonly #take: RunnersOptions['take'];
 
   constructor({ tell, watchdog, ...options }: RunnersOptions) {
     this.#take = options.take;
     this.#watchdog = watchdog && new Watchdog(watchdog, (trouble) => this.#take({ kind: 'watchdog-changed', trouble }));
-    this.#agents = new AgentRunner(options.take);
-    this.keeper = new Keeper({
+    this.#agents = new AgentRunner(options.take, reserveLauncherOrDirectSpawn);
+    this.keeper = new KeeperClient({
       ...options,
-      asUnit: isService(),
+      asUnit: isSystemdService(),
       said: (run, text) =>
         tell({
           at: monotonicMs(),
@@ -43,10 +48,18 @@ export class Runners {
     });
   }
 
-  /** Once, however often it is asked for. */
+  /** Connects to the keeper, the process that supervises the packages' programs. Repeated calls do nothing. */
   openKeeper(): void {
     if (!this.#isKeeperOpen) this.keeper.open();
     this.#isKeeperOpen = true;
+  }
+
+  /**
+   * Starts the launcher (the process that runs fence agents and commands outside batond's sandbox) in advance, so that
+   * fencing does not depend on systemd at the moment of a failure.
+   */
+  openLauncher(): void {
+    void getCommandLauncher()?.open();
   }
 
   perform(action: AgentAction): void {
@@ -57,18 +70,18 @@ export class Runners {
     else this.keeper.post(action);
   }
 
-  /** Agents and checks end with the daemon; the programs of packages run on. */
+  /** Stops all fence agents and health checks. The packages' programs keep running. */
   close(): void {
     this.#agents.close();
     for (const check of this.#checks) check.abort();
     this.keeper.close();
   }
 
-  async #check(action: RunCheck): Promise<void> {
+  async #check(action: RunHealthCheckAction): Promise<void> {
     const ending = new AbortController();
     this.#checks.add(ending);
     const input = await runCheck(action, ending);
     this.#checks.delete(ending);
-    this.#take(input);
+    this.#take(this.#unknownResults.limit(action, input, monotonicMs()));
   }
 }

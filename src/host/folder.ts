@@ -1,10 +1,10 @@
-/** Makes the folders that baton writes to. */
+/** Creates the directories that baton writes to. */
 import { mkdirSync, statSync } from 'node:fs';
 import { dirname } from 'node:path';
 
 /**
- * Also makes missing folders above it, one by one: Node's own `recursive` never ends below /proc. Throws a
- * `NodeJS.ErrnoException`.
+ * Creates a directory and its missing parents one by one, because Node's `recursive` option loops forever under /proc.
+ * Throws a `NodeJS.ErrnoException`.
  */
 export function makeFolder(path: string, mode = 0o777): void {
   if (isFolder(path)) return;
@@ -13,7 +13,7 @@ export function makeFolder(path: string, mode = 0o777): void {
   try {
     mkdirSync(path, { mode });
   } catch (error) {
-    // Somebody else may have made it just now.
+    // Another process may have just created the directory.
     if (!isFolder(path)) throw error;
   }
 }

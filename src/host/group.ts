@@ -1,76 +1,87 @@
-/** The group that may use the control socket, as the host's name service knows it: its files, or LDAP and the like behind them. */
+/**
+ * Looks up the group that may use the control socket in the host's name service: local files, or LDAP and similar
+ * sources.
+ */
 import { execFile } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { promisify } from 'node:util';
 import type { Cluster } from '../config/cluster.js';
-import type { Ms } from '../input.js';
+import type { Ms } from '../core/input.js';
 
-export interface GroupFinding {
+export interface UnixGroupProblem {
   severity: 'error';
   text: string;
   fix: string;
 }
 
-/** A directory server that does not answer holds up its client for minutes. */
-const ASK_MS: Ms = 5000;
-const ASK_AGAIN_MS: Ms = 30_000;
-/** Exit code of getent(1). */
+/** The lookup has a timeout because an unresponsive directory server can block its client for minutes. */
+const LOOKUP_TIMEOUT_MS: Ms = 5000;
+const RETRY_INTERVAL_MS: Ms = 30_000;
+/** The exit code of getent(1) for an unknown key. */
 const NOT_FOUND = 2;
 
-/** The local file is asked first, and answers before the function returns its promise. */
-export async function findGroup(group: string, timeoutMs = ASK_MS): Promise<number | GroupFinding> {
-  const local = gidIn(readFileSync('/etc/group', 'utf8'), group);
+/** Returns a group's ID, or a finding that explains the failure. /etc/group is read first, synchronously. */
+export async function lookUpGroupId(group: string, timeoutMs = LOOKUP_TIMEOUT_MS): Promise<number | UnixGroupProblem> {
+  const local = parseGid(readFileSync('/etc/group', 'utf8'), group);
   if (local !== null) return local;
-  const trouble = (text: string, fix: string): GroupFinding => ({ severity: 'error', text: `group: ${text}`, fix });
+  const problem = (text: string, fix: string): UnixGroupProblem => ({ severity: 'error', text: `group: ${text}`, fix });
   const ask = `getent group ${group}`;
   try {
     const { stdout } = await promisify(execFile)('getent', ['group', group], { timeout: timeoutMs });
-    const gid = gidIn(stdout, group);
+    const gid = parseGid(stdout, group);
     if (gid !== null) return gid;
   } catch (error) {
     const { code, killed } = error as { code?: unknown; killed?: boolean };
     if (killed === true)
-      return trouble(`the name service did not say within ${timeoutMs / 1000} s who ${group} is`, `try: ${ask}`);
+      return problem(
+        `the lookup of group ${group} timed out after ${timeoutMs / 1000} s`,
+        `to test the name service, run: ${ask}`,
+      );
     if (code === 'ENOENT')
-      return trouble(`${group} is not in /etc/group, and getent is missing to ask further`, 'apt-get install libc-bin');
-    if (code !== NOT_FOUND) return trouble(`the name service failed to say who ${group} is`, `try: ${ask}`);
+      return problem(
+        `${group} is not in /etc/group, and getent, which baton needs for other name services, is not installed`,
+        'run: apt-get install libc-bin',
+      );
+    if (code !== NOT_FOUND)
+      return problem(`the lookup of group ${group} failed`, `to test the name service, run: ${ask}`);
   }
-  return trouble(`there is no group ${group} on this host`, `do: groupadd ${group}`);
+  return problem(`there is no group ${group} on this host`, `run: groupadd ${group}`);
 }
 
-function gidIn(lines: string, group: string): number | null {
+function parseGid(lines: string, group: string): number | null {
   const line = lines.split('\n').find((it) => it.startsWith(`${group}:`));
   const gid = Number(line?.split(':')[2]);
   return line === undefined || !Number.isInteger(gid) ? null : gid;
 }
 
-export async function groupFindings({ group }: Cluster): Promise<GroupFinding[]> {
-  const found = group === undefined ? 0 : await findGroup(group);
+export async function checkSocketGroup({ group }: Cluster): Promise<UnixGroupProblem[]> {
+  const found = group === undefined ? 0 : await lookUpGroupId(group);
   return typeof found === 'number' ? [] : [found];
 }
 
 /**
- * Calls back with the group's number, now or when the name service knows it: no address waits for a directory server. `refuse` is
- * told why not, each time. Returns what ends it.
+ * Looks up the group in the background and calls `found` with its ID as soon as the name service knows it, so that a
+ * slow directory server does not delay serving addresses. `refuse` receives the reason for each failed attempt. Returns
+ * a function that stops the retries.
  */
-export function awaitGroup(
+export function retryGroupLookupUntilFound(
   group: string,
   found: (gid: number) => void,
   refuse: (why: string) => void,
-  againMs = ASK_AGAIN_MS,
+  againMs = RETRY_INTERVAL_MS,
 ): () => void {
   let timer: NodeJS.Timeout | undefined;
-  let isOver = false;
+  let isStopped = false;
   const ask = async (): Promise<void> => {
-    const answer = await findGroup(group);
-    if (isOver) return;
+    const answer = await lookUpGroupId(group);
+    if (isStopped) return;
     if (typeof answer === 'number') return found(answer);
     refuse(`${answer.text}; ${answer.fix}`);
     timer = setTimeout(() => void ask(), againMs).unref();
   };
   void ask();
   return () => {
-    isOver = true;
+    isStopped = true;
     clearTimeout(timer);
   };
 }

@@ -1,39 +1,41 @@
-/** Compares the cluster file with this host, for `baton check --host` and before a file is applied. */
+/** Checks the configuration against this host, for `baton check --host` and before a configuration is applied. */
 import type { Cluster } from '../config/cluster.js';
-import { readKeys } from '../config/key.js';
-import { arbiterAsked } from './arbiter-readiness.js';
-import { disksAsked } from './disk-readiness.js';
-import { lineFindings } from './line-readiness.js';
-import { fenceReadiness } from './fence-readiness.js';
-import { groupFindings } from './group.js';
-import { hostFindings } from './host-findings.js';
-import { macFindings } from './mac-readiness.js';
-import { nameFindings } from './name-readiness.js';
-import { heartbeatPortFindings } from './port-holder.js';
-import { networkFileFindings } from './network-files.js';
-import type { HostChecked } from './host-checked.js';
-import { rootPrivilegeFindings } from './privileges.js';
-import { observeHost } from './host.js';
-import { selfOf } from './own-node.js';
-import { programReadiness } from './program-readiness.js';
+import { readClusterKeys } from '../config/key.js';
+import { checkArbiterEndpoints } from './quorum/arbiter-readiness.js';
+import { checkConfiguredCommands } from './programs/command-readiness.js';
+import { checkArbiterDisksWithTimeout } from './quorum/disk-readiness.js';
+import { checkSerialLine } from './network/serial-readiness.js';
+import { checkFenceAgents } from './quorum/fence-readiness.js';
+import { checkSocketGroup } from './group.js';
+import { checkHostInterfaces } from './host-findings.js';
+import { checkMacChangeSupport } from './network/mac-readiness.js';
+import { checkDnsNames } from './network/name-readiness.js';
+import { checkHeartbeatPort } from './network/port-holder.js';
+import { checkNetworkConfigFiles } from './network/network-files.js';
+import type { HostCheckResult } from './host-check-result.js';
+import { checkPrivilegesIfRoot } from './privileges.js';
+import { listHostNics } from './host.js';
+import { findOwnNode } from './own-node.js';
+import { checkPackagePrograms } from './programs/program-readiness.js';
 
-export async function checkHost(cluster: Cluster, node: string | undefined): Promise<HostChecked> {
-  const self = selfOf(cluster, node);
-  const arbiter = await arbiterAsked(cluster);
-  const disks = await disksAsked(cluster, readKeys(cluster.key));
-  const nics = await observeHost();
+export async function checkHost(cluster: Cluster, node: string | undefined): Promise<HostCheckResult> {
+  const self = findOwnNode(cluster, node);
+  const arbiter = await checkArbiterEndpoints(cluster);
+  const disks = await checkArbiterDisksWithTimeout(cluster, readClusterKeys(cluster.key));
+  const nics = await listHostNics();
   return {
     arbiter,
     disks,
-    line: lineFindings(self),
-    group: await groupFindings(cluster),
-    privileges: rootPrivilegeFindings(self),
-    port: heartbeatPortFindings(cluster, self),
-    host: hostFindings(cluster, self, nics),
-    networkFiles: networkFileFindings(cluster, nics),
-    macs: await macFindings(cluster, self, nics),
-    names: await nameFindings(cluster),
-    programs: await programReadiness(cluster, self),
-    fencing: await fenceReadiness(cluster),
+    line: checkSerialLine(self),
+    group: await checkSocketGroup(cluster),
+    privileges: checkPrivilegesIfRoot(self),
+    port: checkHeartbeatPort(cluster, self),
+    host: checkHostInterfaces(cluster, self, nics),
+    networkFiles: checkNetworkConfigFiles(cluster, nics),
+    macs: await checkMacChangeSupport(cluster, self, nics),
+    names: await checkDnsNames(cluster),
+    programs: await checkPackagePrograms(cluster, self),
+    commands: await checkConfiguredCommands(cluster, self),
+    fencing: await checkFenceAgents(cluster),
   };
 }

@@ -1,7 +1,7 @@
-/** Reads files of the host. One that is missing, or that this user may not read, is treated as absent. */
+/** Reads files on the host. A file that is missing or unreadable for this user is treated as absent. */
 import { readdirSync, readFileSync } from 'node:fs';
 
-export function readIfAny(path: string): string | null {
+export function readFileOrNull(path: string): string | null {
   try {
     return readFileSync(path, 'utf8');
   } catch {
@@ -9,8 +9,8 @@ export function readIfAny(path: string): string | null {
   }
 }
 
-/** Names in a folder; none of one that cannot be read. */
-export function namesIn(folder: string): string[] {
+/** Returns the names in a directory, or an empty list if it cannot be read. */
+export function listDirectoryOrEmpty(folder: string): string[] {
   try {
     return readdirSync(folder);
   } catch {

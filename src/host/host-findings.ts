@@ -1,19 +1,23 @@
-/** Compares the cluster file with one host: which of its NICs cannot do what the file wants of them. Pure. */
-import { isMacvlanName } from '../frame/macvlan.js';
+/** Pure functions that compare the configuration with one host, and find the NICs that cannot do what it requires. */
+import { isMacvlanName } from '../core/wire/macvlan.js';
 import type { Cluster, ClusterNode, NodeNet } from '../config/cluster.js';
-import { closest } from '../config/problem.js';
-import { floatingAddresses, floatingOf, floatingTexts } from '../takeover/floating-address.js';
-import { hasGate } from '../takeover/floating/gate-order.js';
-import { isOnlyOne, removalOf, showAddress } from './address-removal.js';
+import { closestMatch } from '../config/problem.js';
+import { floatingAddresses, findFloatingAddress, floatingAddressStrings } from '../core/takeover/floating-address.js';
+import { usesGate } from '../core/takeover/floating/gate-request.js';
+import { isOnlyPermanentAddress, addressRemovalCommand, formatHostAddress } from './network/address-removal.js';
 import type { HostAddress, HostNic } from './host.js';
-import { lagFindings } from './lag-findings.js';
-import type { NicFinding } from './nic-finding.js';
-import { underFirstNames, underOtherNames } from './other-names.js';
+import { checkFloatingAddresses } from './network/host-floating.js';
+import { checkBondsAndTeams } from './network/lag-findings.js';
+import type { NicFinding } from './network/nic-finding.js';
+import { withAltnamesResolved, checkConfiguredAltnames } from './network/altnames.js';
 
-/** A VRF moves the NIC's routes to its own table; the other masters take its addresses away. */
+/**
+ * The master devices that baton tolerates. A VRF only moves the NIC's routes to its own table, whereas other masters
+ * make the NIC's addresses unusable.
+ */
 const HARMLESS_MASTERS = ['vrf'];
 
-function ofOneNic(
+function checkNic(
   nic: HostNic,
   primary: HostNic | undefined,
   net: NodeNet,
@@ -22,13 +26,15 @@ function ofOneNic(
   host: readonly HostNic[],
 ): NicFinding[] {
   const role = nic === primary ? 'primary' : 'standby';
-  const ofNet = host.filter((it) => [net.primary, ...net.standby].includes(it.nic));
+  const netNics = host.filter((it) => [net.primary, ...net.standby].includes(it.nic));
   const primaryCarries = primary?.addresses.some((it) => !it.linkLocal) ?? false;
-  // Addresses that another net has on a shared standby are as they should be.
+  // A standby NIC that several networks share may legitimately carry another network's addresses, so find the networks
+  // that share this NIC.
   const sharing = others.filter(({ primary: first, standby }) => [first, ...standby].includes(nic.nic));
   const isOurs = ({ address }: HostAddress): boolean =>
     [net, ...sharing].some(({ addresses }) => addresses.some((it) => it.address === address));
-  // After a local switch the addresses that were learnt are with those of the file, on the standby alone.
+  // Detect an earlier interface failover, after which the network's addresses (configured or learned from the host) are
+  // on the standby NIC and not on the primary.
   const switchedHere = !primaryCarries && nic.addresses.some(isOurs);
   const found: NicFinding[] = [];
   const add = (what: NicFinding['what'], severity: NicFinding['severity'], text: string, fix: string): void =>
@@ -37,48 +43,52 @@ function ofOneNic(
   if (nic.master !== undefined && !HARMLESS_MASTERS.includes(nic.masterKind ?? '')) {
     const kind = nic.masterKind ?? 'master';
     const master = host.find((it) => it.nic === nic.master);
-    // The host may be reached through this very port.
+    // Removing the NIC from its master device (such as a bridge or bond) is not suggested if the master has an address,
+    // because the host may be reached through this NIC.
     const isNeeded = master?.addresses.some((it) => !it.linkLocal) === true;
-    const leave = isNeeded ? '' : `, or do: ip link set ${name} nomaster`;
+    const leave = isNeeded ? '' : `, or run: ip link set ${name} nomaster`;
     add(
       'port',
       'error',
       `${name} is a port of the ${kind} ${nic.master}`,
-      `name ${nic.master} in the cluster file${leave}`,
+      `use ${nic.master} instead of ${name} in the configuration file${leave}`,
     );
   }
   if (nic.linkType !== 'ether') {
     add(
       'not-ethernet',
       'error',
-      `${name} is of link type ${nic.linkType}; baton works on Ethernet`,
-      'name another NIC in the cluster file',
+      `${name} has the link type ${nic.linkType}, but baton supports only Ethernet`,
+      'use an Ethernet interface in the configuration file',
     );
   }
-  if (!nic.admin) add('admin-down', 'warning', `${name} is set down`, `do: ip link set ${name} up`);
+  if (!nic.admin) {
+    const text = `${name} is administratively down; batond brings it up on a fresh start, but not while running or during a restart`;
+    add('admin-down', 'warning', text, `if batond is running, run: ip link set ${name} up`);
+  }
   for (const address of nic.addresses) {
     if (address.linkLocal || address.isEnding || floating.has(address.address)) continue;
-    const shown = showAddress(address);
+    const shown = formatHostAddress(address);
     if (address.family === 4 && address.validS !== undefined) {
-      // On a net without standby the address never moves, so DHCP does no harm.
+      // On a network without a standby NIC the address never moves, so it does no harm if DHCP assigned it.
       if (net.standby.length === 0) continue;
       add(
         'dhcp',
         'error',
-        `${name} has ${shown} for ${address.validS} s only: an address by DHCP cannot move`,
-        `give ${name} a static address and end its DHCP client`,
+        `${shown} on ${name} appears to come from DHCP (it expires in ${address.validS} s), and a DHCP address cannot move to a standby interface`,
+        `give ${name} a static address and stop its DHCP client`,
       );
       continue;
     }
     if (role === 'primary' || switchedHere || isOurs(address)) continue;
-    if (isOnlyOne(address, ofNet, floating)) {
-      const text = `${name} is a standby but carries ${shown}, the only address of this host on net ${net.net}`;
+    if (isOnlyPermanentAddress(address, netNics, floating)) {
+      const text = `${name} is configured as a standby but has ${shown}, the only address of this host on network ${net.net}`;
       const severity = net.addresses.length > 0 ? 'error' : 'warning';
       add(
         'standby-address',
         severity,
         text,
-        `name ${name} as the primary, or give ${net.primary} an address of its own first`,
+        `make ${name} the primary interface, or first give ${net.primary} an address of its own`,
       );
       continue;
     }
@@ -86,157 +96,188 @@ function ofOneNic(
       add(
         'standby-address',
         'warning',
-        `${name} is a standby and takes ${shown} from router advertisements`,
-        `do: sysctl -w net/ipv6/conf/${name}/accept_ra=0; ${removalOf(nic, address)}; under systemd-networkd: IPv6AcceptRA=no in its .network file`,
+        `the standby interface ${name} gets ${shown} from IPv6 router advertisements`,
+        `run: sysctl -w net/ipv6/conf/${name}/accept_ra=0; ${addressRemovalCommand(nic, address)} (with systemd-networkd, set IPv6AcceptRA=no in the interface's .network file)`,
       );
       continue;
     }
-    const text = `${name} is a standby but carries ${shown}`;
-    const remove = `do: ${removalOf(nic, address)}`;
+    const text = `the standby interface ${name} should have no address, but it has ${shown}`;
+    const remove = `run: ${addressRemovalCommand(nic, address)}`;
     if (net.addresses.length > 0)
-      add('standby-address', 'error', text, `${remove}, or add it to the address list of the net`);
-    // Without addresses in the file they are learnt: after a local switch they are on the standby alone.
+      add(
+        'standby-address',
+        'error',
+        text,
+        `add the address to this node's address list for network ${net.net}, or ${remove}`,
+      );
+    // If the configuration lists no addresses, baton learns them from the host. An address on the standby NIC may then
+    // be left from an interface failover, so it is an error only if the primary NIC has addresses too.
     else
       add(
         'standby-address',
         primaryCarries ? 'error' : 'warning',
         text,
-        `${remove}, unless a local switch moved it there`,
+        `unless an interface failover moved the address there, ${remove}`,
       );
   }
   return found;
 }
 
 /**
- * A floating address without an end stands in a network configuration: baton gives its own a lifetime. It is taken off while
- * another node serves it, and the gate shuts it, so a host that has nothing else would be cut off by its own daemon.
+ * Finds floating addresses that the host's network configuration assigns. They are recognizable because they are
+ * permanent, whereas baton gives its own a lifetime. baton removes and blocks such an address while another node serves
+ * it, so a host with no other address would be cut off by its own daemon.
  */
-function serviceAddresses(cluster: Cluster, node: ClusterNode, net: NodeNet, host: readonly HostNic[]): NicFinding[] {
+function checkPermanentFloatingAddresses(
+  cluster: Cluster,
+  node: ClusterNode,
+  net: NodeNet,
+  host: readonly HostNic[],
+): NicFinding[] {
   const hasOwn = (family: 4 | 6, { addresses, primary, standby }: NodeNet): boolean =>
     addresses.some((it) => it.family === family) ||
     host
       .filter(({ nic }) => [primary, ...standby].includes(nic))
       .some((it) =>
-        it.addresses.some((one) => one.family === family && !one.linkLocal && !floatingOf(cluster, one.address)),
+        it.addresses.some(
+          (one) => one.family === family && !one.linkLocal && !findFloatingAddress(cluster, one.address),
+        ),
       );
   return host
     .filter(({ nic }) => [net.primary, ...net.standby].includes(nic))
-    .flatMap((card) =>
-      card.addresses.flatMap((address): NicFinding[] => {
-        const { nic } = card;
-        const owner = floatingOf(cluster, address.address)?.package;
+    .flatMap((hostNic) =>
+      hostNic.addresses.flatMap((address): NicFinding[] => {
+        const { nic } = hostNic;
+        const owner = findFloatingAddress(cluster, address.address)?.package;
         if (owner === undefined || address.validS !== undefined) return [];
-        const shown = showAddress(address);
-        const [at, whose] = [{ nic, net: net.net }, `the address of package ${owner}`];
+        const shown = formatHostAddress(address);
+        const [at, whose] = [{ nic, net: net.net }, `the virtual IP of package ${owner}`];
         if (hasOwn(address.family, net)) {
-          const text = `${nic} has ${shown} for good, ${whose}, which baton alone puts there`;
-          const fix = `take it out of this host's network configuration, and do: ${removalOf(card, address)}`;
+          const text = `${shown} is configured permanently on ${nic}, but it is ${whose}, which only baton should assign`;
+          const fix = `remove it from this host's network configuration, then run: ${addressRemovalCommand(hostNic, address)}`;
           return [{ ...at, what: 'service-address', severity: 'warning', text, fix }];
         }
         const isAlone = !node.nets.some((other) => hasOwn(address.family, other));
-        const where = isAlone ? 'this host' : `this host on net ${net.net}`;
-        const text = `${shown} on ${nic} is ${whose}, and the only one by which ${where} is reached`;
-        const fix = `give ${nic} an address of its own, then take ${shown} out of this host's network configuration`;
+        const where = isAlone ? 'this host' : `this host on network ${net.net}`;
+        const text = `${shown} on ${nic} is ${whose} and also the only address of ${where}, so a failover would make the host unreachable there`;
+        const fix = `give ${nic} an address of its own, then remove ${shown} from this host's network configuration`;
         return [{ ...at, what: isAlone ? 'only-address' : 'service-address', severity: 'error', text, fix }];
       }),
     );
 }
 
-function pair(primary: HostNic, standby: HostNic, net: string): NicFinding[] {
+function checkStandbyMatchesPrimary(primary: HostNic, standby: HostNic, net: string): NicFinding[] {
   const found: NicFinding[] = [];
   const add = (what: 'link-type' | 'mtu', severity: NicFinding['severity'], text: string, fix: string): void =>
     void found.push({ nic: standby.nic, net, what, severity, text, fix });
   if (primary.linkType !== standby.linkType) {
-    const text = `${standby.nic} is of link type ${standby.linkType}, its primary ${primary.nic} of ${primary.linkType}`;
-    add('link-type', 'error', text, 'name a standby of the same link type in the cluster file');
+    const text = `the standby interface ${standby.nic} has the link type ${standby.linkType}, but the primary interface ${primary.nic} has ${primary.linkType}`;
+    add('link-type', 'error', text, 'use a standby interface of the same link type in the configuration file');
   }
   if (primary.linkType === standby.linkType && primary.mtu !== standby.mtu) {
-    const text = `${standby.nic} has MTU ${standby.mtu}, its primary ${primary.nic} has ${primary.mtu}`;
-    add('mtu', 'warning', text, `do: ip link set ${standby.nic} mtu ${primary.mtu}`);
+    const text = `the standby interface ${standby.nic} has MTU ${standby.mtu}, but the primary interface ${primary.nic} has MTU ${primary.mtu}`;
+    add('mtu', 'warning', text, `run: ip link set ${standby.nic} mtu ${primary.mtu}`);
   }
   return found;
 }
 
-/** Only where a NIC of the net has it, too, may it go from the other one: else the host would be cut off from that net. */
-function elsewhere(net: NodeNet, host: readonly HostNic[]): NicFinding[] {
+/**
+ * Finds this network's addresses on unrelated NICs. Removal is suggested only if one of the network's NICs has the
+ * address too, because the host would otherwise be cut off from the network.
+ */
+function checkAddressesOnOtherNics(net: NodeNet, host: readonly HostNic[]): NicFinding[] {
   const mine = [net.primary, ...net.standby];
   return net.addresses.flatMap(({ address }) => {
     const carrying = host.filter(({ addresses }) => addresses.some((it) => it.address === address));
     const isHere = carrying.some(({ nic }) => mine.includes(nic));
     return carrying
       .filter(({ nic }) => !mine.includes(nic))
-      .map((card): NicFinding => {
-        const { nic } = card;
-        const text = `${address} of net ${net.net} is on ${nic}, which the net does not have`;
+      .map((hostNic): NicFinding => {
+        const { nic } = hostNic;
+        const text = `${address} belongs to network ${net.net} but is on ${nic}, which is not configured as an interface of that network`;
         const other = isHere
-          ? `do: ${removalOf(
-              card,
-              card.addresses.find((it) => it.address === address)!,
+          ? `run: ${addressRemovalCommand(
+              hostNic,
+              hostNic.addresses.find((it) => it.address === address)!,
             )}`
-          : `give the address to ${net.primary} in the network configuration`;
-        const fix = `name ${nic} in the cluster file, or ${other}`;
+          : `move the address to ${net.primary} in the host's network configuration`;
+        const fix = `list ${nic} for that network in baton's configuration file, or ${other}`;
         return { nic, net: net.net, what: 'elsewhere', severity: 'error', text, fix };
       });
   });
 }
 
-/** On a silent NIC a real server has it, which the gate lets answer (docs/gate.md). */
-function floatingElsewhere(cluster: Cluster, mine: readonly string[], host: readonly HostNic[]): NicFinding[] {
-  if (!hasGate(cluster)) return [];
-  const strange = host.filter(({ nic, silent }) => !silent && !mine.includes(nic) && !isMacvlanName(nic));
+/**
+ * Finds floating addresses on NICs that baton does not manage, where its nftables rules block them unless this node is
+ * active. Interfaces that do not announce addresses, such as `lo`, are exempt: a load balancer's real server has the
+ * address there, and the rules let it answer (docs/configuring/gate.md).
+ */
+function checkFloatingOnOtherNics(cluster: Cluster, mine: readonly string[], host: readonly HostNic[]): NicFinding[] {
+  if (!usesGate(cluster)) return [];
+  const unexpected = host.filter(({ nic, silent }) => !silent && !mine.includes(nic) && !isMacvlanName(nic));
   return floatingAddresses(cluster).flatMap(({ package: name, net, prefix: { address } }) =>
-    strange
+    unexpected
       .filter(({ addresses }) => addresses.some((it) => it.address === address))
       .map(({ nic }): NicFinding => {
-        const text = `${address} of package ${name} is on ${nic}, where baton has not put it: while this node does not hold it, the gate drops what comes for it and what leaves under it`;
-        const fix = `do: ip address del ${address} dev ${nic}; a real server of a load balancer has it on lo`;
+        const text = `the virtual IP ${address} of package ${name} was added to ${nic} outside baton, and baton's nftables rules drop its traffic whenever this node is not the active node`;
+        const fix = `on a real server behind a load balancer, put the address on lo; to remove it from ${nic}, run: ip address del ${address} dev ${nic}`;
         return { nic, net, what: 'floating-elsewhere', severity: 'warning', text, fix };
       }),
   );
 }
 
-/** A target that this host answers itself proves nothing. */
-function ownTargets(net: NodeNet, cluster: Cluster, host: readonly HostNic[]): NicFinding[] {
+/** Finds ping targets that are this host's own addresses, and therefore prove nothing about the network. */
+function checkOwnPingTargets(net: NodeNet, cluster: Cluster, host: readonly HostNic[]): NicFinding[] {
   const targets = cluster.nets.find(({ name }) => name === net.net)?.targets ?? [];
   return targets.flatMap(({ address }) =>
     host
       .filter(({ addresses }) => addresses.some((it) => it.address === address))
       .map(({ nic }): NicFinding => {
-        const text = `the target ${address} of net ${net.net} is an address of this host itself, on ${nic}`;
+        const text = `the ping target ${address} of network ${net.net} is this host's own address on ${nic}`;
         return {
           nic,
           net: net.net,
           what: 'own-target',
           severity: 'error',
           text,
-          fix: 'name another machine as target',
+          fix: 'use another machine as the target, such as the router',
         };
       }),
   );
 }
 
-/** Two hosts with one address is what must never be; without any address of its own this host is likely the other node. */
-function ofOtherNodes(cluster: Cluster, node: ClusterNode, host: readonly HostNic[]): NicFinding[] {
+/**
+ * Finds addresses that the configuration assigns to other nodes, because two hosts must never share an address. If this
+ * host has none of its own addresses, it is probably that other node.
+ */
+function checkOtherNodesAddresses(cluster: Cluster, node: ClusterNode, host: readonly HostNic[]): NicFinding[] {
   const has = (address: string): boolean => host.some((it) => it.addresses.some((one) => one.address === address));
   const isOurselves = node.nets.some(({ addresses }) => addresses.some(({ address }) => has(address)));
   const others = cluster.nodes.filter(({ name }) => name !== node.name);
   return others.flatMap(({ name: other, nets }) =>
     nets.flatMap(({ net, addresses }) =>
-      host.flatMap((card) =>
-        card.addresses
+      host.flatMap((hostNic) =>
+        hostNic.addresses
           .filter(({ address }) => addresses.some((it) => it.address === address))
           .map((address): NicFinding => {
-            const { nic } = card;
-            const text = `${nic} carries ${showAddress(address)}, an address of node ${other}`;
+            const { nic } = hostNic;
+            const text = `${nic} has ${formatHostAddress(address)}, which the configuration file assigns to node ${other}`;
             return isOurselves
-              ? { nic, net, what: 'other-node', severity: 'error', text, fix: `do: ${removalOf(card, address)}` }
+              ? {
+                  nic,
+                  net,
+                  what: 'other-node',
+                  severity: 'error',
+                  text,
+                  fix: `run: ${addressRemovalCommand(hostNic, address)}`,
+                }
               : {
                   nic,
                   net,
                   what: 'wrong-node',
                   severity: 'error',
                   text,
-                  fix: `say --node ${other}, or give this host the address that the cluster file has for ${node.name}`,
+                  fix: `if this host is ${other}, use --node ${other}; otherwise give it the address that is configured for ${node.name}`,
                 };
           }),
       ),
@@ -244,56 +285,72 @@ function ofOtherNodes(cluster: Cluster, node: ClusterNode, host: readonly HostNi
   );
 }
 
-/** `own`: NICs of the cluster file, which have standbys of their own. */
-function children(nic: HostNic, net: string, host: readonly HostNic[], own: readonly string[]): NicFinding[] {
+/**
+ * Finds devices stacked on a NIC, which do not move in an interface failover. The configured NICs in `own` are exempt,
+ * because they have their own standbys.
+ */
+function checkStackedDevices(
+  nic: HostNic,
+  net: string,
+  host: readonly HostNic[],
+  own: readonly string[],
+): NicFinding[] {
   return host
     .filter((child) => child.below === nic.nic && !isMacvlanName(child.nic) && !own.includes(child.nic))
     .map((child): NicFinding => {
-      const text = `${child.nic} (${child.kind ?? 'child'}) hangs on ${nic.nic} and does not move with a local switch`;
+      const text = `${child.nic} (${child.kind ?? 'child'}) is stacked on ${nic.nic} and will not move in an interface failover`;
       return {
         nic: nic.nic,
         net,
         what: 'child',
         severity: 'warning',
         text,
-        fix: `give ${child.nic} a standby of its own, on the standby of ${nic.nic}`,
+        fix: `create a matching device on the standby of ${nic.nic}, and configure it as the standby of ${child.nic}`,
       };
     });
 }
 
-/** Everything about the NICs of this node on this host, in file order. */
-export function hostFindings(cluster: Cluster, named: ClusterNode, host: readonly HostNic[]): NicFinding[] {
-  const node = underFirstNames(named, host);
-  const floating = new Set(floatingTexts(cluster));
+/** Returns all findings about this node's NICs on this host, in the order of the configuration file. */
+export function checkHostInterfaces(cluster: Cluster, named: ClusterNode, host: readonly HostNic[]): NicFinding[] {
+  const node = withAltnamesResolved(named, host);
+  const floating = new Set(floatingAddressStrings(cluster));
   const all = host.filter(({ nic }) => nic !== 'lo').map(({ nic }) => nic);
-  const strange = ofOtherNodes(cluster, node, host);
+  const unexpected = checkOtherNodesAddresses(cluster, node, host);
   const mine = node.nets.flatMap((it) => [it.primary, ...it.standby]);
-  const ofNets = node.nets.flatMap((net) => {
+  const netFindings = node.nets.flatMap((net) => {
     const primary = host.find(({ nic }) => nic === net.primary);
     const found = [
-      ...elsewhere(net, host),
-      ...serviceAddresses(cluster, node, net, host),
-      ...ownTargets(net, cluster, host),
-      ...lagFindings(cluster, node, net, host),
+      ...checkAddressesOnOtherNics(net, host),
+      ...checkPermanentFloatingAddresses(cluster, node, net, host),
+      ...checkFloatingAddresses(cluster, node, net, host),
+      ...checkOwnPingTargets(net, cluster, host),
+      ...checkBondsAndTeams(cluster, node, net, host),
     ];
     for (const name of [net.primary, ...net.standby]) {
       const nic = host.find((it) => it.nic === name);
       if (!nic) {
-        const meant = closest(
+        const meant = closestMatch(
           name,
           all.filter((it) => !mine.includes(it)),
         );
-        const text = `${name} does not exist on this host (${all.join(', ') || 'it has no NIC'})`;
+        const text = `interface ${name} does not exist on this host (available: ${all.join(', ') || 'none'})`;
         const fix =
-          meant === null ? 'correct the name in the cluster file, or put the card in' : `did you mean ${meant}?`;
+          meant === null
+            ? 'correct the name in the configuration file, or install the interface'
+            : `did you mean ${meant}?`;
         found.push({ nic: name, net: net.net, what: 'missing', severity: 'error', text, fix });
         continue;
       }
-      found.push(...ofOneNic(nic, primary, net, floating, node.nets, host));
-      if (primary && nic !== primary) found.push(...pair(primary, nic, net.net));
-      found.push(...children(nic, net.net, host, mine));
+      found.push(...checkNic(nic, primary, net, floating, node.nets, host));
+      if (primary && nic !== primary) found.push(...checkStandbyMatchesPrimary(primary, nic, net.net));
+      found.push(...checkStackedDevices(nic, net.net, host, mine));
     }
     return found;
   });
-  return [...underOtherNames(named, host), ...strange, ...ofNets, ...floatingElsewhere(cluster, mine, host)];
+  return [
+    ...checkConfiguredAltnames(named, host),
+    ...unexpected,
+    ...netFindings,
+    ...checkFloatingOnOtherNics(cluster, mine, host),
+  ];
 }

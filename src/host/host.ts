@@ -1,56 +1,65 @@
-/** Asks the program `ip` for this host's NICs. That is slow, and only for commands and the start of the daemon. */
+/** Reads this host's NICs by running `ip`. That is slow, so it is used only for CLI commands and at daemon startup. */
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
+import { readFileOrNull } from './host-files.js';
 
 export interface HostAddress {
   family: 4 | 6;
   address: string;
   prefixLength: number;
   linkLocal: boolean;
-  /** Seconds left; absent: forever. DHCP and router advertisements make such. */
+  /**
+   * The address's remaining lifetime in seconds, as set by DHCP or router advertisements. It is absent for a permanent
+   * address.
+   */
   validS?: number;
-  /** Nothing new uses it, and it will go by itself: so are floating addresses of a cluster file that is no longer in force. */
+  /**
+   * This is set if the address is deprecated and will expire by itself, like the floating addresses of a configuration
+   * that is no longer active.
+   */
   isEnding?: true;
 }
 
 export interface HostNic {
   nic: string;
-  /** The NIC's other names (`ip link property`), which tools accept, too. */
+  /** The NIC's alternative names (`ip link property`), which other tools accept too. */
   altnames?: string[];
   ifindex: number;
   mac: string;
   mtu: number;
-  /** `ether`, `loopback`, `infiniband` ... */
+  /** The link type, such as `ether`, `loopback` or `infiniband`. */
   linkType: string;
-  /** `veth`, `bond`, `vlan`; absent for most physical cards. */
+  /** The device kind, such as `veth`, `bond` or `vlan`. It is absent for most physical NICs. */
   kind?: string;
   master?: string;
   masterKind?: string;
   /**
-   * Only for a bond: how often it checks the carrier of its ports, or asks by ARP (0: never), and how long it waits after a
-   * loss.
+   * A bond's monitoring settings: its carrier check interval and ARP probe interval (0 means disabled), and its delay
+   * after a carrier loss.
    */
   bond?: { miimonMs: number; arpIntervalMs: number; downDelayMs: number };
-  /** The NIC below a VLAN, macvlan or ipvlan. */
+  /** The parent NIC of a VLAN, macvlan or ipvlan. */
   below?: string;
   admin: boolean;
   carrier: boolean;
-  /** Tells nobody of its addresses: `lo`, a dummy, a tunnel. */
+  /** This is set if the interface does not announce its addresses, like `lo`, a dummy or a tunnel. */
   silent?: true;
+  /** This is set if IPv6 is disabled, either for this NIC by a sysctl or in the whole kernel. */
+  noIpv6?: 'sysctl' | 'kernel';
   addresses: HostAddress[];
 }
 
 const FOREVER = 0xffffffff;
 const SILENT = ['LOOPBACK', 'NOARP'];
 
-/** One link as `ip -j -d address show` tells of it. */
-interface Shown {
+/** One link in the output of `ip -j -d address show`. */
+interface IpLinkJson {
   ifname?: string;
   altnames?: string[];
   ifindex?: number;
   flags?: string[];
   mtu?: number;
-  /** Null: of a tunnel that hangs on none. */
+  /** The parent link. It is null for a tunnel that is not bound to a device. */
   link?: string | null;
   master?: string;
   link_type?: string;
@@ -68,7 +77,7 @@ interface Shown {
 
 const STACKED = ['vlan', 'macvlan', 'macvtap', 'ipvlan', 'ipvtap'];
 
-function bondIn(linkinfo: Shown['linkinfo']): HostNic['bond'] {
+function parseBondSettings(linkinfo: IpLinkJson['linkinfo']): HostNic['bond'] {
   const { info_kind: kind, info_data: data } = linkinfo ?? {};
   if (kind !== 'bond' || data === undefined) return undefined;
   const numberOf = (name: string): number => (typeof data[name] === 'number' ? data[name] : 0);
@@ -79,14 +88,14 @@ function bondIn(linkinfo: Shown['linkinfo']): HostNic['bond'] {
   };
 }
 
-/** The answer of `ip -j -d address show`. iproute2 puts empty objects among the real ones; they are left out. */
-export function readHost(json: unknown): HostNic[] {
-  return (json as Shown[]).flatMap((it) => {
+/** Parses the output of `ip -j -d address show`, skipping the empty objects that iproute2 includes. */
+export function parseHostNics(json: unknown): HostNic[] {
+  return (json as IpLinkJson[]).flatMap((it) => {
     if (it.ifname === undefined || it.ifindex === undefined) return [];
     const { flags = [], addr_info: shownAddresses = [] } = it;
     const kind = it.linkinfo?.info_kind;
     const masterKind = it.linkinfo?.info_slave_kind;
-    const bond = bondIn(it.linkinfo);
+    const bond = parseBondSettings(it.linkinfo);
     const addresses = shownAddresses.flatMap((one): HostAddress[] => {
       if (one.local === undefined || one.prefixlen === undefined) return [];
       const family = one.family === 'inet' ? 4 : 6;
@@ -118,31 +127,34 @@ export function readHost(json: unknown): HostNic[] {
   });
 }
 
-/** Throws an Error with a sentence for the operator. */
-export async function observeHost(): Promise<HostNic[]> {
-  return readHost(await askIp('-d', 'address', 'show'));
+/** Returns this host's NICs. On failure it throws an Error with a message for the operator. */
+export async function listHostNics(): Promise<HostNic[]> {
+  return parseHostNics(await runIpJson('-d', 'address', 'show')).map((nic) => {
+    const disabled = readFileOrNull(`/proc/sys/net/ipv6/conf/${nic.nic}/disable_ipv6`)?.trim();
+    return disabled === '0' ? nic : { ...nic, noIpv6: disabled === undefined ? 'kernel' : 'sysctl' };
+  });
 }
 
-export interface Gateway {
+export interface DefaultGateway {
   nic: string;
   address: string;
 }
 
-/** Of the default routes, those of IPv4 first. Throws as `observeHost`. */
-export async function observeGateways(): Promise<Gateway[]> {
-  const routes = await Promise.all(['-4', '-6'].map((family) => askIp(family, 'route', 'show', 'default')));
+/** Returns the gateways of the default routes, with IPv4 first. Throws like `listHostNics`. */
+export async function listDefaultGateways(): Promise<DefaultGateway[]> {
+  const routes = await Promise.all(['-4', '-6'].map((family) => runIpJson(family, 'route', 'show', 'default')));
   return (routes.flat() as { dev?: string; gateway?: string }[]).flatMap(({ dev, gateway }) =>
     dev && gateway ? { nic: dev, address: gateway } : [],
   );
 }
 
-async function askIp(...words: string[]): Promise<unknown> {
+async function runIpJson(...args: string[]): Promise<unknown> {
   try {
-    const { stdout } = await promisify(execFile)('ip', ['-j', ...words], { maxBuffer: 1 << 26 });
+    const { stdout } = await promisify(execFile)('ip', ['-j', ...args], { maxBuffer: 1 << 26 });
     return JSON.parse(stdout);
   } catch (error) {
     const { code, message } = error as NodeJS.ErrnoException;
-    if (code === 'ENOENT') throw new Error('the program ip is missing; do: apt-get install iproute2');
-    throw new Error(`ip ${words.slice(1).join(' ')} failed: ${message.split('\n')[0]!}`);
+    if (code === 'ENOENT') throw new Error('the ip command is not installed; run: apt-get install iproute2');
+    throw new Error(`ip ${args.slice(1).join(' ')} failed: ${message.split('\n')[0]!}`);
   }
 }

@@ -1,13 +1,13 @@
-/** Runs a command of `notify` as checks and fence agents are run: only if root alone can change it, and in a clean environment. */
-import { runOnce } from '../../drivers/agent/run-once.js';
-import { lastLine, outcomeText } from '../journal.js';
+/** Runs a notification command in the same way as checks and fence agents: from a trusted path, and in a clean environment. */
+import { runConfiguredCommand } from '../../drivers/agent/run-once.js';
+import { lastOutputLineAsErrorSuffix, describeAgentOutcome } from '../core/journal.js';
 
-/** The caller's signal comes sooner. */
-const LONGEST_MS = 60_000;
+/** This timeout is only a backstop, because the caller's abort signal normally fires first. */
+const TIMEOUT_MAX_MS = 60_000;
 
-export class CommandFailed extends Error {
-  override readonly name = 'CommandFailed';
-  /** `code`: its exit code, if it has one. */
+export class NotifyCommandError extends Error {
+  override readonly name = 'NotifyCommandError';
+  /** `code` is the command's exit code, or null if it has none. */
   constructor(
     message: string,
     readonly code: number | null,
@@ -16,15 +16,29 @@ export class CommandFailed extends Error {
   }
 }
 
-/** Throws CommandFailed, with the last line that it wrote. */
-export async function runToEnd(
+/**
+ * Runs a notification command to completion. On failure it throws `NotifyCommandError` with the command's last output
+ * line.
+ */
+export async function runNotifyCommand(
   command: string[],
   stdin: string,
   environment: Record<string, string>,
   signal: AbortSignal,
+  user?: string,
 ): Promise<void> {
   signal.throwIfAborted();
-  const { outcome, output } = await runOnce(command, stdin, LONGEST_MS, [], signal, environment);
+  const { outcome, output } = await runConfiguredCommand(command, {
+    stdin,
+    withinMs: TIMEOUT_MAX_MS,
+    signal,
+    environment,
+    user,
+  });
   const code = outcome.how === 'exited' ? outcome.code : null;
-  if (code !== 0) throw new CommandFailed(`${command[0]} ${outcomeText(outcome)}${lastLine(output)}`, code);
+  if (code !== 0)
+    throw new NotifyCommandError(
+      `${command[0]} ${describeAgentOutcome(outcome)}${lastOutputLineAsErrorSuffix(output)}`,
+      code,
+    );
 }

@@ -1,29 +1,36 @@
-/** Finds this host among the nodes of the cluster file. */
+/** Finds this host among the nodes in the configuration. */
 import { hostname } from 'node:os';
 import type { Cluster, ClusterNode } from '../config/cluster.js';
-import { unknownWord } from '../config/problem.js';
-import { readIfAny } from './host-files.js';
-import { Unready } from './unready.js';
+import { unknownNameMessage } from '../config/problem.js';
+import { readFileOrNull } from './host-files.js';
+import { StartupError } from './startup-error.js';
 
-/** Which node of the file this host is: the one named, else the one called like the host (its first label will do). */
-export function selfOf(cluster: Cluster, named: string | undefined, host: string = ownName(cluster)): ClusterNode {
+/**
+ * Returns this host's node: the one that is explicitly named, or else the one that matches the host name or its first
+ * label.
+ */
+export function findOwnNode(
+  cluster: Cluster,
+  named: string | undefined,
+  host: string = permanentHostname(cluster),
+): ClusterNode {
   const names = cluster.nodes.map(({ name }) => name);
   const wanted = named === undefined ? [host, host.split('.')[0] ?? host] : [named];
   const self = cluster.nodes.find(({ name }) => wanted.includes(name));
   if (self) return self;
-  if (named !== undefined) throw new Unready(unknownWord('node', named, names), 2);
-  throw new Unready(
-    `this host is called ${host}, which is no node of the cluster file\nsay which one it is: --node ${names.join('|')}`,
+  if (named !== undefined) throw new StartupError(unknownNameMessage('node', named, names), 2);
+  throw new StartupError(
+    `the host name ${host} does not match any node in the configuration file\nselect this host's node with: --node ${names.join('|')}`,
     2,
-    // The host may get its name late in the boot.
+    // This error may be temporary, because the host may get its name late during boot.
     true,
   );
 }
 
-/** A package may have given the host another name. */
-function ownName({ packages }: Cluster): string {
-  const isLent = packages.some(({ resources }) =>
+/** Returns the host's own name, even if a package has temporarily changed the hostname. */
+function permanentHostname({ packages }: Cluster): string {
+  const isPackageHostname = packages.some(({ resources }) =>
     resources.some((it) => 'hostname' in it && it.hostname === hostname()),
   );
-  return (isLent && readIfAny('/etc/hostname')?.trim()) || hostname();
+  return (isPackageHostname && readFileOrNull('/etc/hostname')?.trim()) || hostname();
 }

@@ -1,18 +1,25 @@
-/** What this host has of the scripts, units, agents, users and mount points that packages need, each as a digest to compare with other nodes. */
+/**
+ * Checks which of the scripts, units, agents, users and mount points that packages need exist on this host. Each gets a
+ * digest that can be compared across nodes.
+ */
 import { createHash } from 'node:crypto';
 import { open, stat } from 'node:fs/promises';
 import { basename, join } from 'node:path';
-import { runOnce } from '../../drivers/agent/run-once.js';
-import { distrust } from '../../drivers/agent/trust.js';
-import type { Cluster, Package, Program } from '../config/cluster.js';
-import type { Equipment, Input, Ms } from '../input.js';
-import { packagesWithPrograms, programsOf } from '../package/programs.js';
+import { runCommandInSandbox } from '../../drivers/agent/run-once.js';
+import { whyProgramIsUnsafeToRun } from '../../drivers/agent/trust.js';
+import type { Cluster, Package, PackageProgram } from '../config/cluster.js';
+import type { PackagePrerequisites, Input, Ms } from '../core/input.js';
+import { packagesWithPrograms, programsInStartOrder } from '../core/placement/programs.js';
+import { checkUserCanRun } from './programs/command-readiness.js';
 
-const LOOK_EACH_MS: Ms = 30_000;
+const CHECK_INTERVAL_MS: Ms = 30_000;
 const ANSWERS_WITHIN_MS: Ms = 10_000;
-/** Of what only has to be there. Compiled programs differ during every upgrade, and that harms nobody. */
-const THERE = 'there';
-/** Agents whose files belong to a user: the parameter that names it, and its default. */
+/**
+ * The placeholder digest for a prerequisite whose content is not compared between nodes, and that only has to exist.
+ * Compiled programs are not hashed, because they differ harmlessly during every upgrade.
+ */
+const PRESENT = 'there';
+/** The OCF agents whose files belong to a user, each with the parameter that names the user and its default. */
 const OWNERS: Readonly<Record<string, [string, string?]>> = {
   pgsql: ['pgdba', 'postgres'],
   mysql: ['user', 'mysql'],
@@ -24,51 +31,64 @@ const OWNERS: Readonly<Record<string, [string, string?]>> = {
   anything: ['user'],
 };
 
-export interface Need {
+export interface Prerequisite {
   kind: 'command' | 'unit' | 'user' | 'mount point';
   name: string;
+  /** The user that a command runs as, who may also own the command's file. */
+  user?: string;
 }
 
-/** Each once. What lies on the package's own storage comes with it. */
-export function needsOf(one: Package): Need[] {
-  const programs = programsOf(one);
+/**
+ * Returns a package's prerequisites without duplicates. Files on the package's own storage are left out, because they
+ * move with it.
+ */
+export function packagePrerequisites(one: Package): Prerequisite[] {
+  const programs = programsInStartOrder(one);
   const own = programs.flatMap(({ mountPoint }) => (mountPoint === undefined ? [] : join(mountPoint, '/')));
   const all = programs
-    .flatMap(needsOfProgram)
+    .flatMap(programPrerequisites)
     .filter(({ name }) => !own.some((it) => name.startsWith(it) && name !== it));
-  return [...new Map(all.map((need) => [textOf(need), need])).values()];
+  return [...new Map(all.map((need) => [describePrerequisite(need), need])).values()];
 }
 
-function needsOfProgram({ kind, commands, mountPoint, ocf }: Program): Need[] {
+function programPrerequisites({ kind, commands, mountPoint, ocf, user: runsAs }: PackageProgram): Prerequisite[] {
   const [parameter = '', preset] = OWNERS[ocf?.type ?? ''] ?? [];
   const [path = '', option, name] = commands.start;
   const user = basename(path) === 'runuser' && option === '-u' ? name : (ocf?.parameters[parameter] ?? preset);
-  const needs = Object.values(commands).map(([program]): Need => ({ kind: 'command', name: program! }));
+  const needs = Object.values(commands).map(([program]): Prerequisite => ({
+    kind: 'command',
+    name: program!,
+    ...(runsAs && { user: runsAs }),
+  }));
+  if (runsAs !== undefined) needs.push({ kind: 'user', name: runsAs });
   if (kind === 'systemd') needs.push({ kind: 'unit', name: commands.start.at(-1)! });
   if (user !== undefined) needs.push({ kind: 'user', name: user });
   if (mountPoint !== undefined) needs.push({ kind: 'mount point', name: mountPoint });
   return needs;
 }
 
-export const textOf = ({ kind, name }: Need): string => `the ${kind} ${name}`;
+export const describePrerequisite = ({ kind, name }: Prerequisite): string => `the ${kind} ${name}`;
 
-/** Null: it is missing, or cannot be used. */
-export async function digestOf({ kind, name }: Need): Promise<string | null> {
+/** Returns a prerequisite's digest, or null if it is missing or unusable. */
+export async function prerequisiteDigest({ kind, name, user }: Prerequisite): Promise<string | null> {
   switch (kind) {
     case 'command':
-      return distrust(name) === null ? scriptDigest(name).catch(() => null) : null;
+      if (whyProgramIsUnsafeToRun(name) === null) return scriptDigest(name).catch(() => null);
+      // batond may be unable to read another user's script, so its content is not compared.
+      return user === undefined || typeof (await checkUserCanRun(name, user)) === 'string' ? null : PRESENT;
     case 'unit': {
       const text = await outputOf('/bin/systemctl', 'cat', '--', name);
       return text && hashOf(text.replace(/^#.*\n/gm, ''));
     }
     case 'user':
-      // Files on a shared disk know their owner by number.
+      // The UID and GID are compared, because files on a shared disk identify their owner by number.
       return (await outputOf('/usr/bin/getent', 'passwd', name))?.split(':').slice(2, 4).join(':') ?? null;
     case 'mount point':
-      // batond may not enter the folders of other users, though programs may.
+      // EACCES counts as present, because batond may be unable to enter other users' directories even though programs
+      // can.
       return stat(name).then(
-        () => THERE,
-        ({ code }: NodeJS.ErrnoException) => (code === 'EACCES' ? THERE : null),
+        () => PRESENT,
+        ({ code }: NodeJS.ErrnoException) => (code === 'EACCES' ? PRESENT : null),
       );
   }
 }
@@ -79,35 +99,39 @@ async function scriptDigest(path: string): Promise<string> {
   const file = await open(path);
   try {
     const { buffer } = await file.read(Buffer.alloc(2), 0, 2, 0);
-    return buffer.toString() === '#!' ? hashOf(await file.readFile()) : THERE;
+    return buffer.toString() === '#!' ? hashOf(await file.readFile()) : PRESENT;
   } finally {
     await file.close();
   }
 }
 
 async function outputOf(...command: string[]): Promise<string | null> {
-  const { outcome, output } = await runOnce(command, '', ANSWERS_WITHIN_MS);
+  const { outcome, output } = await runCommandInSandbox(command, '', ANSWERS_WITHIN_MS);
   return outcome.how === 'exited' && outcome.code === 0 ? output : null;
 }
 
-/** Tells at once, and of each change. One thing at a time, so that a mount that hangs holds one thread only. Returns what ends it. */
-export function watchEquipment(
+/**
+ * Reports the prerequisites immediately and whenever they change, and returns a function that stops the watch. They are
+ * checked one at a time, so that a hung mount blocks only one thread.
+ */
+export function watchPrerequisites(
   cluster: Cluster,
   node: string,
-  take: (input: Input & { kind: 'equipment-seen' }) => void,
+  handleInput: (input: Input & { kind: 'equipment-seen' }) => void,
 ): () => void {
   const mine = packagesWithPrograms(cluster).filter(({ nodes }) => nodes.includes(node));
-  let told = '';
-  let isOver = mine.length === 0;
-  const look = async (): Promise<void> => {
-    const packages: Record<string, Equipment> = {};
+  let lastReported = '';
+  let isStopped = mine.length === 0;
+  const check = async (): Promise<void> => {
+    const packages: Record<string, PackagePrerequisites> = {};
     for (const one of mine)
-      for (const need of needsOf(one)) if (!isOver) (packages[one.name] ??= {})[textOf(need)] = await digestOf(need);
-    if (isOver) return;
-    if (JSON.stringify(packages) !== told) take({ kind: 'equipment-seen', packages });
-    told = JSON.stringify(packages);
-    setTimeout(() => void look(), LOOK_EACH_MS).unref();
+      for (const need of packagePrerequisites(one))
+        if (!isStopped) (packages[one.name] ??= {})[describePrerequisite(need)] = await prerequisiteDigest(need);
+    if (isStopped) return;
+    if (JSON.stringify(packages) !== lastReported) handleInput({ kind: 'equipment-seen', packages });
+    lastReported = JSON.stringify(packages);
+    setTimeout(() => void check(), CHECK_INTERVAL_MS).unref();
   };
-  void look();
-  return () => (isOver = true);
+  void check();
+  return () => (isStopped = true);
 }

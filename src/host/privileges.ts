@@ -1,14 +1,14 @@
 /**
- * What the kernel lets this process do: a container, or a service with few capabilities, may do less than root of the host. With
- * an error batond does not start; without the rest it serves, less well.
+ * Checks what the kernel allows this process to do, because a container or a service with few capabilities can do less
+ * than the host's root. An error prevents batond from starting. With a warning it runs, but less reliably.
  */
 import { accessSync, constants, readFileSync } from 'node:fs';
-import { mayAskForRealTime } from '../../drivers/linux/priority.js';
+import { canUseRealTimeScheduling } from '../../drivers/linux/priority.js';
 import { AF, openSocket, SOCK, type NativeSocket } from '../../drivers/linux/socket.js';
-import { sizeBuffer } from '../../drivers/linux/socket-buffer.js';
-import { readSettings } from '../../drivers/linux/sysctl.js';
+import { setSocketBufferSize } from '../../drivers/linux/socket-buffer.js';
+import { readNicSysctls } from '../../drivers/linux/sysctl.js';
 import type { ClusterNode } from '../config/cluster.js';
-import { SETTINGS } from '../takeover/settings.js';
+import { NIC_SYSCTLS } from '../core/takeover/settings.js';
 
 export interface PrivilegeFinding {
   what: 'capabilities' | 'sockets' | 'buffers' | 'real-time' | 'settings';
@@ -17,25 +17,33 @@ export interface PrivilegeFinding {
   fix: string;
 }
 
-/** Bits of capability(7). */
+/** The capabilities' bit numbers (capabilities(7)). */
 const CAPABILITIES = { CAP_NET_ADMIN: 12, CAP_NET_RAW: 13 };
-/** Far more than any host allows without being forced. */
+/** A socket buffer size that is far above what any host allows without the privileged FORCE socket options. */
 const BUFFER_BYTES = 1 << 26;
 
-export function privilegeFindings(self: ClusterNode): PrivilegeFinding[] {
+export function checkProcessPrivileges(self: ClusterNode): PrivilegeFinding[] {
   const lacking = lackingCapabilities();
   if (lacking.length > 0) {
     const text = `batond needs ${lacking.join(' and ')}`;
     return [
-      { what: 'capabilities', severity: 'error', text, fix: 'run it as root, or give the service those capabilities' },
+      {
+        what: 'capabilities',
+        severity: 'error',
+        text,
+        fix: 'run batond as root, or grant those capabilities to its service',
+      },
     ];
   }
   return [...socketFindings(), ...priorityFindings(), ...settingFindings(self)];
 }
 
-/** For commands: what an ordinary user may do says nothing of batond. */
-export function rootPrivilegeFindings(self: ClusterNode): PrivilegeFinding[] {
-  return process.getuid?.() === 0 ? privilegeFindings(self) : [];
+/**
+ * Checks privileges for a CLI command, but only if it runs as root, because an ordinary user's privileges say nothing
+ * about batond's.
+ */
+export function checkPrivilegesIfRoot(self: ClusterNode): PrivilegeFinding[] {
+  return process.getuid?.() === 0 ? checkProcessPrivileges(self) : [];
 }
 
 function lackingCapabilities(): string[] {
@@ -44,37 +52,38 @@ function lackingCapabilities(): string[] {
   return Object.entries(CAPABILITIES).flatMap(([name, bit]) => (((held >> BigInt(bit)) & 1n) === 0n ? [name] : []));
 }
 
-/** A capability may be there, and a filter of system calls (seccomp) refuse all the same. */
+/** Tries to open a packet socket, because a seccomp filter may deny it even if the capability is present. */
 function socketFindings(): PrivilegeFinding[] {
   let socket: NativeSocket;
   try {
     socket = openSocket(AF.packet, SOCK.raw, 0);
   } catch (error) {
-    const text = `the kernel gives batond no packet socket: ${(error as Error).message}`;
-    const fix = 'let the service or container have them (RestrictAddressFamilies=, seccomp)';
+    const text = `batond cannot open a packet socket: ${(error as Error).message}`;
+    const fix = 'allow AF_PACKET sockets for the service or container (RestrictAddressFamilies=, seccomp)';
     return [{ what: 'sockets', severity: 'error', text, fix }];
   }
-  const isForced = sizeBuffer(socket, 'send', BUFFER_BYTES);
+  const isForced = setSocketBufferSize(socket, 'send', BUFFER_BYTES);
   socket.close();
   if (isForced) return [];
   const text =
-    'socket buffers stay within the limits of the host, as in any unprivileged container: a burst may cost frames';
-  const fix = 'on the host: sysctl -w net.core.rmem_max=8388608 net.core.wmem_max=16777216';
+    "batond cannot enlarge its socket buffers beyond the host's limits (usual in an unprivileged container), so it may lose frames during a traffic burst";
+  const fix = 'on the host, run: sysctl -w net.core.rmem_max=8388608 net.core.wmem_max=16777216';
   return [{ what: 'buffers', severity: 'warning', text, fix }];
 }
 
 function priorityFindings(): PrivilegeFinding[] {
-  if (mayAskForRealTime()) return [];
-  const text = 'batond gets no real-time priority: on a busy host its lease may end';
-  const fix = 'give it CAP_SYS_NICE, or LimitRTPRIO=50; an unprivileged container has neither';
+  if (canUseRealTimeScheduling()) return [];
+  const text =
+    'batond cannot get real-time priority, so on a busy host it may renew its lease too late and briefly stop serving';
+  const fix = 'grant CAP_SYS_NICE or set LimitRTPRIO=50 (neither is available in an unprivileged container)';
   return [{ what: 'real-time', severity: 'warning', text, fix }];
 }
 
-/** Settings that batond needs and cannot write here. One that has the right value already does not matter. */
+/** Finds the sysctls that batond needs to change but cannot write. A sysctl that already has the right value is ignored. */
 function settingFindings({ nets }: ClusterNode): PrivilegeFinding[] {
   const nics = [...new Set(nets.flatMap(({ primary, standby }) => [primary, ...standby]))];
   const wanted = nics.flatMap((nic) => {
-    const present = readSettings(
+    const present = readNicSysctls(
       nic,
       WANTED.map(({ name }) => name),
     );
@@ -84,12 +93,13 @@ function settingFindings({ nets }: ClusterNode): PrivilegeFinding[] {
   });
   const locked = wanted.filter(({ path }) => !isWritable(`/proc/sys/${path}`));
   if (locked.length === 0) return [];
-  const text = 'kernel settings of the NICs cannot be written here: one may answer ARP for the addresses of another';
-  const fix = `let the container write below /proc/sys/net, or do on the host, for it: sysctl -w ${locked.map(({ path, value }) => `${path}=${value}`).join(' ')}`;
+  const text =
+    "batond cannot change the interfaces' kernel settings, so one interface may answer ARP requests for another's addresses";
+  const fix = `make /proc/sys/net writable in the container, or run this from the host in the container's network namespace: sysctl -w ${locked.map(({ path, value }) => `${path}=${value}`).join(' ')}`;
   return [{ what: 'settings', severity: 'warning', text, fix }];
 }
 
-const WANTED = SETTINGS.filter(({ role }) => role === 'both');
+const WANTED = NIC_SYSCTLS.filter(({ role }) => role === 'both');
 
 function isWritable(path: string): boolean {
   try {

@@ -1,7 +1,13 @@
-/** Thrown when batond cannot start. The message says why and what to do; `exitCode` is one of those that all commands share. */
-export class Unready extends Error {
-  override readonly name = 'Unready';
-  /** `mayPass`: nobody need change a file or the command for it, and the next try may go well. */
+/**
+ * The error for a batond that cannot start. The message says why and what to do, and `exitCode` is one of the exit
+ * codes that all commands share.
+ */
+export class StartupError extends Error {
+  override readonly name = 'StartupError';
+  /**
+   * `mayPass` means that the problem may be temporary, so a retry can succeed without any change to a file or the
+   * command line.
+   */
   constructor(
     message: string,
     readonly exitCode: 1 | 2,
@@ -11,26 +17,31 @@ export class Unready extends Error {
   }
 }
 
-const WHY: Record<string, string> = {
-  ENOENT: 'it is not there and cannot be made',
-  EACCES: 'this user may not write there',
-  EPERM: 'this user may not write there',
+const ERRNO_REASONS: Record<string, string> = {
+  ENOENT: 'it does not exist and cannot be created',
+  EACCES: 'permission denied',
+  EPERM: 'permission denied',
   EROFS: 'the file system is read-only',
   ENOTDIR: 'a part of the path is not a directory',
   EEXIST: 'it is not a directory',
   ENOSPC: 'the disk is full',
 };
 
-export function unusable(what: 'run' | 'state', path: string, flag: string, error: unknown): Unready {
+export function unusableDirectoryError(
+  what: 'run' | 'state',
+  path: string,
+  flag: string,
+  error: unknown,
+): StartupError {
   const code = (error as NodeJS.ErrnoException).code ?? String(error);
-  return new Unready(
-    `the ${what} directory ${path} cannot be used: ${WHY[code] ?? code}\nmend it, or name another with ${flag}`,
+  return new StartupError(
+    `the ${what} directory ${path} cannot be used: ${ERRNO_REASONS[code] ?? code}\nFix the directory, or choose another one with ${flag}.`,
     1,
   );
 }
 
-export const anotherBatond = (does: string): Unready =>
-  new Unready(
-    `another batond ${does}\nstop it first; a --shadow beside it wants a --run-dir and a --state-dir of its own`,
+export const anotherBatondError = (does: string): StartupError =>
+  new StartupError(
+    `another batond ${does}\nStop that batond first. To run with --shadow beside it, pass a separate --run-dir and --state-dir.`,
     1,
   );

@@ -1,51 +1,63 @@
-/** `baton demo`: the scenario `demo` told as it happens, on this machine's kernel as root, else on the simulator. */
-import { runDrill } from './drill.js';
-import type { DrillReport, TimelineLine } from './report.js';
-import { openLab } from './labs.js';
+/**
+ * Implements `baton demo`, which runs the scenario `demo` and reports it step by step. It uses the real kernel when run
+ * as root, and the simulator otherwise.
+ */
+import type { Ms } from '../core/input.js';
+import type { DemoStep } from './demo-narration.js';
+import { runScenario } from './scenario-run.js';
+import { withoutStartupDowntime } from './expectations.js';
+import { openScenarioBackend, type ScenarioBackendName } from './labs.js';
 import { loadScenario } from './load.js';
+import type { ScenarioReport, TimelineLine } from './report.js';
+import { describeScenarioLayout, type ScenarioLayout } from '../../drivers/scenario/scenario-layout.js';
+
+export interface DemoStartInfo {
+  lab: ScenarioBackendName;
+  /**
+   * The reason why the demo cannot run on the real kernel and uses the simulator. It is absent if the real kernel is
+   * used, or if the simulator was requested.
+   */
+  fallbackReason?: string;
+  setting: ScenarioLayout;
+}
 
 export interface DemoOptions {
-  /** One line of the story; `kind` is for its colour. */
-  say: (text: string, kind: TimelineLine['what'] | 'title') => void;
+  onStart: (start: DemoStartInfo) => void;
+  /** Called when a step begins. */
+  onHeadline: (headline: TimelineLine) => void;
+  /** Called when a step is over, because only then can the events of all nodes be put in order. */
+  onStep: (step: DemoStep) => void;
   signal?: AbortSignal;
-  /** Not the kernel, even as root. */
+  /** Whether to use the simulator even when running as root. */
   simulator?: boolean;
 }
 
-const INDENT = ' '.repeat(10);
-
-export async function runDemo(options: DemoOptions): Promise<DrillReport> {
+export async function runDemo(options: DemoOptions): Promise<ScenarioReport> {
   const scenario = loadScenario('demo');
-  const kernel = options.simulator === true ? 'asked for the simulator' : await openLab('kernel', scenario);
-  const lab = typeof kernel === 'string' ? await openLab('simulator') : kernel;
+  const setting = describeScenarioLayout(scenario);
+  const kernel = options.simulator === true ? undefined : await openScenarioBackend('kernel', scenario);
+  const lab = typeof kernel === 'object' ? kernel : await openScenarioBackend('simulator');
   if (typeof lab === 'string') throw new Error(lab);
-  if (typeof kernel === 'string')
-    options.say(`On the simulator, in virtual time (${kernel}): the same daemon's decisions, no kernel.`, 'title');
-  else
-    options.say(
-      'On this kernel: switches, two servers, a client and an arbiter as network namespaces, real daemons, real packets.',
-      'title',
-    );
-  return runDrill(scenario, lab, {
+  options.onStart({ lab: lab.name, setting, ...(typeof kernel === 'string' && { fallbackReason: kernel }) });
+
+  let fromMs: Ms | null = null;
+  let lines: TimelineLine[] = [];
+  const endStep = (toMs: Ms, probes: DemoStep['probes'], holds: DemoStep['holds']): void => {
+    if (fromMs === null) return;
+    options.onStep({ fromMs, toMs, lines: lines.sort((a, b) => a.at - b.at), probes, holds, setting });
+    lines = [];
+  };
+  const report = await runScenario(scenario, lab, {
     onLine: (line) => {
-      const time = `${(line.at / 1000).toFixed(3).padStart(8)}s `;
-      if (line.what === 'say') options.say(`\n${time}${line.text}`, 'say');
-      else if (line.what === 'met' || line.what === 'unmet' || (line.what === 'journal' && !isAside(line.text)))
-        options.say(wrap(`${time}  ${line.text}`), line.what);
+      if (line.what === 'say') {
+        endStep(line.at, lab.probes().map(withoutStartupDowntime), lab.ownershipIntervals());
+        fromMs = line.at;
+        options.onHeadline(line);
+      } else if (line.what !== 'outage') lines.push(line);
     },
     ...(options.signal ? { signal: options.signal } : {}),
   });
-}
-
-/** True, and not the story: how the daemons come to agree, and what they look at meanwhile. */
-const ASIDE =
-  / (polling|readiness|settings|path|role|committed|adopted|formed|node-started|state-lost|alarm-raised|alarm-cleared|lease over|nic-health \S+ (up|suspect)) /;
-
-export function isAside(text: string): boolean {
-  return ASIDE.test(text);
-}
-
-/** Long outage lists go on under their first line. */
-function wrap(text: string): string {
-  return text.replace(/; /g, `;\n${INDENT}    `);
+  // An aborted run has no measurements for its last step.
+  if (report.broken === undefined) endStep(report.endedAt, report.outages, report.holds);
+  return report;
 }

@@ -1,61 +1,79 @@
-/** Judges a drill from the world's truth (kernel tables, frames, probes); the daemon's own opinion counts only where it is what is asked. */
-import type { Hold, Lab, NodeTruth, ProbeReport } from '../../drivers/lab.js';
-import type { Ms } from '../input.js';
-import type { JournalEntry } from '../status.js';
-import { floatingAddresses, withLaterFile } from './floating.js';
-import { showUnsettled, unsettled } from './invariant/convergence.js';
-import { overlapsWrong } from './invariant/one-holder.js';
-import { strayMacs } from './invariant/one-port.js';
-import { strayAddresses } from './invariant/stationary-stays.js';
-import type { Expectation, NicRef, Scenario } from './scenario.js';
+/**
+ * Checks a scenario's expectations against ground truth (kernel tables, frames and probes). The daemon's own status is
+ * used only where an expectation is about that status.
+ */
+import type {
+  OwnershipInterval,
+  ScenarioTestEnvironment,
+  NodeKernelState,
+  ClientProbeReport,
+} from '../../drivers/lab.js';
+import { originalRouteText } from '../../drivers/route-text.js';
+import type { Ms } from '../core/input.js';
+import type { JournalEntry } from '../core/status.js';
+import { floatingAddresses, scenarioAfterConfigChange } from '../../drivers/scenario/floating.js';
+import { formatConvergenceProblem, findConvergenceProblems } from './invariant/convergence.js';
+import { checkSplitBrainLimit } from './invariant/single-owner.js';
+import { findMacFlaps } from './invariant/one-port.js';
+import { findMisplacedAddresses } from './invariant/stationary-stays.js';
+import type { Expectation, NicRef, Scenario } from '../../drivers/scenario/scenario.js';
 
-/** Probes tell of a silence once it has lasted 5 ms; a blow's own needs a little longer to begin. */
-const SILENCE_TOLD_MS: Ms = 10;
+/**
+ * The time to wait after a fault before trusting the clients' ping results. They report an outage only after 5 ms, and
+ * the outage from a fault takes a little longer to begin.
+ */
+const OUTAGE_DETECTION_MS: Ms = 10;
 
-/** The gate closes so long before the lease ends, at most: its margin, and what its write takes. */
+/**
+ * The maximum time by which a node's gate (its nftables rules) blocks the virtual IPs before the lease ends: a safety
+ * margin plus the time to write the rules.
+ */
 const GATE_EARLY_MS: Ms = 300;
 
-/** A gap that begins so early began before the drill. */
+/** A gap in the ping replies that starts within this time is considered to have started before the scenario. */
 const START_MS: Ms = 5;
 
-/** An expectation under way. */
-export interface Pending {
+/** An expectation that is still being checked. */
+export interface PendingExpectation {
   from: Ms;
   until: Ms;
-  /** Its end in the story's own time, which no delay of this machine has shifted. */
+  /** The deadline in the scenario's nominal time, unaffected by delays on the machine that runs it. */
   dueAt: Ms;
   expected: Expectation;
   label: string;
 }
 
-/** What the drill knew before the first blow. */
-export interface Baseline {
+/** The state that was recorded before the first fault. */
+export interface ScenarioBaseline {
   routes: Record<string, string[]>;
 }
 
-/** What of the expectation does not hold now, in words; empty if all does. `events` are counted only when `final`. */
-export async function unmet(
-  lab: Lab,
+/**
+ * Returns a description of each part of the expectation that does not hold now. `events` are counted only when `final`
+ * is set.
+ */
+export async function checkExpectation(
+  lab: ScenarioTestEnvironment,
   scenario: Scenario,
-  pending: Pending,
-  baseline: Baseline,
+  pending: PendingExpectation,
+  baseline: ScenarioBaseline,
   final: boolean,
 ): Promise<string[]> {
   const { expected } = pending;
   const wrong: string[] = [];
   for (const [address, where] of Object.entries(expected.carried ?? {}))
-    wrong.push(...(await carriedWrong(lab, address, nicOf(where))));
+    wrong.push(...(await checkAddressLocation(lab, address, splitNicRef(where))));
   for (const [where, wanted] of Object.entries(expected.health ?? {})) {
-    const { node, nic } = nicOf(where);
+    const { node, nic } = splitNicRef(where);
     const seen = (await lab.status(node))?.nics.find((candidate) => candidate.name === nic);
-    const found = seen ? [seen.health, seen.reason].filter(Boolean).join(' ') : 'not shown';
+    const found = seen ? [seen.health, seen.reason].filter(Boolean).join(' ') : 'missing from the status';
     if (found !== wanted && !(wanted === 'down' && seen?.health === 'down'))
-      wrong.push(`${where} is ${found}, not ${wanted}`);
+      wrong.push(`interface ${where} is ${found}, expected ${wanted}`);
   }
   for (const [where, wanted] of Object.entries(expected.ports ?? {}))
-    wrong.push(...(await portsWrong(lab, nicOf(where), wanted)));
+    wrong.push(...(await checkBondPorts(lab, splitNicRef(where), wanted)));
   for (const node of expected.routesKept ?? [])
-    wrong.push(...routesWrong(node, baseline.routes[node] ?? [], (await lab.truth(node)).routes));
+    wrong.push(...checkRoutes(node, baseline.routes[node] ?? [], (await lab.kernelState(node)).routes));
   for (const [node, words] of Object.entries(expected.alarms ?? {})) {
     const raised = (await lab.status(node))?.alarms ?? [];
     const has = raised.map(({ what }) => what).join(', ') || 'none';
@@ -63,77 +81,89 @@ export async function unmet(
       if (
         !raised.some(({ what, text }) => what === word || (word.includes(': ') && `${what}: ${text}`.startsWith(word)))
       )
-        wrong.push(`${node} has no alarm ${word} (has: ${has})`);
+        wrong.push(`${node} did not raise the expected alarm ${word} (active alarms: ${has})`);
   }
-  wrong.push(...(await clusterWrong(lab, scenario, expected)));
+  wrong.push(...(await checkClusterStatus(lab, scenario, expected)));
   if (expected.peace) {
     const hasNewFile = scenario.steps.some(({ fault }) => fault?.startsWith('new-file'));
-    const inForce = hasNewFile ? withLaterFile(scenario) : scenario;
-    wrong.push(...(await unsettled(lab, inForce, expected.peace)).map(showUnsettled));
+    const inForce = hasNewFile ? scenarioAfterConfigChange(scenario) : scenario;
+    wrong.push(...(await findConvergenceProblems(lab, inForce, expected.peace)).map(formatConvergenceProblem));
   }
-  for (const address of expected.dark ?? []) wrong.push(...darkWrong(lab, address));
-  const dealtAt = pending.until - expected.within;
-  if (expected.answers && !expected.throughout && !final && lab.now() < dealtAt + SILENCE_TOLD_MS)
-    wrong.push('too early to tell who answers');
-  for (const address of expected.answers ?? []) wrong.push(...answersWrong(lab, address));
+  for (const address of expected.dark ?? []) wrong.push(...checkUnreachable(lab, address));
+  const injectedAt = pending.until - expected.within;
+  if (expected.answers && !expected.throughout && !final && lab.now() < injectedAt + OUTAGE_DETECTION_MS)
+    wrong.push('it is too early to tell whether the address answers');
+  for (const address of expected.answers ?? []) wrong.push(...checkReachable(lab, address));
   for (const [where, mac] of Object.entries(expected.neighbour ?? {})) {
     const [client = '', address = ''] = where.split(' ');
     const found = await lab.neighbour(client, address);
-    if (found !== mac) wrong.push(`${client} has ${found ?? 'no MAC'} for ${address}, not ${mac}`);
+    if (found !== mac)
+      wrong.push(`the neighbor table of ${client} has ${found ?? 'no MAC'} for ${address}, expected ${mac}`);
   }
   if (expected.multicast !== undefined) {
     const { node = '' } = scenario.topology.multicast ?? {};
     const got = lab.multicastReceived(node, lab.now() - 300) > 0;
     if (got !== expected.multicast) wrong.push(`the multicast stream ${got ? 'arrives' : 'does not arrive'}`);
   }
-  if (final) wrong.push(...eventsWrong(lab, expected, pending));
+  if (final) wrong.push(...checkEventCounts(lab, expected, pending));
   return wrong;
 }
 
-async function carriedWrong(lab: Lab, address: string, where: NicRef): Promise<string[]> {
-  const { addresses } = await lab.truth(where.node);
+async function checkAddressLocation(lab: ScenarioTestEnvironment, address: string, where: NicRef): Promise<string[]> {
+  const { addresses } = await lab.kernelState(where.node);
   const on = Object.keys(addresses).filter((nic) =>
     addresses[nic]!.some((candidate) => candidate.split('/')[0] === address),
   );
   return on.length === 1 && on[0] === where.nic
     ? []
-    : [`${address} is on ${on.join(' and ') || 'no NIC'} of ${where.node}, not on ${where.nic} alone`];
+    : [`${address} is on ${on.join(' and ') || 'no interface'} of ${where.node}, expected only on ${where.nic}`];
 }
 
-/** A team does not tell which of its ports sends: `up` is as good as either. */
-async function portsWrong(lab: Lab, { node, nic }: NicRef, wanted: Record<string, string>): Promise<string[]> {
+/**
+ * Checks the port states of a bond or team. A team does not report which port is active, so `up` matches both `active`
+ * and `backup`.
+ */
+async function checkBondPorts(
+  lab: ScenarioTestEnvironment,
+  { node, nic }: NicRef,
+  wanted: Record<string, string>,
+): Promise<string[]> {
   const ports = (await lab.status(node))?.nics.find((candidate) => candidate.name === nic)?.ports ?? [];
   return Object.entries(wanted).flatMap(([name, state]) => {
-    const found = ports.find((port) => port.nic === name)?.state ?? 'not shown';
+    const found = ports.find((port) => port.nic === name)?.state ?? 'missing from the status';
     const fits = found === state || (found === 'up' && state !== 'down');
-    return fits ? [] : [`port ${name} of ${node}.${nic} is ${found}, not ${state}`];
+    return fits ? [] : [`port ${name} of ${node}.${nic} is ${found}, expected ${state}`];
   });
 }
 
-/** Routes compared without their device: a switch moves it, and nothing else (S7). */
-function routesWrong(node: string, before: string[], now: string[]): string[] {
-  const aside = (routes: string[]): string[] => routes.map((route) => route.replace(/\bdev \S+/g, 'dev *')).sort();
+/**
+ * Checks that the node has the same routes as before (rule S7). Their device is ignored, because an interface failover
+ * changes the device and nothing else.
+ */
+function checkRoutes(node: string, before: string[], now: string[]): string[] {
+  const aside = (routes: string[]): string[] =>
+    routes.map((route) => originalRouteText(route).replace(/\bdev \S+/g, 'dev *')).sort();
   const [was, is] = [aside(before), aside(now)];
   const lost = was.filter((route) => !is.includes(route)).map((route) => `${node} lost the route ${route}`);
   const added = is.filter((route) => !was.includes(route)).map((route) => `${node} has a new route ${route}`);
   if (lost.length + added.length === 0 && was.length !== is.length)
-    return [`${node} has ${is.length} routes, had ${was.length}`];
+    return [`${node} has ${is.length} routes, but had ${was.length} before`];
   return [...lost, ...added];
 }
 
-function answersWrong(lab: Lab, address: string): string[] {
+function checkReachable(lab: ScenarioTestEnvironment, address: string): string[] {
   const now = lab.now();
   const asked = lab.probes().filter((probe) => probe.address === address);
-  if (asked.length === 0) return [`nobody probes ${address}`];
-  return asked.filter((probe) => silentAt(probe, now)).map((probe) => `${address} does not answer ${probe.client}`);
+  if (asked.length === 0) return [`no client in the scenario probes ${address}`];
+  return asked.filter((probe) => silentAt(probe, now)).map((probe) => `${probe.client} cannot reach ${address}`);
 }
 
-function silentAt(probe: ProbeReport, now: Ms): boolean {
+function silentAt(probe: ClientProbeReport, now: Ms): boolean {
   const last = probe.gaps.at(-1);
   return probe.answered === 0 || (last !== undefined && last.toMs >= now - 2);
 }
 
-function eventsWrong(lab: Lab, expected: Expectation, pending: Pending): string[] {
+function checkEventCounts(lab: ScenarioTestEnvironment, expected: Expectation, pending: PendingExpectation): string[] {
   return Object.entries(expected.events ?? {}).flatMap(([key, count]) => {
     const [node, event] = key.split(' ');
     const seen = lab
@@ -142,79 +172,92 @@ function eventsWrong(lab: Lab, expected: Expectation, pending: Pending): string[
         (entry) =>
           entry.node === node && entry.event === event && entry.at >= pending.from && entry.at <= pending.until,
       );
-    return seen.length === count ? [] : [`${node} journalled ${event} ${seen.length} times, not ${count}`];
+    return seen.length === count ? [] : [`${node} logged the event ${event} ${seen.length} times, expected ${count}`];
   });
 }
 
-/** What nodes say of each other, and who answers for a package. */
-async function clusterWrong(lab: Lab, scenario: Scenario, expected: Expectation): Promise<string[]> {
+/** Checks what the nodes report about each other, and which node answers for each package. */
+async function checkClusterStatus(
+  lab: ScenarioTestEnvironment,
+  scenario: Scenario,
+  expected: Expectation,
+): Promise<string[]> {
   const wrong: string[] = [];
   for (const [name, node] of Object.entries(expected.holder ?? {}))
-    wrong.push(...holderWrong(lab, scenario, name, node));
+    wrong.push(...checkOwner(lab, scenario, name, node));
   for (const [where, wanted] of Object.entries(expected.programs ?? {})) {
     const [node, name] = where.split('.') as [string, string];
     const found = await lab.programs(node, name);
-    if (found !== wanted) wrong.push(`${found} programs of ${name} run on ${node}, not ${wanted}`);
+    if (found !== wanted) wrong.push(`${found} programs of package ${name} are running on ${node}, expected ${wanted}`);
   }
-  if (expected.coordinator !== undefined) wrong.push(...(await coordinatorWrong(lab, scenario, expected.coordinator)));
+  if (expected.coordinator !== undefined) wrong.push(...(await checkCoordinator(lab, scenario, expected.coordinator)));
   for (const [where, wanted] of Object.entries(expected.peers ?? {})) {
     const [node, peer] = where.split('.');
-    const found = (await lab.status(node!))?.peers.find((one) => one.node === peer)?.health ?? 'not shown';
-    if (found !== wanted) wrong.push(`${peer} is ${found} to ${node}, not ${wanted}`);
+    const found =
+      (await lab.status(node!))?.peers.find((one) => one.node === peer)?.health ?? 'missing from the status';
+    if (found !== wanted) wrong.push(`${node} reports ${peer} as ${found}, expected ${wanted}`);
   }
   for (const [where, wanted] of Object.entries(expected.paths ?? {})) {
     const [node, peer, net] = where.split('.');
     const path = (await lab.status(node!))?.paths.find((one) => one.peer === peer && one.net === net);
-    const found = path ? `${path.state}${path.rerouted ? ' rerouted' : ''}` : 'not shown';
-    if (found !== wanted) wrong.push(`the path ${where} is ${found}, not ${wanted}`);
+    const found = path ? `${path.state}${path.rerouted ? ' rerouted' : ''}` : 'missing from the status';
+    if (found !== wanted) wrong.push(`the heartbeat path ${where} is ${found}, expected ${wanted}`);
   }
   for (const [node, words] of Object.entries(expected.noAlarms ?? {})) {
     const raised = (await lab.status(node))?.alarms.map((alarm) => alarm.what) ?? ['no-answer'];
     const bad = words.length === 0 ? raised : raised.filter((what) => words.includes(what));
-    if (bad.length > 0) wrong.push(`${node} has the alarm ${bad.join(', ')}`);
+    if (bad.length > 0) wrong.push(`${node} raised an unexpected alarm: ${bad.join(', ')}`);
   }
   for (const [node, wanted] of Object.entries(expected.gate ?? {})) {
-    const found = (await lab.status(node))?.gate ?? 'not shown';
-    if (found !== wanted) wrong.push(`the gate of ${node} is ${found}, not ${wanted}`);
+    const found = (await lab.status(node))?.gate ?? 'missing from the status';
+    if (found !== wanted) wrong.push(`the gate of ${node} is ${found}, expected ${wanted}`);
   }
-  wrong.push(...(await votersWrong(lab, expected)));
+  wrong.push(...(await checkVoters(lab, expected)));
   return wrong;
 }
 
-async function votersWrong(lab: Lab, { voters, waiting, revision }: Expectation): Promise<string[]> {
+async function checkVoters(
+  lab: ScenarioTestEnvironment,
+  { voters, waiting, revision }: Expectation,
+): Promise<string[]> {
   const wrong: string[] = [];
   for (const [node, wanted] of Object.entries(voters ?? {})) {
     const seen = (await lab.status(node))?.membership;
-    const found = seen ? [...seen.voters].sort().join(' ') : 'not shown';
+    const found = seen ? [...seen.voters].sort().join(' ') : 'missing from the status';
     const former = seen?.previousVoters === undefined ? '' : ` with ${seen.previousVoters.join(' ')}`;
     if (`${found}${former}` !== [...wanted].sort().join(' '))
-      wrong.push(`the voters are ${found}${former} to ${node}, not ${wanted.join(' ')}`);
+      wrong.push(`${node} reports the voters as ${found}${former}, expected ${wanted.join(' ')}`);
   }
   for (const [node, wanted] of Object.entries(revision ?? {})) {
     const status = await lab.status(node);
     const { number = 1, state = 'settled', departs } = status?.file ?? {};
     const found = status === null ? 'none' : `${number} ${departs ?? state}`;
-    if (found !== wanted) wrong.push(`${node} runs revision ${found}, not ${wanted}`);
+    if (found !== wanted) wrong.push(`${node} runs revision ${found}, expected ${wanted}`);
   }
   for (const [node, wanted] of Object.entries(waiting ?? {})) {
-    const found = (await lab.status(node))?.membership?.waiting ?? 'for nothing';
-    if (!found.startsWith(wanted)) wrong.push(`${node} ${found}, not ${wanted}`);
+    const found = (await lab.status(node))?.membership?.waiting ?? 'nothing';
+    if (!found.startsWith(wanted))
+      wrong.push(`${node} reports "${found}" as its reason for waiting, expected "${wanted}"`);
   }
   return wrong;
 }
 
-function holderWrong(lab: Lab, scenario: Scenario, name: string, wanted: string | null): string[] {
+function checkOwner(lab: ScenarioTestEnvironment, scenario: Scenario, name: string, wanted: string | null): string[] {
   const addresses = floatingAddresses(scenario).filter((floating) => floating.package === name);
   if (addresses.length === 0) return [`package ${name} has no address`];
   return addresses.flatMap(({ address }) => {
-    const found = lab.holder(address);
+    const found = lab.currentOwner(address);
     return found === wanted
       ? []
-      : [`${found ?? 'nobody'} answers for ${address} of ${name}, not ${wanted ?? 'nobody'}`];
+      : [`${found ?? 'no node'} answers for ${address} of package ${name}, expected ${wanted ?? 'no node'}`];
   });
 }
 
-async function coordinatorWrong(lab: Lab, scenario: Scenario, wanted: string | null): Promise<string[]> {
+async function checkCoordinator(
+  lab: ScenarioTestEnvironment,
+  scenario: Scenario,
+  wanted: string | null,
+): Promise<string[]> {
   const named: Record<string, string | null> = {};
   for (const node of Object.keys(scenario.topology.nodes)) {
     const status = await lab.status(node);
@@ -226,24 +269,26 @@ async function coordinatorWrong(lab: Lab, scenario: Scenario, wanted: string | n
       ? typeof names[0] === 'string' && names.every((name) => name === names[0])
       : names.every((name) => name === wanted);
   if (names.length > 0 && right) return [];
-  const told = Object.entries(named).map(([node, name]) => `${node} names ${name ?? 'no'} coordinator`);
-  return [`${told.join(', ') || 'nobody tells who coordinates'}; expected ${wanted ?? 'none'}`];
+  const reports = Object.entries(named).map(
+    ([node, name]) => `${node} reports ${name ?? 'no node'} as the coordinator`,
+  );
+  return [`${reports.join(', ') || 'no node reports a coordinator'}; expected ${wanted ?? 'none'}`];
 }
 
-/** By the watcher's word, and by that of whoever asks for it. */
-function darkWrong(lab: Lab, address: string): string[] {
-  const holder = lab.holder(address);
-  // Asked before the probes are: what goes on then ends later.
+/** Checks that the address is unreachable, according to both the address watcher and the clients that ping it. */
+function checkUnreachable(lab: ScenarioTestEnvironment, address: string): string[] {
+  const holder = lab.currentOwner(address);
+  // Read the time before the ping results, so that an outage that is still in progress ends no earlier than `now`.
   const now = lab.now();
-  const heard = lab.probes().filter((probe) => probe.address === address && !silentAt(probe, now));
+  const reaching = lab.probes().filter((probe) => probe.address === address && !silentAt(probe, now));
   return [
-    ...(holder === null ? [] : [`${holder} answers for ${address}`]),
-    ...heard.map((probe) => `${address} answers ${probe.client}`),
+    ...(holder === null ? [] : [`${holder} answers for ${address}, which should be unreachable`]),
+    ...reaching.map((probe) => `${probe.client} can reach ${address}, which should be unreachable`),
   ];
 }
 
-/** What must hold over the whole drill. */
-export async function alwaysWrong(lab: Lab, scenario: Scenario): Promise<string[]> {
+/** Checks the conditions that must hold throughout the whole run, and returns the failures. */
+export async function checkAlwaysConditions(lab: ScenarioTestEnvironment, scenario: Scenario): Promise<string[]> {
   const wrong: string[] = [];
   const floating = floatingAddresses(scenario);
   for (const [address, bound] of Object.entries(scenario.always.outage)) {
@@ -252,13 +297,15 @@ export async function alwaysWrong(lab: Lab, scenario: Scenario): Promise<string[
     const probes = lab
       .probes()
       .filter((probe) => probe.address === address)
-      .map((probe) => (floats ? sinceItFirstAnswered(probe) : probe));
-    if (probes.length === 0) wrong.push(`nobody probes ${address}`);
+      .map((probe) => (floats ? withoutStartupDowntime(probe) : probe));
+    if (probes.length === 0) wrong.push(`no client in the scenario probes ${address}`);
     for (const probe of probes) {
-      const longest = longestGap(probe);
-      if (probe.answered === 0) wrong.push(`${address} never answered ${probe.client}`);
+      const longest = longestOutageMs(probe);
+      if (probe.answered === 0) wrong.push(`${probe.client} could never reach ${address}`);
       else if (longest > boundMs)
-        wrong.push(`${address} was out for ${longest.toFixed(1)} ms to ${probe.client}, more than ${boundMs} ms`);
+        wrong.push(
+          `${probe.client} could not reach ${address} for ${longest.toFixed(1)} ms, which exceeds the limit of ${boundMs} ms`,
+        );
     }
   }
   if (scenario.always.tcp) {
@@ -267,53 +314,63 @@ export async function alwaysWrong(lab: Lab, scenario: Scenario): Promise<string[
   }
   if (scenario.always.still) {
     const moves = lab.journal().filter((entry) => entry.event === 'switch-started');
-    if (moves.length > 0) wrong.push(`${moves.length} switches where none was due: ${describeEntry(moves[0]!)}`);
+    if (moves.length > 0)
+      wrong.push(
+        `expected no interface failover, but counted ${moves.length}. The first was: ${describeEventLogEntry(moves[0]!)}`,
+      );
   }
   if (scenario.always.unmoved) {
-    const holds = lab.holds();
+    const holds = lab.ownershipIntervals();
     const moves = lab.journal().filter((entry) => isMove(entry, holds));
-    if (moves.length > 0) wrong.push(`${moves.length} times something moved: ${describeEntry(moves[0]!)}`);
+    if (moves.length > 0)
+      wrong.push(
+        `expected no package move or expired lease, but counted ${moves.length}. The first was: ${describeEventLogEntry(moves[0]!)}`,
+      );
     for (const { address } of floating) {
-      const holders = lab.holders(address);
+      const holders = lab.allOwners(address);
       if (holders.length > 1) wrong.push(`${address} moved: ${holders.join(', then ')} answered for it`);
     }
   }
-  // What the explorer draws is judged by the invariants alone, which know of exceptions.
+  // Skip the remaining checks for a scenario that the random fault explorer generated. It is checked only by the
+  // invariants, which account for the permitted exceptions.
   if (scenario.world !== undefined && lab.name === 'simulator') return wrong;
-  wrong.push(...overlapsWrong(lab.overlaps(), scenario.always.twoHolders));
-  // In memory the same rules are looked at all the while.
+  wrong.push(...checkSplitBrainLimit(lab.overlaps(), scenario.always.twoHolders));
+  // The simulator already checks the following rules continuously.
   if (lab.name === 'simulator') return wrong;
   const { excused } = scenario.always;
-  if (!excused.includes('S8')) wrong.push(...strayMacs(lab.stays(), lab.journal()));
+  if (!excused.includes('S8')) wrong.push(...findMacFlaps(lab.macLocations(), lab.journal()));
   if (excused.includes('S3')) return wrong;
-  const truths: Record<string, NodeTruth> = {};
-  for (const node of Object.keys(scenario.topology.nodes)) truths[node] = await lab.truth(node);
-  wrong.push(...strayAddresses(stationaryAddresses(scenario), truths));
+  const truths: Record<string, NodeKernelState> = {};
+  for (const node of Object.keys(scenario.topology.nodes)) truths[node] = await lab.kernelState(node);
+  wrong.push(...findMisplacedAddresses(stationaryAddresses(scenario), truths));
   return wrong;
 }
 
-/** Did it last until about then? The gate closes a little before the lease ends. */
-function isLately({ fromMs, toMs }: Hold, at: Ms): boolean {
+/**
+ * Returns whether the node answered for the address until about the given time. The match is approximate because its
+ * nftables rules block the address slightly before the lease ends.
+ */
+function lastedUntilAbout({ fromMs, toMs }: OwnershipInterval, at: Ms): boolean {
   return fromMs <= at && toMs >= at - GATE_EARLY_MS;
 }
 
-/** A package goes from one node to another, or the lease of its holder runs out. */
-function isMove(entry: JournalEntry & { node: string }, holds: readonly Hold[]): boolean {
+/** Returns whether the event is a package moving between nodes, or the expiry of its owner's lease. */
+function isMove(entry: JournalEntry & { node: string }, holds: readonly OwnershipInterval[]): boolean {
   if (entry.event === 'lease')
-    return entry.to === 'over' && holds.some((hold) => hold.node === entry.node && isLately(hold, entry.at));
+    return entry.to === 'over' && holds.some((hold) => hold.node === entry.node && lastedUntilAbout(hold, entry.at));
   return entry.event === 'placed' && entry.from !== undefined && entry.to !== undefined && entry.from !== entry.to;
 }
 
-/** From the drill's start until a package runs its addresses answer nobody: that is no outage. */
-export function sinceItFirstAnswered(probe: ProbeReport): ProbeReport {
+/** Removes the gap between the start of the scenario and the package's first start, which is not an outage. */
+export function withoutStartupDowntime(probe: ClientProbeReport): ClientProbeReport {
   return { ...probe, gaps: probe.gaps.filter((gap) => gap.fromMs > START_MS) };
 }
 
-export function longestGap(probe: ProbeReport): Ms {
+export function longestOutageMs(probe: ClientProbeReport): Ms {
   return probe.gaps.reduce((longest, gap) => Math.max(longest, gap.toMs - gap.fromMs), 0);
 }
 
-/** Node → its addresses as the cluster file has them, without prefix length. */
+/** Maps each node to its stationary addresses from the configuration file, without prefix lengths. */
 function stationaryAddresses(scenario: Scenario): Record<string, string[]> {
   const nodes = (scenario.cluster['nodes'] ?? {}) as Record<string, Record<string, { address?: string | string[] }>>;
   return Object.fromEntries(
@@ -324,14 +381,14 @@ function stationaryAddresses(scenario: Scenario): Record<string, string[]> {
   );
 }
 
-export function describeEntry(entry: JournalEntry & { node: string }): string {
+export function describeEventLogEntry(entry: JournalEntry & { node: string }): string {
   const subject = entry.nic ?? entry.net ?? '';
   const change = entry.from !== undefined || entry.to !== undefined ? ` ${entry.from ?? '?'} → ${entry.to ?? '?'}` : '';
   const address = entry.address !== undefined ? ` ${entry.address}` : '';
   return `${entry.node} ${entry.event} ${subject}${change}${address} (${entry.cause})`.replace(/ +/g, ' ');
 }
 
-function nicOf(text: string): NicRef {
+function splitNicRef(text: string): NicRef {
   const [node, nic] = text.split('.');
   return { node: node!, nic: nic ?? '' };
 }

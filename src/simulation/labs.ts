@@ -1,15 +1,24 @@
-/** Opens a lab by name, or says why it cannot run here. */
-import type { Lab } from '../../drivers/lab.js';
-import type { Scenario } from './scenario.js';
+/**
+ * Opens a lab (the environment that runs scenarios: the simulator or the real kernel) by name, or explains why it
+ * cannot run on this machine.
+ */
+import type { ScenarioTestEnvironment } from '../../drivers/lab.js';
+import type { Scenario } from '../../drivers/scenario/scenario.js';
 
-export type LabName = Lab['name'];
+export type ScenarioBackendName = ScenarioTestEnvironment['name'];
 
-/** A refusal is a reason in words, for the reports of what was skipped. */
-export async function openLab(name: LabName, scenario?: Scenario): Promise<Lab | string> {
+/**
+ * Returns the lab (the simulator or the real-kernel test environment). If it is unavailable, returns the reason, for
+ * the report of the skipped scenario.
+ */
+export async function openScenarioBackend(
+  name: ScenarioBackendName,
+  scenario?: Scenario,
+): Promise<ScenarioTestEnvironment | string> {
   if (name === 'simulator') {
     const { SimulatorLab } = await import('../../drivers/simulator/lab.js');
     return new SimulatorLab(scenario?.world && { seed: scenario.world.seed });
   }
-  const { NamespacesLab, refusal } = await import('../../drivers/namespaces/lab.js');
+  const { NamespacesLab, kernelLabUnavailableReason: refusal } = await import('../../drivers/namespaces/lab.js');
   return refusal(scenario) ?? new NamespacesLab();
 }

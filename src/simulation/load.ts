@@ -1,87 +1,113 @@
-/** Reads scenario files. Everything wrong in one is told at once, with file, line and column. */
-import { readdirSync } from 'node:fs';
-import { basename, join } from 'node:path';
+/** Reads scenario files. All errors in a file are reported together, with file, line and column. */
+import { existsSync, readdirSync } from 'node:fs';
+import { basename, dirname, join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import type { z } from 'zod';
-import { DocumentError, readDocument, type Reading } from '../config/document.js';
-import { locate } from '../config/place.js';
-import { closest, firstLines, showProblem, type Finding } from '../config/problem.js';
-import { readTextFile, TOO_LARGE } from '../config/text-file.js';
-import { packageRoot } from '../version.js';
-import { mistakesIn } from './mistakes.js';
-import { ScenarioError } from './scenario-error.js';
-import { scenarioSchema, type Scenario } from './scenario.js';
+import { YamlDocumentError, parseYamlDocument, type ParsedYaml } from '../config/reading/yaml-reader.js';
+import { addLineAndColumnToFinding } from '../config/reading/position.js';
+import { closestMatch, truncateProblemList, formatConfigProblem, type ConfigFinding } from '../config/problem.js';
+import { readTextFile, FILE_TOO_LARGE_MESSAGE } from '../config/reading/text-file.js';
+import { packageRoot } from '../config/version.js';
+import { findScenarioMistakes } from './mistakes.js';
+import { ScenarioError } from '../../drivers/scenario/scenario-error.js';
+import { scenarioSchema, type Scenario } from '../../drivers/scenario/scenario.js';
 
-/** The scenarios that come with baton. */
+/** Returns the directory of the scenarios that ship with baton. */
 export function scenarioDirectory(): string {
   return fileURLToPath(new URL('scenarios/', packageRoot()));
 }
 
+/** Returns the scenario directory and its folders, one for each subject. */
+function scenarioFolders(): string[] {
+  const top = scenarioDirectory();
+  const folders = readdirSync(top, { withFileTypes: true }).filter((entry) => entry.isDirectory());
+  return [top, ...folders.map(({ name }) => join(top, name))];
+}
+
 export function listScenarios(): string[] {
-  return readdirSync(scenarioDirectory())
+  return scenarioFolders()
+    .flatMap((folder) => readdirSync(folder))
     .filter((file) => file.endsWith('.yaml'))
     .map((file) => file.slice(0, -'.yaml'.length))
     .sort();
 }
 
+function findIncludedFile(fileName: string): string | undefined {
+  return scenarioFolders()
+    .map((folder) => join(folder, fileName))
+    .find((path) => existsSync(path));
+}
+
+/**
+ * Returns the file to read for a name or a path. Earlier releases kept the included scenarios directly in `scenarios/`, so
+ * a path `scenarios/NAME.yaml` that does not exist refers to the included scenario of that name.
+ */
+export function scenarioPath(nameOrPath: string): string {
+  const path = /[/.]/.test(nameOrPath) ? nameOrPath : join(scenarioDirectory(), `${nameOrPath}.yaml`);
+  const mayBeIncluded = path.endsWith('.yaml') && basename(dirname(resolve(path))) === 'scenarios';
+  return mayBeIncluded && !existsSync(path) ? (findIncludedFile(basename(path)) ?? path) : path;
+}
+
 const WHY: Record<string, string> = {
-  EACCES: 'this user may not read it',
+  EACCES: 'permission denied',
   EISDIR: 'it is a directory',
-  EFBIG: TOO_LARGE,
+  EFBIG: FILE_TOO_LARGE_MESSAGE,
 };
 
-/** A path, or the name of a scenario that comes with baton. Throws a ScenarioError. */
+/** Loads a scenario by path, or by name if it ships with baton. Throws a `ScenarioError` on failure. */
 export function loadScenario(nameOrPath: string): Scenario {
-  const path = /[/.]/.test(nameOrPath) ? nameOrPath : join(scenarioDirectory(), `${nameOrPath}.yaml`);
+  const path = scenarioPath(nameOrPath);
   let text: string;
   try {
     text = readTextFile(path);
   } catch (error) {
     const why = WHY[(error as NodeJS.ErrnoException).code ?? ''];
     if (why !== undefined) throw new ScenarioError(`cannot read the scenario ${path}: ${why}`);
-    const meant = closest(basename(nameOrPath).replace(/\.ya?ml$/, ''), listScenarios());
-    const next = meant === null ? 'see those that come with baton: baton scenario list' : `did you mean ${meant}?`;
+    const meant = closestMatch(basename(nameOrPath).replace(/\.ya?ml$/, ''), listScenarios());
+    const next = meant === null ? 'to list the included scenarios, run: baton scenario list' : `did you mean ${meant}?`;
     throw new ScenarioError(`there is no scenario ${nameOrPath}; ${next}`);
   }
   return parseScenario(text, path);
 }
 
-/** Throws a ScenarioError. */
+/** Parses and validates a scenario. Throws a `ScenarioError` if it is invalid. */
 export function parseScenario(text: string, path: string): Scenario {
-  const { document, lines, value } = readingOf(text, path);
-  const refuse = (found: Finding[]): never => {
-    const places = found.map((finding) => locate(document, lines, { ...finding, atKey: true }));
-    const told = places.map(({ line, column, text }, i) => {
+  const { document, lines, value } = readScenarioYaml(text, path);
+  const refuse = (found: ConfigFinding[]): never => {
+    const places = found.map((finding) => addLineAndColumnToFinding(document, lines, { ...finding, atKey: true }));
+    const messages = places.map(({ line, column, text }, i) => {
       const at = found[i]!.path.join('.');
       return `${path}:${line}:${column}: ${at === '' ? '' : `${at}: `}${text}`;
     });
-    throw new ScenarioError(firstLines(told));
+    throw new ScenarioError(truncateProblemList(messages));
   };
   const parsed = scenarioSchema.safeParse(value);
   if (!parsed.success) return refuse(parsed.error.issues.flatMap(findings));
   const scenario: Scenario = { ...parsed.data, name: basename(path).replace(/\.ya?ml$/, '') };
-  const wrong = mistakesIn(scenario);
+  const wrong = findScenarioMistakes(scenario);
   return wrong.length > 0 ? refuse(wrong.map(({ at, text }) => ({ path: [...at], text }))) : scenario;
 }
 
-/** Texts for whoever watches. */
+/** The keys whose values are free text for human readers. */
 const PROSE = ['title', 'say', 'why'];
 
-function readingOf(text: string, path: string): Reading {
+function readScenarioYaml(text: string, path: string): ParsedYaml {
   if (/^(?:cluster: *\S|key:)/m.test(text) && !/^topology:/m.test(text))
-    throw new ScenarioError(`${path} is a cluster file; to try faults on it: baton what-if FAULT --config ${path}`);
+    throw new ScenarioError(
+      `${path} is a configuration file, not a scenario. To simulate a fault with it, run: baton what-if FAULT --config ${path}`,
+    );
   try {
-    return readDocument(text, { prose: PROSE });
+    return parseYamlDocument(text, { prose: PROSE });
   } catch (error) {
-    if (!(error instanceof DocumentError)) throw error;
-    throw new ScenarioError(firstLines(error.problems.map((problem) => showProblem(path, problem))));
+    if (!(error instanceof YamlDocumentError)) throw error;
+    throw new ScenarioError(truncateProblemList(error.problems.map((problem) => formatConfigProblem(path, problem))));
   }
 }
 
-function findings(issue: z.core.$ZodIssue): Finding[] {
+function findings(issue: z.core.$ZodIssue): ConfigFinding[] {
   const path = issue.path.map((part) => (typeof part === 'symbol' ? String(part) : part));
   if (issue.code === 'unrecognized_keys')
-    return issue.keys.map((key) => ({ path: [...path, key], text: 'there is no such key' }));
+    return issue.keys.map((key) => ({ path: [...path, key], text: 'unknown key' }));
   const inner = issue.code === 'invalid_key' ? issue.issues[0] : undefined;
   return [{ path, text: inner === undefined ? issue.message : `expected ${inner.message}` }];
 }

@@ -1,13 +1,16 @@
-/** What a drill tells when it is over: its timeline, what clients felt, who held what, and whether all was as it should be. */
-import type { Hold, Lab, Overlap } from '../../drivers/lab.js';
-import type { Ms } from '../input.js';
-import type { JournalEntry } from '../status.js';
-import { floatingAddresses } from './floating.js';
-import type { Scenario } from './scenario.js';
-import { settingOf, type Setting } from './setting.js';
+/**
+ * Defines the report of a scenario run: its timeline, the outages that clients saw, the owners of the addresses, and
+ * the verdict.
+ */
+import type { OwnershipInterval, ScenarioTestEnvironment, SplitBrainInterval } from '../../drivers/lab.js';
+import type { Ms } from '../core/input.js';
+import type { JournalEntry } from '../core/status.js';
+import { floatingAddresses } from '../../drivers/scenario/floating.js';
+import type { Scenario } from '../../drivers/scenario/scenario.js';
+import { describeScenarioLayout, type ScenarioLayout } from '../../drivers/scenario/scenario-layout.js';
 
-/** Name of the drill that `baton what-if` rehearses. */
-export const WHAT_IF = 'what-if';
+/** The name of the scenario that `baton what-if` simulates. */
+export const WHAT_IF_SCENARIO_NAME = 'what-if';
 
 const ANSWERED_LATE_MS = 1000;
 
@@ -15,75 +18,90 @@ export interface TimelineLine {
   at: Ms;
   what: 'say' | 'fault' | 'heal' | 'do' | 'journal' | 'met' | 'unmet' | 'outage';
   text: string;
-  /** Of `journal`: the entry itself, with its evidence; `at` is the drill's. */
+  /** The event log entry with its evidence, for `journal` lines. Its `at` is in scenario time. */
   entry?: JournalEntry & { node: string };
 }
 
-/** Of an invariant. */
+/** A violation of an invariant. */
 export interface Violation {
-  /** `S1`; `crash`: the machine itself failed. */
+  /** The name of the invariant, such as `S1`, or `crash` if the state machine itself failed. */
   invariant: string;
-  /** Of the drill. */
+  /** The time of the violation, in scenario time. */
   at: Ms;
   text: string;
 }
 
-/** What was to come true after a blow, and when that was judged. */
-export interface Judged {
+/** The result of checking the expectation of one step, and when it was checked. */
+export interface ExpectationResult {
   from: Ms;
   at: Ms;
   label: string;
-  /** Empty: it did. */
+  /** The parts of the expectation that were not met. It is empty on success. */
   wrong: string[];
 }
 
-export interface DrillReport {
+export interface ScenarioReport {
   scenario: string;
   title: string;
   lab: 'simulator' | 'kernel';
   verdict: 'passed' | 'failed' | 'skipped';
-  /** Why it was skipped. */
+  /** The reason why the scenario was skipped. */
   reason?: string;
   failures: string[];
-  /** What kept it from its end; the report tells only of what came before. */
+  /** The error that ended the run early. The report then covers only what happened before it. */
   broken?: string;
   timeline: TimelineLine[];
-  /** `gaps`: as in `ProbeReport`. */
+  /** The ping statistics per client and address. `gaps` has the same meaning as in `ClientProbeReport`. */
   outages: {
     client: string;
     address: string;
     longestMs: Ms;
     sent: number;
     answered: number;
+    /**
+     * The number of pings that were lost before a floating address first answered. They are part of neither `sent` nor
+     * `gaps`.
+     */
+    lostAtStartup?: number;
     gaps: { fromMs: Ms; toMs: Ms }[];
   }[];
-  /** Package → node that answers for all its addresses at the end; null: nobody does. */
+  /** Maps each package to the node that answers for all its addresses at the end, or to null if no node does. */
   holders: Record<string, string | null>;
   connections: { client: string; address: string; alive: boolean; pauseMaxMs: Ms }[];
-  /** Two nodes answered for one floating address; null: the scenario has none. */
-  twoHolders: { totalMs: Ms; overlaps: Overlap[] } | null;
-  /** Each blow, and what clients felt from it to the next: the longest gap that ended meanwhile; 0: none above 5 ms. */
+  /**
+   * The periods in which two nodes answered for one floating address. It is null if the scenario has no floating
+   * addresses.
+   */
+  twoHolders: { totalMs: Ms; overlaps: SplitBrainInterval[] } | null;
+  /**
+   * Each fault, heal and command, with the longest client outage that ended before the next one. A value of 0 means no
+   * outage above 5 ms.
+   */
   acts: {
     at: Ms;
     kind: 'fault' | 'heal' | 'do';
-    /** `cut alpha.eth0`; `alpha: package move web`. */
+    /** The text of the step, such as `cut alpha.eth0` or `alpha: package move web`. */
     what: string;
     label: string;
     felt: { client: string; address: string; longestMs: Ms }[];
   }[];
-  judged: Judged[];
-  setting: Setting;
-  /** Faults in force before the daemons started. */
+  judged: ExpectationResult[];
+  setting: ScenarioLayout;
+  /** The faults that were active before the daemons started. */
   before: string[];
-  /** Who answered for floating addresses, from when to when. */
-  holds: Hold[];
-  /** The drill's last moment; its first one, when all daemons answered, is 0. */
+  /** The periods in which each node answered for each floating address. */
+  holds: OwnershipInterval[];
+  /** The scenario time at which the run ended. Time 0 is when all daemons first responded. */
   endedAt: Ms;
-  /** Wall time that the drill took. */
+  /** The wall-clock duration of the run. */
   tookMs: Ms;
 }
 
-export function skipped(scenario: Scenario, lab: Lab['name'], reason: string): DrillReport {
+export function skippedReport(
+  scenario: Scenario,
+  lab: ScenarioTestEnvironment['name'],
+  reason: string,
+): ScenarioReport {
   const { name, title } = scenario;
   return {
     scenario: name,
@@ -99,7 +117,7 @@ export function skipped(scenario: Scenario, lab: Lab['name'], reason: string): D
     twoHolders: null,
     acts: [],
     judged: [],
-    setting: settingOf(scenario),
+    setting: describeScenarioLayout(scenario),
     before: scenario.before,
     holds: [],
     endedAt: 0,
@@ -107,24 +125,27 @@ export function skipped(scenario: Scenario, lab: Lab['name'], reason: string): D
   };
 }
 
-/** On a busy machine its last answers may be on their way yet. */
-function lastHolder(lab: Lab, address: string): string | null {
-  const holder = lab.holder(address);
+/**
+ * Returns the node that answers for the address. On a real kernel, a node that answered recently also counts, because
+ * replies may still be in flight on a busy machine.
+ */
+function lastOwner(lab: ScenarioTestEnvironment, address: string): string | null {
+  const holder = lab.currentOwner(address);
   if (holder !== null || lab.name === 'simulator') return holder;
   const since = lab.now() - ANSWERED_LATE_MS;
-  const late = lab.holds().filter((hold) => hold.address === address && hold.toMs > since);
+  const late = lab.ownershipIntervals().filter((hold) => hold.address === address && hold.toMs > since);
   return late.sort((a, b) => b.toMs - a.toMs)[0]?.node ?? null;
 }
 
-/** Package → node that answers for all its addresses now; null: nobody does. */
-export function holdersOf(lab: Lab, scenario: Scenario): DrillReport['holders'] {
+/** Maps each package to the node that answers for all its addresses now, or to null if no node does. */
+export function currentPackageOwners(lab: ScenarioTestEnvironment, scenario: Scenario): ScenarioReport['holders'] {
   const floating = floatingAddresses(scenario);
   const names = [...new Set(floating.map((one) => one.package))];
   return Object.fromEntries(
     names.map((name) => {
       const [first, ...others] = floating
         .filter((one) => one.package === name)
-        .map(({ address }) => lastHolder(lab, address));
+        .map(({ address }) => lastOwner(lab, address));
       return [name, others.every((node) => node === first) ? first! : null];
     }),
   );

@@ -1,121 +1,147 @@
-/** Runs one scenario on one lab and reports: steps at their times, expectations within theirs, what must always hold at the end. */
+/**
+ * Runs one scenario in the simulator or on the real kernel, and reports the result. It executes each step at its time,
+ * checks expectations within their deadlines, and at the end checks the conditions that must hold throughout
+ * (`always`).
+ */
 import { setImmediate } from 'node:timers/promises';
-import type { Hold, Lab, ProbeReport } from '../../drivers/lab.js';
+import type { OwnershipInterval, ScenarioTestEnvironment, ClientProbeReport } from '../../drivers/lab.js';
 import type { SimulatorLab } from '../../drivers/simulator/lab.js';
-import type { Ms } from '../input.js';
-import { floatingAddresses } from './floating.js';
+import type { Ms } from '../core/input.js';
+import { floatingAddresses } from '../../drivers/scenario/floating.js';
 import {
-  alwaysWrong,
-  describeEntry,
-  longestGap,
-  sinceItFirstAnswered,
-  unmet,
-  type Baseline,
-  type Pending,
-} from './judge.js';
-import { overlapText } from './invariant/one-holder.js';
-import { SimulatedScene } from './invariant/scene.js';
-import { holdersOf, type DrillReport, type Judged, type TimelineLine, type Violation } from './report.js';
-import { parseFault, type Fault, type Scenario, type ScenarioStep } from './scenario.js';
-import { settingOf } from './setting.js';
+  checkAlwaysConditions,
+  describeEventLogEntry,
+  longestOutageMs,
+  withoutStartupDowntime,
+  checkExpectation,
+  type ScenarioBaseline,
+  type PendingExpectation,
+} from './expectations.js';
+import { describeSplitBrain } from './invariant/single-owner.js';
+import { SimulatedClusterView } from './invariant/scene.js';
+import {
+  currentPackageOwners,
+  type ScenarioReport,
+  type ExpectationResult,
+  type TimelineLine,
+  type Violation,
+} from './report.js';
+import { parseFault, type Fault, type Scenario, type ScenarioStep } from '../../drivers/scenario/scenario.js';
+import { describeScenarioLayout } from '../../drivers/scenario/scenario-layout.js';
+import { StartupPingLossTracker } from './startup-pings.js';
 
-export interface DrillOptions {
-  /** Folder for the flight recordings of all daemons; absent: none are written. */
+export interface ScenarioRunOptions {
+  /** The folder for the flight recordings of all daemons. If it is absent, no recordings are written. */
   record?: string;
-  /** Once all daemons run, and before the drill's time begins. */
-  arrange?: (lab: Lab) => Promise<void>;
-  /** Each line of the timeline as it happens. */
+  /** Called once all daemons are running, before the scenario's clock starts. */
+  arrange?: (lab: ScenarioTestEnvironment) => Promise<void>;
+  /** Called with each line of the timeline as it happens. */
   onLine?: (line: TimelineLine) => void;
-  /** What must always hold did not. What it throws ends the drill. */
+  /** Called when an invariant is violated. An exception from this callback ends the run. */
   onViolated?: (violation: Violation) => void;
   signal?: AbortSignal;
 }
 
-/** More of one drill are not told. */
+/** The maximum number of invariant violations that are reported for one run. */
 const VIOLATIONS_MAX = 10;
-/** How often expectations under way are looked at, in drill time. */
-const LOOK_EVERY_MS = { simulator: 10, kernel: 40 };
-/** How long it waits at a stretch, so that it soon finds itself called off. Virtual time takes no time. */
+/** The interval at which pending expectations are checked, in scenario time. */
+const CHECK_INTERVAL_MS = { simulator: 10, kernel: 40 };
+/**
+ * The longest uninterrupted wait, so that a cancellation is noticed promptly. The simulator needs no limit because it
+ * uses virtual time.
+ */
 const WAIT_MAX_MS = { simulator: Infinity, kernel: 200 };
 
-export async function runDrill(scenario: Scenario, lab: Lab, options: DrillOptions = {}): Promise<DrillReport> {
+export async function runScenario(
+  scenario: Scenario,
+  lab: ScenarioTestEnvironment,
+  options: ScenarioRunOptions = {},
+): Promise<ScenarioReport> {
   const startedAt = performance.now();
-  const drill = new Drill(scenario, lab, options);
+  const run = new ScenarioRun(scenario, lab, options);
   try {
-    await drill.prepare();
-    await drill.play();
-    await drill.conclude();
+    await run.prepare();
+    await run.play();
+    await run.conclude();
   } catch (error) {
-    // Called off, its programs may have ended with it, and that is what they say.
+    // After a cancellation, report its reason, because the error may only say that the lab's processes were terminated.
     const cause: unknown = options.signal?.aborted ? options.signal.reason : error;
-    drill.broken = cause instanceof Error ? cause.message : String(cause);
-    drill.failures.push(drill.broken);
+    run.broken = cause instanceof Error ? cause.message : String(cause);
+    run.failures.push(run.broken);
   } finally {
     await lab.destroy();
   }
-  return drill.report(performance.now() - startedAt);
+  return run.report(performance.now() - startedAt);
 }
 
-/** Its daemon starts when that is healed. */
+/** Returns whether the fault keeps the node's daemon from starting until it is healed. */
 function isOff(fault: Fault): fault is Extract<Fault, { fault: 'power-off' | 'stop' | 'kill' }> {
   return fault.fault === 'power-off' || fault.fault === 'stop' || fault.fault === 'kill';
 }
 
-function blowOf({
+function describeStepAction({
   fault,
   heal,
   do: done,
   ask,
-}: ScenarioStep): Pick<DrillReport['acts'][number], 'kind' | 'what' | 'label'> | null {
+}: ScenarioStep): Pick<ScenarioReport['acts'][number], 'kind' | 'what' | 'label'> | null {
   if (fault !== undefined) return { kind: 'fault', what: fault, label: fault };
   if (heal !== undefined) return { kind: 'heal', what: heal, label: `heal: ${heal}` };
   const command = done ?? ask;
   return command === undefined ? null : { kind: 'do', what: command, label: command };
 }
 
-/** Node, and command. */
-function wordsOf(text: string): [string, string[]] {
+/** Parses `NODE: COMMAND` into the node name and the command's arguments. */
+function parseNodeCommand(text: string): [string, string[]] {
   const match = /^([a-z0-9]+): *(.+)$/.exec(text);
-  if (!match) throw new Error(`"${text}" is not a command; write "alpha: link switch --net public"`);
+  if (!match)
+    throw new Error(
+      `"${text}" is not a valid command. Use the form NODE: COMMAND, such as "alpha: link switch --net public".`,
+    );
   return [match[1]!, match[2]!.split(/\s+/)];
 }
 
-class Drill {
+class ScenarioRun {
   readonly failures: string[] = [];
   broken: string | null = null;
   readonly #scenario: Scenario;
-  readonly #lab: Lab;
-  readonly #options: DrillOptions;
+  readonly #lab: ScenarioTestEnvironment;
+  readonly #options: ScenarioRunOptions;
+  readonly #startupPings: StartupPingLossTracker;
   readonly #timeline: TimelineLine[] = [];
-  readonly #baseline: Baseline = { routes: {} };
-  #pending: Pending[] = [];
-  readonly #told: Record<string, number> = {};
-  #outages: DrillReport['outages'] = [];
-  #holders: DrillReport['holders'] = {};
-  #connections: DrillReport['connections'] = [];
-  #twoHolders: DrillReport['twoHolders'] = null;
-  #acts: DrillReport['acts'] = [];
-  readonly #judged: Judged[] = [];
-  #holds: Hold[] = [];
+  readonly #baseline: ScenarioBaseline = { routes: {} };
+  #pending: PendingExpectation[] = [];
+  readonly #reportedEventCounts: Record<string, number> = {};
+  #outages: ScenarioReport['outages'] = [];
+  #holders: ScenarioReport['holders'] = {};
+  #connections: ScenarioReport['connections'] = [];
+  #twoHolders: ScenarioReport['twoHolders'] = null;
+  #acts: ScenarioReport['acts'] = [];
+  readonly #judged: ExpectationResult[] = [];
+  #holds: OwnershipInterval[] = [];
   #endedAt: Ms = 0;
-  /** Simulator only. */
-  #scene: SimulatedScene | null = null;
+  /** The view of the simulated world for the invariant checkers. It is null in the kernel lab. */
+  #scene: SimulatedClusterView | null = null;
   #violated = 0;
 
-  constructor(scenario: Scenario, lab: Lab, options: DrillOptions) {
+  constructor(scenario: Scenario, lab: ScenarioTestEnvironment, options: ScenarioRunOptions) {
     this.#scenario = scenario;
     this.#lab = lab;
     this.#options = options;
+    this.#startupPings = new StartupPingLossTracker(
+      lab,
+      floatingAddresses(scenario).map(({ address }) => address),
+    );
   }
 
   async prepare(): Promise<void> {
     if (this.#options.record !== undefined) this.#lab.record(this.#options.record);
     await this.#lab.build(this.#scenario);
     for (const node of Object.keys(this.#scenario.topology.nodes))
-      this.#baseline.routes[node] = (await this.#lab.truth(node)).routes;
-    this.#watch();
+      this.#baseline.routes[node] = (await this.#lab.kernelState(node)).routes;
+    this.#startInvariantChecks();
     const before = this.#scenario.before.map(parseFault);
-    for (const fault of before) await this.#lab.inflict(fault);
+    for (const fault of before) await this.#lab.injectFault(fault);
     const off = before.flatMap((fault) => (isOff(fault) ? [fault.node] : []));
     for (const node of Object.keys(this.#scenario.topology.nodes)) {
       if (off.includes(node)) continue;
@@ -126,15 +152,15 @@ class Drill {
     this.#lab.begin();
   }
 
-  /** What must always hold is judged from the simulated world itself. */
-  #watch(): void {
+  /** Starts the invariant checkers, which inspect the simulated world directly. */
+  #startInvariantChecks(): void {
     if (this.#lab.name !== 'simulator') return;
     const mild = this.#scenario.always.mildFrom !== undefined;
-    const told = (invariant: string, text: string): void => this.#violate(invariant, text);
-    this.#scene = new SimulatedScene(this.#lab as SimulatorLab, told, { mild });
+    const reported = (invariant: string, text: string): void => this.#recordViolation(invariant, text);
+    this.#scene = new SimulatedClusterView(this.#lab as SimulatorLab, reported, { mild });
   }
 
-  #violate(invariant: string, text: string): void {
+  #recordViolation(invariant: string, text: string): void {
     if (this.#scenario.always.excused.includes(invariant) || ++this.#violated > VIOLATIONS_MAX) return;
     const at = this.#lab.now();
     this.failures.push(`${invariant}: ${text}, at ${at.toFixed(0)} ms`);
@@ -144,10 +170,11 @@ class Drill {
 
   async play(): Promise<void> {
     const steps = [...this.#scenario.steps].sort((a, b) => a.at - b.at);
-    // A blow that takes its time (a daemon restarted on a busy machine) puts off all that follows: stories keep their gaps.
+    // A slow step, such as a daemon restart on a busy machine, delays all later steps, so that the intervals between
+    // steps are preserved.
     let late = 0;
     for (;;) {
-      // In virtual time nothing else makes way for a signal.
+      // Yield to the event loop, because in virtual time nothing else lets a signal handler run.
       if (this.#options.signal && this.#lab.name === 'simulator') await setImmediate();
       this.#options.signal?.throwIfAborted();
       const next = steps[0];
@@ -158,61 +185,65 @@ class Drill {
       if (now >= mildFrom) this.#scene?.invariants.arm();
       if (next && nextAt <= now) {
         steps.shift();
-        await this.#look(next.at);
-        await this.#blow(next);
+        await this.#checkExpectations(next.at);
+        await this.#runStep(next);
         late += this.#lab.now() - now;
       } else if (now >= until && this.#pending.length === 0) break;
       else {
-        const wait = (this.#pending.length > 0 ? LOOK_EVERY_MS : WAIT_MAX_MS)[this.#lab.name];
+        const wait = (this.#pending.length > 0 ? CHECK_INTERVAL_MS : WAIT_MAX_MS)[this.#lab.name];
         const ahead = [until, mildFrom].filter((at) => at > now);
         await this.#lab.runUntil(Math.min(nextAt, now + wait, ...ahead));
       }
-      this.#tell();
-      await this.#look();
+      this.#startupPings.sample();
+      this.#reportNewEvents();
+      await this.#checkExpectations();
     }
   }
 
   async conclude(): Promise<void> {
-    for (const pending of this.#pending) this.#fail(pending, ['not judged before the drill ended']);
+    for (const pending of this.#pending)
+      this.#fail(pending, ['the scenario ended before this expectation was checked']);
     this.#scene?.invariants.ended();
-    this.failures.push(...(await alwaysWrong(this.#lab, this.#scenario)));
-    this.#tell();
+    this.failures.push(...(await checkAlwaysConditions(this.#lab, this.#scenario)));
+    this.#reportNewEvents();
     for (const probe of this.#probes()) {
-      const { client, address, sent, answered, gaps } = probe;
-      this.#outages.push({ client, address, longestMs: longestGap(probe), sent, answered, gaps });
+      const { client, address, answered, gaps } = probe;
+      const lostAtStartup = this.#startupPings.lostBy(probe);
+      const sent = probe.sent - lostAtStartup;
+      this.#outages.push({ client, address, longestMs: longestOutageMs(probe), sent, answered, lostAtStartup, gaps });
       for (const gap of probe.gaps) {
         this.#line({
           at: gap.toMs,
           what: 'outage',
-          text: `${client} saw ${address} out for ${(gap.toMs - gap.fromMs).toFixed(1)} ms`,
+          text: `${client} could not reach ${address} for ${(gap.toMs - gap.fromMs).toFixed(1)} ms`,
         });
       }
     }
     this.#connections = this.#lab.connections();
-    this.#holders = holdersOf(this.#lab, this.#scenario);
-    this.#holds = this.#lab.holds();
+    this.#holders = currentPackageOwners(this.#lab, this.#scenario);
+    this.#holds = this.#lab.ownershipIntervals();
     this.#endedAt = this.#lab.now();
     if (floatingAddresses(this.#scenario).length > 0) {
       const overlaps = this.#lab.overlaps();
       const totalMs = overlaps.reduce((sum, overlap) => sum + overlap.toMs - overlap.fromMs, 0);
       this.#twoHolders = { totalMs, overlaps };
       for (const overlap of overlaps)
-        this.#line({ at: overlap.toMs, what: 'unmet', text: `S1: ${overlapText(overlap)}` });
+        this.#line({ at: overlap.toMs, what: 'unmet', text: `S1: ${describeSplitBrain(overlap)}` });
     }
     this.#acts = this.#acts.map((act, i) => ({
       ...act,
-      felt: this.#feltBetween(act.at, this.#acts[i + 1]?.at ?? Infinity),
+      felt: this.#clientOutagesBetween(act.at, this.#acts[i + 1]?.at ?? Infinity),
     }));
   }
 
-  #feltBetween(from: Ms, to: Ms): DrillReport['acts'][number]['felt'] {
+  #clientOutagesBetween(from: Ms, to: Ms): ScenarioReport['acts'][number]['felt'] {
     return this.#probes().map((probe) => {
       const gaps = probe.gaps.filter((gap) => gap.toMs > from && gap.toMs <= to);
-      return { client: probe.client, address: probe.address, longestMs: longestGap({ ...probe, gaps }) };
+      return { client: probe.client, address: probe.address, longestMs: longestOutageMs({ ...probe, gaps }) };
     });
   }
 
-  report(tookMs: Ms): DrillReport {
+  report(tookMs: Ms): ScenarioReport {
     return {
       scenario: this.#scenario.name,
       title: this.#scenario.title,
@@ -227,7 +258,7 @@ class Drill {
       twoHolders: this.#twoHolders,
       acts: this.#acts,
       judged: this.#judged,
-      setting: settingOf(this.#scenario),
+      setting: describeScenarioLayout(this.#scenario),
       before: this.#scenario.before,
       holds: this.#holds,
       endedAt: this.#endedAt,
@@ -235,30 +266,35 @@ class Drill {
     };
   }
 
-  /** As the judge counts them: no floating address is out before it first answered. */
-  #probes(): ProbeReport[] {
+  /**
+   * Returns the clients' ping results without the time before a floating address first answered, which is not an
+   * outage.
+   */
+  #probes(): ClientProbeReport[] {
     const floating = floatingAddresses(this.#scenario).map((one) => one.address);
-    return this.#lab.probes().map((probe) => (floating.includes(probe.address) ? sinceItFirstAnswered(probe) : probe));
+    return this.#lab
+      .probes()
+      .map((probe) => (floating.includes(probe.address) ? withoutStartupDowntime(probe) : probe));
   }
 
-  async #blow(step: ScenarioStep): Promise<void> {
+  async #runStep(step: ScenarioStep): Promise<void> {
     const at = this.#lab.now();
-    const blow = blowOf(step);
-    if (blow) this.#acts.push({ at, ...blow, felt: [] });
+    const stepAction = describeStepAction(step);
+    if (stepAction) this.#acts.push({ at, ...stepAction, felt: [] });
     if (step.say !== undefined) this.#line({ at, what: 'say', text: step.say });
     if (step.fault !== undefined) {
       this.#line({ at, what: 'fault', text: step.fault });
-      await this.#lab.inflict(parseFault(step.fault));
+      await this.#lab.injectFault(parseFault(step.fault));
     }
     if (step.heal !== undefined) {
       this.#line({ at, what: 'heal', text: step.heal });
-      await this.#lab.heal(parseFault(step.heal));
+      await this.#lab.clearFault(parseFault(step.heal));
     }
     if (step.do !== undefined) await this.#operate(step.do, step.exit);
     if (step.ask !== undefined) {
-      const [node, command] = wordsOf(step.ask);
+      const [node, command] = parseNodeCommand(step.ask);
       this.#line({ at, what: 'do', text: step.ask });
-      this.#lab.ask(node, command);
+      this.#lab.startCommand(node, command);
     }
     if (step.expect) {
       const label = step.fault ?? step.heal ?? step.do ?? step.ask ?? `at ${step.at} ms`;
@@ -269,22 +305,25 @@ class Drill {
   }
 
   async #operate(command: string, exit: number): Promise<void> {
-    const [node, words] = wordsOf(command);
+    const [node, words] = parseNodeCommand(command);
     this.#line({ at: this.#lab.now(), what: 'do', text: command });
-    const result = await this.#lab.operate(node, words);
+    const result = await this.#lab.runCommand(node, words);
     if (result.code !== exit)
       this.failures.push(
-        `${command}: exit code ${result.code}, not ${exit}: ${(result.stderr || result.stdout).trim()}`,
+        `${command}: the exit code was ${result.code}, expected ${exit}: ${(result.stderr || result.stdout).trim()}`,
       );
   }
 
-  /** `nextAt`: time in the story of the blow that is about to fall. What waits for the end of its time before that is judged now. */
-  async #look(nextAt = -Infinity): Promise<void> {
-    const still: Pending[] = [];
+  /**
+   * Checks the pending expectations. `nextAt` is the scheduled time of the step that is about to run, and expectations
+   * that are due by then get their final check now.
+   */
+  async #checkExpectations(nextAt = -Infinity): Promise<void> {
+    const still: PendingExpectation[] = [];
     for (const pending of this.#pending) {
       const waits = pending.expected.throughout || pending.expected.events !== undefined;
       const over = this.#lab.now() >= pending.until || (waits && pending.dueAt <= nextAt);
-      const wrong = await unmet(this.#lab, this.#scenario, pending, this.#baseline, over);
+      const wrong = await checkExpectation(this.#lab, this.#scenario, pending, this.#baseline, over);
       if (wrong.length > 0 && (over || pending.expected.throughout)) this.#fail(pending, wrong);
       else if (wrong.length === 0 && (over || !waits)) {
         const at = this.#lab.now();
@@ -299,35 +338,38 @@ class Drill {
     this.#pending = still;
   }
 
-  /** What clients felt of it: each address whose probes went unanswered meanwhile. */
+  /** Describes the impact on clients: each address whose pings went unanswered since `from`. */
   #outageSince(from: Ms): string {
     const felt = this.#probes().map((probe) => ({ ...probe, gaps: probe.gaps.filter((gap) => gap.toMs > from) }));
     const texts = felt
       .filter((probe) => probe.gaps.length > 0)
-      .map((probe) => `${probe.client} missed ${probe.address} for ${longestGap(probe).toFixed(1)} ms`);
+      .map((probe) => `${probe.client} could not reach ${probe.address} for ${longestOutageMs(probe).toFixed(1)} ms`);
     return texts.length > 0 ? `; ${texts.join(', ')}` : felt.length > 0 ? '; clients noticed nothing' : '';
   }
 
-  #fail(pending: Pending, wrong: string[]): void {
+  #fail(pending: PendingExpectation, wrong: string[]): void {
     const text = `${pending.label}: ${wrong.join('; ')}`;
     const at = this.#lab.now();
     this.failures.push(text);
     this.#judged.push({ from: pending.from, at, label: pending.label, wrong });
     this.#line({ at, what: 'unmet', text });
     for (const one of pending.expected.peace ? wrong : []) {
-      const [, invariant, told] = /^(L\d+): (.*)$/.exec(one) ?? [];
-      if (invariant !== undefined) this.#options.onViolated?.({ invariant, at, text: told! });
+      const [, invariant, reported] = /^(L\d+): (.*)$/.exec(one) ?? [];
+      if (invariant !== undefined) this.#options.onViolated?.({ invariant, at, text: reported! });
     }
   }
 
-  /** Journal entries since the last time. Those of one node come in order; those of two may not. */
-  #tell(): void {
+  /**
+   * Adds new event log entries to the timeline. The entries of one node are in order, but entries of different nodes
+   * may not be.
+   */
+  #reportNewEvents(): void {
     const seen: Record<string, number> = {};
     for (const entry of this.#lab.journal()) {
       const count = (seen[entry.node] = (seen[entry.node] ?? 0) + 1);
-      if (count <= (this.#told[entry.node] ?? 0)) continue;
-      this.#told[entry.node] = count;
-      this.#line({ at: entry.at, what: 'journal', text: describeEntry(entry), entry });
+      if (count <= (this.#reportedEventCounts[entry.node] ?? 0)) continue;
+      this.#reportedEventCounts[entry.node] = count;
+      this.#line({ at: entry.at, what: 'journal', text: describeEventLogEntry(entry), entry });
     }
   }
 

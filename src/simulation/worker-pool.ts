@@ -1,32 +1,38 @@
-/** Work in processes of their own, which die with this one: each gets an order when it has answered the last one. */
+/**
+ * Runs tasks in parallel worker processes that exit with this process. Each worker gets its next task when it has
+ * answered the previous one.
+ */
 import { fork } from 'node:child_process';
 
-export interface SideBySide<Order, Answer> {
-  /** Module that calls `serve` with the same name. */
+export interface WorkerPoolOptions<Task, Answer> {
+  /** The worker module, which must call `serveWorkerTasks` with the same name. */
   script: string;
   name: string;
   jobs: number;
-  /** Null: no more. */
-  next: () => Order | null;
+  /** Returns the next task, or null if there are no more. */
+  next: () => Task | null;
   onAnswer: (answer: Answer) => void;
   signal?: AbortSignal;
 }
 
 const READY = 'ready';
-/** Much is made and soon forgotten: with more room for it less of it is moved about (megabytes; V8's own is 16). */
+/**
+ * The size of V8's young generation in megabytes (the default is 16). The workers create many short-lived objects, so a
+ * larger size reduces copying.
+ */
 const YOUNG_MB = 32;
 
-export async function sideBySide<Order extends object, Answer>(work: SideBySide<Order, Answer>): Promise<void> {
+export async function runWorkerPool<Task extends object, Answer>(work: WorkerPoolOptions<Task, Answer>): Promise<void> {
   await Promise.all(Array.from({ length: work.jobs }, () => runJob(work)));
 }
 
-function runJob<Order extends object, Answer>({
+function runJob<Task extends object, Answer>({
   script,
   name,
   next,
   onAnswer,
   signal,
-}: SideBySide<Order, Answer>): Promise<void> {
+}: WorkerPoolOptions<Task, Answer>): Promise<void> {
   return new Promise((done, failed) => {
     const job = fork(script, [name], {
       stdio: ['ignore', 'ignore', 'inherit', 'ipc'],
@@ -36,24 +42,29 @@ function runJob<Order extends object, Answer>({
     signal?.addEventListener('abort', stop, { once: true });
     job.on('message', (message: typeof READY | { answer: Answer }) => {
       if (message !== READY) onAnswer(message.answer);
-      const order = signal?.aborted ? null : next();
-      if (order === null) job.disconnect();
-      else job.send(order);
+      const task = signal?.aborted ? null : next();
+      if (task === null) job.disconnect();
+      else job.send(task);
     });
     job.on('error', failed);
     job.on('exit', (code) => {
       signal?.removeEventListener('abort', stop);
       if (code === 0 || signal?.aborted) done();
-      else failed(new Error(`a job (${name}) ended with ${code ?? 'a signal'}`));
+      else
+        failed(
+          new Error(
+            `a worker process (${name}) exited unexpectedly with ${code === null ? 'a signal' : `code ${code}`}`,
+          ),
+        );
     });
   });
 }
 
-/** Answers orders, if this process was made by `sideBySide` for that name. */
-export function serve<Order, Answer>(name: string, work: (order: Order) => Promise<Answer>): void {
+/** Handles tasks if this process was started by `runWorkerPool` with the given name. */
+export function serveWorkerTasks<Task, Answer>(name: string, work: (task: Task) => Promise<Answer>): void {
   if (process.argv[2] !== name || !process.send) return;
-  // Whoever is asked to end the whole ends its jobs.
+  // Ignore SIGINT, because the parent process handles it and stops its workers.
   process.on('SIGINT', () => undefined);
-  process.on('message', (order: Order) => void work(order).then((answer) => process.send!({ answer })));
+  process.on('message', (task: Task) => void work(task).then((answer) => process.send!({ answer })));
   process.send(READY);
 }

@@ -1,42 +1,50 @@
-/** From the lines of the uptime log to the report. No I/O and no clock. */
+/** Computes the availability report from the uptime log's entries, without I/O or a clock. */
 import type { JournalLine } from '../client/document.js';
-import type { Ms } from '../input.js';
-import { MENDING_CAUSES } from './mending.js';
-import type { DrillEntry, Move, Outage, PackageReport, Report } from './report.js';
-import { isService, rounded } from './service.js';
-import { isRemoval, spellsOf, type Spell } from './spells.js';
-import { runsOf } from './timeline.js';
-import type { UptimeLine } from './uptime-file.js';
+import type { Ms } from '../core/input.js';
+import { IN_PLACE_REPAIR_CAUSES } from '../core/cause.js';
+import type { DrillEntry, ReportedMove, Outage, PackageReport, AvailabilityReport } from './report.js';
+import { isAvailabilityChangeEntry, roundToTenthMs } from './service.js';
+import {
+  isPackageRemoval,
+  packageAvailabilityIntervals,
+  type PackageHistoryPoint,
+  type PackageAvailabilityInterval,
+} from './intervals.js';
+import { splitIntoDaemonRuns } from './timeline.js';
+import type { UptimeLogEntry } from './uptime-file.js';
 
-/** Milliseconds since 1970. */
-export interface Period {
+/** The period to report on, in milliseconds since 1970. */
+export interface ReportPeriod {
   from: Ms;
   to: Ms;
   now: Ms;
 }
 
-/** These faults were there for a while before a check, a monitor or a poll found them. */
+/** The causes of faults that existed for some time before a health check, monitor or poll detected them. */
 const FOUND_LATE = /^(?:net-down|check-failed|program-failed|local-switch|restart)/;
 
 const iso = (at: Ms): string => new Date(at).toISOString();
 
-/** `lines`: at least one. `names`: packages that are listed even if no line speaks of them. */
-export function reckon(
-  lines: readonly UptimeLine[],
-  asked: Period,
+/**
+ * Computes the report from `lines`, which must not be empty. The packages in `names` are listed even if no entry
+ * mentions them.
+ */
+export function computeReport(
+  lines: readonly UptimeLogEntry[],
+  asked: ReportPeriod,
   names: readonly string[] = [],
-): Omit<Report, 'unreadLines'> {
-  const runs = runsOf(lines, asked.now);
+): Omit<AvailabilityReport, 'unreadLines'> {
+  const runs = splitIntoDaemonRuns(lines, asked.now);
   const to = Math.min(asked.to, asked.now);
   const period = { from: Math.min(Math.max(asked.from, runs[0]!.from), to), to, now: asked.now };
   const all = runs.flatMap((run) => run.lines);
-  const told = new Set([...names, ...all.filter(isService).map((line) => line.package)]);
-  const packages = [...told].flatMap((name) => {
-    const spells = spellsOf(runs, name, period.now);
-    const last = spells.at(-1)?.marks.at(-1);
-    if (isRemoval(last) && last!.at <= period.from && !names.includes(name)) return [];
+  const packageNames = new Set([...names, ...all.filter(isAvailabilityChangeEntry).map((line) => line.package)]);
+  const packages = [...packageNames].flatMap((name) => {
+    const intervals = packageAvailabilityIntervals(runs, name, period.now);
+    const last = intervals.at(-1)?.marks.at(-1);
+    if (isPackageRemoval(last) && last!.at <= period.from && !names.includes(name)) return [];
     const drills = all.filter((line) => line.event === 'drill' && line.package === name);
-    return packageReport(name, spells, drills, period);
+    return packageReport(name, intervals, drills, period);
   });
   const switches = all
     .filter(({ event, at }) => event === 'switch-done' && isWithin(at, period))
@@ -44,65 +52,108 @@ export function reckon(
   return { format: 1, node: lines.at(-1)!.node, from: iso(period.from), to: iso(to), packages, switches };
 }
 
-function isWithin(at: Ms, { from, to }: Period): boolean {
+function isWithin(at: Ms, { from, to }: ReportPeriod): boolean {
   return at >= from && at <= to;
 }
 
-function packageReport(name: string, spells: Spell[], drills: JournalLine[], period: Period): PackageReport {
+function packageReport(
+  name: string,
+  intervals: PackageAvailabilityInterval[],
+  drills: JournalLine[],
+  period: ReportPeriod,
+): PackageReport {
   const first = { at: -Infinity, phase: 'unknown', cause: 'not-seen-yet' } as const;
-  const unseen: Spell = { kind: 'unknown', from: first.at, to: spells[0]?.from ?? period.now, marks: [first] };
-  const all = [unseen, ...spells];
-  const lengthOf = ({ from, to }: Spell): Ms => Math.max(0, Math.min(to, period.to) - Math.max(from, period.from));
-  const timeOf = ({ from }: Spell): string => iso(Math.max(from, period.from));
-  const total = (kind: Spell['kind']): Ms =>
-    rounded(all.reduce((sum, spell) => sum + (spell.kind === kind ? lengthOf(spell) : 0), 0));
-  // To the cluster the moves of a drill are an operator's.
+  const unseen: PackageAvailabilityInterval = {
+    kind: 'unknown',
+    from: first.at,
+    to: intervals[0]?.from ?? period.now,
+    marks: [first],
+  };
+  const all = [unseen, ...intervals];
+  const lengthOf = ({ from, to }: PackageAvailabilityInterval): Ms =>
+    Math.max(0, Math.min(to, period.to) - Math.max(from, period.from));
+  const timeOf = ({ from }: PackageAvailabilityInterval): string => iso(Math.max(from, period.from));
+  const total = (kind: PackageAvailabilityInterval['kind']): Ms =>
+    roundToTenthMs(all.reduce((sum, interval) => sum + (interval.kind === kind ? lengthOf(interval) : 0), 0));
+  // The cluster logs the moves of a drill (a test failover) as operator moves, so they are relabeled here.
   const named = (cause: string, at: Ms): string =>
     cause === 'operator' && drills.findLast((line) => line.at <= at)?.cause === 'announced' ? 'drill' : cause;
   const [servedMs, outMs] = [total('served'), total('out')];
+  // Maps the start of each interval in which the package was served to the time at which this node had lost track of
+  // the package before that, if it had.
+  const blindSince = new Map<PackageHistoryPoint, Ms>();
+  let lostAt: Ms | null = null;
+  for (const { kind, from, marks } of intervals) {
+    if (kind === 'unknown') lostAt ??= from;
+    if (kind !== 'served') continue;
+    if (lostAt !== null) blindSince.set(marks[0]!, lostAt);
+    lostAt = null;
+  }
   const served = all.filter(({ kind }) => kind === 'served').map(({ marks }) => marks[0]!);
   return {
     name,
     uptime: servedMs + outMs === 0 ? null : servedMs / (servedMs + outMs),
     ...{ servedMs, outMs, haltedMs: total('halted'), unknownMs: total('unknown') },
-    outages: all.flatMap((spell, i): Outage[] => {
-      if (spell.kind !== 'out' || (lengthOf(spell) === 0 && !isWithin(spell.from, period))) return [];
-      const outage = outageOf(all[i - 1]!, spell, all[i + 1]);
-      const ofDrill = named(outage.cause, spell.from) === 'drill' && { cause: 'drill', text: '' };
-      return [{ time: timeOf(spell), ms: rounded(lengthOf(spell)), ...outage, ...ofDrill }];
+    outages: all.flatMap((interval, i): Outage[] => {
+      if (interval.kind !== 'out' || (lengthOf(interval) === 0 && !isWithin(interval.from, period))) return [];
+      const outage = outageOf(all[i - 1]!, interval, all[i + 1]);
+      const ofDrill = named(outage.cause, interval.from) === 'drill' && { cause: 'drill', text: '' };
+      return [{ time: timeOf(interval), ms: roundToTenthMs(lengthOf(interval)), ...outage, ...ofDrill }];
     }),
-    moves: served.flatMap(({ at, node = '', cause }, i): Move[] => {
+    moves: served.flatMap((mark, i): ReportedMove[] => {
+      const { at, node = '', cause } = mark;
+      const after = blindSince.get(mark);
       const from = served[i - 1]?.node ?? node;
-      return from !== node && isWithin(at, period) ? [{ time: iso(at), from, to: node, cause: named(cause, at) }] : [];
+      if (from === node || !isWithin(at, period)) return [];
+      return [
+        { time: iso(at), ...(after !== undefined && { after: iso(after) }), from, to: node, cause: named(cause, at) },
+      ];
     }),
     avoided: served
-      .filter(({ at, cause }) => MENDING_CAUSES.includes(cause) && isWithin(at, period))
+      .filter(({ at, cause }) => IN_PLACE_REPAIR_CAUSES.includes(cause) && isWithin(at, period))
       .map(({ at, cause, text = '' }) => ({ time: iso(at), cause, text })),
     drills: drills.flatMap((line, i) => (isWithin(line.at, period) ? drillEntry(line, drills[i + 1]) : [])),
     unknown: all
-      .filter((spell) => spell.kind === 'unknown' && lengthOf(spell) > 0)
-      .map((spell) => ({ time: timeOf(spell), ms: rounded(lengthOf(spell)), cause: unknownCause(spell) })),
+      .filter((interval) => interval.kind === 'unknown' && lengthOf(interval) > 0)
+      .map((interval) => ({
+        time: timeOf(interval),
+        ms: roundToTenthMs(lengthOf(interval)),
+        cause: unknownCause(interval),
+      })),
   };
 }
 
-function outageOf(before: Spell, { marks }: Spell, after: Spell | undefined): Omit<Outage, 'time' | 'ms'> {
+function outageOf(
+  before: PackageAvailabilityInterval,
+  { marks }: PackageAvailabilityInterval,
+  after: PackageAvailabilityInterval | undefined,
+): Omit<Outage, 'time' | 'ms'> {
   const [first, end] = [marks[0]!, after?.kind === 'served' ? after.marks[0] : undefined];
-  // The coordinator's reason for a new placement says more than what was seen first.
-  const isPlacedAnew = end !== undefined && before.kind === 'served' && end.epoch !== before.marks[0]!.epoch;
-  const { cause, text = '' } = isPlacedAnew ? end : (marks.findLast((mark) => mark.text && !mark.unheard) ?? first);
+  // If the package was placed on a node again, prefer the coordinator's reason for that, which is more informative than
+  // the first observed symptom.
+  const hasNewPlacement = end !== undefined && before.kind === 'served' && end.epoch !== before.marks[0]!.epoch;
+  const { cause, text = '' } = hasNewPlacement ? end : (marks.findLast((mark) => mark.text && !mark.unheard) ?? first);
   const isSeenInPart = before.kind !== 'served' || after === undefined || after.kind === 'unknown';
   const isOverstated = first.unheard === true || end?.byBeat === true;
-  const bound = isSeenInPart || FOUND_LATE.test(cause) ? 'at-least' : isOverstated ? 'at-most' : 'about';
-  return { bound, cause, text, ...(after === undefined && { lasts: true }) };
+  const isFoundLate = FOUND_LATE.test(cause) || first.fromOnset === true;
+  const bound = isSeenInPart || isFoundLate ? 'at-least' : isOverstated ? 'at-most' : 'about';
+  // If the log does not say when the fault began, the measured outage covers only the failover. Version 0.2.0 recorded
+  // that time only for faults that were repaired without a move.
+  const lacksOnset = isFoundLate && first.fromOnset !== true && !IN_PLACE_REPAIR_CAUSES.includes(cause);
+  const isPartial = lacksOnset || before.kind === 'unknown' || after?.kind === 'unknown';
+  return { bound, cause, text, ...(after === undefined && { lasts: true }), ...(isPartial && { partial: true }) };
 }
 
-function unknownCause({ marks }: Spell): string {
+function unknownCause({ marks }: PackageAvailabilityInterval): string {
   return (marks.find(({ phase }) => phase === 'unknown') ?? marks[0]!).cause;
 }
 
-/** An announcement is told only if no result follows it. */
+/**
+ * Converts an event of a drill (a test failover) to a report entry. The event that announces a drill is reported only
+ * if no result follows it.
+ */
 function drillEntry({ at, cause, evidence }: JournalLine, next: JournalLine | undefined): DrillEntry[] {
-  const told = { time: iso(at), text: typeof evidence?.['text'] === 'string' ? evidence['text'] : '' };
-  if (cause === 'passed' || cause === 'failed' || cause === 'skipped') return [{ ...told, verdict: cause }];
-  return (next?.cause ?? 'announced') === 'announced' ? [{ ...told, verdict: 'unfinished' }] : [];
+  const packageNames = { time: iso(at), text: typeof evidence?.['text'] === 'string' ? evidence['text'] : '' };
+  if (cause === 'passed' || cause === 'failed' || cause === 'skipped') return [{ ...packageNames, verdict: cause }];
+  return (next?.cause ?? 'announced') === 'announced' ? [{ ...packageNames, verdict: 'unfinished' }] : [];
 }

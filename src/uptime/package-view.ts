@@ -1,89 +1,122 @@
-/** What the state of a node says of a package at this moment. Nothing here changes that state. */
-import type { AlarmName } from '../cause.js';
+/** Read-only queries for a package's current condition in a node's state. */
+import type { AlarmName } from '../core/cause.js';
 import type { Package } from '../config/cluster.js';
-import { decodeArp, isGratuitous } from '../frame/arp.js';
-import { ETHERNET_HEADER_LENGTH, ETHERTYPE_ARP } from '../frame/ethernet.js';
-import { decodeNdp } from '../frame/ndp.js';
-import { hasAlarms } from '../journal.js';
-import { compareVersions, type Placement, type Version } from '../membership/document.js';
-import type { Node } from '../node.js';
-import type { Alarm } from '../status.js';
-import type { Job } from '../world.js';
-import type { Phase } from './service.js';
+import { decodeArp, isGratuitousArp } from '../core/wire/arp.js';
+import { ETHERNET_HEADER_LENGTH, ETHERTYPE_ARP } from '../core/wire/ethernet.js';
+import { decodeNdp } from '../core/wire/ndp.js';
+import { hasAlarms } from '../core/journal.js';
+import { compareVersions, type Placement, type StateVersion } from '../core/membership/cluster-state.js';
+import type { Node } from '../core/node.js';
+import type { Alarm } from '../core/status.js';
+import type { LocalPackageState } from '../core/world.js';
+import { serviceFaultOn, type ServiceFault } from './faults.js';
+import type { PackageAvailabilityPhase } from './service.js';
 
-/** A node that serves a package, and the placement under which it does. */
-export interface Server {
+/** A node that serves a package, and the epoch, which numbers that assignment of the package to a node. */
+export interface ServingNode {
   node: string;
-  epoch: Version;
+  epoch: StateVersion;
 }
 
-export function isSameEpoch(a: Version | null | undefined, b: Version | null | undefined): boolean {
+export function isSameEpoch(a: StateVersion | null | undefined, b: StateVersion | null | undefined): boolean {
   return a != null && b != null && compareVersions(a, b) === 0;
 }
 
-export function placementOf({ state }: Node, name: string): Placement | undefined {
+export function currentPlacement({ state }: Node, name: string): Placement | undefined {
   return state.membership.record.document?.placements[name];
 }
 
-/** Undefined if that node is not heard: what it said last is old. */
-export function jobOn(node: Node, where: string, name: string): Pick<Job, 'state' | 'epoch'> | undefined {
+/**
+ * Returns the package's state on the given node. Returns undefined if that node is offline, because its last report is
+ * then outdated.
+ */
+export function packageStateOnNode(
+  node: Node,
+  where: string,
+  name: string,
+): Pick<LocalPackageState, 'state' | 'epoch'> | undefined {
   if (where === node.options.node) return node.state.jobs[name];
   const peer = node.state.membership.peers[where];
   return peer?.health === 'alive' || peer?.health === 'suspect' ? peer.standing?.jobs[name] : undefined;
 }
 
-function alarmOf({ state }: Node, what: AlarmName, name: string): Alarm | undefined {
+function packageAlarm({ state }: Node, what: AlarmName, name: string): Alarm | undefined {
   return hasAlarms(state.packages) ? state.packages.alarms[`${what} ${name}`] : undefined;
 }
 
-/** The package runs, but is of no use to clients, and no other node can take it. */
-export function uselessness(node: Node, name: string): Alarm | undefined {
-  return alarmOf(node, 'net-down-nowhere-to-go', name) ?? alarmOf(node, 'check-failed-nowhere-to-go', name);
+/**
+ * Returns the alarm, if any, that says that the package runs but is unusable for clients, and that no other node can
+ * take it.
+ */
+export function findNoFailoverTargetAlarm(node: Node, name: string): Alarm | undefined {
+  return packageAlarm(node, 'net-down-nowhere-to-go', name) ?? packageAlarm(node, 'check-failed-nowhere-to-go', name);
 }
 
-/** The alarm that says that clients have nothing of the package, if there is one. */
-export function downAlarm(node: Node, name: string): Alarm | undefined {
-  return uselessness(node, name) ?? alarmOf(node, 'package-down', name);
+/** Returns the alarm, if any, that says that clients cannot use the package. */
+export function findPackageDownAlarm(node: Node, name: string): Alarm | undefined {
+  return findNoFailoverTargetAlarm(node, name) ?? packageAlarm(node, 'package-down', name);
 }
 
-export function serverOf(node: Node, name: string): Server | null {
-  if (uselessness(node, name)) return null;
+/** Returns why clients cannot use the package although a node runs it, and which node that is. */
+export function currentFault(node: Node, one: Package): (ServiceFault & { node: string }) | null {
+  const runner = runningNode(node, one.name);
+  const fault = runner && serviceFaultOn(node, one, runner.node);
+  return fault && { ...fault, node: runner.node };
+}
+
+export function servingNode(node: Node, one: Package): ServingNode | null {
+  if (findNoFailoverTargetAlarm(node, one.name)) return null;
+  const runner = runningNode(node, one.name);
+  return runner === null || serviceFaultOn(node, one, runner.node) !== null ? null : runner;
+}
+
+/** Returns the node that runs the package, whether or not clients can use it there. */
+function runningNode(node: Node, name: string): ServingNode | null {
   const own = node.state.jobs[name];
   if (own?.state === 'running' && own.epoch !== null) return { node: node.options.node, epoch: own.epoch };
-  const placement = placementOf(node, name);
-  // In a prepared move the giver serves until it is told to let go.
+  const placement = currentPlacement(node, name);
+  // Check the source node (`giver`) of a move in progress too, because it keeps serving until the coordinator orders it
+  // to release the package.
   for (const place of [placement, placement?.giver]) {
     if (place?.node == null) continue;
-    const job = jobOn(node, place.node, name);
+    const job = packageStateOnNode(node, place.node, name);
     if (job?.state === 'running' && isSameEpoch(job.epoch, place.epoch))
       return { node: place.node, epoch: place.epoch };
   }
   return null;
 }
 
-/** Of a package that nobody serves. `former`: who served it last. */
-export function unservedPhase(node: Node, { name, enabled }: Package, former: Server | null): Phase {
+/**
+ * Returns the availability state, such as `starting` or `down`, of a package that no node serves. `former` is the node
+ * that served it last.
+ */
+export function phaseOfUnservedPackage(node: Node, one: Package, former: ServingNode | null): PackageAvailabilityPhase {
+  const { name, enabled } = one;
   const orders = node.state.membership.record.document?.orders;
   const order = orders?.packages[name];
-  const placement = placementOf(node, name);
-  // In a maintenance packages run on without their daemons.
+  const placement = currentPlacement(node, name);
+  // In maintenance mode (`kept`) the package's availability is unknown, because packages keep running even without
+  // their daemons.
   if (orders === undefined || orders.kept !== undefined) return 'unknown';
   if (orders.clusterHalted || order?.halted || (!placement && !(order?.enabled ?? enabled))) return 'halted';
-  if (placement?.node == null || downAlarm(node, name)) return 'down';
-  const isPlacedAnew = placement.state === 'run' && !isSameEpoch(placement.epoch, former?.epoch);
-  const job = jobOn(node, placement.node, name);
-  if (isPlacedAnew && job?.state === 'starting') return 'starting';
-  if (former !== null && jobOn(node, former.node, name)?.state === 'halting') return 'halting';
+  if (placement?.node == null || findPackageDownAlarm(node, name) || currentFault(node, one)) return 'down';
+  const hasNewPlacement = placement.state === 'run' && !isSameEpoch(placement.epoch, former?.epoch);
+  const job = packageStateOnNode(node, placement.node, name);
+  if (hasNewPlacement && job?.state === 'starting') return 'starting';
+  if (former !== null && packageStateOnNode(node, former.node, name)?.state === 'halting') return 'halting';
   if (job === undefined || job.state === 'suspended') return 'down';
   return placement.state === 'run' ? 'starting' : 'halting';
 }
 
-/** What a frame announces; null if it is no announcement. */
-export function announcementIn(frame: Uint8Array): { address: string; mac: string } | null {
+/**
+ * Returns the address and MAC that a gratuitous ARP or unsolicited neighbor advertisement announces, or null for any
+ * other frame.
+ */
+export function parseAnnouncement(frame: Uint8Array): { address: string; mac: string } | null {
   const payload = frame.subarray(ETHERNET_HEADER_LENGTH);
   if ((((frame[12] ?? 0) << 8) | (frame[13] ?? 0)) === ETHERTYPE_ARP) {
     const arp = decodeArp(payload);
-    return typeof arp !== 'string' && isGratuitous(arp) ? { address: arp.spa, mac: arp.sha } : null;
+    return typeof arp !== 'string' && isGratuitousArp(arp) ? { address: arp.spa, mac: arp.sha } : null;
   }
   const ndp = decodeNdp(payload);
   if (typeof ndp === 'string' || ndp.type !== 'neighbour-advertisement' || ndp.solicited) return null;

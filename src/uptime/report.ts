@@ -1,55 +1,71 @@
-/** What `baton report` tells, as `--json` has it. Moments are ISO 8601 texts in UTC. */
-import type { Ms } from '../input.js';
+/** The result of `baton report`, as `--json` prints it. Times are ISO 8601 strings in UTC. */
+import type { Ms } from '../core/input.js';
 
-export interface Report {
+export interface AvailabilityReport {
   format: 1;
-  /** Absent: no daemon answered. */
+  /** The cluster's name. It is absent if no daemon answered. */
   cluster?: string;
-  /** Whose view this is. */
+  /** The node whose view the report shows. */
   node: string;
-  /** Never before the node's first line. */
+  /** The start of the reported period, which is never before the node's first log entry. */
   from: string;
   to: string;
   packages: PackageReport[];
-  /** Of this node's NICs, whether or not a package was on them. */
+  /** This node's interface failovers, whether or not a package was using the interface. */
   switches: { time: string; net: string; from: string; to: string; cause: string }[];
-  /** Lines of the uptime log that are damaged or of another format. */
+  /** The number of uptime log lines that are damaged or have another format. */
   unreadLines: number;
 }
 
 export interface PackageReport {
   name: string;
-  /** `servedMs` as a share of `servedMs` and `outMs`, from 0 to 1. Null: both are 0. */
+  /** `servedMs` as a fraction of `servedMs` plus `outMs`, from 0 to 1. It is null if both are 0. */
   uptime: number | null;
-  /** The four add up to the time of the report. */
+  /**
+   * The time for which the package was served. With `outMs`, `haltedMs` and `unknownMs`, it adds up to the reported
+   * period.
+   */
   servedMs: Ms;
   outMs: Ms;
-  /** By an operator's will, or after it was taken out of the cluster file. */
+  /** The time for which the package was stopped by an operator, or had been removed from the configuration. */
   haltedMs: Ms;
   unknownMs: Ms;
   outages: Outage[];
-  moves: Move[];
-  /** Faults that this node mended in place. Each is among the outages too. */
+  moves: ReportedMove[];
+  /** The faults that this node repaired without a failover. Each is also listed among the outages. */
   avoided: { time: string; cause: string; text: string }[];
-  /** Those that this node ran. */
+  /** The drills (timed test failovers) that this node ran. */
   drills: DrillEntry[];
   unknown: { time: string; ms: Ms; cause: string }[];
 }
 
 export interface Outage {
   time: string;
-  /** As far as it lies within the time of the report. */
+  /** The length of the part of the outage that lies within the reported period. */
   ms: Ms;
-  /** How `ms` stands to what clients suffered. `about`: within the few milliseconds that a message and a write to a disk take. */
+  /**
+   * How `ms` relates to the downtime that clients experienced. `about` means within the few milliseconds that a message
+   * and a disk write take.
+   */
   bound: 'about' | 'at-most' | 'at-least';
   cause: string;
   text: string;
-  /** It has not ended. */
+  /** This is set if the outage has not ended yet. */
   lasts?: true;
+  /**
+   * This is set if this node did not see the outage begin or end. `ms` is then only the part that it saw, and the real
+   * length is unknown.
+   */
+  partial?: true;
 }
 
-export interface Move {
+export interface ReportedMove {
   time: string;
+  /**
+   * This is set if this node did not see the move, which then happened between `after` and `time`, possibly by way of
+   * other nodes.
+   */
+  after?: string;
   from: string;
   to: string;
   cause: string;
@@ -57,7 +73,7 @@ export interface Move {
 
 export interface DrillEntry {
   time: string;
-  /** `unfinished`: it was announced, and has no result. */
+  /** The drill's outcome. `unfinished` means that it was announced but has no result. */
   verdict: 'passed' | 'failed' | 'skipped' | 'unfinished';
   text: string;
 }

@@ -1,45 +1,54 @@
-/** The report as tables of words, which the terminal and the printable page both show. */
-import { plural, span } from '../cli/output/words.js';
-import type { Ms } from '../input.js';
-import type { Outage, PackageReport, Report } from './report.js';
+/** Builds the report's text tables, which both the terminal output and the HTML page show. */
+import { pluralize, formatTimeSpan } from '../render/text/words.js';
+import type { Ms } from '../core/input.js';
+import type { Outage, PackageReport, AvailabilityReport } from './report.js';
 
-export interface Table {
+export interface ReportTable {
   title: string;
   columns: { title: string; number?: boolean }[];
   rows: string[][];
 }
 
 const WHY_UNKNOWN: Readonly<Record<string, string>> = {
-  'not-seen-yet': 'this node had not seen the package yet',
-  'no-daemon': 'batond did not run on this node, or had just started',
-  'no-quorum': 'this node had no quorum: the package was down, or served beyond a split',
-  'own-stall': 'batond stood still on this node',
-  unheard: 'its holder was not heard, and may have served on',
-  kept: 'the cluster was in maintenance',
+  'not-seen-yet': 'this node had no information about the package yet',
+  'no-daemon': 'batond was not running on this node, or had just started',
+  'no-quorum': 'this node had no quorum; the package was either down or served by nodes that this node could not reach',
+  'own-stall': 'batond was paused or starved of CPU time on this node',
+  unheard: 'the active node sent no heartbeats, but may have kept serving clients',
+  kept: 'the cluster was in maintenance mode',
 };
 const BOUNDS: Readonly<Record<Outage['bound'], string>> = { about: '', 'at-most': '≤ ', 'at-least': '≥ ' };
 
-export const momentText = (time: string): string => time.slice(0, 19).replace('T', ' ');
+export const formatReportTime = (time: string): string => time.slice(0, 19).replace('T', ' ');
 
-/** Below ten seconds to the millisecond. */
-export const lengthText = (ms: Ms): string => (ms < 10_000 ? `${Math.round(ms)} ms` : span(ms));
+/** Formats a duration, with millisecond precision below ten seconds. */
+export const formatReportDuration = (ms: Ms): string => (ms < 10_000 ? `${Math.round(ms)} ms` : formatTimeSpan(ms));
 
-/** Rounded down, so that only a package without any outage has 100 %. */
-function uptimeText({ uptime }: PackageReport): string {
+/** Formats the uptime, rounded down so that only a package without any outage shows 100 %. */
+function uptimeText({ uptime, outages, unknown }: PackageReport): string {
   if (uptime === null) return 'unknown';
-  return uptime === 1 ? '100 %' : `${(Math.floor(uptime * 1e6) / 1e4).toFixed(4)} %`;
+  const share = uptime === 1 ? '100 %' : `${(Math.floor(uptime * 1e6) / 1e4).toFixed(4)} %`;
+  const bound = outages.some((it) => it.bound === 'at-least') ? '≤ ' : '';
+  return `${bound}${share}${unknown.some(isGap) ? ' of known time' : ''}`;
 }
 
-function tableWith(title: string, columns: string[], rows: string[][], numbers: string[] = []): Table {
+/** The time before this node first saw a package is not a gap in its history. */
+const isGap = ({ cause }: PackageReport['unknown'][number]): boolean => cause !== 'not-seen-yet';
+
+function outageLength({ ms, bound, partial }: Outage): string {
+  return partial ? `unknown (≥ ${formatReportDuration(ms)})` : BOUNDS[bound] + formatReportDuration(ms);
+}
+
+function tableWith(title: string, columns: string[], rows: string[][], numbers: string[] = []): ReportTable {
   return { title, columns: columns.map((name) => ({ title: name, number: numbers.includes(name) })), rows };
 }
 
-export function summaryOf({ packages }: Report): Table {
-  const numbers = ['uptime', 'out', 'halted', 'unknown', 'outages', 'moves', 'avoided'];
+export function summaryTable({ packages }: AvailabilityReport): ReportTable {
+  const numbers = ['uptime', 'downtime', 'stopped', 'unknown', 'outages', 'moves', 'repairs'];
   const rows = packages.map((one) => [
     one.name,
     uptimeText(one),
-    ...[one.outMs, one.haltedMs, one.unknownMs].map((ms) => (ms === 0 ? '-' : lengthText(ms))),
+    ...[one.outMs, one.haltedMs, one.unknownMs].map((ms) => (ms === 0 ? '-' : formatReportDuration(ms))),
     ...[one.outages, one.moves, one.avoided].map(({ length }) => String(length)),
     drillsText(one),
   ]);
@@ -54,8 +63,8 @@ function drillsText({ drills }: PackageReport): string {
   return counts.join(', ') || '-';
 }
 
-/** Each by time, its first column; none that is empty. */
-export function detailsOf({ packages, switches, node }: Report): Table[] {
+/** Returns the detail tables, each sorted by the time in its first column. Empty tables are omitted. */
+export function detailTables({ packages, switches, node }: AvailabilityReport): ReportTable[] {
   const rowsOf = <Entry extends { time: string }>(
     entries: (one: PackageReport) => Entry[],
     cells: (entry: Entry) => string[],
@@ -63,14 +72,19 @@ export function detailsOf({ packages, switches, node }: Report): Table[] {
     packages
       .flatMap((one) => entries(one).map((entry) => ({ entry, name: one.name })))
       .sort((a, b) => a.entry.time.localeCompare(b.entry.time))
-      .map(({ entry, name }) => [momentText(entry.time), name, ...cells(entry)]);
+      .map(({ entry, name }) => [formatReportTime(entry.time), name, ...cells(entry)]);
   const outages = rowsOf(
     (one) => one.outages,
-    ({ ms, bound, cause, text, lasts }) => [BOUNDS[bound] + lengthText(ms), cause, lasts ? `it lasts: ${text}` : text],
+    (it) => [outageLength(it), it.cause, it.lasts ? `still down${it.text && ': '}${it.text}` : it.text],
   );
   const moves = rowsOf(
     (one) => one.moves,
-    ({ from, to, cause }) => [from, to, cause],
+    ({ from, to, cause, after }) => [
+      ...[from, to],
+      after === undefined
+        ? cause
+        : `${cause} (not seen by ${node}; it happened between ${formatReportTime(after)} and this time)`,
+    ],
   );
   const avoided = rowsOf(
     (one) => one.avoided,
@@ -82,27 +96,32 @@ export function detailsOf({ packages, switches, node }: Report): Table[] {
   );
   const unknown = rowsOf(
     (one) => one.unknown,
-    ({ ms, cause }) => [lengthText(ms), WHY_UNKNOWN[cause] ?? cause],
+    ({ ms, cause }) => [formatReportDuration(ms), WHY_UNKNOWN[cause] ?? cause],
   );
-  const switched = switches.map(({ time, net, from, to, cause }) => [momentText(time), net, from, to, cause]);
+  const switched = switches.map(({ time, net, from, to, cause }) => [formatReportTime(time), net, from, to, cause]);
   return [
     tableWith('Outages', ['began', 'package', 'length', 'cause', 'detail'], outages, ['length']),
     tableWith('Moves', ['time', 'package', 'from', 'to', 'cause'], moves),
-    tableWith(`Moves avoided on ${node}`, ['time', 'package', 'by', 'detail'], avoided),
+    tableWith(`Faults repaired on ${node} without a failover`, ['time', 'package', 'repair', 'detail'], avoided),
     tableWith(`Drills run by ${node}`, ['time', 'package', 'verdict', 'detail'], drills),
-    tableWith(`Local switches on ${node}`, ['time', 'net', 'from', 'to', 'cause'], switched),
-    tableWith(`Unknown to ${node}`, ['began', 'package', 'length', 'why'], unknown, ['length']),
+    tableWith(`Interface failovers on ${node}`, ['time', 'network', 'from', 'to', 'cause'], switched),
+    tableWith(`Periods for which ${node} has no data`, ['began', 'package', 'length', 'reason'], unknown, ['length']),
   ].filter(({ rows }) => rows.length > 0);
 }
 
-/** What a reader has to know to trust the figures no further than they go. */
-export function caveatsOf({ packages, unreadLines }: Report): string[] {
+/** Returns the notes that explain the limits of the report's figures. */
+export function reportCaveats({ packages, unreadLines, node }: AvailabilityReport): string[] {
   const has = (bound: Outage['bound']): boolean => packages.some((one) => one.outages.some((it) => it.bound === bound));
   return [
-    packages.length > 0 && 'Uptime is of the time that is neither unknown nor halted on purpose.',
-    has('at-most') && '≤ is counted from or to a heartbeat: clients were out for no longer.',
+    packages.length > 0 &&
+      'Uptime excludes periods without data and periods in which an operator had stopped the package.',
+    packages.length > 0 && `Interface failovers and program restarts on other nodes are not visible to ${node}.`,
+    packages.some(({ unknown, outages }) => unknown.some(isGap) || outages.some(({ partial }) => partial)) &&
+      `${node} did not see all of this period. To fill the gaps, run baton report on the other nodes.`,
+    has('at-most') && 'A duration marked ≤ was measured between heartbeats, so the real outage may have been shorter.',
     has('at-least') &&
-      '≥ is counted from when the fault was found, or was seen in part: clients may have been out for longer.',
-    unreadLines > 0 && `The uptime log has ${plural(unreadLines, 'line')} that cannot be read: events may be missing.`,
+      'A duration marked ≥ starts at the first sign of the fault that this node saw, so the real outage may have been longer.',
+    unreadLines > 0 &&
+      `The uptime log has ${pluralize(unreadLines, 'line')} that cannot be read, so events may be missing from this report.`,
   ].filter((text) => text !== false);
 }

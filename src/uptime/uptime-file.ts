@@ -1,36 +1,55 @@
-/** The uptime log in the state directory: what is kept in it, and how it is read. batond writes it (daemon/uptime-log.ts). */
+/**
+ * Defines which events the uptime log in the state directory contains, and reads that log. batond writes it
+ * (logging/uptime-log.ts).
+ */
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import type { JournalLine } from '../client/document.js';
-import type { JournalEntry, JournalEvent } from '../status.js';
+import type { DaemonStatus, JournalLine } from '../client/document.js';
+import type { JournalEntry, JournalEvent } from '../core/status.js';
 
-export const FILE_NAME = 'uptime.jsonl';
-/** Beside the newest: `uptime.jsonl.1` and on, the highest number being the oldest. */
-export const FILES_KEPT = 3;
-export const FORMAT = 1;
+export const UPTIME_FILE_NAME = 'uptime.jsonl';
+/** The number of rotated files, named `uptime.jsonl.1` and so on. The highest number is the oldest. */
+export const UPTIME_FILES_KEPT = 3;
+export const UPTIME_LOG_FORMAT = 1;
 
-const KEPT: readonly JournalEvent[] = ['node-started', 'service', 'drill', 'switch-done'];
+const KEPT_EVENTS: readonly JournalEvent[] = ['node-started', 'service', 'drill', 'switch-done'];
 
-/** Says only that the daemon ran at that moment. */
-export type AliveLine = Pick<JournalLine, 'time' | 'node' | 'at'> & { event: 'alive' };
-export type UptimeLine = JournalLine | AliveLine;
+/** A log entry that records only that the daemon was running at that time. */
+export type DaemonAliveLogEntry = Pick<JournalLine, 'time' | 'node' | 'at'> & { event: 'alive' };
+export type UptimeLogEntry = JournalLine | DaemonAliveLogEntry;
 
-export function isKept({ event }: JournalEntry): boolean {
-  return KEPT.includes(event);
+export function belongsInUptimeLog({ event }: JournalEntry): boolean {
+  return KEPT_EVENTS.includes(event);
 }
 
-/** The oldest line first. `unread` counts lines that are damaged or of another format. Throws ErrnoException. */
-export async function readUptimeLog(stateDir: string): Promise<{ lines: UptimeLine[]; unread: number }> {
-  const lines: UptimeLine[] = [];
+/** This tolerance is needed because the daemon's uptime and the time of its first entry are read in different threads. */
+const START_SLACK_MS = 5000;
+
+/**
+ * Returns whether the log is known to be complete up to now, because that daemon wrote its last line and can still write. Otherwise
+ * the log was copied from another node or the disk is full, and the time since the last line is unknown.
+ */
+export function isUptimeLogCurrent({ status, uptimeMs }: DaemonStatus, lines: readonly UptimeLogEntry[]): boolean {
+  const last = lines.at(-1);
+  if (last?.node !== status.node || status.alarms.some(({ what }) => what === 'state-directory')) return false;
+  return last.at <= status.now && last.at >= status.now - uptimeMs - START_SLACK_MS;
+}
+
+/**
+ * Reads the uptime log in chronological order. `unread` counts the lines that are damaged or have another format.
+ * Throws `ErrnoException`.
+ */
+export async function readUptimeLog(stateDir: string): Promise<{ lines: UptimeLogEntry[]; unread: number }> {
+  const lines: UptimeLogEntry[] = [];
   let unread = 0;
-  for (let number = FILES_KEPT; number >= 0; number--) {
-    const path = join(stateDir, number === 0 ? FILE_NAME : `${FILE_NAME}.${number}`);
+  for (let number = UPTIME_FILES_KEPT; number >= 0; number--) {
+    const path = join(stateDir, number === 0 ? UPTIME_FILE_NAME : `${UPTIME_FILE_NAME}.${number}`);
     const text = await readFile(path, 'utf8').catch((error: NodeJS.ErrnoException) => {
       if (error.code === 'ENOENT') return '';
       throw error;
     });
     for (const written of text.split('\n')) {
-      const line = written === '' ? undefined : lineOf(written);
+      const line = written === '' ? undefined : parseLine(written);
       if (line) lines.push(line);
       else if (line === null) unread++;
     }
@@ -38,10 +57,12 @@ export async function readUptimeLog(stateDir: string): Promise<{ lines: UptimeLi
   return { lines, unread };
 }
 
-function lineOf(written: string): UptimeLine | null {
+function parseLine(written: string): UptimeLogEntry | null {
   try {
-    const line = JSON.parse(written) as UptimeLine & { format: unknown };
-    return line.format === FORMAT && Number.isFinite(line.at) && Number.isFinite(Date.parse(line.time)) ? line : null;
+    const line = JSON.parse(written) as UptimeLogEntry & { format: unknown };
+    return line.format === UPTIME_LOG_FORMAT && Number.isFinite(line.at) && Number.isFinite(Date.parse(line.time))
+      ? line
+      : null;
   } catch {
     return null;
   }

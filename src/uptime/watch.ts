@@ -1,86 +1,108 @@
 /**
- * Writes the journal's `service` lines. The stages journal what this node does; a report has to know what became of a package on the
- * other nodes too. So this looks at the machine after each step, beside it and without a say in anything.
+ * Writes the event log's `service` entries, which record whether a package is served anywhere in the cluster. The state
+ * machine logs only what this node does, but an availability report must also know what happened on other nodes. This
+ * module therefore observes the state machine after each step, without influencing it.
  */
-import type { Action } from '../action.js';
+import type { Action } from '../core/action.js';
 import type { Package } from '../config/cluster.js';
-import { nodeOfMac } from '../health/monitor.js';
-import { tellsOfNics, type Input, type Ms } from '../input.js';
-import { showVersion } from '../membership/document.js';
-import { coordinator, reasonsOf } from '../membership/member.js';
-import type { Node } from '../node.js';
-import { Mendings, type Mended } from './mending.js';
-import { isOut, type Phase, type ServiceEntry, type ServiceEvidence } from './service.js';
-import * as sight from './sight.js';
+import { nodeOfMac } from '../core/health/monitor.js';
+import { isNicTrafficInput, type Input, type Ms } from '../core/input.js';
+import { formatStateVersion } from '../core/membership/cluster-state.js';
+import { knownCoordinator, placementReasons } from '../core/membership/member.js';
+import type { Node } from '../core/node.js';
+import { HealthCheckAttemptHistory, serviceFaultOn, describeServiceFault, ownNics, type FaultOnset } from './faults.js';
+import { RecoveryWithoutFailoverTracker, type RecoveryWithoutFailover } from './repairs.js';
+import {
+  isOutagePhase,
+  type PackageAvailabilityPhase,
+  type AvailabilityChangeEntry,
+  type AvailabilityChangeEvidence,
+} from './service.js';
+import * as sight from './package-view.js';
 
-/** An election is over within so many nodeTimeouts. A node that has no coordinator for longer may be the one that is cut off. */
+/** An election finishes within this many node timeouts. A node that has no coordinator for longer may itself be cut off. */
 const ELECTION_TIMEOUTS = 5;
 
-interface Track {
+interface PackageTrack {
   one: Package;
-  phase: Phase;
+  phase: PackageAvailabilityPhase;
   since: Ms;
-  /** Who serves it, or did so last. */
-  server: sight.Server | null;
-  /** The last moment at which that node was known to serve. */
+  /** The node that serves the package, or served it last. */
+  server: sight.ServingNode | null;
+  /** The last time at which that node was known to be serving. */
   sureAt: Ms;
-  /** The document says that it is to let go. */
+  /** Whether the cluster state requires that node to release the package. */
   isLeaving: boolean;
   isUnheard: boolean;
-  /** The first announcement of one of its addresses by another node than `server`. */
+  /**
+   * The first gratuitous ARP or neighbor advertisement for one of the package's addresses from a node other than
+   * `server`.
+   */
   announced: { node: string; at: Ms } | null;
+  /** The index of the health check whose failure began the present outage. */
+  failedCheck: number | null;
 }
 
-const isMoving = (track: Track): boolean => track.announced === null && (track.isLeaving || isOut(track.phase));
+const isMoving = (track: PackageTrack): boolean =>
+  track.announced === null && (track.isLeaving || isOutagePhase(track.phase));
 
-export class ServiceWatch {
+export class PackageAvailabilityLogger {
   readonly #node: Node;
-  readonly #mendings = new Mendings();
-  readonly #told: ServiceEntry[] = [];
+  readonly #repairs = new RecoveryWithoutFailoverTracker();
+  readonly #attempts: HealthCheckAttemptHistory;
+  readonly #pendingEntries: AvailabilityChangeEntry[] = [];
   #packages: readonly Package[] = [];
-  #tracks: Track[] = [];
+  #tracks: PackageTrack[] = [];
   #aloneSince: Ms | null = null;
   #now: Ms = 0;
 
   constructor(node: Node) {
     this.#node = node;
+    this.#attempts = new HealthCheckAttemptHistory(node);
   }
 
-  /** After each step, with its input and actions. Mostly there is nothing to tell. */
-  look(now: Ms, input: Input, actions: readonly Action[]): ServiceEntry[] {
+  /**
+   * Observes one step of the state machine with its input and actions, and returns the log entries for any changes in
+   * package availability. There are usually none.
+   */
+  observeStep(now: Ms, input: Input, actions: readonly Action[]): AvailabilityChangeEntry[] {
     const { cluster, state } = this.#node;
     this.#now = now;
-    if (cluster.packages !== this.#packages) this.#followFile(cluster.packages);
-    // A node that stood still for so long has missed what the others did.
+    if (cluster.packages !== this.#packages) this.#applyConfig(cluster.packages);
+    this.#attempts.read(now, input, actions);
+    // A node that was stalled for this long has missed what the other nodes did.
     if (input.kind === 'stalled' && input.forMs >= cluster.timing.nodeTimeoutMs / 2)
-      for (const track of this.#tracks) this.#tell(track, 'unknown', 'own-stall', now - input.forMs);
-    if (input.kind === 'frame-received' && this.#tracks.some(isMoving)) this.#hear(input.bytes);
+      for (const track of this.#tracks) this.#logPhase(track, 'unknown', 'own-stall', now - input.forMs);
+    if (input.kind === 'frame-received' && this.#tracks.some(isMoving)) this.#noteAnnouncement(input.bytes);
     for (const action of actions) {
-      const mended = action.kind === 'journal' ? this.#mendings.read(action.entry) : null;
-      if (mended !== null) this.#tellMended(mended);
+      const repair = action.kind === 'journal' ? this.#repairs.read(action.entry) : null;
+      if (repair !== null) this.#logRepair(repair);
     }
-    if (!tellsOfNics(input)) {
-      this.#aloneSince = coordinator(state.membership) === null ? (this.#aloneSince ?? now) : null;
-      for (const track of this.#tracks) this.#follow(track);
+    if (!isNicTrafficInput(input)) {
+      this.#aloneSince = knownCoordinator(state.membership) === null ? (this.#aloneSince ?? now) : null;
+      for (const track of this.#tracks) this.#updateTrack(track);
     }
-    return this.#told.splice(0);
+    return this.#pendingEntries.splice(0);
   }
 
-  #followFile(packages: readonly Package[]): void {
+  #applyConfig(packages: readonly Package[]): void {
     const before = new Map(this.#tracks.map((track) => [track.one.name, track]));
-    const blank = { server: null, sureAt: 0, isLeaving: false, isUnheard: false, announced: null };
+    const blank = { server: null, sureAt: 0, isLeaving: false, isUnheard: false, announced: null, failedCheck: null };
     this.#packages = packages;
     this.#tracks = packages.map((one) => ({
       ...(before.get(one.name) ?? { ...blank, phase: 'unknown', since: this.#now }),
       one,
     }));
     for (const { name } of packages) before.delete(name);
-    for (const gone of before.values()) this.#tell(gone, 'halted', 'new-file', this.#now);
+    for (const gone of before.values()) this.#logPhase(gone, 'halted', 'new-file', this.#now);
   }
 
-  /** Clients follow the announcement, while the new holder's heartbeat may come much later. */
-  #hear(frame: Uint8Array): void {
-    const heard = sight.announcementIn(frame);
+  /**
+   * Records an address announcement. Clients follow it immediately, whereas the new owner's heartbeat may arrive much
+   * later.
+   */
+  #noteAnnouncement(frame: Uint8Array): void {
+    const heard = sight.parseAnnouncement(frame);
     const node = heard && nodeOfMac(this.#node.state.health, heard.mac);
     if (!heard || !node) return;
     for (const track of this.#tracks.filter(isMoving)) {
@@ -89,13 +111,13 @@ export class ServiceWatch {
     }
   }
 
-  #follow(track: Track): void {
-    const server = sight.serverOf(this.#node, track.one.name);
+  #updateTrack(track: PackageTrack): void {
+    const server = sight.servingNode(this.#node, track.one);
     if (track.phase === 'served' && server?.node !== track.server?.node) this.#endService(track);
-    if (server === null) return this.#followUnserved(track);
+    if (server === null) return this.#updateUnserved(track);
     if (track.phase !== 'served' || !sight.isSameEpoch(server.epoch, track.server?.epoch))
       this.#beginService(track, server);
-    const placement = sight.placementOf(this.#node, track.one.name);
+    const placement = sight.currentPlacement(this.#node, track.one.name);
     const isLeaving = placement?.node !== server.node || placement.state === 'halt';
     const heard = this.#node.state.health.peers[server.node];
     if (heard === undefined || (isLeaving && !track.isLeaving && heard.health === 'alive')) track.sureAt = this.#now;
@@ -103,97 +125,161 @@ export class ServiceWatch {
     track.isLeaving = isLeaving;
   }
 
-  #beginService(track: Track, server: sight.Server): void {
+  #beginService(track: PackageTrack, server: sight.ServingNode): void {
     const announcedAt = track.announced?.node === server.node ? track.announced.at : null;
     const isExact = announcedAt !== null || server.node === this.#node.options.node;
     const { cause, text } = this.#reason(track, server.node !== track.server?.node);
-    Object.assign(track, { server, sureAt: this.#now, isLeaving: false, isUnheard: false });
-    this.#tell(track, 'served', cause, announcedAt ?? this.#now, {
-      epoch: showVersion(server.epoch),
+    const recoveredAt = this.#recoveredInPlaceAt(track, server);
+    Object.assign(track, { server, sureAt: this.#now, isLeaving: false, isUnheard: false, failedCheck: null });
+    this.#logPhase(track, 'served', cause, recoveredAt ?? announcedAt ?? this.#now, {
+      epoch: formatStateVersion(server.epoch),
       ...(!isExact && { byBeat: true }),
       ...(text && { text }),
     });
   }
 
-  #endService(track: Track): void {
-    const { name } = track.one;
-    const { node } = track.server!;
-    const said = sight.jobOn(this.#node, node, name)?.state;
-    const peer = this.#node.state.membership.peers[node];
-    const hasSaidSo = said === 'halting' || said === 'suspended' || sight.uselessness(this.#node, name) !== undefined;
-    const isAsked = track.isLeaving || sight.placementOf(this.#node, name)?.node !== node;
-    track.isUnheard = peer !== undefined && (peer.health !== 'alive' || !(hasSaidSo || isAsked));
-    const at = peer !== undefined && (track.isUnheard || track.isLeaving) ? track.sureAt : this.#now;
-    const phase = sight.unservedPhase(this.#node, track.one, track.server);
-    this.#tellUnserved(track, phase === 'starting' ? 'halting' : phase, at);
+  /** If the outage ends because the health check passes again on the same node, returns the time of its first passed attempt. */
+  #recoveredInPlaceAt(
+    { one, failedCheck, server: former, phase, since }: PackageTrack,
+    server: sight.ServingNode,
+  ): Ms | null {
+    if (failedCheck === null || phase !== 'down' || !sight.isSameEpoch(server.epoch, former?.epoch)) return null;
+    return Math.max(since, this.#attempts.firstAttempt(one, failedCheck, server.node, true, this.#now).at);
   }
 
-  #followUnserved(track: Track): void {
+  /** Returns the first sign of the fault that has just ended the service, or null if this node saw none. */
+  #findOnset(track: PackageTrack): FaultOnset | null {
+    const { one, server, since } = track;
+    const where = server!.node;
+    const fault = serviceFaultOn(this.#node, one, where);
+    const ofCheck = (index: number): FaultOnset => this.#attempts.firstAttempt(one, index, where, false, this.#now);
+    if (fault?.cause === 'check-failed') return ofCheck(fault.check);
+    if (where !== this.#node.options.node) {
+      // The coordinator's decision can arrive before the heartbeat that names the failing check.
+      const isDecided =
+        !sight.isSameEpoch(sight.currentPlacement(this.#node, one.name)?.epoch, server!.epoch) || track.isLeaving;
+      if (fault !== null || !isDecided || this.#reason(track, false).cause !== 'check-failed') return null;
+      const [latest] = (one.checks ?? []).map((_, index) => ofCheck(index)).sort((a, b) => b.at - a.at);
+      return latest === undefined ? null : { at: latest.at, isKnown: latest.isKnown && one.checks?.length === 1 };
+    }
+    // For a network fault, use the latest failure time of its interfaces, because the network was usable until the last
+    // one failed.
+    const signs = fault
+      ? [Math.max(...ownNics(this.#node, fault.net).map((nic) => this.#repairs.nicFailedAt(nic) ?? this.#now))]
+      : this.#repairs.programsFailedAt(one.name).filter((at) => at >= since);
+    return signs.length > 0 ? { at: Math.min(...signs), isKnown: true } : null;
+  }
+
+  #endService(track: PackageTrack): void {
+    const { name } = track.one;
+    const { node } = track.server!;
+    const jobState = sight.packageStateOnNode(this.#node, node, name)?.state;
+    const peer = this.#node.state.membership.peers[node];
+    const fault = serviceFaultOn(this.#node, track.one, node);
+    const isUseless = fault !== null || sight.findNoFailoverTargetAlarm(this.#node, name) !== undefined;
+    const hasReportedStop = jobState === 'halting' || jobState === 'suspended' || isUseless;
+    const isAsked = track.isLeaving || sight.currentPlacement(this.#node, name)?.node !== node;
+    track.isUnheard = peer !== undefined && (peer.health !== 'alive' || !(hasReportedStop || isAsked));
+    const at = peer !== undefined && (track.isUnheard || track.isLeaving) ? track.sureAt : this.#now;
+    const phase = sight.phaseOfUnservedPackage(this.#node, track.one, track.server);
+    const onset = isOutagePhase(phase) && !track.isUnheard ? this.#findOnset(track) : null;
+    track.failedCheck = onset !== null && fault?.cause === 'check-failed' ? fault.check : null;
+    const evidence: AvailabilityChangeEvidence = onset?.isKnown ? { fromOnset: true } : {};
+    const beganAt = onset === null ? at : Math.min(at, Math.max(track.since, onset.at));
+    this.#logUnserved(track, phase === 'starting' ? 'halting' : phase, beganAt, evidence);
+  }
+
+  #updateUnserved(track: PackageTrack): void {
     const { name } = track.one;
     const aloneSince = this.#aloneSince ?? Infinity;
     if (this.#now - aloneSince > ELECTION_TIMEOUTS * this.#node.cluster.timing.nodeTimeoutMs) {
-      if (track.phase !== 'unknown') this.#tell(track, 'unknown', 'no-quorum', Math.max(aloneSince, track.since));
+      if (track.phase !== 'unknown') this.#logPhase(track, 'unknown', 'no-quorum', Math.max(aloneSince, track.since));
       return;
     }
-    const phase = sight.unservedPhase(this.#node, track.one, track.server);
-    const placement = sight.placementOf(this.#node, name);
+    const phase = sight.phaseOfUnservedPackage(this.#node, track.one, track.server);
+    const placement = sight.currentPlacement(this.#node, name);
     const isRestarting = this.#node.state.membership.record.document?.restarts?.[placement?.node ?? ''] !== undefined;
-    const isSurelyDown = sight.downAlarm(this.#node, name) !== undefined && !isRestarting;
-    // A package that starts after a halt, or is adopted by a daemon that has just begun, has no outage until an alarm says so.
-    if (isOut(phase) && !isOut(track.phase) && !isSurelyDown) return;
-    // The alarm of a restart lasts until the daemon that is back has adopted the package.
-    const isGone = isSurelyDown && sight.jobOn(this.#node, placement?.node ?? '', name) === undefined;
+    const isReported =
+      sight.findPackageDownAlarm(this.#node, name) !== undefined || sight.currentFault(this.#node, track.one) !== null;
+    const isSurelyDown = isReported && !isRestarting;
+    // A package that starts after a stop, or that a newly started daemon adopts, has no outage unless an alarm reports
+    // one.
+    if (isOutagePhase(phase) && !isOutagePhase(track.phase) && !isSurelyDown) return;
+    // The alarm that the package is down does not alone prove that it is gone. During a daemon restart, the alarm stays
+    // raised until the new daemon has adopted the running package.
+    const isGone = isSurelyDown && sight.packageStateOnNode(this.#node, placement?.node ?? '', name) === undefined;
     const isUnheard = track.isUnheard && !isGone && sight.isSameEpoch(placement?.epoch, track.server?.epoch);
     if (phase === track.phase && isUnheard === track.isUnheard) return;
     track.isUnheard = isUnheard;
-    this.#tellUnserved(track, phase, this.#now);
+    this.#logUnserved(track, phase, this.#now);
   }
 
-  #tellUnserved(track: Track, phase: Phase, at: Ms): void {
+  #logUnserved(
+    track: PackageTrack,
+    phase: PackageAvailabilityPhase,
+    at: Ms,
+    more: AvailabilityChangeEvidence = {},
+  ): void {
     const { cause, text } = this.#whyUnserved(track, phase);
-    this.#tell(track, phase, cause, at, { ...(track.isUnheard && { unheard: true }), ...(text && { text }) });
+    this.#logPhase(track, phase, cause, at, {
+      ...more,
+      ...(track.isUnheard && { unheard: true }),
+      ...(text && { text }),
+    });
   }
 
-  #whyUnserved(track: Track, phase: Phase): { cause: string; text?: string } {
+  #whyUnserved(track: PackageTrack, phase: PackageAvailabilityPhase): { cause: string; text?: string } {
     if (phase === 'unknown') return { cause: 'kept' };
     if (phase === 'halted') return { cause: 'operator' };
-    if (track.isUnheard) return { cause: 'unheard', text: `${track.server?.node} was not heard` };
+    if (track.isUnheard) return { cause: 'unheard', text: `no heartbeats arrived from ${track.server?.node}` };
     const { name } = track.one;
-    const alarm = sight.downAlarm(this.#node, name);
+    const alarm = sight.findPackageDownAlarm(this.#node, name);
     if (alarm !== undefined) return { cause: alarm.what, text: alarm.text };
-    const placement = sight.placementOf(this.#node, name);
+    const fault = sight.currentFault(this.#node, track.one);
+    if (fault !== null) return { cause: fault.cause, text: describeServiceFault(fault, track.one, fault.node) };
+    const placement = sight.currentPlacement(this.#node, name);
     const isDecided = placement?.state === 'halt' || !sight.isSameEpoch(placement?.epoch, track.server?.epoch);
     if (isDecided) return this.#reason(track, false);
-    const isSuspended = sight.jobOn(this.#node, placement?.node ?? '', name)?.state === 'suspended';
+    const isSuspended = sight.packageStateOnNode(this.#node, placement?.node ?? '', name)?.state === 'suspended';
     return { cause: isSuspended ? 'lease-over' : 'halt' };
   }
 
-  /** The coordinator's newest reason, or that for which the package came to its node. */
-  #reason({ one }: Track, hasMoved: boolean): { cause: string; text?: string } {
+  /**
+   * Returns the reason for the coordinator's newest decision about the package or, with `hasMoved`, the reason why the
+   * package moved to its current node.
+   */
+  #reason({ one }: PackageTrack, hasMoved: boolean): { cause: string; text?: string } {
     const { document } = this.#node.state.membership.record;
-    return (document && reasonsOf(document, one.name).at(hasMoved ? -1 : 0)) ?? { cause: 'placed' };
+    return (document && placementReasons(document, one.name).at(hasMoved ? -1 : 0)) ?? { cause: 'placed' };
   }
 
-  #tellMended({ cause, since, text, concerns }: Mended): void {
+  #logRepair({ cause, since, text, concerns }: RecoveryWithoutFailover): void {
     for (const track of this.#tracks) {
       const { phase, server } = track;
       if (phase !== 'served' || server?.node !== this.#node.options.node || !concerns(track.one)) continue;
-      // What failed before the package came here, or was mended as a part of its start, did not interrupt it.
+      // A fault that occurred before the package arrived, or that was repaired during its start, did not interrupt
+      // service.
       if (since < track.since) continue;
-      this.#tell(track, 'down', cause, since, { text });
-      this.#tell(track, 'served', cause, this.#now, { epoch: showVersion(server.epoch), text });
+      this.#logPhase(track, 'down', cause, since, { text, fromOnset: true });
+      this.#logPhase(track, 'served', cause, this.#now, { epoch: formatStateVersion(server.epoch), text });
     }
   }
 
-  #tell(track: Track, to: Phase, cause: string, since: Ms, evidence: ServiceEvidence = {}): void {
+  #logPhase(
+    track: PackageTrack,
+    to: PackageAvailabilityPhase,
+    cause: string,
+    since: Ms,
+    evidence: AvailabilityChangeEvidence = {},
+  ): void {
     const agoMs = Math.round((this.#now - since) * 1000) / 1000;
-    this.#told.push({
+    this.#pendingEntries.push({
       ...{ at: this.#now, event: 'service', package: track.one.name, from: track.phase, to, cause },
       ...(to === 'served' && { peer: track.server!.node }),
       evidence: { ...evidence, ...(agoMs > 0 && { agoMs }) },
     });
     track.phase = to;
     track.since = since;
-    if (!isOut(to)) track.announced = null;
+    if (!isOutagePhase(to)) track.announced = null;
   }
 }

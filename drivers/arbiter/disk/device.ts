@@ -1,57 +1,64 @@
 /**
- * One block device or file, read and written past all caches of this host (O_DIRECT) and down to the medium (O_DSYNC).
- * Every call may block for as long as the disk likes.
+ * A block device or file that is read and written bypassing this host's caches (O_DIRECT), with writes flushed to the
+ * medium (O_DSYNC). Any call may block indefinitely if the disk hangs.
  */
 import { closeSync, constants, fstatSync, openSync, readSync, statSync, writeSync, type Stats } from 'node:fs';
-import { alignedBytes, blockDevice, lockRange } from '../../linux/socket.js';
-import { BLOCK, inBlocks } from './layout.js';
+import { allocateAlignedBuffer, readBlockDeviceSizes, lockFileByteRange } from '../../linux/socket.js';
+import { BLOCK_BYTES, roundUpToBlocks } from './layout.js';
 
-/** What the operator should read: with the path in it. */
+/** A disk error whose message is meant for the operator and includes the path. */
 export class DiskError extends Error {
   override readonly name = 'DiskError';
 }
 
-const SAID: Record<string, string> = {
-  ENOENT: 'there is nothing of that name',
-  EACCES: 'this user may not write there',
-  EROFS: 'it is read-only',
-  ENOSPC: 'there is no room left',
-  EIO: 'it fails (EIO)',
-  EAGAIN: 'a write of an earlier run of batond is still under way',
-  ENXIO: 'the device is gone',
-  ENODEV: 'the device is gone',
-  EBUSY: 'the kernel itself uses it: a file system, a RAID or a volume',
-  EINVAL: 'it takes no direct I/O (O_DIRECT) in blocks of 4096 bytes',
+const ERRNO_MESSAGES: Record<string, string> = {
+  ENOENT: 'no such file or device',
+  EACCES: 'this user has no permission to write to the disk',
+  EROFS: 'the disk is read-only',
+  ENOSPC: 'no space is left on the device',
+  EIO: 'the disk reports an I/O error (EIO)',
+  EAGAIN: 'a write by an earlier batond process has not finished yet',
+  ENXIO: 'the device is no longer present',
+  ENODEV: 'the device is no longer present',
+  EBUSY: 'the disk is in use by a mounted file system, a RAID array or a logical volume',
+  EINVAL: 'the disk does not support direct I/O (O_DIRECT) in blocks of 4096 bytes',
 };
 
-export function diskError(path: string, error: unknown): DiskError {
+export function toDiskError(path: string, error: unknown): DiskError {
   if (error instanceof DiskError) return error;
   const { code, message } = error as NodeJS.ErrnoException;
-  return new DiskError(`${path}: ${(code !== undefined && SAID[code]) || message}`);
+  return new DiskError(`${path}: ${(code !== undefined && ERRNO_MESSAGES[code]) || message}`);
 }
 
-export class Device {
+export class DirectIoDevice {
   readonly path: string;
   readonly isBlockDevice: boolean;
   readonly #fd: number;
   readonly #opened: Stats;
-  #memory = alignedBytes(64 * 1024, BLOCK);
+  #memory = allocateAlignedBuffer(64 * 1024, BLOCK_BYTES);
 
-  /** Throws DiskError. `exclusive`: fails where the kernel itself uses the device: a mounted file system, a RAID. */
+  /**
+   * Opens the device, or throws `DiskError`. With `exclusive`, opening fails if the kernel uses the device, for example
+   * for a mounted file system or a RAID array.
+   */
   constructor(path: string, exclusive = false) {
     this.path = path;
     const { O_RDWR, O_DIRECT, O_DSYNC, O_EXCL } = constants;
     this.#fd = attempt(path, () => openSync(path, O_RDWR | O_DIRECT | O_DSYNC | (exclusive ? O_EXCL : 0)));
     this.#opened = fstatSync(this.#fd);
     this.isBlockDevice = this.#opened.isBlockDevice();
-    if (!this.isBlockDevice && !this.#opened.isFile()) this.#refuse('it is neither a block device nor a file');
-    const logical = this.isBlockDevice ? attempt(path, () => blockDevice(this.#fd)).logical : BLOCK;
-    if (BLOCK % logical !== 0) this.#refuse(`its blocks have ${logical} bytes; expected at most ${BLOCK}`);
+    if (!this.isBlockDevice && !this.#opened.isFile())
+      this.#refuse('the path is neither a block device nor a regular file');
+    const logical = this.isBlockDevice ? attempt(path, () => readBlockDeviceSizes(this.#fd)).logical : BLOCK_BYTES;
+    if (BLOCK_BYTES % logical !== 0)
+      this.#refuse(`the disk has a block size of ${logical} bytes, but baton supports at most ${BLOCK_BYTES}`);
   }
 
-  /** The size now, asked each time, because files and volumes can grow. Throws DiskError. */
+  /** Returns the current size. It is queried on each call because files and volumes can grow. Throws `DiskError`. */
   get bytes(): number {
-    return attempt(this.path, () => (this.isBlockDevice ? blockDevice(this.#fd).bytes : fstatSync(this.#fd).size));
+    return attempt(this.path, () =>
+      this.isBlockDevice ? readBlockDeviceSizes(this.#fd).bytes : fstatSync(this.#fd).size,
+    );
   }
 
   #refuse(text: string): never {
@@ -59,8 +66,11 @@ export class Device {
     throw new DiskError(`${this.path}: ${text}`);
   }
 
-  /** Whether the path still leads to the opened device. A replaced file, or a disk that was plugged in anew, is another one. */
-  get isThere(): boolean {
+  /**
+   * Whether the path still refers to the opened device. A replaced file or a reattached disk counts as a different
+   * device.
+   */
+  get isStillAtPath(): boolean {
     const { dev, ino, rdev } = this.#opened;
     try {
       const now = statSync(this.path);
@@ -70,27 +80,30 @@ export class Device {
     }
   }
 
-  /** For as long as anything of this run writes there: see `lockRange`. Throws DiskError. */
+  /** Locks a byte range for as long as this process may still write to it (see `lockRange`). Throws `DiskError`. */
   lock(at: number, length: number): void {
-    attempt(this.path, () => lockRange(this.#fd, at, length));
+    attempt(this.path, () => lockFileByteRange(this.#fd, at, length));
   }
 
-  /** A copy of these bytes; whole blocks. Throws DiskError. */
+  /** Reads a range of whole blocks and returns a copy. Throws `DiskError`. */
   read(at: number, length: number): Buffer {
     const memory = this.#memoryFor(length);
     attempt(this.path, () => {
       for (let done = 0; done < length;) {
         const got = readSync(this.#fd, memory, done, length - done, at + done);
-        if (got === 0) throw new DiskError(`${this.path}: it ends before byte ${at + length}`);
+        if (got === 0) throw new DiskError(`${this.path}: the disk is too small: it ends before byte ${at + length}`);
         done += got;
       }
     });
     return Buffer.from(memory.subarray(0, length));
   }
 
-  /** Filled up with zeroes to whole blocks; on the medium when this returns. Throws DiskError. */
+  /**
+   * Writes the bytes, padded with zeros to whole blocks. The data is on the medium when this returns. Throws
+   * `DiskError`.
+   */
   write(at: number, bytes: Uint8Array): void {
-    const length = inBlocks(bytes.length);
+    const length = roundUpToBlocks(bytes.length);
     const memory = this.#memoryFor(length);
     memory.fill(0, bytes.length, length);
     memory.set(bytes);
@@ -104,7 +117,7 @@ export class Device {
   }
 
   #memoryFor(length: number): Uint8Array {
-    if (this.#memory.length < length) this.#memory = alignedBytes(length, BLOCK);
+    if (this.#memory.length < length) this.#memory = allocateAlignedBuffer(length, BLOCK_BYTES);
     return this.#memory;
   }
 }
@@ -113,6 +126,6 @@ function attempt<T>(path: string, act: () => T): T {
   try {
     return act();
   } catch (error) {
-    throw diskError(path, error);
+    throw toDiskError(path, error);
   }
 }

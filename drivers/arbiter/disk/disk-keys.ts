@@ -1,47 +1,50 @@
 /**
- * The keys under which the arbiter's disks are read and written while the cluster key is being replaced. They are kept in
- * batond, not in the process that does the I/O: a new one of these could not learn former keys from the key file.
+ * Tracks the keys for reading and writing the arbiter disks during a cluster key rotation. They are kept in batond
+ * rather than in the I/O process, because a restarted I/O process could not recover earlier keys from the key file.
  */
 import { statSync } from 'node:fs';
-import { readKeys } from '../../../src/config/key.js';
-import { diskKey } from './layout.js';
+import { readClusterKeys } from '../../../src/config/key.js';
+import { deriveDiskKey } from './layout.js';
 
-export class DiskKeys {
+export class ArbiterDiskHmacKeys {
   readonly #path: string;
-  /** Cluster keys in hex. */
-  #cluster: readonly string[] = [];
-  #read = '';
-  #disk: readonly Buffer[] = [];
+  /** The cluster keys, in hex. */
+  #clusterKeys: readonly string[] = [];
+  #fileSignature = '';
+  #diskKeys: readonly Buffer[] = [];
 
-  /** `clusterKeys`: in hex, the oldest first. */
+  /** `clusterKeys` lists the keys in hex, with the oldest first. */
   constructor(clusterKeys: readonly string[], keyFile: string) {
     this.#path = keyFile;
-    this.#take(clusterKeys);
+    this.#setClusterKeys(clusterKeys);
   }
 
-  /** Includes keys that were given up: some records on the disks may still be written under them. */
+  /** Returns all disk keys, including retired ones, because some records on the disks may still be signed with them. */
   get all(): readonly Buffer[] {
-    return this.#disk;
+    return this.#diskKeys;
   }
 
-  /** Takes the key file as it is now; one that cannot be read, or knows none of the present keys, changes nothing. */
-  follow(): void {
+  /**
+   * Reloads the key file if it has changed. The file is ignored if it is unreadable or contains none of the current
+   * keys.
+   */
+  reloadKeyFile(): void {
     try {
-      // The time of its last change, too: `chmod` may be what made it readable.
+      // The ctime is compared too, because a `chmod` may have made the file readable.
       const { ino, mtimeMs, ctimeMs, size } = statSync(this.#path);
       const read = [ino, mtimeMs, ctimeMs, size].join(' ');
-      if (read === this.#read) return;
-      this.#read = read;
-      const found = readKeys(this.#path).map((key) => Buffer.from(key).toString('hex'));
-      if (found.some((key) => this.#cluster.includes(key))) this.#take(found);
+      if (read === this.#fileSignature) return;
+      this.#fileSignature = read;
+      const found = readClusterKeys(this.#path).map((key) => Buffer.from(key).toString('hex'));
+      if (found.some((key) => this.#clusterKeys.includes(key))) this.#setClusterKeys(found);
     } catch {
-      // batond says what is wrong with its key file.
+      // The error is ignored, because batond reports problems with its key file elsewhere.
     }
   }
 
-  #take(clusterKeys: readonly string[]): void {
-    this.#cluster = clusterKeys;
-    const fresh = clusterKeys.map((key) => diskKey(Buffer.from(key, 'hex')));
-    this.#disk = [...fresh, ...this.#disk.filter((old) => !fresh.some((key) => key.equals(old)))];
+  #setClusterKeys(clusterKeys: readonly string[]): void {
+    this.#clusterKeys = clusterKeys;
+    const fresh = clusterKeys.map((key) => deriveDiskKey(Buffer.from(key, 'hex')));
+    this.#diskKeys = [...fresh, ...this.#diskKeys.filter((old) => !fresh.some((key) => key.equals(old)))];
   }
 }

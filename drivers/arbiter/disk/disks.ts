@@ -1,45 +1,47 @@
 /**
- * Treats the one or two disks of an arbiter as one. Both are needed: a node that reaches one disk only would not see a rival that
- * reaches only the other. A write is finished on all disks before any is read again.
+ * Treats the one or two disks of an arbiter as a unit. Both disks are required, because a node that reaches only one
+ * would not see a competing node that reaches only the other. A write completes on all disks before any disk is read
+ * again.
  */
-import type { ArbiterAnswer, DiskRequest, DiskView } from '../../../src/membership/arbiter-record.js';
-import { newestVersion } from '../../../src/membership/disk-arbiter.js';
-import { compareVersions, type Document } from '../../../src/membership/document.js';
+import type { ArbiterAnswer, DiskRequest, ArbiterDiskReadResult } from '../../../src/core/membership/arbiter-record.js';
+import { newestVersionInBlocks } from '../../../src/core/membership/disk-arbiter.js';
+import { compareVersions, type ClusterState } from '../../../src/core/membership/cluster-state.js';
 import { DiskError } from './device.js';
 import type { DiskRecord } from './layout.js';
-import { DiskRegister, Trouble, type Identity, type Survey } from './register.js';
+import { ArbiterDiskRecordStore, ArbiterDiskStateError, type DiskNodeIdentity, type DiskContents } from './register.js';
 
-/** A document may be replaced while it is read. */
+/** The number of read attempts. The cluster state on the disk may be replaced while it is being read. */
 const TRIES = 3;
 
-export class Disks {
+export class ArbiterDiskSet {
   readonly #paths: readonly string[];
-  readonly #self: Identity;
-  readonly #registers: DiskRegister[];
+  readonly #self: DiskNodeIdentity;
+  readonly #registers: ArbiterDiskRecordStore[];
 
-  constructor(paths: readonly string[], self: Identity) {
+  constructor(paths: readonly string[], self: DiskNodeIdentity) {
     this.#paths = paths;
     this.#self = self;
-    this.#registers = paths.map((path) => new DiskRegister(path, self));
+    this.#registers = paths.map((path) => new ArbiterDiskRecordStore(path, self));
   }
 
-  /** Blocks for as long as the disks do; throws nothing. */
+  /** Handles one request. It blocks for as long as the disks do, and never throws. */
   ask(request: DiskRequest): ArbiterAnswer {
     try {
-      const surveys = this.#surveys();
-      if (request.ask === 'look') return this.#view(surveys, 'newer');
+      const surveys = this.#readAll();
+      if (request.ask === 'look') return this.#buildView(surveys, 'newer');
       const own = surveys.map(({ records }) => records[this.#self.node]);
       const isSame = surveys[0]!.header.storageId === request.storageId;
-      // Another disk, or a damaged block that is not to be written over: what is there is the answer.
-      if (!isSame || (own.includes(null) && !request.mend)) return this.#view(surveys, 'older');
+      // Return the disks' contents without writing if they now belong to a different arbiter, or if this node's block
+      // is damaged and the request does not ask to repair it.
+      if (!isSame || (own.includes(null) && !request.mend)) return this.#buildView(surveys, 'older');
       for (const [i, register] of this.#registers.entries())
         register.write(surveys[i]!, request.block, request.document);
-      return this.#view(this.#surveys(), 'older');
+      return this.#buildView(this.#readAll(), 'older');
     } catch (error) {
       const text = (error as Error).message;
-      // A device that failed once is opened anew.
-      if (!(error instanceof Trouble)) this.close();
-      return { outcome: 'unknown', text, ...(error instanceof Trouble && { why: error.why }) };
+      // After an I/O error, the devices are closed so that the next request reopens them.
+      if (!(error instanceof ArbiterDiskStateError)) this.close();
+      return { outcome: 'unknown', text, ...(error instanceof ArbiterDiskStateError && { why: error.why }) };
     }
   }
 
@@ -47,39 +49,42 @@ export class Disks {
     for (const register of this.#registers) register.close();
   }
 
-  #surveys(): Survey[] {
-    const surveys = this.#registers.map((register) => register.survey());
+  #readAll(): DiskContents[] {
+    const surveys = this.#registers.map((register) => register.readContents());
     for (const [i, { header }] of surveys.entries()) {
       const belongs = header.storageId === surveys[0]!.header.storageId && header.disks === surveys.length;
       const isTwice = surveys.some((other, j) => j !== i && other.header.disk === header.disk);
       if (!belongs || isTwice)
-        throw new Trouble(
+        throw new ArbiterDiskStateError(
           this.#paths[i]!,
-          'it was not made together with the other: do: baton arbiter init',
+          'this disk and the other arbiter disk were not initialized together. Run: baton arbiter init',
           'unprepared',
         );
     }
     return surveys;
   }
 
-  /** `own`: which of two blocks of this node counts: the older one tells what is on both. */
-  #view(first: Survey[], own: 'newer' | 'older'): DiskView {
+  /**
+   * Merges the contents of the arbiter disks into one result. This node has a block on each disk, and `own` selects
+   * which is used: the older one shows what has reached both disks.
+   */
+  #buildView(first: DiskContents[], own: 'newer' | 'older'): ArbiterDiskReadResult {
     let surveys = first;
     for (let tries = 0; tries < TRIES; tries++) {
-      if (tries > 0) surveys = this.#surveys();
-      const records = this.#merged(surveys, own);
+      if (tries > 0) surveys = this.#readAll();
+      const records = this.#mergeRecords(surveys, own);
       const blocks = Object.fromEntries(
         Object.entries(records).map(([node, record]) => [node, record === null ? null : record.block]),
       );
-      const document = this.#newest(surveys, newestVersion(blocks));
+      const document = this.#readNewestState(surveys, newestVersionInBlocks(blocks));
       if (document !== 'replaced')
         return { outcome: 'blocks', storageId: surveys[0]!.header.storageId, blocks, document };
     }
-    throw new DiskError(`${this.#paths[0]}: its documents change faster than they are read`);
+    throw new DiskError(`${this.#paths[0]}: the cluster state on the disk kept changing while it was being read`);
   }
 
-  /** For each node the newer of its records on the disks. If one of them is damaged, the result is damaged (null). */
-  #merged(surveys: Survey[], own: 'newer' | 'older'): Record<string, DiskRecord | null> {
+  /** Returns each node's newer record across the disks. If either copy is damaged, the result for that node is null. */
+  #mergeRecords(surveys: DiskContents[], own: 'newer' | 'older'): Record<string, DiskRecord | null> {
     const merged: Record<string, DiskRecord | null> = {};
     for (const node of new Set(surveys.flatMap(({ records }) => Object.keys(records)))) {
       const found = surveys.map(({ records }) => records[node]);
@@ -95,9 +100,10 @@ export class Disks {
     return merged;
   }
 
-  #newest(surveys: Survey[], version: Document['version'] | null): Document | null | 'replaced' {
+  #readNewestState(surveys: DiskContents[], version: ClusterState['version'] | null): ClusterState | null | 'replaced' {
     if (version === null) return null;
-    // Several nodes may have written it, and one copy may be damaged.
+    // Try every record with this version of the cluster state, because several nodes may have written it and one copy
+    // may be damaged.
     for (const [i, { header, records }] of surveys.entries())
       for (const record of Object.values(records)) {
         if (record === null || compareVersions(record.block.version, version) !== 0) continue;

@@ -1,24 +1,24 @@
 /**
- * The process that reads and writes the arbiter's disks. It answers one question after the other, as lines of JSON. While a disk
- * hangs, the process is stuck in the kernel, where no signal ends it; batond works, and stops, without it. The process holds a
- * lock on this node's block until its write is done, so a later process cannot write before that.
+ * The process that reads and writes the arbiter disks. It handles one request at a time, exchanged as lines of JSON.
+ * While a disk hangs, this process is stuck in the kernel and cannot be killed, but batond can still run and stop. The
+ * process holds a lock on this node's block until its write completes, so a later process cannot write before that.
  */
 import { readSync, writeSync } from 'node:fs';
-import type { DiskRequest } from '../../../src/membership/arbiter-record.js';
+import type { DiskRequest } from '../../../src/core/membership/arbiter-record.js';
 import { setThreadName } from '../../linux/socket.js';
-import { Disks } from './disks.js';
+import { ArbiterDiskSet } from './disks.js';
 
-/** The first line. */
-export interface DiskPlace {
+/** The first line that batond sends to the I/O process. */
+export interface DiskProcessInit {
   paths: string[];
   cluster: string;
   node: string;
 }
 
-/** Every other line. */
-export interface DiskQuestion {
+/** Each line that batond sends after the first one. */
+export interface DiskProcessRequest {
   question: DiskRequest;
-  /** In hex: see `DiskKeys`. */
+  /** The HMAC keys for the arbiter disks, in hex (see `ArbiterDiskHmacKeys`). */
   keys: string[];
 }
 
@@ -36,25 +36,25 @@ function* lines(): Generator<string> {
   }
 }
 
-function say(value: unknown): void {
+function reply(value: unknown): void {
   const line = Buffer.from(`${JSON.stringify(value)}\n`, 'utf8');
   for (let done = 0; done < line.length;) done += writeSync(1, line, done);
 }
 
 setThreadName('baton-disk');
-// The terminal's keys are for batond, whose end is the end of this input.
+// Terminal signals are meant for batond. This process exits when batond does, because its stdin then closes.
 process.on('SIGINT', () => undefined);
 process.on('SIGHUP', () => undefined);
-let disks: Disks | null = null;
+let disks: ArbiterDiskSet | null = null;
 let keys: Buffer[] = [];
 for (const line of lines()) {
-  const heard = JSON.parse(line) as DiskPlace | DiskQuestion;
-  if ('question' in heard) {
-    keys = heard.keys.map((key) => Buffer.from(key, 'hex'));
-    say(disks!.ask(heard.question));
+  const message = JSON.parse(line) as DiskProcessInit | DiskProcessRequest;
+  if ('question' in message) {
+    keys = message.keys.map((key) => Buffer.from(key, 'hex'));
+    reply(disks!.ask(message.question));
   } else {
-    const { paths, cluster, node } = heard;
-    disks = new Disks(paths, {
+    const { paths, cluster, node } = message;
+    disks = new ArbiterDiskSet(paths, {
       cluster,
       node,
       get keys() {

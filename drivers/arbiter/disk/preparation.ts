@@ -1,162 +1,173 @@
 /**
- * Turns disks into an arbiter (`baton arbiter init`): writes a header with a new storageId, and blank blocks. Other data on a
- * disk are overwritten only if that is forced, and never while the kernel itself uses the disk.
+ * Initializes disks as an arbiter (`baton arbiter init`) by writing a header with a new `storageId`, and blank blocks.
+ * Other data on a disk is overwritten only if forced, and never while the kernel uses the disk.
  */
 import { randomBytes } from 'node:crypto';
 import { closeSync, constants, existsSync, fsyncSync, openSync, statSync, unlinkSync, writeSync } from 'node:fs';
-import { Device, DiskError, diskError } from './device.js';
+import { DirectIoDevice, DiskError, toDiskError } from './device.js';
 import {
-  BLOCK,
+  BLOCK_BYTES,
   decodeHeader,
-  digestToKeep,
-  diskBytes,
+  digestForOldKeyRecord,
+  requiredDiskBytes,
   encodeHeader,
-  foreign,
+  foreignDiskResult,
   HEADER_BYTES,
-  isZero,
-  ownerOf,
-  PLACES,
-  recordAt,
-  type Foreign,
-  type Header,
-  type HeaderFound,
+  isAllZeros,
+  expectedOwnerOfDiskSlot,
+  MAX_NODE_SLOTS,
+  recordOffset,
+  type ForeignDisk,
+  type DiskHeader,
+  type DecodedHeader,
 } from './layout.js';
 
-export interface Wanted {
+export interface ArbiterDiskSpec {
   cluster: string;
   nodes: readonly string[];
-  /** Room for a document. */
+  /** The number of bytes to reserve for one copy of the cluster state. */
   documentBytes: number;
   keys: readonly Buffer[];
 }
 
-export type Found =
-  /** A regular file that is not there yet. */
-  { is: 'absent' } | { is: 'blank' } | { is: 'ours'; header: Header; old: boolean } | Foreign;
+export type DiskInspection =
+  /** `absent` means a regular file that does not exist yet. */
+  { is: 'absent' } | { is: 'blank' } | { is: 'ours'; header: DiskHeader; old: boolean } | ForeignDisk;
 
-/** What becomes of a path. */
-export interface Prepared {
+/** The result of initializing one disk. */
+export interface DiskInitResult {
   path: string;
   did: 'made' | 'extended' | 'kept';
   storageId: string;
   bytes: number;
 }
 
-const STRIDE = 1 << 20;
+const CHUNK_BYTES = 1 << 20;
 
 /**
- * Looks at all bytes that an arbiter would use, and at the end of the disk, where some formats keep their label. Throws
- * DiskError.
+ * Determines what a disk contains. It reads all bytes that an arbiter would use, and the end of the disk, where some
+ * formats keep their label. Throws `DiskError`.
  */
-export function inspect(path: string, { cluster, nodes, documentBytes, keys }: Wanted): Found {
+export function inspectDisk(path: string, { cluster, nodes, documentBytes, keys }: ArbiterDiskSpec): DiskInspection {
   if (!existsSync(path)) {
-    if (path.startsWith('/dev/')) throw new DiskError(`${path}: there is no such device`);
+    if (path.startsWith('/dev/')) throw new DiskError(`${path}: the device does not exist`);
     return { is: 'absent' };
   }
-  const device = new Device(path);
+  const device = new DirectIoDevice(path);
   try {
     const header = device.bytes < HEADER_BYTES ? BLANK : decodeHeader(device.read(0, HEADER_BYTES), cluster, keys);
     if (header.is === 'ours') return header;
-    if (header.is === 'foreign') return contentOf(device) ?? header;
-    const taken = Math.min(device.bytes, diskBytes({ nodes: [...nodes], documentBytes }));
-    const isFree = isZeroFrom(device, 0, taken) && isZeroFrom(device, Math.max(0, device.bytes - STRIDE), device.bytes);
-    return isFree ? { is: 'blank' } : (contentOf(device) ?? foreign('it holds data'));
+    if (header.is === 'foreign') return detectContent(device) ?? header;
+    const taken = Math.min(device.bytes, requiredDiskBytes({ nodes: [...nodes], documentBytes }));
+    const isFree =
+      isZeroFrom(device, 0, taken) && isZeroFrom(device, Math.max(0, device.bytes - CHUNK_BYTES), device.bytes);
+    return isFree ? { is: 'blank' } : (detectContent(device) ?? foreignDiskResult('the disk contains data'));
   } finally {
     device.close();
   }
 }
 
-const BLANK: HeaderFound = { is: 'blank' };
+const BLANK: DecodedHeader = { is: 'blank' };
 
-function isZeroFrom(device: Device, from: number, to: number): boolean {
-  const end = to - (to % BLOCK);
-  for (let at = from - (from % BLOCK); at < end; at += STRIDE)
-    if (!isZero(device.read(at, Math.min(STRIDE, end - at)))) return false;
+function isZeroFrom(device: DirectIoDevice, from: number, to: number): boolean {
+  const end = to - (to % BLOCK_BYTES);
+  for (let at = from - (from % BLOCK_BYTES); at < end; at += CHUNK_BYTES)
+    if (!isAllZeros(device.read(at, Math.min(CHUNK_BYTES, end - at)))) return false;
   return true;
 }
 
-/** Position and bytes by which some contents are known (libblkid's probes). */
-const SIGNS: [name: string, at: number, bytes: Buffer][] = [
+/** The offsets and magic bytes that identify common disk contents (taken from libblkid's probes). */
+const SIGNATURES: [name: string, at: number, bytes: Buffer][] = [
   ['an ext2, ext3 or ext4 file system', 1024 + 56, Buffer.from([0x53, 0xef])],
   ['an XFS file system', 0, Buffer.from('XFSB')],
   ['a Btrfs file system', 65536 + 64, Buffer.from('_BHRfS_M')],
   ['an LVM volume', 512, Buffer.from('LABELONE')],
   ['a GPT partition table', 512, Buffer.from('EFI PART')],
   ['an encrypted volume (LUKS)', 0, Buffer.from('LUKS')],
-  ['a member of a Linux RAID', 4096, Buffer.from([0xfc, 0x4e, 0x2b, 0xa9])],
+  ['a Linux RAID member', 4096, Buffer.from([0xfc, 0x4e, 0x2b, 0xa9])],
   ['swap space', 4086, Buffer.from('SWAPSPACE2')],
   ['a GFS2 file system', 65536, Buffer.from([0x01, 0x16, 0x19, 0x70])],
   ['an MBR partition table', 510, Buffer.from([0x55, 0xaa])],
 ];
 
-function contentOf(device: Device): Foreign | null {
-  const length = Math.min(device.bytes - (device.bytes % BLOCK), 128 * 1024);
+function detectContent(device: DirectIoDevice): ForeignDisk | null {
+  const length = Math.min(device.bytes - (device.bytes % BLOCK_BYTES), 128 * 1024);
   const begin = length > 0 ? device.read(0, length) : Buffer.alloc(0);
-  const sign = SIGNS.find(([, at, bytes]) => begin.subarray(at, at + bytes.length).equals(bytes));
-  return sign === undefined ? null : foreign(`it holds ${sign[0]}`);
+  const sign = SIGNATURES.find(([, at, bytes]) => begin.subarray(at, at + bytes.length).equals(bytes));
+  return sign === undefined ? null : foreignDiskResult(`the disk contains ${sign[0]}`);
 }
 
-/** What is to stand on a path. */
-interface Planned {
+/** The planned contents of one disk. */
+interface DiskPlan {
   path: string;
-  did: Prepared['did'];
-  header: Header;
+  did: DiskInitResult['did'];
+  header: DiskHeader;
   isNew: boolean;
-  /** First place that is cleared. */
+  /** The index of the first node slot to clear. */
   from: number;
 }
 
 /**
- * Makes all paths one arbiter. Those that are this cluster's already keep their storageId and get places for new nodes; with
- * `force` all are made anew, as another voter. Nothing that is there is written over before all may be. Throws DiskError.
+ * Initializes all paths as one arbiter. Disks that already belong to this cluster keep their `storageId` and get slots
+ * for new nodes. With `force`, all disks are reinitialized as a new voter. No existing data is overwritten until all
+ * disks have passed their checks. Throws `DiskError`.
  */
-export function prepare(paths: readonly string[], wanted: Wanted, { force = false, dryRun = false } = {}): Prepared[] {
-  const found = paths.map((path) => inspect(path, wanted));
+export function initializeArbiterDisks(
+  paths: readonly string[],
+  wanted: ArbiterDiskSpec,
+  { force = false, dryRun = false } = {},
+): DiskInitResult[] {
+  const found = paths.map((path) => inspectDisk(path, wanted));
   for (const [i, it] of found.entries())
-    if (it.is === 'foreign' && !force) throw new DiskError(`${paths[i]!}: ${it.text}; it is left as it is\n${it.fix}`);
+    if (it.is === 'foreign' && !force)
+      throw new DiskError(`${paths[i]!}: ${it.text}; nothing was written to it\n${it.fix}`);
   const headers = found.flatMap((it) => (it.is === 'ours' ? [it.header] : []));
   const planned =
     !force && headers.length > 0
-      ? paths.map((path, i) => extended(path, found[i]!, headers, wanted, paths.length))
-      : anew(paths, found, wanted);
+      ? paths.map((path, i) => planExtension(path, found[i]!, headers, wanted, paths.length))
+      : planNewArbiter(paths, found, wanted);
   const toWrite = planned.filter(({ did }) => did !== 'kept');
-  for (const plan of toWrite) makeRoom(plan, dryRun);
-  if (dryRun) return planned.map(told);
+  for (const plan of toWrite) ensureCapacity(plan, dryRun);
+  if (dryRun) return planned.map(toResult);
   for (const plan of toWrite) write(plan, wanted.keys[0]!);
   const places = paths.map((path) => {
-    const it = inspect(path, wanted);
+    const it = inspectDisk(path, wanted);
     return it.is === 'ours' ? it.header.disk : null;
   });
   if (new Set(places).size < places.length)
-    throw new DiskError(`${paths.join(' and ')} are one disk under two names; name another one`);
-  return planned.map(told);
+    throw new DiskError(`${paths.join(' and ')} are two names for the same disk; configure two different disks`);
+  return planned.map(toResult);
 }
 
-function told({ path, did, header }: Planned): Prepared {
-  return { path, did, storageId: header.storageId, bytes: diskBytes(header) };
+function toResult({ path, did, header }: DiskPlan): DiskInitResult {
+  return { path, did, storageId: header.storageId, bytes: requiredDiskBytes(header) };
 }
 
-function anew(paths: readonly string[], found: readonly Found[], { cluster, nodes, documentBytes }: Wanted): Planned[] {
+function planNewArbiter(
+  paths: readonly string[],
+  found: readonly DiskInspection[],
+  { cluster, nodes, documentBytes }: ArbiterDiskSpec,
+): DiskPlan[] {
   const storageId = randomBytes(16).toString('hex');
   return paths.map((path, disk) => {
-    const header: Header = { cluster, storageId, disk, disks: paths.length, nodes: [...nodes], documentBytes };
+    const header: DiskHeader = { cluster, storageId, disk, disks: paths.length, nodes: [...nodes], documentBytes };
     return { path, did: 'made', header, isNew: found[disk]!.is === 'absent', from: 0 };
   });
 }
 
-function extended(
+function planExtension(
   path: string,
-  found: Found,
-  headers: readonly Header[],
-  { nodes, documentBytes, keys }: Wanted,
+  found: DiskInspection,
+  headers: readonly DiskHeader[],
+  { nodes, documentBytes, keys }: ArbiterDiskSpec,
   disks: number,
-): Planned {
+): DiskPlan {
   if (found.is !== 'ours' || headers.some((it) => it.storageId !== headers[0]!.storageId || it.disks !== disks))
-    throw new DiskError(`${path}: the disks were not made together; --force makes another voter of them`);
+    throw new DiskError(`${path}: these disks were not initialized as one arbiter; use --force to reinitialize them`);
   const { header } = found;
   if (header.documentBytes < documentBytes)
     throw new DiskError(
-      `${path}: documents have ${header.documentBytes} bytes of room, of ${documentBytes}; --force makes it anew`,
+      `${path}: the disk reserves ${header.documentBytes} bytes for the cluster state, but ${documentBytes} are needed; use --force to reinitialize it`,
     );
   const missing = nodes.filter((node) => !header.nodes.includes(node));
   const digests = digestsToKeep(path, header, keys);
@@ -166,64 +177,74 @@ function extended(
   return { path, did, header: next, isNew: false, from: header.nodes.length };
 }
 
-/** The records stay as they are: to write one anew under another key could undo what its node writes at this moment. */
-function digestsToKeep(path: string, header: Header, keys: readonly Buffer[]): (string | null)[] {
-  const device = new Device(path);
+/**
+ * Returns the digests of records signed with an old key. The records are not rewritten with the new key, because that
+ * could undo a concurrent write by their node.
+ */
+function digestsToKeep(path: string, header: DiskHeader, keys: readonly Buffer[]): (string | null)[] {
+  const device = new DirectIoDevice(path);
   try {
-    const records = device.read(recordAt(0), header.nodes.length * BLOCK);
-    return header.nodes.map((_, place) => digestToKeep(records.subarray(place * BLOCK), ownerOf(header, place), keys));
+    const records = device.read(recordOffset(0), header.nodes.length * BLOCK_BYTES);
+    return header.nodes.map((_, place) =>
+      digestForOldKeyRecord(records.subarray(place * BLOCK_BYTES), expectedOwnerOfDiskSlot(header, place), keys),
+    );
   } finally {
     device.close();
   }
 }
 
-/** Throws DiskError where it cannot be written. `dryRun`: files do not grow. */
-function makeRoom({ path, header, isNew }: Planned, dryRun: boolean): void {
-  if (header.nodes.length > PLACES) throw new DiskError(`${path}: it has room for ${PLACES} nodes`);
-  const bytes = diskBytes(header);
+/** Ensures that the disk is large enough and writable, or throws `DiskError`. With `dryRun`, files are not enlarged. */
+function ensureCapacity({ path, header, isNew }: DiskPlan, dryRun: boolean): void {
+  if (header.nodes.length > MAX_NODE_SLOTS)
+    throw new DiskError(`${path}: an arbiter disk has room for at most ${MAX_NODE_SLOTS} nodes`);
+  const bytes = requiredDiskBytes(header);
   if (isNew || (statSync(path).isFile() && statSync(path).size < bytes)) {
     if (dryRun) return;
-    fill(path, bytes, isNew);
+    preallocateFile(path, bytes, isNew);
   }
   const device = openExclusively(path);
   try {
     if (device.bytes < bytes)
       throw new DiskError(
-        `${path}: it has ${device.bytes} bytes; expected at least ${bytes} for ${header.nodes.length} nodes`,
+        `${path}: the disk has ${device.bytes} bytes, but ${header.nodes.length} nodes need at least ${bytes}`,
       );
   } finally {
     device.close();
   }
 }
 
-/** The header first: who reads a blank block under it knows that it is another voter's. */
-function write({ path, header, from }: Planned, key: Buffer): void {
+/**
+ * Writes the header and the blank records to an arbiter disk. The header is written first, so that a node that reads a
+ * blank record can tell that the disk has been reinitialized as a different voter.
+ */
+function write({ path, header, from }: DiskPlan, key: Buffer): void {
   const device = openExclusively(path);
   try {
-    if (from > 0) device.write(recordAt(from), Buffer.alloc((header.nodes.length - from) * BLOCK));
+    if (from > 0) device.write(recordOffset(from), Buffer.alloc((header.nodes.length - from) * BLOCK_BYTES));
     device.write(0, encodeHeader(header, key));
-    if (from === 0) device.write(recordAt(0), Buffer.alloc(PLACES * BLOCK));
+    if (from === 0) device.write(recordOffset(0), Buffer.alloc(MAX_NODE_SLOTS * BLOCK_BYTES));
   } finally {
     device.close();
   }
 }
 
-export function openExclusively(path: string): Device {
-  return new Device(path, statSync(path).isBlockDevice());
+export function openExclusively(path: string): DirectIoDevice {
+  return new DirectIoDevice(path, statSync(path).isBlockDevice());
 }
 
-/** A file with all its room, so that none is lacking when it is written to. */
-function fill(path: string, bytes: number, isNew: boolean): void {
+/** Allocates the file's full size now, so that later writes cannot run out of space. */
+function preallocateFile(path: string, bytes: number, isNew: boolean): void {
   const { O_WRONLY, O_CREAT, O_EXCL } = constants;
   let file: number | null = null;
   try {
     file = openSync(path, O_WRONLY | (isNew ? O_CREAT | O_EXCL : 0), 0o600);
-    const zeroes = Buffer.alloc(STRIDE);
-    for (let at = statSync(path).size; at < bytes;) at += writeSync(file, zeroes, 0, Math.min(STRIDE, bytes - at), at);
+    const zeroes = Buffer.alloc(CHUNK_BYTES);
+    for (let at = statSync(path).size; at < bytes;)
+      at += writeSync(file, zeroes, 0, Math.min(CHUNK_BYTES, bytes - at), at);
     fsyncSync(file);
   } catch (error) {
     if (isNew && file !== null) unlinkSync(path);
-    throw diskError(path, error);
+    throw toDiskError(path, error);
   } finally {
     if (file !== null) closeSync(file);
   }

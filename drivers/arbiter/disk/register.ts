@@ -1,157 +1,189 @@
 /**
- * One disk of the arbiter. A node reads the blocks of all nodes and writes its own (rule A7), but only after it has read the
- * header and its own record, and both belong to this arbiter.
+ * Accesses one disk of the arbiter. A node reads all nodes' blocks and writes its own (rule A7), but only after it has
+ * verified that the header and its own record belong to this arbiter.
  */
-import type { ArbiterTrouble, DiskBlock } from '../../../src/membership/arbiter-record.js';
-import { compareVersions, readDocument, type Document } from '../../../src/membership/document.js';
-import { Device, DiskError } from './device.js';
+import type { ArbiterFailureReason, ArbiterDiskBlock } from '../../../src/core/membership/arbiter-record.js';
+import { compareVersions, parseClusterState, type ClusterState } from '../../../src/core/membership/cluster-state.js';
+import { DirectIoDevice, DiskError } from './device.js';
 import {
-  BLOCK,
+  BLOCK_BYTES,
   decodeHeader,
   decodeRecord,
-  digestOf,
-  diskBytes,
-  documentAt,
+  sha256Digest,
+  requiredDiskBytes,
+  clusterStateOffset,
   encodeRecord,
   HEADER_BYTES,
-  inBlocks,
-  ownerOf,
-  recordAt,
+  roundUpToBlocks,
+  expectedOwnerOfDiskSlot,
+  recordOffset,
   type DiskRecord,
-  type Header,
+  type DiskHeader,
 } from './layout.js';
 
-/** Something other than an I/O error is wrong with it. */
-export class Trouble extends DiskError {
-  readonly why: ArbiterTrouble;
+/** A problem with the contents of an arbiter disk, as opposed to an I/O error. */
+export class ArbiterDiskStateError extends DiskError {
+  readonly why: ArbiterFailureReason;
 
-  constructor(path: string, text: string, why: ArbiterTrouble) {
+  constructor(path: string, text: string, why: ArbiterFailureReason) {
     super(`${path}: ${text}`);
     this.why = why;
   }
 }
 
-export interface Survey {
-  header: Header;
-  /** By node; null: damaged. Absent: blank. */
+export interface DiskContents {
+  header: DiskHeader;
+  /** The records by node name. A damaged record is null, and a blank one is absent. */
   records: Record<string, DiskRecord | null>;
 }
 
-export interface Identity {
+export interface DiskNodeIdentity {
   cluster: string;
   node: string;
-  /** See `diskKey`. */
+  /** The HMAC keys for the disk's header and records, as returned by `deriveDiskKey`. */
   keys: readonly Buffer[];
 }
 
-export class DiskRegister {
+export class ArbiterDiskRecordStore {
   readonly #path: string;
-  readonly #self: Identity;
-  #device: Device | null = null;
+  readonly #self: DiskNodeIdentity;
+  #device: DirectIoDevice | null = null;
   #isLocked = false;
-  /** The newest document that was read or written here. */
-  #known: Document | null = null;
+  /** The newest cluster state that was read from or written to this disk. */
+  #cachedState: ClusterState | null = null;
 
-  constructor(path: string, self: Identity) {
+  constructor(path: string, self: DiskNodeIdentity) {
     this.#path = path;
     this.#self = self;
   }
 
   /**
-   * Records first, then the header: who makes the disk anew writes the header first, so a header that is still the same
-   * shows that no record had been cleared. Throws DiskError.
+   * Reads the records and then the header. Reinitializing a disk writes the header first, so an unchanged header proves
+   * that no record had been cleared. Throws `DiskError`.
    */
-  survey(): Survey {
+  readContents(): DiskContents {
     const device = this.#open();
-    const count = this.#headerOf(device).nodes.length;
-    const bytes = device.read(recordAt(0), count * BLOCK);
-    const header = this.#headerOf(device);
-    const records: Survey['records'] = {};
+    const count = this.#readHeader(device).nodes.length;
+    const bytes = device.read(recordOffset(0), count * BLOCK_BYTES);
+    const header = this.#readHeader(device);
+    const records: DiskContents['records'] = {};
     for (const [place, node] of header.nodes.slice(0, count).entries()) {
-      const found = decodeRecord(bytes.subarray(place * BLOCK), ownerOf(header, place), this.#self.keys);
+      const found = decodeRecord(
+        bytes.subarray(place * BLOCK_BYTES),
+        expectedOwnerOfDiskSlot(header, place),
+        this.#self.keys,
+      );
       if (found !== 'blank') records[node] = found === 'damaged' ? null : found;
     }
     return { header, records };
   }
 
-  /** The own block, over what that survey showed: the document first, then the record that names it. Throws DiskError. */
-  write({ header, records }: Survey, block: DiskBlock, document: Document): void {
+  /**
+   * Writes this node's block, based on the contents read earlier. The cluster state is written first, followed by the
+   * record that refers to it. Throws `DiskError`.
+   */
+  write({ header, records }: DiskContents, block: ArbiterDiskBlock, document: ClusterState): void {
     const device = this.#open();
     const { node, keys } = this.#self;
     const own = records[node];
     const index = header.nodes.indexOf(node);
-    if (index < 0) throw new Trouble(this.#path, `it has no place for ${node}: do: baton arbiter init`, 'unprepared');
+    if (index < 0)
+      throw new ArbiterDiskStateError(
+        this.#path,
+        `the arbiter disk has no slot for node ${node}. Run: baton arbiter init`,
+        'unprepared',
+      );
     this.#lock(device, index);
     const text = Buffer.from(JSON.stringify(document), 'utf8');
     if (text.length > header.documentBytes)
       throw new DiskError(
-        `${this.#path}: the document has ${text.length} bytes, there is room for ${header.documentBytes}`,
+        `${this.#path}: the cluster state needs ${text.length} bytes, but the arbiter disk reserves only ${header.documentBytes}`,
       );
-    const digest = digestOf(text);
+    const digest = sha256Digest(text);
     const isNamed = own !== undefined && own !== null && own.digest.equals(digest) && own.length === text.length;
-    const isThere = isNamed && digestOf(this.#textOf(device, header, own)).equals(digest);
+    const isThere = isNamed && sha256Digest(this.#readStateBytes(device, header, own)).equals(digest);
     const place = isThere ? own.place : own?.place === 0 ? 1 : 0;
-    if (!isThere) device.write(documentAt(header, index, place), text);
+    if (!isThere) device.write(clusterStateOffset(header, index, place), text);
     const record = { node, block, place, length: text.length, digest };
-    device.write(recordAt(index), encodeRecord(header.storageId, record, keys[0]!, keys[1]));
-    this.#known = document;
+    device.write(recordOffset(index), encodeRecord(header.storageId, record, keys[0]!, keys[1]));
+    this.#cachedState = document;
   }
 
-  /** What that record names; null: another one was written meanwhile. Throws DiskError. */
-  document(header: Header, record: DiskRecord): Document | null {
+  /**
+   * Reads the cluster state that the record refers to. Returns null if it has been overwritten in the meantime. Throws
+   * `DiskError`.
+   */
+  document(header: DiskHeader, record: DiskRecord): ClusterState | null {
     const { node, block, length, digest } = record;
-    if (this.#known !== null && compareVersions(this.#known.version, block.version) === 0) return this.#known;
+    if (this.#cachedState !== null && compareVersions(this.#cachedState.version, block.version) === 0)
+      return this.#cachedState;
     const device = this.#open();
-    if (length > header.documentBytes) throw this.#damaged(node);
-    const text = this.#textOf(device, header, record);
-    if (!digestOf(text).equals(digest)) return null;
-    const document = documentIn(text);
-    if (document === null || compareVersions(document.version, block.version) !== 0) throw this.#damaged(node);
-    this.#known = document;
+    if (length > header.documentBytes) throw this.#damagedError(node);
+    const text = this.#readStateBytes(device, header, record);
+    if (!sha256Digest(text).equals(digest)) return null;
+    const document = storedClusterState(text);
+    if (document === null || compareVersions(document.version, block.version) !== 0) throw this.#damagedError(node);
+    this.#cachedState = document;
     return document;
   }
 
-  #textOf(device: Device, header: Header, { node, place, length }: DiskRecord): Buffer {
-    return device.read(documentAt(header, header.nodes.indexOf(node), place), inBlocks(length)).subarray(0, length);
+  #readStateBytes(device: DirectIoDevice, header: DiskHeader, { node, place, length }: DiskRecord): Buffer {
+    return device
+      .read(clusterStateOffset(header, header.nodes.indexOf(node), place), roundUpToBlocks(length))
+      .subarray(0, length);
   }
 
-  #damaged(node: string): Trouble {
-    return new Trouble(this.#path, `the document in the block of ${node} is damaged`, 'damaged');
+  #damagedError(node: string): ArbiterDiskStateError {
+    return new ArbiterDiskStateError(
+      this.#path,
+      `the cluster state that ${node} wrote to the arbiter disk is damaged`,
+      'damaged',
+    );
   }
 
   close(): void {
     this.#device?.close();
     this.#device = null;
     this.#isLocked = false;
-    this.#known = null;
+    this.#cachedState = null;
   }
 
-  /** The device itself; opened anew when the path leads elsewhere. */
-  #open(): Device {
-    if (this.#device?.isThere === false) this.close();
-    return (this.#device ??= new Device(this.#path));
+  /** Returns the open device, and reopens it if the path now refers to a different device. */
+  #open(): DirectIoDevice {
+    if (this.#device?.isStillAtPath === false) this.close();
+    return (this.#device ??= new DirectIoDevice(this.#path));
   }
 
-  /** Nobody writes under this node's name while a write of an earlier run is still under way. */
-  #lock(device: Device, index: number): void {
-    if (!this.#isLocked) device.lock(recordAt(index), BLOCK);
+  /**
+   * Locks this node's block, so that nothing is written to it while a write from an earlier process is still in
+   * progress.
+   */
+  #lock(device: DirectIoDevice, index: number): void {
+    if (!this.#isLocked) device.lock(recordOffset(index), BLOCK_BYTES);
     this.#isLocked = true;
   }
 
-  #headerOf(device: Device): Header {
+  #readHeader(device: DirectIoDevice): DiskHeader {
     const found = decodeHeader(device.read(0, HEADER_BYTES), this.#self.cluster, this.#self.keys);
-    if (found.is === 'blank') throw new Trouble(this.#path, 'it is blank: do: baton arbiter init', 'unprepared');
-    if (found.is === 'foreign') throw new Trouble(this.#path, `${found.text}; ${found.fix}`, 'foreign');
-    const needed = diskBytes(found.header);
+    if (found.is === 'blank')
+      throw new ArbiterDiskStateError(
+        this.#path,
+        'the arbiter disk is not initialized. Run: baton arbiter init',
+        'unprepared',
+      );
+    if (found.is === 'foreign') throw new ArbiterDiskStateError(this.#path, `${found.text}; ${found.fix}`, 'foreign');
+    const needed = requiredDiskBytes(found.header);
     if (device.bytes < needed)
-      throw new DiskError(`${this.#path}: it has ${device.bytes} bytes, of ${needed}: part of it is gone`);
+      throw new DiskError(
+        `${this.#path}: the arbiter disk is truncated: it has ${device.bytes} bytes instead of ${needed}`,
+      );
     return found.header;
   }
 }
 
-function documentIn(text: Buffer): Document | null {
+function storedClusterState(text: Buffer): ClusterState | null {
   try {
-    return readDocument(JSON.parse(text.toString('utf8')));
+    return parseClusterState(JSON.parse(text.toString('utf8')));
   } catch {
     return null;
   }

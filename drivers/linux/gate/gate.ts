@@ -1,74 +1,87 @@
 /**
- * The gate as the engine sees it: takes orders, and has the gatekeeper do one piece of work at a time. It runs in the engine's thread;
- * only the system calls, which the kernel may hold up, are made by the thread `baton-gate`.
+ * The engine's interface to the gate (the nftables rules that enforce the lease). It queues requests and passes them to
+ * `GateTableWriter` one at a time. It runs in the engine thread, and only the system calls, which may block, run in the
+ * thread `baton-gate`.
  *
  *   engine ──write-gate──▶ gate ──transactions──▶ nf_tables
- *          ◀──gate-written, gate-lost──  ◀──transactions of others──
- *    hands ──addresses of a real server──▶
+ *          ◀──gate-written, gate-lost──  ◀──other programs' transactions──
+ *   netlink worker ──real server addresses──▶
  */
-import type { Ms } from '../../../src/input.js';
-import type { GateAction, GateData, GateInput, GatePort, MindFile } from '../gate-port.js';
+import type { Ms } from '../../../src/core/input.js';
+import type { GateAction, GateConfig, GateInput, FirewallGateChannel, GateConfigUpdate } from '../gate-port.js';
 import { NetlinkError } from '../netlink/message.js';
-import { monotonicMs } from '../wake.js';
-import { Gatekeeper, type GatekeeperOptions } from './gatekeeper.js';
-import { TransactionWatch } from './watch.js';
+import { monotonicMs } from '../wake-timer.js';
+import { GateTableWriter, type GatekeeperOptions } from './gatekeeper.js';
+import { NftablesChangeWatcher } from './watch.js';
 
-/** Others' transactions are followed by one look this much later, and not more often than that. */
-const LOOK_AFTER_MS: Ms = 5;
-/** A look is followed by as long a rest, up to this, so that a busy firewall leaves the engine half of its time. */
-const REST_MAX_MS: Ms = 100;
+/** The tables are checked this long after another program's nftables transaction, and never more often than that. */
+const CHECK_DELAY_MS: Ms = 5;
+/**
+ * Each check is followed by an equally long pause, up to this limit, so that a busy firewall takes at most half of the
+ * engine's time.
+ */
+const CHECK_PAUSE_MAX_MS: Ms = 100;
 const RETRY_MS: Ms = 20;
 const RETRY_MAX_MS: Ms = 1000;
 
-/** Never throws. */
-type Chore = () => Promise<void> | void;
+/** A queued piece of work, which must never throw. */
+type Task = () => Promise<void> | void;
 
-export class Gate implements GatePort {
-  readonly #keeper: Gatekeeper;
-  readonly #queue: (GateAction | Chore)[] = [];
+export class Gate implements FirewallGateChannel {
+  readonly #keeper: GateTableWriter;
+  readonly #queue: (GateAction | Task)[] = [];
   #isWorking = false;
-  #tell: (input: GateInput) => void = () => undefined;
-  #note: (text: string) => void = () => undefined;
-  #watch: TransactionWatch | undefined;
-  /** As `commits` of the keeper, by what the watch heard: more than those, and others changed something, too. */
+  #handleInput: (input: GateInput) => void = () => undefined;
+  #log: (text: string) => void = () => undefined;
+  #watch: NftablesChangeWatcher | undefined;
+  /**
+   * The number of nftables transactions that the kernel has reported. If it exceeds baton's own count (`commits` of
+   * `GateTableWriter`), another program has changed something.
+   */
   #counted = 0;
-  #isLookDue = false;
-  #restUntil: Ms = 0;
-  #real: readonly string[] = [];
-  #serving: NodeJS.Timeout | undefined;
+  #isCheckScheduled = false;
+  #pauseUntil: Ms = 0;
+  #realServerAddresses: readonly string[] = [];
+  #realServerRetry: NodeJS.Timeout | undefined;
   #retryMs: Ms = RETRY_MS;
-  #complaint = '';
+  #lastError = '';
 
-  /** Begins to make or adopt the tables. Throws where the kernel gives no netlink socket. */
-  constructor(data: GateData, options: GatekeeperOptions = {}) {
-    this.#keeper = new Gatekeeper(data, options);
-    this.#add(() => this.#establish());
+  /**
+   * Starts creating baton's nftables tables, or adopting the ones that an earlier run left. Throws if a netlink socket
+   * cannot be opened.
+   */
+  constructor(data: GateConfig, options: GatekeeperOptions = {}) {
+    this.#keeper = new GateTableWriter(data, options);
+    this.#enqueue(() => this.#establish());
   }
 
-  onInput(take: (input: GateInput) => void): void {
-    this.#tell = take;
+  onInput(handler: (input: GateInput) => void): void {
+    this.#handleInput = handler;
   }
 
-  onNote(take: (text: string) => void): void {
-    this.#note = take;
+  onNote(handler: (text: string) => void): void {
+    this.#log = handler;
   }
 
-  post(action: GateAction | MindFile): void {
-    this.#add(action.kind === 'mind-file' ? () => this.#mind(action) : action);
+  post(action: GateAction | GateConfigUpdate): void {
+    this.#enqueue(action.kind === 'mind-file' ? () => this.#applyConfig(action) : action);
   }
 
   settle(done: () => void): void {
-    // Not within this call, which may be part of a step of the machine.
-    this.#add(() => Promise.resolve().then(done));
+    // `done` is never called synchronously, because this call may be part of a state machine step.
+    this.#enqueue(() => Promise.resolve().then(done));
   }
 
-  /** Floating addresses for which this host is a real server, as the hands see it. */
-  serveFor(addresses: readonly string[]): void {
-    this.#real = addresses;
-    this.#add(() => this.#serve());
+  /**
+   * Sets the floating addresses for which this host is a load balancer's real server, as detected by the netlink
+   * worker.
+   */
+  setRealServerAddresses(addresses: readonly string[]): void {
+    this.#realServerAddresses = addresses;
+    this.#enqueue(() => this.#writeRealServerAddresses());
   }
 
-  #add(work: GateAction | Chore): void {
+  #enqueue(work: GateAction | Task): void {
     this.#queue.push(work);
     if (!this.#isWorking) void this.#work();
   }
@@ -77,31 +90,38 @@ export class Gate implements GatePort {
     this.#isWorking = true;
     for (let next = this.#queue.shift(); next !== undefined; next = this.#queue.shift()) {
       await (typeof next === 'function' ? next() : this.#write(next));
-      this.#lookIfOthersWrote();
+      this.#checkIfOthersWrote();
     }
     this.#isWorking = false;
   }
 
-  async #serve(): Promise<void> {
-    clearTimeout(this.#serving);
+  async #writeRealServerAddresses(): Promise<void> {
+    clearTimeout(this.#realServerRetry);
     try {
-      await this.#keeper.serveFor(this.#real);
+      await this.#keeper.setRealServerAddresses(this.#realServerAddresses);
     } catch (error) {
-      this.#complain(`the gate takes no addresses of a real server: ${textOf(error)}`);
-      this.#serving = setTimeout(() => this.serveFor(this.#real), RETRY_MAX_MS);
+      this.#logErrorOnce(
+        `cannot add the real-server addresses to baton's nftables rules (the gate): ${errorText(error)}`,
+      );
+      this.#realServerRetry = setTimeout(() => this.setRealServerAddresses(this.#realServerAddresses), RETRY_MAX_MS);
     }
   }
 
-  /** Where the kernel refuses, the tables are made anew with these lists, closed: no address is left without a gate. */
-  async #mind(file: MindFile): Promise<void> {
+  /**
+   * Applies a new configuration. If the kernel rejects the update, the tables are recreated closed with the new lists,
+   * so that no address is left unguarded.
+   */
+  async #applyConfig(file: GateConfigUpdate): Promise<void> {
     try {
-      await this.#keeper.mind(file);
+      await this.#keeper.applyConfig(file);
     } catch (error) {
-      await this.#putBack(`the gate takes no lists of the new cluster file: ${textOf(error)}`);
+      await this.#restoreTables(
+        `the nftables rules could not be updated for the new configuration: ${errorText(error)}`,
+      );
     }
   }
 
-  /** Of the write-gates that wait in a row only the newest is written. */
+  /** Returns the newest of the consecutive queued `write-gate` actions, and drops the older ones. */
   #newestFrom(action: GateAction): GateAction {
     let newest = action;
     for (let next = this.#queue[0]; typeof next === 'object'; next = this.#queue[0]) {
@@ -115,35 +135,39 @@ export class Gate implements GatePort {
     const begin = monotonicMs();
     let action = first;
     const newest = (): GateAction => (action = this.#newestFrom(action));
-    if (!this.#keeper.stands) await this.#establish();
+    if (!this.#keeper.tablesExist) await this.#establish();
     const outcome = await this.#keeper.write(newest(), newest);
-    this.#tell({ kind: 'gate-written', id: action.id, outcome, tookMs: monotonicMs() - begin });
-    if (!this.#keeper.stands) await this.#putBack('the tables are gone');
+    this.#handleInput({ kind: 'gate-written', id: action.id, outcome, tookMs: monotonicMs() - begin });
+    if (!this.#keeper.tablesExist) await this.#restoreTables("baton's nftables tables were removed");
   }
 
-  /** The tables are there afterwards, or it is tried again later. */
+  /** Creates the nftables tables or adopts the ones that an earlier run left, and schedules a retry on failure. */
   async #establish(start: 'adopt' | 'closed' = 'adopt'): Promise<void> {
     try {
-      const standing = await this.#keeper.establish(start);
+      const tableState = await this.#keeper.establish(start);
       this.#retryMs = RETRY_MS;
-      this.#complaint = '';
+      this.#lastError = '';
       this.#watchIfNeeded();
-      if (standing.is === 'adopted' && standing.leftMs > 0) {
-        const held = standing.held.length === 0 ? 'nothing' : standing.held.join(', ');
-        this.#note(`the gate of an earlier run is taken over, open for ${Math.round(standing.leftMs)} ms for ${held}`);
+      if (tableState.is === 'adopted' && tableState.leftMs > 0) {
+        const held = tableState.held.length === 0 ? 'no virtual IP' : tableState.held.join(', ');
+        this.#log(
+          `batond kept the nftables rules (the gate) of its previous run, which allow ${held} for another ${Math.round(tableState.leftMs)} ms`,
+        );
       }
-      if (standing.is === 'replaced')
-        this.#note('the gate that was there had other sets or chains; it is replaced, closed');
+      if (tableState.is === 'replaced')
+        this.#log(
+          'batond replaced its nftables rules (the gate) because they had unexpected sets or chains; the new rules block all virtual IPs until the lease is renewed',
+        );
     } catch (error) {
-      this.#complain(`the gate cannot be made: ${textOf(error)}`);
-      this.#lookAfter(this.#retryMs);
+      this.#logErrorOnce(`cannot create the nftables rules that guard the virtual IPs (the gate): ${errorText(error)}`);
+      this.#checkAfter(this.#retryMs);
       this.#retryMs = Math.min(2 * this.#retryMs, RETRY_MAX_MS);
     }
   }
 
-  async #putBack(what: string): Promise<void> {
+  async #restoreTables(what: string): Promise<void> {
     await this.#establish('closed');
-    this.#tell({ kind: 'gate-lost', text: what });
+    this.#handleInput({ kind: 'gate-lost', text: what });
   }
 
   #watchIfNeeded(): void {
@@ -154,47 +178,50 @@ export class Gate implements GatePort {
     }
     if (this.#watch !== undefined) return;
     this.#counted = this.#keeper.commits;
-    this.#watch = new TransactionWatch((transactions) => {
+    this.#watch = new NftablesChangeWatcher((transactions) => {
       this.#counted += transactions;
-      // The news of an own transaction may come before the keeper has counted it.
-      if (!this.#isWorking) this.#lookIfOthersWrote();
+      // Look for other programs' transactions only while idle, because the notification of baton's own transaction may
+      // arrive before `GateTableWriter` has counted it.
+      if (!this.#isWorking) this.#checkIfOthersWrote();
     });
-    // Between the last look and the subscription nobody watched.
-    this.#lookAfter(0);
+    // The tables are checked once now, because a change between the last check and the subscription would have been
+    // missed.
+    this.#checkAfter(0);
   }
 
-  #lookIfOthersWrote(): void {
+  #checkIfOthersWrote(): void {
     if (this.#counted <= this.#keeper.commits) return;
     this.#counted = this.#keeper.commits;
-    this.#lookAfter(Math.max(LOOK_AFTER_MS, this.#restUntil - monotonicMs()));
+    this.#checkAfter(Math.max(CHECK_DELAY_MS, this.#pauseUntil - monotonicMs()));
   }
 
-  #lookAfter(ms: Ms): void {
-    if (!this.#isLookDue) setTimeout(() => this.#add(() => this.#lookNow()), ms);
-    this.#isLookDue = true;
+  #checkAfter(ms: Ms): void {
+    if (!this.#isCheckScheduled) setTimeout(() => this.#enqueue(() => this.#checkNow()), ms);
+    this.#isCheckScheduled = true;
   }
 
-  async #lookNow(): Promise<void> {
-    this.#isLookDue = false;
-    if (!this.#keeper.stands) return this.#establish();
+  async #checkNow(): Promise<void> {
+    this.#isCheckScheduled = false;
+    if (!this.#keeper.tablesExist) return this.#establish();
     const begin = monotonicMs();
     const wrong = await this.#keeper.check().catch((error: unknown) => {
-      // A firewall's flush between two of the questions: without tables nothing is shut, so that cannot wait.
-      if (error instanceof NetlinkError && error.code === 'ENOENT') return 'a table is missing';
-      this.#complain(`the gate's tables cannot be read: ${textOf(error)}`);
-      this.#lookAfter(RETRY_MAX_MS);
+      // A firewall flushed the ruleset between two requests. Without the tables nothing is blocked, so they must be
+      // restored immediately.
+      if (error instanceof NetlinkError && error.code === 'ENOENT') return "one of baton's nftables tables is missing";
+      this.#logErrorOnce(`cannot read baton's nftables tables (the gate): ${errorText(error)}`);
+      this.#checkAfter(RETRY_MAX_MS);
       return null;
     });
     const end = monotonicMs();
-    this.#restUntil = end + Math.min(end - begin, REST_MAX_MS);
-    if (wrong !== null) await this.#putBack(wrong);
+    this.#pauseUntil = end + Math.min(end - begin, CHECK_PAUSE_MAX_MS);
+    if (wrong !== null) await this.#restoreTables(wrong);
   }
 
-  /** Once, however often it is tried. */
-  #complain(text: string): void {
-    if (text !== this.#complaint) this.#note(text);
-    this.#complaint = text;
+  /** Logs an error only once, however often the operation is retried. */
+  #logErrorOnce(text: string): void {
+    if (text !== this.#lastError) this.#log(text);
+    this.#lastError = text;
   }
 }
 
-const textOf = (error: unknown): string => (error instanceof Error ? error.message : String(error));
+const errorText = (error: unknown): string => (error instanceof Error ? error.message : String(error));

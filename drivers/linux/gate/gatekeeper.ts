@@ -1,165 +1,221 @@
-/** Makes the gate, adopts it, writes it and puts it back, in the order of rules G2 to G5. Each call has to end before the next begins. */
-import type { GateOutcome, Ms } from '../../../src/input.js';
-import { gateWrite, type Answer, type Order, type Transaction } from '../../gate-write.js';
-import type { GateData } from '../gate-port.js';
-import { encodeBatch, Refused } from '../netlink/batch.js';
+/**
+ * Creates, adopts, writes and restores the nftables tables that enforce the lease. A write adds an expiring token,
+ * checks the lease, commits only if the token still exists, and checks again (rules G2 to G5). Each call must finish
+ * before the next one starts.
+ */
+import type { GateOutcome, Ms } from '../../../src/core/input.js';
+import {
+  generateGateTransactions,
+  type GateTransactionResult,
+  type GateAddressesAndLeaseEnd,
+  type GateTransaction,
+} from '../../gate-write.js';
+import type { GateConfig } from '../gate-port.js';
+import { encodeNftBatch, NftTransactionError } from '../netlink/batch.js';
 import { NetlinkError } from '../netlink/message.js';
-import { deleteTable, newTable, NFT_TABLE_F_OWNER, NFT_TABLE_F_PERSIST, type Draft } from '../netlink/nftables.js';
+import { deleteTable, newTable, NFT_TABLE_F_OWNER, NFT_TABLE_F_PERSIST, type NftMessage } from '../netlink/nftables.js';
 import { NftablesSession } from '../netlink/nftables-session.js';
-import { monotonicMs } from '../wake.js';
-import { holds, inspect, listed, opening, type Found } from './inspection.js';
-import { closing, expiry, Renewal } from './renewal.js';
-import { addTo, completeTable, createTables, empty, INET, TABLES, type FileLists } from './rules.js';
+import { monotonicMs } from '../wake-timer.js';
+import {
+  gateListMatchesKernelSets,
+  inspectGateTables,
+  readGateLists,
+  readGateLease,
+  type GateInspection,
+} from './inspection.js';
+import { closeGateBatch, expireLeaseBatch, LeaseRenewalBatches } from './renewal.js';
+import {
+  addToGateList,
+  repairGateTable,
+  createGateTables,
+  flushGateList,
+  INET_GATE_TABLE,
+  GATE_TABLES,
+  type GateConfigLists,
+} from './rules.js';
 
-/** Of the thread that makes the system calls. */
-export const THREAD_NAME = 'baton-gate';
-/** Without PERSIST the tables go with their owner, and the gate stands open: both or none. */
+/** The name of the thread that makes the blocking nftables system calls. */
+export const GATE_THREAD_NAME = 'baton-gate';
+/**
+ * These flags are set together or not at all. Without PERSIST, the tables would be deleted when their owner exits,
+ * leaving the addresses unguarded.
+ */
 const OWNED = NFT_TABLE_F_OWNER | NFT_TABLE_F_PERSIST;
 const FILE_LISTS = ['floating', 'nic'] as const;
-const WORDS = { floating: 'floating addresses', nic: 'NICs' } as const;
-/** What a kernel before 6.9 says; libuv's name for EOPNOTSUPP, which is the same number, is ENOTSUP. */
-export const UNKNOWN_FLAGS: readonly string[] = ['ENOTSUP', 'EINVAL'];
+const LIST_LABELS = { floating: 'virtual IPs', nic: 'interfaces' } as const;
+/**
+ * The errors with which a kernel before 6.9 rejects the table ownership flags. ENOTSUP is libuv's name for EOPNOTSUPP,
+ * which has the same number.
+ */
+export const OWNER_FLAG_UNSUPPORTED_ERRNOS: readonly string[] = ['ENOTSUP', 'EINVAL'];
 
-export type Standing = { is: 'made' | 'replaced' } | { is: 'adopted'; held: string[]; leftMs: Ms };
+export type GateSetupResult = { is: 'made' | 'replaced' } | { is: 'adopted'; held: string[]; leftMs: Ms };
 
 export interface GatekeeperOptions {
-  /** False: as on a kernel before 6.9. */
+  /** If this is false, the tables get no owner, as on a kernel before 6.9. */
   owned?: boolean;
   now?: () => Ms;
-  /** Called at the three places where a process may be stopped. */
+  /**
+   * A hook that is called at the three points of a lease write where the process may be suspended: after adding the
+   * token, after checking the lease, and after the commit.
+   */
   between?: (place: 'armed' | 'checked' | 'acted') => void;
 }
 
-export class Gatekeeper {
-  #file: FileLists;
+export class GateTableWriter {
+  #configuredLists: GateConfigLists;
   /**
-   * With what a former cluster file had besides. That may still be on the NICs when this process starts, so it stays shut until
-   * the first write: before that it is taken off (rule N7).
+   * The floating addresses and NICs that the rules cover, including any left from a previous configuration. Old
+   * addresses may still be on the NICs when this process starts, so they stay blocked until the first lease write. The
+   * daemon removes them from the NICs before that write (rule N7).
    */
-  #lists: FileLists;
-  readonly #session = new NftablesSession(THREAD_NAME);
-  readonly #renewal: Renewal;
+  #lists: GateConfigLists;
+  readonly #session = new NftablesSession(GATE_THREAD_NAME);
+  readonly #renewal: LeaseRenewalBatches;
   #renewLateMaxMs: Ms;
   readonly #now: () => Ms;
   readonly #between: NonNullable<GatekeeperOptions['between']>;
   #offerOwner: boolean;
   #isOwner = false;
-  #stands = false;
-  /** What the kernel has in `held`, as a text; null: not known. */
+  #tablesExist = false;
+  /**
+   * The addresses that this node holds according to the kernel's `held` sets, as one string. It is null if they are
+   * unknown.
+   */
   #held: string | null = null;
-  /** What the kernel has in `real`; null: what an earlier run left there. */
+  /**
+   * The addresses in the kernel's `real` sets, for which this host is a load balancer's real server. It is null if they
+   * are unknown because an earlier run wrote them.
+   */
   #real: readonly string[] | null = null;
-  /** Transactions of this process that the kernel tells everybody of: not those that only empty sets, for these may be empty. */
+  /**
+   * The number of this process's transactions for which the kernel sends a notification. Transactions that only flush
+   * sets are not counted, because the sets may already be empty.
+   */
   commits = 0;
-  /** Writes that the kernel refused because the token was over. */
+  /**
+   * The number of lease writes that the kernel rejected as too late, because the token that guards each write had
+   * expired.
+   */
   refusals = 0;
 
-  /** Touches nothing yet. Throws where the kernel gives no netlink socket. */
-  constructor({ addresses, nics, renewLateMaxMs }: GateData, options: GatekeeperOptions = {}) {
-    this.#file = { floating: [...new Set(addresses)], nic: [...new Set(nics)] };
-    this.#lists = this.#file;
+  /** Opens the netlink socket without changing anything, and throws if that fails. */
+  constructor({ addresses, nics, renewLateMaxMs }: GateConfig, options: GatekeeperOptions = {}) {
+    this.#configuredLists = { floating: [...new Set(addresses)], nic: [...new Set(nics)] };
+    this.#lists = this.#configuredLists;
     this.#renewLateMaxMs = renewLateMaxMs;
-    this.#renewal = new Renewal();
+    this.#renewal = new LeaseRenewalBatches();
     this.#offerOwner = options.owned ?? true;
     this.#now = options.now ?? monotonicMs;
     this.#between = options.between ?? (() => undefined);
   }
 
-  /** Nobody else can alter the tables as long as this process lives. */
+  /** Whether this process owns the tables, so that no other program can alter them while it lives. */
   get isOwner(): boolean {
     return this.#isOwner;
   }
 
-  /** Are the tables there, as far as the last transaction knew? */
-  get stands(): boolean {
-    return this.#stands;
+  /** Whether the tables existed at the last transaction. */
+  get tablesExist(): boolean {
+    return this.#tablesExist;
   }
 
   /**
-   * Afterwards the tables are there with the right rules. `adopt`: an open gate runs on (N7), also one of an earlier version, unless
-   * it has sets or chains that are not ours. In all other cases whatever is there is replaced by a closed one in one transaction. Throws
-   * NetlinkError.
+   * Ensures that the nftables tables exist with the correct rules. With `adopt`, a lease from an earlier run or version
+   * stays in effect (rule N7), unless the tables have unexpected sets or chains. Otherwise a single transaction
+   * replaces any existing tables with ones that block all floating addresses. Throws `NetlinkError`.
    */
-  async establish(start: 'adopt' | 'closed' = 'adopt'): Promise<Standing> {
-    const found = await inspect(this.#session);
+  async establish(start: 'adopt' | 'closed' = 'adopt'): Promise<GateSetupResult> {
+    const found = await inspectGateTables(this.#session);
     this.#refuseForeignOwner(found);
-    if (start === 'adopt' && found.tables.some(({ table }) => table === INET)) this.#lists = await this.#withFormer();
-    const fits = found.tables.length === TABLES.length && found.tables.every(({ lacks }) => lacks !== null);
+    if (start === 'adopt' && found.tables.some(({ table }) => table === INET_GATE_TABLE))
+      this.#lists = await this.#listsWithLeftovers();
+    const fits = found.tables.length === GATE_TABLES.length && found.tables.every(({ lacks }) => lacks !== null);
     if (start === 'adopt' && fits) return this.#adopt(found);
     const old = found.tables.map(({ table }) => deleteTable(table));
-    this.#stands = false;
+    this.#tablesExist = false;
     const real = this.#real ?? [];
     await this.#withFlags((flags) =>
-      this.#commit([...old, ...createTables(this.#lists, flags), ...addTo('real', real)]),
+      this.#commit([...old, ...createGateTables(this.#lists, flags), ...addToGateList('real', real)]),
     );
-    this.#stands = true;
-    this.#held = textOf([]);
+    this.#tablesExist = true;
+    this.#held = addressSetKey([]);
     return { is: old.length === 0 ? 'made' : 'replaced' };
   }
 
-  /** Another cluster file: its lists are added now, and the others forgotten with the next write. Throws NetlinkError. */
-  async mind({ addresses, nics, renewLateMaxMs }: GateData): Promise<void> {
+  /**
+   * Applies a new configuration. Its addresses and NICs are added now, and obsolete ones are removed with the next
+   * write. Throws `NetlinkError`.
+   */
+  async applyConfig({ addresses, nics, renewLateMaxMs }: GateConfig): Promise<void> {
     const before = this.#lists;
-    const both = (list: keyof FileLists): string[] => [...new Set([...before[list], ...this.#file[list]])];
-    this.#file = { floating: [...new Set(addresses)], nic: [...new Set(nics)] };
+    const both = (list: keyof GateConfigLists): string[] => [
+      ...new Set([...before[list], ...this.#configuredLists[list]]),
+    ];
+    this.#configuredLists = { floating: [...new Set(addresses)], nic: [...new Set(nics)] };
     this.#lists = { floating: both('floating'), nic: both('nic') };
     this.#renewLateMaxMs = renewLateMaxMs;
     const grown = FILE_LISTS.filter((list) => this.#lists[list].length > before[list].length);
-    if (this.#stands && grown.length > 0)
-      await this.#commit(grown.flatMap((list) => addTo(list, this.#lists[list].slice(before[list].length))));
+    if (this.#tablesExist && grown.length > 0)
+      await this.#commit(grown.flatMap((list) => addToGateList(list, this.#lists[list].slice(before[list].length))));
   }
 
-  #refuseForeignOwner(found: Found): void {
+  #refuseForeignOwner(found: GateInspection): void {
     const owner = found.tables.find(
       (table) => table.owner !== undefined && table.owner !== this.#session.portId,
     )?.owner;
     if (owner === undefined) return;
-    throw new NetlinkError('EPERM', "the gate's tables belong to another process");
+    throw new NetlinkError('EPERM', "baton's nftables tables are owned by another process");
   }
 
-  async #adopt(found: Found): Promise<Standing> {
-    // An unflagged table cannot be given the flags; it is watched instead.
+  async #adopt(found: GateInspection): Promise<GateSetupResult> {
+    // The ownership flags cannot be added to a table that was created without them, so such a table is monitored for
+    // changes by other programs instead.
     const claimable = this.#offerOwner && found.tables.every(({ flags }) => (flags & OWNED) === NFT_TABLE_F_PERSIST);
     const mine = found.tables.every(({ flags }) => (flags & OWNED) === OWNED);
-    // By itself: the kernel adds no chain in a transaction that changes the table's flags.
-    if (claimable) await this.#commit(TABLES.map((table) => newTable(table, OWNED)));
+    // Ownership is claimed in a separate transaction, because the kernel adds no chain in a transaction that changes
+    // the table's flags.
+    if (claimable) await this.#commit(GATE_TABLES.map((table) => newTable(table, OWNED)));
     const isRight = found.wrong.length === 0;
     const drafts = [
-      ...(isRight ? [] : found.tables.flatMap(({ table, lacks }) => completeTable(table, lacks!))),
-      ...(isRight ? await this.#otherLists() : FILE_LISTS).flatMap((list) => this.#rewritten(list)),
+      ...(isRight ? [] : found.tables.flatMap(({ table, lacks }) => repairGateTable(table, lacks!))),
+      ...(isRight ? await this.#mismatchedLists() : FILE_LISTS).flatMap((list) => this.#rewriteList(list)),
     ];
     if (drafts.length > 0) await this.#commit(drafts);
     this.#isOwner = claimable || mine;
-    this.#stands = true;
-    const { held, leftMs } = await opening(this.#session);
-    // A set that was lacking is empty, so the first write has to fill them all.
-    this.#held = isRight ? textOf(held) : null;
+    this.#tablesExist = true;
+    const { held, leftMs } = await readGateLease(this.#session);
+    // A set that was missing is now empty, so the first write must refill all `held` sets.
+    this.#held = isRight ? addressSetKey(held) : null;
     return { is: 'adopted', held, leftMs };
   }
 
-  /** Those that the kernel has otherwise than they should be. */
-  async #otherLists(): Promise<(keyof FileLists)[]> {
-    const others: (keyof FileLists)[] = [];
-    for (const list of FILE_LISTS) if (!(await holds(this.#session, list, this.#lists[list]))) others.push(list);
+  /** Returns which of the two lists (floating addresses and NICs) differ from the contents of the kernel's sets. */
+  async #mismatchedLists(): Promise<(keyof GateConfigLists)[]> {
+    const others: (keyof GateConfigLists)[] = [];
+    for (const list of FILE_LISTS)
+      if (!(await gateListMatchesKernelSets(this.#session, list, this.#lists[list]))) others.push(list);
     return others;
   }
 
-  #rewritten(list: keyof FileLists): Draft[] {
-    return [...empty(list), ...addTo(list, this.#lists[list])];
+  #rewriteList(list: keyof GateConfigLists): NftMessage[] {
+    return [...flushGateList(list), ...addToGateList(list, this.#lists[list])];
   }
 
-  /** Those of the cluster file, and what the kernel has in them besides. */
-  async #withFormer(): Promise<FileLists> {
-    const there = await listed(this.#session);
-    const all = (list: keyof FileLists): string[] => [...new Set([...this.#file[list], ...there[list]])];
+  /** Returns the configured floating addresses and NICs, merged with those that the kernel's sets already contain. */
+  async #listsWithLeftovers(): Promise<GateConfigLists> {
+    const inKernel = await readGateLists(this.#session);
+    const all = (list: keyof GateConfigLists): string[] => [
+      ...new Set([...this.#configuredLists[list], ...inKernel[list]]),
+    ];
     return { floating: all('floating'), nic: all('nic') };
   }
 
-  async #forgetFormer(): Promise<void> {
-    const former = FILE_LISTS.filter((list) => this.#lists[list].length > this.#file[list].length);
-    if (former.length === 0) return;
-    this.#lists = this.#file;
-    await this.#commit(former.flatMap((list) => this.#rewritten(list)));
+  async #dropLeftovers(): Promise<void> {
+    const withLeftovers = FILE_LISTS.filter((list) => this.#lists[list].length > this.#configuredLists[list].length);
+    if (withLeftovers.length === 0) return;
+    this.#lists = this.#configuredLists;
+    await this.#commit(withLeftovers.flatMap((list) => this.#rewriteList(list)));
   }
 
   async #withFlags(make: (flags: number) => Promise<void>): Promise<void> {
@@ -170,46 +226,70 @@ export class Gatekeeper {
         this.#isOwner = true;
         return;
       } catch (error) {
-        if (!(error instanceof Refused) || !UNKNOWN_FLAGS.some((code) => error.has(code))) throw error;
+        if (!(error instanceof NftTransactionError) || !OWNER_FLAG_UNSUPPORTED_ERRNOS.some((code) => error.has(code)))
+          throw error;
         this.#offerOwner = false;
       }
     }
     await make(0);
   }
 
-  async #commit(drafts: readonly Draft[]): Promise<void> {
-    await this.#session.commit(encodeBatch(drafts));
+  async #commit(drafts: readonly NftMessage[]): Promise<void> {
+    await this.#session.commit(encodeNftBatch(drafts));
     this.commits++;
   }
 
-  /** Null: all is as it must be, else what is not. Throws NetlinkError. */
+  /**
+   * Verifies the tables. Returns null if they are correct, and otherwise a description of the differences. Throws
+   * `NetlinkError`.
+   */
   async check(): Promise<string | null> {
-    const { wrong } = await inspect(this.#session);
-    if (wrong.length === 0) wrong.push(...(await this.#otherLists()).map((list) => `the ${WORDS[list]} are others`));
-    if (wrong.length === 0 && this.#real !== null && !(await holds(this.#session, 'real', this.#real)))
-      wrong.push('the addresses of a real server are others');
-    // A renewal does not write them again.
-    if (wrong.length === 0 && this.#held !== null && !(await holds(this.#session, 'held', this.#held.split(' '))))
-      wrong.push('the held addresses are others');
-    this.#stands = wrong.length === 0;
+    const { wrong } = await inspectGateTables(this.#session);
+    if (wrong.length === 0)
+      wrong.push(
+        ...(await this.#mismatchedLists()).map((list) => `the nftables set of ${LIST_LABELS[list]} was changed`),
+      );
+    if (
+      wrong.length === 0 &&
+      this.#real !== null &&
+      !(await gateListMatchesKernelSets(this.#session, 'real', this.#real))
+    )
+      wrong.push('the nftables set of real-server addresses was changed');
+    // The sets of addresses that this node holds (`held`) are verified too, because a lease renewal does not rewrite
+    // them.
+    if (
+      wrong.length === 0 &&
+      this.#held !== null &&
+      !(await gateListMatchesKernelSets(this.#session, 'held', this.#held.split(' ')))
+    )
+      wrong.push('the nftables set of active virtual IPs was changed');
+    this.#tablesExist = wrong.length === 0;
     return wrong.length === 0 ? null : wrong.join('; ');
   }
 
-  /** This host is a real server for these addresses, and for no others. Throws what netlink does; it is not known then. */
-  async serveFor(addresses: readonly string[]): Promise<void> {
-    if (this.#real !== null && textOf(addresses) === textOf(this.#real)) return;
+  /**
+   * Sets the addresses for which this host is a load balancer's real server. If netlink throws, the sets' contents are
+   * unknown afterward.
+   */
+  async setRealServerAddresses(addresses: readonly string[]): Promise<void> {
+    if (this.#real !== null && addressSetKey(addresses) === addressSetKey(this.#real)) return;
     this.#real = null;
-    if (this.#stands) await this.#session.commit(encodeBatch([...empty('real'), ...addTo('real', addresses)]));
-    if (this.#stands && addresses.length > 0) this.commits++;
+    if (this.#tablesExist)
+      await this.#session.commit(encodeNftBatch([...flushGateList('real'), ...addToGateList('real', addresses)]));
+    if (this.#tablesExist && addresses.length > 0) this.commits++;
     this.#real = addresses;
   }
 
   /**
-   * Writes the order, or one that `newer` has when the lease is checked (G3), and again as long as the lease leaves time for
-   * another attempt. Never throws for what the world does; `stands` is false afterwards if the tables turned out to be gone.
+   * Writes the allowed addresses and the lease to nftables, and retries while the lease has time left. If `newer`
+   * returns a newer request when the lease is checked (rule G3), that request is written instead. It never throws for a
+   * kernel failure. If the tables turn out to be missing, `tablesExist` is false afterward.
    */
-  async write(order: Order, newer: () => Order | null = () => null): Promise<GateOutcome> {
-    const write = gateWrite(order, { tokenMs: this.#renewLateMaxMs, now: this.#now, newer });
+  async write(
+    order: GateAddressesAndLeaseEnd,
+    newer: () => GateAddressesAndLeaseEnd | null = () => null,
+  ): Promise<GateOutcome> {
+    const write = generateGateTransactions(order, { tokenMs: this.#renewLateMaxMs, now: this.#now, newer });
     try {
       let step = write.next();
       while (!step.done) step = write.next(await this.#transact(step.value));
@@ -219,10 +299,10 @@ export class Gatekeeper {
     }
   }
 
-  async #transact(asked: Transaction): Promise<Answer> {
+  async #transact(asked: GateTransaction): Promise<GateTransactionResult> {
     switch (asked.do) {
       case 'arm':
-        if (textOf(asked.held) !== this.#held) await this.#prepare(asked.held);
+        if (addressSetKey(asked.held) !== this.#held) await this.#prepare(asked.held);
         await this.#session.commit(this.#renewal.arm(asked.forMs));
         this.commits++;
         this.#between('armed');
@@ -234,49 +314,53 @@ export class Gatekeeper {
         return answer;
       }
       case 'close':
-        await this.#session.commit(closing());
-        this.#held = textOf([]);
-        await this.#forgetFormer();
+        await this.#session.commit(closeGateBatch());
+        this.#held = addressSetKey([]);
+        await this.#dropLeftovers();
         return 'done';
       case 'expire':
-        await this.#session.commit(expiry());
+        await this.#session.commit(expireLeaseBatch());
         return 'done';
     }
   }
 
   async #prepare(held: readonly string[]): Promise<void> {
-    // As their holder it answers under a lease, and not a moment longer.
+    // A load balancer's real server may use an address without a lease. Addresses that this node holds are removed from
+    // that exemption, because the active node may answer only while its lease lasts.
     const others = this.#real?.filter((address) => !held.includes(address));
-    if (others !== undefined) await this.serveFor(others);
+    if (others !== undefined) await this.setRealServerAddresses(others);
     this.#renewal.prepare(held);
   }
 
-  async #act(held: readonly string[], remainderMs: Ms): Promise<Answer> {
-    const wanted = textOf(held);
+  async #act(held: readonly string[], remainderMs: Ms): Promise<GateTransactionResult> {
+    const wanted = addressSetKey(held);
     const batch = this.#renewal.act(remainderMs, wanted === this.#held ? null : held);
     try {
       await this.#session.commit(batch);
     } catch (error) {
-      if (!(error instanceof Refused) || !error.isOnly(0, 'ENOENT')) throw error;
+      if (!(error instanceof NftTransactionError) || !error.isOnly(0, 'ENOENT')) throw error;
       this.refusals++;
       return 'token-over';
     }
     this.commits++;
     this.#held = wanted;
-    await this.#forgetFormer();
+    await this.#dropLeftovers();
     return 'done';
   }
 
   #failed(error: unknown): GateOutcome {
     this.#held = null;
-    if (error instanceof Refused && error.has('ENOENT')) this.#stands = false;
+    if (error instanceof NftTransactionError && error.has('ENOENT')) this.#tablesExist = false;
     return { ok: false, why: 'failed', text: error instanceof Error ? error.message : String(error) };
   }
 
-  /** The tables stay, closed by time if by nothing else. */
+  /**
+   * Closes the netlink session. The nftables tables remain, and block the floating addresses at the latest when the
+   * lease expires.
+   */
   close(): void {
     this.#session.close();
   }
 }
 
-const textOf = (addresses: readonly string[]): string => [...addresses].sort().join(' ');
+const addressSetKey = (addresses: readonly string[]): string => [...addresses].sort().join(' ');

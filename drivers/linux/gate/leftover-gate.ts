@@ -1,42 +1,45 @@
 /**
- * Stands in for the gate, for a cluster file that has none: `fence: lifetime` or `none`, or no package. The tables of a run under
- * another file would stay shut for ever, and keep this one's addresses dark. They go at the engine's word, which comes once what that
- * file had floating is off the NICs.
+ * Replaces the gate (the nftables rules that enforce the lease) when the configuration needs none: `fence: lifetime`,
+ * `fence: none` or no packages. Tables left by a run with another configuration would block the current addresses
+ * forever, so this removes them. The engine requests that once the old floating addresses are off the NICs.
  */
-import type { GateOutcome } from '../../../src/input.js';
-import type { GateAction, GatePort, GateInput, MindFile } from '../gate-port.js';
-import { encodeBatch } from '../netlink/batch.js';
-import { decodeTable, deleteTable, dumpOf, NFT_MSG_GETTABLE } from '../netlink/nftables.js';
+import type { GateOutcome } from '../../../src/core/input.js';
+import type { GateAction, FirewallGateChannel, GateInput, GateConfigUpdate } from '../gate-port.js';
+import { encodeNftBatch } from '../netlink/batch.js';
+import { decodeTable, deleteTable, encodeFamilyDump, NFT_MSG_GETTABLE } from '../netlink/nftables.js';
 import { NftablesSession } from '../netlink/nftables-session.js';
-import { monotonicMs } from '../wake.js';
-import { THREAD_NAME } from './gatekeeper.js';
-import { TABLES, type GateTable } from './rules.js';
+import { monotonicMs } from '../wake-timer.js';
+import { GATE_THREAD_NAME } from './gatekeeper.js';
+import { GATE_TABLES, type GateTable } from './rules.js';
 
-export class FormerGate implements GatePort {
-  #hear: (input: GateInput) => void = () => undefined;
-  #note: (text: string) => void = () => undefined;
-  /** Settles when all that was posted is done. */
+export class LeftoverGateRemover implements FirewallGateChannel {
+  #handleInput: (input: GateInput) => void = () => undefined;
+  #log: (text: string) => void = () => undefined;
+  /** A promise that resolves when all posted actions are done. */
   #work: Promise<void> = Promise.resolve();
 
-  post(action: GateAction | MindFile): void {
+  post(action: GateAction | GateConfigUpdate): void {
     if (action.kind === 'write-gate') this.#work = this.#work.then(() => this.#remove(action));
   }
 
   async #remove({ id }: GateAction): Promise<void> {
     const begin = monotonicMs();
-    const outcome = await removed();
-    // The engine has no gate of which it could tell that.
+    const outcome = await removeGateTables();
+    // A failure to remove the old nftables tables is logged here, because the engine reports such failures only if the
+    // configuration uses those tables.
     if (!outcome.ok && outcome.why === 'failed')
-      this.#note(`the gate of a former cluster file is still there, and keeps its addresses dark: ${outcome.text}`);
-    this.#hear({ kind: 'gate-written', id, outcome, tookMs: monotonicMs() - begin });
+      this.#log(
+        `the nftables rules of an earlier configuration could not be removed, and still block its virtual IPs: ${outcome.text}`,
+      );
+    this.#handleInput({ kind: 'gate-written', id, outcome, tookMs: monotonicMs() - begin });
   }
 
-  onInput(take: (input: GateInput) => void): void {
-    this.#hear = take;
+  onInput(handler: (input: GateInput) => void): void {
+    this.#handleInput = handler;
   }
 
-  onNote(take: (text: string) => void): void {
-    this.#note = take;
+  onNote(handler: (text: string) => void): void {
+    this.#log = handler;
   }
 
   settle(done: () => void): void {
@@ -44,23 +47,25 @@ export class FormerGate implements GatePort {
   }
 }
 
-async function removed(): Promise<GateOutcome> {
+async function removeGateTables(): Promise<GateOutcome> {
   let session: NftablesSession | undefined;
   try {
-    session = new NftablesSession(THREAD_NAME);
+    session = new NftablesSession(GATE_THREAD_NAME);
     const tables: GateTable[] = [];
-    for (const table of TABLES) {
-      const found = await session.dump(NFT_MSG_GETTABLE, dumpOf(table), (payload) => decodeTable(payload, table));
+    for (const table of GATE_TABLES) {
+      const found = await session.dump(NFT_MSG_GETTABLE, encodeFamilyDump(table), (payload) =>
+        decodeTable(payload, table),
+      );
       if (found.length > 0) tables.push(table);
     }
-    if (tables.length > 0) await session.commit(encodeBatch(tables.map(deleteTable)));
+    if (tables.length > 0) await session.commit(encodeNftBatch(tables.map(deleteTable)));
     return { ok: true };
   } catch (error) {
     const { code, message } = error as NodeJS.ErrnoException;
-    // The kernel has no netfilter.
+    // EPROTONOSUPPORT means that the kernel has no netfilter, so there is nothing to remove.
     return code === 'EPROTONOSUPPORT' ? { ok: true } : { ok: false, why: 'failed', text: message };
   } finally {
-    // The kernel may hold this up while a firewall reloads, and the engine with it. That is once, at a start.
+    // This close may block the engine while a firewall reloads, but it happens only once, at startup.
     session?.close();
   }
 }

@@ -1,101 +1,125 @@
 /**
- * The two transactions of a renewal (rules G2, G4), made once and sent again and again: what changes are the token's key
- * and the time-out, so the cost does not depend on the number of addresses.
+ * Builds the two nftables transactions of a lease renewal: one adds an expiring token, and the other writes the lease
+ * only if that token still exists (rules G2, G4). They are encoded once and reused with a new token key and timeout, so
+ * the cost does not depend on the number of addresses.
  */
-import type { Ms } from '../../../src/input.js';
+import type { Ms } from '../../../src/core/input.js';
 import { randomBytes } from '../crypto.js';
-import { encodeBatch, type Batch } from '../netlink/batch.js';
-import { addElements, deleteElements, flushSet, type Draft } from '../netlink/nftables.js';
-import { addTo, ARP, empty, INET, PROTOCOL, TOKEN_BYTES } from './rules.js';
+import { encodeNftBatch, type NftBatch } from '../netlink/batch.js';
+import { addElements, deleteElements, flushSet, type NftMessage } from '../netlink/nftables.js';
+import {
+  addToGateList,
+  ARP_GATE_TABLE,
+  flushGateList,
+  INET_GATE_TABLE,
+  LEASE_ETHERTYPES,
+  GATE_TOKEN_KEY_BYTES,
+} from './rules.js';
 
-/** Looked for in what was encoded, to find where the kernel wants the real ones. */
+/** Placeholder values that are searched for in the encoded batch, to find the offsets of the real values. */
 const KEY_MARK = Buffer.from('b1e55edc0ffe', 'hex');
 const TIMEOUT_MARK_MS = 0x0001_6b5a_1c3d_2e4f;
 
-const flushLeases = (): Draft[] => [flushSet(ARP, 'lease'), flushSet(INET, 'lease')];
+const flushLeases = (): NftMessage[] => [flushSet(ARP_GATE_TABLE, 'lease'), flushSet(INET_GATE_TABLE, 'lease')];
 
-function addLeases(timeoutMs: Ms): Draft[] {
+function addLeases(timeoutMs: Ms): NftMessage[] {
   return [
-    ...addElements(ARP, 'lease', [{ key: PROTOCOL.arp, timeoutMs }]),
-    ...addElements(INET, 'lease', [
-      { key: PROTOCOL.ip, timeoutMs },
-      { key: PROTOCOL.ip6, timeoutMs },
+    ...addElements(ARP_GATE_TABLE, 'lease', [{ key: LEASE_ETHERTYPES.arp, timeoutMs }]),
+    ...addElements(INET_GATE_TABLE, 'lease', [
+      { key: LEASE_ETHERTYPES.ip, timeoutMs },
+      { key: LEASE_ETHERTYPES.ip6, timeoutMs },
     ]),
   ];
 }
 
-/** Closed at once, and nothing held. */
-export const closing = (): Batch => encodeBatch([...flushLeases(), ...empty('held')]);
-/** Closed at once. */
-export const expiry = (): Batch => encodeBatch(flushLeases());
+/**
+ * Returns the transaction that blocks all floating addresses immediately, by removing the lease and emptying the set of
+ * addresses that this node holds.
+ */
+export const closeGateBatch = (): NftBatch => encodeNftBatch([...flushLeases(), ...flushGateList('held')]);
+/** Returns the transaction that blocks all floating addresses immediately by removing the lease. */
+export const expireLeaseBatch = (): NftBatch => encodeNftBatch(flushLeases());
 
-/** A batch with places to be filled in. */
-class Form {
-  readonly #batch: Batch;
+/** An encoded transaction with placeholders for the token key and the timeout. */
+class BatchTemplate {
+  readonly #batch: NftBatch;
   readonly #keys: number[];
   readonly #timeouts: number[];
 
-  /** `fixed` comes behind `drafts`, and nothing is filled in there. */
-  constructor(drafts: readonly Draft[], fixed: readonly Draft[] = []) {
-    this.#batch = encodeBatch([...drafts, ...fixed]);
+  /** The `fixed` messages follow `drafts`, and are not searched for placeholders. */
+  constructor(drafts: readonly NftMessage[], fixed: readonly NftMessage[] = []) {
+    this.#batch = encodeNftBatch([...drafts, ...fixed]);
     const timeoutMark = Buffer.alloc(8);
     timeoutMark.writeBigUInt64BE(BigInt(TIMEOUT_MARK_MS));
     const open = this.#batch.bytes.subarray(0, this.#batch.starts[drafts.length]);
-    this.#keys = placesOf(KEY_MARK, open);
-    this.#timeouts = placesOf(timeoutMark, open);
+    this.#keys = findOffsets(KEY_MARK, open);
+    this.#timeouts = findOffsets(timeoutMark, open);
   }
 
-  filled(key: Uint8Array, timeoutMs: Ms): Batch {
+  fill(key: Uint8Array, timeoutMs: Ms): NftBatch {
     for (const at of this.#keys) this.#batch.bytes.set(key, at);
     for (const at of this.#timeouts) this.#batch.bytes.writeBigUInt64BE(BigInt(timeoutMs), at);
     return this.#batch;
   }
 }
 
-function placesOf(mark: Buffer, bytes: Buffer): number[] {
+function findOffsets(mark: Buffer, bytes: Buffer): number[] {
   const places: number[] = [];
   for (let at = bytes.indexOf(mark); at >= 0; at = bytes.indexOf(mark, at + 1)) places.push(at);
   return places;
 }
 
-export class Renewal {
-  readonly #arming: Form;
-  readonly #acting: Form;
-  /** With the held addresses of that text. */
-  #changing: { text: string; form: Form } | null = null;
-  readonly #key = randomBytes(TOKEN_BYTES);
+export class LeaseRenewalBatches {
+  readonly #arming: BatchTemplate;
+  readonly #acting: BatchTemplate;
+  /** The cached template that also replaces the held addresses. `text` identifies those addresses. */
+  #changing: { text: string; form: BatchTemplate } | null = null;
+  readonly #key = randomBytes(GATE_TOKEN_KEY_BYTES);
   #count = randomBytes(4).readUInt32BE();
 
   constructor() {
-    this.#arming = new Form(addElements(INET, 'token', [{ key: KEY_MARK, timeoutMs: TIMEOUT_MARK_MS }]));
-    this.#acting = new Form(Renewal.#act());
+    this.#arming = new BatchTemplate(
+      addElements(INET_GATE_TABLE, 'token', [{ key: KEY_MARK, timeoutMs: TIMEOUT_MARK_MS }]),
+    );
+    this.#acting = new BatchTemplate(LeaseRenewalBatches.#act());
   }
 
-  static #act(): Draft[] {
-    return [deleteElements(INET, 'token', [KEY_MARK]), ...flushLeases(), ...addLeases(TIMEOUT_MARK_MS)];
+  static #act(): NftMessage[] {
+    return [deleteElements(INET_GATE_TABLE, 'token', [KEY_MARK]), ...flushLeases(), ...addLeases(TIMEOUT_MARK_MS)];
   }
 
   /**
-   * To be called before `arm` if other addresses are held from now on: hundreds of them take a busy machine longer to write down
-   * than the token lives.
+   * Encodes the transaction for a new set of held addresses. Call this before `arm` creates the short-lived token that
+   * the transaction needs, because on a busy host encoding hundreds of addresses takes longer than the token lives.
    */
-  prepare(held: readonly string[]): Form {
+  prepare(held: readonly string[]): BatchTemplate {
     const text = held.join(' ');
     if (this.#changing?.text !== text)
-      this.#changing = { text, form: new Form(Renewal.#act(), [...empty('held'), ...addTo('held', held)]) };
+      this.#changing = {
+        text,
+        form: new BatchTemplate(LeaseRenewalBatches.#act(), [...flushGateList('held'), ...addToGateList('held', held)]),
+      };
     return this.#changing.form;
   }
 
-  /** A token that no one had before, and that lives for so long. */
-  arm(forMs: Ms): Batch {
+  /**
+   * Returns the transaction that creates a unique token, a set element that expires after `forMs`. The following lease
+   * write succeeds only while it exists.
+   */
+  arm(forMs: Ms): NftBatch {
     this.#count = (this.#count + 1) >>> 0;
-    // The rest of the key, and where the count began, are of this process: two of them do not take each other's.
-    this.#key.writeUInt32BE(this.#count, TOKEN_BYTES - 4);
-    return this.#arming.filled(this.#key, forMs);
+    // The token's key ends in a counter. The rest of the key and the counter's initial value are random per process, so
+    // two processes cannot consume each other's tokens.
+    this.#key.writeUInt32BE(this.#count, GATE_TOKEN_KEY_BYTES - 4);
+    return this.#arming.fill(this.#key, forMs);
   }
 
-  /** Opens for so long if the token lives; its first message, and no other, is refused with ENOENT if it does not. `held`: those that are from now on, null: as before. */
-  act(remainderMs: Ms, held: readonly string[] | null): Batch {
-    return (held === null ? this.#acting : this.prepare(held)).filled(this.#key, remainderMs);
+  /**
+   * Returns the transaction that allows this node's floating addresses for `remainderMs`. If the token from `arm` has
+   * expired, the kernel rejects the first message, and no other, with ENOENT. `held` is the new set of allowed
+   * addresses, or null to keep the current one.
+   */
+  act(remainderMs: Ms, held: readonly string[] | null): NftBatch {
+    return (held === null ? this.#acting : this.prepare(held)).fill(this.#key, remainderMs);
   }
 }

@@ -1,29 +1,30 @@
 /**
- * The gate as nf_tables has it (rule G1): for every floating address that is not in `held`, or while the
- * lease has no element of its protocol, these are dropped:
+ * Defines the gate's nftables rules (rule G1). Packets are dropped if one of the following fields is a floating address
+ * that is not in `held`, or if the lease has no element for their protocol:
  *
  *   arp baton    output           sender
- *   inet baton   prerouting -400  destination, where it is an address of this host
- *                output     -400  source, and target of a neighbour advertisement; without lease all that leaves by a macvlan
- *                                 of baton's: what the kernel tells routers of groups would move its MAC back to this port
- *                postrouting 400  source, as address translation left it, where it leaves by a NIC of `nic` and did not pass
- *                                 through: what a service behind DNAT goes on sending, on this host or beyond it, has
- *                                 another one until then
+ *   inet baton   prerouting -400  destination, if it is an address of this host
+ *                output     -400  source, and target of a neighbor advertisement. Without a lease, all output of baton's
+ *                                 macvlans is dropped too, because multicast reports would move the MAC back to this port.
+ *                postrouting 400  source after NAT, if the packet leaves by a NIC in `nic` and is not in `passing`. Replies
+ *                                 of a service behind DNAT, local or remote, have a different source until this hook.
  *
- * Never the destination of what is sent, nor the source of what comes in: a node may be a client of the holder, and so may a
- * machine that it routes, bridges or translates for. The holder's answers to those leave by NICs of the nets, too. They had
- * the floating source when they came, what this host translated had not. So this remembers them, dropping nothing:
+ * The destination of outgoing packets and the source of incoming packets are never checked, because a standby node may
+ * be a client of the active node, and so may a host that it routes, bridges or translates for. The active node's
+ * replies to such hosts also leave by the networks' NICs. Unlike packets that this host translated, they already had
+ * the floating source on arrival, so this chain records them and drops nothing:
  *
- *   inet baton   forward    -400  flow of what has a floating source, in the sets `passing`
+ *   inet baton   forward    -400  adds flows with a floating source to the `passing` sets
  *
- * A real server of LVS answers in the holder's name, by the address on `lo` or another NIC that tells nobody of it. Such addresses
- * are in the sets `real` while they are on none of the nets' NICs (`real-server.ts`): packets pass, ARP and advertisements do not.
+ * An LVS real server answers on behalf of the active node, with the address on `lo` or another interface that does not
+ * announce it. Such addresses are in the `real` sets as long as they are on none of the networks' NICs
+ * (`real-server.ts`). Their packets pass, but ARP and neighbor advertisements do not.
  *
- * Conntrack would know as much, but a rule that asks it turns it on for every packet of a host that may do well without; and
- * IPVS translates without it.
+ * Conntrack could provide the same information, but a conntrack rule would enable it for every packet on a host that
+ * may not need it, and IPVS translates without it.
  */
-import { MACVLAN_PREFIX } from '../../../src/frame/macvlan.js';
-import { addressBytes } from '../netlink/address-text.js';
+import { MACVLAN_PREFIX } from '../../../src/core/wire/macvlan.js';
+import { ipTextToBytes } from '../netlink/address-text.js';
 import {
   addElements,
   flushRules,
@@ -34,138 +35,167 @@ import {
   newTable,
   NFT_SET_EVAL,
   NFT_SET_TIMEOUT,
-  type Chain,
-  type Draft,
-  type Set,
-  type Table,
+  type NftChain,
+  type NftMessage,
+  type NftSet,
+  type NftTable,
 } from '../netlink/nftables.js';
-import { BASE, META, typeOfField, typeOfNames, type Expression, type Field } from '../netlink/nftables-expression.js';
+import {
+  NFT_PAYLOAD_BASE,
+  NFT_META_KEY,
+  nftUserDataForPayloadSet,
+  nftUserDataForIfnameSet,
+  type NftExpression,
+  type NftPayloadField,
+} from '../netlink/nftables-expression.js';
 
-export interface Parts {
-  sets: readonly Set[];
-  chains: readonly Chain[];
+export interface GateTableContents {
+  sets: readonly NftSet[];
+  chains: readonly NftChain[];
 }
 
-export type GateTable = Table & Parts;
+export type GateTable = NftTable & GateTableContents;
 
-/** EtherTypes, in network byte order: elements of the sets `lease`. */
-export const PROTOCOL = {
+/** The elements of the `lease` sets, which are EtherTypes in network byte order. */
+export const LEASE_ETHERTYPES = {
   arp: Buffer.from('0806', 'hex'),
   ip: Buffer.from('0800', 'hex'),
   ip6: Buffer.from('86dd', 'hex'),
 };
 
-/** Numbers of nft(8)'s data types, which it needs to list a set. */
+/** The data type numbers of nft(8), which it needs in order to list a set. */
 const TYPE = { integer: 4, ipv4: 7, ipv6: 8, mac: 9, etherType: 10, port: 13, nicName: 41 } as const;
-/** How nft(8) numbers a key of several fields. */
+/** Returns the nft(8) type number of a key that concatenates several fields. */
 const typeOfKey = (...types: number[]): number => types.reduce((all, type) => (all << 6) | type, 0);
 const HOOK = { arpOutput: 1, inetPrerouting: 0, inetForward: 2, inetOutput: 3, inetPostrouting: 4 } as const;
-/** The key of a token looks like a MAC, for nft(8) can read back a list only with types that it knows. */
-export const TOKEN_BYTES = 6;
-/** IFNAMSIZ: a name is padded with zeros. */
+/**
+ * The key length of the expiring set element (token) that guards a lease write. The key has the MAC address type,
+ * because nft(8) can reload a listed ruleset only if it knows all types.
+ */
+export const GATE_TOKEN_KEY_BYTES = 6;
+/** The length of an interface name key (IFNAMSIZ). Names are padded with zeros. */
 const NIC_NAME_BYTES = 16;
 
-/** From the forward hook to the end of the postrouting hook, also where a program looks at the packet between them. */
+/**
+ * How long a forwarded flow stays in the `passing` set, which exempts it from the source address check. This covers the
+ * time from the forward hook to the end of the postrouting hook, even if a program inspects the packet in between.
+ */
 const PASSING_MS = 1000;
-/** Flows in that time. Of more the answers are lost, and nobody can fill the memory with forged ones. */
+/**
+ * The maximum number of forwarded flows that the `passing` set exempts from the source address check. Replies of
+ * further flows are dropped, so that forged packets cannot exhaust memory.
+ */
 const PASSING_MAX = 65_536;
 
-/** Offsets into the headers: RFC 791, RFC 8200, RFC 826 (Ethernet and IPv4), RFC 4861 section 4.4. */
+/** The offsets of header fields, from RFC 791, RFC 8200, RFC 826 (Ethernet and IPv4) and RFC 4861 section 4.4. */
 const field = {
-  senderOfArp: payload(BASE.network, 14, 4),
-  source4: payload(BASE.network, 12, 4),
-  destination4: payload(BASE.network, 16, 4),
-  source6: payload(BASE.network, 8, 16),
-  destination6: payload(BASE.network, 24, 16),
-  icmpType: payload(BASE.transport, 0, 1),
-  target: payload(BASE.transport, 8, 16),
+  senderOfArp: payload(NFT_PAYLOAD_BASE.network, 14, 4),
+  source4: payload(NFT_PAYLOAD_BASE.network, 12, 4),
+  destination4: payload(NFT_PAYLOAD_BASE.network, 16, 4),
+  source6: payload(NFT_PAYLOAD_BASE.network, 8, 16),
+  destination6: payload(NFT_PAYLOAD_BASE.network, 24, 16),
+  icmpType: payload(NFT_PAYLOAD_BASE.transport, 0, 1),
+  target: payload(NFT_PAYLOAD_BASE.transport, 8, 16),
 };
 /**
- * Both addresses and ports, the latter whatever a protocol has there: a client may have one connection with the holder, and an
- * old one with a service behind this host. The registers are those that nft(8) takes.
+ * A flow key consists of both addresses and both ports (or whatever the protocol has at those offsets), because a
+ * client may have one connection to the active node and an old one to a service behind this host. The registers are the
+ * ones that nft(8) uses.
  */
-const flow4: Expression[] = [
+const flow4: NftExpression[] = [
   field.source4,
   { ...field.destination4, into: 9 },
-  { ...payload(BASE.transport, 0, 2), into: 10 },
-  { ...payload(BASE.transport, 2, 2), into: 11 },
+  { ...payload(NFT_PAYLOAD_BASE.transport, 0, 2), into: 10 },
+  { ...payload(NFT_PAYLOAD_BASE.transport, 2, 2), into: 11 },
 ];
-const flow6: Expression[] = [
+const flow6: NftExpression[] = [
   field.source6,
   { ...field.destination6, into: 2 },
-  { ...payload(BASE.transport, 0, 2), into: 3 },
-  { ...payload(BASE.transport, 2, 2), into: 17 },
+  { ...payload(NFT_PAYLOAD_BASE.transport, 0, 2), into: 3 },
+  { ...payload(NFT_PAYLOAD_BASE.transport, 2, 2), into: 17 },
 ];
 const NFPROTO = { ip: '02', ip6: '0a' } as const;
 const IPPROTO_ICMPV6 = '3a';
 const NEIGHBOUR_ADVERTISEMENT = '88';
-/** RTN_LOCAL as a number of this machine: it is compared with what the kernel puts into a register. */
+/** RTN_LOCAL in host byte order, because it is compared with a value that the kernel puts into a register. */
 const RTN_LOCAL = Buffer.from(Uint32Array.of(2).buffer).toString('hex');
 
-function payload(base: number, offset: number, length: number): Field {
+function payload(base: number, offset: number, length: number): NftPayloadField {
   return { do: 'payload', base, offset, length };
 }
 
-const meta = (key: number): Expression => ({ do: 'meta', key });
-const equal = (bytes: string): Expression => ({ do: 'equal', bytes });
-const isIn = (set: string): Expression => ({ do: 'lookup', set, not: false });
-const isNotIn = (set: string): Expression => ({ do: 'lookup', set, not: true });
-const drop: Expression[] = [{ do: 'count' }, { do: 'drop' }];
+const meta = (key: number): NftExpression => ({ do: 'meta', key });
+const equal = (bytes: string): NftExpression => ({ do: 'equal', bytes });
+const isIn = (set: string): NftExpression => ({ do: 'lookup', set, not: false });
+const isNotIn = (set: string): NftExpression => ({ do: 'lookup', set, not: true });
+const drop: NftExpression[] = [{ do: 'count' }, { do: 'drop' }];
 
-/** Which sets have the keys of a field: `floating4` and `held4`, and so on. */
-type Keys = 4 | 6 | '6raw';
+/** The suffix of the nftables sets that an address field is looked up in, such as the 4 in `floating4` and `held4`. */
+type SetSuffix = 4 | 6 | '6raw';
 
-/** The two rules about one field: not held, and no lease. */
-function shut(before: Expression[], address: Field, keys: Keys, after: Expression[] = []): Expression[][] {
+/**
+ * Returns two rules that drop a packet with a floating address in this field: one if this node does not hold the
+ * address, and one if it has no lease.
+ */
+function dropUnlessLeased(
+  before: NftExpression[],
+  address: NftPayloadField,
+  keys: SetSuffix,
+  after: NftExpression[] = [],
+): NftExpression[][] {
   const concerned = [...before, address, isIn(`floating${keys}`)];
   return [
     [...concerned, address, isNotIn(`held${keys}`), ...after, ...drop],
-    [...concerned, meta(META.protocol), isNotIn('lease'), ...after, ...drop],
+    [...concerned, meta(NFT_META_KEY.protocol), isNotIn('lease'), ...after, ...drop],
   ];
 }
 
-/** Not where this host is a real server for it. */
-const unlessReal = (address: Field, keys: 4 | 6): Expression[] => [address, isNotIn(`real${keys}`)];
+/** Matches only if this host is not a load balancer's real server for the address. */
+const unlessReal = (address: NftPayloadField, keys: 4 | 6): NftExpression[] => [address, isNotIn(`real${keys}`)];
 
-const ofIp = [meta(META.nfproto), equal(NFPROTO.ip)];
-const ofIp6 = [meta(META.nfproto), equal(NFPROTO.ip6)];
+const ofIp = [meta(NFT_META_KEY.nfproto), equal(NFPROTO.ip)];
+const ofIp6 = [meta(NFT_META_KEY.nfproto), equal(NFPROTO.ip6)];
 /**
- * A saved firewall is loaded whole or not at all, so nft(8) must read back what it lists. The target of an advertisement has no
- * name in 1.0.6 and one in 1.1.3, with keys of another type. Looked at before the protocol is known it has none in either.
+ * Matches neighbor advertisements. A saved firewall is loaded atomically, so nft(8) must be able to reload what it
+ * lists. The advertisement's target field has no name in nft 1.0.6, but in 1.1.3 it has a name and a different key
+ * type. If it is matched before the protocol is known, neither version names it.
  */
 const ofAdvertisement = [...ofIp6, field.icmpType, equal(NEIGHBOUR_ADVERTISEMENT)];
-const ofIcmp6 = [meta(META.l4proto), equal(IPPROTO_ICMPV6)];
-const byMacvlan = [meta(META.outNic), equal(Buffer.from(MACVLAN_PREFIX).toString('hex'))];
-const toNets = [meta(META.outNic), isIn('nic')];
-const remember = (set: string): Expression => ({ do: 'remember', set, forMs: PASSING_MS });
-const toThisHost: Expression[] = [{ do: 'type-of-destination' }, equal(RTN_LOCAL)];
+const ofIcmp6 = [meta(NFT_META_KEY.l4proto), equal(IPPROTO_ICMPV6)];
+const byMacvlan = [meta(NFT_META_KEY.outNic), equal(Buffer.from(MACVLAN_PREFIX).toString('hex'))];
+const toNets = [meta(NFT_META_KEY.outNic), isIn('nic')];
+const remember = (set: string): NftExpression => ({ do: 'remember', set, forMs: PASSING_MS });
+const toThisHost: NftExpression[] = [{ do: 'type-of-destination' }, equal(RTN_LOCAL)];
 
-const plain = (name: string, keyType: number, keyLength: number): Set => ({ name, flags: 0, keyType, keyLength });
-const timed = (name: string, keyType: number, keyLength: number): Set => ({
+const plain = (name: string, keyType: number, keyLength: number): NftSet => ({ name, flags: 0, keyType, keyLength });
+const timed = (name: string, keyType: number, keyLength: number): NftSet => ({
   ...plain(name, keyType, keyLength),
   flags: NFT_SET_TIMEOUT,
 });
 const sets4 = [plain('floating4', TYPE.ipv4, 4), plain('held4', TYPE.ipv4, 4), timed('lease', TYPE.etherType, 2)];
-const nameless = (name: string): Set => ({ ...plain(name, TYPE.integer, 16), userData: typeOfField(field.target) });
+const nameless = (name: string): NftSet => ({
+  ...plain(name, TYPE.integer, 16),
+  userData: nftUserDataForPayloadSet(field.target),
+});
 const sets6 = [plain('floating6', TYPE.ipv6, 16), plain('held6', TYPE.ipv6, 16)];
 const setsOfTargets = [nameless('floating6raw'), nameless('held6raw')];
-const passing = (name: string, ip: number, bytes: number): Set => ({
+const passing = (name: string, ip: number, bytes: number): NftSet => ({
   ...timed(name, typeOfKey(ip, ip, TYPE.port, TYPE.port), 2 * bytes + 8),
   flags: NFT_SET_TIMEOUT | NFT_SET_EVAL,
   size: PASSING_MAX,
 });
 const setsOfReal = [plain('real4', TYPE.ipv4, 4), plain('real6', TYPE.ipv6, 16)];
 const setsOfPassing = [passing('passing4', TYPE.ipv4, 4), passing('passing6', TYPE.ipv6, 16)];
-const setOfNics: Set = { ...plain('nic', TYPE.nicName, NIC_NAME_BYTES), userData: typeOfNames() };
+const setOfNics: NftSet = { ...plain('nic', TYPE.nicName, NIC_NAME_BYTES), userData: nftUserDataForIfnameSet() };
 
-export const ARP: GateTable = {
+export const ARP_GATE_TABLE: GateTable = {
   family: 'arp',
   name: 'baton',
   sets: sets4,
-  chains: [{ name: 'out', hook: HOOK.arpOutput, priority: 0, rules: shut([], field.senderOfArp, 4) }],
+  chains: [{ name: 'out', hook: HOOK.arpOutput, priority: 0, rules: dropUnlessLeased([], field.senderOfArp, 4) }],
 };
 
-export const INET: GateTable = {
+export const INET_GATE_TABLE: GateTable = {
   family: 'inet',
   name: 'baton',
   sets: [
@@ -175,7 +205,7 @@ export const INET: GateTable = {
     ...setsOfReal,
     ...setsOfPassing,
     setOfNics,
-    timed('token', TYPE.mac, TOKEN_BYTES),
+    timed('token', TYPE.mac, GATE_TOKEN_KEY_BYTES),
   ],
   chains: [
     {
@@ -183,14 +213,14 @@ export const INET: GateTable = {
       hook: HOOK.inetPrerouting,
       priority: -400,
       rules: [
-        ...shut(ofIp, field.destination4, 4, [...unlessReal(field.destination4, 4), ...toThisHost]),
-        ...shut(ofIp6, field.destination6, 6, [...unlessReal(field.destination6, 6), ...toThisHost]),
+        ...dropUnlessLeased(ofIp, field.destination4, 4, [...unlessReal(field.destination4, 4), ...toThisHost]),
+        ...dropUnlessLeased(ofIp6, field.destination6, 6, [...unlessReal(field.destination6, 6), ...toThisHost]),
       ],
     },
     {
       name: 'through',
       hook: HOOK.inetForward,
-      // Before IPVS translates what a server behind this host answers.
+      // This priority runs before IPVS translates the replies of a server behind this host.
       priority: -400,
       rules: [
         [...ofIp, field.source4, isIn('floating4'), ...flow4, remember('passing4')],
@@ -202,43 +232,66 @@ export const INET: GateTable = {
       hook: HOOK.inetOutput,
       priority: -400,
       rules: [
-        ...shut(ofIp, field.source4, 4, unlessReal(field.source4, 4)),
-        ...shut(ofIp6, field.source6, 6, unlessReal(field.source6, 6)),
-        ...shut(ofAdvertisement, field.target, '6raw', ofIcmp6),
-        [...byMacvlan, meta(META.protocol), isNotIn('lease'), ...drop],
+        ...dropUnlessLeased(ofIp, field.source4, 4, unlessReal(field.source4, 4)),
+        ...dropUnlessLeased(ofIp6, field.source6, 6, unlessReal(field.source6, 6)),
+        ...dropUnlessLeased(ofAdvertisement, field.target, '6raw', ofIcmp6),
+        [...byMacvlan, meta(NFT_META_KEY.protocol), isNotIn('lease'), ...drop],
       ],
     },
     {
       name: 'post',
       hook: HOOK.inetPostrouting,
-      // After NF_IP_PRI_NAT_SRC (100).
+      // This priority runs after source NAT (NF_IP_PRI_NAT_SRC, 100).
       priority: 400,
       rules: [
-        ...shut(ofIp, field.source4, 4, [...unlessReal(field.source4, 4), ...toNets, ...flow4, isNotIn('passing4')]),
-        ...shut(ofIp6, field.source6, 6, [...unlessReal(field.source6, 6), ...toNets, ...flow6, isNotIn('passing6')]),
+        ...dropUnlessLeased(ofIp, field.source4, 4, [
+          ...unlessReal(field.source4, 4),
+          ...toNets,
+          ...flow4,
+          isNotIn('passing4'),
+        ]),
+        ...dropUnlessLeased(ofIp6, field.source6, 6, [
+          ...unlessReal(field.source6, 6),
+          ...toNets,
+          ...flow6,
+          isNotIn('passing6'),
+        ]),
       ],
     },
   ],
 };
 
-export const TABLES = [ARP, INET] as const;
+export const GATE_TABLES = [ARP_GATE_TABLE, INET_GATE_TABLE] as const;
 
-/** What the cluster file says: all floating addresses, and this node's NICs that they may speak by. */
-export type FileLists = Record<'floating' | 'nic', readonly string[]>;
-/** Each is one set or several, written whole. */
-export type List = keyof FileLists | 'held' | 'real';
+/** The gate's lists from the configuration file: all floating addresses, and this node's NICs on which they may be used. */
+export type GateConfigLists = Record<'floating' | 'nic', readonly string[]>;
+/**
+ * The name of one of the address or NIC lists that the rules look up. Each list is stored in one or more nftables sets,
+ * which are written together.
+ */
+export type GateListName = keyof GateConfigLists | 'held' | 'real';
 
-/** The sets of both tables that are this list, with these addresses or NICs as keys; what is no address is left out. */
-export function setsOf(list: List, names: readonly string[]): { table: Table; set: string; keys: Buffer[] }[] {
-  if (list === 'nic') return [{ table: INET, set: list, keys: names.map(nicKey) }];
-  const all = names.flatMap((address) => addressBytes(address) ?? []);
+/**
+ * Returns the sets in both tables that store this list, with the addresses or NICs encoded as keys. Invalid addresses
+ * are skipped.
+ */
+export function nftSetsForGateList(
+  list: GateListName,
+  names: readonly string[],
+): { table: NftTable; set: string; keys: Buffer[] }[] {
+  if (list === 'nic') return [{ table: INET_GATE_TABLE, set: list, keys: names.map(nicKey) }];
+  const all = names.flatMap((address) => ipTextToBytes(address) ?? []);
   const [ip, ip6] = [4, 16].map((bytes) => all.filter(({ length }) => length === bytes)) as [Buffer[], Buffer[]];
   const ofPackets = [
-    { table: INET, set: `${list}4`, keys: ip },
-    { table: INET, set: `${list}6`, keys: ip6 },
+    { table: INET_GATE_TABLE, set: `${list}4`, keys: ip },
+    { table: INET_GATE_TABLE, set: `${list}6`, keys: ip6 },
   ];
   if (list === 'real') return ofPackets;
-  return [{ table: ARP, set: `${list}4`, keys: ip }, ...ofPackets, { table: INET, set: `${list}6raw`, keys: ip6 }];
+  return [
+    { table: ARP_GATE_TABLE, set: `${list}4`, keys: ip },
+    ...ofPackets,
+    { table: INET_GATE_TABLE, set: `${list}6raw`, keys: ip6 },
+  ];
 }
 
 function nicKey(name: string): Buffer {
@@ -247,12 +300,12 @@ function nicKey(name: string): Buffer {
   return key;
 }
 
-export function nicOfKey(key: Buffer): string {
+export function nicNameFromSetKey(key: Buffer): string {
   return key.toString('utf8').replace(/\0+$/, '');
 }
 
-export function addTo(list: List, names: readonly string[]): Draft[] {
-  return setsOf(list, names).flatMap(({ table, set, keys }) =>
+export function addToGateList(list: GateListName, names: readonly string[]): NftMessage[] {
+  return nftSetsForGateList(list, names).flatMap(({ table, set, keys }) =>
     addElements(
       table,
       set,
@@ -261,31 +314,38 @@ export function addTo(list: List, names: readonly string[]): Draft[] {
   );
 }
 
-export const empty = (list: List): Draft[] => setsOf(list, []).map(({ table, set }) => flushSet(table, set));
+export const flushGateList = (list: GateListName): NftMessage[] =>
+  nftSetsForGateList(list, []).map(({ table, set }) => flushSet(table, set));
 
-/** Makes both tables where there are none, closed. */
-export function createTables({ floating, nic }: FileLists, tableFlags: number): Draft[] {
+/**
+ * Returns the messages that create both nftables tables, with all floating addresses blocked. The tables must not exist
+ * yet.
+ */
+export function createGateTables({ floating, nic }: GateConfigLists, tableFlags: number): NftMessage[] {
   return [
-    ...TABLES.flatMap((table) => [
+    ...GATE_TABLES.flatMap((table) => [
       newTable(table, tableFlags),
       ...table.sets.map((set, i) => newSet(table, set, i + 1)),
     ]),
-    ...addTo('floating', floating),
-    ...addTo('nic', nic),
-    ...TABLES.flatMap((table) => [...table.chains.map((chain) => newChain(table, chain)), ...rulesOf(table)]),
+    ...addToGateList('floating', floating),
+    ...addToGateList('nic', nic),
+    ...GATE_TABLES.flatMap((table) => [...table.chains.map((chain) => newChain(table, chain)), ...ruleMessages(table)]),
   ];
 }
 
-/** Gives a table that is there what it lacks, and its rules anew. What its sets have stays, and a lease runs on. */
-export function completeTable(table: GateTable, { sets, chains }: Parts): Draft[] {
+/**
+ * Returns the messages that add the missing sets and chains to an existing table and rewrite its rules. The sets keep
+ * their elements, so a lease continues.
+ */
+export function repairGateTable(table: GateTable, { sets, chains }: GateTableContents): NftMessage[] {
   return [
     ...sets.map((set, i) => newSet(table, set, i + 1)),
     ...chains.map((chain) => newChain(table, chain)),
     flushRules(table),
-    ...rulesOf(table),
+    ...ruleMessages(table),
   ];
 }
 
-function rulesOf(table: GateTable): Draft[] {
+function ruleMessages(table: GateTable): NftMessage[] {
   return table.chains.flatMap(({ name, rules }) => rules.map((rule) => newRule(table, name, rule)));
 }

@@ -1,24 +1,25 @@
-/** Network addresses between the kernel's bytes and canonical text: dotted quad, and RFC 5952 for IPv6. */
-import { formatIp, parseIp } from '../../../src/frame/ip.js';
+/** Converts addresses between the kernel's bytes and canonical text: dotted quad for IPv4, and RFC 5952 for IPv6. */
+import { formatIp, parseIp } from '../../../src/core/wire/ip.js';
 
-/** Canonical text of 4 or 16 bytes; null for any other length. */
-export function addressText(bytes: Uint8Array): string | null {
+/** Formats 4 or 16 bytes as a canonical IP address. Returns null for any other length. */
+export function ipBytesToText(bytes: Uint8Array): string | null {
   return bytes.length === 4 || bytes.length === 16 ? formatIp(bytes) : null;
 }
 
-/** 4 or 16 bytes of an address in any accepted text form; null if it is none. Zone names are not accepted. */
-export function addressBytes(text: string): Buffer | null {
-  // Not by isIPv6 of node:net: compiling its pattern takes a third of the start of a thread.
+/** Parses an IP address into 4 or 16 bytes, or returns null if it is invalid. Zone names are not accepted. */
+export function ipTextToBytes(text: string): Buffer | null {
+  // `isIPv6` from node:net is avoided, because compiling its regular expression takes a third of a thread's startup
+  // time.
   const bytes = parseIp(text);
   return bytes && Buffer.from(bytes);
 }
 
-/** `02:00:00:00:00:01` of any number of bytes. */
-export function macText(bytes: Uint8Array): string {
+/** Formats any number of bytes like `02:00:00:00:00:01`. */
+export function macBytesToText(bytes: Uint8Array): string {
   return Array.from(bytes, (byte) => byte.toString(16).padStart(2, '0')).join(':');
 }
 
-/** Null if the text is no MAC of that form. */
-export function macBytes(text: string): Buffer | null {
+/** Parses a colon-separated MAC address, or returns null if the text has another form. */
+export function macTextToBytes(text: string): Buffer | null {
   return /^[0-9a-f]{2}(:[0-9a-f]{2})+$/i.test(text) ? Buffer.from(text.replaceAll(':', ''), 'hex') : null;
 }

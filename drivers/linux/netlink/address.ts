@@ -1,14 +1,17 @@
-/** Addresses (RTM_NEWADDR, RTM_DELADDR, RTM_GETADDR). Source: include/uapi/linux/if_addr.h, RFC 3549 section 3.1.2. */
-import type { Address } from '../../../src/input.js';
-import { addressBytes, addressText } from './address-text.js';
+/**
+ * Encodes and decodes rtnetlink address messages (RTM_NEWADDR, RTM_DELADDR, RTM_GETADDR). See
+ * include/uapi/linux/if_addr.h and RFC 3549 section 3.1.2.
+ */
+import type { Address } from '../../../src/core/input.js';
+import { ipTextToBytes, ipBytesToText } from './address-text.js';
 import { readU32, writeU32 } from './host-order.js';
 import {
-  asText,
-  asU32,
-  asU8,
+  readStringAttribute,
+  readU32Attribute,
+  readU8Attribute,
   attribute,
   attributeMap,
-  attributeText,
+  attributeString,
   attributeU32,
   attributeU8,
   NetlinkError,
@@ -30,36 +33,36 @@ const IFA_FLAGS = 8;
 const IFA_RT_PRIORITY = 9;
 const IFA_PROTO = 11;
 const FOREVER = 0xffffffff;
-const FIXED = 8;
+const FIXED_HEADER_BYTES = 8;
 
-export const familyNumber = (family: 4 | 6) => (family === 4 ? AF_INET : AF_INET6);
+export const toAddressFamily = (family: 4 | 6) => (family === 4 ? AF_INET : AF_INET6);
 
-/** Null for families other than IPv4 and IPv6. */
-export function familyOf(number: number | undefined): 4 | 6 | null {
+/** Converts an AF_* number to 4 or 6, or returns null for any other address family. */
+export function ipVersionOfFamily(number: number | undefined): 4 | 6 | null {
   return number === AF_INET ? 4 : number === AF_INET6 ? 6 : null;
 }
 
-/** Bytes of an address of that family; an error that names it where the text is none. */
-export function bytesOf(text: string, family?: 4 | 6): Buffer {
-  const bytes = addressBytes(text);
+/** Parses an IP address of the given family, or throws a `NetlinkError` that quotes the invalid text. */
+export function requireIpBytes(text: string, family?: 4 | 6): Buffer {
+  const bytes = ipTextToBytes(text);
   if (bytes === null || (family !== undefined && bytes.length !== (family === 4 ? 4 : 16)))
-    throw new NetlinkError('EINVAL', `${JSON.stringify(text)} is no IPv${family ?? '4 or IPv6'} address`);
+    throw new NetlinkError('EINVAL', `${JSON.stringify(text)} is not an IPv${family ?? '4 or IPv6'} address`);
   return bytes;
 }
 
-/** Null if malformed or of another family. */
+/** Decodes an address message. Returns null if it is malformed or is neither IPv4 nor IPv6. */
 export function decodeAddress(payload: Buffer): { ifindex: number; address: Address } | null {
-  const family = familyOf(payload[0]);
-  if (family === null || payload.length < FIXED) return null;
-  const attributes = attributeMap(payload, FIXED);
-  const text = (type: number) => ofFamily(attributes.get(type), family);
+  const family = ipVersionOfFamily(payload[0]);
+  if (family === null || payload.length < FIXED_HEADER_BYTES) return null;
+  const attributes = attributeMap(payload, FIXED_HEADER_BYTES);
+  const text = (type: number) => decodeIpAttribute(attributes.get(type), family);
   const far = text(IFA_ADDRESS);
   const local = text(IFA_LOCAL) ?? far;
   if (local === null) return null;
-  const label = asText(attributes.get(IFA_LABEL));
+  const label = readStringAttribute(attributes.get(IFA_LABEL));
   const broadcast = text(IFA_BROADCAST);
-  const protocol = asU8(attributes.get(IFA_PROTO));
-  const metric = asU32(attributes.get(IFA_RT_PRIORITY));
+  const protocol = readU8Attribute(attributes.get(IFA_PROTO));
+  const metric = readU32Attribute(attributes.get(IFA_RT_PRIORITY));
   return {
     ifindex: readU32(payload, 4),
     address: {
@@ -70,7 +73,7 @@ export function decodeAddress(payload: Buffer): { ifindex: number; address: Addr
       ...(broadcast !== null && { broadcast }),
       ...(label !== undefined && { label }),
       scope: payload[3] ?? 0,
-      flags: asU32(attributes.get(IFA_FLAGS)) ?? payload[2] ?? 0,
+      flags: readU32Attribute(attributes.get(IFA_FLAGS)) ?? payload[2] ?? 0,
       ...lifetimes(attributes.get(IFA_CACHEINFO)),
       ...(protocol && { protocol }),
       ...(metric && { metric }),
@@ -78,11 +81,11 @@ export function decodeAddress(payload: Buffer): { ifindex: number; address: Addr
   };
 }
 
-function ofFamily(value: Buffer | undefined, family: 4 | 6): string | null {
-  return value !== undefined && value.length === (family === 4 ? 4 : 16) ? addressText(value) : null;
+function decodeIpAttribute(value: Buffer | undefined, family: 4 | 6): string | null {
+  return value !== undefined && value.length === (family === 4 ? 4 : 16) ? ipBytesToText(value) : null;
 }
 
-/** struct ifa_cacheinfo: preferred, valid, and two time stamps. */
+/** Decodes a struct ifa_cacheinfo, which holds the preferred lifetime, the valid lifetime and two timestamps. */
 function lifetimes(info: Buffer | undefined): Pick<Address, 'validS' | 'preferredS'> {
   if (info === undefined || info.length < 8) return {};
   const preferredS = readU32(info, 0);
@@ -90,20 +93,23 @@ function lifetimes(info: Buffer | undefined): Pick<Address, 'validS' | 'preferre
   return { ...(validS !== FOREVER && { validS }), ...(preferredS !== FOREVER && { preferredS }) };
 }
 
-/** Every field as given: what of `flags` may be asked of the kernel is the caller's business. NetlinkError EINVAL for bad text. */
+/**
+ * Encodes every field as given, so the caller must remove flags that may not be requested. Throws `NetlinkError` EINVAL
+ * for an invalid address.
+ */
 export function encodeAddress(ifindex: number, address: Address): Buffer[] {
   const { family, label, broadcast, peer, protocol, metric, validS, preferredS } = address;
-  const fixed = Buffer.alloc(FIXED);
-  fixed[0] = familyNumber(family);
+  const fixed = Buffer.alloc(FIXED_HEADER_BYTES);
+  fixed[0] = toAddressFamily(family);
   fixed[1] = address.prefixLength;
   fixed[2] = address.flags & 0xff;
   fixed[3] = address.scope;
   writeU32(fixed, ifindex, 4);
-  const local = bytesOf(address.local, family);
+  const local = requireIpBytes(address.local, family);
   const parts = [fixed, attribute(IFA_LOCAL, local)];
-  parts.push(attribute(IFA_ADDRESS, peer === undefined ? local : bytesOf(peer, family)));
-  if (broadcast !== undefined) parts.push(attribute(IFA_BROADCAST, bytesOf(broadcast, family)));
-  if (label !== undefined) parts.push(attributeText(IFA_LABEL, label));
+  parts.push(attribute(IFA_ADDRESS, peer === undefined ? local : requireIpBytes(peer, family)));
+  if (broadcast !== undefined) parts.push(attribute(IFA_BROADCAST, requireIpBytes(broadcast, family)));
+  if (label !== undefined) parts.push(attributeString(IFA_LABEL, label));
   parts.push(attributeU32(IFA_FLAGS, address.flags));
   if (validS !== undefined || preferredS !== undefined) {
     const info = Buffer.alloc(16);
@@ -116,10 +122,13 @@ export function encodeAddress(ifindex: number, address: Address): Buffer[] {
   return parts;
 }
 
-/** For a dump of one family; `ifindex` 0 means all links (others only where the socket checks strictly). */
+/**
+ * Encodes a dump request for one family. An `ifindex` of 0 selects all links, and other values work only if the socket
+ * uses strict checking.
+ */
 export function encodeAddressDump(family: 4 | 6, ifindex: number): Buffer[] {
-  const fixed = Buffer.alloc(FIXED);
-  fixed[0] = familyNumber(family);
+  const fixed = Buffer.alloc(FIXED_HEADER_BYTES);
+  fixed[0] = toAddressFamily(family);
   writeU32(fixed, ifindex, 4);
   return [fixed];
 }

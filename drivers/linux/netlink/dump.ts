@@ -1,34 +1,50 @@
-/** Gathers the kernel's answers to one request for a dump. */
-import type { Ms } from '../../../src/input.js';
-import { monotonicMs } from '../wake.js';
-import { decodeOutcome, NetlinkError, NLM_F_DUMP_INTR, NLMSG_DONE, NLMSG_ERROR, type Message } from './message.js';
+/** Collects the kernel's replies to one netlink dump request. */
+import type { Ms } from '../../../src/core/input.js';
+import { monotonicMs } from '../wake-timer.js';
+import {
+  decodeNetlinkError,
+  NetlinkError,
+  NLM_F_DUMP_INTR,
+  NLMSG_DONE,
+  NLMSG_ERROR,
+  type NetlinkMessage,
+} from './message.js';
 
-/** A request must be repeated: a part of its answer was lost, or the table changed meanwhile. */
-export class Interrupted extends Error {}
+/**
+ * Signals that a netlink request must be repeated, because part of the reply was lost or the table changed during the
+ * dump.
+ */
+export class NetlinkInterruptedError extends Error {}
 
-/** An interrupted request is repeated until the deadline, and fails with EINTR then. */
-export function throwUnlessRepeatable(error: unknown, deadline: Ms): void {
-  if (!(error instanceof Interrupted)) throw error;
+/**
+ * Returns normally if an interrupted request may be retried. It rethrows any other error, and throws EINTR once the
+ * deadline has passed.
+ */
+export function throwUnlessRetryable(error: unknown, deadline: Ms): void {
+  if (!(error instanceof NetlinkInterruptedError)) throw error;
   if (monotonicMs() >= deadline) throw new NetlinkError('EINTR', error.message);
 }
 
-export class Dump<T> {
+export class DumpCollector<T> {
   readonly #decode: (payload: Buffer) => T | null;
   readonly #found: T[] = [];
-  #isTorn = false;
+  #isInconsistent = false;
 
   constructor(decode: (payload: Buffer) => T | null) {
     this.#decode = decode;
   }
 
-  /** With the last answer, everything that `decode` made something of; null before. Throws NetlinkError or Interrupted. */
-  take(answers: readonly Message[]): T[] | null {
+  /**
+   * Adds reply messages. Returns all decoded items once the last message has arrived, and null until then. Throws
+   * `NetlinkError` or `NetlinkInterruptedError`.
+   */
+  addReplies(answers: readonly NetlinkMessage[]): T[] | null {
     for (const message of answers) {
-      this.#isTorn ||= (message.flags & NLM_F_DUMP_INTR) !== 0;
+      this.#isInconsistent ||= (message.flags & NLM_F_DUMP_INTR) !== 0;
       if (message.type === NLMSG_DONE || message.type === NLMSG_ERROR) {
-        const refusal = decodeOutcome(message);
-        if (refusal) throw refusal;
-        if (this.#isTorn) throw new Interrupted('the table changed while it was dumped');
+        const error = decodeNetlinkError(message);
+        if (error) throw error;
+        if (this.#isInconsistent) throw new NetlinkInterruptedError('the kernel table changed while it was being read');
         return this.#found;
       }
       const item = this.#decode(message.payload);

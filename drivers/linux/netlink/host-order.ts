@@ -1,4 +1,4 @@
-/** Integers in the byte order of this machine, as all of netlink has them but addresses. */
+/** Reads and writes integers in host byte order, which netlink uses for everything except addresses. */
 import { endianness } from 'node:os';
 
 const little = endianness() === 'LE';
@@ -20,7 +20,7 @@ export function writeU16(bytes: Buffer, value: number, at: number): void {
   else bytes.writeUInt16BE(value & 0xffff, at);
 }
 
-/** Takes any integer; what exceeds 32 bits is cut off, as C does. */
+/** Writes any integer, truncated to 32 bits as in C. */
 export function writeU32(bytes: Buffer, value: number, at: number): void {
   if (little) bytes.writeUInt32LE(value >>> 0, at);
   else bytes.writeUInt32BE(value >>> 0, at);

@@ -1,6 +1,6 @@
 /**
- * Netlink messages: header, attributes, acknowledgements. Nothing here knows what a link or a route is.
- * Source: RFC 3549 section 2.3, and the kernel's include/uapi/linux/netlink.h for what came after it.
+ * Encodes and decodes generic netlink headers, attributes and acknowledgments, with no knowledge of links or routes.
+ * See RFC 3549 section 2.3, and the kernel's include/uapi/linux/netlink.h for later additions.
  */
 import { getSystemErrorMap, getSystemErrorName } from 'node:util';
 import { readI32, readU16, readU32, writeU16, writeU32 } from './host-order.js';
@@ -10,7 +10,7 @@ export const NLMSG_DONE = 3;
 
 export const NLM_F_REQUEST = 0x1;
 export const NLM_F_ACK = 0x4;
-/** The table changed while it was dumped: what was read is no state that ever was. */
+/** This flag means that the table changed during the dump, so the result is inconsistent. */
 export const NLM_F_DUMP_INTR = 0x10;
 export const NLM_F_DUMP = 0x300;
 export const NLM_F_REPLACE = 0x100;
@@ -21,33 +21,33 @@ export const NLM_F_APPEND = 0x800;
 const NLM_F_CAPPED = 0x100;
 const NLM_F_ACK_TLVS = 0x200;
 const NLMSGERR_ATTR_MSG = 1;
-const HEADER = 16;
-/** Two upper bits of an attribute's type say "nested" and "network byte order". */
+const HEADER_BYTES = 16;
+/** The two highest bits of an attribute's type are the flags "nested" and "network byte order". */
 export const NLA_F_NESTED = 0x8000;
 const NLA_TYPE_MASK = 0x3fff;
 
-export interface Message {
+export interface NetlinkMessage {
   type: number;
   flags: number;
   sequence: number;
   port: number;
-  /** What follows the header: a fixed part and attributes. A view of the bytes given. */
+  /** The bytes after the header: a fixed part followed by attributes. This is a view of the input, not a copy. */
   payload: Buffer;
 }
 
-export interface Attribute {
+export interface NetlinkAttribute {
   /** The type as received, including flag bits. */
   rawType: number;
   type: number;
   value: Buffer;
 }
 
-/** Why the kernel refused a request, or that it did not answer one. */
+/** The kernel rejected a netlink request or did not answer it. */
 export class NetlinkError extends Error {
   constructor(
-    /** `EEXIST`. */
+    /** The errno name, such as `EEXIST`. */
     readonly code: string,
-    /** The kernel's own text, or what errno means. */
+    /** The kernel's extended error message, or else the description of the errno. */
     readonly text: string,
   ) {
     super(`${code}: ${text}`);
@@ -61,9 +61,12 @@ export class NetlinkError extends Error {
 
 const aligned = (length: number) => (length + 3) & ~3;
 
-/** One whole message; `parts` are the fixed part and attributes, in this order. The port of the sender is left to the kernel. */
+/**
+ * Encodes one message from `parts`, which are the fixed part followed by the attributes. The sender's port ID is left
+ * for the kernel to fill in.
+ */
 export function encodeMessage(type: number, flags: number, sequence: number, parts: readonly Uint8Array[]): Buffer {
-  const header = Buffer.alloc(HEADER);
+  const header = Buffer.alloc(HEADER_BYTES);
   const message = Buffer.concat([header, ...parts]);
   writeU32(message, message.length, 0);
   writeU16(message, type, 4);
@@ -72,18 +75,21 @@ export function encodeMessage(type: number, flags: number, sequence: number, par
   return message;
 }
 
-/** All whole messages in one datagram. A length that cannot be ends the reading: what follows it has no known start. */
-export function decodeMessages(bytes: Buffer): Message[] {
-  const messages: Message[] = [];
-  for (let at = 0; at + HEADER <= bytes.length;) {
+/**
+ * Decodes all complete messages in one datagram. Decoding stops at an invalid length, because the start of the next
+ * message is then unknown.
+ */
+export function decodeMessages(bytes: Buffer): NetlinkMessage[] {
+  const messages: NetlinkMessage[] = [];
+  for (let at = 0; at + HEADER_BYTES <= bytes.length;) {
     const length = readU32(bytes, at);
-    if (length < HEADER || at + length > bytes.length) break;
+    if (length < HEADER_BYTES || at + length > bytes.length) break;
     messages.push({
       type: readU16(bytes, at + 4),
       flags: readU16(bytes, at + 6),
       sequence: readU32(bytes, at + 8),
       port: readU32(bytes, at + 12),
-      payload: bytes.subarray(at + HEADER, at + length),
+      payload: bytes.subarray(at + HEADER_BYTES, at + length),
     });
     at += aligned(length);
   }
@@ -108,7 +114,7 @@ export function attributeU32(type: number, value: number): Buffer {
   return attribute(type, bytes);
 }
 
-/** For the few parts of netlink that are in network byte order. */
+/** Encodes a big-endian 32-bit attribute, for the few parts of netlink that use network byte order. */
 export function attributeBe32(type: number, value: number): Buffer {
   const bytes = Buffer.alloc(4);
   bytes.writeInt32BE(value | 0);
@@ -121,17 +127,17 @@ export function attributeBe64(type: number, value: number): Buffer {
   return attribute(type, bytes);
 }
 
-export function attributeText(type: number, text: string): Buffer {
+export function attributeString(type: number, text: string): Buffer {
   return attribute(type, Buffer.from(`${text}\0`));
 }
 
-export function nested(type: number, inner: readonly Uint8Array[]): Buffer {
+export function nestedAttribute(type: number, inner: readonly Uint8Array[]): Buffer {
   return attribute(type, Buffer.concat(inner));
 }
 
-/** Attributes from `start` on, as far as they are well-formed. */
-export function decodeAttributes(bytes: Buffer, start = 0): Attribute[] {
-  const found: Attribute[] = [];
+/** Decodes the attributes from offset `start` up to the first malformed one. */
+export function decodeAttributes(bytes: Buffer, start = 0): NetlinkAttribute[] {
+  const found: NetlinkAttribute[] = [];
   for (let at = start; at + 4 <= bytes.length;) {
     const length = readU16(bytes, at);
     if (length < 4 || at + length > bytes.length) break;
@@ -142,40 +148,40 @@ export function decodeAttributes(bytes: Buffer, start = 0): Attribute[] {
   return found;
 }
 
-/** The last attribute of each type wins, as in the kernel. */
+/** Decodes attributes into a map by type. The last attribute of each type wins, as in the kernel. */
 export function attributeMap(bytes: Buffer, start = 0): Map<number, Buffer> {
   return new Map(decodeAttributes(bytes, start).map(({ type, value }) => [type, value]));
 }
 
-/** Value of a u32 attribute, undefined if it is absent or too short. */
-export function asU32(value: Buffer | undefined): number | undefined {
+/** Returns the value of a u32 attribute, or undefined if it is absent or too short. */
+export function readU32Attribute(value: Buffer | undefined): number | undefined {
   return value !== undefined && value.length >= 4 ? readU32(value, 0) : undefined;
 }
 
-export function asU8(value: Buffer | undefined): number | undefined {
+export function readU8Attribute(value: Buffer | undefined): number | undefined {
   return value?.[0];
 }
 
-/** Text of a NUL-terminated string attribute. */
-export function asText(value: Buffer | undefined): string | undefined {
+/** Returns the value of a NUL-terminated string attribute. */
+export function readStringAttribute(value: Buffer | undefined): string | undefined {
   if (value === undefined) return undefined;
   const end = value.indexOf(0);
   return value.toString('utf8', 0, end < 0 ? value.length : end);
 }
 
 /**
- * Outcome in an NLMSG_ERROR or NLMSG_DONE message: null for success, else the error with the extended
- * acknowledgement's text where the kernel gave one.
+ * Decodes the result in an NLMSG_ERROR or NLMSG_DONE message. Returns null for success, and otherwise the error, with
+ * the extended acknowledgment's text if the kernel sent one.
  */
-export function decodeOutcome(message: Message): NetlinkError | null {
+export function decodeNetlinkError(message: NetlinkMessage): NetlinkError | null {
   const { payload, flags } = message;
   const errno = payload.length >= 4 ? readI32(payload, 0) : 0;
   if (errno >= 0) return null;
   let text: string | undefined;
   if (flags & NLM_F_ACK_TLVS) {
     const original = message.type === NLMSG_ERROR && payload.length >= 8 ? readU32(payload, 4) : 0;
-    const skip = message.type === NLMSG_DONE ? 4 : 4 + (flags & NLM_F_CAPPED ? HEADER : aligned(original));
-    text = asText(attributeMap(payload, skip).get(NLMSGERR_ATTR_MSG));
+    const skip = message.type === NLMSG_DONE ? 4 : 4 + (flags & NLM_F_CAPPED ? HEADER_BYTES : aligned(original));
+    text = readStringAttribute(attributeMap(payload, skip).get(NLMSGERR_ATTR_MSG));
   }
   return NetlinkError.fromErrno(errno, text);
 }

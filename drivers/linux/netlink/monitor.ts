@@ -1,47 +1,56 @@
-/** The kernel's news about links, addresses, routes, neighbours, multicast groups and some sysctls, as they happen. */
-import { AF, ERRNO, Inbox, netlinkAddress, openSocket, SOCK, SOL, type NativeSocket } from '../socket.js';
-import { sizeBuffer } from '../socket-buffer.js';
-import { decodeMessages, type Message } from './message.js';
-import { bufferOf } from './session.js';
+/**
+ * Receives the kernel's rtnetlink notifications about links, addresses, routes, neighbors, multicast groups and some
+ * sysctls.
+ */
+import { AF, ERRNO, ReceiveBatch, netlinkAddress, openSocket, SOCK, SOL, type NativeSocket } from '../socket.js';
+import { setSocketBufferSize } from '../socket-buffer.js';
+import { decodeMessages, type NetlinkMessage } from './message.js';
+import { asBuffer } from './session.js';
 
 const NETLINK_ROUTE = 0;
 const NETLINK_ADD_MEMBERSHIP = 1;
-/** RTNLGRP_* (include/uapi/linux/rtnetlink.h): link, neigh, IPv4 address and route, IPv6 address and route, netconf of both. */
+/**
+ * The RTNLGRP_* groups to subscribe to (include/uapi/linux/rtnetlink.h): link, neighbor, IPv4 address and route, IPv6
+ * address and route, and netconf for both families.
+ */
 const GROUPS = [1, 3, 5, 7, 9, 11, 24, 25];
-/** RTNLGRP_IPV4_MCADDR (Linux 6.14), RTNLGRP_IPV6_MCADDR. */
+/** The groups RTNLGRP_IPV4_MCADDR (Linux 6.14) and RTNLGRP_IPV6_MCADDR. */
 const MULTICAST_GROUPS = [37, 38];
 const DATAGRAM_BYTES = 16 * 1024;
 const DATAGRAMS = 16;
-/** Room for the news of some thousand links going away at once. */
+/** This buffer holds the notifications for several thousand links that disappear at once. */
 const RECEIVE_BUFFER_BYTES = 8 * 1024 * 1024;
 
-export interface MonitorListener {
-  /** The payload is valid only during the call. */
-  heard(message: Message): void;
-  /** News were lost: nothing that was known is sure any more. */
+export interface NetlinkMonitorListener {
+  /** Receives one notification. Its payload is valid only during the call. */
+  heard(message: NetlinkMessage): void;
+  /** Called when notifications were lost, so that all cached state must be read again. */
   lost(): void;
-  /** After each batch of the two above. */
+  /** Called after each batch of `heard` and `lost` calls. */
   settled(): void;
 }
 
-export class Monitor {
+export class NetlinkMonitor {
   readonly #socket: NativeSocket;
-  readonly #inbox: Inbox;
-  readonly #listener: MonitorListener;
-  /** Does the kernel tell when a multicast group is joined or left? */
-  readonly tellsGroups: boolean;
+  readonly #inbox: ReceiveBatch;
+  readonly #listener: NetlinkMonitorListener;
+  /** Whether the kernel sends notifications when a multicast group is joined or left. */
+  readonly reportsMulticastGroups: boolean;
 
-  /** Listens at once. `receiveBufferBytes`: at least what the kernel allows. Throws where the socket cannot be had. */
-  constructor(listener: MonitorListener, receiveBufferBytes = RECEIVE_BUFFER_BYTES) {
+  /**
+   * Starts listening immediately. The kernel may adjust `receiveBufferBytes` to its own limits. Throws if the socket
+   * cannot be opened.
+   */
+  constructor(listener: NetlinkMonitorListener, receiveBufferBytes = RECEIVE_BUFFER_BYTES) {
     this.#listener = listener;
     this.#socket = openSocket(AF.netlink, SOCK.raw, NETLINK_ROUTE);
-    sizeBuffer(this.#socket, 'receive', receiveBufferBytes);
+    setSocketBufferSize(this.#socket, 'receive', receiveBufferBytes);
     this.#socket.bind(netlinkAddress());
     for (const group of GROUPS) this.#socket.setOption(SOL.netlink, NETLINK_ADD_MEMBERSHIP, group);
-    this.tellsGroups = MULTICAST_GROUPS.every((group) => this.#join(group));
-    this.#inbox = new Inbox(this.#socket, DATAGRAMS, DATAGRAM_BYTES);
+    this.reportsMulticastGroups = MULTICAST_GROUPS.every((group) => this.#join(group));
+    this.#inbox = new ReceiveBatch(this.#socket, DATAGRAMS, DATAGRAM_BYTES);
     this.#socket.start((result) => {
-      this.#take(result);
+      this.#handleBatch(result);
       this.drain();
     });
   }
@@ -55,23 +64,23 @@ export class Monitor {
     }
   }
 
-  /** Hands over at once all that waits, without going back to the event loop. */
+  /** Delivers all pending notifications now, without returning to the event loop. */
   drain(): void {
     for (;;) {
       const result = this.#socket.receive();
       if (result <= 0 && result !== -ERRNO.ENOBUFS) break;
-      this.#take(result);
+      this.#handleBatch(result);
     }
     this.#listener.settled();
   }
 
-  #take(result: number): void {
+  #handleBatch(result: number): void {
     if (result === -ERRNO.ENOBUFS) this.#listener.lost();
     for (let i = 0; i < result; i++) {
-      // Any process may send to this port; only the kernel's is 0.
+      // Any process can send to this socket, so only messages from the kernel (port ID 0) are accepted.
       if (this.#inbox.portId(i) !== 0) continue;
-      if (this.#inbox.isCut(i)) this.#listener.lost();
-      else for (const message of decodeMessages(bufferOf(this.#inbox.bytes(i)))) this.#listener.heard(message);
+      if (this.#inbox.isTruncated(i)) this.#listener.lost();
+      else for (const message of decodeMessages(asBuffer(this.#inbox.bytes(i)))) this.#listener.heard(message);
     }
   }
 

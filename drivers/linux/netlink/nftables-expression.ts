@@ -1,49 +1,49 @@
 /**
- * Expressions of nf_tables rules, the few that the gate is made of. They work on register 1, one after the other, as nft(8)
- * shows them with --debug=netlink; a key of several fields goes on in the registers behind it. Source: the kernel's
+ * Encodes and decodes the few nf_tables expressions that the gate's rules use. They run in sequence on register 1, as
+ * nft(8) shows with --debug=netlink. A key of several fields continues in the following registers. See the kernel's
  * include/uapi/linux/netfilter/nf_tables.h.
  */
-import type { Ms } from '../../../src/input.js';
+import type { Ms } from '../../../src/core/input.js';
 import { writeU32 } from './host-order.js';
 import {
-  asText,
+  readStringAttribute,
   attribute,
   attributeBe32,
   attributeBe64,
   attributeMap,
-  attributeText,
+  attributeString,
   decodeAttributes,
-  nested,
+  nestedAttribute,
   NLA_F_NESTED,
 } from './message.js';
 
-export interface Field {
+export interface NftPayloadField {
   do: 'payload';
   base: number;
   offset: number;
   length: number;
-  /** Register; 1 unless told. */
+  /** The destination register. The default is 1. */
   into?: number;
 }
 
-export type Expression =
+export type NftExpression =
   | { do: 'meta'; key: number }
-  | Field
-  /** Goes on if the register is in the set, or if it is not. */
+  | NftPayloadField
+  /** Matches if the register's value is in the set or, with `not`, if it is not in the set. */
   | { do: 'lookup'; set: string; not: boolean }
-  /** Puts what the registers hold into the set, for so long from now. */
+  /** Adds the registers' value to the set, with a timeout of `forMs`. */
   | { do: 'remember'; set: string; forMs: Ms }
-  /** Goes on if the register begins with these bytes, in hex. */
+  /** Matches if the register starts with these bytes, given in hex. */
   | { do: 'equal'; bytes: string }
-  /** Type of the destination address here, RTN_* in host order. */
+  /** Loads the route type (RTN_*) of the destination address on this host, in host byte order. */
   | { do: 'type-of-destination' }
   | { do: 'count' }
   | { do: 'drop' }
-  /** Anything else that a dump shows. */
+  /** Represents any other expression that appears in a dump. */
   | { do: 'other'; name: string; bytes: string };
 
-export const META = { protocol: 1, outNic: 7, nfproto: 15, l4proto: 16 } as const;
-export const BASE = { network: 1, transport: 2 } as const;
+export const NFT_META_KEY = { protocol: 1, outNic: 7, nfproto: 15, l4proto: 16 } as const;
+export const NFT_PAYLOAD_BASE = { network: 1, transport: 2 } as const;
 
 const NFTA_LIST_ELEM = 1;
 const NFTA_EXPR = { name: 1, data: 2 } as const;
@@ -66,14 +66,14 @@ const FIB_ADDRESS_TYPE = 3;
 const FIB_DESTINATION = 2;
 const DROP = 0;
 
-/** Numbers of nft(8)'s own, in what it keeps beside a set. */
+/** The type numbers in the user data that nft(8) stores with a set. */
 const UDATA_SET = { keyByteOrder: 0, keyTypeOf: 3 } as const;
 const UDATA_EXPRESSION = { kind: 0, data: 1 } as const;
 const HOST_ENDIAN = 1;
 const BIG_ENDIAN = 2;
 const PAYLOAD = 7;
 
-const nest = (type: number, inner: readonly Uint8Array[]): Buffer => nested(type | NLA_F_NESTED, inner);
+const nest = (type: number, inner: readonly Uint8Array[]): Buffer => nestedAttribute(type | NLA_F_NESTED, inner);
 
 const item = (type: number, value: Buffer): Buffer => Buffer.concat([Buffer.of(type, value.length), value]);
 function number(type: number, value: number): Buffer {
@@ -82,30 +82,37 @@ function number(type: number, value: number): Buffer {
   return item(type, bytes);
 }
 
-/** What nft(8) keeps beside a set of names, in hex: without it, it shows them empty. */
-export const typeOfNames = (): string => number(UDATA_SET.keyByteOrder, HOST_ENDIAN).toString('hex');
+/**
+ * Returns, in hex, the user data that nft(8) stores with a set of interface names. Without it, nft lists the names as
+ * empty.
+ */
+export const nftUserDataForIfnameSet = (): string => number(UDATA_SET.keyByteOrder, HOST_ENDIAN).toString('hex');
 
 /**
- * What nft(8) keeps beside a set of `typeof @th,64,128`, in hex: without it, it does not read back its own list. Source:
- * libnftnl's udata.h, and payload_expr_build_udata of nftables.
+ * Returns, in hex, the user data that nft(8) stores with a set such as `typeof @th,64,128`. Without it, nft cannot
+ * reload its own listing. See libnftnl's udata.h and `payload_expr_build_udata` in nftables.
  */
-export function typeOfField({ base, offset, length }: Field): string {
-  // The two zeros: no protocol, and no field of one. nft counts headers from 1, and gives offset and length in bits.
+export function nftUserDataForPayloadSet({ base, offset, length }: NftPayloadField): string {
+  // The two zeros mean no protocol and no protocol field. nft numbers the headers from 1, and gives the offset and
+  // length in bits.
   const field = Buffer.concat([0, 0, base + 1, 8 * offset, 8 * length].map((value, type) => number(type, value)));
   const expression = [number(UDATA_EXPRESSION.kind, PAYLOAD), item(UDATA_EXPRESSION.data, field)];
   const parts = [number(UDATA_SET.keyByteOrder, BIG_ENDIAN), item(UDATA_SET.keyTypeOf, Buffer.concat(expression))];
   return Buffer.concat(parts).toString('hex');
 }
 
-/** Items of a NFTA_RULE_EXPRESSIONS. Throws RangeError for what only a dump may show. */
-export function encodeExpressions(rule: readonly Expression[]): Buffer[] {
+/**
+ * Encodes the items of an NFTA_RULE_EXPRESSIONS attribute. Throws a RangeError for an `other` expression, which can
+ * only come from a dump.
+ */
+export function encodeExpressions(rule: readonly NftExpression[]): Buffer[] {
   return rule.map((expression) => {
-    const [name, parts] = encoded(expression);
-    return nest(NFTA_LIST_ELEM, [attributeText(NFTA_EXPR.name, name), nest(NFTA_EXPR.data, parts)]);
+    const [name, parts] = encodeExpression(expression);
+    return nest(NFTA_LIST_ELEM, [attributeString(NFTA_EXPR.name, name), nest(NFTA_EXPR.data, parts)]);
   });
 }
 
-function encoded(expression: Expression): [name: string, parts: Buffer[]] {
+function encodeExpression(expression: NftExpression): [name: string, parts: Buffer[]] {
   switch (expression.do) {
     case 'meta':
       return ['meta', [attributeBe32(NFTA_META.dreg, REGISTER), attributeBe32(NFTA_META.key, expression.key)]];
@@ -123,14 +130,14 @@ function encoded(expression: Expression): [name: string, parts: Buffer[]] {
       const flags = attributeBe32(NFTA_LOOKUP.flags, expression.not ? LOOKUP_NOT : 0);
       return [
         'lookup',
-        [attributeText(NFTA_LOOKUP.set, expression.set), attributeBe32(NFTA_LOOKUP.sreg, REGISTER), flags],
+        [attributeString(NFTA_LOOKUP.set, expression.set), attributeBe32(NFTA_LOOKUP.sreg, REGISTER), flags],
       ];
     }
     case 'remember':
       return [
         'dynset',
         [
-          attributeText(NFTA_DYNSET.set, expression.set),
+          attributeString(NFTA_DYNSET.set, expression.set),
           attributeBe32(NFTA_DYNSET.sreg, REGISTER),
           attributeBe32(NFTA_DYNSET.op, UPDATE),
           attributeBe64(NFTA_DYNSET.timeout, expression.forMs),
@@ -160,32 +167,38 @@ function encoded(expression: Expression): [name: string, parts: Buffer[]] {
       ];
     }
     case 'other':
-      throw new RangeError(`${expression.name} is read, never written`);
+      throw new RangeError(`the nftables expression ${expression.name} can be decoded, but not encoded`);
   }
 }
 
-/** Expressions of a NFTA_RULE_EXPRESSIONS. One that is not exactly as `encodeExpressions` makes them is `other`. */
-export function decodeExpressions(list: Buffer): Expression[] {
-  if (known.size > KNOWN_MAX) known.clear();
+/**
+ * Decodes an NFTA_RULE_EXPRESSIONS attribute. An expression that is not exactly what `encodeExpressions` produces is
+ * decoded as `other`.
+ */
+export function decodeExpressions(list: Buffer): NftExpression[] {
+  if (decodeCache.size > DECODE_CACHE_MAX) decodeCache.clear();
   return decodeAttributes(list).map(({ value }) => {
     const bytes = value.toString('latin1');
-    if (!known.has(bytes)) known.set(bytes, decodeExpression(value));
-    return known.get(bytes)!;
+    if (!decodeCache.has(bytes)) decodeCache.set(bytes, decodeExpression(value));
+    return decodeCache.get(bytes)!;
   });
 }
 
-/** By their bytes. The gate's rules repeat a few expressions many times, and are read at each start and after others' transactions. */
-const known = new Map<string, Expression>();
-const KNOWN_MAX = 256;
+/**
+ * Caches decoded expressions by their bytes. The gate's rules repeat a few expressions many times, and are read at each
+ * start and after other programs' transactions.
+ */
+const decodeCache = new Map<string, NftExpression>();
+const DECODE_CACHE_MAX = 256;
 
-function decodeExpression(value: Buffer): Expression {
+function decodeExpression(value: Buffer): NftExpression {
   const attributes = attributeMap(value);
-  const name = asText(attributes.get(NFTA_EXPR.name)) ?? '';
+  const name = readStringAttribute(attributes.get(NFTA_EXPR.name)) ?? '';
   const data = attributes.get(NFTA_EXPR.data) ?? Buffer.alloc(0);
-  return decoded(name, data) ?? { do: 'other', name, bytes: data.toString('hex') };
+  return decodeKnownExpression(name, data) ?? { do: 'other', name, bytes: data.toString('hex') };
 }
 
-function decoded(name: string, data: Buffer): Expression | null {
+function decodeKnownExpression(name: string, data: Buffer): NftExpression | null {
   const attributes = attributeMap(data);
   const value = (type: number): number | undefined => {
     const bytes = attributes.get(type);
@@ -193,20 +206,21 @@ function decoded(name: string, data: Buffer): Expression | null {
   };
   const inside = (type: number, inner: number): Buffer | undefined =>
     attributeMap(attributes.get(type) ?? Buffer.alloc(0)).get(inner);
-  const guess = guessed(name, value, inside, attributes);
+  const guess = guessExpression(name, value, inside, attributes);
   if (guess === null) return null;
   if (guess.do === 'count') return guess;
-  // Whatever else the kernel says of it: a bit that is not known here may turn the rule's meaning round.
-  const [, parts] = encoded(guess);
+  // Accept the decoded expression only if it re-encodes to the same attributes, because an unknown flag could invert
+  // the rule's meaning.
+  const [, parts] = encodeExpression(guess);
   return sameAttributes(data, Buffer.concat(parts)) ? guess : null;
 }
 
-function guessed(
+function guessExpression(
   name: string,
   value: (type: number) => number | undefined,
   inside: (type: number, inner: number) => Buffer | undefined,
   attributes: Map<number, Buffer>,
-): Expression | null {
+): NftExpression | null {
   switch (name) {
     case 'meta':
       return { do: 'meta', key: value(NFTA_META.key) ?? 0 };
@@ -221,13 +235,13 @@ function guessed(
       };
     }
     case 'lookup': {
-      const set = asText(attributes.get(NFTA_LOOKUP.set)) ?? '';
+      const set = readStringAttribute(attributes.get(NFTA_LOOKUP.set)) ?? '';
       return { do: 'lookup', set, not: value(NFTA_LOOKUP.flags) === LOOKUP_NOT };
     }
     case 'dynset': {
       const timeout = attributes.get(NFTA_DYNSET.timeout);
       const forMs = timeout?.length === 8 ? Number(timeout.readBigUInt64BE()) : 0;
-      return { do: 'remember', set: asText(attributes.get(NFTA_DYNSET.set)) ?? '', forMs };
+      return { do: 'remember', set: readStringAttribute(attributes.get(NFTA_DYNSET.set)) ?? '', forMs };
     }
     case 'cmp':
       return { do: 'equal', bytes: (inside(NFTA_CMP.data, NFTA_DATA.value) ?? Buffer.alloc(0)).toString('hex') };
@@ -242,7 +256,10 @@ function guessed(
   }
 }
 
-/** Same types with the same values, whatever their order; flag bits of the types aside, at both levels. */
+/**
+ * Returns whether two attribute lists have the same types and values, in any order. The types' flag bits are ignored,
+ * in nested attributes too.
+ */
 function sameAttributes(a: Buffer, b: Buffer): boolean {
   const [mine, theirs] = [attributeMap(a), attributeMap(b)];
   if (mine.size !== theirs.size) return false;
@@ -252,7 +269,7 @@ function sameAttributes(a: Buffer, b: Buffer): boolean {
   });
 }
 
-/** Is it attributes through and through? */
+/** Returns whether the value consists entirely of attributes. */
 function isNested(value: Buffer): boolean {
   const found = decodeAttributes(value);
   const bytes = found.reduce((sum, { value: inner }) => sum + ((4 + inner.length + 3) & ~3), 0);

@@ -1,22 +1,22 @@
 /**
- * Requests of nf_tables: tables, chains, rules, sets and their elements, and what a dump of them says. Numbers are in network
- * byte order here, unlike in rtnetlink. Source: the kernel's include/uapi/linux/netfilter/{nf_tables,nfnetlink}.h.
+ * Encodes nf_tables requests for tables, chains, rules, sets and set elements, and decodes their dumps. Unlike in
+ * rtnetlink, numbers are in network byte order. See the kernel's include/uapi/linux/netfilter/{nf_tables,nfnetlink}.h.
  */
-import type { Ms } from '../../../src/input.js';
+import type { Ms } from '../../../src/core/input.js';
 import {
-  asText,
+  readStringAttribute,
   attribute,
   attributeBe32,
   attributeBe64,
   attributeMap,
-  attributeText,
+  attributeString,
   decodeAttributes,
-  nested,
+  nestedAttribute,
   NLA_F_NESTED,
   NLM_F_APPEND,
   NLM_F_CREATE,
 } from './message.js';
-import { decodeExpressions, encodeExpressions, type Expression } from './nftables-expression.js';
+import { decodeExpressions, encodeExpressions, type NftExpression } from './nftables-expression.js';
 
 export const NETLINK_NETFILTER = 12;
 const SUBSYSTEM = 10;
@@ -37,15 +37,15 @@ export const NFT_MSG_GETSETELEM = nft(13);
 export const NFT_MSG_DELSETELEM = nft(14);
 export const NFT_MSG_NEWGEN = nft(15);
 
-export const FAMILY = { inet: 1, arp: 3 } as const;
-export type Family = keyof typeof FAMILY;
+export const NFT_FAMILY = { inet: 1, arp: 3 } as const;
+export type NftFamily = keyof typeof NFT_FAMILY;
 
-/** The table belongs to the socket that made it, and nobody else may change it (Linux 5.12). */
+/** With this flag, only the socket that created the table may change it (Linux 5.12). */
 export const NFT_TABLE_F_OWNER = 0x2;
-/** The table outlives its owner, and the next owner may claim it (Linux 6.9). */
+/** With this flag, the table outlives its owner, and a new owner may claim it (Linux 6.9). */
 export const NFT_TABLE_F_PERSIST = 0x4;
 export const NFT_SET_TIMEOUT = 0x10;
-/** Rules may add elements to the set. */
+/** With this flag, rules may add elements to the set. */
 export const NFT_SET_EVAL = 0x20;
 
 const NFTA_TABLE = { name: 1, flags: 2, owner: 7 } as const;
@@ -68,113 +68,113 @@ const NFTA_ELEMENT = { key: 1, timeout: 4, expiration: 5 } as const;
 const NFTA_LIST_ELEM = 1;
 const NFTA_DATA_VALUE = 1;
 const ACCEPT = 1;
-/** struct nfgenmsg. */
-const GENERIC = 4;
-/** Elements of one message: their list is one attribute, and an attribute has at most 65,535 bytes. */
+/** The size of struct nfgenmsg. */
+const NFGENMSG_BYTES = 4;
+/** The maximum number of elements per message. The element list is one attribute, which is limited to 65,535 bytes. */
 const ELEMENTS_MAX = 1000;
 
-/** One message of a transaction. */
-export interface Draft {
+/** One message of an nf_tables transaction, before its netlink header is added. */
+export interface NftMessage {
   type: number;
   flags: number;
   parts: readonly Uint8Array[];
 }
 
-export interface Table {
-  family: Family;
+export interface NftTable {
+  family: NftFamily;
   name: string;
 }
 
-export interface Chain {
+export interface NftChain {
   name: string;
-  /** NF_INET_* or NF_ARP_* number. */
+  /** The netfilter hook, as an NF_INET_* or NF_ARP_* number. */
   hook: number;
   priority: number;
-  rules: Expression[][];
+  rules: NftExpression[][];
 }
 
-export interface Set {
+export interface NftSet {
   name: string;
-  /** NFT_SET_* bits. */
+  /** The set's NFT_SET_* flags. */
   flags: number;
-  /** For people who list it: number of nft's data type. */
+  /** The number of the key's nft data type, which is used only for displaying the set. */
   keyType: number;
   keyLength: number;
-  /** The greatest number of elements; absent: any number. */
+  /** The maximum number of elements. If it is absent, there is no limit. */
   size?: number;
-  /** What nft(8) keeps beside it for itself, in hex. */
+  /** The user data that nft(8) stores with the set, in hex. */
   userData?: string;
 }
 
-export interface Element {
+export interface NftSetElement {
   key: Uint8Array;
-  /** Counts from the commit. */
+  /** The element's timeout, which starts when the transaction is committed. */
   timeoutMs?: Ms;
 }
 
-/** What is left of an element that a dump shows. */
-export interface FoundElement {
+/** A set element from a dump, with its remaining lifetime. */
+export interface DumpedSetElement {
   key: Buffer;
   leftMs?: Ms;
 }
 
-const nest = (type: number, inner: readonly Uint8Array[]): Buffer => nested(type | NLA_F_NESTED, inner);
+const nest = (type: number, inner: readonly Uint8Array[]): Buffer => nestedAttribute(type | NLA_F_NESTED, inner);
 
-export function generic(family: number, resource = 0): Buffer {
+export function encodeNfgenmsg(family: number, resource = 0): Buffer {
   const bytes = Buffer.from([family, 0, 0, 0]);
   bytes.writeUInt16BE(resource, 2);
   return bytes;
 }
 
-const draft = (type: number, table: Table, flags: number, parts: readonly Uint8Array[]): Draft => ({
+const nftMessage = (type: number, table: NftTable, flags: number, parts: readonly Uint8Array[]): NftMessage => ({
   type,
   flags,
-  parts: [generic(FAMILY[table.family]), ...parts],
+  parts: [encodeNfgenmsg(NFT_FAMILY[table.family]), ...parts],
 });
 
-/** Makes it; on one that is there it changes the flags. */
-export function newTable(table: Table, tableFlags: number): Draft {
-  const parts = [attributeText(NFTA_TABLE.name, table.name), attributeBe32(NFTA_TABLE.flags, tableFlags)];
-  return draft(NFT_MSG_NEWTABLE, table, NLM_F_CREATE, parts);
+/** Returns the message that creates the table, or changes its flags if it already exists. */
+export function newTable(table: NftTable, tableFlags: number): NftMessage {
+  const parts = [attributeString(NFTA_TABLE.name, table.name), attributeBe32(NFTA_TABLE.flags, tableFlags)];
+  return nftMessage(NFT_MSG_NEWTABLE, table, NLM_F_CREATE, parts);
 }
 
 /** Deletes the table with its content. The kernel answers ENOENT if it does not exist. */
-export function deleteTable(table: Table): Draft {
-  return draft(NFT_MSG_DELTABLE, table, 0, [attributeText(NFTA_TABLE.name, table.name)]);
+export function deleteTable(table: NftTable): NftMessage {
+  return nftMessage(NFT_MSG_DELTABLE, table, 0, [attributeString(NFTA_TABLE.name, table.name)]);
 }
 
-/** A base chain of type filter that accepts what its rules let pass. */
-export function newChain(table: Table, chain: Chain): Draft {
-  return draft(NFT_MSG_NEWCHAIN, table, NLM_F_CREATE, [
-    attributeText(NFTA_CHAIN.table, table.name),
-    attributeText(NFTA_CHAIN.name, chain.name),
+/** Returns the message that creates a base chain of type filter with the policy accept. */
+export function newChain(table: NftTable, chain: NftChain): NftMessage {
+  return nftMessage(NFT_MSG_NEWCHAIN, table, NLM_F_CREATE, [
+    attributeString(NFTA_CHAIN.table, table.name),
+    attributeString(NFTA_CHAIN.name, chain.name),
     nest(NFTA_CHAIN.hook, [
       attributeBe32(NFTA_HOOK.number, chain.hook),
       attributeBe32(NFTA_HOOK.priority, chain.priority),
     ]),
     attributeBe32(NFTA_CHAIN.policy, ACCEPT),
-    attributeText(NFTA_CHAIN.type, 'filter'),
+    attributeString(NFTA_CHAIN.type, 'filter'),
   ]);
 }
 
-export function newRule(table: Table, chain: string, rule: readonly Expression[]): Draft {
-  return draft(NFT_MSG_NEWRULE, table, NLM_F_CREATE | NLM_F_APPEND, [
-    attributeText(NFTA_RULE.table, table.name),
-    attributeText(NFTA_RULE.chain, chain),
+export function newRule(table: NftTable, chain: string, rule: readonly NftExpression[]): NftMessage {
+  return nftMessage(NFT_MSG_NEWRULE, table, NLM_F_CREATE | NLM_F_APPEND, [
+    attributeString(NFTA_RULE.table, table.name),
+    attributeString(NFTA_RULE.chain, chain),
     nest(NFTA_RULE.expressions, encodeExpressions(rule)),
   ]);
 }
 
-/** Those of all its chains. */
-export function flushRules(table: Table): Draft {
-  return draft(NFT_MSG_DELRULE, table, 0, [attributeText(NFTA_RULE.table, table.name)]);
+/** Returns the message that deletes the rules of all chains in the table. */
+export function flushRules(table: NftTable): NftMessage {
+  return nftMessage(NFT_MSG_DELRULE, table, 0, [attributeString(NFTA_RULE.table, table.name)]);
 }
 
-/** `id`: any number, another one for each set of the transaction. */
-export function newSet(table: Table, set: Set, id: number): Draft {
-  return draft(NFT_MSG_NEWSET, table, NLM_F_CREATE, [
-    attributeText(NFTA_SET.table, table.name),
-    attributeText(NFTA_SET.name, set.name),
+/** Returns the message that creates a set. `id` can be any number that is unique within the transaction. */
+export function newSet(table: NftTable, set: NftSet, id: number): NftMessage {
+  return nftMessage(NFT_MSG_NEWSET, table, NLM_F_CREATE, [
+    attributeString(NFTA_SET.table, table.name),
+    attributeString(NFTA_SET.name, set.name),
     attributeBe32(NFTA_SET.flags, set.flags),
     attributeBe32(NFTA_SET.keyType, set.keyType),
     attributeBe32(NFTA_SET.keyLength, set.keyLength),
@@ -186,31 +186,34 @@ export function newSet(table: Table, set: Set, id: number): Draft {
   ]);
 }
 
-/** Splits the elements over as many messages as needed; no elements, no message. */
-export function addElements(table: Table, set: string, elements: readonly Element[]): Draft[] {
-  const drafts: Draft[] = [];
+/** Returns the messages that add the elements to a set, split over as many as needed. An empty list yields no messages. */
+export function addElements(table: NftTable, set: string, elements: readonly NftSetElement[]): NftMessage[] {
+  const drafts: NftMessage[] = [];
   for (let at = 0; at < elements.length; at += ELEMENTS_MAX) {
     const some = elements.slice(at, at + ELEMENTS_MAX);
-    drafts.push(draft(NFT_MSG_NEWSETELEM, table, NLM_F_CREATE, elementParts(table, set, some)));
+    drafts.push(nftMessage(NFT_MSG_NEWSETELEM, table, NLM_F_CREATE, elementParts(table, set, some)));
   }
   return drafts;
 }
 
-/** ENOENT if one of them is not there, or its time is over. */
-export function deleteElements(table: Table, set: string, keys: readonly Uint8Array[]): Draft {
+/**
+ * Returns the message that deletes these elements. The kernel rejects it with ENOENT if any of them is missing or has
+ * expired.
+ */
+export function deleteElements(table: NftTable, set: string, keys: readonly Uint8Array[]): NftMessage {
   const elements = keys.map((key) => ({ key }));
-  return draft(NFT_MSG_DELSETELEM, table, 0, elementParts(table, set, elements));
+  return nftMessage(NFT_MSG_DELSETELEM, table, 0, elementParts(table, set, elements));
 }
 
-/** All elements; none at all is no error. */
-export function flushSet(table: Table, set: string): Draft {
-  return draft(NFT_MSG_DELSETELEM, table, 0, [
-    attributeText(NFTA_ELEMENTS.table, table.name),
-    attributeText(NFTA_ELEMENTS.set, set),
+/** Returns the message that deletes all elements of a set. It also succeeds if the set is empty. */
+export function flushSet(table: NftTable, set: string): NftMessage {
+  return nftMessage(NFT_MSG_DELSETELEM, table, 0, [
+    attributeString(NFTA_ELEMENTS.table, table.name),
+    attributeString(NFTA_ELEMENTS.set, set),
   ]);
 }
 
-function elementParts(table: Table, set: string, elements: readonly Element[]): Uint8Array[] {
+function elementParts(table: NftTable, set: string, elements: readonly NftSetElement[]): Uint8Array[] {
   const list = elements.map(({ key, timeoutMs }) =>
     nest(NFTA_LIST_ELEM, [
       nest(NFTA_ELEMENT.key, [attribute(NFTA_DATA_VALUE, key)]),
@@ -218,76 +221,90 @@ function elementParts(table: Table, set: string, elements: readonly Element[]): 
     ]),
   );
   return [
-    attributeText(NFTA_ELEMENTS.table, table.name),
-    attributeText(NFTA_ELEMENTS.set, set),
+    attributeString(NFTA_ELEMENTS.table, table.name),
+    attributeString(NFTA_ELEMENTS.set, set),
     nest(NFTA_ELEMENTS.elements, list),
   ];
 }
 
-/** Parts of a dump's request. The kernel heeds table and set for elements, table and chain for rules; the rest it may ignore. */
-export const dumpOf = (table: Table): Uint8Array[] => [generic(FAMILY[table.family])];
-/** Others may have many thousand rules, and change them all the time, which tears a dump. */
-export const dumpOfRules = (table: Table): Uint8Array[] => [
-  generic(FAMILY[table.family]),
-  attributeText(NFTA_RULE.table, table.name),
+/**
+ * Encodes a dump request for the table's family. The kernel filters element dumps by table and set, and rule dumps by
+ * table and chain, but may ignore other filters.
+ */
+export const encodeFamilyDump = (table: NftTable): Uint8Array[] => [encodeNfgenmsg(NFT_FAMILY[table.family])];
+/**
+ * Encodes a dump request for this table's rules only. Other tables may have thousands of constantly changing rules,
+ * which would keep interrupting the dump.
+ */
+export const encodeRuleDump = (table: NftTable): Uint8Array[] => [
+  encodeNfgenmsg(NFT_FAMILY[table.family]),
+  attributeString(NFTA_RULE.table, table.name),
 ];
-export const dumpOfElements = (table: Table, set: string): Uint8Array[] => [
-  generic(FAMILY[table.family]),
-  attributeText(NFTA_ELEMENTS.table, table.name),
-  attributeText(NFTA_ELEMENTS.set, set),
+export const encodeElementDump = (table: NftTable, set: string): Uint8Array[] => [
+  encodeNfgenmsg(NFT_FAMILY[table.family]),
+  attributeString(NFTA_ELEMENTS.table, table.name),
+  attributeString(NFTA_ELEMENTS.set, set),
 ];
 
 const u32 = (value: Buffer | undefined): number | undefined =>
   value !== undefined && value.length >= 4 ? value.readUInt32BE(0) : undefined;
 
-/** Null: another family, or table. */
-export function decodeTable(payload: Buffer, table: Table): { flags: number; owner?: number } | null {
-  const attributes = attributeMap(payload, GENERIC);
-  if (payload[0] !== FAMILY[table.family] || asText(attributes.get(NFTA_TABLE.name)) !== table.name) return null;
+/** Decodes a table message. Returns null if it describes a different family or table. */
+export function decodeTable(payload: Buffer, table: NftTable): { flags: number; owner?: number } | null {
+  const attributes = attributeMap(payload, NFGENMSG_BYTES);
+  if (payload[0] !== NFT_FAMILY[table.family] || readStringAttribute(attributes.get(NFTA_TABLE.name)) !== table.name)
+    return null;
   const owner = u32(attributes.get(NFTA_TABLE.owner));
   return { flags: u32(attributes.get(NFTA_TABLE.flags)) ?? 0, ...(owner !== undefined && { owner }) };
 }
 
-/** Text of a chain as it is, rules aside; null: of another table. One without hook or with another policy has its own text. */
-export function decodeChain(payload: Buffer, table: Table): { name: string; form: string } | null {
-  const attributes = attributeMap(payload, GENERIC);
-  if (payload[0] !== FAMILY[table.family] || asText(attributes.get(NFTA_CHAIN.table)) !== table.name) return null;
+/**
+ * Decodes a chain's name and its signature (type, hook, priority and policy), without its rules. A missing hook or
+ * different policy yields a different signature. Returns null for a chain of another table.
+ */
+export function decodeChain(payload: Buffer, table: NftTable): { name: string; form: string } | null {
+  const attributes = attributeMap(payload, NFGENMSG_BYTES);
+  if (payload[0] !== NFT_FAMILY[table.family] || readStringAttribute(attributes.get(NFTA_CHAIN.table)) !== table.name)
+    return null;
   const hook = attributeMap(attributes.get(NFTA_CHAIN.hook) ?? Buffer.alloc(0));
-  const form = chainForm(
+  const form = formatChainSignature(
     u32(hook.get(NFTA_HOOK.number)),
     u32(hook.get(NFTA_HOOK.priority)),
-    asText(attributes.get(NFTA_CHAIN.type)),
+    readStringAttribute(attributes.get(NFTA_CHAIN.type)),
     u32(attributes.get(NFTA_CHAIN.policy)),
   );
-  return { name: asText(attributes.get(NFTA_CHAIN.name)) ?? '', form };
+  return { name: readStringAttribute(attributes.get(NFTA_CHAIN.name)) ?? '', form };
 }
 
-export const formOfChain = ({ hook, priority }: Chain): string => chainForm(hook, priority, 'filter', ACCEPT);
+export const chainSignature = ({ hook, priority }: NftChain): string =>
+  formatChainSignature(hook, priority, 'filter', ACCEPT);
 
-function chainForm(...[hook, priority, type, policy]: (number | string | undefined)[]): string {
+function formatChainSignature(...[hook, priority, type, policy]: (number | string | undefined)[]): string {
   const signed = typeof priority === 'number' ? priority | 0 : priority;
   return `${type} hook ${hook} priority ${signed} policy ${policy}`;
 }
 
-/** Null: of another table. */
-export function decodeRule(payload: Buffer, table: Table): { chain: string; expressions: Expression[] } | null {
-  const attributes = attributeMap(payload, GENERIC);
-  if (payload[0] !== FAMILY[table.family] || asText(attributes.get(NFTA_RULE.table)) !== table.name) return null;
+/** Decodes a rule, or returns null if it belongs to another table. */
+export function decodeRule(payload: Buffer, table: NftTable): { chain: string; expressions: NftExpression[] } | null {
+  const attributes = attributeMap(payload, NFGENMSG_BYTES);
+  if (payload[0] !== NFT_FAMILY[table.family] || readStringAttribute(attributes.get(NFTA_RULE.table)) !== table.name)
+    return null;
   return {
-    chain: asText(attributes.get(NFTA_RULE.chain)) ?? '',
+    chain: readStringAttribute(attributes.get(NFTA_RULE.chain)) ?? '',
     expressions: decodeExpressions(attributes.get(NFTA_RULE.expressions) ?? Buffer.alloc(0)),
   };
 }
 
-/** Null: of another table. */
-export function decodeSet(payload: Buffer, table: Table): Set | null {
-  const attributes = attributeMap(payload, GENERIC);
-  if (payload[0] !== FAMILY[table.family] || asText(attributes.get(NFTA_SET.table)) !== table.name) return null;
+/** Decodes a set, or returns null if it belongs to another table. */
+export function decodeSet(payload: Buffer, table: NftTable): NftSet | null {
+  const attributes = attributeMap(payload, NFGENMSG_BYTES);
+  if (payload[0] !== NFT_FAMILY[table.family] || readStringAttribute(attributes.get(NFTA_SET.table)) !== table.name)
+    return null;
   const userData = attributes.get(NFTA_SET.userData);
   const description = attributeMap(attributes.get(NFTA_SET.description) ?? Buffer.alloc(0));
   const size = u32(description.get(NFTA_SET_DESCRIPTION_SIZE));
   return {
-    name: asText(attributes.get(NFTA_SET.name)) ?? '',
+    name: readStringAttribute(attributes.get(NFTA_SET.name)) ?? '',
     flags: u32(attributes.get(NFTA_SET.flags)) ?? 0,
     keyType: u32(attributes.get(NFTA_SET.keyType)) ?? 0,
     keyLength: u32(attributes.get(NFTA_SET.keyLength)) ?? 0,
@@ -296,14 +313,14 @@ export function decodeSet(payload: Buffer, table: Table): Set | null {
   };
 }
 
-export function decodeElements(payload: Buffer): FoundElement[] {
-  const list = attributeMap(payload, GENERIC).get(NFTA_ELEMENTS.elements) ?? Buffer.alloc(0);
+export function decodeElements(payload: Buffer): DumpedSetElement[] {
+  const list = attributeMap(payload, NFGENMSG_BYTES).get(NFTA_ELEMENTS.elements) ?? Buffer.alloc(0);
   return decodeAttributes(list).flatMap(({ value }) => {
     const attributes = attributeMap(value);
     const key = attributeMap(attributes.get(NFTA_ELEMENT.key) ?? Buffer.alloc(0)).get(NFTA_DATA_VALUE);
     const left = attributes.get(NFTA_ELEMENT.expiration);
     if (key === undefined) return [];
-    // A copy: what a dump shows lies where the next answer comes.
+    // The key is copied, because the next reply overwrites the buffer that holds it.
     return [{ key: Buffer.from(key), ...(left?.length === 8 && { leftMs: Number(left.readBigUInt64BE()) }) }];
   });
 }

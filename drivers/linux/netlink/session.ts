@@ -1,48 +1,48 @@
 /**
- * One conversation with the kernel's rtnetlink: a request, its acknowledgement, the next one. It
- * blocks its thread, for the kernel does the work within the system call itself, which may take 150 ms and more while somebody
- * else holds rtnl.
+ * A synchronous rtnetlink session, which sends a request and waits for its acknowledgment before the next one. It
+ * blocks its thread, because the kernel does the work inside the system call, which can take 150 ms or more while
+ * another task holds the rtnl lock.
  */
-import type { Ms } from '../../../src/input.js';
-import { AF, ERRNO, Inbox, netlinkAddress, openSocket, SOCK, SOL, type NativeSocket } from '../socket.js';
-import { monotonicMs } from '../wake.js';
-import { Dump, Interrupted, throwUnlessRepeatable } from './dump.js';
+import type { Ms } from '../../../src/core/input.js';
+import { AF, ERRNO, ReceiveBatch, netlinkAddress, openSocket, SOCK, SOL, type NativeSocket } from '../socket.js';
+import { monotonicMs } from '../wake-timer.js';
+import { DumpCollector, NetlinkInterruptedError, throwUnlessRetryable } from './dump.js';
 import {
   decodeMessages,
-  decodeOutcome,
+  decodeNetlinkError,
   encodeMessage,
   NetlinkError,
   NLMSG_ERROR,
   NLM_F_ACK,
   NLM_F_DUMP,
   NLM_F_REQUEST,
-  type Message,
+  type NetlinkMessage,
 } from './message.js';
 
 const NETLINK_ROUTE = 0;
 /**
- * Options of level SOL_NETLINK: acknowledgements without our own request in them; with text; dumps that heed filters (Linux
- * 4.20).
+ * These SOL_NETLINK options enable acknowledgments that omit the request, extended error messages, and dumps that honor
+ * filters (Linux 4.20).
  */
 const NETLINK_CAP_ACK = 10;
 const NETLINK_EXT_ACK = 11;
 const NETLINK_GET_STRICT_CHK = 12;
-/** The kernel fills at most 32 KiB for one read of a dump. */
+/** The kernel returns at most 32 KiB for one read of a dump. */
 const DATAGRAM_BYTES = 32 * 1024;
 const DATAGRAMS = 4;
-export const ANSWER_MS: Ms = 5000;
-/** The acknowledgements of so many requests fit into the socket's buffer. */
+export const NETLINK_REPLY_TIMEOUT_MS: Ms = 5000;
+/** The batch size is limited so that all acknowledgments fit in the socket's receive buffer. */
 const REQUESTS_AT_ONCE = 64;
 
-/** The arguments of `Session.request`. */
-export interface Request {
+/** The arguments of `RtnetlinkSession.request`. */
+export interface NetlinkRequest {
   type: number;
   flags: number;
   parts: readonly Uint8Array[];
 }
 
-/** Throws where the socket cannot be had. */
-export function openNetlink(protocol: number): NativeSocket {
+/** Opens and binds a netlink socket, and throws if that fails. */
+export function openNetlinkSocket(protocol: number): NativeSocket {
   const socket = openSocket(AF.netlink, SOCK.raw, protocol);
   socket.bind(netlinkAddress());
   socket.setOption(SOL.netlink, NETLINK_CAP_ACK, 1);
@@ -50,23 +50,23 @@ export function openNetlink(protocol: number): NativeSocket {
   return socket;
 }
 
-export class Session {
+export class RtnetlinkSession {
   readonly #socket: NativeSocket;
-  readonly #inbox: Inbox;
+  readonly #inbox: ReceiveBatch;
   readonly #answerMs: Ms;
   #sequence = 0;
-  /** Does the kernel filter dumps by link? If not, they are whole, and what was not asked for must be left out. */
+  /** Whether the kernel can filter dumps by link. If it cannot, the caller must filter the full dump. */
   readonly filters: boolean;
 
-  /** `answerMs`: how long to wait for one answer, all repetitions included. Throws where the socket cannot be had. */
-  constructor(answerMs: Ms = ANSWER_MS) {
+  /** `answerMs` is the timeout for one reply, including all retries. Throws if the socket cannot be opened. */
+  constructor(answerMs: Ms = NETLINK_REPLY_TIMEOUT_MS) {
     this.#answerMs = answerMs;
-    this.#socket = openNetlink(NETLINK_ROUTE);
-    this.filters = this.#offer(NETLINK_GET_STRICT_CHK);
-    this.#inbox = new Inbox(this.#socket, DATAGRAMS, DATAGRAM_BYTES);
+    this.#socket = openNetlinkSocket(NETLINK_ROUTE);
+    this.filters = this.#tryEnableOption(NETLINK_GET_STRICT_CHK);
+    this.#inbox = new ReceiveBatch(this.#socket, DATAGRAMS, DATAGRAM_BYTES);
   }
 
-  #offer(option: number): boolean {
+  #tryEnableOption(option: number): boolean {
     try {
       this.#socket.setOption(SOL.netlink, option, 1);
       return true;
@@ -76,35 +76,35 @@ export class Session {
   }
 
   /**
-   * Returns when the kernel has done it; NetlinkError with the kernel's text if it refused. Asked again where the answer got
-   * lost.
+   * Sends a request and returns once the kernel has applied it. A rejection throws a `NetlinkError` with the kernel's
+   * message. The request is repeated if the reply is lost.
    */
   request(type: number, flags: number, parts: readonly Uint8Array[]): void {
-    this.#insist((deadline) => {
+    this.#withRetries((deadline) => {
       this.#send(type, flags | NLM_F_ACK, parts);
       for (;;)
-        for (const message of this.#answers(deadline)) {
+        for (const message of this.#readReplies(deadline)) {
           if (message.type !== NLMSG_ERROR) continue;
-          const refusal = decodeOutcome(message);
-          if (refusal) throw refusal;
+          const error = decodeNetlinkError(message);
+          if (error) throw error;
           return;
         }
     });
   }
 
   /**
-   * Many at once: what the kernel says to each, null where it did it. One that is refused holds up none of those behind it. A
-   * call for each costs a busy machine more than the work itself.
+   * Sends many requests in batches, and returns each one's error or null. A rejected request does not affect later
+   * ones. On a busy host, one system call per request would cost more than the work itself.
    */
-  requestAll(requests: readonly Request[]): (NetlinkError | null)[] {
+  requestAll(requests: readonly NetlinkRequest[]): (NetlinkError | null)[] {
     const outcomes: (NetlinkError | null)[] = [];
     for (let from = 0; from < requests.length; from += REQUESTS_AT_ONCE)
       outcomes.push(...this.#requestTogether(requests.slice(from, from + REQUESTS_AT_ONCE)));
     return outcomes;
   }
 
-  #requestTogether(requests: readonly Request[]): (NetlinkError | null)[] {
-    return this.#insist((deadline) => {
+  #requestTogether(requests: readonly NetlinkRequest[]): (NetlinkError | null)[] {
+    return this.#withRetries((deadline) => {
       const first = (this.#sequence + 1) >>> 0;
       const messages = requests.map(({ type, flags, parts }) =>
         encodeMessage(type, flags | NLM_F_ACK | NLM_F_REQUEST, this.#nextSequence(), parts),
@@ -112,32 +112,32 @@ export class Session {
       this.#sendBytes(Buffer.concat(messages));
       const outcomes = new Map<number, NetlinkError | null>();
       while (outcomes.size < requests.length)
-        for (const message of this.#received(deadline)) {
+        for (const message of this.#readMessages(deadline)) {
           const at = (message.sequence - first) >>> 0;
-          if (message.type === NLMSG_ERROR && at < requests.length) outcomes.set(at, decodeOutcome(message));
+          if (message.type === NLMSG_ERROR && at < requests.length) outcomes.set(at, decodeNetlinkError(message));
         }
       return requests.map((_, at) => outcomes.get(at) ?? null);
     });
   }
 
-  /** Everything that `decode` makes something of. Dumped anew until nothing changed meanwhile. */
+  /** Dumps a kernel table and returns every item that `decode` accepts. The dump is repeated until it is consistent. */
   dump<T>(type: number, parts: readonly Uint8Array[], decode: (payload: Buffer) => T | null): T[] {
-    return this.#insist((deadline) => {
+    return this.#withRetries((deadline) => {
       this.#send(type, NLM_F_DUMP, parts);
-      for (const dump = new Dump(decode); ;) {
-        const found = dump.take(this.#answers(deadline));
+      for (const dump = new DumpCollector(decode); ;) {
+        const found = dump.addReplies(this.#readReplies(deadline));
         if (found !== null) return found;
       }
     });
   }
 
-  #insist<T>(attempt: (deadline: Ms) => T): T {
+  #withRetries<T>(attempt: (deadline: Ms) => T): T {
     const deadline = monotonicMs() + this.#answerMs;
     for (;;) {
       try {
         return attempt(deadline);
       } catch (error) {
-        throwUnlessRepeatable(error, deadline);
+        throwUnlessRetryable(error, deadline);
       }
     }
   }
@@ -155,23 +155,25 @@ export class Session {
     if (result < 0) throw NetlinkError.fromErrno(-result);
   }
 
-  /** What answers the last request; what came late for an earlier one is passed over. */
-  #answers(deadline: Ms): Message[] {
-    return this.#received(deadline).filter((message) => message.sequence === this.#sequence);
+  /** Reads the replies to the last request, and discards late replies to earlier ones. */
+  #readReplies(deadline: Ms): NetlinkMessage[] {
+    return this.#readMessages(deadline).filter((message) => message.sequence === this.#sequence);
   }
 
-  /** Messages of the next datagrams. */
-  #received(deadline: Ms): Message[] {
+  /** Waits for the next datagrams and returns their messages. */
+  #readMessages(deadline: Ms): NetlinkMessage[] {
     const count = this.#socket.receiveWait(Math.max(1, deadline - monotonicMs()));
-    if (count === -ERRNO.ENOBUFS) throw new Interrupted('the answer was lost');
+    if (count === -ERRNO.ENOBUFS)
+      throw new NetlinkInterruptedError('the netlink reply from the kernel was lost (ENOBUFS)');
     if (count === -ERRNO.EINTR) return [];
     if (count === 0) throw new NetlinkError('ETIMEDOUT', `the kernel did not answer within ${this.#answerMs} ms`);
     if (count < 0) throw NetlinkError.fromErrno(-count);
-    const messages: Message[] = [];
+    const messages: NetlinkMessage[] = [];
     for (let i = 0; i < count; i++) {
       if (this.#inbox.portId(i) !== 0) continue;
-      if (this.#inbox.isCut(i)) throw new NetlinkError('EMSGSIZE', `an answer of ${this.#inbox.length(i)} bytes`);
-      messages.push(...decodeMessages(bufferOf(this.#inbox.bytes(i))));
+      if (this.#inbox.isTruncated(i))
+        throw new NetlinkError('EMSGSIZE', `a netlink reply of ${this.#inbox.length(i)} bytes is too large`);
+      messages.push(...decodeMessages(asBuffer(this.#inbox.bytes(i))));
     }
     return messages;
   }
@@ -181,7 +183,7 @@ export class Session {
   }
 }
 
-/** A view, not a copy. */
-export function bufferOf(bytes: Uint8Array): Buffer {
+/** Wraps the bytes in a Buffer without copying them. */
+export function asBuffer(bytes: Uint8Array): Buffer {
   return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);
 }

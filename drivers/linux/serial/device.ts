@@ -1,55 +1,65 @@
-/** Opens the device of a serial line in raw mode, for this daemon alone, or throws the reason why it cannot be used. */
+/**
+ * Opens a serial device in raw mode for this daemon's exclusive use, or throws an error that explains why it cannot be
+ * used.
+ */
 import { closeSync, constants, fstatSync, openSync, readdirSync, readFileSync } from 'node:fs';
-import { claimLine, configureLine } from '../socket.js';
+import { lockSerialLine, configureSerialLine } from '../socket.js';
 
-/** Why a device cannot be had. */
-export class LineRefused extends Error {}
+/** The error for a serial device that cannot be used. */
+export class SerialDeviceError extends Error {}
 
-/** Returns the descriptor. Throws LineRefused; its text begins with the kernel's code where that says it. */
-export function openLine(device: string, baud: number): number {
+/**
+ * Opens the device and returns its file descriptor. Throws `SerialDeviceError`, whose message starts with the errno
+ * name if that explains the failure.
+ */
+export function openSerialDevice(device: string, baud: number): number {
   const { O_RDWR, O_NOCTTY, O_NONBLOCK } = constants;
   let fd: number;
   try {
     fd = openSync(device, O_RDWR | O_NOCTTY | O_NONBLOCK);
   } catch (error) {
-    throw new LineRefused(reasonOf(error));
+    throw new SerialDeviceError(describeError(error));
   }
   try {
     const { rdev } = fstatSync(fd);
-    const user = userOf(rdev);
-    if (user !== null) throw new LineRefused(`it is in use: ${user}`);
-    claimLine(fd);
-    configureLine(fd, baud);
+    const user = findSerialDeviceUser(rdev);
+    if (user !== null) throw new SerialDeviceError(`the device is in use: ${user}`);
+    lockSerialLine(fd);
+    configureSerialLine(fd, baud);
     return fd;
   } catch (error) {
     closeSync(fd);
-    if (error instanceof LineRefused) throw error;
-    throw new LineRefused(reasonOf(error, baud));
+    if (error instanceof SerialDeviceError) throw error;
+    throw new SerialDeviceError(describeError(error, baud));
   }
 }
 
-function reasonOf(error: unknown, baud?: number): string {
+function describeError(error: unknown, baud?: number): string {
   const { code, message } = error as NodeJS.ErrnoException;
   switch (code) {
     case 'ENOTTY':
-      return 'it is no serial line';
+      return 'the device is not a serial port';
     case 'EAGAIN':
-      return 'it is in use: another program has it locked';
+      return 'the device is in use: another program has locked it';
     case 'EBUSY':
-      return 'it is in use: another program has it for itself';
+      return 'the device is in use: another program has opened it exclusively';
     case 'EINVAL':
-      return baud === undefined ? message : `it cannot do ${baud} baud`;
+      return baud === undefined ? message : `the device does not support ${baud} baud`;
     default:
-      // `ENOENT: no such file or directory, open '/dev/ttyUSB0'`
+      // Node's message looks like `ENOENT: no such file or directory, open '/dev/ttyUSB0'`, and the part after the
+      // comma is dropped.
       return message.split(',')[0]!;
   }
 }
 
-/** The kernel's console, or the login or shell that has it as its terminal; null: nobody that could be seen. */
-export function userOf(rdev: number): string | null {
+/**
+ * Describes who uses the device: the kernel as a console, or a login or shell as its controlling terminal. Returns null
+ * if no user is found.
+ */
+export function findSerialDeviceUser(rdev: number): string | null {
   const [major, minor] = [(rdev >> 8) & 0xfff, (rdev & 0xff) | ((rdev >> 12) & 0xfff00)];
   const consoles = read('/proc/consoles')?.split('\n') ?? [];
-  if (consoles.some((line) => line.trim().endsWith(` ${major}:${minor}`))) return 'it is a console of the kernel';
+  if (consoles.some((line) => line.trim().endsWith(` ${major}:${minor}`))) return 'it is a kernel console';
   const terminal = (minor & 0xff) | (major << 8) | ((minor & ~0xff) << 12);
   for (const pid of readdirSync('/proc')) {
     if (!/^\d+$/.test(pid)) continue;
@@ -64,7 +74,7 @@ export function userOf(rdev: number): string | null {
   return null;
 }
 
-/** Seventh of proc(5)'s stat; the name and what is before it are cut off. */
+/** The index of `tty_nr`, the seventh field of /proc/PID/stat (proc(5)), once the PID and process name are removed. */
 const TTY_FIELD = 4;
 
 function read(path: string): string | null {

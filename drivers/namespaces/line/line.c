@@ -1,9 +1,9 @@
 /*
- * A serial line for the kernel lab: two pseudo terminals, and between them a wire with a baud rate.
+ * Emulates a serial line for the kernel lab: two pseudo terminals connected at a given baud rate.
  *
- *     line BAUD LINK LINK        a symbolic link to each terminal; says "ready" on stdout
+ *     line BAUD LINK LINK        creates a symbolic link to each terminal, then prints "ready"
  *
- * On stdin: cut, join, noise PROBABILITY, unplug 0|1, plug 0|1. Its end is the line's.
+ * It reads these commands from stdin: cut, join, noise PROBABILITY, unplug 0|1, plug 0|1. It exits when stdin closes.
  */
 #define _GNU_SOURCE
 #include <errno.h>
@@ -20,11 +20,11 @@
 
 struct end {
   const char *link;
-  /* The program's side is kept open too, or each restart of a daemon would be an unplugging. */
+  /* The slave side is kept open too, because otherwise each daemon restart would look like an unplugged device. */
   int master, slave;
 };
 
-/* What one end has sent and the other has not got yet. */
+/* The bytes in transit in one direction. */
 struct way {
   unsigned char bytes[QUEUE];
   size_t from, length;
@@ -69,7 +69,7 @@ static void unplug(struct end *end) {
   end->master = end->slave = -1;
 }
 
-static void take(int side, double now) {
+static void read_bytes(int side, double now) {
   struct way *way = &ways[side];
   unsigned char bytes[1024];
   ssize_t n = read(ends[side].master, bytes, sizeof bytes);
@@ -78,8 +78,8 @@ static void take(int side, double now) {
   for (ssize_t i = 0; i < n && way->length < QUEUE; i++) way->bytes[(way->from + way->length++) % QUEUE] = bytes[i];
 }
 
-/* All that has had its time on the wire by now. */
-static void give(int side, double now) {
+/* Delivers all bytes whose transmission time has elapsed. */
+static void deliver_bytes(int side, double now) {
   struct way *way = &ways[side];
   struct end *to = &ends[1 - side];
   unsigned char out[2 * QUEUE];
@@ -98,11 +98,11 @@ static void give(int side, double now) {
       out[n++] = lrand48() & 0xff;
     }
   }
-  /* What the other end does not read is lost. */
+  /* Bytes that the other end does not read in time are lost. */
   if (n > 0 && !is_cut && to->master >= 0 && write(to->master, out, n) < 0 && errno != EAGAIN && errno != EIO) die("write");
 }
 
-static void obey(char *line) {
+static void handle_command(char *line) {
   char *word = strtok(line, " \n"), *argument = strtok(NULL, " \n");
   int side = argument && argument[0] == '1';
   if (!word) return;
@@ -129,13 +129,13 @@ int main(int argc, char **argv) {
     poll(polls, 3, ways[0].length || ways[1].length ? 1 : -1);
     double now = now_ms();
     for (int i = 0; i < 2; i++) {
-      if (polls[1 + i].revents & POLLIN) take(i, now);
-      give(i, now);
+      if (polls[1 + i].revents & POLLIN) read_bytes(i, now);
+      deliver_bytes(i, now);
     }
     if (polls[0].revents) {
       char line[128];
       if (!fgets(line, sizeof line, stdin)) break;
-      obey(line);
+      handle_command(line);
     }
   }
   unplug(&ends[0]);

@@ -1,4 +1,4 @@
-/* A stranger that says each second that an address is its own. */
+/* Acts as a conflicting host that announces an address as its own once per second. */
 #define _GNU_SOURCE
 #include "prober.h"
 

@@ -1,4 +1,4 @@
-/* TCP: a server that echoes, and clients that keep one connection each and write a line every 10 ms. */
+/* A TCP echo server, and clients that each keep one connection open and write a line every 10 ms. */
 #define _GNU_SOURCE
 #include "prober.h"
 
@@ -14,7 +14,10 @@ enum { CLIENTS_MAX = 8, WRITE_EACH_MS = 10, CONNECT_WAIT_MS = 250, PAUSE_MS = 20
 
 static struct client {
     struct address address;
-    /* `idle` until it connects for the first time; `lost` for good once a connection that stood has broken. */
+    /*
+     * The state is `IDLE` until the first connection succeeds, and permanently `LOST` once an established connection
+     * breaks.
+     */
     enum { IDLE, CONNECTING, ALIVE, LOST } state;
     int fd;
     struct watch watch;

@@ -1,4 +1,4 @@
-/* A stream of datagrams to a group, one each 20 ms, and a receiver that joined it on one NIC. */
+/* Sends a datagram to a multicast group every 20 ms, or receives such datagrams after joining the group on one NIC. */
 #define _GNU_SOURCE
 #include "prober.h"
 
@@ -61,7 +61,7 @@ void multicast_receive(const char *group, const char *nic) {
     int family = address.socket.ss_family;
 
     fd = open_socket(family, SOCK_DGRAM, 0);
-    /* Bound to the group, so that a datagram counts on whatever NIC it comes in. */
+    /* The socket is bound to the group address, so that a datagram counts regardless of the NIC on which it arrives. */
     if (bind(fd, (struct sockaddr *)&address.socket, address.length))
         die("multicast bind");
     if (family == AF_INET ? setsockopt(fd, IPPROTO_IP, IP_ADD_MEMBERSHIP, &join4, sizeof join4)

@@ -1,4 +1,4 @@
-/* Frames of ARP (RFC 826) and of neighbour discovery (RFC 4861), made by hand. */
+/* Builds raw ARP (RFC 826) and neighbor discovery (RFC 4861) frames. */
 #define _GNU_SOURCE
 #include "prober.h"
 
@@ -27,7 +27,7 @@ size_t arp_frame(uint8_t *frame, int op, const uint8_t *mac, const void *from, c
     return sizeof *ethernet + sizeof *arp;
 }
 
-/* Over the pseudo header of RFC 8200 section 8.1. */
+/* Computes the ICMPv6 checksum, including the pseudo header of RFC 8200 section 8.1. */
 static uint16_t checksum(const struct ip6_hdr *ip, const uint8_t *body, size_t length) {
     uint32_t sum = htons(length) + htons(IPPROTO_ICMPV6);
     const uint16_t *addresses = (const void *)&ip->ip6_src, *words = (const void *)body;
@@ -47,7 +47,7 @@ size_t nd_frame(uint8_t *frame, int type, const uint8_t *mac, const void *from, 
     size_t length = sizeof *body + 8;
     int asks = type == ND_NEIGHBOR_SOLICIT;
     memset(frame, 0, sizeof *ethernet + sizeof *ip + length);
-    /* All nodes, or those whose addresses end alike (RFC 4291 section 2.7.1). */
+    /* The destination is the all-nodes group or, for a solicitation, the solicited-node group (RFC 4291 section 2.7.1). */
     uint8_t to[16] = {0xff, 0x02, [15] = 1};
     if (asks) {
         memcpy(to + 11, (uint8_t[]){1, 0xff}, 2);

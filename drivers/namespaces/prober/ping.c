@@ -1,7 +1,7 @@
 /*
- * An echo request to each address each millisecond; of many, PER_TICK each millisecond in turn. The outage of an address is counted from the first probe that was
- * not answered in time to the arrival of the next answer, as the kernel stamps it: so neither a probe that this process
- * sent late nor an answer that it read late looks like an outage.
+ * Pings each address every millisecond or, if there are many, PER_TICK of them per millisecond in rotation. An outage
+ * runs from the first probe that was not answered in time until the kernel's timestamp of the next reply, so delays in
+ * this process never look like an outage.
  */
 #define _GNU_SOURCE
 #include "prober.h"
@@ -15,31 +15,34 @@
 #include <sys/epoll.h>
 #include <unistd.h>
 
-/* RFC 792, Echo; RFC 4443 section 4.1 has the same layout. */
+/* An ICMP echo header (RFC 792). ICMPv6 has the same layout (RFC 4443 section 4.1). */
 struct echo {
     uint8_t type, code;
     uint16_t checksum, id, sequence;
 };
 
-/* The kernel answers each probe on this process's time, at real-time priority: PER_TICK must leave the daemons a processor. */
-enum { TARGETS_MAX = 1024, PER_TICK = 16, DARK_AFTER_MS = 5 };
+/*
+ * The kernel answers each probe in this process's context, at real-time priority, so PER_TICK must be small enough to
+ * leave a CPU for the daemons.
+ */
+enum { TARGETS_MAX = 1024, PER_TICK = 16, OUTAGE_THRESHOLD_MS = 5 };
 
 static struct target {
     struct address address;
     uint16_t sequence;
-    /* When the first probe since the last answer was sent; 0: none was. */
+    /* The send time of the first probe since the last reply, or 0 if none has been sent. */
     double unanswered_since;
     int dark;
     unsigned long sent, answered;
 } targets[TARGETS_MAX];
 static int target_count;
-/* Ticks from one question to an address to the next. */
+/* The number of ticks between two probes of the same address. */
 static int stride = 1;
 static int socket4 = -1, socket6 = -1;
 
-/* Of an address that is asked seldom two probes in a row must be lost. */
-static double dark_after_ms(void) {
-    return 1.5 * stride > DARK_AFTER_MS ? 1.5 * stride : DARK_AFTER_MS;
+/* Returns the outage threshold. If addresses are probed infrequently, two consecutive probes must be lost. */
+static double outage_threshold_ms(void) {
+    return 1.5 * stride > OUTAGE_THRESHOLD_MS ? 1.5 * stride : OUTAGE_THRESHOLD_MS;
 }
 
 static uint16_t checksum(const void *data, size_t length) {
@@ -66,13 +69,13 @@ static struct target *target_of(const struct sockaddr_storage *from) {
     return NULL;
 }
 
-static void answered(struct target *target, double at) {
+static void record_reply(struct target *target, double at) {
     target->answered++;
-    /* Read late: it answers a probe from before those that still wait. */
+    /* A reply that was read late belongs to a probe older than the outstanding ones, so it is ignored. */
     if (target->unanswered_since == 0 || at < target->unanswered_since)
         return;
-    /* One that the kernel stamped in time but handed over late ends a darkness that was told meanwhile. */
-    if (target->dark || at - target->unanswered_since > dark_after_ms())
+    /* A reply that arrived in time but was delivered late must still end an outage that was reported in the meantime. */
+    if (target->dark || at - target->unanswered_since > outage_threshold_ms())
         say("{\"probe\":\"%s\",\"from\":%.3f,\"to\":%.3f}", target->address.text, target->unanswered_since, at);
     target->unanswered_since = 0;
     target->dark = 0;
@@ -96,7 +99,7 @@ static void drain(void *self, uint32_t events) {
         struct echo *echo = (struct echo *)(bytes + skip);
         struct target *target = target_of(&from);
         if (target && echo->id == htons(getpid() & 0xffff))
-            answered(target, arrival_ms(&message));
+            record_reply(target, arrival_ms(&message));
     }
 }
 
@@ -108,7 +111,7 @@ static int *socket_of(int family) {
     if (family == AF_INET) {
         uint32_t all_but = ~(1u << ICMP_ECHOREPLY);
         socket4 = open_socket(AF_INET, SOCK_RAW, IPPROTO_ICMP);
-        /* ICMP_FILTER of linux/icmp.h, level SOL_RAW. */
+        /* This sets ICMP_FILTER (linux/icmp.h) at level SOL_RAW. */
         setsockopt(socket4, 255, 1, &all_but, sizeof all_but);
         watch(socket4, &watch4, EPOLLIN);
     } else {
@@ -119,7 +122,10 @@ static int *socket_of(int family) {
         setsockopt(socket6, IPPROTO_ICMPV6, ICMP6_FILTER, &only, sizeof only);
         watch(socket6, &watch6, EPOLLIN);
     }
-    /* Probes of an address that nobody has wait for its MAC, and would leave no room for those of the others. */
+    /*
+     * The send buffer is large because probes to an unowned address wait for neighbor resolution, and would leave no
+     * room for other probes.
+     */
     int room = 64 << 20;
     (void)!setsockopt(*fd, SOL_SOCKET, SO_SNDBUFFORCE, &room, sizeof room);
     return fd;
@@ -136,7 +142,7 @@ void ping_add(const char *text) {
     stride = (target_count + PER_TICK - 1) / PER_TICK;
 }
 
-static void ask(struct target *target, double now) {
+static void send_echo(struct target *target, double now) {
     int family = target->address.socket.ss_family;
     struct echo echo = {.type = family == AF_INET ? ICMP_ECHO : ICMP6_ECHO_REQUEST,
                         .id = htons(getpid() & 0xffff), .sequence = htons(target->sequence++)};
@@ -145,7 +151,7 @@ static void ask(struct target *target, double now) {
     target->sent++;
     if (target->unanswered_since == 0)
         target->unanswered_since = now;
-    /* What cannot be sent is an unanswered probe like any other. */
+    /* A probe that cannot be sent counts as unanswered. */
     (void)!sendto(*socket_of(family), &echo, sizeof echo, 0, (struct sockaddr *)&target->address.socket, target->address.length);
 }
 
@@ -158,11 +164,11 @@ void ping_tick(double now) {
     turn = (turn + 1) % stride;
     for (int i = turn; i < target_count; i += stride) {
         struct target *target = &targets[i];
-        if (!target->dark && target->unanswered_since != 0 && now - target->unanswered_since > dark_after_ms()) {
+        if (!target->dark && target->unanswered_since != 0 && now - target->unanswered_since > outage_threshold_ms()) {
             target->dark = 1;
             say("{\"probe\":\"%s\",\"dark\":%.3f}", target->address.text, target->unanswered_since);
         }
-        ask(target, now_ms());
+        send_echo(target, now_ms());
     }
 }
 

@@ -1,4 +1,7 @@
-/* By which port of a switch frames under some MACs come in: each change of port at once, else every 10 ms. */
+/*
+ * Reports the switch port on which frames from selected MACs arrive: immediately when the port changes, and otherwise
+ * every 10 ms.
+ */
 #define _GNU_SOURCE
 #include "prober.h"
 
@@ -61,7 +64,10 @@ void ports_seek(const char *mac) {
     sought_count++;
 }
 
-/* Only what is sought wakes the process: the first four bytes of the source, then the last two. */
+/*
+ * Attaches a filter so that only the selected MACs wake the process. It compares the source's first four bytes, and
+ * then its last two.
+ */
 static void filter(int fd) {
     struct sock_filter code[4 * MACS_MAX + 2];
     int at = 0;
@@ -81,14 +87,14 @@ static void filter(int fd) {
         die("SO_ATTACH_FILTER");
 }
 
-/* After all `seek`. */
+/* Starts listening on a port. Call this after all calls of `ports_seek`. */
 void ports_hear(const char *port) {
     if (tap_count == PORTS_MAX)
         die("port");
     struct tap *tap = &taps[tap_count++];
     tap->port = port;
     tap->watch = (struct watch){drain, tap};
-    /* A socket for one EtherType gets nothing at a bridge port. */
+    /* ETH_P_ALL is needed, because a socket bound to one EtherType receives nothing on a bridge port. */
     open_tap(&tap->fd, &tap->watch, port, ETH_P_ALL);
     filter(tap->fd);
 }

@@ -1,4 +1,4 @@
-/* Arguments, loop and clock of the prober; see prober.h. */
+/* The prober's argument parsing, event loop and clock. See prober.h for an overview. */
 #define _GNU_SOURCE
 #include "prober.h"
 
@@ -21,7 +21,7 @@
 #include <time.h>
 #include <unistd.h>
 
-/* Offsets in an Ethernet frame that carries IPv6 (RFC 8200 section 3). */
+/* The field offsets in an Ethernet frame that carries IPv6 (RFC 8200 section 3). */
 enum { NEXT_HEADER = 20, ICMP_TYPE = 54 };
 
 static int epoll = -1;
@@ -173,7 +173,7 @@ static const char *next_word(char ***words) {
     return *(*words)++;
 }
 
-static void obey(char **words) {
+static void handle_command(char **words) {
     while (*words) {
         const char *verb = next_word(&words), *what = strcmp(verb, "echo") ? next_word(&words) : "";
         if (!strcmp(verb, "echo"))
@@ -212,13 +212,19 @@ static void obey(char **words) {
 
 int main(int argc, char **argv) {
     (void)argc;
-    /* The lab may be killed; nothing of it shall go on asking. Of one that is dead by now the pipe is closed, and the first line ends this. */
+    /*
+     * The prober must die if the lab is killed. If the lab is already dead, stdout is closed and the first output line
+     * ends this process.
+     */
     prctl(PR_SET_PDEATHSIG, SIGKILL);
-    /* A probe that is late measures itself. */
+    /* The prober uses real-time priority, because a late probe would measure its own delay. */
     struct sched_param priority = {.sched_priority = 1};
     sched_setscheduler(0, SCHED_FIFO, &priority);
 
-    /* Of 500 addresses that go dark at once the reader hears later, on a busy machine: no probe waits for that. */
+    /*
+     * The output buffer is large so that probing never blocks on a slow reader, as when 500 addresses become
+     * unreachable at once on a busy host.
+     */
     int room = 16 << 20;
     (void)!setsockopt(STDOUT_FILENO, SOL_SOCKET, SO_SNDBUFFORCE, &room, sizeof room);
 
@@ -226,7 +232,7 @@ int main(int argc, char **argv) {
     int timer = timerfd_create(CLOCK_MONOTONIC, TFD_NONBLOCK | TFD_CLOEXEC);
     if (epoll < 0 || timer < 0)
         die("timer");
-    obey(argv + 1);
+    handle_command(argv + 1);
 
     struct itimerspec each_ms = {.it_interval.tv_nsec = 1000000, .it_value.tv_nsec = 1000000};
     timerfd_settime(timer, 0, &each_ms, NULL);

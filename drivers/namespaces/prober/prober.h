@@ -1,18 +1,19 @@
 /*
- * A client's and a node's measuring hand in a namespace lab. One process, one epoll loop, a tick each millisecond;
- * everything it learns leaves as one JSON object a line on stdout. All times are CLOCK_MONOTONIC milliseconds.
+ * The measuring tool that runs on clients and nodes in a namespace lab. It is one process with one epoll loop and a
+ * tick every millisecond. It prints its results on stdout as one JSON object per line. All times are CLOCK_MONOTONIC
+ * milliseconds.
  *
- *   prober.c         arguments, loop, clock
- *   ping.c           an echo request to each address each millisecond; gaps
- *   connection.c     TCP: echo server, and clients that keep one connection
- *   announcements.c  gratuitous ARP and unsolicited neighbour advertisements that arrive
- *   multicast.c      a stream to a group, and its receiver
- *   watcher.c        who answers for an address, asked every 20 ms
- *   claim.c          a stranger that has an address, and says so
- *   relay.c          frames that come twice or late
- *   recorder.c       frames of baton, kept and played again
- *   ports.c          by which port frames under a MAC come into a switch
- *   neighbour.c      frames of ARP and neighbour discovery
+ *   prober.c         arguments, event loop, clock
+ *   ping.c           pings each address every millisecond and reports outages
+ *   connection.c     TCP echo server, and clients that keep one connection open
+ *   announcements.c  reports gratuitous ARP and unsolicited neighbor advertisements
+ *   multicast.c      multicast sender and receiver
+ *   watcher.c        asks every 20 ms who answers for an address
+ *   claim.c          acts as a conflicting host that announces an address
+ *   relay.c          duplicates or delays frames
+ *   recorder.c       records baton's frames and replays them
+ *   ports.c          reports the switch port on which a MAC is seen
+ *   neighbour.c      builds ARP and neighbor discovery frames
  */
 #ifndef PROBER_H
 #define PROBER_H
@@ -23,7 +24,7 @@
 
 enum { ECHO_PORT = 7077, MULTICAST_PORT = 7078, MAC_LENGTH = 6 };
 
-/* An address with the text it was given as. */
+/* A parsed socket address, together with its original text. */
 struct address {
     const char *text;
     struct sockaddr_storage socket;
@@ -38,24 +39,33 @@ struct watch {
 };
 
 double now_ms(void);
-/* When the kernel got the datagram: SCM_TIMESTAMPNS turned into monotonic time; now if there is none. */
+/*
+ * Returns the datagram's kernel receive timestamp (SCM_TIMESTAMPNS) in monotonic time, or the current time if it has
+ * none.
+ */
 double arrival_ms(struct msghdr *message);
-/* Ends the process with what failed and why. */
+/* Prints what failed and the errno message, and exits. */
 void die(const char *what);
 void watch(int fd, struct watch *watch, uint32_t events);
-/* One JSON line; printf-like. */
+/* Prints one JSON line, formatted as by printf. */
 void say(const char *format, ...) __attribute__((format(printf, 1, 2)));
-/* Dies if the text is no IPv4 or IPv6 address. */
+/* Parses an IPv4 or IPv6 address, and exits if it is invalid. */
 struct address parse_address(const char *text, int port);
-/* A non-blocking socket that stamps arrivals. */
+/* Opens a non-blocking socket with receive timestamps enabled. */
 int open_socket(int family, int type, int protocol);
 
-/* A socket for every frame of that protocol (ETH_P_*) that the NIC gets or sends, watched; of IPv6 only advertisements. */
+/*
+ * Opens and watches a packet socket for all frames of one protocol (ETH_P_*) on the NIC. For IPv6 it receives only
+ * neighbor advertisements.
+ */
 void open_tap(int *fd, struct watch *watcher, const char *nic, int protocol);
-/* A socket whose frames leave by that NIC past queues and hooks; it gets none. */
+/* Opens a send-only packet socket whose frames bypass the NIC's queues and netfilter hooks. */
 int open_sender(const char *nic);
 
-/* Each gives the length. `from` NULL: a probe. The options of RFC 4861 carry `mac`. */
+/*
+ * These functions build an ARP or neighbor discovery frame and return its length. A NULL `from` produces an ARP probe.
+ * `mac` also goes into the RFC 4861 link-layer address option.
+ */
 size_t arp_frame(uint8_t *frame, int op, const uint8_t *mac, const void *from, const void *about);
 size_t nd_frame(uint8_t *frame, int type, const uint8_t *mac, const void *from, const void *about);
 void mac_of(const char *nic, uint8_t *mac);

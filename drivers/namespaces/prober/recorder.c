@@ -1,4 +1,7 @@
-/* Keeps every frame of baton that comes into a switch by these ports; at SIGUSR1 all of them come in once more by another. */
+/*
+ * Records every baton frame that enters a switch on the given ports. On SIGUSR1 it replays them all through another
+ * port.
+ */
 #define _GNU_SOURCE
 #include "prober.h"
 
@@ -11,9 +14,9 @@
 #include <sys/epoll.h>
 
 enum { PORTS_MAX = 64, FRAMES_MAX = 65536, FRAME_MAX = 2048, A_TICK = 25 };
-/* EtherType of the poller, UDP port of the heartbeat. */
+/* The EtherType of baton's poll frames, and the UDP port of its heartbeats. */
 enum { ETHERTYPE_BATON = 0x88b5, PORT_BATON = 7789 };
-/* Where the destination port is without options (RFC 791, RFC 8200). */
+/* The offsets of the protocol and destination port fields, assuming no IP options (RFC 791, RFC 8200). */
 enum { IP4_PROTOCOL = 23, IP4_PORT = 36, IP6_PROTOCOL = 20, IP6_PORT = 56 };
 
 static struct kept {
@@ -23,17 +26,17 @@ static struct kept {
 static int kept_count, played, playing, taps[PORTS_MAX], tap_count, out = -1;
 static volatile sig_atomic_t asked;
 
-static int is_word(const uint8_t *at, int value) {
+static int equals_u16(const uint8_t *at, int value) {
     return (at[0] << 8 | at[1]) == value;
 }
 
 static int is_ours(const uint8_t *frame, ssize_t length) {
-    if (is_word(frame + 12, ETHERTYPE_BATON))
+    if (equals_u16(frame + 12, ETHERTYPE_BATON))
         return 1;
-    if (is_word(frame + 12, ETHERTYPE_IP))
-        return length > IP4_PORT + 2 && frame[IP4_PROTOCOL] == IPPROTO_UDP && is_word(frame + IP4_PORT, PORT_BATON);
-    return is_word(frame + 12, ETHERTYPE_IPV6) && length > IP6_PORT + 2 && frame[IP6_PROTOCOL] == IPPROTO_UDP &&
-           is_word(frame + IP6_PORT, PORT_BATON);
+    if (equals_u16(frame + 12, ETHERTYPE_IP))
+        return length > IP4_PORT + 2 && frame[IP4_PROTOCOL] == IPPROTO_UDP && equals_u16(frame + IP4_PORT, PORT_BATON);
+    return equals_u16(frame + 12, ETHERTYPE_IPV6) && length > IP6_PORT + 2 && frame[IP6_PROTOCOL] == IPPROTO_UDP &&
+           equals_u16(frame + IP6_PORT, PORT_BATON);
 }
 
 static void drain(void *self, uint32_t events) {
@@ -61,18 +64,18 @@ void recorder_hear(const char *port) {
         die("record");
     int *tap = &taps[tap_count];
     watches[tap_count] = (struct watch){drain, tap};
-    /* A socket for one EtherType gets nothing at a bridge port. */
+    /* ETH_P_ALL is needed, because a socket bound to one EtherType receives nothing on a bridge port. */
     open_tap(tap, &watches[tap_count++], port, ETH_P_ALL);
 }
 
-static void ask(int number) {
+static void on_play_signal(int number) {
     (void)number;
     asked = 1;
 }
 
 void recorder_play_by(const char *nic) {
     out = open_sender(nic);
-    signal(SIGUSR1, ask);
+    signal(SIGUSR1, on_play_signal);
 }
 
 void recorder_tick(void) {

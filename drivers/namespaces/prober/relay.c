@@ -1,6 +1,6 @@
 /*
- * Frames that a switch port's egress hook hands over (nft `dup to`, `fwd to` a tap) leave by that port after all: at once,
- * or after a time drawn for each, so that they overtake each other. They pass the hook no second time.
+ * Relays frames that a switch port's egress hook diverts to a tap (nft `dup to` or `fwd to`). They leave by the
+ * original port, either immediately or after a random delay that reorders them, and do not pass the hook again.
  */
 #define _GNU_SOURCE
 #include "prober.h"
@@ -32,7 +32,7 @@ static struct held {
 } held[HELD_MAX];
 static int held_count;
 
-static void take(void *self, uint32_t events) {
+static void receive_frames(void *self, uint32_t events) {
     struct relay *relay = self;
     uint8_t frame[FRAME_MAX];
     ssize_t length;
@@ -63,7 +63,7 @@ void relay_add(const char *tap, const char *port, const char *late_max_ms) {
         die(tap);
     relay->port = open_sender(port);
     relay->late_max_ms = atof(late_max_ms);
-    relay->watch = (struct watch){take, relay};
+    relay->watch = (struct watch){receive_frames, relay};
     watch(relay->tap, &relay->watch, EPOLLIN);
 }
 

@@ -1,10 +1,10 @@
 /*
- * Asks "who has it?" of each address every 20 ms, and tells every answer with the question that it answers.
+ * Asks who has each address every 20 ms, and reports every reply together with the probe that it answers.
  *
- * Questions come in rounds. A round asks under one of eight MACs, so an answer, which goes to the MAC that asked, says
- * to which round it belongs as long as it is less than eight rounds late. IPv4 is asked in the form of a probe (RFC 5227
- * section 2.1.1), which teaches nobody anything; IPv6 from the link-local address that belongs to the MAC, since an
- * answer to the unspecified address goes to everybody and is an announcement.
+ * Probes are sent in rounds, and each round uses one of eight source MACs. A reply goes to that MAC, which identifies
+ * its round as long as it is less than eight rounds late. IPv4 uses ARP probes (RFC 5227 section 2.1.1), which update
+ * no neighbor cache. IPv6 uses the MAC's link-local address as the source, because a reply to the unspecified address
+ * would be multicast and act as an announcement.
  */
 #define _GNU_SOURCE
 #include "prober.h"
@@ -18,7 +18,7 @@
 #include <sys/epoll.h>
 
 enum { WATCHED_MAX = 1024, ASK_EACH_MS = 20, FACES = 8, FIRST_FACE = 0x10 };
-/* Offsets in an Ethernet frame that carries a neighbour advertisement, see announcements.c. */
+/* The field offsets in an Ethernet frame that carries a neighbor advertisement (see announcements.c). */
 enum { NA_TARGET = 62, NA_OPTIONS = 78 };
 
 static struct address watched[WATCHED_MAX];
@@ -27,17 +27,17 @@ static int arp_tap = -1, ipv6_tap = -1;
 static uint8_t face[MAC_LENGTH];
 static unsigned long round_number;
 
-/* RFC 4291 appendix A. */
+/* Derives the link-local address from a MAC (RFC 4291 appendix A). */
 static void link_local(const uint8_t *mac, uint8_t *address) {
     memcpy(address, (uint8_t[]){0xfe, 0x80, 0, 0, 0, 0, 0, 0, mac[0] ^ 2, mac[1], mac[2], 0xff, 0xfe, mac[3], mac[4], mac[5]}, 16);
 }
 
-static void answered(const uint8_t *frame, double at, int family, const void *address, const uint8_t *mac) {
+static void record_reply(const uint8_t *frame, double at, int family, const void *address, const uint8_t *mac) {
     const uint8_t *to = ((const struct ether_header *)frame)->ether_dhost;
     unsigned which = to[5] - FIRST_FACE;
     if (memcmp(to, face, MAC_LENGTH - 1) || which >= FACES)
         return;
-    /* The newest round that asked under this MAC. */
+    /* The reply belongs to the newest round that used this MAC. */
     unsigned long late = (round_number - which) % FACES;
     if (late > round_number)
         return;
@@ -63,9 +63,9 @@ static void drain(void *self, uint32_t events) {
             if (length < NA_OPTIONS)
                 continue;
             int option = length >= NA_OPTIONS + 8 && frame[NA_OPTIONS] == ND_OPT_TARGET_LINKADDR;
-            answered(frame, at, AF_INET6, frame + NA_TARGET, option ? frame + NA_OPTIONS + 2 : frame + MAC_LENGTH);
+            record_reply(frame, at, AF_INET6, frame + NA_TARGET, option ? frame + NA_OPTIONS + 2 : frame + MAC_LENGTH);
         } else if ((size_t)length >= sizeof(struct ether_header) + sizeof *arp && arp->ea_hdr.ar_op == htons(ARPOP_REPLY))
-            answered(frame, at, AF_INET, arp->arp_spa, arp->arp_sha);
+            record_reply(frame, at, AF_INET, arp->arp_spa, arp->arp_sha);
     }
 }
 
@@ -83,7 +83,7 @@ void watcher_add(const char *text, const char *nic) {
     open_tap(&ipv6_tap, &ipv6_watch, nic, ETH_P_IPV6);
 }
 
-static void ask(const struct address *address) {
+static void send_query(const struct address *address) {
     uint8_t frame[128], mac[MAC_LENGTH], from[16];
     memcpy(mac, face, MAC_LENGTH);
     mac[5] = FIRST_FACE + round_number % FACES;
@@ -91,7 +91,7 @@ static void ask(const struct address *address) {
     int family = address->socket.ss_family;
     size_t length = family == AF_INET ? arp_frame(frame, ARPOP_REQUEST, mac, NULL, bytes_of(address))
                                       : nd_frame(frame, ND_NEIGHBOR_SOLICIT, mac, from, bytes_of(address));
-    /* What cannot be sent is not answered. */
+    /* A probe that cannot be sent simply goes unanswered. */
     (void)!send(arp_tap, frame, length, 0);
 }
 
@@ -105,5 +105,5 @@ void watcher_tick(double now) {
     round_number++;
     say("{\"round\":%lu,\"asked\":%.3f}", round_number, now);
     for (int i = 0; i < watched_count; i++)
-        ask(&watched[i]);
+        send_query(&watched[i]);
 }

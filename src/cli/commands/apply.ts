@@ -1,33 +1,27 @@
 import { Args, Flags, type Interfaces } from '@oclif/core';
 import type { Control } from '../../client/control.js';
-import type { FileOrder } from '../../client/protocol.js';
-import { parseDuration } from '../../config/duration.js';
+import { parseDuration } from '../../config/values/duration.js';
 import { parseClusterFile, readClusterFile, type ClusterFile } from '../../config/parse.js';
-import { BatonCommand, EXIT, Failure } from '../command.js';
-import { History } from '../history.js';
-import { operate, unlessRefused } from '../operate.js';
-import { paintFor } from '../output/paint.js';
-import { planText } from '../output/plan-text.js';
-import { makePlan, problemsOf, type Plan } from '../plan.js';
-import { ProgressLine } from '../progress-line.js';
-import { trialEnd, type TrialEnd } from '../trial-end.js';
+import { ApplyConfigCommand, applyConfigFlags, applyResultText, type ApplyResult } from '../apply-config-command.js';
+import { EXIT, CommandFailure } from '../command.js';
+import { RevisionHistory } from '../history.js';
+import { throwIfRefused } from '../operator-request.js';
+import type { ConfigChangePlan } from '../plan.js';
 
-export interface Applied {
-  revision: number;
-  state: TrialEnd | 'committed';
-  /** Absent: nothing had to be applied. */
-  plan?: Plan;
-}
+type ApplyFlags = Interfaces.InferredFlags<typeof Apply.flags & typeof Apply.baseFlags>;
 
-type Given = Interfaces.InferredFlags<typeof Apply.flags & typeof Apply.baseFlags>;
-
-/** Less is over before anybody has tried anything. */
+/**
+ * The minimum value of `--confirm`, the time that the operator has to confirm a change. A shorter time would expire
+ * before anything could be tested.
+ */
 const CONFIRM_MIN_MS = 5000;
 
-export default class Apply extends BatonCommand {
-  static override summary = 'put a cluster file in force on all nodes, or on none';
-  static override description =
-    'Addresses that stay in their package lose no packet. The cluster goes back by itself if it is not well within 10 s. A node that is away takes the file when it returns. Each node writes it over its own cluster file, unless somebody has edited that.';
+export default class Apply extends ApplyConfigCommand {
+  static override summary = 'Apply a configuration file to all nodes';
+  static override description = [
+    'Every online node checks the file first, and nothing changes if any of them rejects it. Virtual IPs that stay in their package are not interrupted. The new configuration gets a revision number and starts a probation period: if the cluster is not healthy within 10 seconds, it rolls back automatically.',
+    'Each node then overwrites its own configuration file, unless that file has local edits. A node that is offline receives the revision when it returns. To preview the change, use "baton plan".',
+  ].join('\n\n');
   static override examples = [
     '<%= config.bin %> <%= command.id %>',
     '<%= config.bin %> <%= command.id %> ./cluster.yaml --confirm 5m',
@@ -35,41 +29,44 @@ export default class Apply extends BatonCommand {
     '<%= config.bin %> <%= command.id %> --revision 12',
   ];
   static override enableJsonFlag = true;
-  static override args = { file: Args.string({ description: 'cluster file (default: --config)' }) };
+  static override args = {
+    file: Args.string({ description: 'Configuration file to apply (default: the file given by --config)' }),
+  };
   static override flags = {
     confirm: Flags.string({
-      description: 'go back unless --keep is said within this time, such as 5m',
+      description: 'Roll back unless "baton apply --keep" is run within this time, such as 5m',
       helpValue: '<time>',
     }),
     keep: Flags.boolean({
-      description: 'confirm the revision that waits for it',
+      description: 'Confirm a revision that was applied with --confirm',
       exclusive: ['confirm', 'revision', 'reload', 'cold'],
     }),
     revision: Flags.integer({
-      description: 'apply this former revision again (baton file log)',
+      description: 'Apply an earlier revision again ("baton file log" lists them)',
       helpValue: '<number>',
       min: 1,
     }),
-    cold: Flags.boolean({ description: 'even if all daemons have to restart for it' }),
     reload: Flags.boolean({
-      description: "for systemctl reload: this node's own file, unless another revision came since it was edited",
+      description:
+        "Apply this node's own file, as systemctl reload does. Refused if a newer revision arrived after the file was edited",
       exclusive: ['confirm', 'revision', 'cold'],
     }),
-    wait: Flags.boolean({ description: 'wait for the end of the trial', default: true, allowNo: true }),
-    rehearsal: Flags.boolean({
-      description: 'ask the simulator what clients will notice',
-      default: true,
-      allowNo: true,
+    force: Flags.boolean({
+      description: 'Apply the file even if baton cannot show what it would change on other nodes',
     }),
+    ...applyConfigFlags,
   };
 
-  async run(): Promise<Applied> {
+  async run(): Promise<ApplyResult> {
     const { args, flags } = await this.parse(Apply);
     if (args.file !== undefined && (flags.keep || flags.reload || flags.revision !== undefined))
-      throw new Failure('--keep, --reload and --revision take no file', EXIT.usage);
+      throw new CommandFailure(
+        `the file argument ${args.file} cannot be combined with --keep, --reload or --revision`,
+        EXIT.usage,
+      );
     const confirmMs = flags.confirm === undefined ? undefined : parseDuration(flags.confirm);
     if (confirmMs === null || (confirmMs ?? Infinity) < CONFIRM_MIN_MS)
-      throw new Failure(
+      throw new CommandFailure(
         `--confirm: found "${flags.confirm}"; expected a duration of 5s or more, such as 5m`,
         EXIT.usage,
       );
@@ -77,90 +74,47 @@ export default class Apply extends BatonCommand {
       if (flags.keep) return { revision: await this.order(control, flags, { does: 'keep' }) };
       return flags.reload
         ? this.reload(control, flags)
-        : this.apply(control, flags, await this.chosen(args.file, flags), confirmMs);
+        : this.apply(control, flags, await this.selectedFile(args.file, flags), confirmMs);
     });
-    const state = await this.outcome(revision, flags);
-    this.log(endText(revision, state));
+    const state = await this.awaitOutcome(revision, flags);
+    if (flags.reload && state === 'settled') await this.save(flags['run-dir']);
+    this.log(applyResultText(revision, state));
     return { revision, state, ...(plan && { plan }) };
   }
 
-  private async outcome(revision: number, flags: Given): Promise<Applied['state']> {
-    // The file of a cluster that was never changed.
-    if (revision === 1) return 'settled';
-    if (!flags.wait) return 'committed';
-    const progress = new ProgressLine();
-    return trialEnd(flags['run-dir'], revision, (text) => progress.show(text)).finally(() => progress.end());
+  /**
+   * Asks the daemon to write the active revision to this node's configuration file. Throws `CommandFailure` if it
+   * cannot.
+   */
+  private async save(runDir: string): Promise<void> {
+    throwIfRefused(await this.withDaemon(runDir, (control) => control.file(runDir, { does: 'rewrite' })));
   }
 
-  private async chosen(named: string | undefined, flags: Given): Promise<{ name: string; file: ClusterFile }> {
+  private async selectedFile(
+    named: string | undefined,
+    flags: ApplyFlags,
+  ): Promise<{ name: string; file: ClusterFile }> {
     if (flags.revision === undefined)
       return { name: named ?? flags.config, file: readClusterFile(named ?? flags.config) };
-    const history = new History(flags['state-dir']);
+    const history = new RevisionHistory(flags['state-dir']);
     const name = `revision ${flags.revision}`;
     return { name, file: parseClusterFile(await history.text(history.revision(flags.revision)), name) };
   }
 
-  /** All nodes may be given one file and reloaded at once: the first applies it, and the others find it in force. */
-  private async reload(control: Control, flags: Given): Promise<{ revision: number; plan?: Plan }> {
+  /**
+   * Applies this node's own configuration file to the cluster. If the same file is reloaded on all nodes at once, the
+   * first node applies it and the others find it already active.
+   */
+  private async reload(control: Control, flags: ApplyFlags): Promise<{ revision: number; plan?: ConfigChangePlan }> {
     const [{ diskFile, status }, { path }] = await Promise.all([control.status(), control.clusterFile()]);
     const { number = 1, by = 'another node', departs } = status.file ?? {};
     if (diskFile?.isOfOlder)
-      throw new Failure(
-        `revision ${number} came from ${by} since ${path} was edited\nsee what differs: baton file diff; to apply it all the same: baton apply`,
+      throw new CommandFailure(
+        `revision ${number} arrived from ${by} after ${path} was edited, and a reload could undo it\nTo see the differences, run: baton file diff\nTo apply the file anyway, run: baton apply`,
       );
     if (diskFile?.state === 'edited' || departs !== undefined)
       return this.apply(control, { ...flags, rehearsal: false }, { name: path, file: readClusterFile(path) });
-    await control.file(flags['run-dir'], { does: 'rewrite' });
+    if (!flags.wait) await this.save(flags['run-dir']);
     return { revision: number };
-  }
-
-  private async apply(
-    control: Control,
-    flags: Given,
-    { name, file }: { name: string; file: ClusterFile },
-    confirmMs?: number,
-  ): Promise<{ revision: number; plan: Plan }> {
-    const progress = new ProgressLine();
-    progress.show('every node reads the file');
-    const plan = await makePlan(control, flags['run-dir'], name, file, flags.rehearsal).finally(() => progress.end());
-    for (const line of [...planText(plan, paintFor(process.stdout)), '']) this.log(line);
-    const problems = problemsOf(plan);
-    if (plan.cold.length > 0 && !flags.cold)
-      problems.push(`all daemons have to restart for ${plan.cold.join(', ')}: baton apply --cold`);
-    if (problems.length > 0) throw new Failure([...problems, 'nothing is changed'].join('\n'));
-    for (const move of plan.moves) {
-      const { text } = await operate(control, undefined, {
-        ask: 'package-move',
-        package: move.package,
-        ...(move.to !== null && { to: move.to }),
-      });
-      this.log(text);
-    }
-    const order = {
-      does: 'apply',
-      text: file.text,
-      cold: flags.cold === true,
-      ...(confirmMs !== undefined && { confirmMs }),
-    } as const;
-    return { revision: await this.order(control, flags, order), plan };
-  }
-
-  /** Returns the number of the revision. */
-  private async order(control: Control, flags: Given, order: FileOrder): Promise<number> {
-    const { data } = unlessRefused(await control.file(flags['run-dir'], order));
-    return (data as { number: number }).number;
-  }
-}
-
-function endText(revision: number, state: Applied['state']): string {
-  switch (state) {
-    case 'settled':
-      return `revision ${revision} is in force`;
-    case 'committed':
-      return `revision ${revision} is committed; baton status tells how its trial ends`;
-    case 'unconfirmed':
-      return `revision ${revision} is in force, and goes back unless you say in time: baton apply --keep`;
-    case 'left':
-      return `revision ${revision} is committed, and this node has left the cluster: ask another one how the trial ends`;
   }
 }

@@ -1,16 +1,16 @@
 import { Flags } from '@oclif/core';
 import { availableParallelism } from 'node:os';
-import type { Audit as AuditReport } from '../../drill/foresight/audit.js';
+import type { AuditResult as AuditReport } from '../../simulation/what-if/audit.js';
 import { EXIT } from '../command.js';
-import { checkWritable, writePage } from '../drill-files.js';
+import { checkWritable, writeHtmlPage } from '../report-files.js';
 import { auditText } from '../output/audit-text.js';
-import { paintFor } from '../output/paint.js';
+import { colorizerFor } from '../../render/text/colors.js';
 import { ProgressLine } from '../progress-line.js';
-import { SituationCommand } from '../situation-command.js';
+import { FaultAnalysisCommand } from '../fault-analysis-command.js';
 
-export default class Audit extends SituationCommand {
-  static override summary = 'try every single fault in the simulator: what breaks, and what would cure it';
-  static override description = `Takes the live cluster as it stands (or, with --config on the command line, what that cluster file promises), and lets each NIC, cable, switch, trunk, private net, node, daemon, arbiter and target fail, each by itself. Names single points of failure with their cures, plans and time-outs that do not go together, and tells of every fault which package is out, for how long, and who holds it after. Touches nothing. Switches are those of switches: in the cluster file. Exit code ${EXIT.refused} if there is a single point of failure, or a package that cannot be judged.`;
+export default class Audit extends FaultAnalysisCommand {
+  static override summary = 'Find single points of failure by simulating every fault, and suggest fixes';
+  static override description = `Simulates the failure of each interface, cable, switch, trunk, private network, node, daemon, arbiter and ping target, one at a time. The simulation starts from the current state of the cluster, or from a configuration file if you pass --config on the command line. The real cluster is not affected. The report lists each single point of failure with a fix, warns about settings that conflict, and shows the downtime and the resulting active node for each fault. List your switches under "switches" in the configuration file to make the audit more accurate. The exit code is ${EXIT.refused} if there is a single point of failure, or if a package could not be audited.`;
   static override examples = [
     '<%= config.bin %> <%= command.id %>',
     '<%= config.bin %> <%= command.id %> --double',
@@ -20,35 +20,36 @@ export default class Audit extends SituationCommand {
   static override enableJsonFlag = true;
   static override flags = {
     double: Flags.boolean({
-      description: 'each pair of faults, too; tells those that do more harm than one of them',
+      description:
+        'Also simulate every pair of faults, and report the pairs that cause more damage than either fault alone',
       default: false,
     }),
-    jobs: Flags.integer({ description: 'side by side (default: one a processor)', min: 1 }),
-    html: Flags.string({ description: 'a picture of it, as one HTML page that needs no other', helpValue: '<file>' }),
+    jobs: Flags.integer({ description: 'Number of simulations to run in parallel (default: one per CPU)', min: 1 }),
+    html: Flags.string({ description: 'Write a self-contained HTML report to this file', helpValue: '<file>' }),
   };
 
   async run(): Promise<AuditReport> {
     const { flags } = await this.parse(Audit);
     await checkWritable(flags.html);
     const situation = await this.situation(flags);
-    const { audit } = await import('../../drill/foresight/audit.js');
+    const { runAudit: audit } = await import('../../simulation/what-if/audit.js');
     const progress = new ProgressLine();
-    const report = await this.rehearsing((signal) =>
+    const report = await this.runCancelable((signal) =>
       audit(situation, {
         double: flags.double,
         jobs: flags.jobs ?? availableParallelism(),
-        onTried: (done, all) => progress.show(`${done} of ${all} faults tried`),
+        onTried: (done, all) => progress.show(`${done} of ${all} faults simulated`),
         signal,
       }),
     ).finally(() => progress.end());
-    for (const line of auditText(report, paintFor(process.stdout))) this.log(line);
-    if (flags.html !== undefined) this.log(`picture: ${await this.draw(report, flags.html)}`);
+    for (const line of auditText(report, colorizerFor(process.stdout))) this.log(line);
+    if (flags.html !== undefined) this.log(`HTML report: ${await this.writeHtmlReport(report, flags.html)}`);
     if (report.findings.length + report.unjudged.length > 0) process.exitCode = EXIT.refused;
     return report;
   }
 
-  private async draw(report: AuditReport, path: string): Promise<string> {
-    const { pictureOfAudit } = await import('../../drill/picture/audit-page.js');
-    return writePage(pictureOfAudit(report), path, 'audit.html');
+  private async writeHtmlReport(report: AuditReport, path: string): Promise<string> {
+    const { renderAuditReport: pictureOfAudit } = await import('../../simulation/pages/audit-page.js');
+    return writeHtmlPage(pictureOfAudit(report), path, 'audit.html');
   }
 }

@@ -1,22 +1,24 @@
 import { Args, Flags } from '@oclif/core';
 import { readClusterFile } from '../../config/parse.js';
-import { showProblem } from '../../config/problem.js';
-import { openSecrets } from '../../daemon/secrets.js';
-import { checkCluster } from '../cluster-check.js';
+import { formatConfigProblem } from '../../config/problem.js';
+import { checkWorldReadableSecrets } from '../../config/redaction/secrets.js';
+import { checkClusterPrerequisites } from '../cluster-check.js';
 import { BatonCommand, EXIT } from '../command.js';
-import { findingsIn, type HostChecked } from '../../daemon/host-checked.js';
-import { setupText } from '../output/fence-text.js';
-import { paintFor } from '../output/paint.js';
-import { plural } from '../output/words.js';
+import { allHostFindings, type HostCheckResult } from '../../host/host-check-result.js';
+import { fenceSetupText } from '../output/fence-text.js';
+import { colorizerFor } from '../../render/text/colors.js';
+import { pluralize } from '../../render/text/words.js';
 
-export interface Checked extends HostChecked {
+export interface CheckCommandResult extends HostCheckResult {
   file: string;
   digest: string;
   warnings: string[];
 }
 
 export default class Check extends BatonCommand {
-  static override summary = 'validate a cluster file, and it against this host';
+  static override summary = 'Validate a configuration file, and optionally check this host against it';
+  static override description =
+    'Reports every error and warning in the file with its line and column. batond does not need to be running, except for --cluster. The exit code is 2 if there are errors, and 0 if there are only warnings.';
   static override examples = [
     '<%= config.bin %> <%= command.id %>',
     '<%= config.bin %> <%= command.id %> ./cluster.yaml',
@@ -24,33 +26,42 @@ export default class Check extends BatonCommand {
     '<%= config.bin %> <%= command.id %> --cluster',
   ];
   static override enableJsonFlag = true;
-  static override args = { file: Args.string({ description: 'cluster file (default: --config)' }) };
+  static override args = {
+    file: Args.string({ description: 'Configuration file to validate (default: the value of --config)' }),
+  };
   static override flags = {
     host: Flags.boolean({
-      description: "also against this host's NICs, key and serial line, the arbiter, programs, fence agents and DNS",
+      description:
+        'Also check this host: its interfaces, cluster key, serial line, programs and fence agents, the arbiter, and DNS names',
       default: false,
     }),
     cluster: Flags.boolean({
       description:
-        'also ask the running cluster whether all nodes have the same scripts, units, agents, users and mount points',
+        'Also check that all nodes of the running cluster have the same scripts, systemd units, agents, users and mount points',
       default: false,
     }),
-    node: Flags.string({ description: "this host's node in the file (default: the host's name)", dependsOn: ['host'] }),
+    node: Flags.string({
+      description: "Name of this host's node in the configuration file (default: the host name)",
+      dependsOn: ['host'],
+    }),
   };
 
-  async run(): Promise<Checked> {
+  async run(): Promise<CheckCommandResult> {
     const { args, flags } = await this.parse(Check);
     const file = args.file ?? flags.config;
     const { cluster, warnings } = readClusterFile(file);
-    const paint = paintFor(process.stdout);
-    const told = [
-      ...warnings.map((it) => ({ text: showProblem(file, it), hasNoEffect: it.hasNoEffect === true })),
-      ...openSecrets(file, cluster).map(({ text, fix }) => ({ text: `${text}; ${fix}`, hasNoEffect: false })),
+    const paint = colorizerFor(process.stdout);
+    const fileProblems = [
+      ...warnings.map((it) => ({
+        text: formatConfigProblem(file, it),
+        isError: it.hasNoEffect ?? it.failsCheck ?? false,
+      })),
+      ...checkWorldReadableSecrets(file, cluster).map(({ text, fix }) => ({ text: `${text}; ${fix}`, isError: false })),
     ];
-    const result: Checked = {
+    const result: CheckCommandResult = {
       file,
       digest: cluster.digest,
-      warnings: told.map(({ text }) => text),
+      warnings: fileProblems.map(({ text }) => text),
       arbiter: [],
       disks: [],
       line: [],
@@ -62,30 +73,32 @@ export default class Check extends BatonCommand {
       macs: [],
       names: [],
       programs: [],
+      commands: [],
       fencing: { findings: [], setups: [], traits: [] },
     };
-    // Loaded when it is asked for: half of the time that a short file takes.
+    // Import the host checks only on demand, because loading them accounts for half the time of checking a short file.
     if (flags.host)
-      Object.assign(result, await (await import('../../daemon/host-check.js')).checkHost(cluster, flags.node));
+      Object.assign(result, await (await import('../../host/host-check.js')).checkHost(cluster, flags.node));
     if (flags.cluster) {
       const { status } = await this.withDaemon(flags['run-dir'], (control) => control.status());
-      result.programs.push(...checkCluster(status));
+      result.programs.push(...checkClusterPrerequisites(status));
     }
-    for (const setup of result.fencing.setups) for (const line of setupText(setup, paint)) this.log(line);
-    const idle = told.filter(({ hasNoEffect }) => hasNoEffect);
-    for (const it of told) if (!it.hasNoEffect) this.log(`${paint.warn('warning')} ${it.text}`);
-    for (const { text } of idle) this.logToStderr(`baton: ${text}`);
-    const findings = findingsIn(result);
+    for (const setup of result.fencing.setups) for (const line of fenceSetupText(setup, paint)) this.log(line);
+    const fileErrors = fileProblems.filter(({ isError }) => isError);
+    for (const it of fileProblems) if (!it.isError) this.log(`${paint.warn('warning')} ${it.text}`);
+    for (const { text } of fileErrors) this.logToStderr(`baton: ${text}`);
+    const findings = allHostFindings(result);
     for (const { severity, text, fix } of findings) {
       if (severity === 'warning') this.log(`${paint.warn('warning')} ${text}; ${fix}`);
+      else if (severity === 'note') this.log(`note ${text}; ${fix}`);
       else this.logToStderr(`baton: ${text}; ${fix}`);
     }
-    const wrong = idle.length + findings.filter(({ severity }) => severity === 'error').length;
-    if (wrong > 0) process.exitCode = EXIT.usage;
+    const errorCount = fileErrors.length + findings.filter(({ severity }) => severity === 'error').length;
+    if (errorCount > 0) process.exitCode = EXIT.usage;
     else {
       const packages = cluster.packages.length;
-      const size = [plural(cluster.nets.length, 'net'), plural(cluster.nodes.length, 'node')];
-      if (packages > 0) size.push(plural(packages, 'package'));
+      const size = [pluralize(cluster.nets.length, 'network'), pluralize(cluster.nodes.length, 'node')];
+      if (packages > 0) size.push(pluralize(packages, 'package'));
       this.log(
         `${paint.good('valid')} ${file}: cluster ${cluster.name}, ${size.join(', ')}, digest ${cluster.digest.slice(0, 12)}`,
       );

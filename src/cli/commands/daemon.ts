@@ -2,19 +2,23 @@ import { Flags } from '@oclif/core';
 import { BatonCommand } from '../command.js';
 
 export default class Daemon extends BatonCommand {
-  static override summary = 'run batond in the foreground';
+  static override summary = 'Run the daemon, batond, in the foreground';
   static override description =
-    'Ends orderly on SIGTERM (addresses go home, settings are put back) and on SIGHUP (everything stays, the next start adopts it).';
+    'On SIGTERM, batond hands its packages over to other nodes, returns the addresses of this node to their primary interfaces, restores the kernel settings and exits. On SIGHUP, it exits and leaves everything in place for the next start, which is how systemd restarts it.';
   static override examples = [
     '<%= config.bin %> <%= command.id %>',
     '<%= config.bin %> <%= command.id %> --node alpha --config ./cluster.yaml --run-dir /tmp/run --state-dir /tmp/state',
     '<%= config.bin %> <%= command.id %> --shadow',
   ];
   static override flags = {
-    node: Flags.string({ description: "this host's node in the cluster file (default: the host's name)" }),
-    shadow: Flags.boolean({ description: 'only watch, and say what it would do', default: false }),
+    node: Flags.string({ description: 'Name of this node in the configuration file (default: the host name)' }),
+    shadow: Flags.boolean({
+      description: 'Run in shadow mode: monitor and log what baton would do, without changing anything',
+      default: false,
+    }),
     'gate-only': Flags.boolean({
-      description: 'make the closed gate of the cluster file, and end: for the boot, before any address is there',
+      description:
+        'Install the nftables rules that block the virtual IPs (the gate), then exit. Used at boot, before the network is configured',
       default: false,
       exclusive: ['shadow'],
     }),
@@ -23,11 +27,11 @@ export default class Daemon extends BatonCommand {
   async run(): Promise<void> {
     const { flags } = await this.parse(Daemon);
     if (flags['gate-only']) {
-      const { makeGate } = await import('../../daemon/gate-only.js');
+      const { createClosedGate: makeGate } = await import('../../daemon/startup/gate-only.js');
       this.log(await makeGate(flags.config, flags.node));
       return;
     }
-    // Loaded here, so that the other commands start without it.
+    // Import the daemon lazily, so that the other commands start without loading it.
     const { runDaemon } = await import('../../daemon/batond.js');
     const code = await runDaemon({
       config: flags.config,
@@ -36,7 +40,7 @@ export default class Daemon extends BatonCommand {
       ...(flags.node === undefined ? {} : { node: flags.node }),
       shadow: flags.shadow,
     });
-    // Nobody who reads its log keeps it from ending.
+    // Exit explicitly, so that a slow reader of the log output cannot keep the process alive.
     process.exit(code);
   }
 }

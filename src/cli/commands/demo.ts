@@ -1,38 +1,50 @@
 import { Flags } from '@oclif/core';
-import type { DemoOptions } from '../../drill/demo.js';
-import type { DrillReport } from '../../drill/report.js';
+import type { ScenarioReport } from '../../simulation/report.js';
 import { BatonCommand, EXIT } from '../command.js';
-import { checkWritable, HTML_HELP, writePictures } from '../drill-files.js';
-import { interruptible } from '../interruption.js';
-import { verdictText } from '../output/drill-text.js';
-import { paintFor } from '../output/paint.js';
+import { checkWritable, HTML_FLAG_DESCRIPTION, writeHtmlReports } from '../report-files.js';
+import { runInterruptible } from '../interruption.js';
+import { colorizerFor } from '../../render/text/colors.js';
 
 export default class Demo extends BatonCommand {
-  static override summary =
-    'watch a small cluster lose a cable, a link, a daemon and a server, with the outages that a client measured';
+  static override summary = 'Watch a demo cluster recover from cable, link, daemon and server failures';
   static override description =
-    'Builds switches, two servers, a client and an arbiter (etcd) out of network namespaces and removes them afterwards; nothing else on this machine is touched. Without root the same runs on the simulator.';
+    'Builds three servers, their switches and a client from network namespaces, injects faults, and shows the outages that the client measured. The namespaces are removed afterwards, and no system service is needed. If you are not root, the same scenario runs in the simulator.';
   static override examples = [
     '<%= config.bin %> <%= command.id %>',
     '<%= config.bin %> <%= command.id %> --simulator',
+    '<%= config.bin %> <%= command.id %> --verbose',
     '<%= config.bin %> <%= command.id %> --html demo.html',
   ];
   static override enableJsonFlag = true;
   static override flags = {
-    simulator: Flags.boolean({ description: 'in memory and virtual time, also as root', default: false }),
-    html: Flags.string({ description: HTML_HELP.split(';')[0]!, helpValue: '<file>' }),
+    simulator: Flags.boolean({ description: 'Use the simulator, even when running as root', default: false }),
+    verbose: Flags.boolean({ description: 'Also print the raw events of each step', default: false }),
+    html: Flags.string({ description: HTML_FLAG_DESCRIPTION.split(';')[0]!, helpValue: '<file>' }),
   };
 
-  async run(): Promise<DrillReport> {
+  async run(): Promise<ScenarioReport> {
     const { flags } = await this.parse(Demo);
     await checkWritable(flags.html);
-    const paint = paintFor(process.stdout);
-    const { runDemo } = await import('../../drill/demo.js');
-    const say: DemoOptions['say'] = (text, kind) =>
-      this.log(kind === 'say' || kind === 'title' ? paint.bold(text) : kind === 'unmet' ? paint.bad(text) : text);
-    const report = await interruptible((signal) => runDemo({ say, signal, simulator: flags.simulator }));
-    for (const line of verdictText(report, paint)) this.log(line);
-    if (flags.html !== undefined) this.log(`picture: ${await writePictures([report], flags.html)}`);
+    const paint = colorizerFor(process.stdout);
+    const { runDemo } = await import('../../simulation/demo.js');
+    const {
+      demoStepHeadlineText: headlineText,
+      introText,
+      stepText,
+      summaryText,
+    } = await import('../output/demo-text.js');
+    const print = (lines: string[]): void => lines.forEach((line) => this.log(line));
+    const report = await runInterruptible((signal) =>
+      runDemo({
+        onStart: (start) => print(introText(start, paint)),
+        onHeadline: (headline) => print(headlineText(headline, paint)),
+        onStep: (step) => print(stepText(step, paint, flags.verbose)),
+        signal,
+        simulator: flags.simulator,
+      }),
+    );
+    print(summaryText(report, paint));
+    if (flags.html !== undefined) this.log(`HTML report: ${await writeHtmlReports([report], flags.html)}`);
     if (report.verdict !== 'passed') process.exitCode = EXIT.refused;
     return report;
   }

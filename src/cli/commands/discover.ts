@@ -1,30 +1,67 @@
 import { Flags } from '@oclif/core';
 import { existsSync } from 'node:fs';
-import { Failure } from '../command.js';
-import { DraftingCommand, nodeFlag, type Drafted } from '../drafting-command.js';
+import { hostname } from 'node:os';
+import { parseCluster } from '../../config/parse.js';
+import { DEFAULT_PATHS } from '../../host/default-paths.js';
+import { shellQuote } from '../../host/shell-quote.js';
+import { CommandFailure } from '../command.js';
+import { GenerateConfigCommand, nodeFlag, type GeneratedConfigResult } from '../generate-config-command.js';
 
-export default class Discover extends DraftingCommand {
-  static override summary = 'write a first cluster file from what this host has';
+const shellArgument = (arg: string): string => (/^[\w@:./-]+$/.test(arg) ? arg : shellQuote(arg));
+
+export default class Discover extends GenerateConfigCommand {
+  static override summary = "Generate a first configuration file from this host's network interfaces";
   static override description =
-    'Finds the NICs that share a bridged net, the one that has the addresses, and the gateway. For that each NIC sends five small broadcast frames; nothing on the host is changed. Further hosts come in by "baton join".';
+    'Detects which interfaces share a layer 2 network, which of them has the IP addresses, and the default gateway. Each interface sends five small broadcast frames for this, so the command needs root. It does not change the network configuration. The file is only printed unless you use --write. To add more servers afterward, run "baton join" on each of them.';
   static override examples = [
     '<%= config.bin %> <%= command.id %>',
     '<%= config.bin %> <%= command.id %> --cluster shop --write',
+    '<%= config.bin %> <%= command.id %> --cluster shop --write --force',
   ];
   static override flags = {
     node: nodeFlag,
-    cluster: Flags.string({ description: "the cluster's name (default: that of the node)" }),
-    write: Flags.boolean({ description: 'write it to --config instead of printing it', default: false }),
+    cluster: Flags.string({ description: 'Name of the cluster (default: the node name)' }),
+    write: Flags.boolean({
+      description: 'Write the result to the configuration file (--config) instead of printing it',
+      default: false,
+    }),
+    force: Flags.boolean({
+      description: 'With --write, replace an existing file. The old file is kept with the suffix .before',
+      default: false,
+    }),
   };
 
-  async run(): Promise<Drafted> {
+  async run(): Promise<GeneratedConfigResult> {
     const { flags } = await this.parse(Discover);
-    if (flags.write && existsSync(flags.config))
-      throw new Failure(`${flags.config} exists and is left as it is; without --write the new one is printed`);
-    const draft = await this.firstDraft(flags.config, flags.node, flags.cluster);
-    const done = this.deliver(draft, flags.write ? flags.config : null);
-    if (flags.write) this.log(`next: baton keygen; then on each further host: baton join ${flags.node}`);
-    else this.logToStderr(`nothing is written; --write puts this into ${flags.config}`);
+    // Every suggested command repeats the flags that it needs, so that it works when it is copied.
+    const config = flags.config === DEFAULT_PATHS.config.preset ? '' : ` --config ${shellArgument(flags.config)}`;
+    const node = flags.node === hostname().split('.')[0] ? '' : ` --node ${shellArgument(flags.node)}`;
+    const cluster = flags.cluster === undefined ? '' : ` --cluster ${shellArgument(flags.cluster)}`;
+    const write = `baton discover${cluster}${node}${config} --write`;
+    const exists = existsSync(flags.config);
+    const replace = `to replace the whole file, including any other nodes and packages in it, run: ${write} --force`;
+    if (flags.write && exists && !flags.force)
+      throw new CommandFailure(
+        `${flags.config} already exists and was not changed\nto see the new file and copy parts of it, run the command without --write\n${replace}`,
+      );
+    const draft = await this.generateInitialConfig(flags.config, flags.node, flags.cluster);
+    const done = this.writeOrPrint(draft, flags.write ? flags.config : null);
+    if (!flags.write) {
+      const save = exists
+        ? `${flags.config} already exists; ${replace}`
+        : `to save the file as ${flags.config}, run: ${write}`;
+      this.logToStderr(`nothing was written; ${save}`);
+      return done;
+    }
+    if (draft.notes.length > 0)
+      this.logToStderr(`note: if you change the interfaces, generate the file again by running: ${write} --force`);
+    const { key, nodes } = parseCluster(draft.text);
+    // The suggested commands use this node's IP address, because the other servers may be unable to resolve its name.
+    const { address } = nodes[0]!.nets[0]!.addresses[0]!;
+    this.log('Next steps:');
+    if (!existsSync(key)) this.log(`  To create the cluster key, run: baton keygen${config}`);
+    this.log(`  To verify this host, run: baton check --host${node}${config}`);
+    this.log(`  On each additional server, run: baton join ${address}${config}`);
     return done;
   }
 }

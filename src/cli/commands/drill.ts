@@ -3,44 +3,51 @@ import { userInfo } from 'node:os';
 import { resolve } from 'node:path';
 import { NoDaemon, type Control } from '../../client/control.js';
 import type { Cluster, Package } from '../../config/cluster.js';
-import { STAY_MS } from '../../config/drill-plan.js';
-import { drillPlan, drillTimes } from '../../config/drill-schema.js';
+import { DRILL_STAY_DEFAULT_MS } from '../../config/model/drill-plan.js';
+import { drillPlanSchema, drillDurationSchemas } from '../../config/schema/drill-schema.js';
 import { parseClusterFile, readClusterFile } from '../../config/parse.js';
-import { unknownWord } from '../../config/problem.js';
-import { copierOf } from '../../copy/before-drill.js';
-import { Calendar } from '../../practice/calendar.js';
-import { Drill as LiveDrill, promiseOf, type DrillResult } from '../../practice/drill.js';
-import { withDrill } from '../../practice/plan-text.js';
-import { resultText } from '../../practice/result-text.js';
-import { siteOf } from '../../practice/site.js';
+import { unknownNameMessage } from '../../config/problem.js';
+import { createPreDrillCopier } from '../../companion/copy/before-drill.js';
+import { DrillCalendar } from '../../companion/drill/calendar.js';
+import {
+  LiveFailoverDrill as LiveFailoverDrill,
+  drillDowntimeLimit,
+  type DrillResult,
+} from '../../companion/drill/drill.js';
+import { withDrillSchedule } from '../../companion/drill/plan-text.js';
+import { formatDrillResult } from '../../companion/drill/result-text.js';
+import { createDrillEnvironment } from '../../companion/drill/drill-environment.js';
 import { dryRunFlag } from '../cluster-command.js';
-import { BatonCommand, EXIT, Failure } from '../command.js';
-import { tasksInForce } from '../copy-command.js';
-import { interruptible } from '../interruption.js';
-import { unlessRefused } from '../operate.js';
-import { paintFor } from '../output/paint.js';
-import { makePlan, problemsOf } from '../plan.js';
+import { BatonCommand, EXIT, CommandFailure } from '../command.js';
+import { activeCopyTasks } from '../copy-command.js';
+import { runInterruptible } from '../interruption.js';
+import { throwIfRefused } from '../operator-request.js';
+import { colorizerFor } from '../../render/text/colors.js';
+import { planConfigChange, whyConfigPlanIsBlocked } from '../plan.js';
 import { ProgressLine } from '../progress-line.js';
-import { trialEnd } from '../trial-end.js';
+import { waitForConfigProbationEnd } from '../probation-wait.js';
 
-export interface Scheduled {
+export interface DrillScheduleResult {
   ok: true;
   text: string;
-  /** When the next drill is due. Absent: there is no schedule. */
+  /**
+   * The time at which the next drill (a failover test on the live cluster) is due. It is absent if there is no
+   * schedule.
+   */
   next?: string;
-  /** Absent: nothing was applied. */
+  /** The configuration revision that contains the new schedule. It is absent if nothing was applied. */
   revision?: number;
 }
 
-type Given = Interfaces.InferredFlags<typeof Drill.flags & typeof Drill.baseFlags>;
+type DrillFlags = Interfaces.InferredFlags<typeof Drill.flags & typeof Drill.baseFlags>;
 
-const time = (description: string) => Flags.string({ description, helpValue: '<time>' });
-const ofSchedule = (description: string, helpValue: string) =>
+const durationFlag = (description: string) => Flags.string({ description, helpValue: '<time>' });
+const scheduleFlag = (description: string, helpValue: string) =>
   Flags.string({ description, helpValue, dependsOn: ['every'] });
 
 export default class Drill extends BatonCommand {
-  static override summary = 'move a package to its standby and back, and measure it; now, or on a schedule';
-  static override description = `Only if a standby is ready and nothing is locked or alarmed. Clients are interrupted twice, as by any planned move. Exit code ${EXIT.refused} if the drill is skipped, fails, or is slower than promised. With --every the command runs no drill itself: the schedule is put into the cluster file, and that is applied.`;
+  static override summary = 'Test failover by moving a package to a standby node and back, now or on a schedule';
+  static override description = `A drill makes two planned moves on the live cluster and measures the downtime of each, so clients are interrupted twice. The drill is skipped unless a standby node is ready, nothing is locked and this node has no alarm. The exit code is ${EXIT.refused} if the drill is skipped, fails or exceeds the downtime limit. With --every, the command writes a schedule into the configuration file and applies it, instead of running a drill.`;
   static override examples = [
     '<%= config.bin %> <%= command.id %> web --dry-run',
     '<%= config.bin %> <%= command.id %> web --within 200ms',
@@ -48,23 +55,35 @@ export default class Drill extends BatonCommand {
     '<%= config.bin %> <%= command.id %> web --every never',
   ];
   static override enableJsonFlag = true;
-  static override args = { name: Args.string({ description: 'the package', required: true }) };
+  static override args = { name: Args.string({ description: 'Name of the package', required: true }) };
   static override flags = {
-    within: time("the longest outage of each move (default: as in the file, or 1s and its programs' time-outs)"),
-    notice: time('from the announcement to the first move (default: none now, 1m on a schedule)'),
-    stay: time('how long the standby serves (default: as in the file, or 5s)'),
-    to: Flags.string({ description: 'the standby (default: the best one)', helpValue: '<node>', exclusive: ['every'] }),
-    by: Flags.string({ description: 'who is named in the announcement (default: this user)', helpValue: '<who>' }),
-    every: time('drill so often, such as 30d; "never" ends that'),
-    days: ofSchedule('only on these days, such as tue,wed', '<days>'),
-    hours: ofSchedule('only in these hours, such as 9-11', '<hours>'),
-    zone: ofSchedule('of days and hours (default: UTC)', '<zone>'),
+    within: durationFlag(
+      "Downtime limit for each move (default: the configured value, or 1s plus the start timeouts of the package's programs)",
+    ),
+    notice: durationFlag(
+      'Delay between announcing the drill and the first move (default: none, or 1m for a scheduled drill)',
+    ),
+    stay: durationFlag('How long the package runs on the standby node (default: the configured value, or 5s)'),
+    to: Flags.string({
+      description: 'Standby node to move the package to (default: chosen by baton)',
+      helpValue: '<node>',
+      exclusive: ['every'],
+    }),
+    by: Flags.string({
+      description:
+        'Name of the person who requested the drill, for the event log and notifications (default: the current user)',
+      helpValue: '<who>',
+    }),
+    every: durationFlag('Schedule a drill at this interval, such as 30d, or remove the schedule with "never"'),
+    days: scheduleFlag('Start scheduled drills only on these days, such as tue,wed', '<days>'),
+    hours: scheduleFlag('Start scheduled drills only during these hours, such as 9-11', '<hours>'),
+    zone: scheduleFlag('Time zone for --days and --hours (default: UTC)', '<zone>'),
     ...dryRunFlag,
   };
 
   readonly #progress = new ProgressLine();
 
-  async run(): Promise<DrillResult | Scheduled> {
+  async run(): Promise<DrillResult | DrillScheduleResult> {
     const { args, flags } = await this.parse(Drill);
     checkFlags(flags);
     const result = await this.withDaemon(flags['run-dir'], async (control) => {
@@ -73,73 +92,98 @@ export default class Drill extends BatonCommand {
       const { packages } = cluster;
       const one = packages.find(({ name }) => name === args.name);
       const known = packages.map(({ name }) => name);
-      if (one === undefined) throw new Failure(unknownWord('package', args.name, known), EXIT.usage);
+      if (one === undefined) throw new CommandFailure(unknownNameMessage('package', args.name, known), EXIT.usage);
       return flags.every === undefined
         ? this.drill(control, cluster, one, flags)
         : this.schedule(control, one, path, flags);
     }).finally(() => this.#progress.end());
-    for (const line of 'legs' in result ? resultText(result, paintFor(process.stdout)) : [result.text]) this.log(line);
+    for (const line of 'legs' in result ? formatDrillResult(result, colorizerFor(process.stdout)) : [result.text])
+      this.log(line);
     if (!result.ok) process.exitCode = EXIT.refused;
     return result;
   }
 
-  private async drill(control: Control, cluster: Cluster, one: Package, flags: Given): Promise<DrillResult> {
-    const given = (flag: keyof typeof drillTimes): number | undefined => drillTimes[flag].optional().parse(flags[flag]);
+  private async drill(control: Control, cluster: Cluster, one: Package, flags: DrillFlags): Promise<DrillResult> {
+    const given = (flag: keyof typeof drillDurationSchemas): number | undefined =>
+      drillDurationSchemas[flag].optional().parse(flags[flag]);
     const order = {
       package: one.name,
       ...(flags.to !== undefined && { to: flags.to }),
       by: (flags.by ?? process.env['SUDO_USER'] ?? userInfo().username).slice(0, 100),
-      withinMs: given('within') ?? promiseOf(one),
+      withinMs: given('within') ?? drillDowntimeLimit(one),
       noticeMs: given('notice') ?? 0,
-      stayMs: given('stay') ?? one.drill?.stayMs ?? STAY_MS,
+      stayMs: given('stay') ?? one.drill?.stayMs ?? DRILL_STAY_DEFAULT_MS,
     };
     const { node } = (await control.status()).status;
-    const copy = copierOf(cluster, node, resolve(flags['run-dir']), () => tasksInForce(control, flags));
-    const drill = new LiveDrill(siteOf(control, flags['state-dir'], cluster, copy), order, (text) =>
-      this.#progress.show(text),
+    const copy = createPreDrillCopier(cluster, node, resolve(flags['run-dir']), () => activeCopyTasks(control, flags));
+    const drill = new LiveFailoverDrill(
+      createDrillEnvironment(control, flags['state-dir'], cluster, copy),
+      order,
+      (text) => this.#progress.show(text),
     );
     if (flags['dry-run']) return drill.dryRun();
-    return interruptible((signal) => drill.run(signal)).catch((error: unknown) => {
+    return runInterruptible((signal) => drill.run(signal)).catch((error: unknown) => {
       if (error instanceof NoDaemon)
-        error.message += `\nthe drill is cut off; the cluster serves ${one.name} as after any loss of a daemon. Where: baton status`;
+        error.message += `\nThe drill was interrupted, and the cluster handles ${one.name} as it does after any failure of batond. To see where the package is running, run: baton status`;
       throw error;
     });
   }
 
-  private async schedule(control: Control, { name }: Package, path: string, flags: Given): Promise<Scheduled> {
-    // Applying the file would put in force whatever else somebody has begun to write into it.
+  private async schedule(
+    control: Control,
+    { name }: Package,
+    path: string,
+    flags: DrillFlags,
+  ): Promise<DrillScheduleResult> {
+    // Refuse if the configuration file on disk differs from the active one, because saving the schedule would also
+    // activate any unfinished edits in it.
     if ((await control.status()).diskFile !== undefined)
-      throw new Failure(`${path} is not the cluster file in force; see what differs: baton file diff`);
+      throw new CommandFailure(
+        `the schedule was not changed, because ${path} differs from the active configuration. To see the differences, run: baton file diff`,
+      );
     const before = readClusterFile(path);
-    const keys = flags.every === 'never' ? null : keysOf(flags);
-    const file = parseClusterFile(withDrill(before.text, name, keys), `${path} with that schedule`);
-    const calendar = Calendar.of(file.cluster, name);
+    const keys = flags.every === 'never' ? null : drillConfigFromFlags(flags);
+    const file = parseClusterFile(withDrillSchedule(before.text, name, keys), `${path} with the new drill schedule`);
+    const calendar = DrillCalendar.forPackage(file.cluster, name);
     const due = calendar && new Date(calendar.nextDue(Date.now() - calendar.lateMs)).toISOString();
     const next = due === null ? {} : { next: due };
     const text =
-      due === null ? `${name} has no schedule` : `${name} is drilled every ${flags.every}, next due at ${due}`;
-    if (file.cluster.digest === before.cluster.digest) return { ok: true, text: `${text}, as before`, ...next };
-    this.#progress.show('every node reads the file');
-    const problems = problemsOf(await makePlan(control, flags['run-dir'], path, file, false));
-    if (problems.length > 0) throw new Failure([...problems, 'nothing is changed'].join('\n'));
-    if (flags['dry-run']) return { ok: true, text: `would be done: ${text}`, ...next };
-    const { data } = unlessRefused(await control.file(flags['run-dir'], { does: 'apply', text: file.text }));
+      due === null
+        ? `${name} has no drill schedule`
+        : `a drill of ${name} is scheduled every ${flags.every}; the next one is due at ${due}`;
+    if (file.cluster.digest === before.cluster.digest) return { ok: true, text: `${text} (unchanged)`, ...next };
+    this.#progress.show('Checking the configuration on every node');
+    const problems = whyConfigPlanIsBlocked(await planConfigChange(control, flags['run-dir'], path, file, false));
+    if (problems.length > 0) throw new CommandFailure([...problems, 'nothing was changed'].join('\n'));
+    if (flags['dry-run']) return { ok: true, text: `dry run, with this change: ${text}`, ...next };
+    const { data } = throwIfRefused(await control.file(flags['run-dir'], { does: 'apply', text: file.text }));
     const revision = (data as { number: number }).number;
-    await trialEnd(flags['run-dir'], revision, (told) => this.#progress.show(told));
+    await waitForConfigProbationEnd(flags['run-dir'], revision, (progressText) => this.#progress.show(progressText));
     return { ok: true, text: `${text} (revision ${revision})`, ...next, revision };
   }
 }
 
-/** The flags that are keys of `drill` in the cluster file. */
-function keysOf({ every, within, notice, stay, days, hours, zone }: Given): Record<string, string | string[]> {
+/** Returns the flags that correspond to keys under `drill` in the configuration file. */
+function drillConfigFromFlags({
+  every,
+  within,
+  notice,
+  stay,
+  days,
+  hours,
+  zone,
+}: DrillFlags): Record<string, string | string[]> {
   const keys = Object.entries({ every, within, notice, stay, days: days?.split(','), hours, zone });
   return Object.fromEntries(keys.flatMap(([key, value]) => (value === undefined ? [] : [[key, value]])));
 }
 
-/** By the rules of the cluster file, which wants an `every` in any case. Throws Failure. */
-function checkFlags(flags: Given): void {
+/**
+ * Validates the flags against the configuration schema, and throws `CommandFailure` if one is invalid. The schema requires
+ * `every`, so a placeholder is supplied if needed.
+ */
+function checkFlags(flags: DrillFlags): void {
   const every = flags.every === undefined || flags.every === 'never' ? '30d' : flags.every;
-  const [issue] = drillPlan.safeParse({ ...keysOf(flags), every }).error?.issues ?? [];
-  const flag = issue?.path[0] as keyof Given;
-  if (issue) throw new Failure(`--${flag}: found "${flags[flag]}"; expected ${issue.message}`, EXIT.usage);
+  const [issue] = drillPlanSchema.safeParse({ ...drillConfigFromFlags(flags), every }).error?.issues ?? [];
+  const flag = issue?.path[0] as keyof DrillFlags;
+  if (issue) throw new CommandFailure(`--${flag}: found "${flags[flag]}"; expected ${issue.message}`, EXIT.usage);
 }

@@ -1,41 +1,94 @@
 import { Flags } from '@oclif/core';
 import type { JournalLine } from '../../client/document.js';
-import { jsonOf } from '../../config/characters.js';
-import { BatonCommand } from '../command.js';
-import { endWithReader } from '../interruption.js';
-import { eventText } from '../output/events-text.js';
-import { paintFor } from '../output/paint.js';
+import { toTerminalSafeJson } from '../../config/reading/characters.js';
+import { unknownNameMessage } from '../../config/problem.js';
+import { BatonCommand, EXIT, CommandFailure } from '../command.js';
+import { matchesFilter, parseTime } from '../event-filter.js';
+import { exitWhenStdoutCloses } from '../interruption.js';
+import { eventText } from '../../render/text/events-text.js';
+import { colorizerFor } from '../../render/text/colors.js';
 
 export default class Events extends BatonCommand {
-  static override summary = 'show the journal: every change with its cause and evidence';
-  static override description = 'With --json and --follow one JSON object a line is printed as it happens.';
+  static override summary = "Show this node's event log";
+  static override description = [
+    'Prints one line for each event: the time in UTC, the node, the event code, a sentence that describes the event, and the cause code in brackets. batond returns at most its 5,000 most recent events. Older events are in the journal.jsonl files in the state directory.',
+    'With --json, the output is an array. With both --json and --follow, each event is printed as one JSON object per line.',
+  ].join('\n\n');
+  static override aliases = ['log'];
   static override examples = [
     '<%= config.bin %> <%= command.id %>',
     '<%= config.bin %> <%= command.id %> --last 20 --follow',
+    '<%= config.bin %> <%= command.id %> --since 10m --package web',
+    '<%= config.bin %> <%= command.id %> --since "2026-11-01 14:00" --verbose',
     '<%= config.bin %> <%= command.id %> --json',
   ];
   static override enableJsonFlag = true;
   static override flags = {
-    follow: Flags.boolean({ char: 'f', description: 'go on with each new entry, until interrupted', default: false }),
-    last: Flags.integer({ char: 'n', description: 'only so many of the past ones', min: 0 }),
+    follow: Flags.boolean({ char: 'f', description: 'Keep printing new events until interrupted', default: false }),
+    last: Flags.integer({
+      char: 'n',
+      description: 'Show only this many of the most recent matching events',
+      helpValue: '<count>',
+      min: 0,
+    }),
+    since: Flags.string({
+      description:
+        'Show only events since this time: a duration such as 10m, 7d, -5m or "5 min ago", or a time such as 05:20, today, yesterday or 2026-11-01T14:00 (UTC unless it has an offset)',
+      helpValue: '<time>',
+    }),
+    package: Flags.string({ description: 'Show only events about this package', helpValue: '<name>' }),
+    verbose: Flags.boolean({
+      char: 'v',
+      description: 'Also show the previous state and the evidence for each event',
+      default: false,
+    }),
   };
 
-  /** Nothing where each was printed as it came. */
+  /** Returns the events for JSON output, or undefined with `--follow`, where each event is printed as it arrives. */
   async run(): Promise<JournalLine[] | undefined> {
     const { flags } = await this.parse(Events);
-    const paint = paintFor(process.stdout);
+    const paint = colorizerFor(process.stdout);
     const kept: JournalLine[] = [];
-    const last = flags.last === undefined ? {} : { last: flags.last };
-    if (flags.follow) endWithReader();
+    const filter = { sinceMs: parseSinceFlag(flags.since), package: flags.package };
+    const show = (line: JournalLine): void => {
+      if (this.jsonEnabled() && flags.follow) process.stdout.write(`${toTerminalSafeJson(line)}\n`);
+      else if (this.jsonEnabled()) kept.push(line);
+      else this.log(eventText(line, paint, flags.verbose));
+    };
+    if (flags.follow) exitWhenStdoutCloses();
     await this.withDaemon(flags['run-dir'], async (control) => {
-      // Notices a daemon that hangs; its journal alone would not show that, for it may be silent for hours.
-      await control.status();
-      for await (const line of control.events({ follow: flags.follow, ...last })) {
-        if (this.jsonEnabled() && flags.follow) process.stdout.write(`${jsonOf(line)}\n`);
-        else if (this.jsonEnabled()) kept.push(line);
-        else this.log(eventText(line, paint));
+      // Request the status first to detect a hung daemon. The event stream would not reveal that, because it can be
+      // silent for hours.
+      const { status } = await control.status();
+      if (filter.sinceMs === undefined && filter.package === undefined) {
+        const last = flags.last === undefined ? {} : { last: flags.last };
+        for await (const line of control.events({ follow: flags.follow, ...last })) show(line);
+        return;
       }
+      const past = await control.journal();
+      const names = new Set([
+        ...status.packages.map(({ name }) => name),
+        ...past.flatMap((line) => line.package ?? []),
+      ]);
+      if (flags.package !== undefined && !names.has(flags.package))
+        throw new CommandFailure(unknownNameMessage('package', flags.package, [...names]), EXIT.usage);
+      const matching = past.filter((line) => matchesFilter(line, filter, status));
+      for (const line of matching.slice(Math.max(0, matching.length - (flags.last ?? Infinity)))) show(line);
+      if (!flags.follow) return;
+      const after = past.at(-1);
+      for await (const line of control.events({ follow: true, ...(after && { after }) }))
+        if (matchesFilter(line, filter, status)) show(line);
     });
     return flags.follow ? undefined : kept;
   }
+}
+
+/** Parses `--since` into milliseconds since 1970. Throws `CommandFailure` if the value is invalid. */
+function parseSinceFlag(text: string | undefined): number | undefined {
+  const ms = text === undefined ? undefined : parseTime(text, Date.now());
+  if (ms !== null) return ms;
+  throw new CommandFailure(
+    `--since: found "${text}"; expected a duration such as 10m, 2h or 7d, or a UTC time such as 05:20, today or 2026-11-01T14:00`,
+    EXIT.usage,
+  );
 }

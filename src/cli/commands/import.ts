@@ -2,43 +2,51 @@ import { Args, Flags } from '@oclif/core';
 import { existsSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
 import { parseCluster, readClusterFile } from '../../config/parse.js';
-import { selfOf } from '../../daemon/own-node.js';
-import type { Draft } from '../../first-file/draft.js';
-import { KeepalivedError, readKeepalived } from '../../first-file/keepalived-syntax.js';
-import { withKeepalived } from '../../first-file/keepalived.js';
-import { EXIT, Failure } from '../command.js';
-import { DraftingCommand, nodeFlag, type Drafted } from '../drafting-command.js';
+import { findOwnNode } from '../../host/own-node.js';
+import { withNoteOnAddingNicsByHand, type ConfigDraft } from '../setup/draft.js';
+import { KeepalivedError, parseKeepalivedFile } from '../setup/keepalived-syntax.js';
+import { importKeepalivedPackages } from '../setup/keepalived.js';
+import { EXIT, CommandFailure } from '../command.js';
+import { GenerateConfigCommand, nodeFlag, type GeneratedConfigResult } from '../generate-config-command.js';
 
-export default class Import extends DraftingCommand {
-  static override summary = 'make packages of a keepalived.conf, and list what has no equivalent';
+export default class Import extends GenerateConfigCommand {
+  static override summary = 'Convert a keepalived configuration into baton packages';
   static override description =
-    'Nodes and nets are those of the cluster file. Where there is none yet they are what "baton discover" finds on this host. Run it on the host whose keepalived.conf it is, best on the master.';
+    'Each VRRP instance or sync group becomes a package, and settings that cannot be converted are listed. The packages are added to the existing configuration file. If there is none, a new one is generated from this host\'s interfaces, as "baton discover" does. Run this command on the host that uses the keepalived configuration, preferably the master. The result is only printed unless you use --write.';
   static override examples = [
     '<%= config.bin %> <%= command.id %> /etc/keepalived/keepalived.conf',
     '<%= config.bin %> <%= command.id %> /etc/keepalived/keepalived.conf --write',
   ];
-  static override args = { file: Args.string({ description: 'configuration of keepalived', required: true }) };
+  static override args = {
+    file: Args.string({ description: 'Path of the keepalived configuration file', required: true }),
+  };
   static override flags = {
     node: nodeFlag,
-    write: Flags.boolean({ description: 'write it to --config instead of printing it', default: false }),
+    write: Flags.boolean({
+      description: 'Write the result to the configuration file (--config) instead of printing it',
+      default: false,
+    }),
   };
 
-  async run(): Promise<Drafted> {
+  async run(): Promise<GeneratedConfigResult> {
     const { args, flags } = await this.parse(Import);
     try {
-      const statements = readKeepalived(args.file);
-      const base: Draft = existsSync(flags.config)
+      const statements = parseKeepalivedFile(args.file);
+      const base: ConfigDraft = existsSync(flags.config)
         ? { text: readClusterFile(flags.config).text, notes: [] }
-        : await this.firstDraft(flags.config, flags.node);
+        : await this.generateInitialConfig(flags.config, flags.node);
       const cluster = parseCluster(base.text, flags.config);
-      const { text, notes } = withKeepalived(base.text, statements, {
+      const { text, notes } = importKeepalivedPackages(base.text, statements, {
         cluster,
-        self: selfOf(cluster, flags.node),
+        self: findOwnNode(cluster, flags.node),
         locate,
       });
-      return this.deliver({ text, notes: [...base.notes, ...notes] }, flags.write ? flags.config : null);
+      return this.writeOrPrint(
+        { text, notes: [...withNoteOnAddingNicsByHand(base.notes, flags.node), ...notes] },
+        flags.write ? flags.config : null,
+      );
     } catch (error) {
-      throw error instanceof KeepalivedError ? new Failure(error.message, EXIT.usage) : error;
+      throw error instanceof KeepalivedError ? new CommandFailure(error.message, EXIT.usage) : error;
     }
   }
 }

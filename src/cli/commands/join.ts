@@ -3,90 +3,112 @@ import { createHash } from 'node:crypto';
 import { existsSync, readFileSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import { parseCluster } from '../../config/parse.js';
-import { textOf } from '../../config/text-file.js';
-import { withNode, type Draft } from '../../first-file/draft.js';
-import { quoted } from '../../shell-word.js';
-import { EXIT, Failure } from '../command.js';
-import { DraftingCommand, nodeFlag, replaceFile, type Drafted } from '../drafting-command.js';
-import { shellOn } from '../other-host.js';
+import { decodeTextFile } from '../../config/reading/text-file.js';
+import { addNodeToConfig, type ConfigDraft } from '../setup/draft.js';
+import { shellQuote } from '../../host/shell-quote.js';
+import { EXIT, CommandFailure } from '../command.js';
+import {
+  GenerateConfigCommand,
+  nodeFlag,
+  replaceFileWithBackup,
+  type GeneratedConfigResult,
+} from '../generate-config-command.js';
+import { createRemoteShell } from '../remote-shell.js';
 
-export default class Join extends DraftingCommand {
-  static override summary = 'make this host a node of the cluster that another host has';
+export default class Join extends GenerateConfigCommand {
+  static override summary = 'Add this host to an existing cluster';
   static override description =
-    'Fetches cluster file and key from that host by ssh. If the file does not have this host yet, it is added with the NICs that "baton discover" finds, and the file is written there, too. No daemon is started or restarted.';
+    'Copies the configuration file and the cluster key from another node over SSH. If this host is not yet listed in the file, it is added with the interfaces that "baton discover" finds, and the updated file is also written back to the other node. batond is not started or restarted on either host.';
   static override examples = [
     '<%= config.bin %> <%= command.id %> alpha',
     '<%= config.bin %> <%= command.id %> admin@alpha --sudo',
     '<%= config.bin %> <%= command.id %> root@10.77.0.1 --node beta --ssh "ssh -p 2222" --dry-run',
   ];
   static override args = {
-    host: Args.string({ description: 'a node, as ssh reaches it: as root, or with --sudo', required: true }),
+    host: Args.string({
+      description: 'SSH destination of an existing node. Log in as root, or use --sudo',
+      required: true,
+    }),
   };
   static override flags = {
     node: nodeFlag,
-    ssh: Flags.string({ description: 'the command that reaches it, with its options', default: 'ssh' }),
-    sudo: Flags.boolean({ description: 'become root there by sudo', default: false }),
-    'dry-run': Flags.boolean({ description: 'print the file, and write nothing', default: false }),
+    ssh: Flags.string({ description: 'SSH command to use, including its options', default: 'ssh' }),
+    sudo: Flags.boolean({ description: 'Use sudo to become root on the other node', default: false }),
+    'dry-run': Flags.boolean({
+      description: 'Print the resulting configuration file without writing anything',
+      default: false,
+    }),
   };
 
-  async run(): Promise<Drafted> {
+  async run(): Promise<GeneratedConfigResult> {
     const { args, flags } = await this.parse(Join);
     const { host } = args;
-    if (host.startsWith('-')) throw new Failure(`${host} is no name of a host`, EXIT.usage);
+    if (host.startsWith('-')) throw new CommandFailure(`${host} is not a valid host name`, EXIT.usage);
     const path = resolve(flags.config);
-    const there = shellOn(host, flags);
-    const theirs = there(reading(path, 'baton discover --write'));
-    const text = textOf(theirs);
+    const remote = createRemoteShell(host, flags);
+    const remoteFile = remote(readFileScript(path, 'baton discover --write'));
+    const text = decodeTextFile(remoteFile);
     const cluster = parseCluster(text, `${host}:${path}`);
     const isNew = !cluster.nodes.some(({ name }) => name === flags.node);
-    const draft: Draft | null = isNew
-      ? withNode(text, cluster, flags.node, await this.surveyHost())
+    const draft: ConfigDraft | null = isNew
+      ? addNodeToConfig(text, cluster, flags.node, await this.surveyHost())
       : { text, notes: [] };
-    if (draft === null) throw new Failure(`this host has no address in a subnet of the nodes of ${cluster.name}`);
-    if (flags['dry-run']) return this.deliver(draft, null);
-    this.demandValid(draft);
-    takeKey(cluster.key, there(reading(cluster.key, 'baton keygen')).toString());
-    if (isNew) there(replacing(path, theirs), draft.text);
-    const done = this.deliver(draft, path);
+    if (draft === null)
+      throw new CommandFailure(
+        `this host shares no subnet with the nodes of cluster ${cluster.name}. Give it an address in one of their subnets, then retry.`,
+      );
+    if (flags['dry-run']) return this.writeOrPrint(draft, null);
+    this.assertValid(draft);
+    installKey(cluster.key, remote(readFileScript(cluster.key, 'baton keygen')).toString());
+    if (isNew) remote(replaceFileScript(path, remoteFile), draft.text);
+    const done = this.writeOrPrint(draft, path);
     if (isNew)
       this.log(
-        `wrote it on ${host}, too; other nodes fetch it by the same command, or by "baton apply" there if batond runs`,
+        `Also updated the file on ${host}. If batond is already running, run "baton apply" on ${host} to update the other nodes. Otherwise, run "baton join" on each of them.`,
       );
     this.log(
       isNew && cluster.packages.length === 0
-        ? `next: write packages into the file on ${host}, and fetch it again by this command`
-        : 'next, on each node: baton check --host; baton doctor; systemctl enable --now batond',
+        ? `Next, add your packages to the file on ${host}, and run this command again to copy it here.`
+        : 'Next, run on each node: baton check --host; baton doctor; systemctl enable --now batond',
     );
     return done;
   }
 }
 
-/** Throws Failure. */
-function takeKey(path: string, key: string): void {
-  if (!existsSync(path)) replaceFile(path, key, 0o600);
+/** Writes the cluster key to `path`. Throws `CommandFailure` if a different key is already there. */
+function installKey(path: string, key: string): void {
+  if (!existsSync(path)) replaceFileWithBackup(path, key, 0o600);
   else if (readFileSync(path, 'utf8') !== key)
-    throw new Failure(`${path} is another key than that of the cluster; remove it if no cluster needs it`);
+    throw new CommandFailure(
+      `${path} already exists and differs from the key of the cluster. If no other cluster needs it, remove it and retry.`,
+    );
 }
 
-/** A script that prints the file, or says what to do about it. `maker`: the command that makes it. */
-function reading(path: string, maker: string): string {
-  const refuse = (why: string): string => `{ echo ${quoted(why)} >&2; exit 1; }`;
-  const closed = refuse(`this user may not read ${path}; log in as root, or add --sudo`);
+/**
+ * Returns a shell script that prints the file, or explains why it cannot. `createCommand` is the command to suggest if
+ * the file is missing.
+ */
+function readFileScript(path: string, createCommand: string): string {
+  const refuse = (why: string): string => `{ echo ${shellQuote(why)} >&2; exit 1; }`;
+  const denied = refuse(`this user cannot read ${path}. Log in as root, or add --sudo.`);
   return [
-    `f=${quoted(path)}; d=${quoted(dirname(path))}`,
-    `[ ! -d "$d" ] || [ -x "$d" ] || ${closed}`,
-    `[ -e "$f" ] || ${refuse(`there is no ${path} yet; do there: ${maker}`)}`,
-    `[ -r "$f" ] || ${closed}`,
+    `f=${shellQuote(path)}; d=${shellQuote(dirname(path))}`,
+    `[ ! -d "$d" ] || [ -x "$d" ] || ${denied}`,
+    `[ -e "$f" ] || ${refuse(`${path} does not exist yet. Run on that host: ${createCommand}`)}`,
+    `[ -r "$f" ] || ${denied}`,
     'cat "$f"',
   ].join('; ');
 }
 
-/** A script that puts its input in place of the file, if that is still as it was. Owner and mode stay. */
-function replacing(path: string, before: Buffer): string {
+/**
+ * Returns a shell script that replaces the file with its standard input, provided that the file is unchanged. The owner
+ * and mode are preserved.
+ */
+function replaceFileScript(path: string, before: Buffer): string {
   const digest = createHash('sha256').update(before).digest('hex');
   return [
-    `f=${quoted(path)}`,
-    `{ sha256sum < "$f" | grep -q ${digest} || { echo "$f was changed meanwhile" >&2; exit 1; }; }`,
+    `f=${shellQuote(path)}`,
+    `{ sha256sum < "$f" | grep -q ${digest} || { echo "$f was changed while baton join was running. Run the command again." >&2; exit 1; }; }`,
     'cp -p "$f" "$f.before"',
     'cp -p "$f" "$f.new"',
     'cat > "$f.new"',

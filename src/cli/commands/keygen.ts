@@ -1,25 +1,26 @@
 import { Flags } from '@oclif/core';
 import { existsSync } from 'node:fs';
-import { addKey, dropOldKey, keyId, readKeys, writeNewKey } from '../../config/key.js';
+import { addRotationKey, dropOldKey, keyId, readClusterKeys, writeNewKeyFile } from '../../config/key.js';
 import { readClusterFile } from '../../config/parse.js';
-import { diskFindings } from '../../daemon/disk-readiness.js';
-import type { KeysStatus } from '../../status.js';
-import { BatonCommand, Failure } from '../command.js';
+import { checkArbiterDisks } from '../../host/quorum/disk-readiness.js';
+import type { ClusterKeysStatus } from '../../core/status.js';
+import { BatonCommand, CommandFailure } from '../command.js';
 
-const USUAL = '/etc/baton/cluster.key';
+const DEFAULT_KEY_PATH = '/etc/baton/cluster.key';
 
-interface Made {
+interface KeygenResult {
   file: string;
   made: boolean;
-  /** Ids of the keys in it, the newest last. */
+  /** The IDs of the keys in the file, with the newest last. */
   keys: string[];
 }
 
 export default class Keygen extends BatonCommand {
-  static override summary = 'make a cluster key, or replace it by another without a message lost';
+  static override summary = 'Create the cluster key, or rotate it without downtime';
   static override description = [
-    'One line of 64 hex digits, mode 0600, never over an existing file. Copy it to every node.',
-    'With --rotate a second line is added, the new key. Copy the file to every other node: each batond reads it within a second, takes both keys, and speaks under the new one to all that know it. When all do, the old one is given up, and "baton keygen --rotate --finish" on one node, and a copy to the others, takes it out of the file. A node that was away needs that copy before it is heard again.',
+    'Writes a new key, one line of 64 hexadecimal digits, to a file with mode 0600. An existing file is never overwritten. Every node needs a copy of the file.',
+    'To rotate the key, run "baton keygen --rotate", which adds a new key as a second line, and copy the file to all other nodes. Each batond reloads the file within a second, accepts both keys, and uses the new key with every node that has it. Once all nodes have the new key, the old key is retired.',
+    'Then run "baton keygen --rotate --finish" on one node to remove the old key from the file, and copy the file to the other nodes again. A node that was offline during the rotation cannot rejoin until it has the new file.',
   ].join('\n\n');
   static override examples = [
     '<%= config.bin %> <%= command.id %>',
@@ -29,113 +30,124 @@ export default class Keygen extends BatonCommand {
   ];
   static override enableJsonFlag = true;
   static override flags = {
-    out: Flags.string({ description: `file to make (default: that of the cluster file, else ${USUAL})` }),
-    rotate: Flags.boolean({ description: 'add a new key to the file', default: false }),
+    out: Flags.string({
+      description: `Path of the key file (default: the path set in the configuration file, or ${DEFAULT_KEY_PATH})`,
+    }),
+    rotate: Flags.boolean({ description: 'Start a key rotation by adding a new key to the file', default: false }),
     finish: Flags.boolean({
-      description: 'take the old key out of the file, once every node knows the new one',
+      description: 'Finish the rotation by removing the old key, once every node has the new key',
       dependsOn: ['rotate'],
       default: false,
     }),
     force: Flags.boolean({
-      description: 'even if nodes do not know the new key: they will not be heard',
+      description: 'Finish even if some nodes lack the new key, which cuts those nodes off from the cluster',
       dependsOn: ['finish'],
       default: false,
     }),
-    'dry-run': Flags.boolean({ description: 'say what would be done', default: false }),
+    'dry-run': Flags.boolean({ description: 'Show what would be done, without doing it', default: false }),
   };
 
-  async run(): Promise<Made> {
+  async run(): Promise<KeygenResult> {
     const { flags } = await this.parse(Keygen);
-    const file = flags.out ?? keyOf(flags.config) ?? USUAL;
+    const file = flags.out ?? configuredKeyPath(flags.config) ?? DEFAULT_KEY_PATH;
     if (!flags.rotate) return this.make(file, flags['dry-run']);
     if (!flags.finish) return this.rotate(file, flags['dry-run']);
     if (!flags.force) {
-      await this.demandAll(file, flags['run-dir']);
-      demandDisks(flags.config, file);
+      await this.requireNewKeyOnAllNodes(file, flags['run-dir']);
+      requireNewKeyOnDisks(flags.config, file);
     }
     return this.finish(file, flags['dry-run']);
   }
 
-  private make(file: string, dryRun: boolean): Made {
+  private make(file: string, dryRun: boolean): KeygenResult {
     if (dryRun) {
       if (existsSync(file))
-        throw new Failure(`${file} exists and is left as it is; go on with it, or name another file with --out`);
-      this.log(`a new key goes into ${file}`);
+        throw new CommandFailure(
+          `${file} already exists and was not changed. Keep using that key, or choose another file with --out.`,
+        );
+      this.log(`A new key would be written to ${file}.`);
       return { file, made: false, keys: [] };
     }
-    refusing(() => writeNewKey(file));
-    this.log(`made ${file}; copy it to every node, mode 0600, or let baton join fetch it there`);
-    return { file, made: true, keys: readKeys(file).map(keyId) };
+    withErrorsAsFailure(() => writeNewKeyFile(file));
+    this.log(`Created ${file}. Copy it to every other node with mode 0600, or run "baton join" there to fetch it.`);
+    return { file, made: true, keys: readClusterKeys(file).map(keyId) };
   }
 
-  private rotate(file: string, dryRun: boolean): Made {
-    const present = refusing(() => readKeys(file)).map(keyId);
+  private rotate(file: string, dryRun: boolean): KeygenResult {
+    const present = withErrorsAsFailure(() => readClusterKeys(file)).map(keyId);
     if (dryRun && present.length === 1) {
-      this.log(`a new key goes into ${file}, below ${present[0]!}`);
+      this.log(`A new key would be added to ${file}, after the current key ${present[0]!}.`);
       return { file, made: false, keys: present };
     }
-    const [older, newer] = refusing(() => addKey(file)) as [string, string];
+    const [older, newer] = withErrorsAsFailure(() => addRotationKey(file)) as [string, string];
     this.log(
       [
-        `added the key ${newer} to ${file}, below ${older}`,
-        `now copy ${file} to every other node, mode 0600; no batond need be restarted`,
-        'baton status tells who does not know it yet; when all do: baton keygen --rotate --finish',
+        `Added the new key ${newer} to ${file}, after the current key ${older}.`,
+        `Now copy ${file} to every other node with mode 0600. You do not need to restart batond.`,
+        '"baton status" shows which nodes still lack the new key. When all have it, run: baton keygen --rotate --finish',
       ].join('\n'),
     );
     return { file, made: true, keys: [older, newer] };
   }
 
-  private finish(file: string, dryRun: boolean): Made {
-    const present = refusing(() => readKeys(file)).map(keyId);
+  private finish(file: string, dryRun: boolean): KeygenResult {
+    const present = withErrorsAsFailure(() => readClusterKeys(file)).map(keyId);
     if (dryRun && present.length > 1) {
-      this.log(`the key ${present[0]!} goes out of ${file}, ${present[1]!} stays`);
+      this.log(`The old key ${present[0]!} would be removed from ${file}, leaving ${present[1]!}.`);
       return { file, made: false, keys: present };
     }
-    const kept = refusing(() => dropOldKey(file));
-    this.log(`${file} holds the key ${kept} alone; now copy it to every other node, mode 0600`);
+    const kept = withErrorsAsFailure(() => dropOldKey(file));
+    this.log(`${file} now contains only the key ${kept}. Copy it to every other node with mode 0600.`);
     return { file, made: true, keys: [kept] };
   }
 
-  /** The daemon of this node knows who takes the new key. Throws Failure. */
-  private async demandAll(file: string, runDir: string): Promise<void> {
+  /** Asks the local daemon whether every node accepts the new key, and throws `CommandFailure` if not. */
+  private async requireNewKeyOnAllNodes(file: string, runDir: string): Promise<void> {
     const { keys } = (await this.withDaemon(runDir, (control) => control.status())).status;
-    const why = unreadiness(file, keys);
-    if (why !== null) throw new Failure(`${why}\nor, if they are gone for good: --force`);
+    const why = rotationBlocker(file, keys);
+    if (why !== null)
+      throw new CommandFailure(`${why}\nTo finish anyway, for example because a node will never return, add --force.`);
   }
 }
 
-/** Without the old key nobody could tell whose a disk is if its header was written under that key. */
-function demandDisks(config: string, file: string): void {
+/**
+ * Throws `CommandFailure` if an arbiter disk's header was written with the old key. Without that key, no node could tell which
+ * cluster owns the disk.
+ */
+function requireNewKeyOnDisks(config: string, file: string): void {
   if (!existsSync(config)) return;
   const { cluster } = readClusterFile(config);
-  const old = diskFindings(
+  const old = checkArbiterDisks(
     cluster,
-    refusing(() => readKeys(file)),
+    withErrorsAsFailure(() => readClusterKeys(file)),
   ).find(({ what }) => what === 'old-key');
-  if (old !== undefined) throw new Failure(`${old.text}; ${old.fix}`);
+  if (old !== undefined) throw new CommandFailure(`${old.text}; ${old.fix}`);
 }
 
-/** Null: every node takes the new key. */
-function unreadiness(file: string, keys: KeysStatus): string | null {
-  const present = refusing(() => readKeys(file)).map(keyId);
+/** Returns the reason why the rotation cannot finish yet, or null if every node accepts the new key. */
+function rotationBlocker(file: string, keys: ClusterKeysStatus): string | null {
+  const present = withErrorsAsFailure(() => readClusterKeys(file)).map(keyId);
   if (present.length > 1 && present.join() !== keys.file.join())
-    return `batond has not read ${file} yet: it has ${keys.file.join(' and ')}; wait a second, or see baton status`;
+    return `batond has not reloaded ${file} yet, and is still using ${keys.file.join(' and ')}. Retry in a second, or check "baton status".`;
   if (keys.lacking.length > 0)
-    return `${keys.lacking.join(', ')} do not know the new key ${present.at(-1)!}: copy ${file} there`;
+    return `the new key ${present.at(-1)!} is missing on ${keys.lacking.join(', ')}. Copy ${file} there.`;
   if (keys.unheard.length > 0)
-    return `${keys.unheard.join(', ')} were not heard yet, and may know no other key: copy ${file} there and wait until they are up`;
+    return `no heartbeat has arrived from ${keys.unheard.join(', ')}, which may have only the old key. Copy ${file} there, and wait until every node is online.`;
   return null;
 }
 
-function refusing<T>(act: () => T): T {
+function withErrorsAsFailure<T>(act: () => T): T {
   try {
     return act();
   } catch (error) {
-    throw new Failure((error as Error).message);
+    throw new CommandFailure((error as Error).message);
   }
 }
 
-/** The file that the cluster file names; null while there is no cluster file. Throws ClusterFileError for a wrong one. */
-function keyOf(config: string): string | null {
+/**
+ * Returns the key path from the configuration file, or null if that file does not exist. Throws `ClusterFileError` if
+ * it is invalid.
+ */
+function configuredKeyPath(config: string): string | null {
   return existsSync(config) ? readClusterFile(config).cluster.key : null;
 }

@@ -1,45 +1,55 @@
 import { Flags } from '@oclif/core';
 import type { Cluster } from '../../config/cluster.js';
 import { readClusterFile } from '../../config/parse.js';
-import type { PathStatus } from '../../status.js';
+import type { HeartbeatPathStatus } from '../../core/status.js';
 import { BatonCommand, EXIT } from '../command.js';
-import { hearingNow } from '../full-polling.js';
-import { pathTable } from '../output/cluster-text.js';
-import { linksText, matrixText, type Matrix } from '../output/links-text.js';
-import { nicDocuments, type NicDocument } from '../output/status-document.js';
-import { paintFor } from '../output/paint.js';
+import { measureConnectivity } from '../../render/text/full-polling.js';
+import { heartbeatPathTable } from '../../render/text/cluster-text.js';
+import { linksText, connectivityMatrixText, type NetworkConnectivity } from '../../render/text/links-text.js';
+import { nicsToJson, type NicJson } from '../output/status-document.js';
+import { colorizerFor } from '../../render/text/colors.js';
 
 export default class Links extends BatonCommand {
-  static override summary = 'show each NIC with its evidence and the paths to the other nodes, or who hears whom';
-  static override description =
-    '--matrix asks for full polling of one window first, so that every NIC speaks, and names the likely culprit: which NIC, direction, switch or trunk.';
+  static override summary = "Show details of this node's interfaces and heartbeat paths";
+  static override description = `With --matrix, every interface in the cluster briefly sends poll frames, and the command shows which interfaces receive from which. If frames are lost, it names the likely cause (an interface, one direction of a link, a switch or a trunk) and exits with code ${EXIT.degraded}.`;
   static override examples = ['<%= config.bin %> <%= command.id %>', '<%= config.bin %> <%= command.id %> --matrix'];
   static override enableJsonFlag = true;
-  static override flags = { matrix: Flags.boolean({ description: 'the hearing of each net', default: false }) };
+  static override flags = {
+    matrix: Flags.boolean({ description: 'Test each network and show its connectivity matrix', default: false }),
+  };
 
-  async run(): Promise<{ node: string; nics: NicDocument[]; paths: PathStatus[]; matrix?: Matrix[] }> {
+  async run(): Promise<{
+    node: string;
+    nics: NicJson[];
+    paths: HeartbeatPathStatus[];
+    matrix?: NetworkConnectivity[];
+  }> {
     const { flags } = await this.parse(Links);
-    const paint = paintFor(process.stdout);
+    const paint = colorizerFor(process.stdout);
     return this.withDaemon(flags['run-dir'], async (control) => {
       if (!flags.matrix) {
         const daemon = await control.status();
         for (const line of linksText(daemon, paint)) this.log(line);
         const { paths } = daemon.status;
-        if (paths.length > 0) for (const line of ['', ...pathTable(paths, daemon.status.alarms, paint)]) this.log(line);
-        return { node: daemon.status.node, nics: nicDocuments(daemon, Date.now()), paths };
+        if (paths.length > 0)
+          for (const line of ['', ...heartbeatPathTable(paths, daemon.status.alarms, paint)]) this.log(line);
+        return { node: daemon.status.node, nics: nicsToJson(daemon, Date.now()), paths };
       }
       const cluster = this.clusterFile(flags.config);
-      const { daemon, matrices: matrix } = await hearingNow(control, cluster);
+      const { daemon, matrices: matrix } = await measureConnectivity(control, cluster);
       for (const [i, one] of matrix.entries()) {
         if (i > 0) this.log('');
-        for (const line of matrixText(one, paint)) this.log(line);
+        for (const line of connectivityMatrixText(one, paint)) this.log(line);
       }
       if (matrix.some(({ suspicions }) => suspicions.length > 0)) process.exitCode = EXIT.degraded;
-      return { node: daemon.status.node, nics: nicDocuments(daemon, Date.now()), paths: daemon.status.paths, matrix };
+      return { node: daemon.status.node, nics: nicsToJson(daemon, Date.now()), paths: daemon.status.paths, matrix };
     });
   }
 
-  /** Names the NICs that nobody has heard yet; the daemon's own view serves without it. */
+  /**
+   * Reads the configuration, or returns null if it cannot. The configuration is needed only to list NICs from which no
+   * frame has arrived yet.
+   */
   private clusterFile(path: string): Cluster | null {
     try {
       return readClusterFile(path).cluster;

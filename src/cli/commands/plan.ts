@@ -1,36 +1,38 @@
 import { Args } from '@oclif/core';
 import { readClusterFile } from '../../config/parse.js';
-import { showProblem } from '../../config/problem.js';
+import { formatConfigProblem } from '../../config/problem.js';
 import { BatonCommand, EXIT } from '../command.js';
-import { paintFor } from '../output/paint.js';
-import { planText } from '../output/plan-text.js';
-import { makePlan, problemsOf, type Plan as Planned } from '../plan.js';
+import { colorizerFor } from '../../render/text/colors.js';
+import { changePlanText } from '../output/plan-text.js';
+import { planConfigChange, whyConfigPlanIsBlocked, type ConfigChangePlan as Planned } from '../plan.js';
 import { ProgressLine } from '../progress-line.js';
 
 export default class Plan extends BatonCommand {
-  static override summary = 'say what applying a cluster file would do, and check it on every node';
+  static override summary = 'Preview the effect of applying a configuration file';
   static override description =
-    'Each node compares the file with its NICs, units, scripts and agents. The simulator tells how long each address is without an answer. Nothing changes. Exit code 1: it cannot be applied as things are.';
+    'Lists the differences from the active configuration. Every online node checks the file against its own interfaces, systemd units, scripts and agents, and the simulator predicts the downtime of each virtual IP. Nothing is changed. The exit code is 1 if the file cannot be applied now.';
   static override examples = [
     '<%= config.bin %> <%= command.id %>',
     '<%= config.bin %> <%= command.id %> ./cluster.yaml',
   ];
   static override enableJsonFlag = true;
-  static override args = { file: Args.string({ description: 'cluster file (default: --config)' }) };
+  static override args = {
+    file: Args.string({ description: 'Configuration file to preview (default: the file given by --config)' }),
+  };
 
   async run(): Promise<Planned> {
     const { args, flags } = await this.parse(Plan);
     const name = args.file ?? flags.config;
     const file = readClusterFile(name);
-    const paint = paintFor(process.stdout);
+    const paint = colorizerFor(process.stdout);
     const progress = new ProgressLine();
-    progress.show('every node reads the file');
+    progress.show('Checking the configuration on every node');
     const plan = await this.withDaemon(flags['run-dir'], (control) =>
-      makePlan(control, flags['run-dir'], name, file, true),
+      planConfigChange(control, flags['run-dir'], name, file, true, flags['state-dir']),
     ).finally(() => progress.end());
-    for (const warning of file.warnings) this.log(`${paint.warn('warning')} ${showProblem(name, warning)}`);
-    for (const line of planText(plan, paint)) this.log(line);
-    const problems = problemsOf(plan);
+    for (const warning of file.warnings) this.log(`${paint.warn('warning')} ${formatConfigProblem(name, warning)}`);
+    for (const line of changePlanText(plan, paint)) this.log(line);
+    const problems = whyConfigPlanIsBlocked(plan);
     for (const text of problems) this.logToStderr(`baton: ${text}`);
     if (problems.length > 0) process.exitCode = EXIT.refused;
     return plan;

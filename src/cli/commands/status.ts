@@ -3,28 +3,31 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { DaemonStatus } from '../../client/document.js';
 import { NoDaemon } from '../../client/control.js';
 import { BatonCommand, EXIT } from '../command.js';
-import { endWithReader } from '../interruption.js';
-import { paintFor } from '../output/paint.js';
-import { degradations, statusDocument, type StatusDocument } from '../output/status-document.js';
+import { exitWhenStdoutCloses } from '../interruption.js';
+import { colorizerFor } from '../../render/text/colors.js';
+import { statusFindings } from '../../render/text/findings.js';
+import { buildStatusDocument, type StatusDocument } from '../output/status-document.js';
 import { statusText } from '../output/status-text.js';
 
 const CLEAR = '\u001b[H\u001b[2J\u001b[3J';
 
 export default class Status extends BatonCommand {
-  static override summary = 'show the cluster, its nodes and packages, and the NICs and nets of this node';
-  static override description =
-    'SINCE counts from when the batond of this node saw the change, so it is never longer than that has run. For the past of a package see "baton report".';
+  static override summary = "Show alarms and the state of the nodes, the packages and this node's interfaces";
+  static override description = [
+    'Problems are listed first. CRITICAL means that clients cannot reach a service, or that split brain is possible. WARNING means that baton has absorbed a fault, or that redundancy is reduced.',
+    'The SINCE column counts from the moment when batond on this node saw the change, so it never exceeds the uptime of batond. For the history of a package, use "baton report".',
+  ].join('\n\n');
   static override examples = [
     '<%= config.bin %> <%= command.id %>',
     '<%= config.bin %> <%= command.id %> --watch',
-    '<%= config.bin %> <%= command.id %> --check && echo all well',
+    '<%= config.bin %> <%= command.id %> --check && echo healthy',
     '<%= config.bin %> <%= command.id %> --json',
   ];
   static override enableJsonFlag = true;
   static override flags = {
-    watch: Flags.boolean({ char: 'w', description: 'again every second, until interrupted', default: false }),
+    watch: Flags.boolean({ char: 'w', description: 'Refresh every second until interrupted', default: false }),
     check: Flags.boolean({
-      description: `exit ${EXIT.degraded} if anything is less than it should be (${EXIT.noQuorum} without quorum), and say what`,
+      description: `List every problem on standard error, and exit with code ${EXIT.degraded} if there is any (${EXIT.noQuorum} if this node has no quorum)`,
       default: false,
     }),
   };
@@ -34,21 +37,24 @@ export default class Status extends BatonCommand {
     const runDir = flags['run-dir'];
     if (flags.watch && !this.jsonEnabled()) await this.watch(runDir);
     const daemon = await this.withDaemon(runDir, (control) => control.status());
-    const paint = paintFor(process.stdout);
+    const paint = colorizerFor(process.stdout);
     for (const line of statusText(daemon, paint, process.stdout.columns)) this.log(line);
     if (flags.check) {
-      const wrong = degradations(daemon);
-      for (const text of wrong) this.logToStderr(`baton: degraded: ${text}`);
-      if (wrong.length > 0)
+      const problems = statusFindings(daemon.status);
+      for (const { severity, text, advice } of problems) {
+        this.logToStderr(`baton: ${severity}: ${text}`);
+        if (advice !== undefined) this.logToStderr(`  Effect: ${advice.effect}\n  What to do: ${advice.action}`);
+      }
+      if (problems.length > 0)
         process.exitCode = daemon.status.membership?.quorum === false ? EXIT.noQuorum : EXIT.degraded;
     }
-    return statusDocument(daemon, Date.now());
+    return buildStatusDocument(daemon, Date.now());
   }
 
-  /** Never returns; a daemon that restarts meanwhile is waited for. */
+  /** Redraws the status every second and never returns. If the daemon restarts, the loop waits for it. */
   private async watch(runDir: string): Promise<never> {
-    const paint = paintFor(process.stdout);
-    endWithReader();
+    const paint = colorizerFor(process.stdout);
+    exitWhenStdoutCloses();
     for (;;) {
       let lines: string[];
       try {

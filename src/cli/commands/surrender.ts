@@ -1,23 +1,26 @@
 import { Flags } from '@oclif/core';
-import { ClusterCommand, dryRunFlag } from '../cluster-command.js';
-import type { Operated } from '../operate.js';
+import { ClusterOperationCommand, dryRunFlag } from '../cluster-command.js';
+import type { OperatorResult } from '../operator-request.js';
 
-export default class Surrender extends ClusterCommand {
-  static override summary = 'all that this node runs goes to other nodes';
-  static override description = 'Refused, with the reason, if nobody can receive all of it: nothing moves then.';
+export default class Surrender extends ClusterOperationCommand {
+  static override summary = 'Move all packages from this node to other nodes';
+  static override description =
+    'If any of the packages cannot run elsewhere, the command prints the reason and moves nothing. To also keep packages from returning to this node, use "baton node halt".';
   static override examples = [
     '<%= config.bin %> <%= command.id %>',
     '<%= config.bin %> <%= command.id %> --to beta --dry-run',
   ];
   static override enableJsonFlag = true;
   static override flags = {
-    to: Flags.string({ description: 'the node that receives (default: the best for each package)' }),
+    to: Flags.string({
+      description: 'Node to move the packages to (default: the best available node for each package)',
+    }),
     ...dryRunFlag,
   };
 
-  async run(): Promise<Operated> {
+  async run(): Promise<OperatorResult> {
     const { flags } = await this.parse(Surrender);
     const to = flags.to === undefined ? {} : { to: flags.to };
-    return this.steer(flags['run-dir'], { ask: 'surrender', ...to, dryRun: flags['dry-run'] });
+    return this.sendAdminRequest(flags['run-dir'], { ask: 'surrender', ...to, dryRun: flags['dry-run'] });
   }
 }

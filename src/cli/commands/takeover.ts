@@ -1,20 +1,21 @@
 import { Args } from '@oclif/core';
-import { ClusterCommand, dryRunFlag } from '../cluster-command.js';
-import type { Operated } from '../operate.js';
+import { ClusterOperationCommand, dryRunFlag } from '../cluster-command.js';
+import type { OperatorResult } from '../operator-request.js';
 
-export default class Takeover extends ClusterCommand {
-  static override summary = 'all that another node runs comes to this one';
-  static override description = 'Refused, with the reason, if this node cannot receive all of it: nothing moves then.';
+export default class Takeover extends ClusterOperationCommand {
+  static override summary = 'Move all packages from another node to this node';
+  static override description =
+    'If this node cannot run all of the packages, the command prints the reason and moves nothing.';
   static override examples = [
     '<%= config.bin %> <%= command.id %> beta',
     '<%= config.bin %> <%= command.id %> beta --dry-run',
   ];
   static override enableJsonFlag = true;
-  static override args = { node: Args.string({ description: 'the node that is emptied', required: true }) };
+  static override args = { node: Args.string({ description: 'Node to take the packages from', required: true }) };
   static override flags = dryRunFlag;
 
-  async run(): Promise<Operated> {
+  async run(): Promise<OperatorResult> {
     const { args, flags } = await this.parse(Takeover);
-    return this.steer(flags['run-dir'], { ask: 'takeover', node: args.node, dryRun: flags['dry-run'] });
+    return this.sendAdminRequest(flags['run-dir'], { ask: 'takeover', node: args.node, dryRun: flags['dry-run'] });
   }
 }

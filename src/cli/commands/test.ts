@@ -2,42 +2,41 @@ import { Flags } from '@oclif/core';
 import { NoDaemon, type Control } from '../../client/control.js';
 import type { Cluster } from '../../config/cluster.js';
 import { readClusterFile } from '../../config/parse.js';
-import { unknownWord } from '../../config/problem.js';
-import { testFencing, type FenceTest } from '../../daemon/fence-test.js';
-import { observeHost } from '../../daemon/host.js';
-import { selfOf } from '../../daemon/own-node.js';
-import type { PathStatus } from '../../status.js';
-import { BatonCommand, EXIT, Failure } from '../command.js';
+import { unknownNameMessage } from '../../config/problem.js';
+import { testFencing, type FenceTestResult } from '../../daemon/fence-test.js';
+import { listHostNics } from '../../host/host.js';
+import { findOwnNode } from '../../host/own-node.js';
+import type { HeartbeatPathStatus } from '../../core/status.js';
+import { BatonCommand, EXIT, CommandFailure } from '../command.js';
 import {
-  connectionsOf,
-  tryAll,
-  SIZE_MAX,
-  SIZE_MIN,
-  type Connection,
-  type Untried,
-  type Wanted,
-} from '../echo/connections.js';
-import { hearingNow } from '../full-polling.js';
-import { pathTable } from '../output/cluster-text.js';
-import { connectionText } from '../output/connection-text.js';
-import { matrixText, type Matrix } from '../output/links-text.js';
-import { paintFor } from '../output/paint.js';
-import { table } from '../output/table.js';
+  planPingTests,
+  runPingTests,
+  PING_SIZE_MAX,
+  PING_SIZE_MIN,
+  type PingTestResult,
+  type PingTest,
+  type PingTestOptions,
+} from '../echo/ping-tests.js';
+import { measureConnectivity } from '../../render/text/full-polling.js';
+import { heartbeatPathTable } from '../../render/text/cluster-text.js';
+import { pingTestText } from '../output/ping-test-text.js';
+import { connectivityMatrixText, type NetworkConnectivity } from '../../render/text/links-text.js';
+import { colorizerFor } from '../../render/text/colors.js';
+import { formatTable } from '../../render/text/table.js';
 
-interface Tested {
-  connections: Connection[];
-  hearing: Matrix[];
-  /** Ways of the heartbeats to the other nodes, as the daemon says. */
-  paths: PathStatus[];
-  /** Devices of the fence agents. */
-  fencing: FenceTest[];
+interface TestResult {
+  connections: PingTestResult[];
+  hearing: NetworkConnectivity[];
+  /** The heartbeat paths to the other nodes, as the daemon reports them. */
+  paths: HeartbeatPathStatus[];
+  /** The result of querying the device of each fence agent. */
+  fencing: FenceTestResult[];
 }
 
 export default class Test extends BatonCommand {
-  static override summary =
-    'try every connection: ping to all targets and nodes, the paths of the heartbeats, full polling on every net, the fence agents';
+  static override summary = 'Test the network connections and fence agents of this node';
   static override description =
-    "Every address is asked by small packets and by such as fill the NIC's MTU: a damaged cable, or a switch port with a smaller MTU, passes only the small ones, and then everything works but downloads.";
+    'Pings every node and ping target, shows the heartbeat paths, checks which interfaces can reach each other on every network, and asks each fence agent for its status. Every address is pinged with small packets and with packets of the full MTU size, because a damaged cable or a switch port with a smaller MTU can pass small packets and drop large ones. The exit code is 1 if a test fails.';
   static override examples = [
     '<%= config.bin %> <%= command.id %>',
     '<%= config.bin %> <%= command.id %> --net public',
@@ -45,28 +44,34 @@ export default class Test extends BatonCommand {
   ];
   static override enableJsonFlag = true;
   static override flags = {
-    net: Flags.string({ description: 'one net only' }),
-    nic: Flags.string({ description: 'ping out of this NIC of the node only' }),
+    net: Flags.string({ description: 'Test only this network' }),
+    nic: Flags.string({ description: 'Send pings only from this interface' }),
     size: Flags.integer({
-      description: "bytes of the large packets, IP header included (default: the NIC's MTU)",
-      min: SIZE_MIN,
-      max: SIZE_MAX,
+      description: 'Size of the large packets in bytes, including the IP header (default: the MTU of the interface)',
+      min: PING_SIZE_MIN,
+      max: PING_SIZE_MAX,
     }),
-    count: Flags.integer({ description: 'requests of each size to an address', min: 1, max: 1000, default: 3 }),
+    count: Flags.integer({
+      description: 'Number of pings of each size to send to each address',
+      min: 1,
+      max: 1000,
+      default: 3,
+    }),
     node: Flags.string({
-      description: "this host's node in the cluster file (default: the daemon's, else the host's name)",
+      description:
+        'Name of this node in the configuration file (default: the name that batond uses, or else the host name)',
     }),
   };
 
-  async run(): Promise<Tested> {
+  async run(): Promise<TestResult> {
     const { flags } = await this.parse(Test);
     const { cluster } = readClusterFile(flags.config);
     const nets = cluster.nets.map(({ name }) => name);
     if (flags.net !== undefined && !nets.includes(flags.net))
-      throw new Failure(unknownWord('net', flags.net, nets), EXIT.usage);
+      throw new CommandFailure(unknownNameMessage('network', flags.net, nets), EXIT.usage);
     const control = await this.connect(flags['run-dir']).catch((error: unknown) => {
       if (!(error instanceof NoDaemon)) throw error;
-      this.logToStderr(`baton: ${error.message.split('\n')[0]!}: only ping is tried`);
+      this.logToStderr(`baton: ${error.message.split('\n')[0]!}\nOnly the tests that do not need batond will run.`);
       return null;
     });
     try {
@@ -79,23 +84,23 @@ export default class Test extends BatonCommand {
   private async test(
     cluster: Cluster,
     control: Control | null,
-    wanted: Wanted & { node?: string | undefined },
-  ): Promise<Tested> {
+    wanted: PingTestOptions & { node?: string | undefined },
+  ): Promise<TestResult> {
     const { net, nic } = wanted;
     const before = await control?.status();
-    const self = selfOf(cluster, wanted.node ?? before?.status.node);
+    const self = findOwnNode(cluster, wanted.node ?? before?.status.node);
     const carriers = Object.fromEntries(before?.status.nets.map(({ name, carrier }) => [name, carrier]) ?? []);
-    const host = await observeHost().catch(() => []);
-    const connections = await this.ping(connectionsOf(cluster, self, host, carriers, wanted));
-    const heard = control ? await hearingNow(control, cluster, net) : null;
-    const hearing = heard?.matrices ?? [];
-    const paths = (heard?.daemon.status.paths ?? []).filter((path) => net === undefined || path.net === net);
+    const host = await listHostNics().catch(() => []);
+    const connections = await this.ping(planPingTests(cluster, self, host, carriers, wanted));
+    const connectivity = control ? await measureConnectivity(control, cluster, net) : null;
+    const hearing = connectivity?.matrices ?? [];
+    const paths = (connectivity?.daemon.status.paths ?? []).filter((path) => net === undefined || path.net === net);
     const fencing = net === undefined && nic === undefined ? await testFencing(cluster, self.name) : [];
-    const paint = paintFor(process.stdout);
-    for (const line of connectionText(connections, paint)) this.log(line);
-    const alarms = heard?.daemon.status.alarms ?? [];
-    if (paths.length > 0) for (const line of ['', ...pathTable(paths, alarms, paint)]) this.log(line);
-    for (const matrix of hearing) for (const line of ['', ...matrixText(matrix, paint)]) this.log(line);
+    const paint = colorizerFor(process.stdout);
+    for (const line of pingTestText(connections, paint)) this.log(line);
+    const alarms = connectivity?.daemon.status.alarms ?? [];
+    if (paths.length > 0) for (const line of ['', ...heartbeatPathTable(paths, alarms, paint)]) this.log(line);
+    for (const matrix of hearing) for (const line of ['', ...connectivityMatrixText(matrix, paint)]) this.log(line);
     this.showFencing(fencing);
     const good =
       fencing.every(({ answers }) => answers !== false) &&
@@ -106,22 +111,24 @@ export default class Test extends BatonCommand {
     return { connections, hearing, paths, fencing };
   }
 
-  /** The other tests are worth something without it. */
-  private async ping(plan: readonly Untried[]): Promise<Connection[]> {
+  /** Runs the ping tests, or skips them if ping cannot be run, because the other tests are still useful. */
+  private async ping(plan: readonly PingTest[]): Promise<PingTestResult[]> {
     try {
-      return await tryAll(plan);
+      return await runPingTests(plan);
     } catch {
-      this.logToStderr('baton: the program ping does not run; do: apt-get install iputils-ping');
+      this.logToStderr(
+        'baton: the ping tests were skipped, because the ping program could not be run. To install it, run: apt-get install iputils-ping',
+      );
       return plan.map((it) => ({ ...it, answers: null, largeAnswers: null, received: 0, meanMs: null }));
     }
   }
 
-  private showFencing(fencing: readonly FenceTest[]): void {
+  private showFencing(fencing: readonly FenceTestResult[]): void {
     if (fencing.length === 0) return;
-    const paint = paintFor(process.stdout);
-    const said = { true: paint.good('answers'), false: paint.bad('fails'), null: paint.dim('not asked') };
-    const rows = fencing.map(({ agent, node, answers, text }) => [agent, node, said[`${answers}`], text]);
-    const columns = ['FENCE AGENT', 'SHUTS', 'RESULT', ''].map((title) => ({ title }));
-    for (const line of ['', ...table(columns, rows, paint.dim)]) this.log(line);
+    const paint = colorizerFor(process.stdout);
+    const resultLabels = { true: paint.good('answers'), false: paint.bad('fails'), null: paint.dim('not tested') };
+    const rows = fencing.map(({ agent, node, answers, text }) => [agent, node, resultLabels[`${answers}`], text]);
+    const columns = ['FENCE AGENT', 'NODE', 'RESULT', ''].map((title) => ({ title }));
+    for (const line of ['', ...formatTable(columns, rows, paint.dim)]) this.log(line);
   }
 }

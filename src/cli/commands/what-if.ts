@@ -1,18 +1,18 @@
 import { Flags } from '@oclif/core';
-import type { Blow } from '../../drill/foresight/blow.js';
-import type { Prediction } from '../../drill/foresight/prediction.js';
-import { duration, parseFault } from '../../drill/scenario.js';
-import { EXIT, Failure } from '../command.js';
-import { checkWritable, writePictures } from '../drill-files.js';
-import { paintFor } from '../output/paint.js';
-import { predictionText } from '../output/prediction-text.js';
+import type { TimedFault } from '../../simulation/what-if/user-faults.js';
+import type { FaultImpactPrediction } from '../../simulation/what-if/prediction.js';
+import { duration, parseFault } from '../../../drivers/scenario/scenario.js';
+import { EXIT, CommandFailure } from '../command.js';
+import { checkWritable, writeHtmlReports } from '../report-files.js';
+import { colorizerFor } from '../../render/text/colors.js';
+import { formatWhatIfPrediction } from '../output/prediction-text.js';
 import { ProgressLine } from '../progress-line.js';
-import { SituationCommand } from '../situation-command.js';
+import { FaultAnalysisCommand } from '../fault-analysis-command.js';
 
-export default class WhatIf extends SituationCommand {
-  static override summary = 'say what faults would do to this cluster as it is now';
+export default class WhatIf extends FaultAnalysisCommand {
+  static override summary = 'Predict what would happen to the cluster after one or more faults';
   static override description =
-    'Restores the live cluster into the simulator (packages, holders, dead NICs, lost nodes, locks), deals the faults in virtual time, and tells what follows, the outage that clients would see, and who holds what in the end. Touches nothing. With --config on the command line it takes that cluster file, with all well. Faults are those of scenarios.';
+    'Copies the current state of the cluster into the simulator, including its packages, active nodes, failed interfaces, offline nodes and locks, and injects the faults there. The output shows the resulting events, the downtime that clients would see, and the node on which each package would end up. The real cluster is not affected. With --config on the command line, the simulation starts from that configuration file, with all components healthy. Faults use the same syntax as in scenario files, such as "power-off NODE" or "cut NODE.INTERFACE".';
   static override examples = [
     '<%= config.bin %> <%= command.id %> "power-off alpha"',
     '<%= config.bin %> <%= command.id %> "cut alpha.eth0" "switch-off right" --at 0s,2s',
@@ -23,55 +23,70 @@ export default class WhatIf extends SituationCommand {
   static override strict = false;
   static override usage = ['what-if FAULT... [--at TIMES] [--rehearsals N] [--config FILE]'];
   static override flags = {
-    at: Flags.string({ description: 'when each fault falls, such as 0s,2s (default: all at once)' }),
+    at: Flags.string({
+      description: 'When each fault occurs, as a comma-separated list such as 0s,2s (default: all at once)',
+    }),
     rehearsals: Flags.integer({
-      description: 'so many, each at another moment of polls and heartbeats; the first one is told',
+      description:
+        'Number of simulation runs. Each run injects the faults at a different point between heartbeats. Events are shown for the first run only',
       default: 3,
       min: 1,
       max: 1000,
     }),
-    html: Flags.string({ description: 'a picture of the first one, as one HTML page', helpValue: '<file>' }),
+    html: Flags.string({
+      description: 'Write a self-contained HTML report of the first simulation run to this file',
+      helpValue: '<file>',
+    }),
   };
 
-  async run(): Promise<Prediction> {
+  async run(): Promise<FaultImpactPrediction> {
     const { argv, flags } = await this.parse(WhatIf);
     const faults = this.faults(argv as string[], flags.at);
     await checkWritable(flags.html);
     const situation = await this.situation(flags);
-    const { predict } = await import('../../drill/foresight/prediction.js');
+    const { predictFaultImpact: predict } = await import('../../simulation/what-if/prediction.js');
     const progress = new ProgressLine();
-    const prediction = await this.rehearsing((signal) =>
+    const prediction = await this.runCancelable((signal) =>
       predict(situation, faults, {
         rehearsals: flags.rehearsals,
-        onRehearsed: (count) => progress.show(`rehearsal ${count} of ${flags.rehearsals}`),
+        onRehearsed: (count) => progress.show(`Simulation run ${count} of ${flags.rehearsals}`),
         signal,
       }),
     ).finally(() => progress.end());
-    for (const line of predictionText(prediction, paintFor(process.stdout))) this.log(line);
-    if (flags.html !== undefined) this.log(`picture: ${await writePictures([prediction.drill], flags.html)}`);
+    for (const line of formatWhatIfPrediction(prediction, colorizerFor(process.stdout))) this.log(line);
+    if (flags.html !== undefined) this.log(`HTML report: ${await writeHtmlReports([prediction.drill], flags.html)}`);
     return prediction;
   }
 
-  private faults(given: string[], at: string | undefined): Blow[] {
+  private faults(given: string[], at: string | undefined): TimedFault[] {
     const joined = given.join(' ');
-    const words = !given.every(isFault) && isFault(joined) ? [joined] : given;
-    if (words.length === 0)
-      throw new Failure('which fault? Name one or more, each in quotes: baton what-if "power-off alpha"', EXIT.usage);
-    const times = at === undefined ? words.map(() => 0) : at.split(',').map((text) => this.moment(text));
-    if (times.length !== words.length)
-      throw new Failure(`--at names ${times.length} times for ${words.length} faults; name one for each`, EXIT.usage);
+    const faultTexts = !given.every(isFault) && isFault(joined) ? [joined] : given;
+    if (faultTexts.length === 0)
+      throw new CommandFailure(
+        'no fault was specified. Put each fault in quotes, for example: baton what-if "power-off alpha"',
+        EXIT.usage,
+      );
+    const times = at === undefined ? faultTexts.map(() => 0) : at.split(',').map((text) => this.parseTime(text));
+    if (times.length !== faultTexts.length)
+      throw new CommandFailure(
+        `--at needs one time for each fault (times given: ${times.length}, faults given: ${faultTexts.length})`,
+        EXIT.usage,
+      );
     const first = Math.min(...times);
-    return words.map((fault, i) => ({ at: times[i]! - first, fault }));
+    return faultTexts.map((fault, i) => ({ at: times[i]! - first, fault }));
   }
 
-  private moment(text: string): number {
+  private parseTime(text: string): number {
     const read = duration.safeParse(text.trim());
     if (read.success) return read.data;
-    throw new Failure(`--at: "${text}" is no time; write a duration such as 2s or 500ms`, EXIT.usage);
+    throw new CommandFailure(`--at: "${text}" is not a valid time. Use a duration such as 2s or 500ms.`, EXIT.usage);
   }
 }
 
-/** Quotes that were forgotten are no reason to refuse, nor a node that is called like a fault: kill arbiter-off. */
+/**
+ * Returns whether the text parses as a fault. This lets the command accept a fault without quotes, even if a node is
+ * named like a fault, as in `kill arbiter-off`.
+ */
 function isFault(text: string): boolean {
   try {
     parseFault(text);

@@ -1,39 +1,41 @@
 import { Args } from '@oclif/core';
-import { unknownWord } from '../../config/problem.js';
+import { unknownNameMessage } from '../../config/problem.js';
 import type { JournalLine } from '../../client/document.js';
-import type { Decision, PackageStatus } from '../../status.js';
-import { BatonCommand, EXIT, Failure } from '../command.js';
-import { packageText, peerText } from '../output/cluster-text.js';
-import { decisionText, eventText } from '../output/events-text.js';
-import { nicText } from '../output/links-text.js';
-import { momentsOf } from '../output/status-document.js';
-import { paintFor } from '../output/paint.js';
-import { span } from '../output/words.js';
-import { linesAbout } from '../output/subject.js';
+import type { DecisionExplanation, PackageStatus } from '../../core/status.js';
+import { BatonCommand, EXIT, CommandFailure } from '../command.js';
+import { arbiterText, packageDetailText, peerDetailText } from '../../render/text/cluster-text.js';
+import { decisionText, eventText } from '../../render/text/events-text.js';
+import { nicDetailText } from '../../render/text/links-text.js';
+import { isoTimeConverter } from '../output/status-document.js';
+import { colorizerFor } from '../../render/text/colors.js';
+import { formatTimeSpan } from '../../render/text/words.js';
+import { eventsAboutSubject, resolveVirtualIpToPackageName } from '../../render/text/subject.js';
 
 /**
- * So many decisions are shown, and so many journal lines from before batond started. More would push the answer off the
- * screen.
+ * The maximum number of decisions to show, and of event log lines from before batond started. More would push the
+ * answer off the screen.
  */
-const SHOWN = 10;
+const MAX_LINES_SHOWN = 10;
 
-interface Answer {
+interface Explanation {
   subject: string;
-  /** Only for a package: why it is where it is, as the whole cluster knows it; the newest first. */
-  reasons?: NonNullable<PackageStatus['reasons']>;
-  decisions: (Omit<Decision, 'at'> & { at: string })[];
   /**
-   * From this node's journal: lines from before batond started. For a node all lines, because its health is not among the
-   * decisions.
+   * The cluster-wide reasons why the package runs where it does, newest first. It is present only if the subject is a
+   * package.
+   */
+  reasons?: NonNullable<PackageStatus['reasons']>;
+  decisions: (Omit<DecisionExplanation, 'at'> & { at: string })[];
+  /**
+   * The entries of this node's event log from before batond started. If the subject is a node or the arbiter, later
+   * entries are included too, because `decisions` does not cover their health.
    */
   earlier: JournalLine[];
 }
 
 export default class Why extends BatonCommand {
-  static override summary =
-    'show the last decisions about a package, node, NIC, net, the arbiter or the key, with their evidence';
+  static override summary = 'Explain the state of a package, node, interface or network';
   static override description =
-    'Why a package is where it is, every node can tell. The evidence below it is what the node that answers saw and decided itself, since batond started and, from its journal, before that: the coordinator has most of it.';
+    'Shows the current state, followed by the most recent decisions and the evidence for each. Any node can explain why a package runs where it does. The decisions are those that this node observed or made, so the coordinator usually has the most detail. Events from before batond last started are taken from the event log.';
   static override examples = [
     '<%= config.bin %> <%= command.id %> web',
     '<%= config.bin %> <%= command.id %> eth0',
@@ -41,21 +43,24 @@ export default class Why extends BatonCommand {
   ];
   static override enableJsonFlag = true;
   static override args = {
-    subject: Args.string({ description: 'a package, node, NIC, net, arbiter, or key', required: true }),
+    subject: Args.string({
+      description: 'Name of a package, node, interface or network, a virtual IP, or the word "arbiter" or "key"',
+      required: true,
+    }),
   };
 
-  async run(): Promise<Answer> {
+  async run(): Promise<Explanation> {
     const { args, flags } = await this.parse(Why);
-    const { subject } = args;
-    const paint = paintFor(process.stdout);
+    const paint = colorizerFor(process.stdout);
     const { daemon, journal } = await this.withDaemon(flags['run-dir'], async (control) => ({
       daemon: await control.status(),
       journal: await control.journal(),
     }));
     const { status } = daemon;
-    const moment = momentsOf(daemon, Date.now());
+    const subject = resolveVirtualIpToPackageName(args.subject, status);
+    const moment = isoTimeConverter(daemon, Date.now());
     const nic = status.nics.find(({ name }) => name === subject);
-    // Whether a NIC carries anything is decided for its net.
+    // If the subject is a NIC, include the decisions about its network, because the active NIC is chosen per network.
     const decisions = status.decisions
       .filter((it) => it.subject === subject || it.subject === nic?.net)
       .sort((a, b) => a.at - b.at);
@@ -66,26 +71,33 @@ export default class Why extends BatonCommand {
     known.push('key');
     const peer = status.peers.find(({ node }) => node === subject);
     const isNode = peer !== undefined || subject === status.node;
-    const until = isNode ? Infinity : Date.now() - daemon.uptimeMs;
-    const earlier = linesAbout(subject, status, journal)
+    const hasNoDecisions = isNode || subject === 'arbiter';
+    const until = hasNoDecisions ? Infinity : Date.now() - daemon.uptimeMs;
+    const earlier = eventsAboutSubject(subject, status, journal)
       .filter(({ time }) => Date.parse(time) < until)
-      .slice(-SHOWN);
+      .slice(-MAX_LINES_SHOWN);
     if (decisions.length === 0 && earlier.length === 0 && !known.includes(subject)) {
-      throw new Failure(unknownWord('package, node, NIC or net', subject, known), EXIT.usage);
+      throw new CommandFailure(unknownNameMessage('package, node, interface or network', subject, known), EXIT.usage);
     }
-    if (nic !== undefined) for (const line of nicText(nic, status.now, paint)) this.log(line);
-    if (one !== undefined) for (const line of packageText(one, status, paint)) this.log(line);
-    if (peer !== undefined) for (const line of peerText(peer, status, paint)) this.log(line);
-    if (subject === status.node) this.log(`${paint.bold(subject)}  this node, batond up for ${span(daemon.uptimeMs)}`);
+    if (nic !== undefined) for (const line of nicDetailText(nic, status.now, paint)) this.log(line);
+    if (one !== undefined) for (const line of packageDetailText(one, status, paint)) this.log(line);
+    if (peer !== undefined) for (const line of peerDetailText(peer, status, paint)) this.log(line);
+    if (subject === 'arbiter') for (const line of arbiterText(status, paint)) this.log(line);
+    if (subject === status.node)
+      this.log(`${paint.bold(subject)}  this node; batond has been running for ${formatTimeSpan(daemon.uptimeMs)}`);
     if (nic !== undefined || one !== undefined) this.log();
-    if (decisions.length === 0 && !isNode)
-      this.log(`nothing was decided about ${subject} since batond started on ${status.node}`);
-    if (decisions.length > SHOWN)
-      this.log(paint.dim(`the last ${SHOWN} of ${decisions.length} decisions; all: --json`));
-    for (const decision of decisions.slice(-SHOWN))
+    if (decisions.length === 0 && !hasNoDecisions)
+      this.log(`No decisions about ${subject} have been recorded since batond started on ${status.node}.`);
+    if (decisions.length > MAX_LINES_SHOWN)
+      this.log(
+        paint.dim(
+          `Showing the last ${MAX_LINES_SHOWN} of ${decisions.length} decisions. Use --json to see all of them.`,
+        ),
+      );
+    for (const decision of decisions.slice(-MAX_LINES_SHOWN))
       for (const line of decisionText(decision, status.now, paint)) this.log(line);
-    const when = isNode ? 'by' : 'before that, by';
-    if (earlier.length > 0) this.log(`\n${when} the journal of ${status.node}:`);
+    const when = hasNoDecisions ? 'Recent' : 'Earlier';
+    if (earlier.length > 0) this.log(`\n${when} events from the event log of ${status.node}:`);
     for (const line of earlier) this.log(eventText(line, paint));
     return {
       subject,

@@ -1,9 +1,9 @@
-/** Runs a program of the system and returns its output. */
+/** Runs a system program and returns its output. */
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
 
-/** Standard output, or nothing if the program is missing or fails. */
-export async function outputOf(program: string, args: string[]): Promise<string | null> {
+/** Returns the program's standard output, or null if the program is missing or fails. */
+export async function commandOutput(program: string, args: string[]): Promise<string | null> {
   try {
     return (
       await promisify(execFile)(program, args, {

@@ -1,110 +1,127 @@
-/** `baton doctor`: turns the evidence into diagnoses, each with the exact fix. Pure. */
-import { hostFindings } from '../../daemon/host-findings.js';
-import { hasGate } from '../../takeover/floating/gate-order.js';
-import { SETTINGS } from '../../takeover/settings.js';
-import { strangers } from '../output/strangers.js';
+/** Turns the host facts that `baton doctor` collected into diagnoses, each with an exact fix. The functions are pure. */
+import { checkHostInterfaces } from '../../host/host-findings.js';
+import { usesGate } from '../../core/takeover/floating/gate-request.js';
+import { NIC_SYSCTLS } from '../../core/takeover/settings.js';
+import { foreignFrameCounts } from '../../render/text/foreign-frames.js';
 import type { Diagnosis } from './diagnosis.js';
-import { TOOLS, type Evidence } from './evidence.js';
-import { savedFirewall } from './firewall.js';
-import { peers } from './peers.js';
-import { managers, named, rivals } from './rivals.js';
-import { rotation } from './rotation.js';
-import { isApart, voters } from './voters.js';
+import { REQUIRED_TOOLS, type HostFacts } from './host-facts.js';
+import { diagnoseSavedGateTables } from './firewall.js';
+import { diagnosePeers } from './peers.js';
+import { diagnoseNetworkManagers, processesNamed, diagnoseCompetingPrograms } from './competing-software.js';
+import { diagnoseKeyRotation } from './key-rotation.js';
+import { hasRunningButSilentPeer, diagnoseVoters } from './voters.js';
 
-function tools({ missingTools, packetSockets, nftables, cluster }: Evidence): Diagnosis[] {
+function tools({ missingTools, packetSockets, nftables, cluster }: HostFacts): Diagnosis[] {
   const found = missingTools.map((tool): Diagnosis => {
-    const fix = `apt-get install ${TOOLS[tool as keyof typeof TOOLS]}`;
-    return { what: 'tool', severity: tool === 'ip' ? 'error' : 'warning', text: `the program ${tool} is missing`, fix };
+    const fix = `Run: apt-get install ${REQUIRED_TOOLS[tool as keyof typeof REQUIRED_TOOLS]}`;
+    return {
+      what: 'tool',
+      severity: tool === 'ip' ? 'error' : 'warning',
+      text: `the ${tool} command is not installed`,
+      fix,
+    };
   });
   if (!packetSockets) {
     found.push({
       what: 'kernel',
       severity: 'error',
-      text: 'this kernel has no packet sockets (AF_PACKET)',
-      fix: 'modprobe af_packet',
+      text: 'this kernel does not support packet sockets (AF_PACKET), which baton needs to test interfaces',
+      fix: 'Run: modprobe af_packet',
     });
   }
   if (!nftables) {
-    const text = 'this kernel has no nftables, which the gate needs';
+    const text =
+      'this kernel does not support nftables, which baton uses to block virtual IPs on a node that has no lease';
     found.push({
       what: 'kernel',
-      severity: hasGate(cluster) ? 'error' : 'note',
+      severity: usesGate(cluster) ? 'error' : 'note',
       text,
-      fix: 'modprobe nf_tables, or write fence: lifetime',
+      fix: 'Run "modprobe nf_tables", or set "fence: lifetime" in the configuration file.',
     });
   }
   return found;
 }
 
-function key(evidence: Evidence): Diagnosis[] {
+function key(evidence: HostFacts): Diagnosis[] {
   if (evidence.key === null) return [];
-  const [text, fix] = evidence.key.split('; ', 2);
-  return [{ what: 'key', severity: 'error', text: text!, fix: fix ?? 'baton keygen' }];
+  const [text, fix] = evidence.key.split(/(?:; |\. |\n)(.*)/s, 2);
+  return [
+    {
+      what: 'key',
+      severity: 'error',
+      text: text!,
+      fix: fix ?? 'Copy the key file from another node. For a new cluster, run: baton keygen',
+    },
+  ];
 }
 
-function serialLine({ line }: Evidence): Diagnosis[] {
+function serialLine({ line }: HostFacts): Diagnosis[] {
   return line.map(({ severity, text, fix }) => ({ what: 'serial-line', severity, text, fix }));
 }
 
-function arbiter({ arbiter: found }: Evidence): Diagnosis[] {
+function arbiter({ arbiter: found }: HostFacts): Diagnosis[] {
   return found.map((finding) => ({ what: 'arbiter', ...finding }));
 }
 
-function disks({ disks: found }: Evidence): Diagnosis[] {
+function disks({ disks: found }: HostFacts): Diagnosis[] {
   return found.map(({ what, severity, text, fix }) => ({ what: `disk-${what}`, severity, text, fix }));
 }
 
-function programs({ programs: found }: Evidence): Diagnosis[] {
+function programs({ programs: found }: HostFacts): Diagnosis[] {
   return found.map((finding) => ({ what: 'program', ...finding }));
 }
 
-function group({ group: found }: Evidence): Diagnosis[] {
+function group({ group: found }: HostFacts): Diagnosis[] {
   return found.map((finding) => ({ what: 'group', ...finding }));
 }
 
-function privileges({ privileges: found }: Evidence): Diagnosis[] {
+function privileges({ privileges: found }: HostFacts): Diagnosis[] {
   return found;
 }
 
-function port({ port: found }: Evidence): Diagnosis[] {
+function port({ port: found }: HostFacts): Diagnosis[] {
   return found.map((finding) => ({ what: 'port-taken', ...finding }));
 }
 
-function networkFiles({ networkFiles: found }: Evidence): Diagnosis[] {
+function networkFiles({ networkFiles: found }: HostFacts): Diagnosis[] {
   return found.map((finding) => ({ what: 'service-address', ...finding }));
 }
 
-function fencing({ fencing: found }: Evidence): Diagnosis[] {
+function fencing({ fencing: found }: HostFacts): Diagnosis[] {
   return found.map(({ what, severity, text, fix }) => ({ what: `fence-${what}`, severity, text, fix }));
 }
 
-function nics({ cluster, self, host, daemon }: Evidence): Diagnosis[] {
+function nics({ cluster, self, host, daemon }: HostFacts): Diagnosis[] {
   const carriers = (daemon?.status.nics ?? []).filter(({ carrying }) => carrying.length > 0).map(({ name }) => name);
-  return hostFindings(cluster, self, host)
+  return checkHostInterfaces(cluster, self, host)
     .filter(({ what, nic }) => what !== 'standby-address' || !carriers.includes(nic))
     .map(({ what, severity, text, fix }) => ({ what, severity, text, fix }));
 }
 
-/** A running daemon sets them; another program that puts them back is the trouble. */
-function settings({ settings: present, daemon }: Evidence): Diagnosis[] {
+/**
+ * Checks the sysctls that batond needs. A running daemon sets them itself, so a wrong value then means that another
+ * program has changed it.
+ */
+function settings({ settings: present, daemon }: HostFacts): Diagnosis[] {
   const differing = present.flatMap(({ nic, name, value }) => {
-    const wanted = SETTINGS.find((setting) => setting.name === name)?.value;
+    const wanted = NIC_SYSCTLS.find((setting) => setting.name === name)?.value;
     if (value === null || wanted === undefined || value === wanted) return [];
     const path = name.replace('{nic}', nic);
     return [{ nic, name, path, wanted, is: `is ${value}, not ${wanted}` }];
   });
-  // A shadow sets nothing.
+  // A daemon in shadow mode only observes the host, so it does not set sysctls.
   if (daemon && !daemon.shadow) {
     return differing.map(({ nic, path, wanted, is }) => ({
       what: 'setting',
       severity: 'warning',
-      text: `net/${path} ${is}, although batond set it`,
-      fix: `find what sets it back (grep -r ${nic} /etc/sysctl.d), then: sysctl -w net/${path}=${wanted}`,
+      text: `sysctl net/${path} ${is}, so another program has changed it since batond set it`,
+      fix: `Find what changes the setting (try "grep -r ${nic} /etc/sysctl.d"), then run: sysctl -w net/${path}=${wanted}`,
     }));
   }
   if (differing.length === 0) return [];
-  const fix = 'batond sets that when it starts, and puts it back when it is stopped';
-  // One for all NICs that have it alike: a server with eight of them would fill the screen.
+  const fix =
+    'No action is needed. batond changes these sysctl settings when it starts, and restores them when it stops.';
+  // Group the NICs that have the same value, because a server with eight NICs would otherwise fill the screen.
   const alike = new Map<string, string[]>();
   for (const { nic, name, is } of differing) {
     const text = `net/${name} ${is}`;
@@ -123,10 +140,13 @@ const KINDS = {
   socket: 'bound socket',
 };
 
-/** Things that name a NIC, and that a local switch does not move. They are reported only. */
-function notMoved({ naming, processes, cluster, daemon }: Evidence): Diagnosis[] {
-  // batond binds its own sockets anew after a local switch.
-  const isOwn = ({ nic, kind, text }: Evidence['naming'][number]): boolean =>
+/**
+ * Reports policy rules, sockets and other objects that refer to a NIC by name, because an interface failover does not
+ * move them.
+ */
+function notMoved({ naming, processes, cluster, daemon }: HostFacts): Diagnosis[] {
+  // Ignore batond's own sockets, because it binds them again after an interface failover.
+  const isOwn = ({ nic, kind, text }: HostFacts['naming'][number]): boolean =>
     daemon !== null && kind === 'socket' && text.includes(`%${nic}:${cluster.port} `);
   const found = naming
     .filter((it) => !isOwn(it))
@@ -134,80 +154,101 @@ function notMoved({ naming, processes, cluster, daemon }: Evidence): Diagnosis[]
       return {
         what: 'not-moved',
         severity: 'note',
-        text: `a ${KINDS[kind]} names ${nic} and does not move: ${text}`,
-        fix: 'make it independent of the NIC, or write one for each NIC of the net',
+        text: `a ${KINDS[kind]} refers to ${nic}, and will not follow the addresses in an interface failover: ${text}`,
+        fix: `Remove the reference to ${nic}, or add an equivalent ${KINDS[kind]} for each interface of the network.`,
       };
     });
-  for (const { name, pid } of named(processes, 'bird', 'bird6', 'zebra', 'bgpd', 'ospfd')) {
-    const text = `${name} runs (process ${pid}): its routes are left to it`;
-    found.push({ what: 'not-moved', severity: 'note', text, fix: 'let it know the standby NICs too' });
+  for (const { name, pid } of processesNamed(processes, 'bird', 'bird6', 'zebra', 'bgpd', 'ospfd')) {
+    const text = `the routing daemon ${name} is running (process ${pid}), and baton does not move its routes in an interface failover`;
+    found.push({
+      what: 'not-moved',
+      severity: 'note',
+      text,
+      fix: `Configure ${name} for the standby interfaces as well.`,
+    });
   }
   return found;
 }
 
-function strangeFrames({ daemon, cluster, self }: Evidence): Diagnosis[] {
-  return strangers(daemon?.status.dropped ?? {}).map(({ who, count }): Diagnosis => {
+function foreignFrames({ daemon, cluster, self }: HostFacts): Diagnosis[] {
+  // The counts of rejected frames never go down, so the current alarms and peer states are needed to tell whether the
+  // problem still exists.
+  const { alarms = [], peers: others = [] } = daemon?.status ?? {};
+  const hasKeyAlarm = alarms.some(({ what }) => what === 'other-key');
+  const isKeyRepaired = !hasKeyAlarm && others.length > 0 && others.every(({ health }) => health === 'alive');
+  return foreignFrameCounts(daemon?.status.dropped ?? {}).map(({ who, count }): Diagnosis => {
     const since = `${count} poll frames since batond started`;
     switch (who) {
       case 'namesake':
         return {
           what: 'namesake',
           severity: 'error',
-          text: `another batond of cluster ${cluster.name} calls itself ${self.name}, too (${since})`,
-          fix: 'start it with its own name: baton daemon --node NAME',
+          text: `another batond of cluster ${cluster.name} also uses the node name ${self.name} (${since})`,
+          fix: 'Find that host, and start batond there under its own node name: baton daemon --node NAME',
         };
       case 'other-key':
+        if (isKeyRepaired)
+          return {
+            what: 'other-key',
+            severity: 'note',
+            text: `messages signed with a different cluster key were ignored earlier (${since}), but all nodes are online now and accept each other's key`,
+            fix: 'No action is needed, unless the count keeps growing. In that case, look for another host that uses the name of this cluster.',
+          };
         return {
           what: 'other-key',
           severity: 'warning',
-          text: `a node of cluster ${cluster.name} has another key and is not heard (${since})`,
-          fix: `compare on every node: sha256sum ${cluster.key}; copy the right one to the node that has another, and restart batond there`,
+          text: hasKeyAlarm
+            ? `a node of cluster ${cluster.name} uses a different cluster key, so its messages are ignored (${since})`
+            : `messages signed with a different cluster key have been ignored (${since}). If the count no longer grows, the problem is over`,
+          fix: `Compare the output of "sha256sum ${cluster.key}" on all nodes. Copy the correct key to the node that differs, and restart batond there.`,
         };
       case 'other-cluster':
         return {
           what: 'other-cluster',
           severity: 'note',
-          text: `a cluster of another name shares a net with this one; its frames are ignored (${since})`,
-          fix: 'none is needed, unless it is a node of this cluster: then correct `cluster` in its file',
+          text: `a baton cluster with a different name is on the same network, and its frames are ignored (${since})`,
+          fix: 'No action is needed, unless that host should belong to this cluster. In that case, correct the "cluster" key in its configuration file.',
         };
       case 'unreadable':
         return {
           what: 'unreadable',
           severity: 'note',
-          text: `frames of EtherType 0x88B5 arrive that this batond cannot read (${since})`,
-          fix: 'none is needed, unless a node runs another version of baton: then install the same everywhere',
+          text: `frames with baton's EtherType (0x88B5) are arriving in a format that this version cannot read (${since})`,
+          fix: 'If a node runs a different version of baton, install the same version on all nodes. Otherwise, no action is needed.',
         };
     }
   });
 }
 
-function directories({ directories: found }: Evidence): Diagnosis[] {
+function directories({ directories: found }: HostFacts): Diagnosis[] {
   return found.map(({ name, problem }): Diagnosis => {
     const lost =
-      name === 'run' ? 'a batond that is killed cannot be followed up' : 'the journal is kept in memory only';
+      name === 'run' ? 'batond will not be able to clean up after a crash' : 'the event log is kept in memory only';
     return {
       what: 'directory',
       severity: 'warning',
-      text: `the ${name} directory ${problem}: ${lost}`,
-      fix: `mend that, or name another directory with --${name}-dir`,
+      text: `the ${name} directory ${problem}, so ${lost}`,
+      fix: `Free up space or make the directory writable, or choose another directory with --${name}-dir.`,
     };
   });
 }
 
-/** Problems that show in the daemon's own status. */
-function fabric({ daemon, cluster }: Evidence): Diagnosis[] {
+/** Reports the problems that appear in the daemon's own status. */
+function fabric({ daemon, cluster }: HostFacts): Diagnosis[] {
   if (!daemon) return [];
   const found: Diagnosis[] = [];
   const { status, lateness } = daemon;
-  // Frames of a node with another key do arrive, but count as not heard: then the net is not to blame.
-  for (const { name } of isApart(status) ? [] : status.nets) {
+  // Skip this check if a peer is running but its messages are rejected, for example because of a different key. Its
+  // frames then do not count as received, although the network works.
+  for (const { name } of hasRunningButSilentPeer(status) ? [] : status.nets) {
     const mine = status.nics.filter((nic) => nic.net === name && nic.health === 'up');
     const others = cluster.nodes.reduce(
       (sum, node) => sum + node.nets.filter((it) => it.net === name).reduce((n, it) => n + 1 + it.standby.length, 0),
       0,
     );
     if (others < 2 || mine.length === 0) continue;
-    // A lone NIC hears nobody where all other nodes are silent, and what is the matter with them is told of each.
+    // If all other nodes are offline, it is normal for a network's only NIC to receive nothing. Each offline node gets
+    // its own diagnosis.
     const isAlone = status.peers.length > 0 && status.peers.every(({ health }) => health !== 'alive');
     if (mine.length === 1 && isAlone && !daemon.shadow) continue;
     if (
@@ -217,8 +258,8 @@ function fabric({ daemon, cluster }: Evidence): Diagnosis[] {
       found.push({
         what: 'fabric',
         severity: 'warning',
-        text: `no NIC of net ${name} hears any other: the other nodes are off, or the fabric does not carry EtherType 0x88B5`,
-        fix: `let the switches of net ${name} forward it, or give the net targets`,
+        text: `no interface on network ${name} receives poll frames. Either the other nodes are down, or the network drops EtherType 0x88B5`,
+        fix: `Configure the switches of network ${name} to forward EtherType 0x88B5, or add ping targets to the network with the "targets" key.`,
       });
     }
   }
@@ -226,17 +267,17 @@ function fabric({ daemon, cluster }: Evidence): Diagnosis[] {
     found.push({
       what: 'late',
       severity: 'warning',
-      text: `batond woke up to ${lateness.maxMs.toFixed(0)} ms late; more than half a poll (${cluster.timing.pollMs} ms) blinds it meanwhile`,
-      fix: 'give the service CAP_SYS_NICE and less load, or write timing: calm',
+      text: `batond has had a scheduling delay of up to ${lateness.maxMs.toFixed(0)} ms, which is more than half the poll interval (${cluster.timing.pollMs} ms). It cannot detect failures while it is delayed`,
+      fix: 'Make sure that batond has CAP_SYS_NICE and reduce the load on this host, or set "timing: calm" in the configuration file.',
     });
   }
   return found;
 }
 
-const ORDER = { error: 0, warning: 1, note: 2 };
+const SEVERITY_ORDER = { error: 0, warning: 1, note: 2 };
 
-/** Gravest first. */
-export function diagnose(evidence: Evidence): Diagnosis[] {
+/** Runs all checks and returns the diagnoses, with the most severe first. */
+export function diagnoseHost(evidence: HostFacts): Diagnosis[] {
   const found = [
     tools,
     key,
@@ -249,18 +290,18 @@ export function diagnose(evidence: Evidence): Diagnosis[] {
     port,
     privileges,
     directories,
-    savedFirewall,
+    diagnoseSavedGateTables,
     nics,
     networkFiles,
-    managers,
-    rivals,
-    strangeFrames,
-    rotation,
+    diagnoseNetworkManagers,
+    diagnoseCompetingPrograms,
+    foreignFrames,
+    diagnoseKeyRotation,
     fabric,
-    peers,
-    voters,
+    diagnosePeers,
+    diagnoseVoters,
     settings,
     notMoved,
-  ].flatMap((look) => look(evidence));
-  return found.sort((a, b) => ORDER[a.severity] - ORDER[b.severity]);
+  ].flatMap((check) => check(evidence));
+  return found.sort((a, b) => SEVERITY_ORDER[a.severity] - SEVERITY_ORDER[b.severity]);
 }

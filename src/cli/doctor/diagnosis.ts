@@ -1,8 +1,11 @@
-/** One thing that `baton doctor` found on this host, and how to mend it. */
+/** One problem that `baton doctor` found on this host, and how to fix it. */
 export interface Diagnosis {
-  /** Stable word, for `--json`. */
+  /** A stable code that identifies the problem in `--json` output. */
   what: string;
-  /** `error`: baton cannot do its work, or the host loses by it. `warning`: it will be disturbed. `note`: what it does not do, or does by itself. */
+  /**
+   * `error` means that baton cannot work or would harm the host. `warning` means that something will interfere with
+   * baton. `note` describes something that baton does not handle, or handles automatically.
+   */
   severity: 'error' | 'warning' | 'note';
   text: string;
   fix: string;

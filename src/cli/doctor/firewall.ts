@@ -1,16 +1,20 @@
-/** Files of this host's firewall in which baton's own tables were saved, which no file may bring back. Pure. */
+/**
+ * Diagnoses firewall files that contain a saved copy of baton's own nftables tables, which no file may restore. The
+ * functions are pure.
+ */
 import type { Diagnosis } from './diagnosis.js';
-import type { Evidence } from './evidence.js';
+import type { HostFacts } from './host-facts.js';
 
 /**
- * Beside a batond that runs the kernel refuses the whole file, for the tables are batond's own; and what nft lists of tables
- * without their daemon it cannot read back. `flush ruleset` may have been done by then, so no firewall is left.
+ * Returns an error for each such file. While batond runs, it owns the tables, so the kernel rejects the whole file. nft
+ * also cannot read back its own listing of tables whose daemon is gone. By then `flush ruleset` may have run, which
+ * leaves the host without a firewall.
  */
-export function savedFirewall({ savedGates }: Evidence): Diagnosis[] {
+export function diagnoseSavedGateTables({ savedGates }: HostFacts): Diagnosis[] {
   return savedGates.map((path) => ({
     what: 'saved-gate',
     severity: 'error',
-    text: `${path} holds baton's own tables, which no file may bring back: the next load may leave this host without any firewall`,
-    fix: `sed -i '/^table \\(arp\\|inet\\) baton {/,/^}/d' ${path} && nft -c -f ${path}; how to save one without them: docs/gate.md`,
+    text: `${path} contains a saved copy of baton's nftables tables. Loading the file will fail, and may leave this host without any firewall`,
+    fix: `Remove the tables from the file (docs/configuring/gate.md explains how to save a ruleset without them). Run: sed -i '/^table \\(arp\\|inet\\) baton {/,/^}/d' ${path} && nft -c -f ${path}`,
   }));
 }

@@ -1,14 +1,14 @@
-/** Finds baton's own tables (the gate) in what nft lists and in files of a firewall. Pure. */
+/** Finds baton's own nftables tables (the gate) in the output of nft and in firewall files. The functions are pure. */
 
-/** One table in the output of nft, which indents everything within a table. */
-const GATE = /^table (?:arp|inet) baton \{.*?^\}\n?/gms;
+/** Matches one of baton's tables in the output of nft, which indents everything within a table. */
+const GATE_TABLE = /^table (?:arp|inet) baton \{.*?^\}\n?/gms;
 
-/** Removes the gate from the output of `nft list ruleset`. */
-export function withoutGate(ruleset: string): string {
-  return ruleset.replace(GATE, '');
+/** Removes baton's tables from the output of `nft list ruleset`. */
+export function stripGateTables(ruleset: string): string {
+  return ruleset.replace(GATE_TABLE, '');
 }
 
-/** Does this firewall file define baton's tables? */
-export function holdsGate(text: string): boolean {
+/** Returns whether the firewall file defines baton's tables. */
+export function definesGateTables(text: string): boolean {
   return /^\s*table\s+(?:arp|inet)\s+baton\b/m.test(text);
 }

@@ -1,83 +1,86 @@
-/** Collects what `baton doctor` judges about this host. Changes nothing; what cannot be read is left out. */
+/**
+ * Collects the facts about this host that `baton doctor` evaluates. It changes nothing, and omits whatever it cannot
+ * read.
+ */
 import { accessSync, constants, existsSync, readlinkSync, statfsSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import type { DaemonStatus } from '../../client/document.js';
 import type { Cluster, ClusterNode } from '../../config/cluster.js';
-import { KeyError, readKeys } from '../../config/key.js';
-import { arbiterAsked, type ArbiterFinding } from '../../daemon/arbiter-readiness.js';
-import { disksAsked, type DiskFinding } from '../../daemon/disk-readiness.js';
-import { lineFindings, type LineFinding } from '../../daemon/line-readiness.js';
-import { fenceReadiness, type FenceFinding } from '../../daemon/fence-readiness.js';
-import { programReadiness, type ProgramFinding } from '../../daemon/program-readiness.js';
-import { groupFindings, type GroupFinding } from '../../daemon/group.js';
-import { heartbeatPortFindings, type PortFinding } from '../../daemon/port-holder.js';
-import { rootPrivilegeFindings, type PrivilegeFinding } from '../../daemon/privileges.js';
-import { observeHost, type HostNic } from '../../daemon/host.js';
-import { namesIn, readIfAny } from '../../daemon/host-files.js';
-import { networkFileFindings, type NetworkFileFinding } from '../../daemon/network-files.js';
-import { firstName } from '../../daemon/other-names.js';
-import { hasProgram } from '../../daemon/program.js';
-import { SETTINGS } from '../../takeover/settings.js';
-import { holdsGate, withoutGate } from './gate-tables.js';
-import { outputOf } from './output-of.js';
-import { signsOfLife } from './sign-of-life.js';
+import { KeyError, readClusterKeys } from '../../config/key.js';
+import { checkArbiterEndpoints, type ArbiterFinding } from '../../host/quorum/arbiter-readiness.js';
+import { checkArbiterDisksWithTimeout, type ArbiterDiskFinding } from '../../host/quorum/disk-readiness.js';
+import { checkSerialLine, type SerialLineFinding } from '../../host/network/serial-readiness.js';
+import { checkFenceAgents, type FenceFinding } from '../../host/quorum/fence-readiness.js';
+import { checkPackagePrograms, type ProgramFinding } from '../../host/programs/program-readiness.js';
+import { checkSocketGroup, type UnixGroupProblem } from '../../host/group.js';
+import { checkHeartbeatPort, type UdpPortConflictFinding } from '../../host/network/port-holder.js';
+import { checkPrivilegesIfRoot, type PrivilegeFinding } from '../../host/privileges.js';
+import { listHostNics, type HostNic } from '../../host/host.js';
+import { listDirectoryOrEmpty, readFileOrNull } from '../../host/host-files.js';
+import { checkNetworkConfigFiles, type NetworkFileFinding } from '../../host/network/network-files.js';
+import { resolveAltname } from '../../host/network/altnames.js';
+import { isProgramInPath } from '../../../drivers/program.js';
+import { NIC_SYSCTLS } from '../../core/takeover/settings.js';
+import { definesGateTables, stripGateTables } from './gate-tables.js';
+import { commandOutput } from './command-output.js';
+import { probeSilentPeers } from './peer-probe.js';
 
-export interface Process {
+export interface HostProcess {
   pid: number;
   name: string;
   args: string[];
 }
 
-export interface Evidence {
+export interface HostFacts {
   cluster: Cluster;
   self: ClusterNode;
   host: HostNic[];
-  /** Programs that baton's commands and the lab call, but that are not installed. */
+  /** The programs that baton's commands and test lab need but that are not installed. */
   missingTools: string[];
-  processes: Process[];
-  /** Present values of the kernel's settings; null: no such file. */
+  processes: HostProcess[];
+  /** The current values of the relevant sysctls. A value is null if the sysctl does not exist. */
   settings: { nic: string; role: 'primary' | 'standby'; name: string; value: string | null }[];
-  /** NICs that systemd-networkd strips when they lose their carrier → their .network file, without its folder. */
+  /** Maps each NIC whose addresses systemd-networkd removes on carrier loss to the base name of its .network file. */
   networkd: Record<string, string>;
-  /** NICs that NetworkManager strips when they lose their carrier. */
+  /** The NICs whose addresses NetworkManager removes on carrier loss. */
   networkManager: string[];
-  /** Lines of /etc/network/interfaces and interfaces.d that name a NIC. */
+  /** The lines of /etc/network/interfaces and interfaces.d that name a NIC. */
   interfaces: { nic: string; line: string }[];
-  /** Policy rules, nexthop objects, firewall rules and bound sockets that name a NIC. */
+  /** The policy rules, nexthop objects, firewall rules and bound sockets that refer to a NIC by name. */
   naming: { nic: string; kind: 'rule' | 'nexthop' | 'firewall' | 'socket'; text: string }[];
-  /** Floating addresses in the host's network configuration. */
+  /** The floating addresses that appear in the host's network configuration files. */
   networkFiles: NetworkFileFinding[];
-  /** Files of the host's firewall in which baton's tables were saved. */
+  /** The host's firewall files that contain a saved copy of baton's nftables tables. */
   savedGates: string[];
   packetSockets: boolean;
   nftables: boolean;
-  /** What is wrong with the key. */
+  /** The problem with the cluster key, or null if there is none. */
   key: string | null;
-  /** What is wrong with an etcd as arbiter, or with the certificates for it. */
+  /** The problems with the etcd arbiter or its certificates. */
   arbiter: ArbiterFinding[];
-  /** What is wrong with the arbiter's disks. */
-  disks: DiskFinding[];
-  /** What is wrong with the serial line. */
-  line: LineFinding[];
+  /** The problems with the arbiter disks. */
+  disks: ArbiterDiskFinding[];
+  /** The problems with the serial line. */
+  line: SerialLineFinding[];
   fencing: FenceFinding[];
-  /** What is wrong with the group of the control socket. */
-  group: GroupFinding[];
-  /** What is wrong with commands and units of packages. */
+  /** The problems with the Unix group of the control socket. */
+  group: UnixGroupProblem[];
+  /** The problems with the commands and systemd units of packages. */
   programs: ProgramFinding[];
-  /** What the kernel refuses batond. */
+  /** The privileges that batond needs but the kernel denies. */
   privileges: PrivilegeFinding[];
-  /** Other programs that hold the UDP port of heartbeats. */
-  port: PortFinding[];
+  /** The other programs that are bound to the UDP heartbeat port. */
+  port: UdpPortConflictFinding[];
   /** The daemon's directories that cannot be written. `problem` continues a sentence that begins with the directory's name. */
   directories: { name: 'run' | 'state'; problem: string }[];
-  /** For nodes that the daemon does not hear: node → what answers there, in words. */
+  /** Maps each node that sends no heartbeats to a description of how it responds to ping, ARP or NDP. */
   signs: Record<string, string>;
   daemon: DaemonStatus | null;
 }
 
-export const TOOLS = { ip: 'iproute2', nft: 'nftables', ping: 'iputils-ping' } as const;
+export const REQUIRED_TOOLS = { ip: 'iproute2', nft: 'nftables', ping: 'iputils-ping' } as const;
 
-function networkOf(pid: string): string | null {
+function networkNamespace(pid: string): string | null {
   try {
     return readlinkSync(`/proc/${pid}/ns/net`);
   } catch {
@@ -85,30 +88,33 @@ function networkOf(pid: string): string | null {
   }
 }
 
-/** Processes of this network namespace. Those in containers are left out: their NICs are others, even if the names are equal. */
-function processes(): Process[] {
-  const own = networkOf('self');
-  return namesIn('/proc')
-    .filter((it) => /^\d+$/.test(it) && [null, own].includes(networkOf(it)))
+/**
+ * Lists the processes in this network namespace. Processes in containers are omitted, because they have different NICs
+ * even if the names are the same.
+ */
+function processes(): HostProcess[] {
+  const own = networkNamespace('self');
+  return listDirectoryOrEmpty('/proc')
+    .filter((it) => /^\d+$/.test(it) && [null, own].includes(networkNamespace(it)))
     .flatMap((pid) => {
-      const name = readIfAny(`/proc/${pid}/comm`)?.trim();
-      const args = readIfAny(`/proc/${pid}/cmdline`)?.split('\0').filter(Boolean) ?? [];
+      const name = readFileOrNull(`/proc/${pid}/comm`)?.trim();
+      const args = readFileOrNull(`/proc/${pid}/cmdline`)?.split('\0').filter(Boolean) ?? [];
       return name === undefined ? [] : [{ pid: Number(pid), name, args }];
     });
 }
 
-function settingsOf(self: ClusterNode): Evidence['settings'] {
-  return nicsOf(self).flatMap(({ nic, role }) =>
-    SETTINGS.filter((setting) => setting.role === 'both' || setting.role === role).map(({ name }) => ({
+function readSysctls(self: ClusterNode): HostFacts['settings'] {
+  return configuredNics(self).flatMap(({ nic, role }) =>
+    NIC_SYSCTLS.filter((setting) => setting.role === 'both' || setting.role === role).map(({ name }) => ({
       nic,
       role,
       name,
-      value: readIfAny(`/proc/sys/net/${name.replace('{nic}', nic)}`)?.trim() ?? null,
+      value: readFileOrNull(`/proc/sys/net/${name.replace('{nic}', nic)}`)?.trim() ?? null,
     })),
   );
 }
 
-export function nicsOf(self: ClusterNode): { nic: string; role: 'primary' | 'standby'; net: string }[] {
+export function configuredNics(self: ClusterNode): { nic: string; role: 'primary' | 'standby'; net: string }[] {
   return self.nets.flatMap(({ net, primary, standby }) => [
     { nic: primary, role: 'primary' as const, net },
     ...standby.map((nic) => ({ nic, role: 'standby' as const, net })),
@@ -118,32 +124,32 @@ export function nicsOf(self: ClusterNode): { nic: string; role: 'primary' | 'sta
 function networkd(host: readonly HostNic[]): Record<string, string> {
   return Object.fromEntries(
     host.flatMap(({ nic, ifindex }) => {
-      const state = readIfAny(`/run/systemd/netif/links/${ifindex}`) ?? '';
-      const said = (key: string): string =>
+      const state = readFileOrNull(`/run/systemd/netif/links/${ifindex}`) ?? '';
+      const stateValue = (key: string): string =>
         new RegExp(`^${key}=(.*)$`, 'm').exec(state)?.[1]?.replaceAll('"', '') ?? '';
-      const file = said('NETWORK_FILE');
-      if (file === '' || said('ADMIN_STATE') === 'unmanaged') return [];
-      const files = [file, ...said('NETWORK_FILE_DROPINS').split(':').filter(Boolean)];
+      const file = stateValue('NETWORK_FILE');
+      if (file === '' || stateValue('ADMIN_STATE') === 'unmanaged') return [];
+      const files = [file, ...stateValue('NETWORK_FILE_DROPINS').split(':').filter(Boolean)];
       const last = (key: string): string | undefined =>
         files
           .flatMap((path) => [
-            ...(readIfAny(path) ?? '').matchAll(new RegExp(`^\\s*${key}\\s*=\\s*(\\S+)\\s*$`, 'gim')),
+            ...(readFileOrNull(path) ?? '').matchAll(new RegExp(`^\\s*${key}\\s*=\\s*(\\S+)\\s*$`, 'gim')),
           ])
           .at(-1)?.[1];
       // ConfigureWithoutCarrier keeps a NIC's addresses when the carrier is lost, unless IgnoreCarrierLoss says otherwise.
-      const isDeaf = /^(?:yes|true|on|1|infinity)$/i.test(
+      const ignoresCarrierLoss = /^(?:yes|true|on|1|infinity)$/i.test(
         last('IgnoreCarrierLoss') ?? last('ConfigureWithoutCarrier') ?? '',
       );
-      return isDeaf ? [] : [[nic, basename(file)]];
+      return ignoresCarrierLoss ? [] : [[nic, basename(file)]];
     }),
   );
 }
 
 async function networkManager(): Promise<string[]> {
-  const lines = (await outputOf('nmcli', ['-t', '-f', 'DEVICE,STATE', 'device']))?.split('\n') ?? [];
+  const lines = (await commandOutput('nmcli', ['-t', '-f', 'DEVICE,STATE', 'device']))?.split('\n') ?? [];
   const folder = '/etc/NetworkManager/conf.d';
-  const settled = namesIn(folder)
-    .map((file) => readIfAny(join(folder, file)) ?? '')
+  const settled = listDirectoryOrEmpty(folder)
+    .map((file) => readFileOrNull(join(folder, file)) ?? '')
     .filter((text) => /^\s*ignore-carrier\s*=\s*(?:yes|true|on|1)\s*$/im.test(text))
     .flatMap((text) => [...text.matchAll(/interface-name:([^\s;,]+)/g)].map(([, nic]) => nic));
   return lines.flatMap((line) => {
@@ -152,31 +158,31 @@ async function networkManager(): Promise<string[]> {
   });
 }
 
-function interfaces(): Evidence['interfaces'] {
+function interfaces(): HostFacts['interfaces'] {
   const folder = '/etc/network/interfaces.d';
-  const files = ['/etc/network/interfaces', ...namesIn(folder).map((file) => join(folder, file))];
+  const files = ['/etc/network/interfaces', ...listDirectoryOrEmpty(folder).map((file) => join(folder, file))];
   return files.flatMap((file) =>
-    (readIfAny(file) ?? '').split('\n').flatMap((raw) => {
+    (readFileOrNull(file) ?? '').split('\n').flatMap((raw) => {
       const line = raw.trim();
-      const words = line.split(/\s+/);
-      if (words[0] !== 'iface' && words[0] !== 'allow-hotplug') return [];
-      const nics = words[0] === 'iface' ? words.slice(1, 2) : words.slice(1);
+      const fields = line.split(/\s+/);
+      if (fields[0] !== 'iface' && fields[0] !== 'allow-hotplug') return [];
+      const nics = fields[0] === 'iface' ? fields.slice(1, 2) : fields.slice(1);
       return nics.map((nic) => ({ nic, line }));
     }),
   );
 }
 
-async function naming(nics: readonly string[]): Promise<Evidence['naming']> {
+async function findNicReferences(nics: readonly string[]): Promise<HostFacts['naming']> {
   const [rules4, rules6, nexthops, firewall, sockets] = await Promise.all([
-    outputOf('ip', ['rule', 'show']),
-    outputOf('ip', ['-6', 'rule', 'show']),
-    outputOf('ip', ['nexthop', 'show']),
-    outputOf('nft', ['list', 'ruleset']),
-    outputOf('ss', ['-Htuna']),
+    commandOutput('ip', ['rule', 'show']),
+    commandOutput('ip', ['-6', 'rule', 'show']),
+    commandOutput('ip', ['nexthop', 'show']),
+    commandOutput('nft', ['list', 'ruleset']),
+    commandOutput('ss', ['-Htuna']),
   ]);
-  const found: Evidence['naming'] = [];
+  const found: HostFacts['naming'] = [];
   const seek = (
-    kind: Evidence['naming'][number]['kind'],
+    kind: HostFacts['naming'][number]['kind'],
     text: string | null,
     names: (nic: string) => string[],
   ): void => {
@@ -190,31 +196,35 @@ async function naming(nics: readonly string[]): Promise<Evidence['naming']> {
   seek('rule', rules4, (nic) => [` iif ${nic} `, ` oif ${nic} `]);
   seek('rule', rules6, (nic) => [` iif ${nic} `, ` oif ${nic} `]);
   seek('nexthop', nexthops, (nic) => [` dev ${nic} `]);
-  seek('firewall', firewall && withoutGate(firewall), (nic) => [`"${nic}"`]);
+  seek('firewall', firewall && stripGateTables(firewall), (nic) => [`"${nic}"`]);
   seek('socket', sockets, (nic) => [`%${nic}:`]);
   return found;
 }
 
-/** Looks through the firewall files that the units of Debian and Fedora load, and the folders they include. */
+/**
+ * Returns the firewall files that contain baton's tables. It searches the files that the nftables units of Debian and
+ * Fedora load, and their include directories.
+ */
 function savedGates(): string[] {
   const folders = ['/etc/nftables', '/etc/nftables.d'];
-  const included = folders.flatMap((folder) => namesIn(folder).map((file) => join(folder, file)));
+  const included = folders.flatMap((folder) => listDirectoryOrEmpty(folder).map((file) => join(folder, file)));
   const files = ['/etc/nftables.conf', '/etc/sysconfig/nftables.conf', ...included];
-  return files.filter((file) => holdsGate(readIfAny(file) ?? ''));
+  return files.filter((file) => definesGateTables(readFileOrNull(file) ?? ''));
 }
 
-async function diskProblems(cluster: Cluster): Promise<DiskFinding[]> {
+async function diskProblems(cluster: Cluster): Promise<ArbiterDiskFinding[]> {
   try {
-    return await disksAsked(cluster, readKeys(cluster.key));
+    return await checkArbiterDisksWithTimeout(cluster, readClusterKeys(cluster.key));
   } catch {
-    // Without the key nobody can say whose the disks are; that the key is missing is reported elsewhere.
+    // Without the cluster key, it is impossible to verify which cluster the arbiter disks belong to. The missing key is
+    // reported separately.
     return [];
   }
 }
 
 function keyProblem(path: string): string | null {
   try {
-    readKeys(path);
+    readClusterKeys(path);
     return null;
   } catch (error) {
     if (error instanceof KeyError) return error.message;
@@ -225,8 +235,11 @@ function keyProblem(path: string): string | null {
 /** A disk with less free space than this counts as full. */
 const FREE_MIN_BYTES = 1024 * 1024;
 
-/** A directory that is not there yet is no problem: batond makes it. Only root's view of it is batond's own. */
-export function directoryProblem(path: string): string | null {
+/**
+ * Returns why the directory is not writable, or null. A missing directory is fine, because batond creates it. The check
+ * runs only as root, because only root has the same access as batond.
+ */
+export function whyDirectoryIsNotWritable(path: string): string | null {
   if (process.getuid?.() !== 0 || !existsSync(path)) return null;
   try {
     accessSync(path, constants.W_OK);
@@ -238,47 +251,47 @@ export function directoryProblem(path: string): string | null {
   }
 }
 
-/** Throws an Error when the NICs cannot be listed. */
-export async function gather(
+/** Collects all facts about this host. Throws an `Error` if the NICs cannot be listed. */
+export async function collectHostFacts(
   cluster: Cluster,
   self: ClusterNode,
   daemon: DaemonStatus | null,
   directories: Record<'run' | 'state', string>,
-): Promise<Evidence> {
-  const host = await observeHost();
+): Promise<HostFacts> {
+  const host = await listHostNics();
   return {
     cluster,
     self,
     host,
-    missingTools: Object.keys(TOOLS).filter((tool) => !hasProgram(tool)),
+    missingTools: Object.keys(REQUIRED_TOOLS).filter((tool) => !isProgramInPath(tool)),
     processes: processes(),
-    settings: settingsOf(self),
+    settings: readSysctls(self),
     networkd: networkd(host),
     networkManager: await networkManager(),
-    interfaces: interfaces().map(({ nic, line }) => ({ nic: firstName(nic, host), line })),
-    naming: await naming(nicsOf(self).map(({ nic }) => nic)),
-    networkFiles: networkFileFindings(cluster, host),
+    interfaces: interfaces().map(({ nic, line }) => ({ nic: resolveAltname(nic, host), line })),
+    naming: await findNicReferences(configuredNics(self).map(({ nic }) => nic)),
+    networkFiles: checkNetworkConfigFiles(cluster, host),
     savedGates: savedGates(),
     packetSockets: existsSync('/proc/net/packet'),
-    // Only root may ask. For other users nftables counts as present.
+    // Only root can query nftables, so for other users the check is skipped and nftables is assumed to work.
     nftables:
       process.getuid?.() !== 0 ||
       existsSync('/sys/module/nf_tables') ||
-      (await outputOf('nft', ['list', 'tables'])) !== null,
+      (await commandOutput('nft', ['list', 'tables'])) !== null,
     key: keyProblem(cluster.key),
-    arbiter: await arbiterAsked(cluster),
+    arbiter: await checkArbiterEndpoints(cluster),
     disks: await diskProblems(cluster),
-    line: lineFindings(self),
-    fencing: (await fenceReadiness(cluster)).findings,
-    programs: await programReadiness(cluster, self),
-    group: await groupFindings(cluster),
-    privileges: rootPrivilegeFindings(self),
-    port: heartbeatPortFindings(cluster, self),
+    line: checkSerialLine(self),
+    fencing: (await checkFenceAgents(cluster)).findings,
+    programs: await checkPackagePrograms(cluster, self),
+    group: await checkSocketGroup(cluster),
+    privileges: checkPrivilegesIfRoot(self),
+    port: checkHeartbeatPort(cluster, self),
     directories: (['run', 'state'] as const).flatMap((name) => {
-      const problem = directoryProblem(directories[name]);
+      const problem = whyDirectoryIsNotWritable(directories[name]);
       return problem === null ? [] : [{ name, problem }];
     }),
-    signs: await signsOfLife(cluster, daemon),
+    signs: await probeSilentPeers(cluster, daemon),
     daemon,
   };
 }

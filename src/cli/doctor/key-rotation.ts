@@ -1,23 +1,23 @@
-/** While the cluster's key is being replaced: the next thing to do. */
-import { rotationOf } from '../output/keys-text.js';
+/** Suggests the next step while the cluster key is being rotated. */
+import { keyRotationPhase } from '../output/keys-text.js';
 import type { Diagnosis } from './diagnosis.js';
-import type { Evidence } from './evidence.js';
+import type { HostFacts } from './host-facts.js';
 
-export function rotation({ daemon, cluster }: Evidence): Diagnosis[] {
+export function diagnoseKeyRotation({ daemon, cluster }: HostFacts): Diagnosis[] {
   if (!daemon) return [];
   const { keys } = daemon.status;
   const [older, newer = older] = keys.file;
   const note = (text: string, fix: string): Diagnosis[] => [{ what: 'key-rotation', severity: 'note', text, fix }];
-  switch (rotationOf(keys)) {
+  switch (keyRotationPhase(keys)) {
     case 'spreading':
       return note(
-        `the key ${newer} is to replace ${older}, and ${[...keys.lacking, ...keys.unheard].join(', ')} may not know it`,
-        `copy ${cluster.key} there; a batond that runs takes both keys within a second`,
+        `the cluster key is being rotated from ${older} to ${newer}, and ${[...keys.lacking, ...keys.unheard].join(', ')} may not have the new key`,
+        `Copy ${cluster.key} there. A running batond reloads the file within a second.`,
       );
     case 'given-up':
       return note(
-        `the key ${newer} has replaced ${older}, which is still in the file`,
-        `on one node: baton keygen --rotate --finish; then copy ${cluster.key} to the others`,
+        `the new cluster key ${newer} has replaced ${older}, but the old key is still in the key file`,
+        `Run "baton keygen --rotate --finish" on one node, then copy ${cluster.key} to the other nodes.`,
       );
     case 'none':
     case 'settling':

@@ -1,87 +1,104 @@
-/** For each node that this one does not hear: the likely reason, and what to do on that node. */
-import { livesApart } from '../../health/stranger.js';
-import type { Alarm, NodeStatus } from '../../status.js';
-import { strangers } from '../output/strangers.js';
-import { isAbout } from '../output/subject.js';
+/** Diagnoses each node from which no heartbeats arrive: it gives the likely reason, and what to do on that node. */
+import { findPeerKeyOrConfigMismatchAlarm } from '../../core/health/foreign-heartbeats.js';
+import type { Alarm, NodeStatus } from '../../core/status.js';
+import { foreignFrameCounts } from '../../render/text/foreign-frames.js';
+import { alarmMentionsNode } from '../../render/text/subject.js';
 import type { Diagnosis } from './diagnosis.js';
-import type { Evidence } from './evidence.js';
+import type { HostFacts } from './host-facts.js';
 
-/** What shows, in words, that a node runs although this one does not hear it; undefined: nothing does. */
-export function signOfLife({ daemon, signs }: Evidence): string | undefined {
+/**
+ * Describes the evidence that another node is running although its heartbeats do not arrive. Returns undefined if there
+ * is none.
+ */
+export function describeSignsOfSilentPeer({ daemon, signs }: HostFacts): string | undefined {
   if (!daemon) return undefined;
   const { status } = daemon;
-  const apart = livesApart(status.alarms);
+  const apart = findPeerKeyOrConfigMismatchAlarm(status.alarms);
   if (apart !== undefined) return apart.text;
   const silent = status.peers.filter(({ health }) => health !== 'alive');
   const sign = silent.flatMap(({ node }) => {
-    if (framesOf(status, node)) return [`polling frames of ${node} come in`];
-    return signs[node] === undefined ? [] : [`${node} is there: ${signs[node]}`];
+    if (receivesPollFramesFrom(status, node)) return [`poll frames from ${node} are arriving`];
+    return signs[node] === undefined ? [] : [`${node} is running (${signs[node]})`];
   });
   return sign[0];
 }
 
-function framesOf({ nics }: NodeStatus, node: string): boolean {
+function receivesPollFramesFrom({ nics }: NodeStatus, node: string): boolean {
   return nics.some(({ hears }) => Object.keys(hears).some((from) => from.startsWith(`${node}/`)));
 }
 
-export function peers(evidence: Evidence): Diagnosis[] {
+export function diagnosePeers(evidence: HostFacts): Diagnosis[] {
   const { daemon } = evidence;
   if (!daemon || daemon.shadow) return [];
   const { alarms, peers: known } = daemon.status;
   return [
     ...known
       .filter(({ health }) => health === 'lost' || health === 'unheard')
-      .flatMap(({ node }) => whyUnheard(node, evidence) ?? []),
-    ...alarms.filter(({ what }) => what === 'path-down').map(ofPath),
+      .flatMap(({ node }) => diagnoseSilentPeer(node, evidence) ?? []),
+    ...alarms.filter(({ what }) => what === 'path-down').map(diagnosePathAlarm),
   ];
 }
 
-/** Null: it is told elsewhere. */
-function whyUnheard(node: string, evidence: Evidence): Diagnosis | null {
+/** Returns the likely reason why no heartbeats arrive from the node, or null if another diagnosis already reports it. */
+function diagnoseSilentPeer(node: string, evidence: HostFacts): Diagnosis | null {
   const { cluster, signs } = evidence;
   const { status } = evidence.daemon!;
   const found = (text: string, fix: string): Diagnosis => ({ what: 'unheard', severity: 'warning', text, fix });
   const about = (what: string): Alarm | undefined =>
-    status.alarms.find((alarm) => alarm.what === what && isAbout(alarm, node));
+    status.alarms.find((alarm) => alarm.what === what && alarmMentionsNode(alarm, node));
   const key = about('other-key');
-  if (key !== undefined && strangers(status.dropped).some(({ who }) => who === 'other-key')) return null;
-  if (key !== undefined) return found(key.text, `compare on both: sha256sum ${cluster.key}; copy the right one`);
+  if (key !== undefined && foreignFrameCounts(status.dropped).some(({ who }) => who === 'other-key')) return null;
+  if (key !== undefined)
+    return found(
+      key.text,
+      `Compare the output of "sha256sum ${cluster.key}" on both nodes, and copy the correct key to the other node.`,
+    );
   const file = about('other-file');
   if (file !== undefined)
     return found(
       file.text,
-      'compare the digest that baton check shows on both; copy the right file, restart batond there',
+      'Compare the digest that "baton check" prints on both nodes. Copy the correct configuration file to the other node, and restart batond there.',
     );
   const blocked = about('heartbeats-blocked');
-  if (blocked !== undefined || framesOf(status, node)) {
-    const text = blocked?.text ?? `polling frames of ${node} come in, and none of its heartbeats`;
-    return found(text, `on both: ${openPort(evidence)}, and compare the key port of both cluster files`);
+  if (blocked !== undefined || receivesPollFramesFrom(status, node)) {
+    const text = blocked?.text ?? `poll frames from ${node} are arriving, but its heartbeats are not`;
+    return found(
+      text,
+      `Check that "port" is the same in both configuration files. On both nodes, ${openPortAdvice(evidence)}`,
+    );
   }
   const others = (status.dropped['heartbeat-version'] ?? 0) + (status.dropped['poll-version'] ?? 0);
   if (others > 0)
     return found(
-      `${node} is not heard, and messages of another version of baton come in`,
-      'compare on both: baton --version; install the same',
+      `no heartbeats arrive from ${node}, but messages from an incompatible version of baton do`,
+      'Compare the output of "baton --version" on both nodes, and install the same version.',
     );
   if (signs[node] !== undefined)
     return found(
-      `${node} is there (${signs[node]}), but its batond is not heard`,
-      `there: systemctl status batond; baton doctor. If it runs: ${openPort(evidence)}`,
+      `${node} is running (${signs[node]}), but no heartbeats arrive from its batond`,
+      `On ${node}, run "systemctl status batond" and "baton doctor". If batond is running there, ${openPortAdvice(evidence)}`,
     );
   return found(
-    `${node} is silent: nothing of it is heard, and no address of it answers`,
-    'look at its power and cables',
+    `${node} is unreachable: it sends no heartbeats, and none of its addresses answers`,
+    `Check the power and the network cables of ${node}.`,
   );
 }
 
-function ofPath({ text }: Alarm): Diagnosis {
-  const [what, cause] = text.split(/: (.*)/s, 2);
-  return { what: 'path', severity: 'warning', text: what!, fix: cause ?? 'baton links shows all paths' };
+function diagnosePathAlarm({ text }: Alarm): Diagnosis {
+  return {
+    what: 'path',
+    severity: 'warning',
+    text,
+    fix: 'Check the cables, switches and firewalls on that network. To see all heartbeat paths, run: baton links',
+  };
 }
 
-/** How to open the heartbeat port, in the language of this host's firewall. The other node often has the same one. */
-function openPort({ cluster: { port }, processes }: Evidence): string {
-  if (processes.some(({ args }) => args.some((word) => word.endsWith('/firewalld'))))
-    return `firewall-cmd --permanent --add-port=${port}/udp && firewall-cmd --reload`;
-  return `let UDP port ${port} in (ufw allow ${port}/udp; or in nftables, in the chain with hook input: udp dport ${port} accept)`;
+/**
+ * Returns instructions for opening the heartbeat port on the other node. They are for this host's type of firewall,
+ * because the other node often uses the same type.
+ */
+function openPortAdvice({ cluster: { port }, processes }: HostFacts): string {
+  if (processes.some(({ args }) => args.some((arg) => arg.endsWith('/firewalld'))))
+    return `open the heartbeat port: firewall-cmd --permanent --add-port=${port}/udp && firewall-cmd --reload`;
+  return `allow incoming UDP port ${port}. With ufw, run "ufw allow ${port}/udp". With nftables, add "udp dport ${port} accept" to the input chain.`;
 }

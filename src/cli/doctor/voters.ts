@@ -1,58 +1,75 @@
-/** `baton doctor` on voting: what this node waits for if there is no quorum, and whether it has a vote itself. */
-import { livesApart } from '../../health/stranger.js';
+/**
+ * Diagnoses voting for `baton doctor`: what this node is waiting for if there is no quorum, and whether it has a vote
+ * itself.
+ */
+import { findPeerKeyOrConfigMismatchAlarm } from '../../core/health/foreign-heartbeats.js';
 import type { Cluster } from '../../config/cluster.js';
-import type { MembershipStatus, NodeStatus } from '../../status.js';
+import type { MembershipStatus, NodeStatus } from '../../core/status.js';
 import type { Diagnosis } from './diagnosis.js';
-import type { Evidence } from './evidence.js';
-import { signOfLife } from './peers.js';
+import type { HostFacts } from './host-facts.js';
+import { describeSignsOfSilentPeer } from './peers.js';
 
-/** Does somebody live whom this node does not hear? */
-export function isApart({ alarms }: NodeStatus): boolean {
-  return livesApart(alarms) !== undefined;
+/** Returns whether another node is running although this node accepts no heartbeats from it. */
+export function hasRunningButSilentPeer({ alarms }: NodeStatus): boolean {
+  return findPeerKeyOrConfigMismatchAlarm(alarms) !== undefined;
 }
 
-export function voters(evidence: Evidence): Diagnosis[] {
+export function diagnoseVoters(evidence: HostFacts): Diagnosis[] {
   const { cluster, daemon } = evidence;
   const membership = daemon?.status.membership;
   if (!daemon || daemon.shadow || !membership) return [];
   const { quorum, waiting, hasVote, coordinator, previousVoters } = membership;
   const { node, halted } = daemon.status;
   if (!quorum) {
-    const sign = signOfLife(evidence);
+    const sign = describeSignsOfSilentPeer(evidence);
     const arbiter = daemon.status.alarms.find(
       ({ what }) =>
-        what === 'arbiter-foreign' || (what === 'arbiter-unreachable' && waiting === 'waits for the arbiter'),
+        what === 'arbiter-foreign' ||
+        (what === 'arbiter-unreachable' && /^wait\w+ for the arbiter$/.test(waiting ?? '')),
     );
     const fix =
       sign !== undefined
-        ? `mend this first: ${sign}; force nothing meanwhile, or two may serve`
+        ? `Do not force the cluster to start, because another node is running and that could cause a split brain. Restore contact with it first: ${sign}`
         : arbiter !== undefined
-          ? `mend this first: ${arbiter.text}`
-          : 'bring back whom it waits for; only if they are surely off: baton cluster run --force (docs/voters.md)';
-    return [{ what: 'no-quorum', severity: 'error', text: `no quorum: this node ${waiting ?? 'waits'}`, fix }];
+          ? `Fix the arbiter first: ${arbiter.text}`
+          : 'Bring the missing nodes back online (see docs/operating/troubleshooting.md). Only if you are certain that they are powered off, run: baton cluster run --force';
+    return [
+      {
+        what: 'no-quorum',
+        severity: 'error',
+        text: `this node has no quorum${waiting === undefined ? '' : ` (${waiting})`}`,
+        fix,
+      },
+    ];
   }
   if (previousVoters !== undefined)
     return [
       {
         what: 'voters',
         severity: 'note',
-        text: `the voters are being changed: both they and the former ones (${previousVoters.join(', ')}) are needed`,
-        fix: 'wait a moment, and look at: baton status',
+        text: `a voter is being added or removed. Until that is complete, quorum also needs a majority of the previous voters (${previousVoters.join(', ')})`,
+        fix: 'Wait a few seconds, then run: baton status',
       },
     ];
-  if (hasVote) return needsBoth(cluster, membership);
+  if (hasVote) return diagnoseTwoVoters(cluster, membership);
   const isGivenUp = halted.includes(node);
-  const text = isGivenUp ? 'this node has no vote: it may have been removed' : 'this node has no vote yet';
+  const text = isGivenUp
+    ? 'this node has no vote, and may have been removed from the cluster'
+    : 'this node has no vote yet';
   const fix = isGivenUp
-    ? `to take it back: baton node run ${node}; if it is given up, stop batond here`
-    : `the coordinator ${coordinator ?? ''} takes it in within seconds; if not, ask there: baton why ${node}`;
+    ? `If the removal was intended, stop batond on this node. To add the node back, run: baton node run ${node}`
+    : `The coordinator normally adds a new voter within seconds. If it does not, run on ${coordinator ?? 'the coordinator'}: baton why ${node}`;
   return [{ what: 'voters', severity: 'warning', text, fix }];
 }
 
-/** A warning for clusters with two voters: both are needed, which one should know before stopping one of them for good. */
-function needsBoth({ quorum }: Cluster, { voters }: MembershipStatus): Diagnosis[] {
+/**
+ * Warns that a cluster with two voters needs both of them, which an operator should know before stopping one
+ * permanently.
+ */
+function diagnoseTwoVoters({ quorum }: Cluster, { voters }: MembershipStatus): Diagnosis[] {
   if (quorum === 'none' || voters.length !== 2) return [];
-  const text = `${voters.join(' and ')} alone have votes: if either stops, nothing is served`;
-  const fix = 'an arbiter, or a third node; before one is stopped for good: baton node halt, then baton node remove';
+  const text = `${voters.join(' and ')} are the only voters, so all packages go down if either of them stops`;
+  const fix =
+    'Add an arbiter (tie-breaker) or a third node. Before you shut down a node permanently, run "baton node halt" and then "baton node remove" for it.';
   return [{ what: 'voters', severity: 'note', text, fix }];
 }

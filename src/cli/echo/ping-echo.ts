@@ -1,18 +1,18 @@
-/** Echo requests by the program ping, for hosts or users without raw sockets. */
+/** Sends echo requests with the ping program, for hosts or users without raw sockets. */
 import ping from 'ping';
-import { ipFamily } from '../../frame/ip.js';
-import { GAP_MS, WAIT_MS, type Echo, type EchoAnswers, type EchoRequests } from './echo.js';
+import { ipFamily } from '../../core/wire/ip.js';
+import { ECHO_INTERVAL_MS, ECHO_TIMEOUT_MS, type Pinger, type EchoReplies, type EchoRequests } from './pinger.js';
 
-/** IP and ICMP headers, which ping does not count. */
+/** The size of the IP and ICMP headers, which ping does not include in its packet size. */
 const HEADERS = { 4: 28, 6: 48 };
 
-async function ask({ nic, to, count, bytes, whole }: EchoRequests): Promise<EchoAnswers> {
+async function ask({ nic, to, count, bytes, whole }: EchoRequests): Promise<EchoReplies> {
   const { alive, avg, packetLoss } = await ping.promise.probe(to, {
-    timeout: WAIT_MS / 1000,
+    timeout: ECHO_TIMEOUT_MS / 1000,
     min_reply: count,
     numeric: true,
     packetSize: bytes - HEADERS[ipFamily(to)],
-    extra: ['-I', nic, '-i', `${GAP_MS / 1000}`, ...(whole ? ['-M', 'do'] : [])],
+    extra: ['-I', nic, '-i', `${ECHO_INTERVAL_MS / 1000}`, ...(whole ? ['-M', 'do'] : [])],
   });
   if (!alive) return { received: 0, meanMs: null };
   const lost = Number.parseFloat(packetLoss);
@@ -23,4 +23,4 @@ async function ask({ nic, to, count, bytes, whole }: EchoRequests): Promise<Echo
   };
 }
 
-export const pingEcho: Echo = { ask, close: () => undefined };
+export const pingCommandPinger: Pinger = { ask, close: () => undefined };

@@ -1,36 +1,39 @@
-/** `baton test` sends echo requests to the targets and the other nodes of every net, in small packets and in large ones. */
+/**
+ * Plans and runs the ping tests of `baton test`, which sends small and large echo requests to the ping targets and the
+ * other nodes on every network.
+ */
 import type { Cluster, ClusterNode, NodeNet } from '../../config/cluster.js';
-import { unknownWord } from '../../config/problem.js';
-import type { HostNic } from '../../daemon/host.js';
-import { EXIT, Failure } from '../command.js';
-import type { Echo } from './echo.js';
-import { pingEcho } from './ping-echo.js';
-import { RawEcho } from './raw-echo.js';
+import { unknownNameMessage } from '../../config/problem.js';
+import type { HostNic } from '../../host/host.js';
+import { EXIT, CommandFailure } from '../command.js';
+import type { Pinger } from './pinger.js';
+import { pingCommandPinger } from './ping-echo.js';
+import { RawSocketPinger } from './raw-echo.js';
 
-export interface Untried {
+export interface PingTest {
   net: string;
   nic: string;
   to: string;
   kind: 'target' | 'node';
-  /** Requests of each size. */
+  /** The number of echo requests of each size. */
   count: number;
-  /** Size of the large packets, IP header included. */
+  /** The size of the large packets, including the IP header. */
   largeBytes: number;
 }
 
-export interface Connection extends Untried {
-  /** Small packets. Null: not tried, for this host has no ping. */
+export interface PingTestResult extends PingTest {
+  /** Whether small packets were answered. It is null if they were not sent because this host has no ping program. */
   answers: boolean | null;
-  /** False: what fills the NIC's MTU, or `--size`, gets no answer. Null: not tried. */
+  /** Whether packets of the NIC's full MTU, or of `--size`, were answered. It is null if they were not sent. */
   largeAnswers: boolean | null;
   /** How many of the `count` small requests were answered. */
   received: number;
-  /** Mean of the round trips; null: none. */
+  /** The mean round-trip time, or null if there was no reply. */
   meanMs: number | null;
 }
 
-/** The flags of the command that say what is asked. */
-export interface Wanted {
+/** The command flags that select what is pinged and how. */
+export interface PingTestOptions {
   net?: string | undefined;
   nic?: string | undefined;
   size?: number | undefined;
@@ -39,41 +42,49 @@ export interface Wanted {
 
 /** The size that ping uses by default. */
 const SMALL_BYTES = 84;
-/** A smaller request has no room for the data by which its answer is recognized. Every IPv4 link passes 68 bytes (RFC 791). */
-export const SIZE_MIN = 68;
-/** The longest IP packet. */
-export const SIZE_MAX = 65_535;
-/** Assumed if `ip` does not tell the NIC's MTU. */
-const USUAL_MTU = 1500;
+/**
+ * The smallest packet size. A smaller request has no room for the data that identifies its reply, and every IPv4 link
+ * passes 68 bytes (RFC 791).
+ */
+export const PING_SIZE_MIN = 68;
+/** The maximum size of an IP packet. */
+export const PING_SIZE_MAX = 65_535;
+/** The MTU that is assumed if `ip` does not report the NIC's MTU. */
+const DEFAULT_MTU = 1500;
 
 /**
- * Lists what is to be asked. Requests leave by the NIC that carries the net's addresses: the daemon names it in `carriers`;
- * without a daemon it is found by the host's addresses. Throws Failure if the flags ask for something impossible.
+ * Lists the ping tests to run. Requests are sent from each network's active NIC. The daemon reports that NIC in
+ * `carriers`; without a daemon, it is found from the host's addresses. Throws `CommandFailure` if the flags ask for something
+ * impossible.
  */
-export function connectionsOf(
+export function planPingTests(
   cluster: Cluster,
   self: ClusterNode,
   host: readonly HostNic[],
   carriers: Readonly<Record<string, string | undefined>>,
-  { net: only, nic: chosen, size, count }: Wanted,
-): Untried[] {
+  { net: only, nic: chosen, size, count }: PingTestOptions,
+): PingTest[] {
   const nics = self.nets.flatMap(({ primary, standby }) => [primary, ...standby]);
   if (chosen !== undefined && !nics.includes(chosen))
-    throw new Failure(unknownWord(`NIC of ${self.name}`, chosen, nics), EXIT.usage);
+    throw new CommandFailure(unknownNameMessage(`interface of ${self.name}`, chosen, nics), EXIT.usage);
   return self.nets.flatMap((mine) => {
     const { net, primary, standby } = mine;
     if (only !== undefined && net !== only) return [];
     if (chosen !== undefined && ![primary, ...standby].includes(chosen)) return [];
-    const carrier = carriers[net] ?? carrierOn(host, mine);
-    if (chosen !== undefined && chosen !== carrier) throw new Failure(withoutAddress(chosen, carrier, net), EXIT.usage);
-    const mtu = host.find(({ nic }) => nic === carrier)?.mtu ?? USUAL_MTU;
+    const carrier = carriers[net] ?? findActiveNic(host, mine);
+    if (chosen !== undefined && chosen !== carrier)
+      throw new CommandFailure(noAddressMessage(chosen, carrier, net), EXIT.usage);
+    const mtu = host.find(({ nic }) => nic === carrier)?.mtu ?? DEFAULT_MTU;
     if (size !== undefined && size > mtu)
-      throw new Failure(`--size ${size}: ${carrier} (net ${net}) sends ${mtu} bytes at most, its MTU`, EXIT.usage);
+      throw new CommandFailure(
+        `--size ${size} exceeds the MTU of ${carrier} (network ${net}), which is ${mtu} bytes`,
+        EXIT.usage,
+      );
     const targets = cluster.nets.find(({ name }) => name === net)?.targets ?? [];
     const peers = cluster.nodes
       .filter(({ name }) => name !== self.name)
       .flatMap((other) => other.nets.filter((it) => it.net === net).flatMap(({ addresses }) => addresses));
-    const asked = (to: string, kind: Untried['kind']): Untried => ({
+    const pingTest = (to: string, kind: PingTest['kind']): PingTest => ({
       net,
       nic: carrier,
       to,
@@ -82,40 +93,49 @@ export function connectionsOf(
       largeBytes: size ?? mtu,
     });
     return [
-      ...targets.map(({ address }) => asked(address, 'target')),
-      ...peers.map(({ address }) => asked(address, 'node')),
+      ...targets.map(({ address }) => pingTest(address, 'target')),
+      ...peers.map(({ address }) => pingTest(address, 'node')),
     ];
   });
 }
 
-/** A daemon that ended may have left the addresses on a standby. */
-function carrierOn(host: readonly HostNic[], { primary, standby }: NodeNet): string {
+/** Returns the NIC that has the network's addresses. A daemon that has exited may have left them on a standby NIC. */
+function findActiveNic(host: readonly HostNic[], { primary, standby }: NodeNet): string {
   const hasAddress = (name: string): boolean =>
     host.some(({ nic, addresses }) => nic === name && addresses.some(({ linkLocal }) => !linkLocal));
   return [primary, ...standby].find(hasAddress) ?? primary;
 }
 
-/** A request out of a NIC without addresses goes under those of another, and all who hear it learn the wrong MAC. */
-function withoutAddress(nic: string, carrier: string, net: string): string {
-  return `${nic} has no address now, ${carrier} carries the net ${net}. Whether ${nic} passes small and large frames baton status says; to ping out of it: baton link switch --net ${net} --to ${nic}`;
+/**
+ * Returns the error message for `--nic` with a NIC that has no address. Such a request would use another NIC's source
+ * address, and every receiver would learn the wrong MAC address.
+ */
+function noAddressMessage(nic: string, carrier: string, net: string): string {
+  return `${nic} has no address to ping from, because network ${net} is using ${carrier}. "baton status" shows whether ${nic} passes small and large frames. To ping from ${nic}, first run: baton link switch --net ${net} --to ${nic}`;
 }
 
-/** Through npm's raw-socket where it is installed and allowed, else through the program ping. */
-async function openEcho(): Promise<Echo> {
-  return (await RawEcho.open()) ?? pingEcho;
+/**
+ * Returns a pinger that uses the npm package raw-socket if it is installed and permitted, and otherwise the ping
+ * program.
+ */
+async function openEcho(): Promise<Pinger> {
+  return (await RawSocketPinger.open()) ?? pingCommandPinger;
 }
 
-/** Rejects where this host cannot send echo requests at all. */
-export async function tryAll(plan: readonly Untried[], open: () => Promise<Echo> = openEcho): Promise<Connection[]> {
+/** Runs all ping tests in parallel. The promise rejects if this host cannot send echo requests at all. */
+export async function runPingTests(
+  plan: readonly PingTest[],
+  open: () => Promise<Pinger> = openEcho,
+): Promise<PingTestResult[]> {
   const echo = await open();
   try {
-    return await Promise.all(plan.map((it) => tryOne(echo, it)));
+    return await Promise.all(plan.map((it) => runPingTest(echo, it)));
   } finally {
     echo.close();
   }
 }
 
-async function tryOne(echo: Echo, connection: Untried): Promise<Connection> {
+async function runPingTest(echo: Pinger, connection: PingTest): Promise<PingTestResult> {
   const { nic, to, count, largeBytes } = connection;
   const [small, large] = await Promise.all([
     echo.ask({ nic, to, count, bytes: SMALL_BYTES, whole: false }),

@@ -1,18 +1,18 @@
-/** The part of ping 0.4 that baton uses; the package brings no types. */
+/** Declares the part of the npm package ping 0.4 that baton uses, because the package has no type definitions. */
 declare module 'ping' {
   export interface PingAnswer {
     alive: boolean;
-    /** Milliseconds as text, or `unknown`. */
+    /** The mean round-trip time in milliseconds as text, or `unknown`. */
     avg: string;
-    /** Per cent as text. */
+    /** The packet loss in percent, as text. */
     packetLoss: string;
     output: string;
   }
   export interface PingSettings {
-    /** Seconds for one answer. */
+    /** The number of seconds to wait for one reply. */
     timeout?: number;
     min_reply?: number;
-    /** Bytes after the ICMP header. */
+    /** The number of payload bytes after the ICMP header. */
     packetSize?: number;
     v6?: boolean;
     numeric?: boolean;

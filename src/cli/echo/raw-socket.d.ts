@@ -1,11 +1,14 @@
-/** The part of raw-socket 1.8 that baton uses; the package brings no types. */
+/** Declares the part of the npm package raw-socket 1.8 that baton uses, because the package has no type definitions. */
 declare module 'raw-socket' {
   export interface Socket {
     on(event: 'message', listener: (message: Uint8Array, source: string) => void): this;
     on(event: 'error', listener: (error: Error) => void): this;
     setOption(level: number, option: number, value: number): void;
     setOption(level: number, option: number, value: Uint8Array, length: number): void;
-    /** `before` is called when the kernel takes the message, `after` with what came of it. */
+    /**
+     * Sends a message. `before` is called just before the message is passed to the kernel, and `after` is called with
+     * the result.
+     */
     send(
       message: Uint8Array,
       offset: number,
@@ -21,7 +24,10 @@ declare module 'raw-socket' {
     Protocol: { ICMP: number; ICMPv6: number };
     SocketLevel: { SOL_SOCKET: number; IPPROTO_IP: number; IPPROTO_IPV6: number };
     SocketOption: { SO_BINDTODEVICE: number };
-    /** Throws an Error where this user may not, and where the host has no such family. */
+    /**
+     * Creates a raw socket. Throws an `Error` if this user lacks permission or the host does not support the address
+     * family.
+     */
     createSocket(options: { protocol: number; addressFamily: number; bufferSize: number }): Socket;
   };
   export default raw;

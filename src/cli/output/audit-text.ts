@@ -1,45 +1,50 @@
-/** What `baton audit` says: single points of failure first, each with its cure; then every fault that was tried. */
-import type { Audit } from '../../drill/foresight/audit.js';
-import { nameOf } from '../../drill/foresight/finding.js';
-import type { Trial } from '../../drill/foresight/trial.js';
-import { outageText } from './outage-text.js';
-import type { Paint } from './paint.js';
-import { table } from './table.js';
-import { plural } from './words.js';
+/**
+ * Formats the output of `baton audit`: first the single points of failure, each with its fix, and then every simulated
+ * fault.
+ */
+import type { AuditResult } from '../../simulation/what-if/audit.js';
+import { componentName } from '../../simulation/what-if/finding.js';
+import type { AuditCaseResult } from '../../simulation/what-if/audit-case.js';
+import { formatOutageDuration } from './outage-text.js';
+import type { Colorizer } from '../../render/text/colors.js';
+import { formatTable } from '../../render/text/table.js';
+import { pluralize } from '../../render/text/words.js';
 
-export function auditText(audit: Audit, paint: Paint): string[] {
+export function auditText(audit: AuditResult, paint: Colorizer): string[] {
   const { cluster, findings, unjudged, cautions, assumed, trouble, singles, doubles, tried } = audit;
   return [
-    paint.bold(`Audit of ${cluster}, ${whenceText(audit)}: ${plural(tried, 'fault')} tried in the simulator`),
-    ...assumed.map((text) => paint.dim(`taken for granted: ${text}`)),
-    ...trouble.map((text) => paint.warn(`not as it is now: ${text}`)),
+    paint.bold(`Audit of cluster ${cluster}, ${sourceText(audit)}: ${pluralize(tried, 'fault')} simulated`),
+    ...assumed.map((text) => paint.dim(`Assumption: ${text}`)),
+    ...trouble.map((text) => paint.warn(`Warning: the simulation may be inaccurate: ${text}`)),
     '',
     ...findingLines(audit, paint),
     ...unjudged.map((name) =>
-      paint.bad(`Not judged: ${name} does not run in the simulator, even with nothing failing`),
+      paint.bad(`Package ${name} could not be audited, because it does not run in the simulator even without a fault.`),
     ),
-    ...(cautions.length > 0 ? ['', paint.bold('Also noted')] : []),
+    ...(cautions.length > 0 ? ['', paint.bold('Other warnings')] : []),
     ...cautions.map((text) => `  ${paint.warn(text)}`),
     '',
-    ...trialTable('FAULT', singles, paint),
+    ...faultTable('FAULT', singles, paint),
     ...doubleLines(doubles, paint),
-    ...(findings.length + unjudged.length > 0 ? [] : ['', paint.good('No single point of failure.')]),
+    ...(findings.length + unjudged.length > 0 ? [] : ['', paint.good('No single point of failure was found.')]),
   ];
 }
 
-function whenceText({ from, node }: Audit): string {
-  return from === 'live' ? `as ${node ?? 'its daemon'} sees it now` : 'as its file promises';
+function sourceText({ from, node }: AuditResult): string {
+  return from === 'live'
+    ? `based on the current state reported by ${node ?? 'batond'}`
+    : 'based on its configuration file';
 }
 
-function findingLines({ findings, unjudged }: Audit, paint: Paint): string[] {
-  const none = unjudged.length === 0 ? paint.good('none') : 'none of the rest';
+function findingLines({ findings, unjudged }: AuditResult, paint: Colorizer): string[] {
+  const none = unjudged.length === 0 ? paint.good('none') : 'none among the packages that could be audited';
   if (findings.length === 0) return [`${paint.bold('Single points of failure')}: ${none}`];
   return [
     `${paint.bold('Single points of failure')}: ${paint.bad(String(findings.length))}`,
     ...findings.flatMap(({ text, faults, cure }, i) => [
       `  ${i + 1}  ${paint.bad(text)}`,
-      ...(faults.length > 0 ? [`     ${paint.dim(`shown by: ${shortened(faults)}`)}`] : []),
-      `     ${paint.good(`cured by: ${cure}`)}`,
+      ...(faults.length > 0 ? [`     ${paint.dim(`Simulated faults: ${shortened(faults)}`)}`] : []),
+      `     ${paint.good(`Fix: ${cure}`)}`,
     ]),
   ];
 }
@@ -51,41 +56,51 @@ function shortened(faults: readonly string[]): string {
   return more > 1 ? `${faults.slice(0, FAULTS_SHOWN).join('; ')}; and ${more} more` : faults.join('; ');
 }
 
-/** A line for each package that felt it; faults that nobody felt come last, one line each. */
-function trialTable(title: string, trials: readonly Trial[], paint: Paint): string[] {
-  const rows = trials.flatMap((trial) => {
-    const felt = trial.effects.filter(({ ms, before, after, forGood }) => ms > 0 || forGood || before !== after);
-    const remark = remarkOf(trial, paint);
-    const first = `${trial.faults.join(' + ')}`;
-    if (felt.length === 0) return [[first, '-', paint.good('not'), '', remark]];
-    return felt.map(({ subject, before, after, forGood, ...outage }, i) => [
+/** Formats a table with one row for each package that a fault affected, or a single row for a fault that affected none. */
+function faultTable(title: string, cases: readonly AuditCaseResult[], paint: Colorizer): string[] {
+  const rows = cases.flatMap((auditCase) => {
+    const affected = auditCase.effects.filter(
+      ({ ms, before, after, forGood }) => ms > 0 || forGood || before !== after,
+    );
+    const remark = remarkText(auditCase, paint);
+    const first = `${auditCase.faults.join(' + ')}`;
+    if (affected.length === 0) return [[first, '-', paint.good('none'), '', remark]];
+    return affected.map(({ subject, before, after, forGood, needsElection, ...outage }, i) => [
       i === 0 ? first : '',
       subject,
-      forGood || after === null ? paint.bad('for good') : outageText(outage),
-      after === null ? paint.bad('nobody') : after === before ? after : `${before ?? 'nobody'} → ${after}`,
+      forGood || after === null
+        ? paint.bad('until repaired')
+        : `${formatOutageDuration(outage)}${needsElection ? ' + election' : ''}`,
+      after === null
+        ? paint.bad('none')
+        : after === before
+          ? after
+          : `${before ?? 'none'} → ${needsElection ? 'the next leader' : after}`,
       i === 0 ? remark : '',
     ]);
   });
-  return table(
-    [{ title }, { title: 'WHAT IS OUT' }, { title: 'FOR', align: 'right' }, { title: 'HOLDER' }, { title: '' }],
+  return formatTable(
+    [{ title }, { title: 'AFFECTED' }, { title: 'DOWNTIME', align: 'right' }, { title: 'ACTIVE NODE' }, { title: '' }],
     rows,
     paint.dim,
   );
 }
 
-function remarkOf({ twoHolders, rerouted }: Trial, paint: Paint): string {
+function remarkText({ twoHolders, rerouted }: AuditCaseResult, paint: Colorizer): string {
   const [both] = twoHolders;
-  if (both) return paint.bad(`${both.nodes.join(' and ')} both answer for ${outageText(both)}`);
-  return rerouted.length > 0 ? paint.warn('heartbeats by the public net alone') : '';
+  if (both) return paint.bad(`split brain: ${both.nodes.join(' and ')} both answer for ${formatOutageDuration(both)}`);
+  return rerouted.length > 0 ? paint.warn('heartbeats depend on the public network') : '';
 }
 
-function doubleLines(doubles: Audit['doubles'], paint: Paint): string[] {
+function doubleLines(doubles: AuditResult['doubles'], paint: Colorizer): string[] {
   if (doubles === null) return [];
-  if (doubles.length === 0) return ['', paint.good('No pair of faults does more harm than one of them.')];
+  if (doubles.length === 0) return ['', paint.good('No pair of faults causes more damage than either fault alone.')];
   return [
     '',
-    paint.bold(`Pairs that do harm which neither does alone: ${doubles.length}`),
-    ...trialTable('FAULTS', doubles, paint),
-    paint.dim(`parts: ${[...new Set(doubles.flatMap(({ parts }) => parts.map(nameOf)))].join(', ')}`),
+    paint.bold(`Pairs of faults that cause damage only in combination: ${doubles.length}`),
+    ...faultTable('FAULTS', doubles, paint),
+    paint.dim(
+      `Components involved: ${[...new Set(doubles.flatMap(({ parts }) => parts.map(componentName)))].join(', ')}`,
+    ),
   ];
 }

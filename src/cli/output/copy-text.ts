@@ -1,28 +1,33 @@
-/** What came of copies, for people. */
-import { visible } from '../../config/characters.js';
-import type { CopyJob } from '../../config/copy-job.js';
-import { showDuration } from '../../config/duration.js';
-import type { Wishes } from '../../copy/delivery.js';
-import { sentenceOf } from '../../copy/results.js';
-import { isTrouble, type Change, type Outcome, type Task } from '../../copy/task.js';
-import type { Paint } from './paint.js';
+/** Formats the results of file replication for the terminal. */
+import { escapeControlCharacters } from '../../config/reading/characters.js';
+import type { CopyJob } from '../../config/model/copy-job.js';
+import { formatConfigDuration } from '../../config/values/duration.js';
+import type { CopyOptions } from '../../companion/copy/delivery.js';
+import { copyOutcomeSentence } from '../../companion/copy/results.js';
+import { isCopyProblem, type FileDifference, type CopyOutcome, type CopyTask } from '../../companion/copy/task.js';
+import type { Colorizer } from '../../render/text/colors.js';
 
-/** The sentence, and below it each file unless they were really copied. */
-export function outcomeLines(task: Task, outcome: Outcome, does: Wishes['does'], paint: Paint): string[] {
-  const sentence = visible(sentenceOf(task, outcome));
-  const extra = does === 'dry-run' && task.job.delete ? 'deleted' : 'only there';
-  const line = ({ kind, name }: Change): string =>
-    `  ${(kind === 'extra' ? extra : kind).padEnd(10)}  ${visible(name)}`;
+/** Returns a summary sentence. For a dry run or a comparison, one line follows for each file that differs. */
+export function copyOutcomeLines(
+  task: CopyTask,
+  outcome: CopyOutcome,
+  does: CopyOptions['does'],
+  paint: Colorizer,
+): string[] {
+  const sentence = escapeControlCharacters(copyOutcomeSentence(task, outcome));
+  const extra = does === 'dry-run' && task.job.delete ? 'deleted' : 'extra';
+  const line = ({ kind, name }: FileDifference): string =>
+    `  ${(kind === 'extra' ? extra : kind).padEnd(10)}  ${escapeControlCharacters(name)}`;
   const listed = does === 'copy' ? [] : (outcome.changes ?? []);
-  return [isTrouble(outcome) ? paint.bad(sentence) : sentence, ...listed.map(line)];
+  return [isCopyProblem(outcome) ? paint.bad(sentence) : sentence, ...listed.map(line)];
 }
 
-/** `every 5m, at 02:30`. */
-export function scheduleText({ does, everyMs, at }: CopyJob): string {
+/** Formats the schedule of a copy job, such as `every 5m, at 02:30`. */
+export function copyScheduleText({ does, everyMs, at }: CopyJob): string {
   const two = (number: number): string => String(number).padStart(2, '0');
   return [
-    ...(does === 'compare' ? ['compares'] : []),
-    ...(everyMs === undefined ? [] : [`every ${showDuration(everyMs)}`]),
+    ...(does === 'compare' ? ['compare only'] : []),
+    ...(everyMs === undefined ? [] : [`every ${formatConfigDuration(everyMs)}`]),
     ...at.map((minutes) => `at ${two(Math.floor(minutes / 60))}:${two(minutes % 60)}`),
   ].join(', ');
 }

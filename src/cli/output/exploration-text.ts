@@ -1,13 +1,13 @@
-/** Shows how far an exploration is. */
-import type { SeedReport } from '../../drill/explorer/exploration.js';
+/** Counts the seeds and violations of `baton scenario explore`, and formats its progress. */
+import type { SeedReport } from '../../simulation/explorer/exploration.js';
 
-export class ExplorationTally {
+export class FaultExplorationTotals {
   readonly #startedAt: number;
   #seeds = 0;
   #simulatedMs = 0;
   violated = 0;
 
-  /** Wall clock, milliseconds. */
+  /** `startedAt` is a wall-clock time in milliseconds. */
   constructor(startedAt: number) {
     this.#startedAt = startedAt;
   }
@@ -23,6 +23,6 @@ export class ExplorationTally {
     const aSecond = ((this.#seeds * 1000) / tookMs).toFixed(2);
     const hours = (this.#simulatedMs / 3_600_000).toFixed(2);
     const times = (this.#simulatedMs / tookMs).toFixed(0);
-    return `${this.#seeds} seeds, ${aSecond} a second, ${hours} h simulated, ${times} × real time, ${this.violated} violated`;
+    return `${this.#seeds} seeds (${aSecond} per second), ${hours} h simulated (${times} × real time), ${this.violated} with violations`;
   }
 }

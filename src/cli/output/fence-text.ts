@@ -1,7 +1,7 @@
-/** What `check --host` and `test` show of fence agents. */
-import type { FenceSetup } from '../../daemon/fence-readiness.js';
-import { showDuration } from '../../config/duration.js';
-import type { Paint } from './paint.js';
+/** Formats the fence agent details that `baton check --host` and `baton test` show. */
+import type { FenceAgentRunSettings } from '../../host/quorum/fence-readiness.js';
+import { formatConfigDuration } from '../../config/values/duration.js';
+import type { Colorizer } from '../../render/text/colors.js';
 
 function list(values: Record<string, string>): string {
   return Object.entries(values)
@@ -9,9 +9,12 @@ function list(values: Record<string, string>): string {
     .join(' ');
 }
 
-export function setupText({ agent, nodes, given, presets, withinMs }: FenceSetup, paint: Paint): string[] {
+export function fenceSetupText(
+  { agent, nodes, given, presets, withinMs }: FenceAgentRunSettings,
+  paint: Colorizer,
+): string[] {
   const lines = [
-    `fence agent ${paint.bold(agent)} shuts ${nodes.join(', ')} within ${showDuration(withinMs)}${given ? paint.dim(` ${list(given)}`) : ''}`,
+    `fence agent ${paint.bold(agent)} can fence ${nodes.join(', ')} within ${formatConfigDuration(withinMs)}${given ? paint.dim(` ${list(given)}`) : ''}`,
   ];
   if (Object.keys(presets).length > 0) lines.push(paint.dim(`  defaults: ${list(presets)}`));
   return lines;

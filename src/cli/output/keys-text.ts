@@ -1,52 +1,59 @@
-/** How far the replacement of the cluster key has come, for people. */
-import type { KeysStatus } from '../../status.js';
-import type { Paint } from './paint.js';
-import { table } from './table.js';
+/** Formats the progress of a cluster key rotation. */
+import type { ClusterKeysStatus } from '../../core/status.js';
+import type { Colorizer } from '../../render/text/colors.js';
+import { formatTable } from '../../render/text/table.js';
 
 /**
- * none: one key, in the file and in memory · spreading: some nodes do not take the new one yet · settling: all do, and give
- * the older one up · given-up: it waits for `baton keygen --rotate --finish` · leaving: it is out of the file, and still
- * taken from nodes that have not heard.
+ * The phase of a key rotation:
+ * - `none`: There is one key, both in the file and in memory.
+ * - `spreading`: Some nodes do not accept the new key yet.
+ * - `settling`: All nodes accept the new key, and are retiring the old one.
+ * - `given-up`: The old key is retired, and stays in the file until `baton keygen --rotate --finish`.
+ * - `leaving`: The old key is out of the file, but is still accepted from nodes that have not switched yet.
  */
-export type Rotation = 'none' | 'spreading' | 'settling' | 'given-up' | 'leaving';
+export type KeyRotationPhase = 'none' | 'spreading' | 'settling' | 'given-up' | 'leaving';
 
-export function rotationOf({ file, taken, lacking, unheard, leaving }: KeysStatus): Rotation {
+export function keyRotationPhase({ file, taken, lacking, unheard, leaving }: ClusterKeysStatus): KeyRotationPhase {
   if (file.length < 2) return leaving.length > 0 ? 'leaving' : 'none';
   if (taken.length < 2) return 'given-up';
   return lacking.length + unheard.length > 0 ? 'spreading' : 'settling';
 }
 
-function summary(keys: KeysStatus, paint: Paint): string {
+function summary(keys: ClusterKeysStatus, paint: Colorizer): string {
   const [older, newer = older] = keys.file;
-  switch (rotationOf(keys)) {
+  switch (keyRotationPhase(keys)) {
     case 'none':
       return '';
     case 'spreading': {
       const who = [
-        ...keys.lacking.map((node) => `${node} does not know it`),
-        ...keys.unheard.map((node) => `${node} was not heard`),
+        ...keys.lacking.map((node) => `${node} does not have it`),
+        ...keys.unheard.map((node) => `${node} has not been reached`),
       ];
-      return `${newer} is to replace ${older}: ${paint.warn(who.join(', '))}; copy the key file there`;
+      return `rotating from ${older} to the new key ${newer}, but ${paint.warn(who.join(', '))}. Copy the key file there.`;
     }
     case 'settling':
-      return `${newer} is to replace ${older}: every node knows it, ${older} is being given up`;
+      return `every node has the new key ${newer}, and the old key ${older} is being retired.`;
     case 'given-up':
-      return `${newer} has replaced ${older}: on one node do baton keygen --rotate --finish, then copy the file to the others`;
+      return `${newer} has replaced ${older}. Run "baton keygen --rotate --finish" on one node, then copy the key file to the others.`;
     case 'leaving':
-      return `${older} has replaced ${keys.leaving.join(', ')}, still taken for a few seconds`;
+      return `${older} has replaced ${keys.leaving.join(', ')}, which is still accepted for a few seconds.`;
   }
 }
 
-/** Nothing while every node has the same one key. */
-export function keysText(keys: KeysStatus, self: string, paint: Paint): string[] {
+/** Formats the key status of all nodes. The result is empty while every node has the same single key. */
+export function keyRotationText(keys: ClusterKeysStatus, self: string, paint: Colorizer): string[] {
   const [key] = keys.file;
   const isOther = keys.peers.some(({ takes }) => takes.some((it) => it !== key));
-  if (rotationOf(keys) === 'none' && !isOther) return [];
-  const columns = [{ title: 'NODE' }, { title: 'TAKES' }, { title: 'SENDS' }, { title: 'SPOKEN TO UNDER' }];
+  if (keyRotationPhase(keys) === 'none' && !isOther) return [];
+  const columns = [{ title: 'NODE' }, { title: 'ACCEPTS' }, { title: 'SIGNS WITH' }, { title: 'KEY USED TO REACH IT' }];
   const rows = keys.peers.map(({ node, takes, sends, spokenTo }) => [
-    ...[node, takes.join(' ') || paint.dim('unheard'), sends ?? paint.dim('-'), spokenTo],
+    ...[node, takes.join(' ') || paint.dim('unknown'), sends ?? paint.dim('-'), spokenTo],
   ]);
   const own = [self, [...keys.leaving, ...keys.taken].join(' '), keys.speaks, paint.dim('-')];
-  const said = summary(keys, paint);
-  return ['', ...(said === '' ? [] : [`cluster key: ${said}`]), ...table(columns, [own, ...rows], paint.dim)];
+  const summaryText = summary(keys, paint);
+  return [
+    '',
+    ...(summaryText === '' ? [] : [`cluster key: ${summaryText}`]),
+    ...formatTable(columns, [own, ...rows], paint.dim),
+  ];
 }

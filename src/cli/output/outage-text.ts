@@ -1,8 +1,8 @@
-/** An outage as people read it: below ten seconds to the millisecond. */
-import type { Ms } from '../../input.js';
-import { span } from './words.js';
+/** Formats the duration of an outage. Durations below ten seconds are shown in milliseconds. */
+import type { Ms } from '../../core/input.js';
+import { formatTimeSpan } from '../../render/text/words.js';
 
-export function outageText({ ms }: { ms: Ms }): string {
-  if (ms === 0) return 'not';
-  return ms < 10_000 ? `${Math.round(ms)} ms` : span(ms);
+export function formatOutageDuration({ ms }: { ms: Ms }): string {
+  if (ms === 0) return 'none';
+  return ms < 10_000 ? `${Math.round(ms)} ms` : formatTimeSpan(ms);
 }

@@ -1,73 +1,90 @@
-/** The output of `baton what-if`. */
-import type { Prediction, Range } from '../../drill/foresight/prediction.js';
-import { lineText } from './drill-text.js';
-import type { Paint } from './paint.js';
-import { table } from './table.js';
-import { outageText } from './outage-text.js';
+/** Formats the output of `baton what-if`. */
+import type { FaultImpactPrediction, OutageRange } from '../../simulation/what-if/prediction.js';
+import { timelineLineText } from './scenario-text.js';
+import type { Colorizer } from '../../render/text/colors.js';
+import { formatTable } from '../../render/text/table.js';
+import { formatOutageDuration } from './outage-text.js';
 
-export function predictionText(prediction: Prediction, paint: Paint): string[] {
+export function formatWhatIfPrediction(prediction: FaultImpactPrediction, paint: Colorizer): string[] {
   const { cluster, from, node, faults, timeline, drill } = prediction;
-  const seen = from === 'live' ? `as ${node ?? 'its daemon'} sees it now` : 'as its file promises, all well';
+  const source =
+    from === 'live'
+      ? `from the current state reported by ${node ?? 'batond'}`
+      : 'from its configuration file, with all components healthy';
   return [
     paint.bold(
       `What if: ${faults.map(({ at, fault }) => (at > 0 ? `${fault} (after ${at / 1000} s)` : fault)).join(', ')}`,
     ),
-    paint.dim(`Cluster ${cluster} ${seen}, in the simulator. Nothing is touched.`),
-    ...takenForGranted(prediction, paint),
+    paint.dim(`Simulating cluster ${cluster} ${source}. The real cluster is not affected.`),
+    ...assumptionLines(prediction, paint),
     '',
-    ...timeline.map((line) => lineText(line, paint)),
+    ...timeline.map((line) => timelineLineText(line, paint)),
     ...drill.failures.filter((failure) => !failure.startsWith('S1')).map((failure) => paint.bad(failure)),
     '',
     ...packageTable(prediction, paint),
+    ...electionText(prediction, paint),
     ...addressTable(prediction, paint),
-    ...twoHoldersText(prediction, paint),
+    ...splitBrainText(prediction, paint),
   ];
 }
 
-function takenForGranted({ assumed, differs }: Prediction, paint: Paint): string[] {
+function assumptionLines({ assumed, differs }: FaultImpactPrediction, paint: Colorizer): string[] {
   return [
-    ...assumed.map((text) => paint.dim(`taken for granted: ${text}`)),
-    ...differs.map((text) => paint.warn(`not as it is now: ${text}`)),
+    ...assumed.map((text) => paint.dim(`Assumption: ${text}`)),
+    ...differs.map((text) => paint.warn(`Warning: the simulation may be inaccurate: ${text}`)),
   ];
 }
 
-function packageTable({ packages, rehearsals }: Prediction, paint: Paint): string[] {
-  const rows = packages.map(({ package: name, before, after, outage }) => [
+function packageTable({ packages, rehearsals }: FaultImpactPrediction, paint: Colorizer): string[] {
+  const rows = packages.map(({ package: name, before, after, outage, needsElection }) => [
     name,
     before ?? '-',
-    after.map((node) => node ?? paint.bad('nobody')).join(' or '),
-    rangeText(outage, rehearsals, paint),
+    needsElection ? 'the next leader' : after.map((node) => node ?? paint.bad('no node')).join(' or '),
+    `${rangeText(outage, rehearsals, paint)}${needsElection ? paint.warn(', plus the election') : ''}`,
   ]);
-  return table(
-    [{ title: 'PACKAGE' }, { title: 'BEFORE' }, { title: 'AFTER' }, { title: 'OUT FOR ITS CLIENTS' }],
+  return formatTable(
+    [{ title: 'PACKAGE' }, { title: 'BEFORE' }, { title: 'AFTER' }, { title: 'DOWNTIME' }],
     rows,
     paint.dim,
   );
 }
 
-function addressTable({ addresses, rehearsals }: Prediction, paint: Paint): string[] {
+function electionText({ packages }: FaultImpactPrediction, paint: Colorizer): string[] {
+  return packages
+    .filter(({ needsElection }) => needsElection)
+    .map(({ package: name }) =>
+      paint.warn(
+        `Package ${name} runs on the node that other software, such as Patroni, elects as its leader. ${name} stays down until that software elects another node.`,
+      ),
+    );
+}
+
+function addressTable({ addresses, rehearsals }: FaultImpactPrediction, paint: Colorizer): string[] {
   const rows = addresses.map(({ address, node, outage }) => [address, node, rangeText(outage, rehearsals, paint)]);
-  const lines = table([{ title: 'STATIONARY ADDRESS' }, { title: 'OF' }, { title: 'OUT' }], rows, paint.dim);
+  const lines = formatTable([{ title: 'NODE ADDRESS' }, { title: 'NODE' }, { title: 'DOWNTIME' }], rows, paint.dim);
   return lines.length > 0 ? ['', ...lines] : [];
 }
 
-function twoHoldersText({ twoHolders }: Prediction, paint: Paint): string[] {
+function splitBrainText({ twoHolders }: FaultImpactPrediction, paint: Colorizer): string[] {
   if (twoHolders.length === 0) return [];
   const longest = [...twoHolders].sort((a, b) => b.ms - a.ms)[0]!;
   return [
     '',
-    paint.bad(`${longest.nodes.join(' and ')} both answer for ${longest.address}, for ${outageText(longest)}`),
+    paint.bad(
+      `Split brain: ${longest.nodes.join(' and ')} both answer for ${longest.address} for ${formatOutageDuration(longest)}.`,
+    ),
   ];
 }
 
-function rangeText(outage: Range, rehearsals: number, paint: Paint): string {
+function rangeText(outage: OutageRange, rehearsals: number, paint: Colorizer): string {
   const { leastMs, mostMs, forGood } = outage;
-  if (forGood === rehearsals) return paint.bad('for good');
-  const sometimes = forGood > 0 ? paint.bad(`; for good in ${forGood} of ${rehearsals} rehearsals`) : '';
-  if (mostMs === 0) return paint.good('not');
+  if (forGood === rehearsals) return paint.bad('until repaired');
+  const sometimes =
+    forGood > 0 ? paint.bad(`; down until repaired in ${forGood} of ${rehearsals} simulation runs`) : '';
+  if (mostMs === 0) return paint.good('none');
   const spread =
     rehearsals > 1 && mostMs - leastMs >= 1
-      ? ` (${Math.round(leastMs)} to ${Math.round(mostMs)} ms in ${rehearsals} rehearsals)`
+      ? ` (${Math.round(leastMs)} to ${Math.round(mostMs)} ms in ${rehearsals} simulation runs)`
       : '';
-  return `${outageText(outage)}${spread}${sometimes}`;
+  return `${formatOutageDuration(outage)}${spread}${sometimes}`;
 }

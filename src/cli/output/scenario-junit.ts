@@ -1,11 +1,14 @@
-/** Drills as JUnit XML, the dialect that CI servers read: a suite each, a case for each expectation. */
+/**
+ * Formats scenario runs as JUnit XML for CI servers, with one test suite for each run and one test case for each
+ * expectation.
+ */
 import { XMLBuilder } from 'fast-xml-parser';
-import type { DrillReport } from '../../drill/report.js';
+import type { ScenarioReport } from '../../simulation/report.js';
 
-interface Case {
+interface TestCase {
   '@name': string;
   '@classname': string;
-  /** Seconds. */
+  /** The duration in seconds. */
   '@time': string;
   failure?: { '@message': string; '#text': string };
   skipped?: { '@message': string };
@@ -18,9 +21,10 @@ const BUILDER = new XMLBuilder({
   suppressEmptyNode: true,
 });
 
-export function drillJunit(reports: readonly DrillReport[]): string {
-  const suites = reports.map(suiteOf);
-  const sum = (of: (report: DrillReport) => number): number => reports.reduce((total, report) => total + of(report), 0);
+export function scenarioRunsToJunit(reports: readonly ScenarioReport[]): string {
+  const suites = reports.map(toTestSuite);
+  const sum = (of: (report: ScenarioReport) => number): number =>
+    reports.reduce((total, report) => total + of(report), 0);
   const text = BUILDER.build({
     '?xml': { '@version': '1.0', '@encoding': 'UTF-8' },
     testsuites: {
@@ -34,9 +38,9 @@ export function drillJunit(reports: readonly DrillReport[]): string {
   return withoutControls(text);
 }
 
-function suiteOf(report: DrillReport) {
+function toTestSuite(report: ScenarioReport) {
   const { scenario, lab, title, tookMs, timeline } = report;
-  const cases = casesOf(report);
+  const cases = toTestCases(report);
   return {
     '@name': `${scenario} on ${lab}`,
     '@tests': cases.length,
@@ -49,8 +53,11 @@ function suiteOf(report: DrillReport) {
   };
 }
 
-/** What must always hold is one case more: all that failed and was no expectation's. */
-function casesOf({ scenario, lab, verdict, reason, judged, failures }: DrillReport): Case[] {
+/**
+ * Returns one test case for each expectation, plus a case named `always` that collects all failures that belong to no
+ * expectation.
+ */
+function toTestCases({ scenario, lab, verdict, reason, judged, failures }: ScenarioReport): TestCase[] {
   const classname = `${scenario}.${lab}`;
   if (verdict === 'skipped')
     return [
@@ -61,20 +68,20 @@ function casesOf({ scenario, lab, verdict, reason, judged, failures }: DrillRepo
         skipped: { '@message': reason ?? 'no reason given' },
       },
     ];
-  const expected = judged.map(({ from, at, label, wrong }): Case => {
+  const expected = judged.map(({ from, at, label, wrong }): TestCase => {
     const name = `${label} at ${(from / 1000).toFixed(1)} s`;
     const plain = { '@name': name, '@classname': classname, '@time': seconds(at - from) };
-    return wrong.length === 0 ? plain : { ...plain, failure: failureOf(wrong) };
+    return wrong.length === 0 ? plain : { ...plain, failure: toFailure(wrong) };
   });
   const known = judged
     .filter(({ wrong }) => wrong.length > 0)
     .map(({ label, wrong }) => `${label}: ${wrong.join('; ')}`);
   const others = failures.filter((text) => !known.includes(text));
-  const always: Case = { '@name': 'always', '@classname': classname, '@time': '0' };
-  return [...expected, others.length === 0 ? always : { ...always, failure: failureOf(others) }];
+  const always: TestCase = { '@name': 'always', '@classname': classname, '@time': '0' };
+  return [...expected, others.length === 0 ? always : { ...always, failure: toFailure(others) }];
 }
 
-function failureOf(wrong: readonly string[]): NonNullable<Case['failure']> {
+function toFailure(wrong: readonly string[]): NonNullable<TestCase['failure']> {
   return { '@message': wrong[0]!, '#text': wrong.join('\n') };
 }
 
@@ -82,7 +89,7 @@ function seconds(ms: number): string {
   return (ms / 1000).toFixed(3);
 }
 
-/** XML 1.0 has no way to write them. */
+/** Replaces the control characters that XML 1.0 cannot represent. */
 function withoutControls(text: string): string {
   // eslint-disable-next-line no-control-regex
   return text.replace(/[\u0000-\u0008\u000b\u000c\u000e-\u001f\ufffe\uffff]/g, '\ufffd');

@@ -1,10 +1,11 @@
-/** A drill as it goes, its verdict, and the table of many. */
-import type { DrillReport, TimelineLine } from '../../drill/report.js';
-import type { Paint } from './paint.js';
-import { table } from './table.js';
-import { count, plural, span } from './words.js';
+/** Formats the timeline of a scenario run, its verdict, and the summary of several runs. */
+import type { ScenarioReport, TimelineLine } from '../../simulation/report.js';
+import { eventSentence } from '../../render/events/sentence.js';
+import type { Colorizer } from '../../render/text/colors.js';
+import { formatTable } from '../../render/text/table.js';
+import { formatCount, pluralize, formatTimeSpan } from '../../render/text/words.js';
 
-function paintLine(what: TimelineLine['what'], text: string, paint: Paint): string {
+function paintLine(what: TimelineLine['what'], text: string, paint: Colorizer): string {
   switch (what) {
     case 'say':
       return paint.bold(text);
@@ -22,13 +23,27 @@ function paintLine(what: TimelineLine['what'], text: string, paint: Paint): stri
   }
 }
 
-export function lineText(line: TimelineLine, paint: Paint): string {
+/**
+ * The labels that the text output shows for each kind of timeline line. The JSON output keeps the original names for
+ * compatibility.
+ */
+const LABELS: Partial<Record<TimelineLine['what'], string>> = {
+  say: 'note',
+  do: 'command',
+  heal: 'repair',
+  journal: 'event',
+  met: 'ok',
+  unmet: 'FAILED',
+};
+
+export function timelineLineText(line: TimelineLine, paint: Colorizer): string {
+  const text = line.entry ? `${line.entry.node}: ${eventSentence(line.entry)}` : line.text;
   const at = `${(line.at / 1000).toFixed(3).padStart(8)} s`;
-  return `${paint.dim(at)}  ${paint.dim(line.what.padEnd(7))} ${paintLine(line.what, line.text, paint)}`;
+  return `${paint.dim(at)}  ${paint.dim((LABELS[line.what] ?? line.what).padEnd(7))} ${paintLine(line.what, text, paint)}`;
 }
 
-/** What each blow cost, a column an address. */
-function actTable({ acts, outages }: DrillReport, paint: Paint): string[] {
+/** Formats the outage that each injected fault caused, with one column for each address. */
+function outagePerInjectionTable({ acts, outages }: ScenarioReport, paint: Colorizer): string[] {
   const probes = outages.map(({ client, address }) => ({ client, address }));
   if (probes.length === 0) return [];
   const clients = new Set(probes.map(({ client }) => client));
@@ -37,19 +52,19 @@ function actTable({ acts, outages }: DrillReport, paint: Paint): string[] {
     label,
     ...felt.map(({ longestMs }) => (longestMs === 0 ? '< 5 ms' : `${longestMs.toFixed(1)} ms`)),
   ]);
-  return table(
+  return formatTable(
     [{ title: 'OUTAGE AFTER' }, ...titles.map((title) => ({ title, align: 'right' as const }))],
     rows,
     paint.dim,
   );
 }
 
-function outageTable(report: DrillReport, paint: Paint): string[] {
+function outageTable(report: ScenarioReport, paint: Colorizer): string[] {
   const rows = report.outages.map(({ client, address, longestMs, sent, answered }) => [
     client,
     address,
     `${longestMs.toFixed(1)} ms`,
-    `${count(answered)} of ${count(sent)}`,
+    `${formatCount(answered)} of ${formatCount(sent)}`,
   ]);
   for (const { client, address, alive, pauseMaxMs } of report.connections) {
     rows.push([
@@ -59,38 +74,38 @@ function outageTable(report: DrillReport, paint: Paint): string[] {
       alive ? 'TCP connection alive' : paint.bad('TCP connection broken'),
     ]);
   }
-  return table(
+  return formatTable(
     [{ title: 'CLIENT' }, { title: 'ADDRESS' }, { title: 'LONGEST OUTAGE', align: 'right' }, { title: 'ANSWERED' }],
     rows,
     paint.dim,
   );
 }
 
-function holdersText({ totalMs, overlaps }: NonNullable<DrillReport['twoHolders']>, paint: Paint): string[] {
-  const text = `two holders: ${overlaps.length === 0 ? '0' : totalMs.toFixed(1)} ms`;
+function splitBrainText({ totalMs, overlaps }: NonNullable<ScenarioReport['twoHolders']>, paint: Colorizer): string[] {
+  const text = `Split brain (two nodes answering for one address): ${overlaps.length === 0 ? '0' : totalMs.toFixed(1)} ms`;
   return [overlaps.length === 0 ? paint.good(text) : paint.bad(text)];
 }
 
-export function verdictText(report: DrillReport, paint: Paint, quiet = false): string[] {
+export function scenarioVerdictText(report: ScenarioReport, paint: Colorizer, quiet = false): string[] {
   const { scenario, lab, verdict, failures, reason, tookMs } = report;
   const head = `${scenario} on ${lab}`;
   if (verdict === 'skipped') return [`${paint.warn('skipped')} ${head}: ${reason ?? 'no reason given'}`];
-  const colour = verdict === 'passed' ? paint.good : paint.bad;
-  const lines = quiet ? [] : ['', ...actTable(report, paint), '', ...outageTable(report, paint), ''];
-  if (!quiet && report.twoHolders) lines.push(...holdersText(report.twoHolders, paint), '');
-  lines.push(`${colour(verdict)} ${head} ${paint.dim(`in ${span(tookMs)}`)}`);
+  const color = verdict === 'passed' ? paint.good : paint.bad;
+  const lines = quiet ? [] : ['', ...outagePerInjectionTable(report, paint), '', ...outageTable(report, paint), ''];
+  if (!quiet && report.twoHolders) lines.push(...splitBrainText(report.twoHolders, paint), '');
+  lines.push(`${color(verdict)} ${head} ${paint.dim(`in ${formatTimeSpan(tookMs)}`)}`);
   lines.push(...failures.map((failure) => `  ${paint.bad(failure)}`));
   return lines;
 }
 
-export function summaryText(reports: readonly DrillReport[], paint: Paint): string[] {
-  const of = (verdict: DrillReport['verdict']) => reports.filter((report) => report.verdict === verdict);
+export function scenarioSummaryText(reports: readonly ScenarioReport[], paint: Colorizer): string[] {
+  const of = (verdict: ScenarioReport['verdict']) => reports.filter((report) => report.verdict === verdict);
   const failed = of('failed');
   const took = reports.reduce((sum, report) => sum + report.tookMs, 0);
   const figures = `${of('passed').length} passed, ${failed.length} failed, ${of('skipped').length} skipped`;
   return [
     '',
-    `${plural(reports.length, 'drill')}: ${failed.length > 0 ? paint.bad(figures) : paint.good(figures)} in ${span(took)}`,
+    `${pluralize(reports.length, 'scenario run')}: ${failed.length > 0 ? paint.bad(figures) : paint.good(figures)} in ${formatTimeSpan(took)}`,
     ...[...new Set(failed.map(({ scenario }) => scenario))].map((name) => `  ${paint.bad(name)}`),
   ];
 }

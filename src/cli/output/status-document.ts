@@ -1,149 +1,179 @@
-/** The stable document of `baton status --json`. Fields may be added, never renamed or removed. */
-import type { DaemonStatus, DiskFile, Lateness } from '../../client/document.js';
-import { rotationOf, type Rotation } from './keys-text.js';
+/** Builds the stable JSON output of `baton status --json`. Fields may be added, but never renamed or removed. */
+import { describeAlarm, type AlarmDescription } from '../../core/alarm/describe.js';
+import { serviceStates, type Availability, type Severity } from '../../core/alarm/service-state.js';
+import type { DaemonStatus, DiskConfigStatus, WakeUpLatency } from '../../client/document.js';
+import { keyRotationPhase, type KeyRotationPhase } from './keys-text.js';
 import type {
-  FileStatus,
-  KeysStatus,
+  ConfigRevisionStatus,
+  ClusterKeysStatus,
   LockStatus,
   MembershipStatus,
   NicStatus,
   NodeStatus,
   PackageStatus,
-  PathStatus,
-} from '../../status.js';
-import { span } from './words.js';
+  HeartbeatPathStatus,
+} from '../../core/status.js';
+import { nodeStates } from '../../render/text/cluster-text.js';
+import { statusFindings } from '../../render/text/findings.js';
+
+export { noHealthyStandbyWarnings, lockAndMaintenanceTexts } from '../../render/text/findings.js';
 
 export interface StatusDocument {
   cluster: string;
   node: string;
-  /** Null: the cluster has none. */
+  /** The worst severity among the findings of `status --check`. */
+  severity: Severity | 'ok';
+  /** The name of the coordinator, or null if the cluster has none. */
   coordinator: string | null;
   term: number | null;
   quorum: boolean | null;
-  /** `since` of alarms and NICs: ISO 8601, by this host's wall clock. */
-  alarms: { since: string; what: string; text: string }[];
+  /** The active alarms. For alarms and NICs, `since` is an ISO 8601 time according to this host's wall clock. */
+  alarms: ({ since: string; what: string; text: string } & Pick<AlarmDescription, 'severity' | 'effect' | 'action'>)[];
   lease: { leftMs: number | null };
   gate: 'open' | 'closed' | 'off';
-  lateness: Lateness;
-  nodes: NodeDocument[];
-  packages: PackageDocument[];
-  /** Of packages and nodes. Absent: none. */
+  lateness: WakeUpLatency;
+  nodes: NodeJson[];
+  packages: PackageJson[];
+  /** The locks on packages and nodes. It is absent if there are none. */
   locks?: (Omit<LockStatus, 'until'> & { until: string | null })[];
   maintenance?: true;
-  /** Absent: no cluster file was ever applied. */
-  file?: Omit<FileStatus, 'backAt'> & { backAt?: string };
-  /** Absent: the file on this node's disk is the one in force. */
-  diskFile?: DiskFile;
+  /** The active configuration revision. It is absent if no configuration has ever been applied. */
+  file?: Omit<ConfigRevisionStatus, 'backAt'> & { backAt?: string };
+  /**
+   * How the configuration file on this node's disk differs from the active configuration. It is absent if they are the
+   * same.
+   */
+  diskFile?: DiskConfigStatus;
   daemon: { version: string; pid: number; uptimeMs: number; shadow: boolean; inputs: number };
   nets: { name: string; polling: 'light' | 'full'; carrier: string | null; switching: boolean; switches: number }[];
   dropped: Record<string, number>;
-  keys: KeysDocument;
-  /** Null: the cluster file has no packages. */
-  membership: MembershipDocument | null;
+  keys: KeysJson;
+  /** The membership status, or null if the configuration has no packages. */
+  membership: MembershipJson | null;
 }
 
-export type KeysDocument = KeysStatus & { rotation: Rotation };
+export type KeysJson = ClusterKeysStatus & { rotation: KeyRotationPhase };
 
-export type MembershipDocument = Omit<
-  MembershipStatus,
-  'coordinator' | 'term' | 'quorum' | 'leaseLeftMs' | 'waiting'
-> & {
+export type MembershipJson = Omit<MembershipStatus, 'coordinator' | 'term' | 'quorum' | 'leaseLeftMs' | 'waiting'> & {
   waiting: string | null;
 };
 
-export interface NodeDocument {
+export interface NodeJson {
   name: string;
-  /** Of baton; absent: it has not said. */
+  /** The version of baton that the node runs. It is absent if the node has not reported it. */
   version?: string;
   isRestarting?: true;
   state: 'alive' | 'suspect' | 'lost' | 'left' | 'halted';
   role: 'idle' | 'primary' | 'takeover' | 'dual';
-  /** When its state last changed; null for the node that answers. */
+  /** The time at which the node's state last changed. It is null for the local node. */
   since: string | null;
-  /** Filled only for the node that answers; empty for the others. */
-  nics: NicDocument[];
-  /** Paths from the node that answers; empty for the others. */
-  paths: PathStatus[];
+  /** The node's interfaces. The list is filled only for the local node, and is empty for the others. */
+  nics: NicJson[];
+  /**
+   * The state of each interface as the node last reported it, such as `down carrier`. It is present only for other
+   * nodes.
+   */
+  nicStates?: Record<string, string>;
+  /** The heartbeat paths to the other nodes. The list is filled only for the local node, and is empty for the others. */
+  paths: HeartbeatPathStatus[];
 }
 
-export interface NicDocument extends Omit<NicStatus, 'since' | 'reason' | 'ready' | 'locked'> {
+export interface NicJson extends Omit<NicStatus, 'since' | 'reason' | 'ready' | 'locked'> {
   reason: string | null;
   since: string;
   ready: { ok: boolean; why: string[] } | null;
   locked: { owner: string; reason: string; until: string | null } | null;
 }
 
-export interface PackageDocument extends Omit<PackageStatus, 'since' | 'ready' | 'checks'> {
+export interface PackageJson extends Omit<PackageStatus, 'since' | 'ready' | 'checks'> {
   since: string;
-  /** Null: it does not run, or the cluster file gives it no other node. */
+  /** The state as clients see it. A running package is `down` if, for example, its health check fails. */
+  availability: Availability;
+  /**
+   * Whether a standby node is ready to take over. It is null if the package is not running, or has no other node
+   * configured.
+   */
   ready: { ok: boolean; why: string[] } | null;
-  /** Node → do its checks pass there? Null: it has none. */
+  /** The result of the package's health checks on each node. It is null if the package has no health checks. */
   checks: PackageStatus['checks'] | null;
 }
 
-/** Tenths of a millisecond are enough. */
-const tenths = (ms: number): number => Math.round(ms * 10) / 10;
+/** Rounds to a tenth of a millisecond, which is precise enough for the output. */
+const roundToTenths = (ms: number): number => Math.round(ms * 10) / 10;
 
-function tenthsOf(ages: Record<string, number>): Record<string, number> {
-  return Object.fromEntries(Object.entries(ages).map(([name, ms]) => [name, tenths(ms)]));
+function roundAges(ages: Record<string, number>): Record<string, number> {
+  return Object.fromEntries(Object.entries(ages).map(([name, ms]) => [name, roundToTenths(ms)]));
 }
 
-function targetsOf(targets: NicStatus['targets']): NicStatus['targets'] {
+function roundTargetAges(targets: NicStatus['targets']): NicStatus['targets'] {
   const shown = Object.entries(targets).map(([address, target]) => {
-    return [address, target.agoMs === undefined ? target : { ...target, agoMs: tenths(target.agoMs) }] as const;
+    return [address, target.agoMs === undefined ? target : { ...target, agoMs: roundToTenths(target.agoMs) }] as const;
   });
   return Object.fromEntries(shown);
 }
 
-/** Moments of the daemon's own clock as ISO 8601. `wallMs`: milliseconds since 1970 at the moment of `status.now`. */
-export function momentsOf({ status }: DaemonStatus, wallMs: number): (at: number) => string {
+/**
+ * Returns a function that converts a time on the daemon's own clock to ISO 8601. `wallMs` is the wall-clock time at
+ * `status.now`, in milliseconds since 1970.
+ */
+export function isoTimeConverter({ status }: DaemonStatus, wallMs: number): (at: number) => string {
   return (at) => new Date(wallMs - (status.now - at)).toISOString();
 }
 
-/** All NICs of this node, in file order. */
-export function nicDocuments(daemon: DaemonStatus, wallMs: number): NicDocument[] {
-  const moment = momentsOf(daemon, wallMs);
-  const nic = ({ since, reason, ready, locked, hears, heardBy, targets, ...rest }: NicStatus): NicDocument => ({
+/** Returns all NICs of this node, in the order of the configuration file. */
+export function nicsToJson(daemon: DaemonStatus, wallMs: number): NicJson[] {
+  const toIsoTime = isoTimeConverter(daemon, wallMs);
+  const nic = ({ since, reason, ready, locked, hears, heardBy, targets, ...rest }: NicStatus): NicJson => ({
     ...rest,
-    hears: tenthsOf(hears),
-    heardBy: tenthsOf(heardBy),
-    targets: targetsOf(targets),
+    hears: roundAges(hears),
+    heardBy: roundAges(heardBy),
+    targets: roundTargetAges(targets),
     reason: reason ?? null,
-    since: moment(since),
+    since: toIsoTime(since),
     ready: ready ?? null,
     locked: locked
-      ? { owner: locked.owner, reason: locked.reason, until: locked.until === undefined ? null : moment(locked.until) }
+      ? {
+          owner: locked.owner,
+          reason: locked.reason,
+          until: locked.until === undefined ? null : toIsoTime(locked.until),
+        }
       : null,
   });
   return daemon.status.nics.map(nic);
 }
 
-/** `wallMs`: as of `momentsOf`. */
-export function statusDocument(daemon: DaemonStatus, wallMs: number): StatusDocument {
+/** Builds the JSON status. `wallMs` is the wall-clock time at `status.now`, in milliseconds since 1970. */
+export function buildStatusDocument(daemon: DaemonStatus, wallMs: number): StatusDocument {
   const { status } = daemon;
-  const moment = momentsOf(daemon, wallMs);
+  const toIsoTime = isoTimeConverter(daemon, wallMs);
+  const services = serviceStates(status);
   return {
     cluster: status.cluster,
     node: status.node,
+    severity: statusFindings(status)[0]?.severity ?? 'ok',
     coordinator: status.membership?.coordinator ?? null,
     term: status.membership?.term ?? null,
     quorum: status.membership?.quorum ?? null,
-    alarms: status.alarms.map(({ since, what, text }) => ({ since: moment(since), what, text })),
+    alarms: status.alarms.map(({ since, what, text }) => {
+      const { severity, effect, action } = describeAlarm({ what, text }, status, services);
+      return { since: toIsoTime(since), what, text, severity, effect, action };
+    }),
     lease: { leftMs: leaseLeftMs(status) },
     gate: status.gate,
-    lateness: { p99Ms: tenths(daemon.lateness.p99Ms), maxMs: tenths(daemon.lateness.maxMs) },
-    nodes: nodeDocuments(daemon, wallMs),
-    packages: status.packages.map((one) => ({
+    lateness: { p99Ms: roundToTenths(daemon.lateness.p99Ms), maxMs: roundToTenths(daemon.lateness.maxMs) },
+    nodes: nodesToJson(daemon, wallMs),
+    packages: status.packages.map((one, i) => ({
       ...one,
-      since: moment(one.since),
+      availability: services[i]!.state,
+      since: toIsoTime(one.since),
       ready: one.ready ?? null,
       checks: one.checks ?? null,
     })),
     ...(status.locks && {
-      locks: status.locks.map((it) => ({ ...it, until: it.until === undefined ? null : moment(it.until) })),
+      locks: status.locks.map((it) => ({ ...it, until: it.until === undefined ? null : toIsoTime(it.until) })),
     }),
     ...(status.maintenance && { maintenance: true }),
-    ...(status.file && { file: fileDocument(status.file, moment) }),
+    ...(status.file && { file: revisionToJson(status.file, toIsoTime) }),
     ...(daemon.diskFile && { diskFile: daemon.diskFile }),
     daemon: {
       version: daemon.version,
@@ -160,23 +190,23 @@ export function statusDocument(daemon: DaemonStatus, wallMs: number): StatusDocu
       switches,
     })),
     dropped: status.dropped,
-    keys: { rotation: rotationOf(status.keys), ...status.keys },
-    membership: membershipDocument(status.membership),
+    keys: { rotation: keyRotationPhase(status.keys), ...status.keys },
+    membership: membershipToJson(status.membership),
   };
 }
 
-function fileDocument(
-  { backAt, ...file }: FileStatus,
-  moment: (at: number) => string,
+function revisionToJson(
+  { backAt, ...file }: ConfigRevisionStatus,
+  toIsoTime: (at: number) => string,
 ): NonNullable<StatusDocument['file']> {
-  return { ...file, ...(backAt !== undefined && { backAt: moment(backAt) }) };
+  return { ...file, ...(backAt !== undefined && { backAt: toIsoTime(backAt) }) };
 }
 
 function leaseLeftMs({ membership }: NodeStatus): number | null {
-  return membership?.leaseLeftMs == null ? null : tenths(membership.leaseLeftMs);
+  return membership?.leaseLeftMs == null ? null : roundToTenths(membership.leaseLeftMs);
 }
 
-function membershipDocument(membership: MembershipStatus | null): MembershipDocument | null {
+function membershipToJson(membership: MembershipStatus | null): MembershipJson | null {
   if (membership === null) return null;
   const { role, waiting, version, committed, voters, previousVoters, hasVote, fences, arbiter } = membership;
   const known = arbiter === undefined ? {} : { arbiter };
@@ -184,100 +214,28 @@ function membershipDocument(membership: MembershipStatus | null): MembershipDocu
   return { role, waiting: waiting ?? null, version, committed, voters, ...former, hasVote, fences, ...known };
 }
 
-/** All nodes that are known, the one that answers among them. A node that was not heard yet counts as lost. */
-export function nodeStates({ node, peers, halted, roles }: NodeStatus): Record<string, NodeDocument['state']> {
-  const names = Object.keys(roles).includes(node) ? Object.keys(roles) : [node, ...peers.map((peer) => peer.node)];
-  const stateOf = (name: string): NodeDocument['state'] => {
-    const health = name === node ? 'alive' : (peers.find((peer) => peer.node === name)?.health ?? 'unheard');
-    if (halted.includes(name) && health === 'alive') return 'halted';
-    return health === 'unheard' ? 'lost' : health;
-  };
-  return Object.fromEntries(names.map((name) => [name, stateOf(name)]));
-}
-
-function nodeDocuments(daemon: DaemonStatus, wallMs: number): NodeDocument[] {
+function nodesToJson(daemon: DaemonStatus, wallMs: number): NodeJson[] {
   const { status } = daemon;
-  const moment = momentsOf(daemon, wallMs);
+  const toIsoTime = isoTimeConverter(daemon, wallMs);
   return Object.entries(nodeStates(status)).map(([name, state]) => {
     const isSelf = name === status.node;
     const peer = status.peers.find((one) => one.node === name);
-    const nics = isSelf ? nicDocuments(daemon, wallMs) : [];
-    const since = peer === undefined ? null : moment(peer.since);
+    const nics = isSelf ? nicsToJson(daemon, wallMs) : [];
+    const since = peer === undefined ? null : toIsoTime(peer.since);
     const version = isSelf ? daemon.version : peer?.version;
-    const told = {
+    const reported = {
       ...(version !== undefined && { version }),
+      ...(peer?.nics && { nicStates: peer.nics }),
       ...(peer?.isRestarting && { isRestarting: true as const }),
     };
-    return { name, state, role: status.roles[name] ?? 'idle', since, ...told, nics, paths: isSelf ? status.paths : [] };
+    return {
+      name,
+      state,
+      role: status.roles[name] ?? 'idle',
+      since,
+      ...reported,
+      nics,
+      paths: isSelf ? status.paths : [],
+    };
   });
-}
-
-/** `status --check`: is anything less than it should be? In words, empty when all is well. */
-export function degradations({ status }: DaemonStatus): string[] {
-  return [
-    ...status.alarms.map(({ text }) => text),
-    ...nicsAmiss(status),
-    ...clusterAmiss(status),
-    ...stillnessTexts(status),
-  ];
-}
-
-/** For a package that no other node could take over. */
-export function strandedText({ name, node, ready }: PackageStatus): string {
-  return `${name} would stay down if ${node} died now: ${ready?.why.join(', ')}`;
-}
-
-function nicsAmiss(status: NodeStatus): string[] {
-  return [
-    ...status.nics
-      .filter(({ health }) => health !== 'up')
-      .map(({ name, health, reason }) => `${name} is ${health}${reason ? ` ${reason}` : ''}`),
-    ...status.nics
-      .filter(({ health, ready }) => health === 'up' && ready?.ok === false)
-      .map(({ name, ready }) => `${name} is not ready: ${ready!.why.join(', ')}`),
-    ...status.nics
-      .filter(({ health }) => health === 'up')
-      .flatMap(({ name, ports = [] }) =>
-        ports.filter(({ state }) => state === 'down').map((port) => `${name} has lost its port ${port.nic}`),
-      ),
-    ...status.nics.flatMap(({ name, net, locked }) =>
-      locked === undefined
-        ? []
-        : [`${name} is locked by ${locked.owner} (${locked.reason}): net ${net} does not switch to it or from it`],
-    ),
-    ...status.nets
-      .filter(({ name, carrier }) => {
-        const primary = status.nics.find((nic) => nic.net === name && nic.role === 'primary');
-        return carrier !== undefined && primary !== undefined && carrier !== primary.name;
-      })
-      .map(({ name, carrier }) => `net ${name} is carried by ${carrier!}, its standby`),
-  ];
-}
-
-function clusterAmiss({ membership, peers, paths, packages, halted }: NodeStatus): string[] {
-  const waiting = membership?.waiting === undefined ? '' : ` (${membership.waiting})`;
-  return [
-    ...(membership?.quorum === false ? [`no quorum${waiting}`] : []),
-    ...peers
-      .filter(({ node, health }) => health !== 'alive' && !halted.includes(node))
-      .map(({ node, health }) =>
-        health === 'unheard' ? `${node} was not heard yet` : `${node} ${health === 'left' ? 'has' : 'is'} ${health}`,
-      ),
-    ...paths
-      .filter(({ peer, state }) => state === 'down' && peers.some((it) => it.node === peer && it.health === 'alive'))
-      .map(({ peer, net }) => `the path to ${peer} over net ${net} is down`),
-    ...packages
-      .filter(({ enabled, state }) => enabled && state !== 'running')
-      .map(({ name, state, node }) => `${name} is ${state}${node === null ? '' : ` on ${node}`}`),
-    ...packages.filter(({ ready }) => ready?.ok === false).map(strandedText),
-  ];
-}
-
-/** What operators hold still. */
-export function stillnessTexts({ now, locks = [], maintenance }: NodeStatus): string[] {
-  const texts = locks.map(({ what, name, owner, reason, until }) => {
-    const left = until === undefined ? '' : `, ${span(Math.max(0, until - now))} left`;
-    return `${what} ${name} is locked by ${owner} (${reason}${left})`;
-  });
-  return maintenance ? ['in maintenance: nothing is watched or moved until baton cluster run', ...texts] : texts;
 }

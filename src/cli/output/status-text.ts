@@ -1,36 +1,25 @@
-/** `baton status` for people: alarms first, then the cluster, then the NICs and nets of this node. */
+/**
+ * Formats the text output of `baton status`: first the alarms, then the cluster, then the NICs and networks of this
+ * node.
+ */
+import { describeAlarms } from '../../core/alarm/describe.js';
+import type { Severity } from '../../core/alarm/service-state.js';
 import type { DaemonStatus } from '../../client/document.js';
-import type { NicHealth, NicStatus } from '../../status.js';
-import type { Paint } from './paint.js';
-import { clusterText } from './cluster-text.js';
-import { fileText } from './file-text.js';
-import { keysText } from './keys-text.js';
-import { strangers } from './strangers.js';
-import { table, widthOf } from './table.js';
-import { count, plural, span } from './words.js';
+import type { NicStatus, NodeStatus } from '../../core/status.js';
+import type { Colorizer } from '../../render/text/colors.js';
+import { clusterText } from '../../render/text/cluster-text.js';
+import { configStatusText } from './config-status-text.js';
+import { downInterfaces, serviceFindings } from '../../render/text/findings.js';
+import { keyRotationText } from './keys-text.js';
+import { nicHealthText } from '../../render/text/links-text.js';
+import { foreignFrameCounts } from '../../render/text/foreign-frames.js';
+import { formatTable, visibleWidth } from '../../render/text/table.js';
+import { formatCount, pluralize, formatTimeSpan } from '../../render/text/words.js';
 
-export function paintHealth(health: NicHealth, text: string, paint: Paint): string {
-  switch (health) {
-    case 'up':
-      return paint.good(text);
-    case 'suspect':
-      return paint.warn(text);
-    case 'down':
-      return paint.bad(text);
-  }
-}
-
-export function healthText(nic: NicStatus, paint: Paint): string {
-  const reason = nic.reason === undefined ? '' : ` ${nic.reason}`;
-  const text = `${nic.health}${reason}`;
-  // An "up" with a note is no failure, but worth a look.
-  return nic.health === 'up' && nic.reason !== undefined ? paint.warn(text) : paintHealth(nic.health, text, paint);
-}
-
-function notes(nic: NicStatus, now: number, paint: Paint): string {
+function notes(nic: NicStatus, now: number, paint: Colorizer): string {
   const parts: string[] = [];
   if (nic.locked) {
-    const until = nic.locked.until === undefined ? '' : `, ${span(nic.locked.until - now)} left`;
+    const until = nic.locked.until === undefined ? '' : `, ${formatTimeSpan(nic.locked.until - now)} left`;
     parts.push(paint.warn(`locked by ${nic.locked.owner} (${nic.locked.reason}${until})`));
   }
   if (nic.ready) parts.push(nic.ready.ok ? 'ready' : paint.bad(`not ready: ${nic.ready.why.join(', ')}`));
@@ -38,28 +27,31 @@ function notes(nic: NicStatus, now: number, paint: Paint): string {
   if (nic.ports)
     parts.push(
       lost.length > 0
-        ? paint.warn(`lost port ${lost.join(', ')}`)
+        ? paint.warn(`port ${lost.join(', ')} down`)
         : `ports ${nic.ports.map((port) => port.nic).join(' ')}`,
     );
   for (const [target, { answers, note }] of Object.entries(nic.targets)) {
     const how = note === undefined ? '' : ` (${note})`;
-    parts.push(answers ? `target ${target} answers` : paint.warn(`target ${target} is silent${how}`));
+    parts.push(answers ? `ping target ${target} answers` : paint.warn(`ping target ${target} does not answer${how}`));
   }
-  if (nic.poller) parts.push(paint.dim('polls'));
+  if (nic.poller) parts.push(paint.dim('sends poll frames'));
   return parts.join(', ');
 }
 
-/** If the lines would be longer than `width`, the notes on each NIC stand on a line below it. */
-function nicTable({ status }: DaemonStatus, paint: Paint, width: number): string[] {
+/**
+ * Formats the table of NICs. If its lines would be longer than `width`, each NIC's notes move to a separate line below
+ * it.
+ */
+function nicTable({ status }: DaemonStatus, paint: Colorizer, width: number): string[] {
   const columns = [
-    { title: 'NET' },
+    { title: 'NETWORK' },
     { title: 'NIC' },
     { title: 'ROLE' },
     { title: 'HEALTH' },
     { title: 'SINCE', align: 'right' as const },
     { title: 'RECEIVED', align: 'right' as const },
     { title: 'SENT', align: 'right' as const },
-    { title: 'CARRIES' },
+    { title: 'ADDRESSES' },
     { title: 'NOTES' },
   ];
   let lastNet = '';
@@ -71,72 +63,90 @@ function nicTable({ status }: DaemonStatus, paint: Paint, width: number): string
       net,
       nic.name,
       nic.role,
-      healthText(nic, paint),
-      span(status.now - nic.since),
-      count(nic.rxPackets),
-      count(nic.txPackets),
+      nicHealthText(nic, paint),
+      formatTimeSpan(status.now - nic.since),
+      formatCount(nic.rxPackets),
+      formatCount(nic.txPackets),
       nic.carrying.length > 0 ? paint.bold(nic.carrying.join(' ')) : paint.dim('-'),
       notes(nic, status.now, paint),
     ];
   });
-  const lines = table(columns, rows, paint.dim);
-  if (lines.every((line) => widthOf(line) <= width)) return lines;
-  const [titles, ...short] = table(
+  const lines = formatTable(columns, rows, paint.dim);
+  if (lines.every((line) => visibleWidth(line) <= width)) return lines;
+  const [titles, ...short] = formatTable(
     columns.slice(0, -1),
     rows.map((row) => row.slice(0, -1)),
     paint.dim,
   );
-  const indent = ' '.repeat(2 + Math.max(...status.nics.map(({ net }) => widthOf(net)), widthOf('NET')));
+  const indent = ' '.repeat(2 + Math.max(...status.nics.map(({ net }) => visibleWidth(net)), visibleWidth('NETWORK')));
   return [
     titles!,
     ...short.flatMap((line, i) => [line, ...(rows[i]!.at(-1) === '' ? [] : [`${indent}  ${rows[i]!.at(-1)!}`])]),
   ];
 }
 
-function netTable({ status }: DaemonStatus, paint: Paint): string[] {
+function netTable({ status }: DaemonStatus, paint: Colorizer): string[] {
   const columns = [
-    { title: 'NET' },
-    { title: 'CARRIED BY' },
+    { title: 'NETWORK' },
+    { title: 'ACTIVE NIC' },
     { title: 'POLLING' },
-    { title: 'SWITCHES', align: 'right' as const },
+    { title: 'NIC FAILOVERS', align: 'right' as const },
   ];
   const rows = status.nets.map((net) => [
     net.name,
     net.carrier === undefined ? paint.dim('-') : `${net.carrier}${net.switching ? paint.warn(' (switching)') : ''}`,
     net.polling === 'full' ? paint.warn('full') : 'light',
-    count(net.switches),
+    formatCount(net.switches),
   ]);
-  return table(columns, rows, paint.dim);
+  return formatTable(columns, rows, paint.dim);
 }
 
-/** A NIC whose standby has taken over raises no alarm, and its row is far down. */
-function downText(nics: readonly NicStatus[], paint: Paint): string[] {
-  const down = nics.filter(({ health }) => health === 'down').map(({ name }) => name);
-  return down.length === 0 ? [] : [paint.bad(`${plural(down.length, 'NIC is', 'NICs are')} down: ${down.join(', ')}`)];
+function severityText(severity: Severity, paint: Colorizer): string {
+  return severity === 'critical' ? paint.bad('CRITICAL') : paint.warn('WARNING ');
 }
 
-/** `width`: columns of the terminal. */
-export function statusText(daemon: DaemonStatus, paint: Paint, width = Infinity): string[] {
+/**
+ * Lists the packages and NICs that are down, for the top of the status output. They would be easy to miss otherwise,
+ * because neither a NIC whose standby has taken over nor every down package raises an alarm.
+ */
+function downText(status: NodeStatus, paint: Colorizer): string[] {
+  const lines = [...serviceFindings(status), ...downInterfaces(status)].map(
+    ({ severity, text }) => `${severityText(severity, paint)}  ${text}`,
+  );
+  return lines.length === 0 ? [] : ['', ...lines];
+}
+
+function alarmsText(status: NodeStatus, paint: Colorizer): string[] {
+  const indent = ' '.repeat('CRITICAL  '.length);
+  const lines = describeAlarms(status).flatMap(({ severity, code, since, problem, effect, action }) => [
+    `${severityText(severity, paint)}  ${problem} ${paint.dim(`[${code}, for ${formatTimeSpan(status.now - since)}]`)}`,
+    `${indent}Effect: ${effect}`,
+    `${indent}What to do: ${action}`,
+  ]);
+  return lines.length === 0 ? [] : ['', paint.bold(pluralize(status.alarms.length, 'ALARM', 'ALARMS')), ...lines];
+}
+
+/** Formats the whole status. `width` is the number of columns of the terminal. */
+export function statusText(daemon: DaemonStatus, paint: Colorizer, width = Infinity): string[] {
   const { status, lateness } = daemon;
   const lines = [
-    `${paint.bold(`cluster ${status.cluster}, node ${status.node}`)}${daemon.shadow ? paint.warn(' (shadow: watches only)') : ''}`,
+    `${paint.bold(`cluster ${status.cluster}, node ${status.node}`)}${daemon.shadow ? paint.warn(' (shadow mode: monitors only, changes nothing)') : ''}`,
     paint.dim(
-      `batond ${daemon.version}, up ${span(daemon.uptimeMs)}; woke late by ${lateness.p99Ms.toFixed(1)} ms (p99), ${lateness.maxMs.toFixed(1)} ms (max)`,
+      `batond ${daemon.version}, up ${formatTimeSpan(daemon.uptimeMs)}; scheduling delay ${lateness.p99Ms.toFixed(1)} ms (p99), ${lateness.maxMs.toFixed(1)} ms (max)`,
     ),
-    ...fileText(daemon, paint),
-    ...downText(status.nics, paint),
+    ...configStatusText(daemon, paint),
+    ...downText(status, paint),
+    ...alarmsText(status, paint),
   ];
-  if (status.alarms.length > 0) {
-    lines.push('', paint.bad(plural(status.alarms.length, 'ALARM', 'ALARMS')));
-    const rows = status.alarms.map(({ since, what, text }) => ['', span(status.now - since), paint.bad(what), text]);
-    lines.push(
-      ...table([{ title: '' }, { title: 'FOR', align: 'right' }, { title: 'WHAT' }, { title: '' }], rows, paint.dim),
-    );
-  }
-  lines.push(...clusterText(daemon, paint), ...keysText(status.keys, status.node, paint));
+  const cluster = clusterText(daemon, paint);
+  if (status.membership !== null) lines.push('');
+  lines.push(...cluster, ...keyRotationText(status.keys, status.node, paint));
   lines.push('', ...nicTable(daemon, paint, width), '', ...netTable(daemon, paint));
-  const ignored = strangers(status.dropped).map((it) => `${count(it.count)} ${it.text}`);
+  const ignored = foreignFrameCounts(status.dropped).map((it) => `${formatCount(it.count)} ${it.text}`);
   if (ignored.length > 0)
-    lines.push('', paint.warn(`poll frames ignored: ${ignored.join(', ')}; ask baton doctor what to do`));
+    lines.push(
+      '',
+      paint.warn(`Poll frames ignored since batond started: ${ignored.join(', ')}. For advice, run: baton doctor`),
+    );
   return lines;
 }

@@ -1,71 +1,109 @@
-/** Writes a new cluster file for one host, and adds a further host to a file. Comments and values of that file stay. Pure. */
-import { subnetOf } from '../config/address.js';
-import type { Cluster, Prefix } from '../config/cluster.js';
-import { Editor } from './editor.js';
-import type { FoundNet, Survey } from './survey.js';
+/**
+ * The generated text of a configuration file. This file's pure functions create a configuration for one host, or add a
+ * host to an existing one while keeping its comments and values.
+ */
+import { subnetCidr } from '../../config/values/address.js';
+import type { Cluster, IpPrefix } from '../../config/cluster.js';
+import { assertNodeNameNotReserved } from '../../config/rules/reserved-names.js';
+import { ConfigEditor } from '../../config/editor.js';
+import type { DiscoveredNet, HostNetworkSurvey } from './survey.js';
 
-export interface Draft {
+export interface ConfigDraft {
   text: string;
-  /** What the administrator has to know or do. */
+  /** The things that the administrator has to know or do. */
   notes: string[];
 }
 
-const HEADER = `# The cluster file of baton, the same on every node. Every key with its default: src/config/reference.yaml
-# of baton, which the Debian package has below /usr/share/doc/baton.`;
-const NEXT = `
-# Two nodes with packages need a third vote; three or more need none.
+const HEADER = `# The baton configuration file. It must be the same on every node.
+# All keys are described in docs/reference/configuration.md and, with the Debian package, in: man 5 baton-config`;
+const SAMPLE_SECTIONS = `
+# Two nodes with packages need an arbiter (tie-breaker) to prevent split brain. Three or more nodes do not.
 # quorum: { arbiter: { etcd: { endpoints: ['http://ADDRESS:2379'] } } }
 
-# A package is what moves between nodes: floating addresses, and the programs behind them.
+# A package is a group of virtual IPs and programs that fail over together. Replace the words in capitals.
 # packages:
 #   web:
 #     nodes: [NODE, OTHER-NODE]
 #     resources:
 #       - { address: ADDRESS, net: public }
 `;
+/** Matches `SAMPLE_SECTIONS`, and also the differently worded samples in files that 0.2.0 generated. */
+const SAMPLES =
+  /\n# Two nodes with packages need .*\n# quorum: .*ADDRESS.*\n\n# A package is .*\n# packages:\n(?:# .*\n){3}# .*ADDRESS.*\n/;
 
-/** Without the samples of quorum and packages at the end of a new file, which mislead once it has real ones. */
-export const withoutSamples = (text: string): string => text.replace(NEXT, '');
+/**
+ * Removes the commented quorum and package samples from the end of a generated file, where they would mislead once it
+ * has real settings.
+ */
+export const stripCommentedConfigSamples = (text: string): string => text.replace(SAMPLES, '');
 
-export function newFile(cluster: string, key: string, node: string, { nets, notes }: Survey): Draft {
-  const file = new Editor(`${HEADER}\ncluster: x\nkey: x\n`);
+/**
+ * Appends advice on adding an interface by hand, because `baton join` and `baton import` do not detect a node's
+ * interfaces again once it is in the configuration file.
+ */
+export function withNoteOnAddingNicsByHand(notes: readonly string[], node: string): string[] {
+  const advice = `to add a standby interface after the file has been written, list it in the node's network under nodes.${node}, for example: standby: [eth1]`;
+  return notes.length === 0 ? [] : [...notes, advice];
+}
+
+export function draftNewConfig(
+  cluster: string,
+  key: string,
+  node: string,
+  { nets, notes }: HostNetworkSurvey,
+): ConfigDraft {
+  assertNodeNameNotReserved(node);
+  const file = new ConfigEditor(`${HEADER}\ncluster: x\nkey: x\n`);
   file.set(['cluster'], cluster);
-  file.set(['key'], key, { comment: 'made by baton keygen' });
+  file.set(['key'], key, { comment: 'create this file with: baton keygen' });
+  file.set(['log'], { format: 'text' }, { isLine: true, comment: 'one readable line per message instead of JSON' });
   const names = nets.map((_, i) => (i === 0 ? 'public' : `private${i}`));
   for (const [i, { gateway }] of nets.entries()) {
     const net = { heartbeat: i === 0 ? 'public' : 'private', ...(gateway && { targets: [gateway] }) };
     file.set(['nets', names[i]!], net, {
       isLine: true,
-      ...(gateway && { comment: 'the gateway, whose answers prove a NIC' }),
+      ...(gateway && { comment: 'baton pings the gateway to verify that an interface works' }),
     });
   }
   for (const [i, net] of nets.entries()) putNet(file, node, names[i]!, net);
-  return { text: file.text() + NEXT, notes };
+  return { text: file.text() + SAMPLE_SECTIONS, notes };
 }
 
-/** A net of the host is that of the file on which other nodes have its subnet. Null: they have none in common. */
-export function withNode(text: string, cluster: Cluster, node: string, { nets, notes }: Survey): Draft | null {
-  const file = new Editor(text);
+/**
+ * Adds a node to a configuration. Each of the host's networks is matched to the configured network on which other nodes
+ * have the same subnet. Returns null if there is no match at all.
+ */
+export function addNodeToConfig(
+  text: string,
+  cluster: Cluster,
+  node: string,
+  { nets, notes }: HostNetworkSurvey,
+): ConfigDraft | null {
+  assertNodeNameNotReserved(node);
+  const file = new ConfigEditor(text);
   const theirs = cluster.nodes.flatMap((it) => it.nets);
   const joined = new Set<string>();
   const more: string[] = [];
   for (const net of nets) {
-    const subnets = net.addresses.map(subnetOf);
-    const name = theirs.find(({ addresses }) => addresses.some((it) => subnets.includes(subnetOf(it))))?.net;
-    if (name === undefined) more.push(`${net.primary} is left out: no other node is in ${subnets.join(' or ')}`);
-    else if (joined.has(name)) more.push(`${net.primary} is left out: another NIC is on the net ${name} already`);
+    const subnets = net.addresses.map(subnetCidr);
+    const name = theirs.find(({ addresses }) => addresses.some((it) => subnets.includes(subnetCidr(it))))?.net;
+    if (name === undefined)
+      more.push(`${net.primary} was left out because no other node has an address in ${subnets.join(' or ')}`);
+    else if (joined.has(name))
+      more.push(`${net.primary} was left out because another interface with an address is already on network ${name}`);
     else {
       putNet(file, node, name, net);
       joined.add(name);
     }
   }
-  for (const { name } of cluster.nets) if (!joined.has(name)) more.push(`${node} has no NIC on the net ${name}`);
-  if (cluster.packages.length > 0) more.push(`no package may run on ${node} until it stands in its nodes`);
-  return joined.size === 0 ? null : { text: file.text(), notes: [...notes, ...more] };
+  for (const { name } of cluster.nets) if (!joined.has(name)) more.push(`${node} has no interface on network ${name}`);
+  if (cluster.packages.length > 0)
+    more.push(`to let a package run on ${node}, add ${node} to the package's nodes list`);
+  return joined.size === 0 ? null : { text: file.text(), notes: [...withNoteOnAddingNicsByHand(notes, node), ...more] };
 }
 
-function putNet(file: Editor, node: string, name: string, { primary, standby, addresses }: FoundNet): void {
-  const address = addresses.map(({ address: it, prefixLength }: Prefix) => `${it}/${prefixLength}`);
+function putNet(file: ConfigEditor, node: string, name: string, { primary, standby, addresses }: DiscoveredNet): void {
+  const address = addresses.map(({ address: it, prefixLength }: IpPrefix) => `${it}/${prefixLength}`);
   const net = { primary, ...(standby.length > 0 && { standby }), address: address.length === 1 ? address[0] : address };
   file.set(['nodes', node, name], net, { isLine: true });
 }

@@ -1,17 +1,20 @@
-/** Reads the syntax of keepalived.conf(5): statements of words, each on a line, some with a block in braces. */
+/**
+ * One statement of keepalived.conf(5): a keyword and its arguments on one line, optionally followed by a block in
+ * braces.
+ */
 import { readdirSync } from 'node:fs';
 import { basename, dirname, resolve } from 'node:path';
-import { readTextFile } from '../config/text-file.js';
+import { readTextFile } from '../../config/reading/text-file.js';
 
-export interface Statement {
+export interface KeepalivedStatement {
   keyword: string;
   words: string[];
-  block: Statement[];
-  /** `keepalived.conf:12` */
+  block: KeepalivedStatement[];
+  /** The position of the statement, such as `keepalived.conf:12`. */
   at: string;
 }
 
-/** The message has file and line. */
+/** Thrown if a keepalived configuration cannot be imported. The message includes the file and line. */
 export class KeepalivedError extends Error {
   override readonly name = 'KeepalivedError';
 }
@@ -19,30 +22,35 @@ export class KeepalivedError extends Error {
 const TOKEN = /[#!].*|[{}]|"((?:\\.|[^"\\])*)"|[^\s{}"]+|"/g;
 const INCLUDES_MAX = 16;
 
-/** With the files that it includes. Throws KeepalivedError. */
-export function readKeepalived(path: string, depth = 0): Statement[] {
-  const top: Statement[] = [];
-  const open: Statement[] = [];
+/** Parses a keepalived configuration and the files that it includes. Throws `KeepalivedError`. */
+export function parseKeepalivedFile(path: string, depth = 0): KeepalivedStatement[] {
+  const top: KeepalivedStatement[] = [];
+  const open: KeepalivedStatement[] = [];
   for (const [i, line] of textOf(path).split('\n').entries()) {
     const at = `${path}:${i + 1}`;
     if (/^\s*[@$~]/.test(line))
-      throw new KeepalivedError(`${at}: conditions and parameters are not read; write out what holds on this host`);
-    let statement: Statement | null = null;
+      throw new KeepalivedError(
+        `${at}: baton import does not support keepalived's conditionals and parameter substitution; replace the line with the values that apply to this host`,
+      );
+    let statement: KeepalivedStatement | null = null;
     const included = /^\s*include[rmwba]?\s+(\S+)/.exec(line)?.[1];
     if (included !== undefined) {
-      if (depth >= INCLUDES_MAX) throw new KeepalivedError(`${at}: files include each other in a circle`);
-      const files = filesLike(resolve(dirname(path), included));
-      (open.at(-1)?.block ?? top).push(...files.flatMap((file) => readKeepalived(file, depth + 1)));
+      if (depth >= INCLUDES_MAX)
+        throw new KeepalivedError(
+          `${at}: the include statements form a loop, or are nested more than ${INCLUDES_MAX} deep`,
+        );
+      const files = expandGlob(resolve(dirname(path), included));
+      (open.at(-1)?.block ?? top).push(...files.flatMap((file) => parseKeepalivedFile(file, depth + 1)));
       continue;
     }
     for (const [token, quoted] of line.matchAll(TOKEN)) {
       const block = open.at(-1)?.block ?? top;
       if (/^[#!]/.test(token)) break;
-      if (token === '"') throw new KeepalivedError(`${at}: a quote is not closed`);
+      if (token === '"') throw new KeepalivedError(`${at}: a closing quote is missing`);
       if (token === '{' || token === '}') {
-        // The brace may stand on the line after its statement.
+        // The opening brace may be on the line after its statement.
         const owner = token === '{' ? block.at(-1) : open.pop();
-        if (owner === undefined) throw new KeepalivedError(`${at}: this ${token} belongs to nothing`);
+        if (owner === undefined) throw new KeepalivedError(`${at}: unexpected ${token}`);
         if (token === '{') open.push(owner);
         statement = null;
       } else if (statement !== null) statement.words.push(quoted?.replaceAll('\\"', '"') ?? token);
@@ -50,7 +58,7 @@ export function readKeepalived(path: string, depth = 0): Statement[] {
     }
   }
   const [unclosed] = open;
-  if (unclosed) throw new KeepalivedError(`${unclosed.at}: the block of ${unclosed.keyword} is not closed`);
+  if (unclosed) throw new KeepalivedError(`${unclosed.at}: the ${unclosed.keyword} block has no closing brace`);
   return top;
 }
 
@@ -62,8 +70,8 @@ function textOf(path: string): string {
   }
 }
 
-/** A * may stand in the name of the file. */
-function filesLike(path: string): string[] {
+/** Returns the files that match a path, whose file name may contain `*`. */
+function expandGlob(path: string): string[] {
   if (!basename(path).includes('*')) return [path];
   const pattern = new RegExp(
     `^${basename(path)
@@ -74,13 +82,13 @@ function filesLike(path: string): string[] {
     const names = readdirSync(dirname(path)).filter((name) => pattern.test(name));
     return names.sort().map((name) => resolve(dirname(path), name));
   } catch {
-    // keepalived, too, goes on where nothing matches.
+    // Ignore the error, because keepalived also continues if nothing matches.
     return [];
   }
 }
 
-/** The words of a script's command line, without their quotes. */
-export function commandWords(line: string): string[] {
+/** Splits a script's command line into arguments and removes their quotes. */
+export function splitCommandLine(line: string): string[] {
   const words = line.match(/(?:'[^']*'|"[^"]*"|[^\s'"])+/g) ?? [];
   return words.map((word) => word.replace(/'([^']*)'|"([^"]*)"/g, '$1$2'));
 }

@@ -1,47 +1,58 @@
-/** One file of the archive, and the two sources of most of them: programs and files of this host. */
+/** Defines one entry of the support archive, and reads the two most common sources: command output and log files. */
 import { execFile } from 'node:child_process';
 import { open, stat } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
-import { namesIn } from '../daemon/host-files.js';
+import { listDirectoryOrEmpty } from '../../host/host-files.js';
 
-export interface Part {
+export interface SupportArchiveEntry {
   name: string;
-  /** Throws with the reason why it is not to be had; the archive is made without it. */
+  /** Returns the entry's content, or throws the reason why it is unavailable. The archive is then created without it. */
   read: () => string | Promise<string>;
 }
 
 const RUN_WITHIN_MS = 10_000;
-/** Of a journal or a log: days of trouble, and still small enough for a mail when it is compressed. */
+/**
+ * The amount to include from the end of a log. It covers days of incidents, and is still small enough to email once
+ * compressed.
+ */
 const TAIL_BYTES = 8 * 1024 * 1024;
 
-/** All that a program prints, also if it fails. Throws if it is not installed. */
-export function printedBy(
-  [program, ...words]: readonly string[],
+/** Runs a command and returns all of its output, even if it fails. Throws if the program is not installed. */
+export function captureCommandOutput(
+  [program, ...args]: readonly string[],
   signal: AbortSignal,
   withinMs = RUN_WITHIN_MS,
 ): Promise<string> {
-  // The tools of the network are in sbin, which the PATH of other users, and of root after a plain su, lacks.
+  // The network tools are in sbin, which is missing from ordinary users' PATH, and from root's after a plain `su`.
   const PATH = `${process.env['PATH'] ?? '/usr/bin'}:/usr/sbin:/sbin`;
   const env = { ...process.env, LC_ALL: 'C', NO_COLOR: '1', PATH };
   const options = { env, signal, timeout: withinMs, killSignal: 'SIGKILL', maxBuffer: 4 * TAIL_BYTES } as const;
   return new Promise((resolve, reject) => {
-    execFile(program!, words, options, (error, stdout, stderr) => {
+    execFile(program!, args, options, (error, stdout, stderr) => {
       if (error?.code === 'ENOENT') return reject(new Error(`${program} is not installed`));
-      const end = error?.killed ? `not done within ${withinMs / 1000} s` : `ended with ${error?.code ?? error?.signal}`;
+      const end = error?.killed
+        ? `timed out after ${withinMs / 1000} s`
+        : `exited with ${error?.code ?? error?.signal}`;
       resolve(`${stdout}${stderr}${error ? `(${end})\n` : ''}`);
     });
   });
 }
 
-/** The newest whole lines of a rotated file and of those before it, the oldest first. Throws ErrnoException. */
-export async function tailOf(path: string, bytesMax = TAIL_BYTES): Promise<string> {
+/**
+ * Returns the newest complete lines of a log and its rotated predecessors, in chronological order. Throws
+ * `ErrnoException`.
+ */
+export async function readRotatedLogTail(path: string, bytesMax = TAIL_BYTES): Promise<string> {
   const folder = dirname(path);
-  const rotated = namesIn(folder).filter((name) => /^\d{8}-\d{4}-\d+-(.*)$/.exec(name)?.[1] === basename(path));
+  const rotated = listDirectoryOrEmpty(folder).filter(
+    (name) => /^\d{8}-\d{4}-\d+-(.*)$/.exec(name)?.[1] === basename(path),
+  );
   const pieces: Buffer[] = [];
   let room = bytesMax;
   for (const name of [...rotated.sort(), basename(path)].reverse()) {
-    const { piece, isWhole } = await endOf(join(folder, name), room);
-    // The rest of a line that was cut may be the rest of a secret.
+    const { piece, isWhole } = await readFileTail(join(folder, name), room);
+    // A truncated first line is dropped, because it may start with the remainder of a secret that would no longer be
+    // recognized.
     pieces.unshift(isWhole ? piece : piece.subarray(piece.indexOf('\n') + 1 || piece.length));
     room -= piece.length;
     if (!isWhole) break;
@@ -49,9 +60,9 @@ export async function tailOf(path: string, bytesMax = TAIL_BYTES): Promise<strin
   return Buffer.concat(pieces).toString();
 }
 
-async function endOf(path: string, bytesMax: number): Promise<{ piece: Buffer; isWhole: boolean }> {
+async function readFileTail(path: string, bytesMax: number): Promise<{ piece: Buffer; isWhole: boolean }> {
   const found = await stat(path);
-  // A log may go to a device or a pipe, and to read that might never end.
+  // A log path may be a device or a pipe, and reading it might never end.
   if (!found.isFile()) throw new Error(`${path} is not a regular file`);
   const length = Math.min(found.size, bytesMax);
   const file = await open(path, 'r');

@@ -1,59 +1,76 @@
 /**
- * The archive of `baton support` (docs/support.md). Only what is named here goes into it, never a whole folder, and every byte of it
- * passes the censor.
+ * Builds the `baton support` archive (docs/operating/troubleshooting.md). It includes only the files named here, never
+ * a whole directory, and all content is redacted. The information about the host omits the process list and the
+ * environment, because both can contain passwords.
  */
 import { statSync } from 'node:fs';
-import { hostname } from 'node:os';
+import { hostname, cpus, loadavg, machine, release, totalmem, uptime } from 'node:os';
 import { join, resolve } from 'node:path';
-import { jsonOf } from '../config/characters.js';
-import { batonProgram, packageVersion } from '../version.js';
-import { censorOf } from './censor.js';
-import { askDaemon, daemonParts } from './daemon-parts.js';
-import { hostParts } from './host-parts.js';
-import { lastNode, ownParts, readOwnFiles, recordingParts, shownFile } from './own-files.js';
-import type { OwnFiles, Places } from './own-files.js';
-import { printedBy, type Part } from './part.js';
-import { writeTar, type Member } from './tar.js';
+import { toTerminalSafeJson } from '../../config/reading/characters.js';
+import { batonExecutablePath, packageVersion } from '../../config/version.js';
+import { readFileOrNull } from '../../host/host-files.js';
+import { createRedactor } from './redact.js';
+import { queryDaemonForSupport, daemonArchiveEntries } from './daemon-parts.js';
+import {
+  readNodeNameFromEventLog,
+  batonFileArchiveEntries,
+  scanBatonFiles,
+  flightRecordingArchiveEntries,
+  redactedConfigText,
+  type ScannedBatonFiles,
+  type BatonPaths,
+} from './own-files.js';
+import { captureCommandOutput, type SupportArchiveEntry } from './archive-entry.js';
+import { writeTar, type TarMember } from './tar.js';
 
-export interface Order extends Places {
-  /** The archive, or a folder for it. */
+export interface SupportArchiveOptions extends BatonPaths {
+  /** The path of the archive, or of a directory to create it in. */
   out: string;
   node: string | undefined;
   recordings: boolean;
   signal: AbortSignal;
-  /** Is told the name of each file before that is gathered. */
+  /** Called with each file's name before that file is collected. */
   progress: (name: string) => void;
 }
 
-/** The archive's last file, `contents.json`. */
-export interface Contents {
+/** The manifest `contents.json`, which is the archive's last file. */
+export interface SupportArchiveManifest {
   format: 1;
   baton: string;
   node: string;
   made: string;
-  /** False: the cluster file is not valid or cannot be read, so a password of it may have been missed. */
+  /**
+   * Whether the configuration's secrets are known. It is false if the file is invalid or unreadable, in which case a
+   * password may not have been redacted.
+   */
   secretsKnown: boolean;
   files: { name: string; bytes: number }[];
   missing: { name: string; why: string }[];
 }
 
-/** Doctor asks nodes that are not heard, which takes up to 20 s. */
+/** The timeout for `baton doctor`, which can spend up to 20 s querying unreachable nodes. */
 const DOCTOR_WITHIN_MS = 60_000;
 
-/** Throws ErrnoException if the archive cannot be written. What cannot be gathered is no error, and is named in the contents. */
-export async function writeArchive(order: Order): Promise<Contents & { path: string }> {
-  order.progress('status');
-  const answers = await askDaemon(order.runDir);
-  const own = readOwnFiles(order);
-  const node = order.node ?? (answers instanceof Error ? await lastNode(order) : answers.daemon.status.node);
+/**
+ * Writes the archive, or throws `ErrnoException` if that fails. A file that cannot be collected is not an error, and is
+ * listed in the manifest.
+ */
+export async function writeSupportArchive(
+  options: SupportArchiveOptions,
+): Promise<SupportArchiveManifest & { path: string }> {
+  options.progress('status');
+  const answers = await queryDaemonForSupport(options.runDir);
+  const own = scanBatonFiles(options);
+  const node =
+    options.node ?? (answers instanceof Error ? await readNodeNameFromEventLog(options) : answers.daemon.status.node);
   const parts = [
-    ...daemonParts(answers),
-    ...ownParts(order, own),
-    ...hostParts(order.signal),
-    doctorPart(order, own, node),
-    ...(order.recordings ? recordingParts(order) : []),
+    ...daemonArchiveEntries(answers),
+    ...batonFileArchiveEntries(options, own),
+    ...hostArchiveEntries(options.signal),
+    doctorEntry(options, own, node),
+    ...(options.recordings ? flightRecordingArchiveEntries(options) : []),
   ];
-  const contents: Contents = {
+  const contents: SupportArchiveManifest = {
     format: 1,
     baton: packageVersion(),
     node: node ?? hostname(),
@@ -63,42 +80,91 @@ export async function writeArchive(order: Order): Promise<Contents & { path: str
     missing: [],
   };
   const name = `baton-support-${contents.node.replace(/[^\w.-]/g, '_')}-${contents.made.replace(/[-:]|\.\d+/g, '')}`;
-  const isFolder = statSync(order.out, { throwIfNoEntry: false })?.isDirectory() ?? false;
-  const path = resolve(isFolder ? join(order.out, `${name}.tar.gz`) : order.out);
-  const censor = censorOf(own.secrets);
+  const isFolder = statSync(options.out, { throwIfNoEntry: false })?.isDirectory() ?? false;
+  const path = resolve(isFolder ? join(options.out, `${name}.tar.gz`) : options.out);
+  const redact = createRedactor(own.secrets);
 
-  async function* members(): AsyncIterable<Member> {
-    for (const part of [...parts, { name: 'contents.json', read: () => `${jsonOf(contents, 2)}\n` }]) {
-      order.progress(part.name);
-      const content = await contentOf(part, censor, contents);
+  async function* members(): AsyncIterable<TarMember> {
+    for (const part of [...parts, { name: 'contents.json', read: () => `${toTerminalSafeJson(contents, 2)}\n` }]) {
+      options.progress(part.name);
+      const content = await collectEntry(part, redact, contents);
       if (content !== null) yield { folder: name, name: part.name, content };
     }
   }
-  await writeTar(path, members(), order.signal);
+  await writeTar(path, members(), options.signal);
   return { path, ...contents };
 }
 
-/** Notes in `contents` what became of the part. Null: it is not to be had. */
-async function contentOf(part: Part, censor: (text: string) => string, contents: Contents): Promise<Buffer | null> {
+/** Reads and redacts one entry, and records the result in `contents`. Returns null if the entry cannot be collected. */
+async function collectEntry(
+  part: SupportArchiveEntry,
+  redact: (text: string) => string,
+  contents: SupportArchiveManifest,
+): Promise<Buffer | null> {
   try {
-    const content = Buffer.from(censor(await part.read()));
+    const content = Buffer.from(redact(await part.read()));
     contents.files.push({ name: part.name, bytes: content.length });
     return content;
   } catch (error) {
-    contents.missing.push({ name: part.name, why: censor((error as Error).message.split('\n')[0]!) });
+    contents.missing.push({ name: part.name, why: redact((error as Error).message.split('\n')[0]!) });
     return null;
   }
 }
 
-/** In a process of its own, which can be ended if the host keeps it waiting. */
-function doctorPart({ config, runDir, stateDir, signal }: Order, own: OwnFiles, node: string | undefined): Part {
-  const baton = [process.execPath, batonProgram()];
+/** Returns the entry for `baton doctor`, which runs in its own process so that it can be killed if it hangs. */
+function doctorEntry(
+  { config, runDir, stateDir, signal }: SupportArchiveOptions,
+  own: ScannedBatonFiles,
+  node: string | undefined,
+): SupportArchiveEntry {
+  const baton = [process.execPath, batonExecutablePath()];
   const flags = [`--config=${config}`, `--run-dir=${runDir}`, `--state-dir=${stateDir}`];
   if (node !== undefined) flags.push(`--node=${node}`);
   const read = (): Promise<string> => {
-    // Of a file that is not valid doctor would only quote the wrong words, and they may be passwords.
-    shownFile(own);
-    return printedBy([...baton, 'doctor', ...flags], signal, DOCTOR_WITHIN_MS);
+    // This call throws if the configuration is invalid, which skips `baton doctor`. It would only quote the invalid
+    // values, which may be passwords.
+    redactedConfigText(own);
+    return captureCommandOutput([...baton, 'doctor', ...flags], signal, DOCTOR_WITHIN_MS);
   };
   return { name: 'doctor.txt', read };
+}
+
+const COMMANDS: Readonly<Record<string, readonly string[]>> = {
+  links: ['ip -details -statistics link show'],
+  addresses: ['ip address show'],
+  routes: ['ip -4 route show table all', 'ip -6 route show table all', 'ip -4 rule show', 'ip -6 rule show'],
+  neighbours: ['ip neighbour show'],
+  nftables: ['nft list ruleset'],
+  'systemd-log': ['journalctl --unit batond --unit baton-gate --lines 20000 --output short-iso-precise --no-pager'],
+};
+
+function hostArchiveEntries(signal: AbortSignal): SupportArchiveEntry[] {
+  const transcript = async (lines: readonly string[]): Promise<string> => {
+    const printed = lines.map(async (line) => `$ ${line}\n${await captureCommandOutput(line.split(' '), signal)}`);
+    return (await Promise.all(printed)).join('\n');
+  };
+  return [
+    { name: 'versions.txt', read: () => versions(signal) },
+    ...Object.entries(COMMANDS).map(([name, lines]) => ({ name: `host/${name}.txt`, read: () => transcript(lines) })),
+  ];
+}
+
+async function versions(signal: AbortSignal): Promise<string> {
+  const tool = (...args: string[]): Promise<string> =>
+    captureCommandOutput(args, signal).catch((error: Error) => error.message);
+  const facts = {
+    baton: packageVersion(),
+    node: process.version,
+    kernel: `${release()} ${machine()}`,
+    system: /^PRETTY_NAME="?([^"\n]*)/m.exec(readFileOrNull('/etc/os-release') ?? '')?.[1] ?? 'unknown',
+    ip: await tool('ip', '-Version'),
+    nft: await tool('nft', '--version'),
+    processors: `${cpus().length}, ${cpus()[0]?.model ?? 'unknown'}`,
+    memory: `${Math.round(totalmem() / 2 ** 20)} MiB`,
+    load: loadavg().join(' '),
+    uptime: `${Math.round(uptime())} s`,
+  };
+  return Object.entries(facts)
+    .map(([name, fact]) => `${name}: ${fact.trim()}\n`)
+    .join('');
 }

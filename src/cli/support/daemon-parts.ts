@@ -1,26 +1,32 @@
-/** What the archive has from the running daemon. */
-import { eventText } from '../cli/output/events-text.js';
-import { linksText } from '../cli/output/links-text.js';
-import { harmless, plain } from '../cli/output/paint.js';
-import { statusText } from '../cli/output/status-text.js';
-import { Control } from '../client/control.js';
-import type { DaemonStatus, JournalLine } from '../client/document.js';
-import { jsonOf } from '../config/characters.js';
-import type { Part } from './part.js';
+/** Collects the support archive's data from the running daemon. */
+import { eventText } from '../../render/text/events-text.js';
+import { linksText } from '../../render/text/links-text.js';
+import { sanitizeForTerminal, noColors } from '../../render/text/colors.js';
+import { statusText } from '../output/status-text.js';
+import { Control } from '../../client/control.js';
+import type { DaemonStatus, JournalLine } from '../../client/document.js';
+import { toTerminalSafeJson } from '../../config/reading/characters.js';
+import type { SupportArchiveEntry } from './archive-entry.js';
 
-export interface Answers {
+export interface DaemonSupportData {
   daemon: DaemonStatus;
-  /** The cluster file in force, as the daemon shows it. */
+  /** The active configuration, as the daemon shows it with secrets redacted. */
   file: string;
-  /** What it has in memory, which with a full disk is more than its file has. */
+  /** The event log in the daemon's memory, which has more entries than its file if the disk is full. */
   journal: JournalLine[];
 }
 
-/** A daemon may stop between two questions, and only the one for its journal would wait for ever. */
+/**
+ * This timeout covers a daemon that hangs between two requests, because the event log request has no timeout of its
+ * own.
+ */
 const ANSWERS_WITHIN_MS = 15_000;
 
-/** Resolves with the error if the daemon is dead or hangs: that is a common reason for a report. */
-export async function askDaemon(runDir: string): Promise<Answers | Error> {
+/**
+ * Queries the daemon. If it is dead or hung, which is a common reason for a support request, this resolves to the error
+ * instead of rejecting.
+ */
+export async function queryDaemonForSupport(runDir: string): Promise<DaemonSupportData | Error> {
   const control = await Control.connect(runDir).catch((error: Error) => error);
   if (control instanceof Error) return control;
   const timer = setTimeout(() => control.close(), ANSWERS_WITHIN_MS);
@@ -35,18 +41,18 @@ export async function askDaemon(runDir: string): Promise<Answers | Error> {
   }
 }
 
-export function daemonParts(answers: Answers | Error): Part[] {
-  const part = (name: string, linesOf: (answers: Answers) => string[]): Part => ({
+export function daemonArchiveEntries(answers: DaemonSupportData | Error): SupportArchiveEntry[] {
+  const part = (name: string, linesOf: (answers: DaemonSupportData) => string[]): SupportArchiveEntry => ({
     name,
     read: () => {
       if (answers instanceof Error) throw answers;
-      return `${harmless(linesOf(answers).join('\n').trimEnd())}\n`;
+      return `${sanitizeForTerminal(linesOf(answers).join('\n').trimEnd())}\n`;
     },
   });
   return [
-    part('status.txt', ({ daemon }) => [...statusText(daemon, plain), '', ...linksText(daemon, plain)]),
-    part('status.json', ({ daemon }) => [jsonOf(daemon, 2)]),
-    part('events.txt', ({ journal }) => journal.map((line) => eventText(line, plain))),
+    part('status.txt', ({ daemon }) => [...statusText(daemon, noColors), '', ...linksText(daemon, noColors)]),
+    part('status.json', ({ daemon }) => [toTerminalSafeJson(daemon, 2)]),
+    part('events.txt', ({ journal }) => journal.map((line) => eventText(line, noColors, true))),
     part('cluster-in-force.yaml', ({ file }) => [file]),
   ];
 }

@@ -1,22 +1,25 @@
-/** What the archive takes of baton's own files, which are there without a daemon too; and the secrets that are in them. */
+/**
+ * Collects baton's own files for the support archive, which works without a running daemon, and finds the secrets in
+ * them.
+ */
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { readClusterText } from '../config/parse.js';
-import { readTextFile } from '../config/text-file.js';
-import { namesIn, readIfAny } from '../daemon/host-files.js';
-import { examine, type Examined } from './file-secrets.js';
-import { tailOf, type Part } from './part.js';
+import { readClusterText } from '../../config/parse.js';
+import { readTextFile } from '../../config/reading/text-file.js';
+import { listDirectoryOrEmpty, readFileOrNull } from '../../host/host-files.js';
+import { scanConfigForSecrets, type ConfigSecretScan } from './file-secrets.js';
+import { readRotatedLogTail, type SupportArchiveEntry } from './archive-entry.js';
 
-export interface Places {
+export interface BatonPaths {
   config: string;
   runDir: string;
   stateDir: string;
 }
 
-export interface OwnFiles {
-  /** The cluster file on the disk, or why it cannot be read. */
-  file: Examined | Error;
-  /** Path of the log, if that is a file. */
+export interface ScannedBatonFiles {
+  /** The scan of the configuration file on disk, or the error from reading it. */
+  file: ConfigSecretScan | Error;
+  /** The path of the log, if batond logs to a file. */
   log: string | undefined;
   secrets: string[];
 }
@@ -24,26 +27,32 @@ export interface OwnFiles {
 const JOURNAL = 'journal.jsonl';
 
 /**
- * The texts that batond has kept count too. The journal may be older than the cluster file, and the passwords of then may still open
- * something. And where the file on the disk is broken, the one that ran last still tells its secrets and its log.
+ * Scans the configuration file and batond's stored earlier versions for secrets. The event log may predate the current
+ * file, and old passwords may still be valid. If the file on disk is broken, the last version that ran still supplies
+ * its secrets and log path.
  */
-export function readOwnFiles({ config, runDir, stateDir }: Places): OwnFiles {
-  const shelf = join(stateDir, 'files');
-  const kept = namesIn(shelf).flatMap((name) => (name.endsWith('.yaml') ? (readIfAny(join(shelf, name)) ?? []) : []));
-  let file: OwnFiles['file'];
+export function scanBatonFiles({ config, runDir, stateDir }: BatonPaths): ScannedBatonFiles {
+  const revisionDirectory = join(stateDir, 'files');
+  const kept = listDirectoryOrEmpty(revisionDirectory).flatMap((name) =>
+    name.endsWith('.yaml') ? (readFileOrNull(join(revisionDirectory, name)) ?? []) : [],
+  );
+  let file: ScannedBatonFiles['file'];
   try {
-    file = examine(readClusterText(config));
+    file = scanConfigForSecrets(readClusterText(config));
   } catch (error) {
     file = error as Error;
   }
-  const all = [...(file instanceof Error ? [] : [file]), ...[...lastRead(runDir), ...kept].map(examine)];
-  const keys = all.flatMap(({ key }) => (key === undefined ? [] : keysIn(key)));
+  const all = [
+    ...(file instanceof Error ? [] : [file]),
+    ...[...cachedConfigText(runDir), ...kept].map(scanConfigForSecrets),
+  ];
+  const keys = all.flatMap(({ key }) => (key === undefined ? [] : keysInFile(key)));
   const log = all.find(({ shown }) => shown !== null)?.log;
   return { file, log, secrets: [...all.flatMap(({ secrets }) => secrets), ...keys] };
 }
 
-/** The text with which batond last started (src/daemon/last-reading.ts). */
-function lastRead(runDir: string): string[] {
+/** Returns the configuration text that batond last started with (src/daemon/startup/config-cache.ts). */
+function cachedConfigText(runDir: string): string[] {
   try {
     const { text } = JSON.parse(readTextFile(join(runDir, 'reading.json'))) as { text?: unknown };
     return typeof text === 'string' ? [text] : [];
@@ -52,8 +61,8 @@ function lastRead(runDir: string): string[] {
   }
 }
 
-/** Also of a key file that batond refuses. */
-function keysIn(path: string): string[] {
+/** Returns the keys in a key file, even in one that batond would reject. */
+function keysInFile(path: string): string[] {
   try {
     return readTextFile(path).match(/\b[0-9a-f]{64}\b/gi) ?? [];
   } catch {
@@ -61,28 +70,33 @@ function keysIn(path: string): string[] {
   }
 }
 
-/** The text of a valid cluster file without its secrets. Throws with what is wrong, in words that quote nothing of the file. */
-export function shownFile({ file }: OwnFiles): string {
+/** Returns the redacted text of a valid configuration. Otherwise it throws an error that quotes nothing from the file. */
+export function redactedConfigText({ file }: ScannedBatonFiles): string {
   if (file instanceof Error) throw file;
   if (file.shown !== null) return file.shown;
   const lines = [...new Set(file.problems.map(({ line }) => line))].slice(0, 10).join(', ');
-  throw new Error(`the cluster file is not valid at line ${lines}; baton check tells why`);
+  throw new Error(`the configuration file is invalid at line ${lines}. For details, run: baton check`);
 }
 
-export function ownParts({ stateDir }: Places, own: OwnFiles): Part[] {
+export function batonFileArchiveEntries({ stateDir }: BatonPaths, own: ScannedBatonFiles): SupportArchiveEntry[] {
   const { log } = own;
   return [
-    { name: 'cluster.yaml', read: () => shownFile(own) },
-    { name: JOURNAL, read: () => tailOf(join(stateDir, JOURNAL)) },
-    ...(log === undefined ? [] : [{ name: 'log.jsonl', read: () => tailOf(log) }]),
+    { name: 'cluster.yaml', read: () => redactedConfigText(own) },
+    { name: JOURNAL, read: () => readRotatedLogTail(join(stateDir, JOURNAL)) },
+    ...(log === undefined ? [] : [{ name: 'log.jsonl', read: () => readRotatedLogTail(log) }]),
   ];
 }
 
-/** Whole, since a replay needs each from its first line. */
-export function recordingParts({ stateDir }: Places): Part[] {
-  const names = namesIn(stateDir).filter((name) => /^recording-\d+\.jsonl$/.test(name));
+/**
+ * Returns the archive entries for the flight recordings (the daemon's recorded inputs). They are included whole,
+ * because a replay must start at the first line.
+ */
+export function flightRecordingArchiveEntries({ stateDir }: BatonPaths): SupportArchiveEntry[] {
+  const names = listDirectoryOrEmpty(stateDir).filter((name) => /^recording-\d+\.jsonl$/.test(name));
   const none = (): never => {
-    throw new Error(`there are none in ${stateDir} that this user may read; batond writes them with record: true`);
+    throw new Error(
+      `${stateDir} contains no recordings that this user can read. batond writes recordings only if the configuration has "record: true".`,
+    );
   };
   if (names.length === 0) return [{ name: 'recordings', read: none }];
   return names
@@ -90,8 +104,8 @@ export function recordingParts({ stateDir }: Places): Part[] {
     .map((name) => ({ name: `recordings/${name}`, read: () => readFile(join(stateDir, name), 'utf8') }));
 }
 
-/** As which node the daemon last ran here, by its journal. */
-export async function lastNode({ stateDir }: Places): Promise<string | undefined> {
-  const tail = await tailOf(join(stateDir, JOURNAL), 64 * 1024).catch(() => '');
+/** Returns the node name under which the daemon last ran on this host, according to its event log. */
+export async function readNodeNameFromEventLog({ stateDir }: BatonPaths): Promise<string | undefined> {
+  const tail = await readRotatedLogTail(join(stateDir, JOURNAL), 64 * 1024).catch(() => '');
   return [...tail.matchAll(/^\{"time":"[^"]*","node":"([\w.-]+)"/gm)].at(-1)?.[1];
 }

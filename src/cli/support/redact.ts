@@ -1,43 +1,55 @@
-/** Takes secrets out of any text: those that are known, and whatever looks like one. JSON stays JSON. */
+/** Removes secrets from any text: both the known ones and anything that looks like one. Valid JSON stays valid. */
 import { escape, unescape } from 'node:querystring';
-import { HIDDEN } from '../secret.js';
+import { REDACTED_PLACEHOLDER } from '../../core/secret.js';
 
-/** These give nothing away, and would be found on every line. `use_password: true` has the name of a secret, and is none. */
-const UNTELLING = /^\s*(?:.{0,2}|true|false|null|yes|off|none|\*+)\s*$/i;
-/** A shorter one is hidden only where it is a word of its own. */
+/**
+ * These values reveal nothing and would match on every line. For example, `use_password: true` has a secret-like name
+ * but is not a secret.
+ */
+const TRIVIAL_VALUE = /^\s*(?:.{0,2}|true|false|null|yes|off|none|\*+)\s*$/i;
+/** A secret shorter than this is redacted only where it appears as a whole token. */
 const LENGTH_ANYWHERE = 8;
 
-/** The first group of each stays. No secret of these runs over a quote or a backslash, which may belong to the JSON around it. */
-const LOOKS: readonly RegExp[] = [
+/**
+ * The patterns of likely secrets. The first capture group of each is kept. No match extends over a quote or backslash,
+ * which may belong to the surrounding JSON.
+ */
+const SECRET_PATTERNS: readonly RegExp[] = [
   /(:\/\/[^/@\s:"\\]*:)[^/@\s"\\]+(?=@)/g,
   /((?:passw(?:or)?d|passphrase|secret|token|community|api[-_]?key)=(?:\\"|'|"(?![,:}\]]))?)[^\s"'\\,&]+/gi,
   /(\b(?:Bearer|Authorization: Basic) )[\w.~+/=-]+/g,
-  // The tokens of the live page.
+  // This pattern matches the web console's tokens.
   /((?:watch|steer)-)[0-9a-f]{40}/g,
   /(-----BEGIN [A-Z ]*PRIVATE KEY-----)(?:[\w\s+/=]|\\n)+/g,
 ];
 
-export function censorOf(secrets: readonly string[]): (text: string) => string {
-  const forms = [...new Set(secrets.filter((secret) => !UNTELLING.test(secret)).flatMap(formsOf))];
-  // The longest first, since one secret may begin with another.
-  const patterns = forms.sort((a, b) => b.length - a.length).map(patternOf);
+export function createRedactor(secrets: readonly string[]): (text: string) => string {
+  const forms = [...new Set(secrets.filter((secret) => !TRIVIAL_VALUE.test(secret)).flatMap(encodedForms))];
+  // The longest secrets are matched first, because one secret may be a prefix of another.
+  const patterns = forms.sort((a, b) => b.length - a.length).map(toPattern);
   const known = patterns.length === 0 ? null : new RegExp(patterns.join('|'), 'g');
   return (text) =>
-    LOOKS.reduce((rest, look) => rest.replace(look, `$1${HIDDEN}`), known ? text.replace(known, HIDDEN) : text);
+    SECRET_PATTERNS.reduce(
+      (rest, pattern) => rest.replace(pattern, `$1${REDACTED_PLACEHOLDER}`),
+      known ? text.replace(known, REDACTED_PLACEHOLDER) : text,
+    );
 }
 
-/** As it stands in plain text, in JSON, in JSON within JSON, in YAML's single quotes, and in an URL or taken out of one. */
-function formsOf(secret: string): string[] {
+/**
+ * Returns the forms in which a secret may appear: plain, in JSON, in JSON nested in JSON, in YAML single quotes, and
+ * URL-encoded or URL-decoded.
+ */
+function encodedForms(secret: string): string[] {
   const inJson = (text: string): string => JSON.stringify(text).slice(1, -1);
   const plain = [secret, unescape(secret)];
   return [...plain, ...plain.map(inJson), inJson(inJson(secret)), secret.replaceAll("'", "''"), escape(secret)];
 }
 
-function patternOf(form: string): string {
+function toPattern(form: string): string {
   const literal = form.replace(/[\\^$.*+?()[\]{}|]/g, '\\$&');
   if (form.length >= LENGTH_ANYWHERE) return literal;
-  // Digits may as well be a number of JSON, or a part of one.
+  // A numeric secret must not match a JSON number or part of one.
   if (/^\d+$/.test(form)) return `(?<![\\w.]|":)${literal}(?!\\w|\\.\\d)`;
-  // In JSON a word may begin right after the letter of an escaped line break or tab.
+  // In JSON, a token may start directly after the letter of an escaped newline or tab.
   return `(?<=^|\\W|\\\\[nt])${literal}(?!\\w)`;
 }

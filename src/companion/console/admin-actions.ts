@@ -1,45 +1,54 @@
-/** What is done from the page. Nothing is done but what a dry run has shown, and only once; the journal says who asked for it. */
+/**
+ * Runs admin commands from the web console. A command runs only after a dry run has shown it, and only once. The event
+ * log records who requested it.
+ */
 import { randomUUID } from 'node:crypto';
-import type { Charge } from '../companion/duty.js';
-import { parseDuration } from '../config/duration.js';
-import type { OperatorRequest } from '../request.js';
-import { runBaton } from './child-command.js';
-import type { Deed, Outcome } from './wire.js';
+import type { CompanionContext } from '../service.js';
+import { parseDuration } from '../../config/values/duration.js';
+import type { OperatorRequest } from '../../core/request.js';
+import { runBatonCommand } from './child-command.js';
+import type { AdminActionRequest, ActionResult } from './protocol.js';
 
-/** After so long a dry run says too little of the cluster as it is. */
+/** A dry run expires after this time, because the cluster may have changed since. */
 const CONFIRM_WITHIN_MS = 2 * 60_000;
-/** Characters of an answer that go into the journal. */
-const NOTED_MAX = 1000;
+/** The maximum number of characters of a response that are written to the event log. */
+const MAX_LOGGED_CHARS = 1000;
 
-export class Steering {
-  readonly #charge: Charge;
-  /** Confirmation → the deed that was shown. */
-  readonly #shown = new Map<string, Deed>();
+export class AdminActions {
+  readonly #context: CompanionContext;
+  /** Maps each confirmation ID to the action that its dry run showed. */
+  readonly #pending = new Map<string, AdminActionRequest>();
 
-  constructor(charge: Charge) {
-    this.#charge = charge;
+  constructor(context: CompanionContext) {
+    this.#context = context;
   }
 
-  async dryRun(deed: Deed): Promise<Outcome> {
-    if (deed.lasts !== '' && !parseDuration(deed.lasts))
-      return { ok: false, text: `found "${deed.lasts}"; expected a duration such as 30m or 2h` };
-    const outcome = await this.#do(deed, true);
+  async dryRun(action: AdminActionRequest): Promise<ActionResult> {
+    if (action.lasts !== '' && !parseDuration(action.lasts))
+      return { ok: false, text: `"${action.lasts}" is not a valid duration. Enter a value such as 30m or 2h.` };
+    const outcome = await this.#execute(action, true);
     if (!outcome.ok) return outcome;
     const confirmation = randomUUID();
-    this.#shown.set(confirmation, deed);
-    setTimeout(() => this.#shown.delete(confirmation), CONFIRM_WITHIN_MS).unref();
+    this.#pending.set(confirmation, action);
+    setTimeout(() => this.#pending.delete(confirmation), CONFIRM_WITHIN_MS).unref();
     return { ...outcome, confirmation };
   }
 
-  /** `address`: the browser's. Throws, and does nothing, if the journal cannot be told. */
-  async confirm(confirmation: string, address: string): Promise<Outcome> {
-    const deed = this.#shown.get(confirmation);
-    if (deed === undefined)
-      return { ok: false, text: 'this dry run is too old, or was confirmed already; nothing was done' };
-    this.#shown.delete(confirmation);
-    const { kind, name, by, to } = deed;
+  /**
+   * Runs the action that a dry run showed. `address` is the browser's IP address. If the request cannot be written to
+   * the event log, it throws and does nothing.
+   */
+  async confirm(confirmation: string, address: string): Promise<ActionResult> {
+    const action = this.#pending.get(confirmation);
+    if (action === undefined)
+      return {
+        ok: false,
+        text: 'Nothing was changed, because this dry run has expired or was already confirmed. Close the dialog and try again.',
+      };
+    this.#pending.delete(confirmation);
+    const { kind, name, by, to } = action;
     const note = (step: string, more: object = {}): Promise<void> =>
-      this.#charge.control.note({
+      this.#context.control.note({
         event: 'console',
         cause: kind,
         ...(kind.startsWith('node-') ? { peer: name } : kind.startsWith('link-') ? {} : { package: name }),
@@ -47,43 +56,50 @@ export class Steering {
         evidence: { by, address, name, ...(to !== '' && { to }), ...more },
       });
     await note('asked');
-    const outcome = await this.#do(deed, false);
-    // The watcher is to learn what became of it even if batond has just ended.
-    await note(outcome.ok ? 'done' : 'failed', { text: outcome.text.slice(0, NOTED_MAX) }).catch(() => undefined);
+    const outcome = await this.#execute(action, false);
+    // Ignore a failure to write the event log entry, because the user must get the command's result even if batond has
+    // just exited.
+    await note(outcome.ok ? 'done' : 'failed', { text: outcome.text.slice(0, MAX_LOGGED_CHARS) }).catch(
+      () => undefined,
+    );
     return outcome;
   }
 
-  async #do(deed: Deed, dryRun: boolean): Promise<Outcome> {
-    if (deed.kind === 'drill') return this.#drill(deed, dryRun);
-    const { ok, text } = await this.#charge.control.ask(requestOf(deed.kind, deed, dryRun));
+  async #execute(action: AdminActionRequest, dryRun: boolean): Promise<ActionResult> {
+    if (action.kind === 'drill') return this.#drill(action, dryRun);
+    const { ok, text } = await this.#context.control.ask(toOperatorRequest(action.kind, action, dryRun));
     return { ok, text };
   }
 
-  /** A drill is not called off when the browser goes away: the package is to come home. */
-  async #drill({ name, by }: Deed, dryRun: boolean): Promise<Outcome> {
-    const { cluster, runDir, stateDir, config } = this.#charge;
-    if (!cluster.packages.some((one) => one.name === name)) return { ok: false, text: `there is no package "${name}"` };
-    const places = ['--run-dir', runDir, '--state-dir', stateDir, '--config', config];
-    const { stdout, stderr } = await runBaton([
+  /**
+   * Runs a drill, which is a test move of a package to a standby and back. It is not canceled when the browser
+   * disconnects, because the package must return to its original node.
+   */
+  async #drill({ name, by }: AdminActionRequest, dryRun: boolean): Promise<ActionResult> {
+    const { cluster, runDir, stateDir, config } = this.#context;
+    if (!cluster.packages.some((one) => one.name === name))
+      return { ok: false, text: `Package "${name}" does not exist.` };
+    const pathArgs = ['--run-dir', runDir, '--state-dir', stateDir, '--config', config];
+    const { stdout, stderr } = await runBatonCommand([
       'drill',
       name,
       ...(dryRun ? ['--dry-run'] : []),
       '--json',
       `--by=${by}`,
-      ...places,
+      ...pathArgs,
     ]);
     try {
-      const { ok, text, error } = JSON.parse(stdout) as Partial<Outcome> & { error?: { message?: string } };
+      const { ok, text, error } = JSON.parse(stdout) as Partial<ActionResult> & { error?: { message?: string } };
       return { ok: ok === true, text: text ?? error?.message ?? stderr };
     } catch {
-      return { ok: false, text: stderr.trim() || 'baton drill gave no answer' };
+      return { ok: false, text: stderr.trim() || 'The command "baton drill" ended without any output.' };
     }
   }
 }
 
-function requestOf(
-  ask: Exclude<Deed['kind'], 'drill'>,
-  { name, by, to, reason, lasts }: Deed,
+function toOperatorRequest(
+  ask: Exclude<AdminActionRequest['kind'], 'drill'>,
+  { name, by, to, reason, lasts }: AdminActionRequest,
   dryRun: boolean,
 ): OperatorRequest {
   const forMs = parseDuration(lasts);

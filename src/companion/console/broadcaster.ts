@@ -1,74 +1,80 @@
-/** Those who have the page open. It is drawn once for all of them, and each gets the regions that differ from what it has. */
+/**
+ * Streams the web console to the browsers that have it open. The view is rendered once for all of them, and each
+ * receives only the regions that differ from what it has.
+ */
 import type { ServerResponse } from 'node:http';
-import type { Lookout } from './lookout.js';
-import { isLarge } from './sight.js';
+import type { StatusPoller } from './status-poller.js';
+import { isLargeCluster } from './snapshot.js';
 import { liveView, type LiveView } from './view/live.js';
-import type { Frame, RegionName } from './wire.js';
+import type { LiveUpdate, PageRegionId } from './protocol.js';
 
-export interface Watcher {
+export interface ConsoleViewer {
   name: string;
   maySteer: boolean;
-  /** Is its token still good? */
+  /** Returns whether the viewer's token is still valid. */
   isAdmitted: () => boolean;
   response: ServerResponse;
 }
 
-export const WATCHERS_MAX = 100;
-/** A page that hears nothing says that it is cut off, so it is told even that batond is still silent. */
-const SIGN_OF_LIFE_MS = 1000;
-/** A watcher that does not read is dropped once this much waits for it. */
+export const MAX_VIEWERS = 100;
+/**
+ * The interval at which updates are repeated while batond does not respond. A browser that receives nothing would
+ * report that it is disconnected.
+ */
+const KEEPALIVE_INTERVAL_MS = 1000;
+/** A viewer that does not read is disconnected once this many bytes are queued for it. */
 const BACKLOG_MAX = 2 * 1024 * 1024;
 
-export class Audience {
-  readonly #lookout: Lookout;
-  readonly #watchers = new Map<Watcher, Frame['regions']>();
+export class ViewBroadcaster {
+  readonly #poller: StatusPoller;
+  readonly #viewers = new Map<ConsoleViewer, LiveUpdate['regions']>();
   #timer: NodeJS.Timeout | undefined;
 
-  constructor(lookout: Lookout) {
-    this.#lookout = lookout;
-    lookout.onChange = () => this.#show();
+  constructor(poller: StatusPoller) {
+    this.#poller = poller;
+    poller.onChange = () => this.#broadcast();
   }
 
   get isFull(): boolean {
-    return this.#watchers.size >= WATCHERS_MAX;
+    return this.#viewers.size >= MAX_VIEWERS;
   }
 
-  /** It gets its first frame after a new look, since the last one may be seconds old. */
-  admit(watcher: Watcher): void {
-    this.#watchers.set(watcher, {});
-    this.#lookout.setWatched(true);
-    if (this.#lookout.isSilent) this.#lookout.tell();
-    watcher.response.once('close', () => {
-      this.#watchers.delete(watcher);
-      if (this.#watchers.size > 0) return;
-      this.#lookout.setWatched(false);
+  /** Adds a viewer. It gets its first update after a fresh status poll, because the last status may be seconds old. */
+  addViewer(viewer: ConsoleViewer): void {
+    this.#viewers.set(viewer, {});
+    this.#poller.setHasViewers(true);
+    if (this.#poller.isSilent) this.#poller.notifyChange();
+    viewer.response.once('close', () => {
+      this.#viewers.delete(viewer);
+      if (this.#viewers.size > 0) return;
+      this.#poller.setHasViewers(false);
       clearTimeout(this.#timer);
     });
   }
 
-  #show(): void {
+  #broadcast(): void {
     clearTimeout(this.#timer);
-    const { sight, isSilent, past } = this.#lookout;
-    if (this.#watchers.size === 0 || sight === null) return;
-    if (isSilent) this.#timer = setTimeout(() => this.#lookout.tell(), SIGN_OF_LIFE_MS);
-    const names = [...this.#watchers.keys()].map(({ name }) => name);
+    const { sight, isSilent, past } = this.#poller;
+    if (this.#viewers.size === 0 || sight === null) return;
+    if (isSilent) this.#timer = setTimeout(() => this.#poller.notifyChange(), KEEPALIVE_INTERVAL_MS);
+    const names = [...this.#viewers.keys()].map(({ name }) => name);
     const { title, regions } = liveView(sight, isSilent, names);
     const silentMs = isSilent ? Math.max(0, Date.now() - sight.wallMs) : 0;
     const times = { now: sight.daemon.status.now + silentMs, wallMs: sight.wallMs + silentMs };
-    const shared = { ...times, title, isSilent, isLarge: isLarge(sight.cluster), pastVersion: past.version };
-    for (const [watcher, has] of this.#watchers) {
-      const { response, maySteer } = watcher;
-      if (response.writableLength > BACKLOG_MAX || !watcher.isAdmitted()) {
+    const shared = { ...times, title, isSilent, isLarge: isLargeCluster(sight.cluster), pastVersion: past.version };
+    for (const [viewer, has] of this.#viewers) {
+      const { response, maySteer } = viewer;
+      if (response.writableLength > BACKLOG_MAX || !viewer.isAdmitted()) {
         response.destroy();
         continue;
       }
-      const frame: Frame = { ...shared, maySteer, regions: changed(has, regions) };
+      const frame: LiveUpdate = { ...shared, maySteer, regions: changedRegions(has, regions) };
       response.write(`${JSON.stringify(frame)}\n`);
-      this.#watchers.set(watcher, regions);
+      this.#viewers.set(viewer, regions);
     }
   }
 }
 
-function changed(has: Frame['regions'], regions: LiveView['regions']): Frame['regions'] {
-  return Object.fromEntries(Object.entries(regions).filter(([name, html]) => has[name as RegionName] !== html));
+function changedRegions(has: LiveUpdate['regions'], regions: LiveView['regions']): LiveUpdate['regions'] {
+  return Object.fromEntries(Object.entries(regions).filter(([name, html]) => has[name as PageRegionId] !== html));
 }

@@ -1,68 +1,87 @@
-/** What one companion tells another of its node, and between which addresses. Nothing can be ordered this way. */
-import type { Cluster } from '../config/cluster.js';
-import { readKeys } from '../config/key.js';
-import type { Told } from '../drill/picture/absence.js';
-import type { JournalEvent, NodeStatus } from '../status.js';
-import type { Way } from './exchange.js';
-import { isClusterWide } from './sight.js';
+/**
+ * Defines what one companion process reports to another about its node, and which addresses they use. The protocol is
+ * read-only and carries no commands.
+ */
+import type { Cluster } from '../../config/cluster.js';
+import { readClusterKeys } from '../../config/key.js';
+import type { NodeLogEntry } from '../../simulation/pages/absence.js';
+import type { JournalEvent, NodeStatus } from '../../core/status.js';
+import type { PeerRoute } from './peer-rpc.js';
+import { isClusterWideAlarm } from './snapshot.js';
 
-/** How far a journal has been told. Lines are numbered anew in each `run` of a companion. */
-export interface Cursor {
+/**
+ * Marks how far a node's events have been sent to another node. Event IDs restart whenever the sending process
+ * restarts, so `run` identifies that process.
+ */
+export interface EventCursor {
   run: string;
   id: number;
 }
 
-export interface Question {
-  after: Cursor | null;
+export interface PeerStatusAndEventsRequest {
+  after: EventCursor | null;
 }
 
-export interface News {
+export interface PeerStatusAndEvents {
   status: NodeStatus;
-  /** Those after the question's cursor, on the clock of `status.now`. */
-  lines: Told[];
-  cursor: Cursor;
+  /** The events after the request's cursor. Their times are on the same clock as `status.now`. */
+  lines: NodeLogEntry[];
+  cursor: EventCursor;
 }
 
-/** Lines of one node, in one answer and in the memory of another. */
-export const NEWS_MAX = 1000;
+/** The maximum number of events that a node sends in one response, and that another node keeps in memory for it. */
+export const MAX_EVENTS_PER_PEER = 1000;
 
-/** The rest every node journals alike, or sees in its own status. */
-const ITS_ALONE: ReadonlySet<JournalEvent> = new Set<JournalEvent>([
+/**
+ * The events that only the affected node logs. All others are logged by every node, or are visible in each node's own
+ * status.
+ */
+const NODE_LOCAL_EVENTS: ReadonlySet<JournalEvent> = new Set<JournalEvent>([
   ...(['node-started', 'node-stopping', 'stalled', 'lease', 'gate', 'fencing', 'unfencing'] as const),
   ...(['nic-health', 'port', 'cabling', 'clash', 'rival', 'address-conflict', 'mended'] as const),
   ...(['switch-started', 'switch-done', 'switch-failed', 'switch-refused', 'link-locked', 'link-unlocked'] as const),
   ...(['program', 'check', 'operator', 'console', 'drill', 'copy', 'notify'] as const),
 ]);
 
-export function isNews({ event, cause }: Told): boolean {
-  return event === 'alarm-raised' || event === 'alarm-cleared' ? !isClusterWide(cause) : ITS_ALONE.has(event);
+export function isNodeLocalEvent({ event, cause }: NodeLogEntry): boolean {
+  return event === 'alarm-raised' || event === 'alarm-cleared'
+    ? !isClusterWideAlarm(cause)
+    : NODE_LOCAL_EVENTS.has(event);
 }
 
-/** One on each net of heartbeats, between the addresses that these take: the first of each, in the first family that both have. */
-export function waysBetween({ nodes, nets, port }: Cluster, asker: string, asked: string): Way[] {
-  const addressesOf = (node: string, net: string) =>
+/**
+ * Returns one route for each heartbeat network. It uses the same addresses as the heartbeats: each node's first address
+ * in the first address family that both have.
+ */
+export function routesBetweenNodes({ nodes, nets, port }: Cluster, fromNode: string, toNode: string): PeerRoute[] {
+  const addressesOnNet = (node: string, net: string) =>
     nodes.find(({ name }) => name === node)?.nets.find((one) => one.net === net)?.addresses ?? [];
   return nets
     .filter(({ heartbeat }) => heartbeat !== undefined)
     .sort((a, b) => Number(b.heartbeat === 'private') - Number(a.heartbeat === 'private'))
     .flatMap(({ name }) =>
       [4, 6]
-        .flatMap((family): Way[] => {
-          const [from, to] = [asker, asked].map((node) => addressesOf(node, name).find((it) => it.family === family));
+        .flatMap((family): PeerRoute[] => {
+          const [from, to] = [fromNode, toNode].map((node) =>
+            addressesOnNet(node, name).find((it) => it.family === family),
+          );
           return from && to ? [{ from: from.address, to: to.address, port }] : [];
         })
         .slice(0, 1),
     );
 }
 
-/** Reads the key file at each call. While that is damaged the last good keys serve, as they do in batond, which has an alarm for it. */
-export function keysIn(path: string): () => readonly Uint8Array[] {
+/**
+ * Returns a function that reads the key file on each call. While the file is damaged, it returns the last good keys.
+ * batond does the same, and raises an alarm.
+ */
+export function createKeyFileReader(path: string): () => readonly Uint8Array[] {
   let keys: Uint8Array[] = [];
   return () => {
     try {
-      keys = readKeys(path);
+      keys = readClusterKeys(path);
     } catch {
-      // The former ones stay.
+      // Keep the previous keys.
     }
     return keys;
   };

@@ -1,117 +1,135 @@
 /**
- * One question of a companion to another, and its answer: a TCP connection each, on which each side sends one parcel and ends. Both are
- * sealed under the cluster key. The answer repeats the question's nonce, so an old one cannot be played again. A question that is
- * played again gets an answer that only the key opens, and changes nothing.
+ * Implements requests between the companion processes of two nodes. Each request uses its own TCP connection, on which
+ * each side sends one message and then closes its side. Both messages are encrypted and authenticated with the cluster
+ * key. The response repeats the request's nonce, so an old response cannot be replayed. A replayed request changes
+ * nothing, and its response can only be read with the key.
  */
 import { randomUUID } from 'node:crypto';
 import { once } from 'node:events';
 import { connect, createServer, type Server, type Socket } from 'node:net';
-import { pack, unpack } from '../daemon/parcel.js';
+import { encryptConfigText, decryptConfigText } from '../../../drivers/config-payload.js';
 
-/** The stationary addresses of the two nodes on one net. */
-export interface Way {
+/** A route to a peer: the two nodes' own (not virtual) IP addresses on one network, and the port to connect to. */
+export interface PeerRoute {
   from: string;
   to: string;
   port: number;
 }
 
-/** `hung-up`: it has not taken the question. `garbled`: what came is no answer to it. */
-export class NoAnswer extends Error {
-  override readonly name = 'NoAnswer';
+/**
+ * An error for a request that got no valid response. `hung-up` means that the peer did not accept the request, and
+ * `garbled` that the data received is not a response to it.
+ */
+export class PeerRequestError extends Error {
+  override readonly name = 'PeerRequestError';
   constructor(readonly why: 'refused' | 'silent' | 'hung-up' | 'garbled') {
     super(why);
   }
 }
 
-/** Other things are sealed under the same key, and a question must not pass for its own answer. */
+/**
+ * The message type tags. They are needed because other data is encrypted with the same key, and a request must not be
+ * mistaken for its own response.
+ */
 const KINDS = { question: 'console question 1', answer: 'console answer 1' };
 const BYTES_MAX = { question: 4096, answer: 4 << 20 };
 const CONNECTIONS_MAX = 64;
-/** For the whole exchange, however slowly the other side trickles. */
-const WITHIN_MS = 3000;
+/** The time limit for the whole exchange, however slowly the other side sends. */
+const TIMEOUT_MS = 3000;
 
-interface Letter {
+interface RpcMessage {
   kind: string;
   nonce: string;
   body: unknown;
 }
 
-/** Throws NoAnswer. */
-export async function ask(way: Way, key: Uint8Array, body: unknown, withinMs = WITHIN_MS): Promise<unknown> {
+/**
+ * Sends a request to a peer and returns the body of its response. Throws `PeerRequestError` if there is no valid
+ * response.
+ */
+export async function requestFromPeer(
+  route: PeerRoute,
+  key: Uint8Array,
+  body: unknown,
+  withinMs = TIMEOUT_MS,
+): Promise<unknown> {
   const nonce = randomUUID();
-  const socket = connect({ host: way.to, port: way.port, localAddress: way.from });
-  socket.end(sealed({ kind: KINDS.question, nonce, body }, key));
-  endIn(socket, withinMs);
-  const parcel = await parcelFrom(socket, BYTES_MAX.answer).finally(() => socket.destroy());
-  if (parcel === '') throw new NoAnswer('hung-up');
-  const answer = opened(parcel, key);
-  if (answer?.kind !== KINDS.answer || answer.nonce !== nonce) throw new NoAnswer('garbled');
+  const socket = connect({ host: route.to, port: route.port, localAddress: route.from });
+  socket.end(encryptMessage({ kind: KINDS.question, nonce, body }, key));
+  destroyAfter(socket, withinMs);
+  const payload = await readPayload(socket, BYTES_MAX.answer).finally(() => socket.destroy());
+  if (payload === '') throw new PeerRequestError('hung-up');
+  const answer = decryptMessage(payload, key);
+  if (answer?.kind !== KINDS.answer || answer.nonce !== nonce) throw new PeerRequestError('garbled');
   return answer.body;
 }
 
-export interface Answerer {
-  /** The addresses that may ask. */
+export interface PeerRequestHandler {
+  /** The source addresses that are allowed to send requests. */
   askers: readonly string[];
   keys: () => readonly Uint8Array[];
-  /** If it throws, the asker is hung up on. */
+  /** Computes the response to a request. If it throws, the connection is closed. */
   answer: (question: unknown) => Promise<unknown>;
 }
 
-/** Throws the ErrnoException of `listen`. */
-export async function answerOn(host: string, port: number, answerer: Answerer): Promise<Server> {
+/** Starts a server that answers requests from peers. Throws the `ErrnoException` from `listen` if it cannot. */
+export async function listenForPeerRequests(host: string, port: number, handler: PeerRequestHandler): Promise<Server> {
   const server = createServer({ allowHalfOpen: true }, (socket) => {
-    if (answerer.askers.includes(socket.remoteAddress ?? '')) reply(socket, answerer).catch(() => socket.destroy());
+    if (handler.askers.includes(socket.remoteAddress ?? '')) reply(socket, handler).catch(() => socket.destroy());
     else socket.destroy();
   });
   server.maxConnections = CONNECTIONS_MAX;
   await once(server.listen({ host, port }), 'listening');
-  // Later errors are connections that could not be accepted, for want of descriptors.
+  // Ignore later errors, which come from connections that could not be accepted for lack of file descriptors.
   return server.on('error', () => undefined);
 }
 
-/** Under the key of the question: during a rotation that is the one which the asker is sure to have. */
-async function reply(socket: Socket, { keys, answer }: Answerer): Promise<void> {
-  endIn(socket, WITHIN_MS);
-  const parcel = await parcelFrom(socket, BYTES_MAX.question);
+/**
+ * Answers one request, using the key that the request was encrypted with. During a key rotation, that is the only key
+ * that the client is sure to have.
+ */
+async function reply(socket: Socket, { keys, answer }: PeerRequestHandler): Promise<void> {
+  destroyAfter(socket, TIMEOUT_MS);
+  const payload = await readPayload(socket, BYTES_MAX.question);
   for (const key of keys()) {
-    const question = opened(parcel, key);
+    const question = decryptMessage(payload, key);
     if (question?.kind !== KINDS.question) continue;
-    socket.end(sealed({ kind: KINDS.answer, nonce: question.nonce, body: await answer(question.body) }, key));
+    socket.end(encryptMessage({ kind: KINDS.answer, nonce: question.nonce, body: await answer(question.body) }, key));
     return;
   }
   socket.destroy();
 }
 
-function endIn(socket: Socket, ms: number): void {
+function destroyAfter(socket: Socket, ms: number): void {
   const timer = setTimeout(() => socket.destroy(), ms);
   socket.once('close', () => clearTimeout(timer));
 }
 
-function parcelFrom(socket: Socket, bytesMax: number): Promise<string> {
+function readPayload(socket: Socket, bytesMax: number): Promise<string> {
   return new Promise((resolve, reject) => {
-    let parcel = '';
+    let payload = '';
     socket.setEncoding('latin1').on('data', (piece: string) => {
-      parcel += piece;
-      if (parcel.length <= bytesMax) return;
-      reject(new NoAnswer('garbled'));
+      payload += piece;
+      if (payload.length <= bytesMax) return;
+      reject(new PeerRequestError('garbled'));
       socket.destroy();
     });
-    socket.once('end', () => resolve(parcel));
+    socket.once('end', () => resolve(payload));
     socket.on('error', ({ code }: NodeJS.ErrnoException) => {
       const isReset = code === 'ECONNRESET' || code === 'EPIPE' || code === 'ENOTCONN';
-      reject(new NoAnswer(code === 'ECONNREFUSED' ? 'refused' : isReset ? 'hung-up' : 'silent'));
+      reject(new PeerRequestError(code === 'ECONNREFUSED' ? 'refused' : isReset ? 'hung-up' : 'silent'));
     });
-    socket.once('close', () => reject(new NoAnswer('silent')));
+    socket.once('close', () => reject(new PeerRequestError('silent')));
   });
 }
 
-function sealed(letter: Letter, key: Uint8Array): Buffer {
-  return Buffer.from(pack(JSON.stringify(letter), [key]), 'latin1');
+function encryptMessage(message: RpcMessage, key: Uint8Array): Buffer {
+  return Buffer.from(encryptConfigText(JSON.stringify(message), [key]), 'latin1');
 }
 
-function opened(parcel: string, key: Uint8Array): Letter | null {
+function decryptMessage(payload: string, key: Uint8Array): RpcMessage | null {
   try {
-    return JSON.parse(unpack(parcel, [key]) ?? 'null') as Letter | null;
+    return JSON.parse(decryptConfigText(payload, [key]) ?? 'null') as RpcMessage | null;
   } catch {
     return null;
   }

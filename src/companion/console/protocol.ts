@@ -1,49 +1,52 @@
-/** What the server and the page in the browser say to each other. Times are the daemon's monotonic milliseconds. */
+/**
+ * Defines the messages between the console's server and the browser. Times are milliseconds on the daemon's monotonic
+ * clock.
+ */
 
-/** `watch` changes nothing. */
-export type Right = 'watch' | 'steer';
+/** The access level of a token: `watch` is read-only, and `steer` allows admin commands. */
+export type AccessLevel = 'watch' | 'steer';
 
-/** Ids of the elements that the server fills. */
-export type RegionName =
+/** The IDs of the page elements that the server renders. */
+export type PageRegionId =
   'title' | 'watchers' | 'verdict' | 'facts' | 'drawing' | 'nodes' | 'packages' | 'hearing' | 'faults';
 
-/** One line of the answer to `POST /live`. One comes at least each second. */
-export interface Frame {
+/** One line of the response to `POST /live`. At least one is sent every second. */
+export interface LiveUpdate {
   now: number;
-  /** Milliseconds since 1970 at `now`. */
+  /** The wall-clock time at `now`, in milliseconds since 1970. */
   wallMs: number;
-  /** For the browser's tab. */
+  /** The title of the browser tab. */
   title: string;
-  /** batond does not answer: all but the verdict is as it last said. */
+  /** Whether batond is not responding. In that case, everything except the summary banner shows its last known status. */
   isSilent: boolean;
-  /** So many nodes or packages that each gets a small tile. */
+  /** Whether the cluster has so many nodes or packages that each is shown as a small tile. */
   isLarge: boolean;
   maySteer: boolean;
-  /** Rises whenever something has happened. */
+  /** A counter that increases with every new event. */
   pastVersion: number;
-  /** HTML, of those regions that have changed. */
-  regions: Partial<Record<RegionName, string>>;
+  /** The HTML of each region that has changed. */
+  regions: Partial<Record<PageRegionId, string>>;
 }
 
-/** The body of `POST /past`. */
-export interface Stretch {
+/** The body of `POST /past`, which selects the time range and the events to show. */
+export interface TimelineRequest {
   spanMs: number;
-  /** Null: now. */
+  /** The end of the time range, or null for the present. */
   until: number | null;
   widthPx: number;
-  /** By which the reader's clock is ahead of UTC. */
+  /** The offset by which the user's time zone is ahead of UTC. */
   zoneMs: number;
-  /** Minor events and quiet lanes, too. */
+  /** Whether to include minor events and lanes without activity. */
   isAll: boolean;
   find: string;
 }
 
-export interface PastAnswer {
+export interface TimelineResponse {
   lanes: string;
   events: string;
 }
 
-export const DEED_KINDS = [
+export const ADMIN_ACTION_KINDS = [
   'package-move',
   'package-lock',
   'package-unlock',
@@ -55,27 +58,27 @@ export const DEED_KINDS = [
   'drill',
 ] as const;
 
-/** The body of `POST /dry-run`. */
-export interface Deed {
-  kind: (typeof DEED_KINDS)[number];
-  /** Of the package, node, net or NIC. */
+/** The body of `POST /dry-run`, which describes an admin command. */
+export interface AdminActionRequest {
+  kind: (typeof ADMIN_ACTION_KINDS)[number];
+  /** The name of the package, node, network or NIC. */
   name: string;
-  /** The watcher's name. */
+  /** The name of the user who requests the action. */
   by: string;
-  /** Empty: the best one. */
+  /** The target node or NIC. If it is empty, baton chooses the best one. */
   to: string;
   reason: string;
-  /** How long a lock lasts, as `2h`. Empty: until it is unlocked. */
+  /** How long a lock lasts, such as `2h`. If it is empty, the lock lasts until it is removed. */
   lasts: string;
 }
 
-export interface Outcome {
+export interface ActionResult {
   ok: boolean;
   text: string;
-  /** Of a dry run that found no obstacle: `POST /confirm` takes it, once. */
+  /** The ID that `POST /confirm` accepts, exactly once. It is present only after a successful dry run. */
   confirmation?: string;
 }
 
-export interface Fragment {
+export interface HtmlFragment {
   html: string;
 }

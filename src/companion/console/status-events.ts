@@ -1,46 +1,49 @@
 /**
- * A node's journal says nothing of the NICs of other nodes, of packages that run there, or of locks. Its status does, so what
- * differs between two of them is told as if it stood in a journal.
+ * Derives events from the differences between two status snapshots. A node's event log does not cover locks, or the
+ * NICs and packages of other nodes, but its status does.
  */
-import type { Told } from '../drill/picture/absence.js';
-import type { NodeStatus } from '../status.js';
-import { NOT_KNOWN, nicVerdict, packageState } from './sight.js';
+import type { NodeLogEntry } from '../../simulation/pages/absence.js';
+import type { NodeStatus } from '../../core/status.js';
+import { UNKNOWN_STATE, nicHealthAndReason, packageDisplayState } from './snapshot.js';
 
-/** `before` null: all that stands is told. `node` of a line is the one that it is about. */
-export function sightings(before: NodeStatus | null, after: NodeStatus): Told[] {
-  return [...ofNics(before, after), ...ofPackages(before, after), ...(before ? ofLocks(before, after) : [])];
+/**
+ * Returns the events that lead from `before` to `after`. If `before` is null, every current state becomes an event. The
+ * `node` of an event is the node that it concerns.
+ */
+export function eventsFromStatusChange(before: NodeStatus | null, after: NodeStatus): NodeLogEntry[] {
+  return [...nicEvents(before, after), ...packageEvents(before, after), ...(before ? lockEvents(before, after) : [])];
 }
 
-function ofNics(before: NodeStatus | null, after: NodeStatus): Told[] {
+function nicEvents(before: NodeStatus | null, after: NodeStatus): NodeLogEntry[] {
   return after.peers.flatMap(({ node, nics = {} }) =>
-    Object.keys(nics).flatMap((nic): Told[] => {
-      const from = before === null ? NOT_KNOWN : nicVerdict(before, node, nic);
-      const to = nicVerdict(after, node, nic);
-      if (from === to || to === NOT_KNOWN) return [];
+    Object.keys(nics).flatMap((nic): NodeLogEntry[] => {
+      const from = before === null ? UNKNOWN_STATE : nicHealthAndReason(before, node, nic);
+      const to = nicHealthAndReason(after, node, nic);
+      if (from === to || to === UNKNOWN_STATE) return [];
       return [{ at: after.now, node, event: 'nic-health', nic, from, to, cause: to.split(' ')[1] ?? 'said-so' }];
     }),
   );
 }
 
-function ofPackages(before: NodeStatus | null, after: NodeStatus): Told[] {
-  return after.packages.flatMap((one): Told[] => {
-    const former = before?.packages.find(({ name }) => name === one.name);
-    const from = before && former ? packageState(before, former).text : NOT_KNOWN;
-    const to = packageState(after, one).text;
-    if (one.node === after.node || (from === to && former?.node === one.node)) return [];
+function packageEvents(before: NodeStatus | null, after: NodeStatus): NodeLogEntry[] {
+  return after.packages.flatMap((one): NodeLogEntry[] => {
+    const previous = before?.packages.find(({ name }) => name === one.name);
+    const from = before && previous ? packageDisplayState(before, previous).text : UNKNOWN_STATE;
+    const to = packageDisplayState(after, one).text;
+    if (one.node === after.node || (from === to && previous?.node === one.node)) return [];
     const [reason] = one.reasons ?? [];
     return [
       {
         at: one.since > (before?.now ?? -Infinity) ? one.since : after.now,
-        node: one.node ?? former?.node ?? after.node,
+        node: one.node ?? previous?.node ?? after.node,
         event: 'package',
         package: one.name,
         from,
         to,
-        cause: to === NOT_KNOWN ? 'node-lost' : (reason?.cause ?? 'document'),
+        cause: to === UNKNOWN_STATE ? 'node-lost' : (reason?.cause ?? 'document'),
         evidence: {
           ...(reason?.text && { text: reason.text }),
-          ...(reason?.from && { 'was on': reason.from }),
+          ...(reason?.from && { 'previous node': reason.from }),
           epoch: one.epoch,
         },
       },
@@ -48,10 +51,10 @@ function ofPackages(before: NodeStatus | null, after: NodeStatus): Told[] {
   });
 }
 
-function ofLocks(before: NodeStatus, after: NodeStatus): Told[] {
+function lockEvents(before: NodeStatus, after: NodeStatus): NodeLogEntry[] {
   const onlyIn = ({ locks = [] }: NodeStatus, other: NodeStatus) =>
     locks.filter(({ what, name }) => !other.locks?.some((lock) => lock.what === what && lock.name === name));
-  const told = (cause: string, what: string, name: string, text: string): Told => ({
+  const lockEvent = (cause: string, what: string, name: string, text: string): NodeLogEntry => ({
     at: after.now,
     node: after.node,
     event: 'operator',
@@ -61,10 +64,10 @@ function ofLocks(before: NodeStatus, after: NodeStatus): Told[] {
   });
   return [
     ...onlyIn(after, before).map(({ what, name, owner, reason }) =>
-      told(`${what}-lock`, what, name, `${owner} has locked ${name}: ${reason}`),
+      lockEvent(`${what}-lock`, what, name, `${owner} locked ${what} ${name}: ${reason}`),
     ),
     ...onlyIn(before, after).map(({ what, name, owner }) =>
-      told(`${what}-unlock`, what, name, `the lock of ${owner} on ${name} is over`),
+      lockEvent(`${what}-unlock`, what, name, `The lock that ${owner} set on ${what} ${name} was released`),
     ),
   ];
 }

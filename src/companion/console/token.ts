@@ -1,35 +1,41 @@
-/** The page's two tokens. They follow from the cluster key, so each works on every node, and none tells the key or the other. */
+/**
+ * Derives the read-only and admin tokens of the web console from the cluster key. Each token works on every node, and
+ * reveals neither the key nor the other token.
+ */
 import { createHmac, timingSafeEqual } from 'node:crypto';
-import type { Cluster } from '../config/cluster.js';
-import { readKeys } from '../config/key.js';
-import type { Right } from './wire.js';
+import type { Cluster } from '../../config/cluster.js';
+import { readClusterKeys } from '../../config/key.js';
+import type { AccessLevel } from './protocol.js';
 
-const RIGHTS: readonly Right[] = ['watch', 'steer'];
-const READ_EACH_MS = 1000;
+const RIGHTS: readonly AccessLevel[] = ['watch', 'steer'];
+const RELOAD_INTERVAL_MS = 1000;
 
-export function tokenOf(key: Uint8Array, cluster: string, right: Right): string {
+export function deriveConsoleToken(key: Uint8Array, cluster: string, right: AccessLevel): string {
   return `${right}-${createHmac('sha256', key).update(`baton console token 1\n${cluster}\n${right}`).digest('hex').slice(0, 40)}`;
 }
 
-/** Follows the key file: during a rotation the tokens of both keys are good, and those of the old one end with it. */
-export class Tokens {
+/**
+ * Verifies tokens against the current key file. During a key rotation the tokens of both keys are valid, and the old
+ * key's tokens expire when that key is removed.
+ */
+export class TokenVerifier {
   readonly #cluster: Pick<Cluster, 'name' | 'key'>;
-  #known: { right: Right; token: Buffer }[] = [];
+  #known: { right: AccessLevel; token: Buffer }[] = [];
   #readAt = performance.now();
 
-  /** Throws KeyError. */
+  /** Throws `KeyError` if the key file cannot be read. */
   constructor(cluster: Pick<Cluster, 'name' | 'key'>) {
     this.#cluster = cluster;
     this.#read();
   }
 
-  /** Null: it is no token of this cluster. */
-  rightOf(token: string): Right | null {
-    if (performance.now() - this.#readAt >= READ_EACH_MS) {
+  /** Returns the access level that a token grants, or null if it is not a token of this cluster. */
+  accessLevel(token: string): AccessLevel | null {
+    if (performance.now() - this.#readAt >= RELOAD_INTERVAL_MS) {
       try {
         this.#read();
       } catch {
-        // batond goes on with the keys that it has, too, and raises an alarm that somebody should be able to see.
+        // Keep the previous keys. batond does the same, and raises an alarm that users must still be able to see.
       }
     }
     const given = Buffer.from(token);
@@ -41,8 +47,8 @@ export class Tokens {
   #read(): void {
     this.#readAt = performance.now();
     const { name, key: path } = this.#cluster;
-    this.#known = readKeys(path).flatMap((key) =>
-      RIGHTS.map((right) => ({ right, token: Buffer.from(tokenOf(key, name, right)) })),
+    this.#known = readClusterKeys(path).flatMap((key) =>
+      RIGHTS.map((right) => ({ right, token: Buffer.from(deriveConsoleToken(key, name, right)) })),
     );
   }
 }

@@ -1,42 +1,52 @@
-/** A drill copies first: a standby with old files would serve those, and what it wrote would not fit the holder's. */
-import type { Cluster } from '../config/cluster.js';
-import { launch } from './launch.js';
-import { sentenceOf } from './results.js';
-import { messageOf, type Task } from './task.js';
+/**
+ * Copies a package's files to the standby before a drill (a test failover). Otherwise the standby would serve outdated
+ * files, and its changes would conflict with the active node's files.
+ */
+import type { Cluster } from '../../config/cluster.js';
+import { runCopyWorker } from './launch.js';
+import { copyOutcomeSentence } from './results.js';
+import { errorMessage, type CopyTask } from './task.js';
 
-export interface FirstCopy {
+export interface PreDrillCopyRequest {
   packages: string[];
   from: string;
   to: string;
   dryRun: boolean;
 }
 
-/** Null: that node has the files, or would get them. Else why not. */
-export type Copier = (copy: FirstCopy, signal: AbortSignal) => Promise<string | null>;
+/**
+ * Copies the files to the target node. It returns null if that node has them (or would, in a dry run), and otherwise
+ * the reason why not.
+ */
+export type CopyFilesBeforeDrill = (copy: PreDrillCopyRequest, signal: AbortSignal) => Promise<string | null>;
 
-/** `tasks`: those of this node, with the words of their commands. They are asked for only if there is something to copy. */
-export function copierOf(
+/**
+ * Returns the function that copies files before a drill. `tasks` returns this node's copy tasks with their full command
+ * arguments, and is called only if there is something to copy.
+ */
+export function createPreDrillCopier(
   { packages: all }: Cluster,
   node: string,
   runDir: string,
-  tasks: () => Task[] | Promise<Task[]>,
-): Copier {
+  tasks: () => CopyTask[] | Promise<CopyTask[]>,
+): CopyFilesBeforeDrill {
   return async ({ packages, from, to, dryRun }, signal) => {
     if (!all.some(({ name, copy }) => packages.includes(name) && copy?.some(({ does }) => does === 'copy')))
       return null;
     if (from !== node || process.getuid?.() !== 0)
-      return `its files have to be copied first, so only root on ${from} can drill it`;
+      return `the package's files must be copied to the standby node first, so run the drill as root on ${from}`;
     try {
-      for (const whole of await tasks()) {
-        if (!packages.includes(whole.package) || whole.job.does !== 'copy') continue;
-        const task = { ...whole, targets: whole.targets.filter((it) => it.node === to) };
-        const outcomes = await launch({ task, does: dryRun ? 'dry-run' : 'copy', runDir }, signal);
+      for (const fullTask of await tasks()) {
+        if (!packages.includes(fullTask.package) || fullTask.job.does !== 'copy') continue;
+        const task = { ...fullTask, targets: fullTask.targets.filter((it) => it.node === to) };
+        const outcomes = await runCopyWorker({ task, does: dryRun ? 'dry-run' : 'copy', runDir }, signal);
         const bad = outcomes.find(({ result }) => result !== 'done' && result !== 'same');
-        if (bad !== undefined) return `its files are not copied: ${sentenceOf(task, bad)}`;
+        if (bad !== undefined)
+          return `the package's files could not be copied to the standby node: ${copyOutcomeSentence(task, bad)}`;
       }
       return null;
     } catch (error) {
-      return `its files are not copied: ${messageOf(error)}`;
+      return `the package's files could not be copied to the standby node: ${errorMessage(error)}`;
     }
   };
 }

@@ -1,146 +1,187 @@
-/** Brings the holder's files to one other node, unless that would lose something there. */
-import { plural } from '../cli/output/words.js';
-import { KEPT } from './end-script.js';
-import { End } from './end.js';
-import { NO_FOLDER, standingOf, type Look, type Mark, type Sight, type Standing } from './mark.js';
-import { rsync } from './rsync.js';
-import type { Change, Outcome, Target, Task } from './task.js';
-import type { TenureWatch } from './tenure.js';
+/** Copies the active node's files to one other node, unless that would lose changes on that node. */
+import { pluralize } from '../../render/text/words.js';
+import { BACKUP_DIR_NAME } from './endpoint-script.js';
+import { CopyEndpoint } from './endpoint.js';
+import {
+  MISSING_DIRECTORY_SUMMARY,
+  compareReplicaWithSource,
+  type DirectoryScan,
+  type StoredReplicationState,
+  type DirectorySummary,
+  type ReplicaState,
+} from './marker.js';
+import { runRsync } from './rsync.js';
+import type { FileDifference, CopyOutcome, CopyTarget, CopyTask } from './task.js';
+import type { OwnershipWatcher } from './ownership.js';
 
-export interface Wishes {
-  /** `dry-run` says what `copy` would do or refuse; `compare` only how the files differ. */
+export interface CopyOptions {
+  /** The operation. `dry-run` reports what `copy` would do or refuse, and `compare` only reports how the files differ. */
   does: 'copy' | 'dry-run' | 'compare';
-  /** Also over files that this node has never had. The other node keeps them aside. */
+  /**
+   * Whether to overwrite even changes that the active node has never had. The target node keeps a backup of those
+   * files.
+   */
   overwrite?: boolean;
   progress?: (to: string, changes: number) => void;
 }
 
-/** The holder's side, which is locked and was looked at. */
-export interface Source {
-  task: Task;
+/** The active node's side of a copy, which has already been locked and scanned. */
+export interface CopySource {
+  task: CopyTask;
   folder: string;
-  mark: Mark;
+  mark: StoredReplicationState;
   tenure: string;
-  watch: TenureWatch;
+  watch: OwnershipWatcher;
 }
 
-export type Delivered = Omit<Outcome, 'to'>;
+export type TargetCopyResult = Omit<CopyOutcome, 'to'>;
 
-const SAME: Delivered = { result: 'same', text: 'is up to date', changes: [] };
+const SAME: TargetCopyResult = { result: 'same', text: 'is up to date', changes: [] };
 
-const CONFLICTS: Partial<Record<Standing, string>> = {
-  unmarked: 'has files of unknown origin',
-  changed: 'has files that were changed there since the last copy',
-  ahead: 'has files with changes that never came here',
-  'cut-off': 'has files that were changed there, by a copy that was cut off or by somebody else',
-  displaced: 'has lost the folder, or has it on another file system than before',
+const CONFLICTS: Partial<Record<ReplicaState, string>> = {
+  unmarked: 'has files that baton did not copy there',
+  changed: 'has files that were modified locally since the last copy',
+  ahead: 'has changes that were never copied to the active node',
+  'cut-off': 'has files that were modified locally or by an interrupted copy',
+  displaced: 'no longer has the directory, or has it on a different file system',
 };
 
-/** `2 new, 1 changed, 3 deleted`. */
-function summaryOf(changes: readonly Change[], extra: string): string {
-  return Object.entries({ new: 'new', changed: 'changed', attributes: 'with other attributes', extra })
+/** Summarizes the changes, for example as `2 new, 1 changed, 3 deleted`. */
+function summarizeChanges(changes: readonly FileDifference[], extra: string): string {
+  return Object.entries({ new: 'new', changed: 'changed', attributes: 'with changed attributes', extra })
     .map(([kind, word]) => ({ word, count: changes.filter((it) => it.kind === kind).length }))
     .flatMap(({ word, count }) => (count === 0 ? [] : [`${count} ${word}`]))
     .join(', ');
 }
 
-const replaces = ({ kind }: Change): boolean => kind === 'changed' || kind === 'extra';
+const replaces = ({ kind }: FileDifference): boolean => kind === 'changed' || kind === 'extra';
 
-/** Would a copy with these changes undo what somebody did there? On a node with a mark a missing file was deleted on purpose. */
-export function losesSomething(standing: Standing, changes: readonly Change[]): boolean {
-  if (standing === 'cut-off') {
-    // An rsync that is killed leaves the file that it was receiving, as `.NAME.XXXXXX`.
+/**
+ * Returns whether a copy with these changes would undo somebody's edits on the target node. If the target has a marker
+ * (the stored record of its last replicated state), a missing file counts as deliberately deleted.
+ */
+export function wouldOverwriteTargetEdits(replicaState: ReplicaState, changes: readonly FileDifference[]): boolean {
+  if (replicaState === 'cut-off') {
+    // Collect the files that are about to be copied, in order to recognize the partial file `.NAME.XXXXXX` that a
+    // killed rsync leaves behind.
     const coming = new Set(changes.filter(({ kind }) => kind === 'new').map(({ name }) => name));
-    const isLeftover = ({ kind, name }: Change): boolean =>
+    const isLeftover = ({ kind, name }: FileDifference): boolean =>
       kind === 'extra' && coming.has(name.replace(/(^|\/)\.([^/]+)\.[A-Za-z0-9]{6}$/, '$1$2'));
     return changes.some((it) => replaces(it) && !isLeftover(it));
   }
-  return standing === 'unmarked' ? changes.some(replaces) : standing in CONFLICTS && changes.length > 0;
+  return replicaState === 'unmarked' ? changes.some(replaces) : replicaState in CONFLICTS && changes.length > 0;
 }
 
-/** Throws an Error that says what has failed. */
-export async function deliver(source: Source, target: Target, wishes: Wishes, signal: AbortSignal): Promise<Delivered> {
+/** Copies to one target, or compares with it. Throws an `Error` that says what failed. */
+export async function copyToTarget(
+  source: CopySource,
+  target: CopyTarget,
+  options: CopyOptions,
+  signal: AbortSignal,
+): Promise<TargetCopyResult> {
   const { task, folder: from, mark, tenure } = source;
-  const there = new End(task, target.host, signal);
-  const locked = AbortSignal.any([signal, there.closed]);
-  const progress = (changes: number): void => wishes.progress?.(target.node, changes);
+  const remote = new CopyEndpoint(task, target.host, signal);
+  const locked = AbortSignal.any([signal, remote.closed]);
+  const progress = (changes: number): void => options.progress?.(target.node, changes);
   const transfer = { from, host: target.host, progress };
   try {
-    const look = await there.look();
-    const standing = standingOf(look, mark, tenure);
-    if (wishes.does === 'copy' && standing === 'current') return SAME;
-    const mustCompare = wishes.does !== 'copy' || standing in CONFLICTS;
-    const changes = mustCompare ? await rsync(task, { ...transfer, dryRun: true }, locked) : [];
-    const isConflict = losesSomething(standing, changes);
-    if (wishes.does === 'compare') return compared(changes, isConflict ? CONFLICTS[standing] : undefined);
-    if (isConflict && wishes.overwrite !== true) return refusal(task, target, standing, changes);
-    if (wishes.does === 'dry-run') return foreseen(task, changes);
-    const keeps = isConflict || (standing === 'half-copied' && look.mark?.open?.keeps === true);
-    const keepIn = keeps ? `${KEPT}/${new Date().toISOString().replaceAll(':', '')}` : undefined;
-    const copy = () => rsync(task, { ...transfer, dryRun: false, ...(keepIn && { keepIn }) }, locked);
-    return copied(task, await underMarks(source, there, look, keeps, copy), keepIn);
+    const scan = await remote.scan();
+    const replicaState = compareReplicaWithSource(scan, mark, tenure);
+    if (options.does === 'copy' && replicaState === 'current') return SAME;
+    const mustCompare = options.does !== 'copy' || replicaState in CONFLICTS;
+    const changes = mustCompare ? await runRsync(task, { ...transfer, dryRun: true }, locked) : [];
+    const isConflict = wouldOverwriteTargetEdits(replicaState, changes);
+    if (options.does === 'compare') return comparisonResult(changes, isConflict ? CONFLICTS[replicaState] : undefined);
+    if (isConflict && options.overwrite !== true) return refusalResult(task, target, replicaState, changes);
+    if (options.does === 'dry-run') return dryRunResult(task, changes);
+    const keeps = isConflict || (replicaState === 'half-copied' && scan.mark?.open?.keeps === true);
+    const keepIn = keeps ? `${BACKUP_DIR_NAME}/${new Date().toISOString().replaceAll(':', '')}` : undefined;
+    const copy = () => runRsync(task, { ...transfer, dryRun: false, ...(keepIn && { keepIn }) }, locked);
+    return copyResult(task, await copyWithMarkers(source, remote, scan, keeps, copy), keepIn);
   } finally {
-    await there.close();
+    await remote.close();
   }
 }
 
-/** Wherever this is cut off, the other node's mark does not claim files that it has not got. */
-async function underMarks(
-  { mark, tenure, watch }: Source,
-  there: End,
-  before: Look,
+/**
+ * Runs the copy, and updates the target's marker (the stored record of which changes its files contain) before and
+ * after. Wherever this is interrupted, the marker never claims files that the target does not have.
+ */
+async function copyWithMarkers(
+  { mark, tenure, watch }: CopySource,
+  remote: CopyEndpoint,
+  before: DirectoryScan,
   keeps: boolean,
-  copy: () => Promise<Change[]>,
-): Promise<Change[]> {
-  if (keeps) await there.makeRoomToKeep();
-  const old: Mark = { version: 1, descent: {}, ...NO_FOLDER, ...before.mark };
-  await there.mark({ ...old, open: { tenure, keeps, sight: sightIn(before) } });
+  copy: () => Promise<FileDifference[]>,
+): Promise<FileDifference[]> {
+  if (keeps) await remote.createBackupDirectory();
+  const old: StoredReplicationState = { version: 1, descent: {}, ...MISSING_DIRECTORY_SUMMARY, ...before.mark };
+  await remote.mark({ ...old, open: { tenure, keeps, sight: toDirectorySummary(before) } });
   await watch.confirm();
-  const markAsLeft = async (markOf: (sight: Sight) => Mark): Promise<void> => {
-    await there.flush();
-    const sight = sightIn(await there.look());
-    // Had the package gone there meanwhile, what it wrote would pass for a part of this copy, and be overwritten by the next.
+  const saveFinalMarker = async (buildMarker: (sight: DirectorySummary) => StoredReplicationState): Promise<void> => {
+    await remote.flush();
+    const sight = toDirectorySummary(await remote.scan());
+    // Confirm that this node still owns the package. If the package had moved to the target node, its writes there
+    // would be mistaken for part of this copy, and the next copy would overwrite them.
     await watch.confirm();
-    await there.mark(markOf(sight));
+    await remote.mark(buildMarker(sight));
   };
   const changes = await copy().catch(async (error: unknown) => {
-    // So the next round can tell this copy's work from an edit. Where the node is gone, the mark says that the copy was cut off.
-    await markAsLeft((sight) => ({ ...old, open: { tenure, keeps, sight, hasEnded: true } })).catch(() => undefined);
+    // Record on the target the state in which this failed copy left the files, so that the next run can tell the copy's
+    // changes from somebody's edit. If the target is unreachable, its stored state still says that the copy was
+    // interrupted.
+    await saveFinalMarker((sight) => ({ ...old, open: { tenure, keeps, sight, hasEnded: true } })).catch(
+      () => undefined,
+    );
     throw error;
   });
-  await markAsLeft((sight) => ({ version: 1, descent: mark.descent, ...sight }));
+  await saveFinalMarker((sight) => ({ version: 1, descent: mark.descent, ...sight }));
   return changes;
 }
 
-const sightIn = ({ fingerprint, mount, files }: Look): Sight => ({ fingerprint, mount, files });
+const toDirectorySummary = ({ fingerprint, mount, files }: DirectoryScan): DirectorySummary => ({
+  fingerprint,
+  mount,
+  files,
+});
 
-function compared(changes: Change[], conflict: string | undefined): Delivered {
+function comparisonResult(changes: FileDifference[], conflict: string | undefined): TargetCopyResult {
   if (changes.length === 0) return SAME;
-  return { result: 'drift', text: `${conflict ?? 'differs'} (${summaryOf(changes, 'only there')})`, changes };
+  return {
+    result: 'drift',
+    text: `${conflict ?? 'differs from the active node'} (files: ${summarizeChanges(changes, 'extra')})`,
+    changes,
+  };
 }
 
-function refusal({ package: name, job }: Task, { node }: Target, standing: Standing, changes: Change[]): Delivered {
+function refusalResult(
+  { package: name, job }: CopyTask,
+  { node }: CopyTarget,
+  replicaState: ReplicaState,
+  changes: FileDifference[],
+): TargetCopyResult {
   const overwrite = `baton copy run ${name} --path ${job.path} --to ${node} --overwrite`;
-  if (standing === 'displaced') {
-    const text = `${CONFLICTS[standing]}, so nothing is copied; mount its disk, or if all is right: ${overwrite}`;
+  if (replicaState === 'displaced') {
+    const text = `${CONFLICTS[replicaState]}, so nothing was copied. Mount the missing file system on ${node} or, if the change is intended, run: ${overwrite}`;
     return { result: 'refused', text, changes };
   }
   const text = [
-    `${CONFLICTS[standing]}, so nothing is copied (${plural(changes.length, 'difference')}: baton copy drift ${name})`,
-    `if those here are the right ones: ${overwrite}`,
-    `else: baton package move ${name} --to ${node}`,
+    `${CONFLICTS[replicaState]}, so nothing was copied. To list the ${pluralize(changes.length, 'difference')}, run: baton copy drift ${name}`,
+    `to overwrite the files on ${node}, run: ${overwrite}`,
+    `to use the files on ${node} instead, run: baton package move ${name} --to ${node}`,
   ];
   return { result: 'refused', text: text.join('; '), changes };
 }
 
-function foreseen({ job }: Task, found: Change[]): Delivered {
+function dryRunResult({ job }: CopyTask, found: FileDifference[]): TargetCopyResult {
   const changes = found.filter(({ kind }) => job.delete || kind !== 'extra');
   if (changes.length === 0) return SAME;
-  return { result: 'done', text: `would get ${summaryOf(changes, 'deleted')}`, changes };
+  return { result: 'done', text: `would be updated (files: ${summarizeChanges(changes, 'deleted')})`, changes };
 }
 
-function copied({ job }: Task, changes: Change[], keepIn: string | undefined): Delivered {
+function copyResult({ job }: CopyTask, changes: FileDifference[], keepIn: string | undefined): TargetCopyResult {
   if (changes.length === 0) return SAME;
-  const kept = keepIn && changes.some(replaces) ? `; what it had is kept there in ${job.path}/${keepIn}` : '';
-  return { result: 'done', text: `got ${summaryOf(changes, 'deleted')}${kept}`, changes };
+  const kept =
+    keepIn && changes.some(replaces) ? `; the replaced files are saved on that node in ${job.path}/${keepIn}` : '';
+  return { result: 'done', text: `was updated (files: ${summarizeChanges(changes, 'deleted')})${kept}`, changes };
 }

@@ -1,18 +1,23 @@
 /**
- * The shell script that stands at each end of a copy. It is sent along, so the other node needs no batond, nor the same version of it.
+ * The shell script that runs at each endpoint of a copy. It is sent over SSH, so the other node needs neither batond
+ * nor the same version of baton.
  *
- * Arguments: the job's state folder, its path, the seconds to wait for the lock, and rsync's filter options. It holds the lock until its
- * input ends or is silent for a minute. Each line is an order, whose answer ends with `=ok`; any failure ends the script.
+ * Its arguments are the job's state directory, the job's path, the seconds to wait for the lock, and rsync's filter
+ * options. It holds the lock until its input ends or is idle for a minute. Each input line is a command, whose response
+ * ends with `=ok`. Any failure ends the script.
  */
 
-/** In the job's folder: what an operator had overwritten. */
-export const KEPT = '.baton-kept';
-/** In the state folder. The rsync that writes holds it, since that may outlive the script by a moment. */
-export const RECEIVER_LOCK = 'receiver.lock';
-/** The script's exit code when another copy has the lock. */
-export const LOCKED = 75;
+/** The subdirectory of the job's directory that keeps the files that an operator chose to overwrite. */
+export const BACKUP_DIR_NAME = '.baton-kept';
+/**
+ * A lock file in the state directory. The receiving rsync holds it, because that process may briefly outlive the
+ * script.
+ */
+export const RSYNC_RECEIVER_LOCK_FILE = 'receiver.lock';
+/** The script's exit code when another copy holds the lock. */
+export const EXIT_LOCKED = 75;
 
-export const END_SCRIPT = String.raw`
+export const COPY_ENDPOINT_SHELL_SCRIPT = String.raw`
 set -euo pipefail
 export LC_ALL=C
 umask 077
@@ -23,8 +28,8 @@ fail() { echo "$1" >&2; exit 1; }
 command -v rsync >/dev/null || fail "rsync is not installed"
 mkdir -p "$state"
 exec 9>>"$state/lock"
-flock -E ${LOCKED} -w "$patience" 9
-flock -E ${LOCKED} -w "$patience" "$state/${RECEIVER_LOCK}" true
+flock -E ${EXIT_LOCKED} -w "$patience" 9
+flock -E ${EXIT_LOCKED} -w "$patience" "$state/${RSYNC_RECEIVER_LOCK_FILE}" true
 
 # rsync names what the job covers, with \#012 for odd characters. A file that vanishes meanwhile is left out.
 listing() {
@@ -45,7 +50,7 @@ while read -r -t 60 order rest; do
     look)
       [ ! -f "$state/mark" ] || printf '=mark %s\n' "$(tr -d '\n' <"$state/mark")"
       if [ -e "$path" ]; then
-        cd "$path" 2>/dev/null || fail "$path is no folder"
+        cd "$path" 2>/dev/null || fail "$path is not a directory"
         mount=$(findmnt -n -o TARGET -T . | tail -n 1)
         found=$(fingerprint "$@")
         printf '=mount %s\n=found %s\n' "$mount" "$found"
@@ -56,10 +61,10 @@ while read -r -t 60 order rest; do
       mv "$state/mark.new" "$state/mark"
       sync "$state" ;;
     keep)
-      kept=$path/${KEPT}
+      kept=$path/${BACKUP_DIR_NAME}
       if [ -d "$path" ]; then
         [ -e "$kept" ] || mkdir "$kept"
-        [ ! -L "$kept" ] && [ -O "$kept" ] || fail "$kept is not a folder of root"
+        [ ! -L "$kept" ] && [ -O "$kept" ] || fail "$kept must be a directory owned by root"
       fi ;;
     flush) sync -f "$path" ;;
     *) continue ;;

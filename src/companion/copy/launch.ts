@@ -1,6 +1,7 @@
 /**
- * Has a round done by a process of its own (worker.ts). Within the bounds of batond.service root cannot read other users' files, so
- * there systemd starts it, as it does the keeper. The two speak by a socket, since `systemd-run --pipe` needs D-Bus.
+ * Runs a copy job in a separate process (worker.ts). In the sandbox of batond.service, root cannot read other users'
+ * files, so systemd is then asked to start the worker outside it. The two processes communicate over a socket, because
+ * `systemd-run --pipe` needs D-Bus.
  */
 import { execFile, spawn } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
@@ -11,65 +12,70 @@ import { join, resolve } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
-import { packageRoot } from '../version.js';
-import type { Round } from './round.js';
-import type { Outcome } from './task.js';
+import { packageRoot } from '../../config/version.js';
+import type { CopyRunOptions } from './run.js';
+import type { CopyOutcome } from './task.js';
 
-const WORKER = fileURLToPath(new URL('dist/src/copy/worker.js', packageRoot()));
-const STARTS_WITHIN_MS = 30_000;
+const WORKER = fileURLToPath(new URL('dist/src/companion/copy/worker.js', packageRoot()));
+const START_TIMEOUT_MS = 30_000;
 const CAP_DAC_OVERRIDE = 1n << 1n;
 
 const UNIT_PROPERTIES = [
-  'Description=a copy job of baton',
-  // Else the unit starts sysinit.target where that has not run, which does all the work of a boot, and empties /tmp.
+  'Description=baton file replication job',
+  // Without this, the unit would start sysinit.target if that has not run yet, which performs all boot tasks and
+  // empties /tmp.
   'DefaultDependencies=no',
 ];
 
-/** One line to the worker. It calls the round off when the connection ends. */
-export interface Order extends Pick<Round, 'task' | 'does' | 'visitMs'> {
+/** The request that is sent to the worker as one line of JSON. The worker cancels the run if the connection closes. */
+export interface CopyWorkerRequest extends Pick<CopyRunOptions, 'task' | 'does' | 'visitMs'> {
   runDir: string;
 }
 
-/** All that the worker says. */
-export type Answer = { results: Omit<Outcome, 'changes'>[] } | { error: string };
+/** The worker's only response. */
+export type CopyWorkerResponse = { results: Omit<CopyOutcome, 'changes'>[] } | { error: string };
 
-/** The folder of the sockets, for root alone: an order has the words of commands in it. */
-export const socketFolder = (runDir: string): string => resolve(runDir, 'copy');
+/** Returns the directory of the worker sockets. Only root may access it, because requests contain command arguments. */
+export const copySocketDirectory = (runDir: string): string => resolve(runDir, 'copy');
 
-function isBounded(): boolean {
+function isSandboxed(): boolean {
   const [, rights = '0'] = /^CapEff:\s*(\w+)/m.exec(readFileSync('/proc/self/status', 'latin1')) ?? [];
   return (BigInt(`0x${rights}`) & CAP_DAC_OVERRIDE) === 0n && existsSync('/run/systemd/system');
 }
 
 async function startWorker(id: string, socket: string): Promise<void> {
   const env = { PATH: process.env['PATH'] };
-  if (isBounded()) {
+  if (isSandboxed()) {
     const properties = UNIT_PROPERTIES.map((property) => `--property=${property}`);
-    const words = [`--unit=baton-copy-${id}`, '--quiet', '--collect', ...properties, process.execPath, WORKER, socket];
-    await promisify(execFile)('systemd-run', words, { timeout: STARTS_WITHIN_MS, env });
+    const args = [`--unit=baton-copy-${id}`, '--quiet', '--collect', ...properties, process.execPath, WORKER, socket];
+    await promisify(execFile)('systemd-run', args, { timeout: START_TIMEOUT_MS, env });
   } else await once(spawn(process.execPath, [WORKER, socket], { env, stdio: 'inherit', detached: true }), 'spawn');
 }
 
-/** Throws an Error that says why there was no round, or why it has not come to its end. */
-export async function launch(order: Order, signal: AbortSignal): Promise<Omit<Outcome, 'changes'>[]> {
+/** Runs one copy job in a worker process. Throws an `Error` that says why the run did not start or did not finish. */
+export async function runCopyWorker(
+  request: CopyWorkerRequest,
+  signal: AbortSignal,
+): Promise<Omit<CopyOutcome, 'changes'>[]> {
   const id = randomBytes(4).toString('hex');
-  const path = join(socketFolder(order.runDir), id);
-  mkdirSync(socketFolder(order.runDir), { recursive: true, mode: 0o700 });
+  const path = join(copySocketDirectory(request.runDir), id);
+  mkdirSync(copySocketDirectory(request.runDir), { recursive: true, mode: 0o700 });
   const server = createServer().listen(path);
   let socket: Socket | undefined;
   const hangUp = (): void => void socket?.destroy();
-  const timer = setTimeout(() => server.emit('error', new Error('its process has not started')), STARTS_WITHIN_MS);
+  const timer = setTimeout(() => server.emit('error', new Error('the copy process did not start')), START_TIMEOUT_MS);
   try {
     const connected = once(server, 'connection', { signal }).finally(() => clearTimeout(timer));
     [[socket]] = await Promise.all([connected as Promise<[Socket]>, startWorker(id, path)]);
     signal.throwIfAborted();
     signal.addEventListener('abort', hangUp);
-    socket.write(`${JSON.stringify(order)}\n`);
-    const answer = JSON.parse((await text(socket)) || '{"error":"its process was killed"}') as Answer;
+    socket.write(`${JSON.stringify(request)}\n`);
+    const answer = JSON.parse((await text(socket)) || '{"error":"the copy process was killed"}') as CopyWorkerResponse;
     if ('error' in answer) throw new Error(answer.error);
     return answer.results;
   } finally {
-    // This also ends the wait for a worker that could not be started, which would else cling to the signal.
+    // If the worker never connected, emit an error to end the wait for its connection. That wait would otherwise leave
+    // an event listener on the abort signal.
     if (server.listenerCount('connection') > 0) server.emit('error', new Error('given up'));
     signal.removeEventListener('abort', hangUp);
     hangUp();

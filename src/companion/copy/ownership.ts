@@ -1,87 +1,98 @@
-/** The right to copy: this node runs the package, in one epoch, under a lease that has not ended. */
+/**
+ * Tracks whether this node may copy a package's files to other nodes. It may while it runs the package, the package's
+ * placement (epoch) is unchanged, and its lease has not expired.
+ */
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Control } from '../client/control.js';
-import type { NodeStatus } from '../status.js';
-import { messageOf } from './task.js';
+import type { Control } from '../../client/control.js';
+import type { NodeStatus } from '../../core/status.js';
+import { errorMessage } from './task.js';
 
-const ASK_EACH_MS = 100;
+const POLL_INTERVAL_MS = 100;
 
-/** The package has halted or moved. That is no fault of the copy that it ends. */
-export class PackageLeft extends Error {
-  override readonly name = 'PackageLeft';
+/** An error that means that the package has stopped or moved. It cancels a copy, but is not a failure of that copy. */
+export class PackageLeftNodeError extends Error {
+  override readonly name = 'PackageLeftNodeError';
 }
 
-/** Node and epoch, as `alpha 3.17`; or why this node may not copy, and whether that is since the package does not run here. */
-export function tenureIn(
+/**
+ * Returns an ID for the period in which this node has owned the package, made of the node and the placement's epoch,
+ * such as `alpha 3.17`. If this node may not copy files, it returns the reason instead, and `hasLeft` says whether the
+ * package does not run here.
+ */
+export function localPackageOwnershipPeriod(
   status: NodeStatus,
   name: string,
 ): { tenure: string } | { tenure: null; why: string; hasLeft: boolean } {
   const none = (why: string, hasLeft = true) => ({ tenure: null, why, hasLeft });
   const one = status.packages.find((it) => it.name === name);
-  if (one?.state !== 'running') return none(`${name} does not run`);
-  if (one.node !== status.node) return none(`${name} runs on ${one.node}, and only that node copies its files`);
+  if (one?.state !== 'running') return none(`${name} is not running`);
+  if (one.node !== status.node)
+    return none(`${name} is running on ${one.node}, and only the active node can copy the package's files`);
   if ((status.membership?.leaseLeftMs ?? 0) <= 0) return none(`${status.node} has no lease`, false);
   return { tenure: `${status.node} ${one.epoch}` };
 }
 
-/** Has an order brought the package here so lately that it may be a drill's? Only the node that runs a drill knows of it. */
-export function isVisiting({ packages, now }: NodeStatus, name: string, visitMs: number): boolean {
+/**
+ * Returns whether a command moved the package here so recently that the move may be part of a drill (a test failover).
+ * This is a guess, because only the node that runs a drill knows about it.
+ */
+export function wasRecentlyMovedHere({ packages, now }: NodeStatus, name: string, visitMs: number): boolean {
   const one = packages.find((it) => it.name === name);
   const cause = one?.reasons?.at(-1)?.cause;
   return (cause === 'operator' || cause === 'follows') && now - one!.since < visitMs;
 }
 
-/** Keeps asking batond whether a tenure lasts. */
-export class TenureWatch {
+/** Polls batond to check that this node still owns the package in the same epoch. */
+export class OwnershipWatcher {
   readonly #control: Pick<Control, 'status'>;
   readonly #package: string;
-  readonly #tenure: string;
+  readonly #ownership: string;
   readonly #ending = new AbortController();
   #timer: NodeJS.Timeout | undefined;
 
   constructor(control: Pick<Control, 'status'>, name: string, tenure: string) {
     this.#control = control;
     this.#package = name;
-    this.#tenure = tenure;
+    this.#ownership = tenure;
     void this.#poll();
   }
 
-  /** Aborted when the tenure is over, or the lease has run out without news from batond. */
-  get over(): AbortSignal {
+  /** A signal that is aborted when the ownership ends, or when the lease expires without a response from batond. */
+  get signal(): AbortSignal {
     return this.#ending.signal;
   }
 
-  /** Asks now. Throws an Error if it is over. */
+  /** Checks the ownership immediately. Throws an `Error` if it has ended. */
   async confirm(): Promise<void> {
     const askedAt = performance.now();
     try {
       const { status } = await this.#control.status();
-      const now = tenureIn(status, this.#package);
+      const now = localPackageOwnershipPeriod(status, this.#package);
       if (now.tenure === null) this.end(now.why, now.hasLeft);
-      else if (now.tenure !== this.#tenure) this.end(`${this.#package} was placed anew`, true);
+      else if (now.tenure !== this.#ownership) this.end(`${this.#package} was moved or restarted`, true);
       clearTimeout(this.#timer);
-      // Counted from the question, since the answer may have been long on its way.
+      // Count the lease from the time of the request, because the response may have been delayed.
       const leftMs = Math.max(0, askedAt + (status.membership?.leaseLeftMs ?? 0) - performance.now());
-      if (!this.over.aborted) this.#timer = setTimeout(() => this.end('the lease was not renewed in time'), leftMs);
+      if (!this.signal.aborted) this.#timer = setTimeout(() => this.end('the lease was not renewed in time'), leftMs);
     } catch (error) {
-      this.end(messageOf(error).split('\n')[0]!);
+      this.end(`the status request to batond failed: ${errorMessage(error).split('\n')[0]!}`);
     }
-    this.over.throwIfAborted();
+    this.signal.throwIfAborted();
   }
 
   end(why: string, hasLeft = false): void {
     clearTimeout(this.#timer);
-    this.#ending.abort(new (hasLeft ? PackageLeft : Error)(`the copy was ended: ${why}`));
+    this.#ending.abort(new (hasLeft ? PackageLeftNodeError : Error)(`the copy was aborted because ${why}`));
   }
 
   async #poll(): Promise<void> {
     try {
       for (;;) {
         await this.confirm();
-        await sleep(ASK_EACH_MS, undefined, { signal: this.over });
+        await sleep(POLL_INTERVAL_MS, undefined, { signal: this.signal });
       }
     } catch {
-      // `over` has the reason.
+      // The abort reason of `signal` says why polling ended.
     }
   }
 }

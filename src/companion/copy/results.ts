@@ -1,28 +1,37 @@
-/** What came of a job lately, for each other node: kept for `baton copy status` and the alarm, and told to the journal when it is news. */
+/**
+ * Stores the latest result of a copy job for each target node. The results feed `baton copy status` and the alarm, and
+ * new ones are written to the event log.
+ */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { Control } from '../client/control.js';
-import { replaceFile } from '../config/replace-file.js';
-import { makeFolder } from '../daemon/folder.js';
-import { isTrouble, type Outcome, type Task } from './task.js';
+import type { Control } from '../../client/control.js';
+import { replaceFile } from '../../config/replace-file.js';
+import { makeFolder } from '../../host/folder.js';
+import { isCopyProblem, type CopyOutcome, type CopyTask } from './task.js';
 
-export interface Result extends Omit<Outcome, 'changes'> {
-  /** In which it was tried: this node and the package's epoch. */
+export interface StoredCopyResult extends Omit<CopyOutcome, 'changes'> {
+  /** The ownership period in which the copy was attempted, identified by this node and the package's epoch. */
   tenure: string;
-  /** By the wall clock, in ISO form. */
+  /** The wall-clock time of the attempt, in ISO 8601. */
   triedAt: string;
-  /** When that node was last found or made up to date. */
+  /** The time at which the target node was last found or brought up to date. */
   goodAt?: string;
-  /** The trouble that the journal has last told of. Absent: it is over. */
-  told?: Outcome['result'];
+  /** The problem that was last reported in the event log. It is absent once the problem is resolved. */
+  told?: CopyOutcome['result'];
 }
 
-const fileOf = ({ stateFolder }: Task): string => join(stateFolder, 'results.json');
+const resultsPath = ({ stateFolder }: CopyTask): string => join(stateFolder, 'results.json');
 
-/** None if the file is missing or damaged: no decision to copy rests on it. Throws an ErrnoException if this user may not read it. */
-export function resultsOf(task: Task): Result[] {
+/**
+ * Returns the stored results, or none if the file is missing or damaged, because no decision to copy depends on it.
+ * Throws an `ErrnoException` if this user may not read the file.
+ */
+export function readCopyResults(task: CopyTask): StoredCopyResult[] {
   try {
-    const file = JSON.parse(readFileSync(fileOf(task), 'utf8')) as { version: number; results: Result[] };
+    const file = JSON.parse(readFileSync(resultsPath(task), 'utf8')) as {
+      version: number;
+      results: StoredCopyResult[];
+    };
     return file.version === 1 ? file.results.filter(({ text }) => typeof text === 'string') : [];
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code === 'EACCES') throw error;
@@ -30,43 +39,53 @@ export function resultsOf(task: Task): Result[] {
   }
 }
 
-export function sentenceOf({ package: name, job }: Task, { to, text }: Pick<Outcome, 'to' | 'text'>): string {
-  return `${job.path} of ${name}: ${to} ${text}`;
+export function copyOutcomeSentence(
+  { package: name, job }: CopyTask,
+  { to, text }: Pick<CopyOutcome, 'to' | 'text'>,
+): string {
+  return `copy of ${job.path} (package ${name}): ${to} ${text}`;
 }
 
-/** The cause of the journal's line; null: there is none. A trouble that lasts is told once. */
-export function newsIn({ result }: Pick<Outcome, 'result'>, told: Result['told']): string | null {
-  if (isTrouble({ result })) return result === told ? null : result;
+/**
+ * Returns the cause of the event to log for an outcome, or null if nothing should be logged. A lasting problem is
+ * logged only once.
+ */
+export function eventCauseForCopyOutcome(
+  { result }: Pick<CopyOutcome, 'result'>,
+  told: StoredCopyResult['told'],
+): string | null {
+  if (isCopyProblem({ result })) return result === told ? null : result;
   return result === 'done' || (result === 'same' && told !== undefined) ? 'done' : null;
 }
 
-export async function record(
-  task: Task,
+export async function recordCopyOutcomes(
+  task: CopyTask,
   tenure: string,
-  outcomes: readonly Outcome[],
+  outcomes: readonly CopyOutcome[],
   control: Pick<Control, 'note'>,
 ): Promise<void> {
-  const results = new Map(resultsOf(task).map((it) => [it.to, it]));
+  const results = new Map(readCopyResults(task).map((it) => [it.to, it]));
   const triedAt = new Date().toISOString();
   for (const outcome of outcomes) {
     const { to, result, text } = outcome;
     const last = results.get(to);
     const before = last?.tenure === tenure ? last : undefined;
-    // A round that waits has not looked at the files, so what was found of them stands, and its alarm with it.
+    // A postponed run (`waits`) has not scanned the files, so the problem that the previous run found, and its alarm,
+    // remain valid.
     if (result === 'waits' && (before?.result === 'refused' || before?.result === 'drift')) continue;
-    const cause = newsIn(outcome, before?.told);
+    const cause = eventCauseForCopyOutcome(outcome, before?.told);
     const evidence = {
-      text: sentenceOf(task, outcome),
+      text: copyOutcomeSentence(task, outcome),
       path: task.job.path,
       ...(cause === 'done' && before?.told && { ends: before.told }),
     };
-    // A copy that was ended because batond is gone is still recorded here.
+    // Ignore a failure to log, so that a copy that was canceled because batond exited is still recorded on disk.
     if (cause !== null)
       await control.note({ event: 'copy', cause, package: task.package, peer: to, evidence }).catch(() => undefined);
     const goodAt = result === 'done' || result === 'same' ? triedAt : before?.goodAt;
-    const told = isTrouble(outcome) ? result : result === 'waits' ? before?.told : undefined;
+    const told = isCopyProblem(outcome) ? result : result === 'waits' ? before?.told : undefined;
     results.set(to, { to, result, text, tenure, triedAt, ...(goodAt && { goodAt }), ...(told && { told }) });
   }
   makeFolder(task.stateFolder, 0o700);
-  await replaceFile(fileOf(task), JSON.stringify({ version: 1, results: [...results.values()] }));
+  await replaceFile(resultsPath(task), JSON.stringify({ version: 1, results: [...results.values()] }));
 }

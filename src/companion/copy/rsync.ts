@@ -1,23 +1,29 @@
-/** The command lines of rsync and ssh for a job, and what rsync's output means. */
+/** Builds the rsync and ssh command lines for a copy job, and parses rsync's output. */
 import { join } from 'node:path';
-import type { CopyJob } from '../config/copy-job.js';
-import { quoted } from '../shell-word.js';
-import { start } from './child.js';
-import { KEPT, RECEIVER_LOCK } from './end-script.js';
-import type { Change, Task } from './task.js';
+import type { CopyJob } from '../../config/model/copy-job.js';
+import { shellQuote } from '../../host/shell-quote.js';
+import { spawnCopySubprocess } from './child.js';
+import { BACKUP_DIR_NAME, RSYNC_RECEIVER_LOCK_FILE } from './endpoint-script.js';
+import type { FileDifference, CopyTask } from './task.js';
 
-/** `.~tmp~` is where rsync collects files until all have arrived. */
-const NEVER_COPIED = [`/${KEPT}`, '/lost+found/', '.~tmp~/'];
-/** Files that vanished while they were copied are no failure: a running program has removed them. */
-const VANISHED = 24;
+/** The paths that are never copied. `.~tmp~` is where rsync collects files until all have arrived. */
+const NEVER_COPIED = [`/${BACKUP_DIR_NAME}`, '/lost+found/', '.~tmp~/'];
+/**
+ * The exit code of rsync when files vanished during the copy. That is not a failure, because a running program has
+ * removed them.
+ */
+const EXIT_FILES_VANISHED = 24;
 
-/** ssh takes the first value of an option, so those of the job win. */
-export function sshOf({ ssh }: CopyJob): string[] {
+/**
+ * Returns the job's ssh command. ssh uses the first value of each option, so the job's own options override these
+ * defaults.
+ */
+export function sshCommand({ ssh }: CopyJob): string[] {
   return [...ssh, '-o', 'BatchMode=yes', '-o', 'ConnectTimeout=10', '-o', 'ServerAliveInterval=10'];
 }
 
-/** The first rule that fits a name decides. */
-export function filterOptions({ include, exclude }: Pick<CopyJob, 'include' | 'exclude'>): string[] {
+/** Returns the filter options for rsync, which applies the first rule that matches a name. */
+export function rsyncFilterOptions({ include, exclude }: Pick<CopyJob, 'include' | 'exclude'>): string[] {
   const leadingTo = (path: string): string[] => [...path.matchAll(/\//g)].map(({ index }) => path.slice(0, index + 1));
   const included = include.flatMap((path) => [...leadingTo(path), path, `${path}/**`]);
   return [
@@ -27,8 +33,11 @@ export function filterOptions({ include, exclude }: Pick<CopyJob, 'include' | 'e
   ].map((rule) => `--filter=${rule}`);
 }
 
-/** Of a line in the form `%i %n`. Null: it tells of nothing, or only of a folder's time. */
-export function changeOf(line: string): Change | null {
+/**
+ * Parses a line of rsync output in the format `%i %n`. Returns null if the line reports no change, or only a
+ * directory's modification time.
+ */
+export function parseRsyncChange(line: string): FileDifference | null {
   const [, item, name = ''] = /^(\*deleting {2}|[<>ch.][fdLDS].{9}) (.+)$/s.exec(line) ?? [];
   if (item === undefined || /^\.d\.\.[tT]\.{6}$|^\.. +$/.test(item)) return null;
   if (item.startsWith('*')) return { kind: 'extra', name };
@@ -36,48 +45,49 @@ export function changeOf(line: string): Change | null {
   return { kind: item.startsWith('.') ? 'attributes' : 'changed', name };
 }
 
-export interface Transfer {
-  /** The job's folder on this node. */
+export interface RsyncOptions {
+  /** The job's directory on this node. */
   from: string;
   host: string;
-  /** Nothing is written, and extra files are named whether or not the job deletes them. */
+  /** If set, nothing is written, and extra files are listed whether or not the job deletes them. */
   dryRun: boolean;
-  /** Where the other node keeps what is replaced or deleted, below the job's folder. */
+  /** The directory in which the target node keeps replaced and deleted files, relative to the job's directory. */
   keepIn?: string;
   progress?: (changes: number) => void;
 }
 
-function commandOf({ job, stateFolder }: Task, { host, dryRun, keepIn }: Transfer): string[] {
-  // rsync parts this command into words by itself: within quotes a quote is doubled.
-  const ssh = sshOf(job).map((word) => `'${word.replaceAll("'", "''")}'`);
+function rsyncCommand({ job, stateFolder }: CopyTask, { host, dryRun, keepIn }: RsyncOptions): string[] {
+  // rsync splits this command into arguments itself. Inside quotes, a quote is escaped by doubling it.
+  const ssh = sshCommand(job).map((arg) => `'${arg.replaceAll("'", "''")}'`);
   return [
     ...['rsync', '--archive', '--hard-links', '--acls', '--xattrs', '--sparse', '--one-file-system', '--mkpath'],
-    // Times count to the nanosecond, else a file that is rewritten within its second would never go.
+    // Compare times to the nanosecond, or a file that is rewritten within the same second would never be copied.
     ...['--modify-window=-1', '--delay-updates', '--timeout=60', '-s', '-8', '--out-format=%i %n'],
     `--rsh=${ssh.join(' ')}`,
-    `--rsync-path=flock -n ${quoted(join(stateFolder, RECEIVER_LOCK))} rsync`,
+    `--rsync-path=flock -n ${shellQuote(join(stateFolder, RSYNC_RECEIVER_LOCK_FILE))} rsync`,
     ...(dryRun ? ['--dry-run', '--delete'] : job.delete ? ['--delete-delay'] : []),
     ...(keepIn === undefined ? [] : ['--backup', `--backup-dir=${keepIn}`]),
     ...(job.bandwidth === undefined ? [] : [`--bwlimit=${job.bandwidth}`]),
-    ...filterOptions(job),
+    ...rsyncFilterOptions(job),
     './',
     `${host.includes(':') ? `[${host}]` : host}:${job.path}/`,
   ];
 }
 
-/** Throws an Error with rsync's words. */
-export async function rsync(task: Task, transfer: Transfer, signal: AbortSignal): Promise<Change[]> {
-  const { input, lines, ended } = start(commandOf(task, transfer), signal, transfer.from);
+/** Runs rsync and returns the changes. If rsync fails, it throws an `Error` with rsync's message. */
+export async function runRsync(task: CopyTask, transfer: RsyncOptions, signal: AbortSignal): Promise<FileDifference[]> {
+  const { input, lines, ended } = spawnCopySubprocess(rsyncCommand(task, transfer), signal, transfer.from);
   input.end();
-  const changes: Change[] = [];
+  const changes: FileDifference[] = [];
   for await (const line of lines) {
-    const change = changeOf(line);
+    const change = parseRsyncChange(line);
     if (change === null) continue;
     changes.push(change);
     transfer.progress?.(changes.length);
   }
   const { code, complaint } = await ended;
   signal.throwIfAborted();
-  if (code !== 0 && code !== VANISHED) throw new Error(`rsync ended with ${code ?? 'a signal'}: ${complaint}`);
+  if (code !== 0 && code !== EXIT_FILES_VANISHED)
+    throw new Error(`rsync ${code === null ? 'was killed' : `exited with code ${code}`}: ${complaint}`);
   return changes;
 }

@@ -1,11 +1,11 @@
-/** When a job is due on the holder. */
-import type { CopyJob } from '../config/copy-job.js';
-import type { Ms } from '../time.js';
+/** Decides when a copy job is due on the active node. */
+import type { CopyJob } from '../../config/model/copy-job.js';
+import type { Ms } from '../../core/time.js';
 
-/** After a round that has not reached all nodes. */
-const AGAIN_MS: Ms = 60_000;
+/** The delay before a retry after a run that did not reach all nodes. */
+const RETRY_DELAY_MS: Ms = 60_000;
 
-/** The first of these times of day that comes after that moment, by the local clock. Infinity: there are none. */
+/** Returns the first of these times of day after the given moment, in local time. Returns Infinity if there are none. */
 function nextTime(at: readonly number[], after: number): number {
   const day = new Date(after);
   const on = (later: number, minutes: number): number =>
@@ -13,11 +13,14 @@ function nextTime(at: readonly number[], after: number): number {
   return Math.min(...at.flatMap((minutes) => [on(0, minutes), on(1, minutes)]).filter((time) => time > after));
 }
 
-/** `now` is monotonic, so that setting the wall clock shifts only the times of day. */
-export class Schedule {
+/**
+ * The schedule of one copy job. `now` is monotonic, so setting the wall clock affects only the runs at fixed times of
+ * day.
+ */
+export class CopySchedule {
   readonly #job: Pick<CopyJob, 'everyMs' | 'at'>;
   #dueAt: Ms = Infinity;
-  #isOwed = false;
+  #needsRetry = false;
   #situation: string | null = null;
   #wall: number | null = null;
 
@@ -25,20 +28,23 @@ export class Schedule {
     this.#job = job;
   }
 
-  /** `situation` changes when the package comes here, and when another node comes or goes. Null: the package is not here. */
+  /**
+   * Returns whether the job is due. `situation` changes when the package moves to this node, and when another node goes
+   * online or offline. It is null if the package is not on this node.
+   */
   isDue(situation: string | null, now: Ms, wall: number): boolean {
     const isTime = nextTime(this.#job.at, this.#wall ?? wall) <= wall;
     const isNew = situation !== this.#situation;
     this.#wall = wall;
     this.#situation = situation;
     if (situation === null) return false;
-    if (isTime || (isNew && (this.#job.everyMs !== undefined || this.#isOwed))) this.#dueAt = now;
+    if (isTime || (isNew && (this.#job.everyMs !== undefined || this.#needsRetry))) this.#dueAt = now;
     return this.#dueAt <= now;
   }
 
-  /** `isOwed`: a node has not got its files, which may be otherwise soon. */
-  ran(now: Ms, isOwed: boolean): void {
-    this.#isOwed = isOwed;
-    this.#dueAt = now + Math.min(this.#job.everyMs ?? Infinity, isOwed ? AGAIN_MS : Infinity);
+  /** Records that a run has finished. `needsRetry` means that a node did not get its files, but might soon. */
+  recordRun(now: Ms, needsRetry: boolean): void {
+    this.#needsRetry = needsRetry;
+    this.#dueAt = now + Math.min(this.#job.everyMs ?? Infinity, needsRetry ? RETRY_DELAY_MS : Infinity);
   }
 }

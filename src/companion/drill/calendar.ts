@@ -1,52 +1,55 @@
 /**
- * When drills are due. It follows from the cluster file and the wall clock alone, so all nodes find the same moments without a word
- * between them, and a restart shifts nothing. Moments are milliseconds since 1970.
+ * Computes when drills are due. The result depends only on the configuration and the wall clock, so all nodes agree
+ * without communicating, and a restart shifts nothing. Times are in milliseconds since 1970.
  */
-import type { Cluster } from '../config/cluster.js';
-import type { DrillPlan } from '../config/drill-plan.js';
-import type { Ms } from '../input.js';
+import type { Cluster } from '../../config/cluster.js';
+import type { DrillPlan } from '../../config/model/drill-plan.js';
+import type { Ms } from '../../core/input.js';
 
 const HOUR_MS: Ms = 3_600_000;
-/** In every time zone the hours begin at a multiple of this. */
+/** In every time zone, each hour starts at a multiple of a quarter hour. */
 const QUARTER_MS: Ms = HOUR_MS / 4;
-/** Between the drills of packages that have the same plan. */
-const APART_MS: Ms = 5 * 60_000;
+/** The offset between the drills of packages that have the same schedule. */
+const STAGGER_MS: Ms = 5 * 60_000;
 
-export class Calendar {
+export class DrillCalendar {
   readonly plan: DrillPlan;
-  /** A drill that came due while no schedule was kept on its holder is made up for within this time. */
+  /** How late a drill may still start if it became due while the scheduler was not running on the active node. */
   readonly lateMs: Ms;
   readonly #shiftMs: Ms;
-  /** Null: a drill may begin at any time. */
+  /** The formatter for the local weekday and hour, or null if a drill may start at any time. */
   readonly #local: Intl.DateTimeFormat | null;
 
-  /** `place`: among the packages that have a plan, from 0. */
-  constructor(plan: DrillPlan, place = 0) {
+  /** `index` is the package's zero-based position among the packages that have a drill schedule. */
+  constructor(plan: DrillPlan, index = 0) {
     const { days, hours, zone, everyMs } = plan;
     const parts = { timeZone: zone, weekday: 'short', hour: 'numeric', hourCycle: 'h23' } as const;
     this.plan = plan;
     this.lateMs = Math.min(HOUR_MS, everyMs / 2);
-    this.#shiftMs = (place * APART_MS) % Math.min(everyMs, HOUR_MS);
+    this.#shiftMs = (index * STAGGER_MS) % Math.min(everyMs, HOUR_MS);
     this.#local = days || hours ? new Intl.DateTimeFormat('en-US', parts) : null;
   }
 
-  /** Null: that package has no plan. */
-  static of({ packages }: Cluster, name: string): Calendar | null {
+  /** Returns the package's calendar, or null if it has no drill schedule. */
+  static forPackage({ packages }: Cluster, name: string): DrillCalendar | null {
     const planned = packages.filter(({ drill }) => drill !== undefined);
-    const place = planned.findIndex((one) => one.name === name);
-    return place === -1 ? null : new Calendar(planned[place]!.drill!, place);
+    const index = planned.findIndex((one) => one.name === name);
+    return index === -1 ? null : new DrillCalendar(planned[index]!.drill!, index);
   }
 
-  /** The first that is not before `from`. A drill is due at each multiple of `every`, or as soon after it as days and hours allow. */
+  /**
+   * Returns the first due time at or after `from`. A drill is due at each multiple of `every`, or as soon afterward as
+   * `days` and `hours` allow.
+   */
   nextDue(from: Ms): Ms {
     const { everyMs } = this.plan;
     const earliest = from - this.#shiftMs;
-    const multiple = Math.floor(this.#opening(earliest) / everyMs) * everyMs;
-    const due = this.#opening(multiple);
-    return (due >= earliest ? due : this.#opening(multiple + everyMs)) + this.#shiftMs;
+    const multiple = Math.floor(this.#nextWindowStart(earliest) / everyMs) * everyMs;
+    const due = this.#nextWindowStart(multiple);
+    return (due >= earliest ? due : this.#nextWindowStart(multiple + everyMs)) + this.#shiftMs;
   }
 
-  isOpen(at: Ms): boolean {
+  isInWindow(at: Ms): boolean {
     if (this.#local === null) return true;
     const { days, hours: [from, to] = [0, 24] } = this.plan;
     const parts = this.#local.formatToParts(at);
@@ -56,9 +59,9 @@ export class Calendar {
     return isHour && (days?.some((day) => day === part('weekday')) ?? true);
   }
 
-  #opening(from: Ms): Ms {
+  #nextWindowStart(from: Ms): Ms {
     let at = from;
-    while (!this.isOpen(at)) at = (Math.floor(at / QUARTER_MS) + 1) * QUARTER_MS;
+    while (!this.isInWindow(at)) at = (Math.floor(at / QUARTER_MS) + 1) * QUARTER_MS;
     return at;
   }
 }

@@ -1,33 +1,38 @@
-/** All that a drill needs of the node on which it runs. batond stands behind it, and in tests the simulator does. */
+/** Everything that a drill needs from the node on which it runs. batond provides it, and in tests the simulator does. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Control } from '../client/control.js';
-import type { JournalLine, Note } from '../client/document.js';
-import type { Cluster } from '../config/cluster.js';
-import type { Copier } from '../copy/before-drill.js';
-import type { Ms } from '../input.js';
-import { readUptimeLog, type UptimeLine } from '../report/uptime-file.js';
-import type { OperatorAnswer, OperatorRequest } from '../request.js';
-import type { NodeStatus } from '../status.js';
+import type { Control } from '../../client/control.js';
+import type { JournalLine, CompanionEvent } from '../../client/document.js';
+import type { Cluster } from '../../config/cluster.js';
+import type { CopyFilesBeforeDrill } from '../copy/before-drill.js';
+import type { Ms } from '../../core/input.js';
+import { readUptimeLog, type UptimeLogEntry } from '../../uptime/uptime-file.js';
+import type { OperatorAnswer, OperatorRequest } from '../../core/request.js';
+import type { NodeStatus } from '../../core/status.js';
 
-export interface Site {
+export interface DrillEnvironment {
   cluster: Cluster;
-  copy: Copier;
+  copy: CopyFilesBeforeDrill;
   status(): Promise<NodeStatus>;
   ask(request: OperatorRequest): Promise<OperatorAnswer>;
-  note(note: Note): Promise<void>;
-  /** Its newest lines, the oldest of them first. */
+  note(note: CompanionEvent): Promise<void>;
+  /** Returns the newest event log entries in chronological order. */
   journal(): Promise<JournalLine[]>;
-  uptimeLog(): Promise<UptimeLine[]>;
-  /** The wall clock, in milliseconds since 1970. */
+  uptimeLog(): Promise<UptimeLogEntry[]>;
+  /** Returns the wall clock time in milliseconds since 1970. */
   now(): Ms;
-  /** Ends early, and without an error, at the signal. */
+  /** Sleeps, and returns early without an error if `signal` is aborted. */
   sleep(ms: Ms, signal?: AbortSignal): Promise<void>;
   pid: number;
-  /** Is there such a process on this node? */
+  /** Returns whether a process with this PID exists on this node. */
   lives(pid: number): boolean;
 }
 
-export function siteOf(control: Control, stateDir: string, cluster: Cluster, copy: Copier): Site {
+export function createDrillEnvironment(
+  control: Control,
+  stateDir: string,
+  cluster: Cluster,
+  copy: CopyFilesBeforeDrill,
+): DrillEnvironment {
   return {
     cluster,
     copy,

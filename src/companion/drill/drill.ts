@@ -1,215 +1,250 @@
 /**
- * The drill of a live cluster: a package goes to a standby and back, by the same order that an operator gives. The coordinator
- * carries each move through, so the package is served at one end or the other wherever the drill is cut off.
+ * Runs a failover drill on a live cluster. It moves a package to a standby and back, with the same request that an
+ * operator would use. The coordinator completes each move, so the package runs on one of the two nodes even if the
+ * drill is interrupted.
  */
-import type { Package } from '../config/cluster.js';
-import { showDuration } from '../config/duration.js';
-import type { Ms } from '../input.js';
-import { programsOf } from '../package/programs.js';
-import { closeCutOff, openDrill } from './cut-off.js';
-import { alarmsIn, hindrancesOf, holderOf, packageIn, whereabouts } from './hindrance.js';
-import { move, type Leg } from './leg.js';
-import { seeServed } from './recovery.js';
-import type { Site } from './site.js';
+import type { Package } from '../../config/cluster.js';
+import { formatConfigDuration } from '../../config/values/duration.js';
+import type { Ms } from '../../core/input.js';
+import { programsInStartOrder, programTimeoutMs } from '../../core/placement/programs.js';
+import { logInterruptedDrillAsFailed, findUnfinishedDrill } from './unfinished-drills.js';
+import {
+  alarmsBlockingDrill,
+  drillBlockers,
+  nodeRunningPackage,
+  findPackageStatus,
+  describePackageLocation,
+} from './blockers.js';
+import { runAndMeasureDrillMove, type DrillMoveMeasurement } from './leg.js';
+import { ensurePackageRunning } from './recovery.js';
+import type { DrillEnvironment } from './drill-environment.js';
 
-export interface DrillOrder {
+export interface DrillOptions {
   package: string;
-  /** Absent: the standby that the coordinator chooses. */
+  /** The standby to move to. If it is absent, the coordinator chooses one. */
   to?: string;
   by: string;
   withinMs: Ms;
   noticeMs: Ms;
   stayMs: Ms;
-  /** Of a scheduled drill: when it was due. It stands in each of its lines in the journal. */
+  /** The time at which a scheduled drill was due. It is included in each of the drill's event log entries. */
   due?: string;
 }
 
 export interface DrillResult {
   ok: boolean;
   text: string;
-  /** `ready` is that of a dry run. */
+  /** The drill's outcome. `ready` is the outcome of a successful dry run. */
   verdict: 'passed' | 'failed' | 'skipped' | 'ready';
   package: string;
   withinMs: Ms;
-  legs: Leg[];
+  legs: DrillMoveMeasurement[];
 }
 
-interface Way {
+interface DrillRoute {
   home: string;
   standby: string;
-  /** Packages that depend on it, and move with it. */
+  /** The dependent packages that move together with the drilled package. */
   along: string[];
 }
 
-/** A note in the journal has bounded room. */
+/** The maximum text length, because an event log entry has limited space. */
 const TEXT_MAX = 1500;
 
-/** What is promised if nobody has said: a second, and the time-out of each program that has to start first. */
-export function promiseOf(one: Package): Ms {
-  const awaited = programsOf(one).filter(({ warm, deferred }) => !warm && !deferred);
-  return one.drill?.withinMs ?? awaited.reduce((sum, { timeoutMs }) => sum + timeoutMs, 1000);
+/**
+ * Returns the downtime limit for each move. Unless it is configured, it is one second plus the start timeout of each
+ * program that must start before the package serves.
+ */
+export function drillDowntimeLimit(one: Package): Ms {
+  const awaited = programsInStartOrder(one).filter(({ warm, deferred }) => !warm && !deferred);
+  return one.drill?.withinMs ?? awaited.reduce((sum, program) => sum + programTimeoutMs(program, 'start'), 1000);
 }
 
-export class Drill {
-  readonly #site: Site;
-  readonly #order: DrillOrder;
+export class LiveFailoverDrill {
+  readonly #environment: DrillEnvironment;
+  readonly #options: DrillOptions;
   readonly #onProgress: (text: string) => void;
-  readonly #legs: Leg[] = [];
-  /** What was done to have packages served again. */
-  readonly #mended: string[] = [];
+  readonly #legs: DrillMoveMeasurement[] = [];
+  /** Descriptions of the steps taken to get packages running again. */
+  readonly #recoveryNotes: string[] = [];
   #hasStandbyServed = false;
 
-  constructor(site: Site, order: DrillOrder, onProgress: (text: string) => void = () => undefined) {
-    this.#site = site;
-    this.#order = order;
+  constructor(
+    environment: DrillEnvironment,
+    options: DrillOptions,
+    onProgress: (text: string) => void = () => undefined,
+  ) {
+    this.#environment = environment;
+    this.#options = options;
     this.#onProgress = onProgress;
   }
 
-  /** Changes nothing, and notes nothing. */
+  /** Checks whether the drill could run, without changing or logging anything. */
   async dryRun(): Promise<DrillResult> {
-    const way = await this.#way(new AbortController().signal);
-    if (typeof way === 'string') return this.#result('skipped', `no drill of ${this.#order.package}: ${way}`);
-    return this.#result('ready', `would be done: ${this.#wayText(way)}`);
+    const route = await this.#planRoute(new AbortController().signal);
+    if (typeof route === 'string')
+      return this.#result('skipped', `a drill of ${this.#options.package} would be skipped: ${route}`);
+    return this.#result('ready', `dry run: ${this.#describeRoute(route, 'would')}`);
   }
 
-  /** At the signal it stops waiting, and brings the package back if that has left. Throws NoDaemon. */
+  /**
+   * Runs the drill. If `signal` is aborted, it stops waiting and moves the package back if necessary. Throws
+   * `NoDaemon`.
+   */
   async run(signal: AbortSignal): Promise<DrillResult> {
-    const { package: name, noticeMs, by } = this.#order;
-    await closeCutOff(this.#site, name);
-    const way = await this.#way(signal);
-    if (typeof way === 'string') return this.#end('skipped', way);
-    const when = noticeMs > 0 ? `in ${showDuration(noticeMs)}` : 'now';
-    const text = `drill ${when}, by ${by}: ${this.#wayText(way)}`;
-    await this.#note('announced', { text, pid: this.#site.pid }, { from: way.home, to: way.standby });
+    const { package: name, noticeMs, by } = this.#options;
+    await logInterruptedDrillAsFailed(this.#environment, name);
+    const route = await this.#planRoute(signal);
+    if (typeof route === 'string') return this.#end('skipped', route);
+    const when = noticeMs > 0 ? `in ${formatConfigDuration(noticeMs)}` : 'now';
+    const text = `a failover drill requested by ${by} starts ${when}: ${this.#describeRoute(route, 'will')}`;
+    await this.#note('announced', { text, pid: this.#environment.pid }, { from: route.home, to: route.standby });
     this.#onProgress(text);
-    await this.#site.sleep(noticeMs, signal);
-    const hindrances = await this.#hindrances(way, signal);
-    if (hindrances.length > 0) return this.#end('skipped', hindrances.join('; '));
-    const troubles = await this.#thereAndBack(way, signal);
+    await this.#environment.sleep(noticeMs, signal);
+    const blockers = await this.#finalBlockers(route, signal);
+    if (blockers.length > 0) return this.#end('skipped', blockers.join('; '));
+    const problems = await this.#thereAndBack(route, signal);
     for (const { to, outageMs } of this.#legs)
-      if (outageMs > this.#order.withinMs) troubles.push(`the move to ${to} was too slow`);
-    const times = this.#legs.map(({ to, outageMs }) => `${Math.round(outageMs)} ms to ${to}`).join(', ');
-    const measured = times && `out for ${times} (promised: ${showDuration(this.#order.withinMs)})`;
-    await this.#seeServed(way);
-    const status = await this.#site.status();
-    const words = [
-      ...troubles,
+      if (outageMs > this.#options.withinMs) problems.push(`the move to ${to} was too slow`);
+    const times = this.#legs.map(({ to, outageMs }) => `${Math.round(outageMs)} ms moving to ${to}`).join(' and ');
+    const measured = times && `downtime was ${times} (limit: ${formatConfigDuration(this.#options.withinMs)})`;
+    await this.#ensureRunning(route);
+    const status = await this.#environment.status();
+    const sentences = [
+      ...problems,
       measured,
-      ...this.#mended,
-      ...[name, ...way.along].map((it) => whereabouts(status, it)),
+      ...this.#recoveryNotes,
+      ...[name, ...route.along].map((it) => describePackageLocation(status, it)),
     ];
-    return this.#end(troubles.length === 0 ? 'passed' : 'failed', words.filter(Boolean).join('; '));
+    return this.#end(problems.length === 0 ? 'passed' : 'failed', sentences.filter(Boolean).join('; '));
   }
 
-  /** Where it would go, or why not. */
-  async #way(signal: AbortSignal): Promise<Way | string> {
-    const { package: name, to } = this.#order;
-    const status = await this.#site.status();
-    const hindrances = hindrancesOf(status, name);
-    if ((await openDrill(this.#site, name))?.isUnderWay) hindrances.push('another drill of it is under way');
-    if (to === holderOf(status, name)) hindrances.push(`it runs on ${to} already`);
-    if (hindrances.length > 0) return hindrances.join('; ');
-    const answer = await this.#site.ask({ ask: 'package-move', package: name, ...(to && { to }), dryRun: true });
+  /** Returns where the package would move, or the reason why the drill cannot run. */
+  async #planRoute(signal: AbortSignal): Promise<DrillRoute | string> {
+    const { package: name, to } = this.#options;
+    const status = await this.#environment.status();
+    const blockers = drillBlockers(status, name);
+    if ((await findUnfinishedDrill(this.#environment, name))?.isUnderWay)
+      blockers.push('another drill of this package is in progress');
+    if (to === nodeRunningPackage(status, name)) blockers.push(`${name} is already running on ${to}`);
+    if (blockers.length > 0) return blockers.join('; ');
+    const answer = await this.#environment.ask({ ask: 'package-move', package: name, ...(to && { to }), dryRun: true });
     const { targets = {} } = (answer.data ?? {}) as { targets?: Record<string, { to: string }> };
     const standby = targets[name]?.to;
     if (!answer.ok || standby === undefined) return answer.text;
-    const way = { home: holderOf(status, name)!, standby, along: Object.keys(targets).filter((it) => it !== name) };
-    return (await this.#copy(way, true, signal)) ?? way;
-  }
-
-  /** After the notice. Empty: it may go. */
-  async #hindrances(way: Way, signal: AbortSignal): Promise<string[]> {
-    const { package: name } = this.#order;
-    const look = async (): Promise<string[]> => {
-      const status = await this.#site.status();
-      const found = holderOf(status, name) === way.home ? hindrancesOf(status, name) : [`it has left ${way.home}`];
-      return signal.aborted ? ['it was called off', ...found] : found;
+    const route = {
+      home: nodeRunningPackage(status, name)!,
+      standby,
+      along: Object.keys(targets).filter((it) => it !== name),
     };
-    const before = await look();
+    return (await this.#copy(route, true, signal)) ?? route;
+  }
+
+  /**
+   * Checks again, after the drill's advance notice has elapsed, whether anything prevents the drill, and copies the
+   * package's files to the standby. An empty result means that the drill may proceed.
+   */
+  async #finalBlockers(route: DrillRoute, signal: AbortSignal): Promise<string[]> {
+    const { package: name } = this.#options;
+    const check = async (): Promise<string[]> => {
+      const status = await this.#environment.status();
+      const found =
+        nodeRunningPackage(status, name) === route.home
+          ? drillBlockers(status, name)
+          : [`${name} is no longer running on ${route.home}`];
+      return signal.aborted ? ['the drill was canceled', ...found] : found;
+    };
+    const before = await check();
     if (before.length > 0) return before;
-    const uncopied = await this.#copy(way, false, signal);
-    // A copy may take long.
-    return uncopied === null || signal.aborted ? look() : [uncopied];
+    const uncopied = await this.#copy(route, false, signal);
+    // The blockers are checked once more, because the copy may have taken a long time.
+    return uncopied === null || signal.aborted ? check() : [uncopied];
   }
 
-  #copy({ home, standby, along }: Way, dryRun: boolean, signal: AbortSignal): Promise<string | null> {
-    return this.#site.copy({ packages: [this.#order.package, ...along], from: home, to: standby, dryRun }, signal);
+  #copy({ home, standby, along }: DrillRoute, dryRun: boolean, signal: AbortSignal): Promise<string | null> {
+    return this.#environment.copy(
+      { packages: [this.#options.package, ...along], from: home, to: standby, dryRun },
+      signal,
+    );
   }
 
-  /** Returns what went wrong. */
-  async #thereAndBack(way: Way, signal: AbortSignal): Promise<string[]> {
-    const { home, standby, along } = way;
-    const { package: name, stayMs } = this.#order;
-    this.#onProgress(`${name} goes to ${standby}`);
-    const there = await move(this.#site, name, home, standby);
+  /** Moves the package to the standby and back, and returns any problems. */
+  async #thereAndBack(route: DrillRoute, signal: AbortSignal): Promise<string[]> {
+    const { home, standby, along } = route;
+    const { package: name, stayMs } = this.#options;
+    this.#onProgress(`moving ${name} to ${standby}`);
+    const there = await runAndMeasureDrillMove(this.#environment, name, home, standby);
     if ('trouble' in there) {
-      // The move also fails if only what depends on the package does not start, or if the package comes late.
+      // Bring the package back to its original node. It may be on the standby although the move failed, because a move
+      // also fails if only a dependent package does not start, or if the package starts late.
       await this.#recover(name, [home]);
-      this.#hasStandbyServed = holderOf(await this.#site.status(), name) === standby;
-      return [there.trouble, ...(this.#hasStandbyServed ? await this.#goBack(way) : [])];
+      this.#hasStandbyServed = nodeRunningPackage(await this.#environment.status(), name) === standby;
+      return [there.trouble, ...(this.#hasStandbyServed ? await this.#goBack(route) : [])];
     }
     this.#legs.push(there.leg);
-    this.#onProgress(`${name} stays on ${standby} for ${showDuration(stayMs)}`);
-    await this.#site.sleep(stayMs, signal);
-    const status = await this.#site.status();
-    // Where a fault or an operator has put it meanwhile, it is left.
-    if (holderOf(status, name) !== standby || packageIn(status, name)?.epoch !== there.epoch)
+    this.#onProgress(`keeping ${name} on ${standby} for ${formatConfigDuration(stayMs)}`);
+    await this.#environment.sleep(stayMs, signal);
+    const status = await this.#environment.status();
+    // If a fault or an operator has moved the package in the meantime, it is left where it is.
+    if (nodeRunningPackage(status, name) !== standby || findPackageStatus(status, name)?.epoch !== there.epoch)
       return [`${name} did not keep running on ${standby}`];
-    const missing = along.filter((it) => holderOf(status, it) !== standby);
+    const missing = along.filter((it) => nodeRunningPackage(status, it) !== standby);
     this.#hasStandbyServed = true;
     return [
-      ...(signal.aborted ? ['it was called off'] : []),
+      ...(signal.aborted ? ['the drill was canceled'] : []),
       ...missing.map((it) => `${it} did not keep running on ${standby}`),
-      ...alarmsIn(status),
-      ...(await this.#goBack(way)),
+      ...alarmsBlockingDrill(status),
+      ...(await this.#goBack(route)),
     ];
   }
 
-  async #goBack({ home, standby }: Way): Promise<string[]> {
-    const { package: name } = this.#order;
-    this.#onProgress(`${name} goes back to ${home}`);
-    const back = await move(this.#site, name, standby, home);
+  async #goBack({ home, standby }: DrillRoute): Promise<string[]> {
+    const { package: name } = this.#options;
+    this.#onProgress(`moving ${name} back to ${home}`);
+    const back = await runAndMeasureDrillMove(this.#environment, name, standby, home);
     if ('trouble' in back) return [back.trouble];
     this.#legs.push(back.leg);
     return [];
   }
 
-  /** Also what depends on it, which can only start where it runs. */
-  async #seeServed({ home, standby, along }: Way): Promise<void> {
-    const { package: name } = this.#order;
+  /** Ensures that the package is running, and then its dependents, which can start only on the same node. */
+  async #ensureRunning({ home, standby, along }: DrillRoute): Promise<void> {
+    const { package: name } = this.#options;
     await this.#recover(name, this.#hasStandbyServed ? [standby, home] : [home]);
-    const holder = holderOf(await this.#site.status(), name);
+    const holder = nodeRunningPackage(await this.#environment.status(), name);
     if (holder !== null) for (const other of along) await this.#recover(other, [holder]);
   }
 
   async #recover(name: string, nodes: string[]): Promise<void> {
-    const done = await seeServed(this.#site, name, nodes, this.#order.withinMs);
-    if (done !== null && !this.#mended.includes(done)) this.#mended.push(done);
+    const done = await ensurePackageRunning(this.#environment, name, nodes, this.#options.withinMs);
+    if (done !== null && !this.#recoveryNotes.includes(done)) this.#recoveryNotes.push(done);
   }
 
-  #wayText({ home, standby, along }: Way): string {
-    const { package: name, withinMs } = this.#order;
+  #describeRoute({ home, standby, along }: DrillRoute, verb: 'will' | 'would'): string {
+    const { package: name, withinMs } = this.#options;
     const others = along.length > 0 ? ` (with ${along.join(', ')})` : '';
-    return `${name}${others} goes from ${home} to ${standby} and back, out for at most ${showDuration(withinMs)} each way`;
+    return `${name}${others} ${verb} move from ${home} to ${standby} and back, with a downtime limit of ${formatConfigDuration(withinMs)} for each move`;
   }
 
   async #end(verdict: 'passed' | 'failed' | 'skipped', why: string): Promise<DrillResult> {
-    const result = this.#result(verdict, `drill of ${this.#order.package} ${verdict}: ${why}`);
-    // While another drill is under way a line would read as the end of that one.
-    const isOthers = verdict === 'skipped' && (await openDrill(this.#site, this.#order.package))?.isUnderWay;
+    const result = this.#result(verdict, `drill of ${this.#options.package} ${verdict}: ${why}`);
+    // Do not log this result while another drill is in progress, because the entry would look like the end of that
+    // drill.
+    const isOthers =
+      verdict === 'skipped' && (await findUnfinishedDrill(this.#environment, this.#options.package))?.isUnderWay;
     if (!isOthers) await this.#note(verdict, { text: result.text, withinMs: result.withinMs, legs: result.legs });
     return result;
   }
 
   #result(verdict: DrillResult['verdict'], text: string): DrillResult {
-    const { package: name, withinMs } = this.#order;
+    const { package: name, withinMs } = this.#options;
     const ok = verdict === 'passed' || verdict === 'ready';
     return { ok, text, verdict, package: name, withinMs, legs: this.#legs };
   }
 
-  #note(cause: string, told: { text: string } & Record<string, unknown>, ends: object = {}): Promise<void> {
-    const { package: name, by, due } = this.#order;
-    const evidence = { ...told, text: told.text.slice(0, TEXT_MAX), by, ...(due && { due }) };
-    return this.#site.note({ event: 'drill', cause, package: name, ...ends, evidence });
+  #note(cause: string, details: { text: string } & Record<string, unknown>, ends: object = {}): Promise<void> {
+    const { package: name, by, due } = this.#options;
+    const evidence = { ...details, text: details.text.slice(0, TEXT_MAX), by, ...(due && { due }) };
+    return this.#environment.note({ event: 'drill', cause, package: name, ...ends, evidence });
   }
 }

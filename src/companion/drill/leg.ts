@@ -1,71 +1,95 @@
-/** One of the two moves of a drill: asked for, waited for, and measured by the journal's `service` lines. */
-import type { JournalLine } from '../client/document.js';
-import type { Ms } from '../input.js';
-import { beganAt, isOut, isService, rounded } from '../report/service.js';
-import { holderOf, packageIn } from './hindrance.js';
-import type { Site } from './site.js';
+/**
+ * Performs one of a drill's two moves. It requests the move, waits for it, and measures it from the event log's
+ * `service` entries.
+ */
+import type { JournalLine } from '../../client/document.js';
+import type { Ms } from '../../core/input.js';
+import { phaseStartTime, isOutagePhase, isAvailabilityChangeEntry, roundToTenthMs } from '../../uptime/service.js';
+import { nodeRunningPackage, findPackageStatus } from './blockers.js';
+import type { DrillEnvironment } from './drill-environment.js';
 
-export interface Leg {
+export interface DrillMoveMeasurement {
   from: string;
   to: string;
-  /** From the end of the service on one node to its begin on the other: the steps `halt` and `start`. */
+  /**
+   * The downtime from the end of service on one node to its start on the other, which covers the `halt` and `start`
+   * steps.
+   */
   outageMs: Ms;
-  /** `decide`: the coordinator stores the move, while the package is still served. `share` is of all three, from 0 to 1. */
+  /**
+   * The duration of each step. During `decide`, the coordinator stores the move while the package is still served.
+   * `share` is the step's fraction of the total, from 0 to 1.
+   */
   steps: { step: 'decide' | 'halt' | 'start'; ms: Ms; share: number }[];
-  /** Those that halted or started on the node that runs the drill, the slowest first. */
+  /** The programs that stopped or started on the node that runs the drill, with the slowest first. */
   programs: { name: string; does: 'halt' | 'start'; ms: Ms }[];
 }
 
-const LOOK_EACH_MS: Ms = 50;
-/** The coordinator may hear of the new holder some heartbeats before this node does. */
-const LOOKS_MAX = 200;
-/** A note in the journal has bounded room. */
+const POLL_INTERVAL_MS: Ms = 50;
+/**
+ * The maximum number of status polls after a move. Polling is needed because the coordinator may learn of the package's
+ * new owner several heartbeats before this node does.
+ */
+const POLLS_MAX = 200;
+/** The maximum number of programs to list, because an event log entry has limited space. */
 const PROGRAMS_MAX = 12;
 
-/** The leg and the epoch that it ends in, or why the package has not arrived. */
-export async function move(
-  site: Site,
+/**
+ * Moves the package. Returns the measured leg and the new placement's epoch, or the reason why the package did not
+ * arrive.
+ */
+export async function runAndMeasureDrillMove(
+  environment: DrillEnvironment,
   name: string,
   from: string,
   to: string,
-): Promise<{ leg: Leg; epoch: string | null } | { trouble: string }> {
-  const askedAt = (await site.status()).now;
-  const answer = await site.ask({ ask: 'package-move', package: name, to });
+): Promise<{ leg: DrillMoveMeasurement; epoch: string | null } | { trouble: string }> {
+  const askedAt = (await environment.status()).now;
+  const answer = await environment.ask({ ask: 'package-move', package: name, to });
   if (!answer.ok) return { trouble: `the move to ${to} failed: ${answer.text}` };
-  for (let looks = 0; looks < LOOKS_MAX; looks++) {
-    const status = await site.status();
-    if (holderOf(status, name) === to) {
-      const journal = await site.journal();
-      // Lines of an earlier boot have another clock.
+  for (let polls = 0; polls < POLLS_MAX; polls++) {
+    const status = await environment.status();
+    if (nodeRunningPackage(status, name) === to) {
+      const journal = await environment.journal();
+      // Only this daemon run's entries are used, because entries from an earlier boot have a different clock.
       const ofThisRun = journal.slice(journal.findLastIndex(({ event }) => event === 'node-started') + 1);
       const lines = ofThisRun.filter((line) => line.package === name && line.at >= askedAt);
-      return { leg: { from, to, ...measure(lines, askedAt, status.now) }, epoch: packageIn(status, name)!.epoch };
+      return {
+        leg: { from, to, ...measure(lines, askedAt, status.now) },
+        epoch: findPackageStatus(status, name)!.epoch,
+      };
     }
-    await site.sleep(LOOK_EACH_MS);
+    await environment.sleep(POLL_INTERVAL_MS);
   }
-  return { trouble: `${name} is not seen running on ${to}` };
+  return { trouble: `the move was accepted, but ${name} was not seen running on ${to}` };
 }
 
-/** Where a flood of output has pushed lines out of the journal, the moments of the request stand in for them: a leg is never too short. */
-function measure(lines: readonly JournalLine[], askedAt: Ms, doneAt: Ms): Omit<Leg, 'from' | 'to'> {
-  const told = lines.filter(isService);
-  const at = (line: (typeof told)[number] | undefined, otherwise: Ms): Ms =>
-    Math.max(askedAt, line ? beganAt(line) : otherwise);
+/**
+ * Measures one move of a drill from the event log. If a flood of output has pushed its entries out of the log, the
+ * request's start and end times are used instead, so the result is never too short.
+ */
+function measure(lines: readonly JournalLine[], askedAt: Ms, doneAt: Ms): Omit<DrillMoveMeasurement, 'from' | 'to'> {
+  const serviceEvents = lines.filter(isAvailabilityChangeEntry);
+  const at = (line: (typeof serviceEvents)[number] | undefined, otherwise: Ms): Ms =>
+    Math.max(askedAt, line ? phaseStartTime(line) : otherwise);
   const [stop, start, end] = [
-    told.find(({ from, to }) => from === 'served' && isOut(to)),
-    told.find(({ to }) => to === 'starting'),
-    told.findLast(({ to }) => to === 'served'),
+    serviceEvents.find(({ from, to }) => from === 'served' && isOutagePhase(to)),
+    serviceEvents.find(({ to }) => to === 'starting'),
+    serviceEvents.findLast(({ to }) => to === 'served'),
   ];
   const servedAt = at(end, doneAt);
   const stoppedAt = Math.min(at(stop, askedAt), servedAt);
   const startedAt = Math.min(Math.max(at(start, servedAt), stoppedAt), servedAt);
-  const stepOf = (step: Leg['steps'][number]['step'], ms: Ms): Leg['steps'][number] => ({
+  const stepOf = (
+    step: DrillMoveMeasurement['steps'][number]['step'],
+    ms: Ms,
+  ): DrillMoveMeasurement['steps'][number] => ({
     step,
-    ms: rounded(ms),
+    ms: roundToTenthMs(ms),
     share: Math.round((100 * ms) / (servedAt - askedAt || 1)) / 100,
   });
   return {
-    outageMs: rounded(servedAt - stoppedAt),
+    outageMs: roundToTenthMs(servedAt - stoppedAt),
     steps: [
       stepOf('decide', stoppedAt - askedAt),
       stepOf('halt', startedAt - stoppedAt),

@@ -1,72 +1,85 @@
 /**
- * After a move that failed the cluster finds a package a node by itself, and the verdict of a drill waits to say which. But no node
- * takes a package whose failover is manual, or which a program has disabled by exit code 1. The drill has brought that about, so it
- * starts the package where it ran well a moment ago.
+ * Restores service after a failed drill move. Normally the cluster finds a node for the package by itself, and the
+ * drill waits to report which. However, no node takes a package whose failover is manual, or that a program has
+ * disabled with exit code 1. Because the drill caused that, it starts the package on a node where it has just run
+ * successfully.
  */
-import type { PlacementCause } from '../cause.js';
-import type { Ms } from '../input.js';
-import type { PackageStatus } from '../status.js';
-import { packageIn } from './hindrance.js';
-import type { Site } from './site.js';
+import type { PlacementCause } from '../../core/cause.js';
+import type { Ms } from '../../core/input.js';
+import type { PackageStatus } from '../../core/status.js';
+import { findPackageStatus } from './blockers.js';
+import type { DrillEnvironment } from './drill-environment.js';
 
-/** So much longer than promised a package is waited for. */
+/** The extra time, beyond the drill's downtime limit, that the drill waits for a package to run again. */
 const RECOVERY_MS: Ms = 10_000;
-const LOOK_EACH_MS: Ms = 100;
-/** The first start may be asked for while the cluster still looks for a coordinator. */
+const POLL_INTERVAL_MS: Ms = 100;
+/** A second start attempt is allowed, because the first may come while the cluster is still electing a coordinator. */
 const STARTS_MAX = 2;
 const ON_PURPOSE: readonly string[] = ['package-halted', 'cluster-halted', 'locked', 'kept'] satisfies PlacementCause[];
 
-/** It is served, or an operator does not want that. */
+/** Returns whether the package is running, or is stopped because an operator wants that. */
 const isSettled = (one: PackageStatus): boolean =>
   one.state === 'running' || (one.reasons ?? []).some(({ cause }) => ON_PURPOSE.includes(cause));
 
 const hasDisabledItself = ({ state, enabled }: PackageStatus): boolean => state === 'failed' && !enabled;
 
-/** `nodes`: where to start it, the better one first. Returns what was done; null: nothing. */
-export async function seeServed(
-  site: Site,
+/**
+ * Waits for the package to run, and starts it if necessary on the first of `nodes` that works. Returns a description of
+ * what was done, or null if nothing was needed.
+ */
+export async function ensurePackageRunning(
+  environment: DrillEnvironment,
   name: string,
   nodes: readonly string[],
   withinMs: Ms,
 ): Promise<string | null> {
-  const isManual = site.cluster.packages.some((it) => it.name === name && it.failover === 'manual');
+  const isManual = environment.cluster.packages.some((it) => it.name === name && it.failover === 'manual');
   const isStranded = (one: PackageStatus): boolean =>
     hasDisabledItself(one) || (isManual && (one.state === 'failed' || one.state === 'halted'));
-  let one = await waitFor(site, name, withinMs + RECOVERY_MS, (it) => isSettled(it) || isStranded(it));
+  let one = await waitFor(environment, name, withinMs + RECOVERY_MS, (it) => isSettled(it) || isStranded(it));
   let done: string | null = null;
   for (let starts = 0; starts < STARTS_MAX && one !== undefined && !isSettled(one); starts++) {
-    done = await revive(site, one, nodes);
-    one = await waitFor(site, name, RECOVERY_MS, isSettled);
+    done = await startOnFirstAvailable(environment, one, nodes);
+    one = await waitFor(environment, name, RECOVERY_MS, isSettled);
   }
   return done;
 }
 
-/** The package as it was seen last. Undefined: the cluster file has lost it. */
+/**
+ * Waits until the condition holds or the time is up, and returns the package's last status. Returns undefined if the
+ * package is no longer configured.
+ */
 async function waitFor(
-  site: Site,
+  environment: DrillEnvironment,
   name: string,
   ms: Ms,
-  isSo: (one: PackageStatus) => boolean,
+  condition: (one: PackageStatus) => boolean,
 ): Promise<PackageStatus | undefined> {
-  for (let waitedMs = 0; ; waitedMs += LOOK_EACH_MS) {
-    const one = packageIn(await site.status(), name);
-    if (one === undefined || isSo(one) || waitedMs >= ms) return one;
-    await site.sleep(LOOK_EACH_MS);
+  for (let waitedMs = 0; ; waitedMs += POLL_INTERVAL_MS) {
+    const one = findPackageStatus(await environment.status(), name);
+    if (one === undefined || condition(one) || waitedMs >= ms) return one;
+    await environment.sleep(POLL_INTERVAL_MS);
   }
 }
 
-async function revive(site: Site, { name, enabled }: PackageStatus, nodes: readonly string[]): Promise<string> {
+async function startOnFirstAvailable(
+  environment: DrillEnvironment,
+  { name, enabled }: PackageStatus,
+  nodes: readonly string[],
+): Promise<string> {
   const refusals: string[] = [];
   for (const node of nodes) {
-    const { ok, text } = await site.ask({ ask: 'package-start', package: name, to: node });
+    const { ok, text } = await environment.ask({ ask: 'package-start', package: name, to: node });
     if (!ok) {
       refusals.push(`${name} did not start on ${node}: ${text}`);
       continue;
     }
-    const started = `the drill has started ${name} on ${node}`;
+    const started = `the drill started ${name} on ${node}`;
     if (enabled) return started;
-    const answer = await site.ask({ ask: 'package-enable', package: name });
-    return answer.ok ? `${started} and enabled it again` : `${started}, but it stays disabled: ${answer.text}`;
+    const answer = await environment.ask({ ask: 'package-enable', package: name });
+    return answer.ok
+      ? `${started} and enabled its failover again`
+      : `${started}, but its failover is still disabled: ${answer.text}`;
   }
   return refusals.join('; ');
 }

@@ -1,19 +1,21 @@
-/** The result of a drill for a terminal. */
-import type { Paint } from '../cli/output/paint.js';
-import { table, type Column } from '../cli/output/table.js';
+/** Formats a drill's result for a terminal. */
+import type { Colorizer } from '../../render/text/colors.js';
+import { formatTable, type TableColumn } from '../../render/text/table.js';
 import type { DrillResult } from './drill.js';
 
-const COLUMNS: Column[] = [
+const COLUMNS: TableColumn[] = [
   { title: 'MOVE' },
-  ...['DECIDE', 'HALT', 'START', 'OUT FOR'].map((title) => ({ title, align: 'right' as const })),
+  ...['DECIDE', 'STOP', 'START', 'DOWNTIME'].map((title) => ({ title, align: 'right' as const })),
 ];
 
-export function resultText({ ok, text, legs, withinMs }: DrillResult, paint: Paint): string[] {
+export function formatDrillResult({ ok, text, legs, withinMs }: DrillResult, paint: Colorizer): string[] {
   const rows = legs.map(({ from, to, steps, outageMs }) => [
     `${from} → ${to}`,
-    ...steps.map(({ ms, share }) => `${ms.toFixed(1)} ms (${Math.round(share * 100)} %)`),
+    ...steps.map(({ ms, share }) => `${ms.toFixed(1)} ms (${Math.round(share * 100)}%)`),
     (outageMs > withinMs ? paint.bad : paint.good)(`${outageMs.toFixed(1)} ms`),
   ]);
-  const programs = legs.flatMap((leg) => leg.programs).map(({ name, does, ms }) => `${does} of ${name} here: ${ms} ms`);
-  return [...table(COLUMNS, rows, paint.dim), ...programs, (ok ? paint.good : paint.bad)(text)];
+  const programs = legs
+    .flatMap((leg) => leg.programs)
+    .map(({ name, does, ms }) => `program ${name} took ${ms} ms to ${does === 'halt' ? 'stop' : 'start'} on this node`);
+  return [...formatTable(COLUMNS, rows, paint.dim), ...programs, (ok ? paint.good : paint.bad)(text)];
 }

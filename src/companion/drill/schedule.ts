@@ -1,130 +1,154 @@
 /**
- * Runs the drills of the cluster file when they are due.
+ * Runs the configured drills when they are due.
  *
- * Every node of a package keeps the schedule, and exactly one acts on it: the one that has served the package under one placement
- * since before the drill was due. A drill places the package anew, so afterwards that is true of no node, whichever restarts and
- * wherever the package goes.
+ * Every node of a package follows the schedule, but exactly one acts on it: the node that has served the package under
+ * the same placement since before the drill was due. A drill creates a new placement, so afterward no node meets that
+ * condition, regardless of restarts and of where the package ends up.
  */
-import type { JournalLine } from '../client/document.js';
-import type { Cluster, Package } from '../config/cluster.js';
-import type { Ms } from '../input.js';
-import { isService } from '../report/service.js';
-import { runsOf } from '../report/timeline.js';
-import { Calendar } from './calendar.js';
-import { closeCutOff } from './cut-off.js';
-import { Drill, promiseOf } from './drill.js';
-import { holderOf, packageIn } from './hindrance.js';
-import type { Site } from './site.js';
+import type { JournalLine } from '../../client/document.js';
+import type { Cluster, Package } from '../../config/cluster.js';
+import type { Ms } from '../../core/input.js';
+import { isAvailabilityChangeEntry } from '../../uptime/service.js';
+import { splitIntoDaemonRuns } from '../../uptime/timeline.js';
+import { DrillCalendar } from './calendar.js';
+import { logInterruptedDrillAsFailed } from './unfinished-drills.js';
+import { LiveFailoverDrill, drillDowntimeLimit } from './drill.js';
+import { nodeRunningPackage, findPackageStatus } from './blockers.js';
+import type { DrillEnvironment } from './drill-environment.js';
 
-/** A timer does not notice when the wall clock is set, so no sleep is longer. A drill that was skipped is tried again as often. */
-const LOOK_EACH_MS: Ms = 10 * 60_000;
-/** By so much the wall clocks of two nodes may differ, and a standby still does not take the drill for its own. */
+/**
+ * The longest sleep, because a timer does not notice changes of the wall clock. A skipped drill is also retried at this
+ * interval.
+ */
+const CHECK_INTERVAL_MS: Ms = 10 * 60_000;
+/**
+ * The tolerated difference between two nodes' wall clocks. Within it, the standby that receives the package does not
+ * run the same drill a second time.
+ */
 const SKEW_MS: Ms = 60_000;
-/** After a start the node needs a moment to find out who serves what. */
-const BEARINGS_MS: Ms = 30_000;
+/** After startup, the node needs up to this long to learn which node serves each package. */
+const STARTUP_WAIT_MS: Ms = 30_000;
 
-/** Until the signal. Throws NoDaemon. */
-export async function keepSchedule(site: Site, cluster: Cluster, node: string, signal: AbortSignal): Promise<void> {
+/** Runs scheduled drills until `signal` is aborted. Throws `NoDaemon`. */
+export async function runDrillSchedule(
+  environment: DrillEnvironment,
+  cluster: Cluster,
+  node: string,
+  signal: AbortSignal,
+): Promise<void> {
   const mine = cluster.packages.filter(({ drill, nodes }) => drill !== undefined && nodes.includes(node));
-  const rotas = mine.map((one) => new Rota(site, one, Calendar.of(cluster, one.name)!));
-  for (let waitedMs = 0; waitedMs < BEARINGS_MS && !signal.aborted; waitedMs += 200) {
-    const status = await site.status();
+  const schedules = mine.map(
+    (one) => new PackageSchedule(environment, one, DrillCalendar.forPackage(cluster, one.name)!),
+  );
+  for (let waitedMs = 0; waitedMs < STARTUP_WAIT_MS && !signal.aborted; waitedMs += 200) {
+    const status = await environment.status();
     const isSettled = (status.file?.state ?? 'settled') === 'settled';
-    if (isSettled && mine.every(({ name }) => holderOf(status, name) !== null)) break;
-    await site.sleep(200, signal);
+    if (isSettled && mine.every(({ name }) => nodeRunningPackage(status, name) !== null)) break;
+    await environment.sleep(200, signal);
   }
-  for (const rota of rotas) if (!signal.aborted) await rota.resume();
+  for (const schedule of schedules) if (!signal.aborted) await schedule.resume();
   while (!signal.aborted) {
-    // One at a time: a drill of one package is a reason to skip that of another.
-    for (const rota of rotas) if (!signal.aborted) await rota.attend(signal);
-    await site.sleep(Math.min(LOOK_EACH_MS, ...rotas.map((rota) => rota.waitMs())), signal);
+    // Drills run one at a time, because one package's drill would cause another's to be skipped.
+    for (const schedule of schedules) if (!signal.aborted) await schedule.runIfDue(signal);
+    await environment.sleep(Math.min(CHECK_INTERVAL_MS, ...schedules.map((schedule) => schedule.waitMs())), signal);
   }
 }
 
-/** The drills of one package. */
-class Rota {
-  readonly #site: Site;
-  readonly #one: Package;
-  readonly #calendar: Calendar;
+/** The drill schedule of one package. */
+class PackageSchedule {
+  readonly #environment: DrillEnvironment;
+  readonly #package: Package;
+  readonly #calendar: DrillCalendar;
   #due: Ms = 0;
-  /** The wall clock when `due` was reckoned. */
-  #reckonedAt: Ms = 0;
-  /** That drill was skipped, and everybody has been told so once. */
-  #isPutOff = false;
-  /** It was due, and could not be run at the last try. */
+  /** The wall clock time at which `#due` was computed. */
+  #computedAt: Ms = 0;
+  /** Whether the due drill was skipped and that has already been reported once. */
+  #isPostponed = false;
+  /** Whether the drill was due, but could not be run at the last attempt. */
   #isTried = false;
 
-  constructor(site: Site, one: Package, calendar: Calendar) {
-    this.#site = site;
-    this.#one = one;
+  constructor(environment: DrillEnvironment, one: Package, calendar: DrillCalendar) {
+    this.#environment = environment;
+    this.#package = one;
     this.#calendar = calendar;
-    this.#goOn(site.now() - calendar.lateMs);
+    this.#scheduleNext(environment.now() - calendar.lateMs);
   }
 
-  /** Takes up what an earlier process has left. */
+  /** Resumes from the state that an earlier process left. */
   async resume(): Promise<void> {
-    await closeCutOff(this.#site, this.#one.name);
-    const last = (await this.#past()).findLast(({ event, evidence }) => event === 'drill' && evidence?.['due']);
+    await logInterruptedDrillAsFailed(this.#environment, this.#package.name);
+    const last = (await this.#history()).findLast(({ event, evidence }) => event === 'drill' && evidence?.['due']);
     const due = Date.parse(String(last?.evidence?.['due']));
-    if (last?.cause !== 'skipped' || Number.isNaN(due) || this.#isOver(due)) return;
-    // Under another plan that drill may not be due at all.
+    if (last?.cause !== 'skipped' || Number.isNaN(due) || this.#hasExpired(due)) return;
+    // If the schedule has changed since the earlier process ran, the drill that it left pending may no longer be due.
     if (this.#calendar.nextDue(due) !== due) return;
     this.#due = due;
-    this.#isPutOff = true;
+    this.#isPostponed = true;
   }
 
   waitMs(): Ms {
-    const untilDueMs = Math.max(0, this.#due - this.#site.now());
-    return untilDueMs === 0 && this.#isTried ? Math.min(LOOK_EACH_MS, this.#calendar.plan.everyMs / 8) : untilDueMs;
+    const untilDueMs = Math.max(0, this.#due - this.#environment.now());
+    return untilDueMs === 0 && this.#isTried
+      ? Math.min(CHECK_INTERVAL_MS, this.#calendar.plan.everyMs / 8)
+      : untilDueMs;
   }
 
-  async attend(signal: AbortSignal): Promise<void> {
-    const now = this.#site.now();
-    const isClockSetBack = now < this.#reckonedAt;
-    if (isClockSetBack || this.#isOver(this.#due)) this.#goOn(now - this.#calendar.lateMs);
+  async runIfDue(signal: AbortSignal): Promise<void> {
+    const now = this.#environment.now();
+    const isClockSetBack = now < this.#computedAt;
+    if (isClockSetBack || this.#hasExpired(this.#due)) this.#scheduleNext(now - this.#calendar.lateMs);
     this.#isTried = now >= this.#due;
-    if (!this.#isTried || !this.#calendar.isOpen(now)) return;
+    if (!this.#isTried || !this.#calendar.isInWindow(now)) return;
     const { noticeMs, stayMs } = this.#calendar.plan;
-    const order = { package: this.#one.name, by: 'the schedule', withinMs: promiseOf(this.#one), noticeMs, stayMs };
-    const drill = new Drill(this.#site, { ...order, due: new Date(this.#due).toISOString() });
-    if (await this.#isOurs()) {
-      if (this.#isPutOff && !(await drill.dryRun()).ok) return;
-      this.#isPutOff = (await drill.run(signal)).verdict === 'skipped';
-      if (this.#isPutOff) return;
+    const order = {
+      package: this.#package.name,
+      by: 'the schedule',
+      withinMs: drillDowntimeLimit(this.#package),
+      noticeMs,
+      stayMs,
+    };
+    const drill = new LiveFailoverDrill(this.#environment, { ...order, due: new Date(this.#due).toISOString() });
+    if (await this.#isResponsible()) {
+      if (this.#isPostponed && !(await drill.dryRun()).ok) return;
+      this.#isPostponed = (await drill.run(signal)).verdict === 'skipped';
+      if (this.#isPostponed) return;
     }
-    this.#goOn(Math.max(this.#site.now(), this.#due + 1));
+    this.#scheduleNext(Math.max(this.#environment.now(), this.#due + 1));
   }
 
-  #goOn(from: Ms): void {
+  #scheduleNext(from: Ms): void {
     this.#due = this.#calendar.nextDue(from);
-    this.#reckonedAt = this.#site.now();
-    this.#isPutOff = this.#isTried = false;
+    this.#computedAt = this.#environment.now();
+    this.#isPostponed = this.#isTried = false;
   }
 
-  /** A drill that could not be run is tried for half of `every`. */
-  #isOver(due: Ms): boolean {
-    return this.#site.now() > due + this.#calendar.plan.everyMs / 2;
+  /** Returns whether a drill is too late to run. A drill that cannot run is retried for half of the `every` interval. */
+  #hasExpired(due: Ms): boolean {
+    return this.#environment.now() > due + this.#calendar.plan.everyMs / 2;
   }
 
-  async #isOurs(): Promise<boolean> {
-    const status = await this.#site.status();
-    const one = packageIn(status, this.#one.name);
+  async #isResponsible(): Promise<boolean> {
+    const status = await this.#environment.status();
+    const one = findPackageStatus(status, this.#package.name);
     if (one?.node !== status.node) return false;
-    const past = await this.#past();
+    const past = await this.#history();
     const due = new Date(this.#due).toISOString();
-    // A move that was refused leaves the placement as it was.
+    // Check the log for a result of this drill, because a drill whose move was rejected leaves the package in place and
+    // would otherwise look as if it had not run.
     const isDone = past.some(({ cause, evidence }) => evidence?.['due'] === due && /^(?:passed|failed)$/.test(cause));
-    // The status counts from the start of the daemon, the log from before it.
-    const logged = past.find((line) => isService(line) && line.evidence.epoch === one.epoch)?.at ?? Infinity;
-    const since = Math.min(logged, this.#site.now() - (status.now - one.since));
+    // Find out from the log since when this node has served the package, because the status goes back only to the
+    // daemon's start.
+    const logged =
+      past.find((line) => isAvailabilityChangeEntry(line) && line.evidence.epoch === one.epoch)?.at ?? Infinity;
+    const since = Math.min(logged, this.#environment.now() - (status.now - one.since));
     return !isDone && since < this.#due - Math.min(SKEW_MS, this.#calendar.plan.everyMs / 4);
   }
 
-  /** The lines of the uptime log about this package, with `at` on the wall clock. */
-  async #past(): Promise<JournalLine[]> {
-    const [lines, { node, now: at }] = [await this.#site.uptimeLog(), await this.#site.status()];
-    const now = this.#site.now();
-    const runs = runsOf([...lines, { event: 'alive', node, at, time: new Date(now).toISOString() }], now);
-    return runs.flatMap((run) => run.lines.filter((line) => line.package === this.#one.name));
+  /** Returns this package's uptime log entries, with `at` converted to wall clock time. */
+  async #history(): Promise<JournalLine[]> {
+    const [lines, { node, now: at }] = [await this.#environment.uptimeLog(), await this.#environment.status()];
+    const now = this.#environment.now();
+    const runs = splitIntoDaemonRuns([...lines, { event: 'alive', node, at, time: new Date(now).toISOString() }], now);
+    return runs.flatMap((run) => run.lines.filter((line) => line.package === this.#package.name));
   }
 }

@@ -1,12 +1,14 @@
 /**
- * The metrics that count what the journal tells: it happens between two scrapes, and status does not remember it.
+ * The metrics that count events from the event log. Such events happen between two scrapes, and the status does not
+ * retain them.
  *
- * Prometheus sees no increase in a series that first appears as 1. So every series that is likely to count begins as 0.
+ * Prometheus sees no increase in a series that first appears with the value 1, so every series that is likely to be
+ * used is initialized to 0.
  */
 import { Counter, Histogram, Registry } from 'prom-client';
-import type { PlacementCause } from '../cause.js';
-import type { Cluster } from '../config/cluster.js';
-import type { JournalEntry, PackageStatus } from '../status.js';
+import type { PlacementCause } from '../../core/cause.js';
+import type { Cluster } from '../../config/cluster.js';
+import type { JournalEntry, PackageStatus } from '../../core/status.js';
 
 const MOVE_CAUSES: readonly PlacementCause[] = [
   ...(['operator', 'failback', 'follows', 'gives-way', 'rallies'] as const),
@@ -14,19 +16,39 @@ const MOVE_CAUSES: readonly PlacementCause[] = [
   ...(['check-failed', 'program-failed', 'not-started', 'cannot-store', 'no-answer', 'loses-lease'] as const),
 ];
 
-/** Seconds: from a healthy net's millisecond to an announcement that had to be repeated. */
+/**
+ * The histogram buckets in seconds. They range from the millisecond of a healthy network to an announcement that had to
+ * be repeated.
+ */
 const BUCKETS = [0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 10];
 
-export class Tally {
+export class EventCounters {
   readonly registry = new Registry();
-  readonly #moves = this.#counter('baton_package_moves_total', 'Moves to this node.', ['package', 'cause']);
-  readonly #nicFailures = this.#counter('baton_nic_failures_total', 'How often the NIC went down.', ['nic']);
-  readonly #switches = this.#counter('baton_local_switches_total', 'Local switches of the net.', ['net', 'outcome']);
-  readonly #stalls = this.#counter('baton_stalls_total', 'How often the engine stood still for over half a poll.', []);
-  readonly #stalled = this.#counter('baton_stalled_seconds_total', 'How long the engine stood still in all.', []);
+  readonly #moves = this.#counter('baton_package_moves_total', 'Moves of the package to this node, by cause.', [
+    'package',
+    'cause',
+  ]);
+  readonly #nicFailures = this.#counter('baton_nic_failures_total', 'Number of times that the interface went down.', [
+    'nic',
+  ]);
+  readonly #switches = this.#counter(
+    'baton_local_switches_total',
+    'Interface failovers and failbacks on this network, by outcome.',
+    ['net', 'outcome'],
+  );
+  readonly #stalls = this.#counter(
+    'baton_stalls_total',
+    'Number of scheduling delays longer than half the poll interval.',
+    [],
+  );
+  readonly #stalled = this.#counter(
+    'baton_stalled_seconds_total',
+    'Total length of the scheduling delays that baton_stalls_total counts.',
+    [],
+  );
   readonly #confirmations = new Histogram({
     name: 'baton_announce_confirmation_seconds',
-    help: 'From announcing the addresses of a package until another node saw all of them here.',
+    help: 'Time from announcing the virtual IPs of a package until another node confirmed that this node answers for them.',
     buckets: BUCKETS,
     registers: [this.registry],
   });
@@ -44,14 +66,17 @@ export class Tally {
     if (event === 'nic-health' && to.startsWith('down') && !from.startsWith('down')) this.#nicFailures.inc({ nic });
     else if (event === 'switch-done') this.#switches.inc({ net, outcome: 'done' });
     else if (event === 'switch-failed' && evidence['kind'] === 'switch') this.#switches.inc({ net, outcome: 'failed' });
-    else if (event === 'announce-confirmed') this.#confirmations.observe(secondsIn(evidence['lastMs']));
+    else if (event === 'announce-confirmed') this.#confirmations.observe(toSeconds(evidence['lastMs']));
     else if (event === 'stalled') {
       this.#stalls.inc();
-      this.#stalled.inc(secondsIn(evidence['forMs']));
+      this.#stalled.inc(toSeconds(evidence['forMs']));
     }
   }
 
-  /** The package has just begun to start here. That is a move if the newest reason for its place names another node. */
+  /**
+   * Records that a package has begun to start on this node. It counts as a move if the newest placement reason names a
+   * previous node.
+   */
   countStart({ name, reasons: [reason] = [] }: PackageStatus): void {
     if (reason?.from !== undefined) this.#moves.inc({ package: name, cause: reason.cause });
   }
@@ -61,6 +86,6 @@ export class Tally {
   }
 }
 
-function secondsIn(ms: unknown): number {
+function toSeconds(ms: unknown): number {
   return typeof ms === 'number' && ms > 0 ? ms / 1000 : 0;
 }

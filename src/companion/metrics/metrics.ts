@@ -1,47 +1,50 @@
 /**
- * The metrics of one node, for Prometheus (docs/metrics.md). Nothing that a status said outlives its scrape: of a daemon that is
- * silent there is `baton_up 0`, and no health that it once had.
+ * Exports the Prometheus metrics of one node (docs/operating/monitoring.md). No status value outlives its scrape, so an
+ * unresponsive daemon shows as `baton_up 0` and never with stale health values.
  */
 import { Counter, Gauge, Registry } from 'prom-client';
-import type { DaemonStatus, JournalLine } from '../client/document.js';
-import type { Charge } from '../companion/duty.js';
-import { NIC_READINGS } from './nic-readings.js';
-import { NODE_READINGS } from './node-readings.js';
-import { PACKAGE_READINGS } from './package-readings.js';
-import type { Sample } from './reading.js';
-import { Tally } from './tally.js';
+import type { DaemonStatus, JournalLine } from '../../client/document.js';
+import type { CompanionContext } from '../service.js';
+import { NIC_METRICS } from './nic-metrics.js';
+import { NODE_METRICS } from './node-metrics.js';
+import { PACKAGE_METRICS } from './package-metrics.js';
+import type { MetricSample } from './status-metric.js';
+import { EventCounters } from './event-counters.js';
 
 export interface Metrics {
   contentType: string;
-  /** The answer to one scrape. It does not throw: a daemon that is silent shows in it. */
+  /** Returns the response to one scrape. It does not throw, because an unresponsive daemon is reported in the metrics. */
   text(): Promise<string>;
 }
 
-export const READINGS = [...NODE_READINGS, ...NIC_READINGS, ...PACKAGE_READINGS];
+export const STATUS_METRICS = [...NODE_METRICS, ...NIC_METRICS, ...PACKAGE_METRICS];
 
-/** Well within the time that Prometheus gives a scrape, which is 10 s or its interval. */
-const ANSWER_WITHIN_MS = 3000;
+/**
+ * The timeout for the status request. It is well within Prometheus's scrape timeout, which is 10 s or the scrape
+ * interval.
+ */
+const STATUS_TIMEOUT_MS = 3000;
 
-/** They count until the charge's signal. */
-export function openMetrics(charge: Charge): Metrics {
-  const tally = new Tally(charge.cluster, charge.node);
-  // It fails only when the daemon is gone, and each scrape tells of that.
-  countJournal(charge, tally).catch(() => undefined);
+/** Creates the metrics. Their counters follow the event log until the context's signal is aborted. */
+export function startPrometheusMetrics(context: CompanionContext): Metrics {
+  const counters = new EventCounters(context.cluster, context.node);
+  // This fails only if the daemon is gone, which every scrape reports anyway.
+  countEvents(context, counters).catch(() => undefined);
   const text = async (): Promise<string> => {
-    const daemon = await statusInTime(charge);
-    const registry = Registry.merge([tally.registry]);
-    registry.setDefaultLabels({ cluster: charge.cluster.name, node: charge.node });
-    register(registry, 'baton_up', 'Whether batond answered for this scrape.', [[{}, daemon !== null]]);
+    const daemon = await statusWithTimeout(context);
+    const registry = Registry.merge([counters.registry]);
+    registry.setDefaultLabels({ cluster: context.cluster.name, node: context.node });
+    register(registry, 'baton_up', '1 if batond responded during this scrape.', [[{}, daemon !== null]]);
     if (daemon !== null)
-      for (const { name, help, samples } of READINGS) register(registry, name, help, samples(daemon));
+      for (const { name, help, samples } of STATUS_METRICS) register(registry, name, help, samples(daemon));
     return registry.metrics();
   };
   return { contentType: Registry.PROMETHEUS_CONTENT_TYPE, text };
 }
 
-function statusInTime({ control }: Charge): Promise<DaemonStatus | null> {
+function statusWithTimeout({ control }: CompanionContext): Promise<DaemonStatus | null> {
   return new Promise((resolve) => {
-    const timer = setTimeout(resolve, ANSWER_WITHIN_MS, null);
+    const timer = setTimeout(resolve, STATUS_TIMEOUT_MS, null);
     void control
       .status()
       .then(resolve, () => resolve(null))
@@ -49,7 +52,7 @@ function statusInTime({ control }: Charge): Promise<DaemonStatus | null> {
   });
 }
 
-function register(registry: Registry, name: string, help: string, samples: readonly Sample[]): void {
+function register(registry: Registry, name: string, help: string, samples: readonly MetricSample[]): void {
   const known = samples.filter(([, value]) => value != null);
   if (known.length === 0) return;
   const described = { name, help, labelNames: Object.keys(known[0]![0]), registers: [registry] };
@@ -58,20 +61,21 @@ function register(registry: Registry, name: string, help: string, samples: reado
 }
 
 /**
- * A move is counted by the node that it comes to. The coordinator's journal has it too, but the coordinator may be the very node that
- * is leaving, and is then never scraped again.
+ * Follows the event log and updates the counters. A package move is counted by the destination node. The coordinator
+ * logs the move too, but it may be the node that is shutting down, and Prometheus would then never scrape its counter.
  */
-async function countJournal({ control, signal }: Charge, tally: Tally): Promise<void> {
-  // A lost node may leave dozens of packages at once, and one status serves all that start before it comes.
+async function countEvents({ control, signal }: CompanionContext, counters: EventCounters): Promise<void> {
+  // An offline node may give up dozens of packages at once, so one status request covers all packages that start before
+  // its response arrives.
   const starting = new Set<string>();
   const countStarts = async (): Promise<void> => {
     const daemon = await control.status().catch(() => null);
-    for (const one of daemon?.status.packages ?? []) if (starting.has(one.name)) tally.countStart(one);
+    for (const one of daemon?.status.packages ?? []) if (starting.has(one.name)) counters.countStart(one);
     starting.clear();
   };
   for await (const line of control.events({ follow: true, last: 0 })) {
     if (signal.aborted) return;
-    tally.count(line);
+    counters.count(line);
     if (!isStart(line)) continue;
     if (starting.size === 0) void countStarts();
     starting.add(line.package!);

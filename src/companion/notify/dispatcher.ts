@@ -1,117 +1,133 @@
-/** Empties the outboxes. Each receiver is served by itself, so that one that hangs holds up no other. */
+/**
+ * Delivers the messages in the outboxes. Each receiver is served independently, so that a hung receiver does not delay
+ * the others.
+ */
 import { setMaxListeners } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { plural } from '../cli/output/words.js';
-import type { Note } from '../client/document.js';
-import type { Ms } from '../input.js';
-import type { Message } from './message.js';
-import { emptyOutbox, isWanted, next, post, type Outbox } from './outbox.js';
-import { deliver, type Failure, type Receiver } from './receiver.js';
-import type { Store } from './store.js';
+import { pluralize } from '../../render/text/words.js';
+import type { CompanionEvent } from '../../client/document.js';
+import type { Ms } from '../../core/input.js';
+import type { NotificationMessage } from './message.js';
+import { emptyOutbox, isSubscribedTo, nextMessageToSend, enqueueMessage, type Outbox } from './outbox.js';
+import { deliverMessage, type DeliveryFailure, type Receiver } from './receiver.js';
+import type { NotifyStateStore } from './store.js';
 
-export interface Surroundings {
-  store: Store;
+export interface DispatcherContext {
+  store: NotifyStateStore;
   alarm: (text: string | null) => void;
-  note: (note: Note) => void;
+  note: (note: CompanionEvent) => void;
 }
 
-/** The pauses between tries. The last one is repeated for ever. */
-const PAUSES_MS: readonly Ms[] = [1000, 2000, 4000, 8000, 15_000, 30_000];
-/** A receiver that fails once or twice is worth no alarm. */
+/** The delays between delivery attempts. The last one repeats indefinitely. */
+const RETRY_DELAYS_MS: readonly Ms[] = [1000, 2000, 4000, 8000, 15_000, 30_000];
+/** The number of consecutive failures that raises an alarm. One or two failures do not. */
 const ALARM_AFTER = 3;
-/** A disk that hangs must not hold back the message that tells of it. */
+/**
+ * Delivery waits at most this long for the state to be saved, because a hung disk must not delay the message that
+ * reports it.
+ */
 const STORES_WITHIN_MS = 1000;
-/** At the end a try that is under way may still succeed: batond waits 300 ms for its companion. */
+/** At shutdown, a delivery in progress gets this long to finish. batond waits 300 ms for its companion process. */
 const LAST_TRY_MS = 200;
 
-export class PostOffice {
+export class NotificationDispatcher {
   readonly #receivers: readonly Receiver[];
-  readonly #around: Surroundings;
-  readonly #pausesMs: readonly Ms[];
-  /** By the receiver's name, while its outbox is being emptied. */
-  readonly #rounds = new Map<string, Promise<void>>();
+  readonly #context: DispatcherContext;
+  readonly #retryDelaysMs: readonly Ms[];
+  /** The deliveries in progress, keyed by receiver name. */
+  readonly #deliveries = new Map<string, Promise<void>>();
   readonly #closed = new AbortController();
   #alarm: string | null | undefined;
 
-  /** What waited for a receiver that has left the cluster file is dropped. */
-  constructor(receivers: readonly Receiver[], around: Surroundings, pausesMs = PAUSES_MS) {
+  /** Messages that were queued for a receiver that is no longer configured are dropped. */
+  constructor(receivers: readonly Receiver[], context: DispatcherContext, retryDelaysMs = RETRY_DELAYS_MS) {
     this.#receivers = receivers;
-    this.#around = around;
-    this.#pausesMs = pausesMs;
+    this.#context = context;
+    this.#retryDelaysMs = retryDelaysMs;
     setMaxListeners(receivers.length, this.#closed.signal);
-    const { state } = around.store;
+    const { state } = context.store;
     state.outboxes = Object.fromEntries(receivers.map(({ name }) => [name, state.outboxes[name] ?? emptyOutbox()]));
-    // The alarm about a rejected message would otherwise stay until the next message, whatever the operator does.
+    // Clear the stored delivery error at startup. Otherwise the alarm about a rejected message would stay raised until
+    // the next message is sent, whatever the operator does.
     for (const outbox of Object.values(state.outboxes)) if (outbox.sending === null) outbox.trouble = null;
   }
 
-  /** Puts them into the outboxes, stores all, and sends what is due. To be called without any, too, as time passes. */
-  post(messages: readonly Message[]): void {
-    if (messages.length > 0) this.#around.store.passNews();
+  /**
+   * Queues the messages, saves the state, and sends what is due. It must also be called periodically without new
+   * messages.
+   */
+  dispatch(newMessages: NotificationMessage[] | Readonly<Record<string, NotificationMessage[]>>): void {
     for (const receiver of this.#receivers) {
+      // An array goes to all receivers. Otherwise each receiver gets the messages listed under its name.
+      const messages = Array.isArray(newMessages) ? newMessages : (newMessages[receiver.name] ?? []);
+      if (messages.length > 0) this.#context.store.markEventsConsumed();
       const outbox = this.#outboxOf(receiver);
-      // A receiver that is not reached cannot be told so.
-      const isPointless = ({ event }: Message): boolean => event === 'notify' && outbox.trouble !== null;
-      for (const message of messages) if (isWanted(receiver, message) && !isPointless(message)) post(outbox, message);
-      if (this.#rounds.has(receiver.name)) continue;
-      const round = this.#empty(receiver).finally(() => this.#rounds.delete(receiver.name));
-      this.#rounds.set(receiver.name, round);
+      // An unreachable receiver is not sent a notification about its own failure.
+      const isPointless = ({ event }: NotificationMessage): boolean => event === 'notify' && outbox.trouble !== null;
+      for (const message of messages)
+        if (isSubscribedTo(receiver, message) && !isPointless(message)) enqueueMessage(outbox, message);
+      if (this.#deliveries.has(receiver.name)) continue;
+      const round = this.#drain(receiver).finally(() => this.#deliveries.delete(receiver.name));
+      this.#deliveries.set(receiver.name, round);
     }
     void this.#store();
   }
 
   async close(): Promise<void> {
-    await Promise.race([Promise.all(this.#rounds.values()), sleep(LAST_TRY_MS)]);
+    await Promise.race([Promise.all(this.#deliveries.values()), sleep(LAST_TRY_MS)]);
     this.#closed.abort();
-    await this.#around.store.save();
+    await this.#context.store.save();
   }
 
   #outboxOf({ name }: Receiver): Outbox {
-    return this.#around.store.state.outboxes[name]!;
+    return this.#context.store.state.outboxes[name]!;
   }
 
-  async #empty(receiver: Receiver): Promise<void> {
+  async #drain(receiver: Receiver): Promise<void> {
     const outbox = this.#outboxOf(receiver);
     const { signal } = this.#closed;
     let failures = 0;
-    for (let message; (message = next(outbox, receiver, Date.now())) !== null;) {
+    for (let message; (message = nextMessageToSend(outbox, receiver, Date.now())) !== null;) {
       await this.#store();
       if (signal.aborted) return;
-      const failure = await deliver(receiver, message, signal);
+      const failure = await deliverMessage(receiver, message, signal);
       if (signal.aborted) return;
       if (failure === null || failure.isFinal) {
         failures = 0;
         this.#finish(receiver, message, failure);
         continue;
       }
-      if (++failures >= ALARM_AFTER) outbox.trouble = failure.text;
+      if (++failures >= ALARM_AFTER && outbox.sending !== null) outbox.trouble = failure.text;
       await this.#store();
-      const pause = this.#pausesMs[failures - 1] ?? this.#pausesMs.at(-1);
+      const pause = this.#retryDelaysMs[failures - 1] ?? this.#retryDelaysMs.at(-1);
       if (await sleep(pause, false, { signal }).catch(() => true)) return;
     }
   }
 
-  #finish(receiver: Receiver, { id, event, text }: Message, rejection: Failure | null): void {
+  #finish(receiver: Receiver, { id, event, text }: NotificationMessage, rejection: DeliveryFailure | null): void {
     const outbox = this.#outboxOf(receiver);
     outbox.sending = null;
-    // If a message about this duty's alarm could raise that alarm, the two might chase each other for ever.
+    // The `notify` alarm reports failed deliveries. If the rejected message was itself about that alarm, do not raise
+    // it again, because that could loop forever.
     if (rejection === null) outbox.trouble = null;
-    else if (event !== 'notify') outbox.trouble = `a message was rejected, and is lost: ${rejection.text}`;
+    else if (event !== 'notify')
+      outbox.trouble = `the receiver rejected a message, which was then discarded: ${rejection.text}`;
     const evidence = { receiver: receiver.name, id, message: event, ...(rejection && { text: text.slice(0, 500) }) };
-    this.#around.note({ event: 'notify', cause: rejection === null ? 'sent' : 'rejected', evidence });
+    this.#context.note({ event: 'notify', cause: rejection === null ? 'sent' : 'rejected', evidence });
     void this.#store();
   }
 
-  /** Stores all, and brings the alarm up to date. */
+  /** Saves the state and updates the alarm. */
   async #store(): Promise<void> {
-    const { store, alarm } = this.#around;
+    const { store, alarm } = this.#context;
     await Promise.race([store.save(), sleep(STORES_WITHIN_MS, undefined, { ref: false })]);
-    const troubles = this.#receivers.flatMap((receiver) => {
+    const problems = this.#receivers.flatMap((receiver) => {
       const { trouble, sending, waiting } = this.#outboxOf(receiver);
-      const held = sending === null ? '' : ` (${plural(waiting.length + 1, 'message waits', 'messages wait')})`;
-      return trouble === null ? [] : `${receiver.name} cannot be notified: ${trouble}${held}`;
+      const held =
+        sending === null ? '' : ` (${pluralize(waiting.length + 1, 'message is queued', 'messages are queued')})`;
+      return trouble === null ? [] : `notifications to ${receiver.name} are failing: ${trouble}${held}`;
     });
-    const text = [...troubles, ...(store.trouble === null ? [] : [store.trouble])].join('; ') || null;
+    const text = [...problems, ...(store.trouble === null ? [] : [store.trouble])].join('; ') || null;
     if (text !== this.#alarm) alarm(text);
     this.#alarm = text;
   }

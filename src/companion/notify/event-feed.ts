@@ -1,16 +1,16 @@
-/** The lines of this node's journal that were not taken yet. */
+/** Buffers the events of this node that the notifier has not processed yet. */
 import { setImmediate as turn, setTimeout as sleep } from 'node:timers/promises';
-import type { Control } from '../client/control.js';
-import type { JournalLine } from '../client/document.js';
-import type { Cursor } from './store.js';
+import type { Control } from '../../client/control.js';
+import type { JournalLine } from '../../client/document.js';
+import type { EventLogCursor } from './store.js';
 
-/** Lines come in bursts, and one status serves a whole burst. */
-const GATHERS_MS = 30;
+/** Events arrive in bursts. This delay lets one status request serve a whole burst. */
+const BATCH_DELAY_MS = 30;
 
-export class Feed {
+export class EventFeed {
   readonly #control: Control;
   #lines: JournalLine[] = [];
-  /** At the signal, or when batond hangs up. */
+  /** Whether the feed has ended, because the signal was aborted or batond disconnected. */
   #hasEnded: boolean;
   #giveUp = (): void => undefined;
   #wake = (): void => undefined;
@@ -25,31 +25,35 @@ export class Feed {
     return this.#hasEnded && this.#lines.length === 0;
   }
 
-  /** Resolves when the past lines after that one are there to be taken. `isWorth` picks from them. */
-  async open(after: Cursor | null, isWorth: (line: JournalLine) => boolean): Promise<void> {
+  /**
+   * Starts following the event log, and resolves when the past events after the cursor are buffered. `shouldKeep`
+   * filters those past events.
+   */
+  async open(after: EventLogCursor | null, shouldKeep: (line: JournalLine) => boolean): Promise<void> {
     void this.#follow(after).then(this.#end, this.#end);
-    // batond answers in order: with a status that was asked for later the past has come, and a turn after that it has been read.
+    // Wait until all past events have been read. batond answers in order, so they have arrived once a later status
+    // request is answered, and they are read within one turn of the event loop.
     await turn();
     await this.#control.status();
     await turn();
-    this.#lines = this.#lines.filter(isWorth);
+    this.#lines = this.#lines.filter(shouldKeep);
   }
 
-  take(): JournalLine[] {
+  drain(): JournalLine[] {
     return this.#lines.splice(0);
   }
 
-  /** Until there are lines, but no longer than that. */
+  /** Waits until there are events, but for at most `ms` milliseconds. */
   async wait(ms: number): Promise<void> {
     if (this.#lines.length === 0 && !this.#hasEnded) {
       let timer: NodeJS.Timeout | undefined;
       await new Promise<void>((resolve) => (timer = setTimeout((this.#wake = resolve), ms)));
       clearTimeout(timer);
     }
-    if (!this.#hasEnded) await sleep(GATHERS_MS);
+    if (!this.#hasEnded) await sleep(BATCH_DELAY_MS);
   }
 
-  /** Null if the feed ends before the answer comes. */
+  /** Returns the result of `answer`, or null if the feed ends first. */
   unlessEnded<T>(answer: Promise<T>): Promise<T | null> {
     return new Promise((resolve, reject) => {
       this.#giveUp = () => resolve(null);
@@ -64,9 +68,9 @@ export class Feed {
     this.#giveUp();
   };
 
-  async #follow(after: Cursor | null): Promise<void> {
+  async #follow(after: EventLogCursor | null): Promise<void> {
     for await (const line of this.#control.events({ follow: true, ...(after && { after: after as JournalLine }) })) {
-      // What programs write is never told, and may be much.
+      // Skip the output of programs, which is never sent as a notification and can be large.
       if (line.event === 'output' || this.#hasEnded) continue;
       this.#lines.push(line);
       this.#wake();

@@ -1,75 +1,144 @@
-/** What receivers are told. A webhook and a command get just this as JSON, so its fields are a promise (docs/notifications.md). */
+/**
+ * Defines the notification message. Webhooks and commands receive exactly this object as JSON, so its fields are a
+ * stable interface (docs/operating/notifications.md).
+ */
 import { createHash } from 'node:crypto';
-import { plural } from '../cli/output/words.js';
-import { visible } from '../config/characters.js';
-import { EVENTS, SEVERITIES, type NotifyEvent, type Severity, type Topic } from '../config/notify-events.js';
+import { pluralize } from '../../render/text/words.js';
+import { escapeControlCharacters } from '../../config/reading/characters.js';
+import {
+  NOTIFY_EVENTS,
+  SEVERITIES,
+  type NotifyEvent,
+  type Severity,
+  type NotifyTopic,
+} from '../../config/model/notify-events.js';
 
-/** An event in words, before it is known who tells it. */
-export interface News {
+/** The description of an event, before it is known which node sends it. */
+export interface NotificationContent {
   event: NotifyEvent;
   text: string;
-  /** The node and the package that it is about. */
+  /** The node and the package that the event concerns. */
   node?: string;
   package?: string;
+  /** If absent, the severity is the one that `EVENTS` lists for the event. */
+  severity?: Severity;
+  /** Full sentences that say whether clients are affected, and what to do. */
+  impact?: string;
+  action?: string;
+  /** In a message about an incident, all events that are part of it. */
+  events?: NotifyEvent[];
 }
 
-export interface Message extends Omit<News, 'event'> {
+export interface NotificationMessage extends Omit<NotificationContent, 'event'> {
   format: 1;
-  /** The same in each try, and at each node that tells this event. */
+  /** The message ID, which is the same in each delivery attempt and on each node that reports this event. */
   id: string;
-  /** When it happened, in ISO 8601. */
+  /** The time of the event, in ISO 8601 format. */
   time: string;
   cluster: string;
   sender: string;
   event: NotifyEvent | 'digest' | 'test';
-  topic?: Topic;
+  topic?: NotifyTopic;
   severity: Severity;
-  /** `raised` and `over` are the two ends of a trouble. What has no duration has `happened`. */
+  /** `raised` and `over` mark the start and the end of a problem. An instantaneous event has the state `happened`. */
   state: 'raised' | 'over' | 'happened';
-  /** Of `over`: the id of the message that raised it. */
+  /** In an `over` message, the ID of the message that raised the problem. */
   ends?: string;
-  /** Of a digest, the oldest first. */
-  messages?: Message[];
+  /** In the escalation of an incident, the id of the incident's first message. */
+  escalates?: string;
+  /** A description of the problem or event. `text` joins this field, `impact`, `action` and `console` into one line. */
+  summary?: string;
+  /** The URL of the web console. It never contains a token. */
+  console?: string;
+  /** In a digest, the combined messages, with the oldest first. */
+  messages?: NotificationMessage[];
 }
 
-export type Origin = Pick<Message, 'cluster' | 'sender'>;
+export type MessageOrigin = Pick<NotificationMessage, 'cluster' | 'sender' | 'console'>;
 
-/** A journal line may quote whatever a program wrote. */
+/** The text length is limited because an event log entry may quote arbitrary program output. */
 const TEXT_MAX = 1000;
+/** The summary must leave room in `text` for the impact and the action. */
+const SUMMARY_MAX = 600;
 
-export function idOf(...parts: (string | number)[]): string {
+export function hashId(...parts: (string | number)[]): string {
   return createHash('sha256').update(JSON.stringify(parts)).digest('hex').slice(0, 20);
 }
 
-/** Its text is one line without control characters, which is safe in a mail's subject, a log and a terminal. */
-export function messageOf(origin: Origin, news: News, rest: Pick<Message, 'id' | 'time' | 'state' | 'ends'>): Message {
-  const text = shortened(visible(news.text), TEXT_MAX);
-  return { format: 1, ...rest, ...origin, ...EVENTS[news.event], ...news, text };
+/**
+ * Creates a message. Its text is one line without control characters, so it is safe in a mail subject, a log and a
+ * terminal.
+ */
+export function createMessage(
+  origin: MessageOrigin,
+  content: NotificationContent,
+  rest: Pick<NotificationMessage, 'id' | 'time' | 'state' | 'ends' | 'escalates'>,
+): NotificationMessage {
+  const clean = (text: string, max: number): string => truncateText(escapeControlCharacters(text), max);
+  const summary = clean(content.impact === undefined ? content.text : endWithPeriod(content.text), SUMMARY_MAX);
+  const details = {
+    ...(content.impact !== undefined && { impact: clean(content.impact, TEXT_MAX) }),
+    ...(content.action !== undefined && { action: clean(content.action, TEXT_MAX) }),
+  };
+  const message = {
+    format: 1 as const,
+    ...rest,
+    ...origin,
+    ...NOTIFY_EVENTS[content.event],
+    ...content,
+    summary,
+    ...details,
+  };
+  const link = origin.console === undefined ? '' : ` Web console: ${origin.console}`;
+  const parts = [...summaryAndImpact(message), details.action ?? ''].filter((part) => part !== '');
+  return {
+    ...message,
+    text:
+      truncateText(link === '' ? parts.join(' ') : parts.map(endWithPeriod).join(' '), TEXT_MAX - link.length) + link,
+  };
 }
 
-export function shortened(text: string, max: number): string {
+/** Returns what is wrong and whether clients are affected. An outage comes first, because a subject line may be cut off. */
+export function summaryAndImpact({ summary, text, impact, severity, state }: NotificationMessage): string[] {
+  const parts = [summary ?? text, impact ?? ''].filter((part) => part !== '');
+  return severity === 'critical' && state !== 'over' ? parts.reverse() : parts;
+}
+
+/** Ends the text with a full stop. A command at its end is put in backquotes first, so that nobody copies the full stop with it. */
+export function endWithPeriod(text: string): string {
+  if (text === '' || /[.?!]$/.test(text)) return text;
+  return `${text.replace(/(?<=: )(?:baton|etcdctl|systemctl) [^:;`]*$/, '`$&`')}.`;
+}
+
+export function truncateText(text: string, max: number): string {
   const characters = [...text];
   return characters.length <= max ? text : `${characters.slice(0, max - 3).join('')}...`;
 }
 
-/** One message for several. `dropped`: how many more there were, for which the outbox had no room. */
-export function digestOf(messages: Message[], dropped: number): Message {
+/**
+ * Combines several messages into one digest. `dropped` is the number of further messages that did not fit in the
+ * outbox.
+ */
+export function createDigestMessage(messages: NotificationMessage[], dropped: number): NotificationMessage {
   const { cluster, sender, time } = messages.at(-1)!;
   const severity = SEVERITIES.findLast((one) => messages.some((it) => it.severity === one))!;
-  const lines = messages.map((it) => `${it.time} ${labelOf(it)} ${it.text}`);
-  const more = dropped > 0 ? `, and ${dropped} older ones that were dropped` : '';
-  const text = [`${plural(messages.length, 'event')}${more}:`, ...lines].join('\n');
-  const id = idOf(...messages.map((it) => it.id));
+  const lines = messages.map((it) => `${it.time} ${severityLabel(it)} ${it.text}`);
+  const more = dropped > 0 ? `, and ${dropped} older ones that were dropped because the queue was full` : '';
+  const text = [`${pluralize(messages.length, 'event')}${more}:`, ...lines].join('\n');
+  const id = hashId(...messages.map((it) => it.id));
   return { format: 1, id, time, state: 'happened', cluster, sender, severity, event: 'digest', text, messages };
 }
 
-function labelOf({ state, severity }: Message): string {
+function severityLabel({ state, severity }: NotificationMessage): string {
   return state === 'over' ? 'OK' : severity.toUpperCase();
 }
 
-/** `[shop] CRITICAL alpha is lost`. For a digest it has the texts of its messages, the newest first, since the end may be cut off. */
-export function headline(message: Message): string {
-  const { cluster, text, messages } = message;
-  const parts = messages?.map((it) => it.text).reverse();
-  return `[${cluster}] ${labelOf(message)} ${parts ? `${plural(parts.length, 'event')}: ${parts.join(' | ')}` : text}`;
+/**
+ * Returns a one-line form such as `[shop] WARNING alpha is offline.` A digest lists its messages with the newest first,
+ * because the end may be truncated.
+ */
+export function messageHeadline(message: NotificationMessage, text = message.text): string {
+  const { cluster, messages } = message;
+  const parts = messages?.map((it) => summaryAndImpact(it).join(' ')).reverse();
+  return `[${cluster}] ${severityLabel(message)} ${parts ? `${pluralize(parts.length, 'event')}: ${parts.join(' | ')}` : text}`;
 }

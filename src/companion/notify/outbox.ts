@@ -1,68 +1,107 @@
-/** What waits for one receiver, and when it may go: its wishes, its rate limit and its digest. Plain data; times are the wall clock's. */
-import { DEFAULT_LIMIT, type Wishes } from '../config/notification.js';
-import { COPY_TROUBLES, SEVERITIES } from '../config/notify-events.js';
-import { digestOf, type Message } from './message.js';
+/**
+ * Queues the messages for one receiver, and decides when they may be sent according to its filters, rate limit and
+ * digest setting. The outbox is plain data, and its times are wall clock times.
+ */
+import { DEFAULT_NOTIFY_RATE_LIMIT, type NotifyFilter } from '../../config/model/notification.js';
+import { COPY_PROBLEM_EVENTS, NOTIFY_EVENTS, SEVERITIES, type NotifyEvent } from '../../config/model/notify-events.js';
+import { createDigestMessage, type NotificationMessage } from './message.js';
 
 export interface Outbox {
-  /** The one that is tried until it is taken. It stays as it is meanwhile, so that each try has the same id. */
-  sending: Message | null;
-  /** The oldest first. */
-  waiting: Message[];
-  /** How many found no room since the last digest. */
+  /** The message that is being delivered. It stays unchanged until it is accepted, so that each attempt has the same ID. */
+  sending: NotificationMessage | null;
+  /** The queued messages, with the oldest first. */
+  waiting: NotificationMessage[];
+  /** The number of messages dropped for lack of space since the last digest. */
   dropped: number;
-  /** When messages went out, as far back as the limit looks. */
+  /** For each severity class (lane), the times at which messages were sent within the rate limit's window. */
   sentAt: Partial<Record<Lane, number[]>>;
-  /** Why the receiver is not reached. Null: it is. */
+  /** The reason why delivery to the receiver fails, or null if it works. */
   trouble: string | null;
 }
 
-/** Each has the limit for itself, so that a flood of small news cannot hold back a graver one. */
+/**
+ * The severity classes (lanes) of messages. Each has its own rate limit, so that a flood of minor messages cannot delay
+ * a more severe one.
+ */
 const LANES = ['critical', 'warning', 'other'] as const;
 type Lane = (typeof LANES)[number];
 
-export const WAITING_MAX = 200;
+export const OUTBOX_CAPACITY = 200;
 
 export function emptyOutbox(): Outbox {
   return { sending: null, waiting: [], dropped: 0, sentAt: {}, trouble: null };
 }
 
-/** A receiver with a digest has asked to get its warnings together with the infos. */
-function laneOf({ severity }: Message, hasDigest: boolean): Lane {
+/**
+ * Returns the severity class (lane) whose rate limit applies to a message. For a receiver that gets digests, warnings
+ * share a class with info messages.
+ */
+function rateLimitLane({ severity }: NotificationMessage, hasDigest: boolean): Lane {
   return severity === 'info' || (severity === 'warning' && hasDigest) ? 'other' : severity;
 }
 
-export function isWanted({ severity = 'info', events, except = [] }: Wishes, message: Message): boolean {
-  const names = (word: string): boolean =>
-    word === message.event || word === message.topic || (word === 'copy' && COPY_TROUBLES.includes(message.event));
-  const isGrave = SEVERITIES.indexOf(message.severity) >= SEVERITIES.indexOf(severity);
-  return isGrave && (events?.some(names) ?? true) && !except.some(names);
+export function isSubscribedTo(
+  { severity = 'info', events, except = [] }: NotifyFilter,
+  message: Pick<NotificationMessage, 'event' | 'topic' | 'severity'>,
+): boolean {
+  const names = (selector: string): boolean =>
+    selector === message.event ||
+    selector === message.topic ||
+    (selector === 'copy' && COPY_PROBLEM_EVENTS.includes(message.event));
+  // A receiver that subscribes to an event by name still gets it when the fault did not affect clients, although the
+  // message then has a lower severity.
+  const listed = events?.some((selector) => selector === message.event)
+    ? NOTIFY_EVENTS[message.event as NotifyEvent].severity
+    : 'info';
+  const isSevereEnough = [message.severity, listed].some(
+    (it) => SEVERITIES.indexOf(it) >= SEVERITIES.indexOf(severity),
+  );
+  return isSevereEnough && (events?.some(names) ?? true) && !except.some(names);
 }
 
-/** In a full outbox the oldest of the least grave messages makes room. */
-export function post(outbox: Outbox, message: Message): void {
+/** Queues a message. If the outbox is full, the oldest of the least severe messages is dropped. */
+export function enqueueMessage(outbox: Outbox, message: NotificationMessage): void {
   const { waiting } = outbox;
   waiting.push(message);
-  if (waiting.length <= WAITING_MAX) return;
+  if (waiting.length <= OUTBOX_CAPACITY) return;
   const least = SEVERITIES.find((severity) => waiting.some((it) => it.severity === severity));
   const oldest = waiting.findIndex((it) => it.severity === least);
   waiting.splice(oldest, 1);
   outbox.dropped++;
 }
 
-/** The message to send now, which becomes `sending`. If more wait than the limit lets through, they go as one digest. */
-export function next(outbox: Outbox, { limit = DEFAULT_LIMIT, digestMs }: Wishes, now: number): Message | null {
-  // What lies in the future is from before the clock was set back, and must not hold anything up.
+/** Removes a message that has not been delivered. Returns false if it is no longer in the outbox. */
+export function withdrawMessage(outbox: Outbox, id: string): boolean {
+  if (outbox.sending?.id === id) {
+    Object.assign(outbox, { sending: null, trouble: null });
+    return true;
+  }
+  const index = outbox.waiting.findIndex((it) => it.id === id);
+  if (index >= 0) outbox.waiting.splice(index, 1);
+  return index >= 0;
+}
+
+/**
+ * Returns the message to send now, and stores it in `sending`. If more messages are queued than the rate limit allows,
+ * they are combined into one digest.
+ */
+export function nextMessageToSend(
+  outbox: Outbox,
+  { limit = DEFAULT_NOTIFY_RATE_LIMIT, digestMs }: NotifyFilter,
+  now: number,
+): NotificationMessage | null {
+  // A time in the future was recorded before the clock was set back, and must not delay anything.
   const isWithin = (at: number, ms: number): boolean => at <= now && now - at < ms;
   for (const lane of LANES) {
     if (outbox.sending !== null) break;
     const sentAt = (outbox.sentAt[lane] = (outbox.sentAt[lane] ?? []).filter((at) => isWithin(at, limit.perMs)));
-    const due = outbox.waiting.filter((it) => laneOf(it, digestMs !== undefined) === lane);
+    const due = outbox.waiting.filter((it) => rateLimitLane(it, digestMs !== undefined) === lane);
     const [oldest] = due;
     const room = limit.messages - sentAt.length;
     const gathers = lane === 'other' && digestMs !== undefined;
     if (oldest === undefined || room <= 0 || (gathers && isWithin(Date.parse(oldest.time), digestMs))) continue;
     const taken = gathers || due.length > room || outbox.dropped > 0 ? due : [oldest];
-    outbox.sending = taken.length === 1 && outbox.dropped === 0 ? oldest : digestOf(taken, outbox.dropped);
+    outbox.sending = taken.length === 1 && outbox.dropped === 0 ? oldest : createDigestMessage(taken, outbox.dropped);
     outbox.waiting = outbox.waiting.filter((it) => !taken.includes(it));
     outbox.dropped = 0;
     sentAt.push(now);

@@ -1,42 +1,45 @@
-/** The entries of `notify` with their names, and the sending of one message to one of them. */
+/** Names the receivers that are configured under `notify`, and sends one message to one receiver. */
 import { basename } from 'node:path';
-import { visible } from '../config/characters.js';
-import type { Destination, Notification } from '../config/notification.js';
-import { serverUrl } from '../config/server-url.js';
-import { secretsOfReceiver } from '../daemon/secrets.js';
-import type { Ms } from '../input.js';
-import { HIDDEN } from '../secret.js';
-import { shortened, type Message } from './message.js';
-import { Rejected } from './transport/rejected.js';
+import { escapeControlCharacters } from '../../config/reading/characters.js';
+import type { NotifyDestination, Notification } from '../../config/model/notification.js';
+import { parseServerUrl } from '../../config/values/server-url.js';
+import { receiverSecrets } from '../../config/redaction/secrets.js';
+import type { Ms } from '../../core/input.js';
+import { REDACTED_PLACEHOLDER } from '../../core/secret.js';
+import { truncateText, type NotificationMessage } from './message.js';
+import { MessageRejectedError } from './transport/rejected.js';
 
-/** `name`: `webhook hooks.example.com`. It has no secret in it, and stays the same when a password is put right. */
+/**
+ * A configured receiver with its name, such as `webhook hooks.example.com`. The name contains no secret, and stays the
+ * same when a password is changed.
+ */
 export type Receiver = Notification & { name: string };
 
-export interface Failure {
-  /** Without secrets. */
+export interface DeliveryFailure {
+  /** The error message, with secrets redacted. */
   text: string;
-  /** The receiver will never take this message, though it may take others. */
+  /** Whether the receiver will never accept this message, although it may accept others. */
   isFinal: boolean;
 }
 
 const ANSWERS_WITHIN_MS: Ms = 15_000;
 
-export function receiversOf(notify: readonly Notification[]): Receiver[] {
-  const names = notify.map((it) => `${it.kind} ${placeOf(it)}`);
+export function namedReceivers(notify: readonly Notification[]): Receiver[] {
+  const names = notify.map((it) => `${it.kind} ${destinationLabel(it)}`);
   return notify.map((it, i) => {
     const before = names.slice(0, i).filter((name) => name === names[i]).length;
     return { ...it, name: before === 0 ? names[i]! : `${names[i]} #${before + 1}` };
   });
 }
 
-function placeOf(to: Destination): string {
+function destinationLabel(to: NotifyDestination): string {
   switch (to.kind) {
     case 'webhook':
       return new URL(to.url).host;
     case 'mail':
       return to.to.join(', ');
     case 'syslog':
-      return to.server.startsWith('/') ? to.server : serverUrl('syslog', to.server)!.host;
+      return to.server.startsWith('/') ? to.server : parseServerUrl('syslog', to.server)!.host;
     case 'snmp':
       return to.host;
     case 'exec':
@@ -44,28 +47,34 @@ function placeOf(to: Destination): string {
   }
 }
 
-/** One try. Null: the receiver has it. Never throws. */
-export async function deliver(
-  to: Destination,
-  message: Message,
+/** Makes one delivery attempt. Returns null on success and otherwise the failure, and never throws. */
+export async function deliverMessage(
+  to: NotifyDestination,
+  message: NotificationMessage,
   signal?: AbortSignal,
   withinMs = ANSWERS_WITHIN_MS,
-): Promise<Failure | null> {
+): Promise<DeliveryFailure | null> {
   const ending = new AbortController();
   const end = (): void => ending.abort();
   const timer = setTimeout(end, withinMs);
   signal?.addEventListener('abort', end);
   const late = new Promise<never>((_, reject) =>
-    ending.signal.addEventListener('abort', () => reject(new Error(`no answer within ${withinMs / 1000} s`))),
+    ending.signal.addEventListener('abort', () =>
+      reject(new Error(`the receiver did not respond within ${withinMs / 1000} s`)),
+    ),
   );
   try {
     await Promise.race([late, send(to, message, ending.signal)]);
     return null;
   } catch (error) {
-    // A host with several addresses fails with one error for each, and no text of its own.
+    // A host with several addresses fails with an AggregateError that has one error per address and no message of its
+    // own.
     const { message: text } = (error instanceof AggregateError ? error.errors[0] : error) as Error;
-    const open = secretsOfReceiver(to).reduce((rest, secret) => rest.replaceAll(secret, HIDDEN), text);
-    return { text: shortened(visible(open.trim()), 300), isFinal: error instanceof Rejected };
+    const redacted = receiverSecrets(to).reduce((rest, secret) => rest.replaceAll(secret, REDACTED_PLACEHOLDER), text);
+    return {
+      text: truncateText(escapeControlCharacters(redacted.trim()), 300),
+      isFinal: error instanceof MessageRejectedError,
+    };
   } finally {
     clearTimeout(timer);
     signal?.removeEventListener('abort', end);
@@ -73,8 +82,11 @@ export async function deliver(
   }
 }
 
-/** A library is loaded only where its kind of receiver is. Each transport closes what it has opened at `signal`. */
-async function send(to: Destination, message: Message, signal: AbortSignal): Promise<void> {
+/**
+ * Sends through the receiver's transport, which is loaded only if it is used. Each transport closes its connections
+ * when `signal` is aborted.
+ */
+async function send(to: NotifyDestination, message: NotificationMessage, signal: AbortSignal): Promise<void> {
   switch (to.kind) {
     case 'webhook':
       return (await import('./transport/webhook.js')).send(to, message, signal);

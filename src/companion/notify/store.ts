@@ -1,53 +1,71 @@
-/** `notify.json` in the state directory: how far the journal was read, which troubles were told, and what waits to be sent. */
+/**
+ * Persists `notify.json` in the state directory: the position in the event log, the problems that were reported, and
+ * the queued messages.
+ */
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import type { JournalLine } from '../client/document.js';
-import { replaceFile } from '../config/replace-file.js';
-import { idOf } from './message.js';
+import type { JournalLine } from '../../client/document.js';
+import { replaceFile } from '../../config/replace-file.js';
+import { hashId } from './message.js';
+import type { IncidentGroupingState } from './notifier.js';
 import type { Outbox } from './outbox.js';
-import { emptyBook, type Book } from './teller.js';
+import { emptyReporterState, type ReporterState } from './event-reporter.js';
 
-export interface Stored {
-  /** The last line that was read. */
-  cursor: Cursor | null;
-  book: Book;
-  /** By the names of the receivers. */
+export interface NotifyState {
+  /** The last event log entry that was read. */
+  cursor: EventLogCursor | null;
+  book: ReporterState;
+  /** The incident grouping state. It is absent in a file that version 0.2.0 wrote. */
+  grouping?: IncidentGroupingState;
+  /** The outboxes, keyed by receiver name. */
   outboxes: Record<string, Outbox>;
 }
 
-/** A line, or only a time while none has been read. batond finds a line that it has not kept by its time. */
-export type Cursor = Pick<JournalLine, 'time'>;
+/**
+ * A position in the event log: an entry, or only a time if none has been read yet. If batond no longer has the entry,
+ * it locates the position by time.
+ */
+export type EventLogCursor = Pick<JournalLine, 'time'>;
 
 const FORMAT = 1;
-/** Without a cursor the past is not told, except for the start of the daemon, which comes a moment before its companion's. */
-const FIRST_LOOKS_BACK_MS = 15_000;
-/** `notify` may have been out of the cluster file for months. */
-const LOOKS_BACK_MS = 24 * 3_600_000;
+/**
+ * If no position in the event log is stored, only events this recent are sent. That includes batond's start, which
+ * comes just before this process starts.
+ */
+const FIRST_LOOKBACK_MS = 15_000;
+/**
+ * Events older than this are not sent even if they follow the stored position in the event log, because `notify` may
+ * have been absent from the configuration for months.
+ */
+const LOOKBACK_MS = 24 * 3_600_000;
 
-/** Is a line of that time, from before the companion began, still worth telling? */
-export function isRecent(time: string, cursor: Cursor | null, now: number): boolean {
-  return now - Date.parse(time) < (cursor === null ? FIRST_LOOKS_BACK_MS : LOOKS_BACK_MS);
+/** Returns whether an event from before the companion started is still recent enough to send. */
+export function isRecentEnoughToNotify(time: string, cursor: EventLogCursor | null, now: number): boolean {
+  return now - Date.parse(time) < (cursor === null ? FIRST_LOOKBACK_MS : LOOKBACK_MS);
 }
 
-export class Store {
-  readonly state: Stored = { cursor: null, book: emptyBook(), outboxes: {} };
-  /** Why the last writing failed. Null: it did not. */
+export class NotifyStateStore {
+  readonly state: NotifyState = { cursor: null, book: emptyReporterState(), outboxes: {} };
+  /** The reason why the last write failed, or null if it succeeded. */
   trouble: string | null = null;
   readonly #path: string;
   #written = '';
-  #news = 0;
+  #eventCount = 0;
   #writing = Promise.resolve();
 
   constructor(stateDir: string) {
     this.#path = join(stateDir, 'notify.json');
   }
 
-  /** Returns why a file that is there is of no use. Notifications then begin anew, which is better than none. */
+  /**
+   * Loads the file. If it exists but is unusable, this returns the reason and notifications start from an empty state,
+   * which is better than sending none.
+   */
   async load(): Promise<string | null> {
     try {
       const { format, sum, state } = JSON.parse(await readFile(this.#path, 'utf8')) as Record<string, unknown>;
       if (format !== FORMAT) return `${this.#path} was written by another version of baton`;
-      if (sum !== idOf(JSON.stringify(state))) return `${this.#path} is damaged`;
+      if (sum !== hashId(JSON.stringify(state))) return `${this.#path} is damaged`;
       Object.assign(this.state, state);
       return null;
     } catch (error) {
@@ -56,23 +74,36 @@ export class Store {
     }
   }
 
-  /** The cursor has passed news. Even if no receiver wanted that, it must not be read again: one that is added later might. */
-  passNews(): void {
-    this.#news++;
+  /**
+   * Notes that an event that could cause a notification has been read, so that the position in the event log gets
+   * saved. Even if no receiver wanted the event, it must not be read again, or a receiver that is added later might get
+   * it.
+   */
+  markEventsConsumed(): void {
+    this.#eventCount++;
   }
 
-  /** Never throws. A cursor that has passed no news is no reason to write: those lines will change nothing when they are read again. */
+  /**
+   * Saves the state if it has changed, and never throws. A new position in the event log is not saved if none of the
+   * entries read could cause a notification, because rereading them changes nothing.
+   */
   save(): Promise<void> {
     this.#writing = this.#writing.then(async () => {
       const { state } = this;
-      const content = JSON.stringify([state.cursor === null, this.#news, state.book, state.outboxes]);
+      const content = JSON.stringify([
+        state.cursor === null,
+        this.#eventCount,
+        state.book,
+        state.grouping,
+        state.outboxes,
+      ]);
       if (content === this.#written && this.trouble === null) return;
       try {
-        await replaceFile(this.#path, JSON.stringify({ format: FORMAT, sum: idOf(JSON.stringify(state)), state }));
+        await replaceFile(this.#path, JSON.stringify({ format: FORMAT, sum: hashId(JSON.stringify(state)), state }));
         this.#written = content;
         this.trouble = null;
       } catch (error) {
-        this.trouble = `${this.#path} cannot be written, so a restart may lose or repeat messages: ${(error as Error).message}`;
+        this.trouble = `${this.#path} cannot be written, so notifications may be lost or repeated after a restart: ${(error as Error).message}`;
       }
     });
     return this.#writing;

@@ -1,6 +1,6 @@
-/** The arbiter that a cluster file names. */
-import type { Arbiter, Cluster } from './cluster.js';
+/** Returns the arbiter that the configuration names, if any. */
+import type { Arbiter, Cluster } from '../cluster.js';
 
-export function arbiterOf({ quorum }: Cluster): Arbiter | undefined {
+export function configuredArbiter({ quorum }: Cluster): Arbiter | undefined {
   return typeof quorum === 'object' ? quorum.arbiter : undefined;
 }

@@ -1,29 +1,32 @@
-/** An entry of a package's `copy`: a folder that goes from its holder to its other nodes. */
-import type { Ms } from '../time.js';
+/** One entry of a package's `copy` list: a directory that is copied from the active node to the package's other nodes. */
+import type { Ms } from '../../core/time.js';
 
 export interface CopyJob {
-  /** The same on all nodes; without a slash at its end. */
+  /** The directory to copy, without a trailing slash. It is the same on all nodes. */
   path: string;
-  /** Paths below it, with wildcards. None: all of it. */
+  /**
+   * The paths to copy, relative to the directory and with optional wildcards. If the list is empty, everything is
+   * copied.
+   */
   include: string[];
-  /** Patterns of rsync. They win over `include`. */
+  /** The rsync patterns of files to skip. They take precedence over `include`. */
   exclude: string[];
-  /** Is what the holder does not have deleted on the other nodes? */
+  /** Whether files that the active node does not have are deleted on the other nodes. */
   delete: boolean;
-  /** What happens when it is due. An operator can have it copied in either case. */
+  /** Whether a scheduled run copies the files or only compares them. An operator can start a copy in either case. */
   does: 'copy' | 'compare';
-  /** Absent: it is due at the times of `at` only. */
+  /** The interval between runs. If absent, the job runs only at the times in `at`. */
   everyMs?: Ms;
-  /** Minutes after midnight, by the holder's local time. */
+  /** The times of day at which the job runs, in minutes after midnight in the active node's local time. */
   at: number[];
-  /** A command that has to end with 0 before anything is copied. */
+  /** A command that must exit with 0 before anything is copied. */
   when?: string[];
-  /** The command that reaches another node, with its options. */
+  /** The remote shell command for reaching another node, with its options. */
   ssh: string[];
-  /** Nodes are reached at their address on this net. Absent: by their names. */
+  /** The network whose addresses are used to reach the other nodes. If absent, their names are used. */
   net?: string;
-  /** KiB a second. Absent: no limit. */
+  /** The bandwidth limit in KiB per second. If absent, there is no limit. */
   bandwidth?: number;
-  /** For each node. */
+  /** The timeout for copying to one node. */
   timeoutMs: Ms;
 }

@@ -1,25 +1,31 @@
-/** A package's `drill`: how often it is moved there and back for practice. */
-import type { Ms } from '../time.js';
+/** Defines a package's `drill` settings, which schedule test moves to a standby and back. */
+import type { Ms } from '../../core/time.js';
 
 export const WEEKDAYS = ['mon', 'tue', 'wed', 'thu', 'fri', 'sat', 'sun'] as const;
 
 export interface DrillPlan {
   everyMs: Ms;
-  /** The longest outage that each of the two moves may cause. Absent: it follows from the package's programs. */
+  /** The longest outage that each of the two moves may cause. If absent, it is derived from the package's programs. */
   withinMs?: Ms;
-  /** From the announcement to the first move. */
+  /** The time from the drill's announcement to its first move. */
   noticeMs: Ms;
-  /** How long the standby has to serve before the package goes back. */
+  /** How long the standby must serve before the package moves back. */
   stayMs: Ms;
-  /** On which days a drill may begin. Absent: on all. */
+  /** The weekdays on which a drill may begin. If absent, all days are allowed. */
   days?: (typeof WEEKDAYS)[number][];
-  /** From the first hour until before the second, which may be one of the next day. Absent: at all hours. */
+  /**
+   * The hours in which a drill may begin, from the first up to but excluding the second, which may be on the next day.
+   * If absent, all hours are allowed.
+   */
   hours?: [number, number];
-  /** Of `days` and `hours`. The hosts' own zones may differ, and all nodes have to agree. */
+  /**
+   * The time zone of `days` and `hours`. It is configured because the hosts' own zones may differ and all nodes must
+   * agree.
+   */
   zone: string;
 }
 
-export const NOTICE_MS: Ms = 60_000;
-export const STAY_MS: Ms = 5000;
-/** Of `notice` and of `stay`. */
-export const WAIT_MAX_MS: Ms = 3_600_000;
+export const DRILL_NOTICE_DEFAULT_MS: Ms = 60_000;
+export const DRILL_STAY_DEFAULT_MS: Ms = 5000;
+/** The maximum value of a drill's `notice` and `stay` settings. */
+export const DRILL_WAIT_MAX_MS: Ms = 3_600_000;

@@ -1,72 +1,83 @@
-/** An entry of `notify`: who is told of what. What has its default is absent, so that naming a default makes no other cluster file. */
-import type { Ms } from '../time.js';
-import type { NotifyEvent, Severity, Topic } from './notify-events.js';
+/**
+ * Defines the entries of `notify`, which say who is notified of which events. Settings with their default value are
+ * absent, so that stating a default does not change the configuration's digest.
+ */
+import type { Ms } from '../../core/time.js';
+import type { NotifyEvent, Severity, NotifyTopic } from './notify-events.js';
 
-export interface Webhook {
+export interface WebhookDestination {
   kind: 'webhook';
   url: string;
-  /** Each request is signed with it. */
+  /** The secret with which each request is signed. */
   secret?: string;
   headers?: Record<string, string>;
 }
 
-export interface Mail {
+export interface MailDestination {
   kind: 'mail';
   to: string[];
   from: string;
-  /** As it is written: `serverUrl` reads it. */
+  /** The mail server as written in the configuration. `parseServerUrl` parses it. */
   server: string;
   user?: string;
   password?: string;
 }
 
-export interface Syslog {
+export interface SyslogDestination {
   kind: 'syslog';
-  /** `udp://host:port`, `tcp://host:port`, or the path of a local socket. */
+  /** The syslog server: `udp://host:port`, `tcp://host:port`, or the path of a local socket. */
   server: string;
-  /** Absent: `daemon`. */
-  facility?: Facility;
+  /** The syslog facility. It defaults to `daemon`. */
+  facility?: SyslogFacility;
 }
 
-export interface Snmp {
+export interface SnmpDestination {
   kind: 'snmp';
   host: string;
   port: number;
   community: string;
-  /** Informs are sent instead of traps: the receiver acknowledges them. */
+  /** Whether to send informs, which the receiver acknowledges, instead of traps. */
   inform?: true;
 }
 
-export interface Exec {
+export interface ExecDestination {
   kind: 'exec';
   command: string[];
+  /** The user that the command runs as. If absent, it runs as root. */
+  user?: string;
 }
 
-export type Destination = Webhook | Mail | Syslog | Snmp | Exec;
+export type NotifyDestination =
+  WebhookDestination | MailDestination | SyslogDestination | SnmpDestination | ExecDestination;
 
-export interface Wishes {
-  /** The least that is told. Absent: `info`. */
+export interface NotifyFilter {
+  /** The lowest severity that is sent. It defaults to `info`. */
   severity?: Severity;
-  /** Absent: all. */
-  events?: (NotifyEvent | Topic)[];
-  except?: (NotifyEvent | Topic)[];
-  /** Absent: DEFAULT_LIMIT. */
-  limit?: Limit;
-  /** What is not critical is gathered for so long. Absent: all is told at once. */
+  /** The events and topics to send. If absent, all are sent, apart from any listed in `except`. */
+  events?: (NotifyEvent | NotifyTopic)[];
+  except?: (NotifyEvent | NotifyTopic)[];
+  /** The rate limit. It defaults to `DEFAULT_NOTIFY_RATE_LIMIT`. */
+  limit?: NotifyRateLimit;
+  /** How long non-critical events are collected into one message. If absent, every event is sent immediately. */
   digestMs?: Ms;
+  /**
+   * Whether related events are grouped into one incident for this receiver, instead of being sent one by one. If
+   * absent, `wantsGroupedIncidents` in notify/notifier.ts decides.
+   */
+  group?: boolean;
 }
 
-export interface Limit {
+export interface NotifyRateLimit {
   messages: number;
   perMs: Ms;
 }
 
-export type Notification = Destination & Wishes;
+export type Notification = NotifyDestination & NotifyFilter;
 
-export const DEFAULT_LIMIT: Limit = { messages: 20, perMs: 300_000 };
+export const DEFAULT_NOTIFY_RATE_LIMIT: NotifyRateLimit = { messages: 20, perMs: 300_000 };
 
-/** Their numbers are those of RFC 5424 section 6.2.1. */
-export const FACILITIES = {
+/** The syslog facilities with their numbers from RFC 5424 section 6.2.1. */
+export const SYSLOG_FACILITIES = {
   user: 1,
   daemon: 3,
   local0: 16,
@@ -78,4 +89,4 @@ export const FACILITIES = {
   local6: 22,
   local7: 23,
 };
-export type Facility = keyof typeof FACILITIES;
+export type SyslogFacility = keyof typeof SYSLOG_FACILITIES;

@@ -1,9 +1,13 @@
-/** All that a receiver of `notify` can be told of, by topic, each with its severity. Most are the names of alarms. */
+/**
+ * Lists all events that a `notify` receiver can get, by topic and with their severities. Most are named after alarms. A
+ * message about a fault takes its severity from the effect on clients (src/core/alarm), and the severity listed here is
+ * then used only for `events` filters.
+ */
 
 export const SEVERITIES = ['info', 'warning', 'critical'] as const;
 export type Severity = (typeof SEVERITIES)[number];
 
-export const TOPICS = {
+export const NOTIFY_TOPICS = {
   nodes: {
     critical: ['node-lost', 'node-copied'],
     warning: ['node-crashed', 'node-fenced', 'node-slow', 'node-removed', 'clock-rate', 'watchdog'],
@@ -78,14 +82,18 @@ export const TOPICS = {
   copies: { critical: [], warning: ['copy-failed', 'copy-refused', 'copy-drift', 'copy'], info: ['copy-done'] },
 } as const;
 
-export type Topic = keyof typeof TOPICS;
-export type NotifyEvent = (typeof TOPICS)[Topic][Severity][number];
+export type NotifyTopic = keyof typeof NOTIFY_TOPICS;
+export type NotifyEvent = (typeof NOTIFY_TOPICS)[NotifyTopic][Severity][number];
 
-/** The forms of the alarm `copy`. Who names the alarm means these, too. */
-export const COPY_TROUBLES: readonly string[] = ['copy-failed', 'copy-refused', 'copy-drift'] satisfies NotifyEvent[];
+/** The specific events of the `copy` alarm. A subscription to `copy` includes all of them. */
+export const COPY_PROBLEM_EVENTS: readonly string[] = [
+  'copy-failed',
+  'copy-refused',
+  'copy-drift',
+] satisfies NotifyEvent[];
 
-export const EVENTS = Object.fromEntries(
-  Object.entries(TOPICS).flatMap(([topic, events]) =>
+export const NOTIFY_EVENTS = Object.fromEntries(
+  Object.entries(NOTIFY_TOPICS).flatMap(([topic, events]) =>
     SEVERITIES.flatMap((severity) => events[severity].map((event) => [event, { topic, severity }])),
   ),
-) as Readonly<Record<NotifyEvent, { topic: Topic; severity: Severity }>>;
+) as Readonly<Record<NotifyEvent, { topic: NotifyTopic; severity: Severity }>>;

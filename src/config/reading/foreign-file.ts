@@ -1,46 +1,55 @@
-/** Recognizes configurations of other programs that are given as a cluster file, and says where to begin with baton's own. */
+/**
+ * Recognizes another program's configuration that was passed as baton's configuration file, and points to the
+ * documentation of baton's format.
+ */
 
-const BEGIN = 'baton has a file of its own; begin with "A first cluster in ten minutes" in README.md';
+const QUICK_START_HINT = 'baton uses its own format, which is described under "Quick start" in README.md';
 
 interface Foreign {
   sign: RegExp;
   what: string;
-  /** Which settings of that program correspond to which of baton's. */
+  /** A hint on how that program's settings map to baton's. */
   hint?: string;
 }
 
 const KNOWN: readonly Foreign[] = [
   {
     sign: /^\s*(?:vrrp_(?:instance|script|sync_group)|global_defs|virtual_server)\b/m,
-    what: 'a configuration of keepalived',
-    hint: 'baton import makes packages of it',
+    what: 'a keepalived configuration',
+    hint: 'to convert this file, run: baton import FILE',
   },
   {
     sign: /^\s*(?:totem|nodelist)\s*\{/m,
-    what: 'a configuration of corosync',
-    hint: 'a ring becomes a net with heartbeat, a node of the nodelist one of nodes',
+    what: 'a corosync configuration',
+    hint: 'each ring becomes a network with heartbeat set, and each nodelist entry becomes an entry under nodes',
   },
   {
     sign: /<cib\b|<primitive\b|^\s*primitive \S+ /m,
-    what: 'a configuration of Pacemaker',
-    hint: 'a group with its IPaddr2 becomes a package with addresses, a stonith resource one of fenceAgents',
+    what: 'a Pacemaker configuration',
+    hint: 'each resource group becomes a package, IPaddr2 becomes an address resource, and stonith resources go under fenceAgents',
   },
   {
     sign: /^network:(?=[^]*^\s+(?:version|renderer|ethernets|bonds|vlans|bridges):)/m,
-    what: 'a configuration of netplan',
+    what: 'a netplan configuration',
   },
-  { sign: /^\s*iface \S+ inet6?\b/m, what: 'a configuration of ifupdown' },
-  { sign: /^\[(?:Match|NetDev|connection)\]\s*$/m, what: 'a configuration of systemd-networkd or NetworkManager' },
+  { sign: /^\s*iface \S+ inet6?\b/m, what: 'an ifupdown configuration' },
+  { sign: /^\[(?:Match|NetDev|connection)\]\s*$/m, what: 'a systemd-networkd or NetworkManager configuration' },
 ];
 
-/** Null: none that is known. `offset`: what tells it. */
-export function foreignFile(text: string): { offset: number; text: string } | null {
+/**
+ * Returns an error message if the text is in a known foreign format, and null otherwise. `offset` is the position of
+ * the text that identified the format.
+ */
+export function detectOtherConfigFormat(text: string): { offset: number; text: string } | null {
   for (const { sign, what, hint } of KNOWN) {
     const match = sign.exec(text);
     if (match === null) continue;
     const offset = match.index + match[0].search(/\S/);
-    return { offset, text: `this is ${what}; ${BEGIN}${hint === undefined ? '' : ` (${hint})`}` };
+    return { offset, text: `this is ${what}; ${QUICK_START_HINT}${hint === undefined ? '' : ` (${hint})`}` };
   }
   if (!/^topology:/m.test(text) || !/^steps:/m.test(text)) return null;
-  return { offset: text.search(/^topology:/m), text: 'this is a scenario; run it with: baton scenario run FILE' };
+  return {
+    offset: text.search(/^topology:/m),
+    text: 'this is a test scenario, not a configuration file; run: baton scenario run FILE',
+  };
 }

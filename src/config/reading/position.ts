@@ -1,7 +1,7 @@
-/** Finds the line and column of a path of keys in the YAML text. */
+/** Finds the line and column of a key path in the YAML text. */
 import { isMap, isNode, isPair, isSeq, type Document, type LineCounter, type Node, type Pair } from 'yaml';
-import type { FilePath, Finding, Problem } from './problem.js';
-import { showPath } from './problem.js';
+import type { ConfigKeyPath, ConfigFinding, LocatedConfigProblem } from '../problem.js';
+import { formatKeyPath } from '../problem.js';
 
 function pairOf(node: unknown, key: string | number): Pair | undefined {
   if (!isMap(node)) return undefined;
@@ -10,8 +10,8 @@ function pairOf(node: unknown, key: string | number): Pair | undefined {
   );
 }
 
-/** The node at the path, or the deepest one on the way to it. */
-function deepest(document: Document, path: FilePath, atKey: boolean): Node | null {
+/** Returns the YAML node at the path or, if that does not exist, its deepest existing ancestor. */
+function deepest(document: Document, path: ConfigKeyPath, atKey: boolean): Node | null {
   let node: unknown = document.contents;
   let found: Node | null = document.contents;
   for (const [i, part] of path.entries()) {
@@ -26,10 +26,19 @@ function deepest(document: Document, path: FilePath, atKey: boolean): Node | nul
   return found;
 }
 
-export function locate(document: Document, lines: LineCounter, finding: Finding): Problem {
+export function addLineAndColumnToFinding(
+  document: Document,
+  lines: LineCounter,
+  finding: ConfigFinding,
+): LocatedConfigProblem {
   const node = deepest(document, finding.path, finding.atKey ?? false);
   const offset = node?.range?.[0] ?? 0;
   const { line, col } = lines.linePos(offset);
-  const place = { line: Math.max(1, line), column: Math.max(1, col), at: showPath(finding.path) };
-  return { ...place, text: finding.text, ...(finding.hasNoEffect && { hasNoEffect: true as const }) };
+  const position = { line: Math.max(1, line), column: Math.max(1, col), at: formatKeyPath(finding.path) };
+  return {
+    ...position,
+    text: finding.text,
+    ...(finding.hasNoEffect && { hasNoEffect: true as const }),
+    ...(finding.failsCheck && { failsCheck: true as const }),
+  };
 }

@@ -1,49 +1,58 @@
-/** Text as people save it: UTF-8 or UTF-16, with a mark at its beginning or without, with the line ends of any system. */
+/**
+ * Reads text files as editors save them: in UTF-8 or UTF-16, with or without a byte order mark, and with any system's
+ * line endings.
+ */
 import { closeSync, fstatSync, openSync, readSync } from 'node:fs';
 
-/** A file with 200 nodes and 1,000 packages has a fifth of it. */
-export const BYTES_MAX = 1024 * 1024;
+/** The size limit of a text file. A configuration with 200 nodes and 1,000 packages takes a fifth of it. */
+export const TEXT_FILE_MAX_BYTES = 1024 * 1024;
 
-export const TOO_LARGE = 'it is larger than a megabyte, which is the most that baton reads';
+export const FILE_TOO_LARGE_MESSAGE = 'the file is larger than the limit of 1 MiB';
 
-/** Throws a `NodeJS.ErrnoException`; its code is EFBIG for more than `BYTES_MAX`. */
+/**
+ * Reads and decodes a text file. Throws a `NodeJS.ErrnoException`, whose code is EFBIG if the file exceeds
+ * `TEXT_FILE_MAX_BYTES`.
+ */
 export function readTextFile(path: string): string {
   const file = openSync(path, 'r');
   try {
-    return textOf(bytesOf(file));
+    return decodeTextFile(readAllBytes(file));
   } finally {
     closeSync(file);
   }
 }
 
-/** All of an open file, or of a pipe; throws as `readTextFile`. */
-export function bytesOf(file: number): Uint8Array {
-  if (fstatSync(file).size > BYTES_MAX) throw tooLarge();
-  const bytes = Buffer.alloc(BYTES_MAX + 1);
+/** Reads the whole content of an open file or pipe. It throws like `readTextFile`. */
+export function readAllBytes(file: number): Uint8Array {
+  if (fstatSync(file).size > TEXT_FILE_MAX_BYTES) throw tooLarge();
+  const bytes = Buffer.alloc(TEXT_FILE_MAX_BYTES + 1);
   let length = 0;
-  for (let read = 1; read > 0 && length <= BYTES_MAX; length += read)
+  for (let read = 1; read > 0 && length <= TEXT_FILE_MAX_BYTES; length += read)
     read = readSync(file, bytes, length, bytes.length - length, null);
-  if (length > BYTES_MAX) throw tooLarge();
+  if (length > TEXT_FILE_MAX_BYTES) throw tooLarge();
   return bytes.subarray(0, length);
 }
 
 function tooLarge(): NodeJS.ErrnoException {
-  return Object.assign(new Error(TOO_LARGE), { code: 'EFBIG' });
+  return Object.assign(new Error(FILE_TOO_LARGE_MESSAGE), { code: 'EFBIG' });
 }
 
-/** With \n at the end of each line. What is no text in that encoding is there as U+FFFD. */
-export function textOf(bytes: Uint8Array): string {
+/** Decodes the bytes and converts all line endings to line feeds. Bytes that are invalid in the encoding become U+FFFD. */
+export function decodeTextFile(bytes: Uint8Array): string {
   return (
-    new TextDecoder(encodingOf(bytes))
+    new TextDecoder(detectEncoding(bytes))
       .decode(bytes)
       .replace(/\r\n?/g, '\n')
-      // The mark of a file that was put behind another one.
+      // Remove byte order marks at the start of any line, which result from concatenating files.
       .replace(/^\ufeff/gm, '')
   );
 }
 
-/** Files for baton begin with a character of ASCII or with a mark: the other byte of UTF-16 is zero, then. */
-function encodingOf([first, second]: Uint8Array): 'utf-8' | 'utf-16le' | 'utf-16be' {
+/**
+ * Detects the encoding from the first two bytes. baton's files start with a byte order mark or an ASCII character,
+ * whose other byte is zero in UTF-16.
+ */
+function detectEncoding([first, second]: Uint8Array): 'utf-8' | 'utf-16le' | 'utf-16be' {
   if ((first === 0xff && second === 0xfe) || (first !== 0 && second === 0)) return 'utf-16le';
   if ((first === 0xfe && second === 0xff) || (first === 0 && second !== 0)) return 'utf-16be';
   return 'utf-8';

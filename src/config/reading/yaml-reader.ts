@@ -1,4 +1,7 @@
-/** Reads YAML and returns its value, or all places where the text means something else than its author probably meant. */
+/**
+ * The result of parsing YAML. The parser reports every place where the text means something other than what its author
+ * probably intended.
+ */
 import {
   isAlias,
   isPair,
@@ -12,36 +15,36 @@ import {
   type SchemaOptions,
   type YAMLError,
 } from 'yaml';
-import { firstUnseen } from './characters.js';
-import type { Problem } from './problem.js';
+import { findInvisibleCharacter } from './characters.js';
+import type { LocatedConfigProblem } from '../problem.js';
 
-export interface Reading {
+export interface ParsedYaml {
   document: Document;
   lines: LineCounter;
   value: unknown;
-  /** Taken as it stands, but hardly meant. */
-  doubts: Problem[];
+  /** Warnings about text that was accepted as written but is probably a mistake. */
+  doubts: LocatedConfigProblem[];
 }
 
-export interface ReadingOptions {
+export interface YamlReadOptions {
   /**
-   * Values stay texts as they are written: 0123 is not 123, 1.10 not 1.1. Else YAML's numbers and truth values are made of
-   * them.
+   * Whether values stay strings exactly as written, so that 0123 does not become 123 and 1.10 does not become 1.1.
+   * Otherwise YAML's numbers and booleans are recognized.
    */
   asWritten?: boolean;
-  /** Keys whose texts are for people, with whatever characters. */
+  /** The keys whose values are free text for people and may contain any character. */
   prose?: readonly string[];
 }
 
-/** In the order of the file. */
-export class DocumentError extends Error {
-  override readonly name = 'DocumentError';
-  constructor(readonly problems: Problem[]) {
+/** Thrown for invalid YAML. The problems are listed in the order in which they appear in the file. */
+export class YamlDocumentError extends Error {
+  override readonly name = 'YamlDocumentError';
+  constructor(readonly problems: LocatedConfigProblem[]) {
     super(problems.map(({ line, column, text }) => `${line}:${column}: ${text}`).join('\n'));
   }
 }
 
-/** Values that aliases may stand for, each written out. */
+/** The maximum number of values in a document after all aliases are expanded. */
 const VALUES_MAX = 1_000_000;
 
 const NUMBERS = ['int', 'float', 'bool'].map((name) => `tag:yaml.org,2002:${name}`);
@@ -49,14 +52,17 @@ const TEXTS: SchemaOptions = {
   customTags: (tags) => tags.filter((tag) => typeof tag === 'string' || !NUMBERS.includes(tag.tag)),
 };
 
-/** The text of a value that was read `asWritten`. */
-export function writeDocument(value: unknown): string {
+/** Serializes a value that was parsed with `asWritten` back to YAML. */
+export function stringifyYaml(value: unknown): string {
   return stringify(value, TEXTS);
 }
 
-/** Throws DocumentError. The value of an empty text is null. */
-export function readDocument(written: string, { asWritten = false, prose = [] }: ReadingOptions = {}): Reading {
-  const text = withoutFence(written);
+/** Parses a YAML document, and throws `YamlDocumentError` if it is invalid. An empty text has the value null. */
+export function parseYamlDocument(
+  written: string,
+  { asWritten = false, prose = [] }: YamlReadOptions = {},
+): ParsedYaml {
+  const text = withoutCodeFence(written);
   const lines = new LineCounter();
   const all = parseAllDocuments(text, {
     lineCounter: lines,
@@ -64,85 +70,99 @@ export function readDocument(written: string, { asWritten = false, prose = [] }:
     merge: true,
     ...(asWritten && TEXTS),
   });
-  const at = (offset: number, text: string): Problem => {
+  const at = (offset: number, text: string): LocatedConfigProblem => {
     const { line, col } = lines.linePos(offset);
     return { line: Math.max(1, line), column: Math.max(1, col), at: '', text };
   };
-  // A line --- at the beginning or the end parts the text from nothing.
+  // Ignore empty documents, which result from a `---` line at the beginning or end of the text.
   const [document, second] = all.filter(({ contents, errors }) => !isNothing(contents) || errors.length > 0);
   if (!document) return { document: parseAllDocuments('{}')[0]!, lines, value: null, doubts: [] };
-  const unseen = unseenCharacters(document, text, prose, at);
-  // Invisible characters also cause errors further on in the text, so they are reported first, alone.
-  if (unseen.refused.length > 0) throw new DocumentError(unseen.refused);
+  const unseen = findInvisibleCharacters(document, text, prose, at);
+  // Invisible characters also cause errors later in the text, so report them first and on their own.
+  if (unseen.refused.length > 0) throw new YamlDocumentError(unseen.refused);
   const found = [...document.errors, ...(second?.errors ?? [])].map((error) => at(error.pos[0], errorText(error)));
   found.push(...misreadTags(document, text, at), ...(text.includes('*') ? misreadAliases(document, at) : []));
   if (second)
     found.push(
-      at(second.contents?.range?.[0] ?? 0, 'another document begins here, after ---; put it into a file of its own'),
+      at(
+        second.contents?.range?.[0] ?? 0,
+        'a second YAML document starts here, after ---; remove it or move it to a separate file',
+      ),
     );
-  if (found.length > 0) throw new DocumentError(found.sort((a, b) => a.line - b.line || a.column - b.column));
-  keepNames(document);
+  if (found.length > 0) throw new YamlDocumentError(found.sort((a, b) => a.line - b.line || a.column - b.column));
+  keepKeysAsWritten(document);
   const value: unknown = document.toJS({ maxAliasCount: -1 });
-  if (valuesIn(value, new Map()) > VALUES_MAX) {
-    const text = `aliases such as this one stand for more than ${VALUES_MAX} values; expected fewer`;
-    throw new DocumentError([at(firstAlias(document), text)]);
+  if (countExpandedValues(value, new Map()) > VALUES_MAX) {
+    const text = `the YAML aliases in this file expand to more than ${VALUES_MAX} values; use fewer nested aliases`;
+    throw new YamlDocumentError([at(firstAlias(document), text)]);
   }
-  const cut = text.includes('#') ? cutPasswords(document, at) : [];
+  const cut = text.includes('#') ? findTruncatedPasswords(document, at) : [];
   return { document, lines, value, doubts: [...unseen.doubted, ...cut] };
 }
 
-/** Copied out of a web page with the line ``` before it and after it. Places stay as they are. */
-function withoutFence(text: string): string {
+/**
+ * Turns Markdown code fence lines, copied from a web page along with the text, into comments. Line and column numbers
+ * are preserved.
+ */
+function withoutCodeFence(text: string): string {
   return /^\s*```/.test(text) ? text.replace(/^```/gm, '#``') : text;
 }
 
-type At = (offset: number, text: string) => Problem;
+type At = (offset: number, text: string) => LocatedConfigProblem;
 
 function isNothing(contents: unknown): boolean {
   return contents === null || (isScalar(contents) && contents.value === null && (contents.source ?? '') === '');
 }
 
-const CURES: Partial<Record<YAMLError['code'], string>> = {
-  BAD_SCALAR_START: 'put quotes round the text',
-  BLOCK_AS_IMPLICIT_KEY: 'a text with a colon in it needs quotes',
-  TAB_AS_INDENT: 'write spaces',
+const FIX_HINTS: Partial<Record<YAMLError['code'], string>> = {
+  BAD_SCALAR_START: 'put the value in quotes',
+  BLOCK_AS_IMPLICIT_KEY: 'a value that contains a colon needs quotes',
+  TAB_AS_INDENT: 'indent with spaces',
 };
 
 function errorText({ code, message }: YAMLError): string {
-  const cure = CURES[code];
-  return `not valid YAML: ${message.split('\n')[0]!}${cure === undefined ? '' : `; ${cure}`}`;
+  const hint = FIX_HINTS[code];
+  return `not valid YAML: ${message.split('\n')[0]!}${hint === undefined ? '' : `; ${hint}`}`;
 }
 
-/** `password: !word` is an empty text with a tag, `password: &word` a name for nothing. */
-function misreadTags(document: Document, text: string, at: At): Problem[] {
+/**
+ * Finds values that YAML misreads as a tag or anchor. `password: !word` is an empty value with a tag, and `password:
+ * &word` is an anchor for an empty value.
+ */
+function misreadTags(document: Document, text: string, at: At): LocatedConfigProblem[] {
   const found = document.warnings
     .filter(({ code, pos }) => code === 'TAG_RESOLVE_FAILED' && !text.startsWith('!!', pos[0]))
-    .map(({ pos }) => at(pos[0], quoted('!', 'a tag')));
+    .map(({ pos }) => at(pos[0], needsQuotesMessage('!', 'a tag')));
   if (!text.includes('&')) return found;
   visit(document, {
     Scalar: (_, { anchor, range, value }) => {
       if (anchor === undefined || value !== null || !range) return;
       const start = text.lastIndexOf(`&${anchor}`, range[0]);
-      found.push(at(start, quoted('&', 'an anchor')));
+      found.push(at(start, needsQuotesMessage('&', 'an anchor')));
     },
   });
   return found;
 }
 
-/** The word itself may be a password: the place tells which it is. */
-const quoted = (sign: string, what: string): string =>
-  `YAML takes a word that begins with ${sign} for ${what}, not for text; put quotes round it`;
+/**
+ * Builds the message for a value that needs quotes. It omits the value, which may be a password; the position
+ * identifies it.
+ */
+const needsQuotesMessage = (sign: string, what: string): string =>
+  `YAML reads a value that starts with ${sign} as ${what}; put the value in quotes`;
 
-function misreadAliases(document: Document, at: At): Problem[] {
-  const found: Problem[] = [];
+function misreadAliases(document: Document, at: At): LocatedConfigProblem[] {
+  const found: LocatedConfigProblem[] = [];
   const known = new Set<string>();
   visit(document, (_, node, path) => {
     if (isAlias(node)) {
       const { source, range } = node;
       const isInside = path.some((above) => (above as Partial<Scalar>).anchor === source);
       if (known.has(source) && !isInside) return;
-      const why = isInside ? 'stands within what it is to repeat' : 'has no anchor (&) of its name before it';
-      found.push(at(range?.[0] ?? 0, `this alias (*) ${why}; a text that begins with * needs quotes`));
+      const why = isInside ? 'is inside the value that it refers to' : 'has no matching anchor (&) earlier in the file';
+      found.push(
+        at(range?.[0] ?? 0, `this YAML alias (*) ${why}; if you meant a value that starts with *, put it in quotes`),
+      );
     } else if ((node as Partial<Scalar> | null)?.anchor !== undefined) known.add((node as Scalar).anchor!);
   });
   return found;
@@ -159,55 +179,62 @@ function firstAlias(document: Document): number {
   return offset;
 }
 
-const LOST =
-  'no UTF-8 text from here on; save the file as UTF-8, or do: iconv -f WINDOWS-1252 -t UTF-8 FILE > NEW (-f names what it was saved as)';
+const INVALID_UTF8_MESSAGE =
+  'the text here is not valid UTF-8; save the file as UTF-8, or convert it (set -f to its current encoding): iconv -f WINDOWS-1252 -t UTF-8 FILE > NEW';
 
-/** Finds invisible characters. Comments may have any; within quotes they may be meant, and are only doubted. */
-function unseenCharacters(document: Document, text: string, prose: readonly string[], at: At) {
-  const refused: Problem[] = [];
-  const doubted: Problem[] = [];
-  // To walk through the document takes longer than to make it, and hardly any text has one.
-  if (!text.includes('\ufffd') && firstUnseen(text) === null) return { refused, doubted };
+/**
+ * Finds invisible characters. They are allowed in comments, cause a warning in quoted values, where they may be
+ * intended, and are errors elsewhere.
+ */
+function findInvisibleCharacters(document: Document, text: string, prose: readonly string[], at: At) {
+  const refused: LocatedConfigProblem[] = [];
+  const doubted: LocatedConfigProblem[] = [];
+  // Check the raw text first, because walking the document takes longer than parsing it and few files contain such
+  // characters.
+  if (!text.includes('\ufffd') && findInvisibleCharacter(text) === null) return { refused, doubted };
   visit(document, {
     Scalar: (_, node, path) => {
       if (!node.range) return;
       const [start, end] = node.range;
       const source = text.slice(start, end);
       const lost = source.indexOf('\ufffd');
-      if (lost >= 0) refused.push(at(start + lost, LOST));
+      if (lost >= 0) refused.push(at(start + lost, INVALID_UTF8_MESSAGE));
       const pair = path.at(-1);
       const isProse =
         isPair(pair) && pair.value === node && isScalar(pair.key) && prose.includes(String(pair.key.value));
-      const unseen = isProse ? null : firstUnseen(source);
+      const unseen = isProse ? null : findInvisibleCharacter(source);
       if (unseen === null) return;
       const { index, name } = unseen;
       const isPlain = node.type === 'PLAIN';
-      const said = isPlain
-        ? `${name} stands here; remove it`
-        : `${name} stands in this text; remove it if it is not meant`;
-      (isPlain ? refused : doubted).push(at(start + index, said));
+      const message = isPlain
+        ? `the file contains ${name} here; remove it`
+        : `this value contains ${name}; remove it unless it is intended`;
+      (isPlain ? refused : doubted).push(at(start + index, message));
     },
   });
   return { refused, doubted };
 }
 
-/** `password: one #two` is `one` and a comment. */
-function cutPasswords(document: Document, at: At): Problem[] {
-  const found: Problem[] = [];
+/** Finds passwords that a comment cuts short. In `password: one #two`, the value is only `one`. */
+function findTruncatedPasswords(document: Document, at: At): LocatedConfigProblem[] {
+  const found: LocatedConfigProblem[] = [];
   visit(document, {
     Pair: (_, { key, value }) => {
       if (!isScalar(key) || !/pass/i.test(String(key.value)) || !isScalar(value)) return;
       if (value.type !== 'PLAIN' || !/^\S/.test(value.comment ?? '') || !value.range) return;
       found.push(
-        at(value.range[1], 'the text ends here, before a #; put quotes round it if what follows is part of it'),
+        at(
+          value.range[1],
+          'the value ends here, because # starts a YAML comment; if the # is part of the value, put the value in quotes',
+        ),
       );
     },
   });
   return found;
 }
 
-/** A package 0800 is not called 800, nor 1e3 1000. */
-function keepNames(document: Document): void {
+/** Keeps mapping keys as they are written, so that a package named 0800 does not become 800, nor 1e3 become 1000. */
+function keepKeysAsWritten(document: Document): void {
   visit(document, {
     Pair: (_, { key }) => {
       if (isScalar(key) && typeof key.value !== 'string' && key.source) key.value = key.source;
@@ -215,12 +242,15 @@ function keepNames(document: Document): void {
   });
 }
 
-/** Counts the values as if every alias were written out. Counts are kept, so that the time grows with the file only. */
-function valuesIn(value: unknown, known: Map<unknown, number>): number {
+/**
+ * Counts the values as if every alias were expanded. Counts are cached, so that the time grows only with the size of
+ * the file.
+ */
+function countExpandedValues(value: unknown, known: Map<unknown, number>): number {
   if (typeof value !== 'object' || value === null) return 1;
   const before = known.get(value);
   if (before !== undefined) return before;
-  const count = Object.values(value).reduce<number>((sum, inner) => sum + valuesIn(inner, known), 1);
+  const count = Object.values(value).reduce<number>((sum, inner) => sum + countExpandedValues(inner, known), 1);
   known.set(value, count);
   return count;
 }

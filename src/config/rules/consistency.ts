@@ -1,139 +1,161 @@
-/** Rules between the parts of a cluster file whose form is right. Each rule is one function. */
-import { leaseMs } from '../membership/span.js';
-import { contains, isSingle, oneOfEach, unfitBeside } from './address.js';
-import { bonds, tooHeavy } from './bonds.js';
-import type { Cluster, ClusterNode, NodeNet, Package, Prefix } from './cluster.js';
-import { copyFindings } from './copy-rules.js';
-import { showDuration } from './duration.js';
-import { floatingEndpoints } from './etcd-hosts.js';
-import { fenceAgents } from './fence-parameters.js';
-import { macs } from './macs.js';
-import { programFindings } from './program-rules.js';
-import { tooSlow } from './serial-line.js';
-import { show, unknownWord, type FilePath, type Finding } from './problem.js';
-import { storageFindings } from './storage-rules.js';
+/**
+ * Checks that the sections of a syntactically valid configuration are consistent with each other. Each rule is one
+ * function.
+ */
+import { leaseMs } from '../../core/membership/lease-duration.js';
+import { prefixContains, isHostPrefix, firstPrefixPerSubnet, whyNotHostAddressInSubnets } from '../values/address.js';
+import { checkPackageDependencies, checkPackageWeight } from './package-constraints.js';
+import type { Cluster, ClusterNode, NodeNet, Package, IpPrefix } from '../cluster.js';
+import { checkCopyJobs } from './copy-rules.js';
+import { formatConfigDuration } from '../values/duration.js';
+import { checkEtcdOnFloatingAddress } from './etcd-hosts.js';
+import { checkFenceAgents } from './fence-parameters.js';
+import { checkFloatingMacs } from './macs.js';
+import { checkPackagePrograms } from './program-rules.js';
+import { whySerialTooSlow } from './serial-line.js';
+import { unknownNameMessage, type ConfigKeyPath, type ConfigFinding } from '../problem.js';
+import { checkStorageSettings } from './storage-rules.js';
 
-const showPrefix = ({ address, prefixLength }: Prefix): string => `${address}/${prefixLength}`;
+const showPrefix = ({ address, prefixLength }: IpPrefix): string => `${address}/${prefixLength}`;
 
-function nothing(cluster: Cluster): Finding[] {
-  const found: Finding[] = [];
+function checkNotEmpty(cluster: Cluster): ConfigFinding[] {
+  const found: ConfigFinding[] = [];
   if (cluster.nets.length === 0)
-    found.push({ path: ['nets'], text: 'no net; expected at least one, such as { public: {} }' });
-  if (cluster.nodes.length === 0) found.push({ path: ['nodes'], text: 'no node; expected at least one' });
+    found.push({ path: ['nets'], text: 'no network is defined; add at least one, such as { public: {} }' });
+  if (cluster.nodes.length === 0) found.push({ path: ['nodes'], text: 'no node is defined; add at least one' });
   return found;
 }
 
-/** A NIC is the primary of one net, or stands by, for one net or several. */
-function nicsOfNode(node: ClusterNode): Finding[] {
-  const found: Finding[] = [];
+/** Checks that each NIC is either the primary of one network or a standby for one or more networks. */
+function checkNodeNics(node: ClusterNode): ConfigFinding[] {
+  const found: ConfigFinding[] = [];
   const seen = new Map<string, { as: string; net: string; standsBy: boolean }>();
-  const claim = (nic: string, path: FilePath, as: string, net: string, standsBy: boolean): void => {
+  const claim = (nic: string, path: ConfigKeyPath, as: string, net: string, standsBy: boolean): void => {
     const before = seen.get(nic);
     if (before === undefined) seen.set(nic, { as, net, standsBy });
     else if (!before.standsBy || !standsBy || before.net === net)
       found.push({
         path,
-        text: `${nic} is already ${before.as} of ${node.name}; only a standby may serve several nets`,
+        text: `${nic} is already ${before.as} on ${node.name}; list each interface only once, unless it is a standby that several networks share`,
       });
   };
   for (const { net, primary, standby } of node.nets) {
-    const at: FilePath = ['nodes', node.name, net];
-    claim(primary, [...at, 'primary'], `the primary NIC of net ${net}`, net, false);
+    const at: ConfigKeyPath = ['nodes', node.name, net];
+    claim(primary, [...at, 'primary'], `the primary interface of network ${net}`, net, false);
     for (const [i, nic] of standby.entries()) {
       if (nic === primary)
-        found.push({ path: [...at, 'standby', i], text: `${nic} is the primary NIC itself; expected another NIC` });
-      else claim(nic, [...at, 'standby', i], `a standby NIC of net ${net}`, net, true);
+        found.push({
+          path: [...at, 'standby', i],
+          text: `${nic} is the primary interface and cannot also be its standby; choose another interface`,
+        });
+      else claim(nic, [...at, 'standby', i], `a standby interface of network ${net}`, net, true);
     }
   }
   if (node.nets.length === 0) {
     found.push({
       path: ['nodes', node.name],
       atKey: true,
-      text: `node ${node.name} has no net; expected at least one with its primary NIC`,
+      text: `node ${node.name} is not on any network; add at least one network with its primary interface`,
     });
   }
   return found;
 }
 
-/** What the poller goes by is of NICs, and so is one for nets that share a NIC. */
-const OF_NICS = ['failureDetection', 'upDelayMs', 'flapMax', 'flapWindowMs'] as const;
-const KEY_OF = {
+/**
+ * The network settings that NIC monitoring applies to a NIC as a whole. Networks that share a NIC must therefore have
+ * equal values for them.
+ */
+const PER_NIC_SETTINGS = ['failureDetection', 'upDelayMs', 'flapMax', 'flapWindowMs'] as const;
+const CONFIG_KEYS = {
   failureDetection: 'failureDetection',
   upDelayMs: 'upDelay',
   flapMax: 'flapMax',
   flapWindowMs: 'flapWindow',
 };
 
-/** A standby that serves two nets lies on one wire with both of their primaries: these two are one bridged net. */
-function sharedStandbys(cluster: Cluster): Finding[] {
-  const found: Finding[] = [];
-  const told = new Set<string>();
+/**
+ * Checks the networks that share a standby NIC. That NIC must be on the same layer 2 segment as the primary NICs of
+ * both, so the two networks are in effect bridged.
+ */
+function checkSharedStandbys(cluster: Cluster): ConfigFinding[] {
+  const found: ConfigFinding[] = [];
+  const reported = new Set<string>();
   for (const node of cluster.nodes) {
     for (const [i, one] of node.nets.entries()) {
       for (const other of node.nets.slice(i + 1)) {
         const at = other.standby.findIndex((nic) => one.standby.includes(nic));
-        if (at < 0 || told.has(`${one.net} ${other.net}`)) continue;
-        told.add(`${one.net} ${other.net}`);
-        const path: FilePath = ['nodes', node.name, other.net, 'standby', at];
-        found.push(...unlike(cluster, `${other.standby[at]!} of ${node.name}`, [one.net, other.net], path));
+        if (at < 0 || reported.has(`${one.net} ${other.net}`)) continue;
+        reported.add(`${one.net} ${other.net}`);
+        const path: ConfigKeyPath = ['nodes', node.name, other.net, 'standby', at];
+        found.push(
+          ...checkSharedSettings(cluster, `${other.standby[at]!} of ${node.name}`, [one.net, other.net], path),
+        );
       }
     }
   }
   return found;
 }
 
-function unlike(cluster: Cluster, nic: string, names: readonly [string, string], path: FilePath): Finding[] {
+function checkSharedSettings(
+  cluster: Cluster,
+  nic: string,
+  names: readonly [string, string],
+  path: ConfigKeyPath,
+): ConfigFinding[] {
   const [one, other] = names.map((name) => cluster.nets.find((net) => net.name === name));
   if (!one || !other) return [];
-  const found: Finding[] = OF_NICS.filter((key) => one[key] !== other[key]).map((key) => ({
+  const found: ConfigFinding[] = PER_NIC_SETTINGS.filter((key) => one[key] !== other[key]).map((key) => ({
     path,
-    text: `${nic} stands by for ${one.name} and ${other.name}, which differ in ${KEY_OF[key]}; expected the same in both`,
+    text: `${nic} is a standby for the networks ${one.name} and ${other.name}, which have different values for ${CONFIG_KEYS[key]}; use the same value in both`,
   }));
   const following = [one, other].find((net) => net.mac === 'follow');
   if (following)
     found.push({
       path,
-      text: `${nic} stands by for ${one.name} and ${other.name}, and mac: follow of ${following.name} would give it a second MAC; remove that, or give each its own standby`,
+      text: `${nic} is a standby for the networks ${one.name} and ${other.name}, but the setting mac: follow on network ${following.name} needs a standby that is not shared; remove mac: follow, or give each network its own standby`,
     });
   return found;
 }
 
-/** Every address once in the whole file, and one that a host can have. */
-function addresses(cluster: Cluster): Finding[] {
-  const found: Finding[] = [];
+/** Checks that every address appears only once in the file and is valid for a host. */
+function addresses(cluster: Cluster): ConfigFinding[] {
+  const found: ConfigFinding[] = [];
   const seen = new Map<string, string>();
-  const claim = (prefix: Prefix, path: FilePath, as: string, others: Prefix[] = []): void => {
+  const claim = (prefix: IpPrefix, path: ConfigKeyPath, as: string, others: IpPrefix[] = []): void => {
     const before = seen.get(prefix.address);
     if (before !== undefined)
-      found.push({ path, text: `${prefix.address} is already ${before}; every address belongs to one` });
+      found.push({ path, text: `${prefix.address} is already ${before}; each address can be used only once` });
     else seen.set(prefix.address, as);
-    const unfit = unfitBeside(prefix, others);
-    if (unfit !== null) found.push({ path, text: `${unfit}; expected an address of one host` });
+    const unfit = whyNotHostAddressInSubnets(prefix, others);
+    if (unfit !== null) found.push({ path, text: `${unfit}; use an ordinary unicast host address` });
   };
   for (const node of cluster.nodes) {
     for (const { net, addresses: own } of node.nets) {
       for (const [i, prefix] of own.entries()) {
-        claim(prefix, ['nodes', node.name, net, 'address', i], `the stationary address of ${node.name} on net ${net}`);
+        claim(prefix, ['nodes', node.name, net, 'address', i], `the address of node ${node.name} on network ${net}`);
       }
     }
   }
-  const subnets = new Map<string, Prefix[]>();
+  const subnets = new Map<string, IpPrefix[]>();
   for (const [name, i, resource] of addressResources(cluster)) {
-    const path: FilePath = ['packages', name, 'resources', i, 'address'];
+    const path: ConfigKeyPath = ['packages', name, 'resources', i, 'address'];
     const { address, net } = resource;
     const key = `${net} ${address.family}`;
-    const others = subnets.get(key) ?? oneOfEach(prefixesOn(cluster, net, address.family));
+    const others = subnets.get(key) ?? firstPrefixPerSubnet(prefixesOn(cluster, net, address.family));
     subnets.set(key, others);
-    claim(address, path, `a floating address of package ${name}`, others);
+    claim(address, path, `a virtual IP of package ${name}`, others);
   }
   for (const net of cluster.nets) {
     for (const [i, target] of net.targets.entries()) {
       const before = seen.get(target.address);
-      const path: FilePath = ['nets', net.name, 'targets', i];
+      const path: ConfigKeyPath = ['nets', net.name, 'targets', i];
       if (before !== undefined)
-        found.push({ path, text: `${target.address} is ${before}; a target must be another machine` });
+        found.push({
+          path,
+          text: `${target.address} is ${before}; a ping target must be a machine outside the cluster, such as the router`,
+        });
       if (net.targets.findIndex((other) => other.address === target.address) < i) {
-        found.push({ path, text: `${target.address} is named twice` });
+        found.push({ path, text: `${target.address} is listed twice; remove one entry` });
       }
     }
   }
@@ -152,24 +174,25 @@ function isLinkLocal(address: string): boolean {
   return /^fe[89ab][0-9a-f]:/.test(address);
 }
 
-/** A target answers for the link only if no router stands between. */
-function targets(cluster: Cluster): Finding[] {
-  const found: Finding[] = [];
+/** Checks that each ping target is on-link, because a target behind a router proves nothing about the link. */
+function targets(cluster: Cluster): ConfigFinding[] {
+  const found: ConfigFinding[] = [];
   for (const net of cluster.nets) {
     for (const [i, target] of net.targets.entries()) {
       if (isLinkLocal(target.address)) continue;
-      const path: FilePath = ['nets', net.name, 'targets', i];
+      const path: ConfigKeyPath = ['nets', net.name, 'targets', i];
       const alone = { ...target, prefixLength: target.family === 4 ? 32 : 128 };
-      const unfit = unfitBeside(alone, prefixesOn(cluster, net.name, target.family));
-      if (unfit !== null) found.push({ path, text: `${unfit}; expected the address of another machine on the net` });
+      const unfit = whyNotHostAddressInSubnets(alone, prefixesOn(cluster, net.name, target.family));
+      if (unfit !== null)
+        found.push({ path, text: `${unfit}; use the address of another machine on the network, such as the router` });
       for (const { name, nets } of cluster.nodes) {
-        // A /32 or /128 says nothing about what is on-link; the host's routes do.
-        const prefixes = prefixesOf(nets, net.name, target.family).filter((one) => !isSingle(one));
-        if (prefixes.length === 0 || prefixes.some((prefix) => contains(prefix, target.address))) continue;
+        // Skip /32 and /128 addresses, because for them only the host's routes show what is on-link.
+        const prefixes = prefixesOf(nets, net.name, target.family).filter((one) => !isHostPrefix(one));
+        if (prefixes.length === 0 || prefixes.some((prefix) => prefixContains(prefix, target.address))) continue;
         const have = prefixes.map(showPrefix).join(', ');
         found.push({
           path,
-          text: `${target.address} is not on-link for ${name}, which has ${have}; expected an address within that prefix`,
+          text: `the ping target ${target.address} is outside the subnet of node ${name} (${have}); choose a target in that subnet`,
         });
         break;
       }
@@ -178,42 +201,53 @@ function targets(cluster: Cluster): Finding[] {
   return found;
 }
 
-function prefixesOn({ nodes }: Cluster, net: string, family: 4 | 6): Prefix[] {
+function prefixesOn({ nodes }: Cluster, net: string, family: 4 | 6): IpPrefix[] {
   return nodes.flatMap(({ nets }) => prefixesOf(nets, net, family));
 }
 
-function prefixesOf(nets: readonly NodeNet[], net: string, family: 4 | 6): Prefix[] {
+function prefixesOf(nets: readonly NodeNet[], net: string, family: 4 | 6): IpPrefix[] {
   return nets.filter((it) => it.net === net).flatMap((it) => it.addresses.filter((prefix) => prefix.family === family));
 }
 
-function quorum(cluster: Cluster): Finding[] {
+function quorum(cluster: Cluster): ConfigFinding[] {
   const hasArbiter = typeof cluster.quorum === 'object' && cluster.quorum.arbiter !== undefined;
   if (cluster.nodes.length !== 2 || cluster.packages.length === 0 || hasArbiter || cluster.quorum === 'none') return [];
   return [
     {
       path: cluster.quorum === undefined ? ['packages'] : ['quorum'],
       atKey: true,
-      text: 'two nodes with packages and no arbiter: neither has a majority alone; expected quorum: { arbiter: ... }, or quorum: none (both may then serve at once while they cannot hear each other)',
+      text: 'a two-node cluster with packages needs an arbiter (tie-breaker), because neither node has a majority alone; add quorum: { arbiter: ... }, or set quorum: none to accept split brain when the nodes lose contact',
     },
   ];
 }
 
-/** `quorum: none` is for two nodes only: of three or more, a majority can decide who serves. */
-function withoutQuorum(cluster: Cluster): Finding[] {
+/**
+ * Checks that `quorum: none` is used with at most two nodes. With three or more, a majority can decide which node
+ * serves.
+ */
+function checkQuorumNone(cluster: Cluster): ConfigFinding[] {
   if (cluster.quorum !== 'none' || cluster.nodes.length <= 2 || cluster.packages.length === 0) return [];
   const count = cluster.nodes.length;
-  return [{ path: ['quorum'], text: `none is for two nodes; ${count} have a majority: remove it, or name an arbiter` }];
+  return [
+    {
+      path: ['quorum'],
+      text: `quorum: none is allowed for at most two nodes, and this cluster has ${count}; remove it to use a majority of the nodes, or configure an arbiter`,
+    },
+  ];
 }
 
-/** The kernel removes addresses at whole seconds, up to one late. */
+/**
+ * The minimum safety margin if the configuration has `fence: lifetime`, with which virtual IPs expire through their
+ * address lifetimes. The kernel removes expired addresses at whole seconds, up to one second late.
+ */
 const LIFETIME_MARGIN_MIN_MS = 1100;
 
-function lifetime(cluster: Cluster): Finding[] {
+function checkLifetimeFence(cluster: Cluster): ConfigFinding[] {
   if (cluster.fence !== 'lifetime') return [];
   const { marginMs, nodeTimeoutMs, heartbeatMs } = cluster.timing;
-  const path: FilePath = ['fence'];
+  const path: ConfigKeyPath = ['fence'];
   if (marginMs < LIFETIME_MARGIN_MIN_MS) {
-    const text = `lifetime: the kernel removes an address up to a second late, so margin must be at least 1.1s; found ${showDuration(marginMs)}; expected timing: { margin: 1100ms, nodeTimeout: 3s } or longer`;
+    const text = `fence: lifetime needs a timing margin of at least 1.1s, because the kernel can remove an expired address a second late, but margin is ${formatConfigDuration(marginMs)}; set timing: { margin: 1100ms, nodeTimeout: 3s } or longer`;
     return [{ path, text }];
   }
   const longestMs = leaseMs(cluster.timing);
@@ -221,71 +255,81 @@ function lifetime(cluster: Cluster): Finding[] {
   return [
     {
       path,
-      text: `lifetime: addresses live for whole seconds, but nodeTimeout ${showDuration(nodeTimeoutMs)} and margin ${showDuration(marginMs)} leave a lease of ${showDuration(Math.floor(longestMs))}; it must last a second and two heartbeats (${showDuration(1000 + 2 * heartbeatMs)}): raise nodeTimeout`,
+      text: `fence: lifetime needs a lease of at least one second plus two heartbeats (${formatConfigDuration(1000 + 2 * heartbeatMs)}), but nodeTimeout ${formatConfigDuration(nodeTimeoutMs)} and margin ${formatConfigDuration(marginMs)} give a lease of ${formatConfigDuration(Math.floor(longestMs))}; increase nodeTimeout`,
     },
   ];
 }
 
-function known(what: string, name: string, names: readonly string[], path: FilePath): Finding[] {
-  return names.includes(name) ? [] : [{ path, text: unknownWord(what, name, names) }];
+function checkKnownName(what: string, name: string, names: readonly string[], path: ConfigKeyPath): ConfigFinding[] {
+  return names.includes(name) ? [] : [{ path, text: unknownNameMessage(what, name, names) }];
 }
 
-function twice(names: readonly string[], path: FilePath): Finding[] {
+function checkDuplicates(names: readonly string[], path: ConfigKeyPath): ConfigFinding[] {
   return names.flatMap((name, i) =>
-    names.indexOf(name) < i ? [{ path: [...path, i], text: `${name} is named twice` }] : [],
+    names.indexOf(name) < i ? [{ path: [...path, i], text: `${name} is listed twice; remove one entry` }] : [],
   );
 }
 
-function packages(cluster: Cluster): Finding[] {
+function packages(cluster: Cluster): ConfigFinding[] {
   const nodes = cluster.nodes.map(({ name }) => name);
   const nets = cluster.nets.map(({ name }) => name);
   const all = cluster.packages;
   const names = all.map(({ name }) => name);
   return all.flatMap((candidate) => {
-    const at: FilePath = ['packages', candidate.name];
+    const at: ConfigKeyPath = ['packages', candidate.name];
     return [
-      ...twice(candidate.nodes, [...at, 'nodes']),
-      ...candidate.nodes.flatMap((node, i) => known('node', node, nodes, [...at, 'nodes', i])),
+      ...checkDuplicates(candidate.nodes, [...at, 'nodes']),
+      ...candidate.nodes.flatMap((node, i) => checkKnownName('node', node, nodes, [...at, 'nodes', i])),
       ...(['dependsOn', 'excludes'] as const).flatMap((key) =>
         candidate[key].flatMap((other, i) =>
           other === candidate.name
-            ? [{ path: [...at, key, i], text: `${other} names itself` }]
-            : known('package', other, names, [...at, key, i]),
+            ? [{ path: [...at, key, i], text: `package ${other} cannot list itself in ${key}; remove the entry` }]
+            : checkKnownName('package', other, names, [...at, key, i]),
         ),
       ),
-      ...bonds(candidate, all, at),
-      ...tooHeavy(candidate, cluster, at),
+      ...checkPackageDependencies(candidate, all, at),
+      ...checkPackageWeight(candidate, cluster, at),
       ...resourceNets(candidate, cluster, nets, at),
     ];
   });
 }
 
-function resourceNets(candidate: Package, cluster: Cluster, nets: readonly string[], at: FilePath): Finding[] {
+function resourceNets(
+  candidate: Package,
+  cluster: Cluster,
+  nets: readonly string[],
+  at: ConfigKeyPath,
+): ConfigFinding[] {
   return candidate.resources.flatMap((resource, i) => {
     if (resource.kind !== 'address') return [];
-    const path: FilePath = [...at, 'resources', i, 'net'];
+    const path: ConfigKeyPath = [...at, 'resources', i, 'net'];
     const without = cluster.nodes.find(
       ({ name, nets: has }) => candidate.nodes.includes(name) && !has.some(({ net }) => net === resource.net),
     );
-    if (!nets.includes(resource.net)) return known('net', resource.net, nets, path);
+    if (!nets.includes(resource.net)) return checkKnownName('network', resource.net, nets, path);
     if (!without) return [];
-    return [{ path, text: `${without.name} may run ${candidate.name} but has no NIC on net ${resource.net}` }];
+    return [
+      {
+        path,
+        text: `node ${without.name} is listed for package ${candidate.name} but has no interface on network ${resource.net}; add an interface, or remove the node from the package`,
+      },
+    ];
   });
 }
 
-function slowLine(cluster: Cluster, { name, serial }: ClusterNode): Finding[] {
-  const text = leaseMs(cluster.timing) > 0 ? tooSlow(cluster, serial!.baud) : null;
+function checkSerialSpeed(cluster: Cluster, { name, serial }: ClusterNode): ConfigFinding[] {
+  const text = leaseMs(cluster.timing) > 0 ? whySerialTooSlow(cluster, serial!.baud) : null;
   return text === null ? [] : [{ path: ['nodes', name, 'serial'], text }];
 }
 
-function serialLines(cluster: Cluster): Finding[] {
+function serialLines(cluster: Cluster): ConfigFinding[] {
   const withLine = cluster.nodes.filter(({ serial }) => serial);
   if (withLine.length === 0) return [];
   if (cluster.nodes.length !== 2) {
     return withLine.map(({ name }) => ({
       path: ['nodes', name, 'serial'],
       atKey: true,
-      text: `a serial line joins two nodes; this cluster has ${cluster.nodes.length}`,
+      text: `a serial line can be used only in a two-node cluster, and this cluster has ${cluster.nodes.length}; remove serial`,
     }));
   }
   const [first, second] = cluster.nodes;
@@ -294,7 +338,7 @@ function serialLines(cluster: Cluster): Finding[] {
     return [
       {
         path: ['nodes', second!.name, 'serial', 'baud'],
-        text: `${baud.second} here and ${baud.first} at ${first!.name}; expected the same at both`,
+        text: `the serial line is set to ${baud.second} baud on ${second!.name} but ${baud.first} baud on ${first!.name}; use the same speed on both nodes`,
       },
     ];
   }
@@ -304,49 +348,53 @@ function serialLines(cluster: Cluster): Finding[] {
         {
           path: ['nodes', missing.name],
           atKey: true,
-          text: `${missing.name} has no serial line, but the other node has`,
+          text: `node ${missing.name} has no serial line, but the other node has one; set serial on both nodes or on neither`,
         },
       ]
-    : slowLine(cluster, first!);
+    : checkSerialSpeed(cluster, first!);
 }
 
-function switches(cluster: Cluster): Finding[] {
+function switches(cluster: Cluster): ConfigFinding[] {
   const nics = cluster.nodes.flatMap((node) =>
     node.nets.flatMap(({ primary, standby }) => [primary, ...standby].map((nic) => `${node.name}.${nic}`)),
   );
   const seen = new Map<string, string>();
   return Object.entries(cluster.switches ?? {}).flatMap(([name, ports]) =>
-    ports.flatMap((port, i): Finding[] => {
-      const path: FilePath = ['switches', name, i];
+    ports.flatMap((port, i): ConfigFinding[] => {
+      const path: ConfigKeyPath = ['switches', name, i];
       const before = seen.get(port);
       seen.set(port, before ?? name);
-      if (before !== undefined) return [{ path, text: `${port} already hangs on ${before}; a NIC has one cable` }];
-      return nics.includes(port)
-        ? []
-        : [{ path, text: `${show(port)} is no NIC of this file; ${unknownWord('NIC', port, nics)}` }];
+      if (before !== undefined)
+        return [
+          {
+            path,
+            text: `${port} is already listed under switch ${before}; an interface can be connected to only one switch`,
+          },
+        ];
+      return nics.includes(port) ? [] : [{ path, text: unknownNameMessage('interface', port, nics) }];
     }),
   );
 }
 
-/** Everything that does not fit together. */
-export function inconsistencies(cluster: Cluster): Finding[] {
+/** Returns all inconsistencies in the configuration. */
+export function findInconsistencies(cluster: Cluster): ConfigFinding[] {
   return [
-    ...nothing(cluster),
-    ...cluster.nodes.flatMap(nicsOfNode),
-    ...sharedStandbys(cluster),
+    ...checkNotEmpty(cluster),
+    ...cluster.nodes.flatMap(checkNodeNics),
+    ...checkSharedStandbys(cluster),
     ...addresses(cluster),
-    ...macs(cluster),
+    ...checkFloatingMacs(cluster),
     ...targets(cluster),
     ...quorum(cluster),
-    ...withoutQuorum(cluster),
-    ...floatingEndpoints(cluster),
-    ...lifetime(cluster),
+    ...checkQuorumNone(cluster),
+    ...checkEtcdOnFloatingAddress(cluster),
+    ...checkLifetimeFence(cluster),
     ...packages(cluster),
-    ...programFindings(cluster),
-    ...storageFindings(cluster),
-    ...copyFindings(cluster),
+    ...checkPackagePrograms(cluster),
+    ...checkStorageSettings(cluster),
+    ...checkCopyJobs(cluster),
     ...serialLines(cluster),
-    ...fenceAgents(cluster),
+    ...checkFenceAgents(cluster),
     ...switches(cluster),
   ];
 }

@@ -1,17 +1,20 @@
 /**
- * Checks where the arbiter's etcd runs, by the addresses in its URLs: it must depend on no node and no floating address about
- * which it decides.
+ * Checks where the etcd arbiter runs, based on the addresses in its URLs. It must not depend on a node or floating
+ * address whose fate it helps to decide.
  */
-import { parseAddress } from './address.js';
-import { arbiterOf } from './arbiter.js';
-import type { Cluster, ClusterNode } from './cluster.js';
-import type { FilePath, Finding } from './problem.js';
+import { parseAddress } from '../values/address.js';
+import { configuredArbiter } from '../model/arbiter.js';
+import type { Cluster, ClusterNode } from '../cluster.js';
+import type { ConfigKeyPath, ConfigFinding } from '../problem.js';
 
-const ENDPOINTS: FilePath = ['quorum', 'arbiter', 'etcd', 'endpoints'];
+const ENDPOINTS: ConfigKeyPath = ['quorum', 'arbiter', 'etcd', 'endpoints'];
 
-/** One for each endpoint, addresses in canonical text. Empty: the arbiter is none, or a disk. */
+/**
+ * Returns the host of each etcd endpoint, with IP addresses in canonical form. The list is empty if there is no etcd
+ * arbiter.
+ */
 export function etcdHosts(cluster: Cluster): string[] {
-  const arbiter = arbiterOf(cluster);
+  const arbiter = configuredArbiter(cluster);
   if (arbiter?.kind !== 'etcd') return [];
   return arbiter.endpoints.map((endpoint) => {
     const host = new URL(endpoint).hostname.replace(/^\[|\]$/g, '');
@@ -19,33 +22,36 @@ export function etcdHosts(cluster: Cluster): string[] {
   });
 }
 
-/** The node that has that address; undefined: none. */
-export function nodeAt({ nodes }: Cluster, host: string): ClusterNode | undefined {
+/** Returns the node that is configured with that address, or undefined if there is none. */
+export function nodeWithAddress({ nodes }: Cluster, host: string): ClusterNode | undefined {
   return nodes.find(({ nets }) => nets.some(({ addresses }) => addresses.some(({ address }) => address === host)));
 }
 
-/** Nodes of which each takes the arbiter along when it fails: an etcd of one member, or of two, bears no loss. */
-export function nodesWithArbiter(cluster: Cluster): string[] {
-  const homes = etcdHosts(cluster).map((host) => nodeAt(cluster, host));
+/**
+ * Returns the nodes whose failure would also take down the arbiter. An etcd cluster of one or two members cannot
+ * survive the loss of any.
+ */
+export function nodesHostingArbiter(cluster: Cluster): string[] {
+  const homes = etcdHosts(cluster).map((host) => nodeWithAddress(cluster, host));
   const names = [...new Set(homes.flatMap((node) => node?.name ?? []))];
   return homes.includes(undefined) || names.length > 2 ? [] : names;
 }
 
-export function floatingEndpoints(cluster: Cluster): Finding[] {
-  return etcdHosts(cluster).flatMap((host, i): Finding[] => {
+export function checkEtcdOnFloatingAddress(cluster: Cluster): ConfigFinding[] {
+  return etcdHosts(cluster).flatMap((host, i): ConfigFinding[] => {
     const owner = cluster.packages.find(({ resources }) =>
       resources.some((resource) => resource.kind === 'address' && resource.address.address === host),
     );
     if (!owner) return [];
-    const text = `${host} is a floating address of package ${owner.name}, which nobody serves before the arbiter has voted; expected an address of another machine`;
+    const text = `${host} is a virtual IP of package ${owner.name}, which may need the arbiter's vote before it can start; use the address of an etcd server outside the cluster`;
     return [{ path: [...ENDPOINTS, i], text }];
   });
 }
 
-/** A warning. */
-export function mortalArbiter(cluster: Cluster): Finding[] {
-  const names = nodesWithArbiter(cluster);
+/** Warns if the etcd arbiter runs on cluster nodes and would fail together with one of them. */
+export function warnEtcdOnClusterNode(cluster: Cluster): ConfigFinding[] {
+  const names = nodesHostingArbiter(cluster);
   if (names.length === 0) return [];
-  const text = `when ${names.join(' or ')} fails the arbiter fails, too, just when its vote is needed; run etcd on another machine`;
+  const text = `the etcd arbiter runs on a cluster node, so it fails together with ${names.join(' or ')}, just when its vote is needed; run etcd on a machine outside the cluster`;
   return [{ path: ENDPOINTS, text }];
 }

@@ -1,19 +1,22 @@
-/** Rules for MACs of floating addresses: locally administered, and each used by one package on one net only. */
-import { isMacvlanName, macvlanName } from '../frame/macvlan.js';
-import type { Cluster } from './cluster.js';
-import type { FilePath, Finding } from './problem.js';
+/**
+ * Checks the MAC addresses of floating addresses. Each must be locally administered and be used by only one package on
+ * one network.
+ */
+import { isMacvlanName, macvlanName } from '../../core/wire/macvlan.js';
+import type { Cluster } from '../cluster.js';
+import type { ConfigKeyPath, ConfigFinding } from '../problem.js';
 
-/** The U/L bit (IEEE 802-2014, 8.2.2): set where no manufacturer gave the MAC. */
+/** The U/L bit (IEEE 802-2014, 8.2.2), which is set in a MAC address that no manufacturer assigned. */
 const LOCAL_BIT = 0x02;
 
-/** Switches forget a MAC that was silent for so long (IEEE 802.1Q table 8-6, recommended value). */
-const AGEING_MS = 300_000;
+/** The time after which switches forget a silent MAC address (IEEE 802.1Q table 8-6, recommended value). */
+const AGING_MS = 300_000;
 
 interface Use {
   package: string;
   net: string;
   mac: string;
-  path: FilePath;
+  path: ConfigKeyPath;
 }
 
 function usesOf(cluster: Cluster): Use[] {
@@ -25,29 +28,32 @@ function usesOf(cluster: Cluster): Use[] {
   );
 }
 
-export function macs(cluster: Cluster): Finding[] {
-  const found: Finding[] = [];
+export function checkFloatingMacs(cluster: Cluster): ConfigFinding[] {
+  const found: ConfigFinding[] = [];
   const first = new Map<string, Use>();
   for (const use of usesOf(cluster)) {
     const { mac, path } = use;
     if ((parseInt(mac.slice(0, 2), 16) & LOCAL_BIT) === 0) {
       const local = (parseInt(mac.slice(0, 2), 16) | LOCAL_BIT).toString(16).padStart(2, '0');
-      const text = `${mac} may be some card's; expected a locally administered MAC, such as ${local}${mac.slice(2)}`;
+      const text = `${mac} is in a range assigned to manufacturers and could belong to a real interface; use a locally administered MAC address, such as ${local}${mac.slice(2)}`;
       found.push({ path, text });
     }
     const before = first.get(mac);
     if (before === undefined) first.set(mac, use);
     else if (before.package !== use.package || before.net !== use.net) {
-      const text = `${mac} is already that of package ${before.package} on net ${before.net}; addresses share a MAC within one package and net only`;
+      const text = `${mac} is already used by package ${before.package} on network ${before.net}; virtual IPs can share a MAC address only within one package and network`;
       found.push({ path, text });
     }
   }
-  return [...found, ...names(cluster, [...first.values()])];
+  return [...found, ...checkMacvlanNames(cluster, [...first.values()])];
 }
 
-/** Macvlans get names of their own, from card and MAC. */
-function names(cluster: Cluster, uses: readonly Use[]): Finding[] {
-  const found: Finding[] = [];
+/**
+ * Checks that the macvlan names, which are derived from NIC and MAC, collide neither with each other nor with
+ * configured NICs.
+ */
+function checkMacvlanNames(cluster: Cluster, uses: readonly Use[]): ConfigFinding[] {
+  const found: ConfigFinding[] = [];
   for (const { name: node, nets } of cluster.nodes) {
     const taken = new Map<string, string>();
     for (const { net, primary, standby } of nets) {
@@ -55,7 +61,7 @@ function names(cluster: Cluster, uses: readonly Use[]): Finding[] {
         if (isMacvlanName(nic))
           found.push({
             path: ['nodes', node, net],
-            text: `${nic} is a name that baton gives to its own devices; expected another NIC`,
+            text: `the interface name ${nic} is reserved for the macvlan devices that baton creates; use another interface, or rename this one`,
           });
         for (const { mac, path } of uses.filter((use) => use.net === net)) {
           const name = macvlanName(nic, mac);
@@ -63,7 +69,7 @@ function names(cluster: Cluster, uses: readonly Use[]): Finding[] {
           if (other !== undefined && other !== mac)
             found.push({
               path,
-              text: `${mac} and ${other} would share the device ${name} on ${node}; choose another MAC`,
+              text: `the MAC addresses ${mac} and ${other} would get the same macvlan device name (${name}) on ${node}; change one of them`,
             });
           taken.set(name, mac);
         }
@@ -73,24 +79,30 @@ function names(cluster: Cluster, uses: readonly Use[]): Finding[] {
   return found;
 }
 
-/** Warnings: a MAC under which nobody sends for long is forgotten by switches, and its frames go everywhere. */
-export function silentMacs(cluster: Cluster): Finding[] {
-  return cluster.nets.flatMap(({ name, announceEveryMs }): Finding[] => {
-    if (announceEveryMs <= AGEING_MS / 2 || !usesOf(cluster).some(({ net }) => net === name)) return [];
+/** Warns if announcements are so rare that switches may forget a floating MAC address and flood its frames to all ports. */
+export function warnMacAging(cluster: Cluster): ConfigFinding[] {
+  return cluster.nets.flatMap(({ name, announceEveryMs }): ConfigFinding[] => {
+    if (announceEveryMs <= AGING_MS / 2 || !usesOf(cluster).some(({ net }) => net === name)) return [];
     const text =
-      'addresses with a MAC of their own: switches forget a MAC after 300s; expected announceEvery of 150s at most';
+      'switches forget a MAC address after 300s without traffic, and virtual IPs on this network have their own MAC addresses; set announceEvery to 150s or less';
     return [{ path: ['nets', name, 'announceEvery'], text }];
   });
 }
 
-/** Warnings: where the MAC moves in a local switch. */
-export function followingMacs(cluster: Cluster): Finding[] {
-  return cluster.nets.flatMap(({ name, mac }): Finding[] => {
+/**
+ * Warns if a network is configured to move the MAC address to the standby NIC on failover (`mac: follow`), but no node
+ * has a standby NIC on that network.
+ */
+export function warnMacFollowWithoutStandby(cluster: Cluster): ConfigFinding[] {
+  return cluster.nets.flatMap(({ name, mac }): ConfigFinding[] => {
     if (mac !== 'follow') return [];
     const hasStandby = cluster.nodes.some(({ nets }) => nets.some((own) => own.net === name && own.standby.length > 0));
     if (hasStandby) return [];
     return [
-      { path: ['nets', name, 'mac'], text: 'follow, but no node has a standby on this net: there is nowhere to go' },
+      {
+        path: ['nets', name, 'mac'],
+        text: 'mac: follow has no effect, because no node has a standby interface on this network; add a standby or remove the setting',
+      },
     ];
   });
 }

@@ -1,74 +1,106 @@
-/** Checks `dependsOn`, `excludes` and `weight` of packages: there must be a node that can meet them all. */
-import type { Cluster, Package } from './cluster.js';
-import type { FilePath, Finding } from './problem.js';
+/** Checks a package's `dependsOn` and `excludes`. Together with its `weight`, they must be satisfiable on some node. */
+import type { Cluster, Package } from '../cluster.js';
+import type { ConfigKeyPath, ConfigFinding } from '../problem.js';
 
-export function bonds(candidate: Package, all: readonly Package[], at: FilePath): Finding[] {
-  return [...both(candidate, at), ...unplaceable(candidate, all, at), ...circle(candidate, all, at)];
+export function checkPackageDependencies(
+  candidate: Package,
+  all: readonly Package[],
+  at: ConfigKeyPath,
+): ConfigFinding[] {
+  return [
+    ...checkDependsAndExcludes(candidate, at),
+    ...checkCommonNode(candidate, all, at),
+    ...checkCycle(candidate, all, at),
+  ];
 }
 
-function both({ dependsOn, excludes }: Package, at: FilePath): Finding[] {
+function checkDependsAndExcludes({ dependsOn, excludes }: Package, at: ConfigKeyPath): ConfigFinding[] {
   return excludes.flatMap((other, i) =>
     dependsOn.includes(other)
-      ? [{ path: [...at, 'excludes', i], text: `${other} is also in dependsOn; expected one of the two` }]
+      ? [
+          {
+            path: [...at, 'excludes', i],
+            text: `package ${other} is listed in both dependsOn and excludes; remove it from one of them`,
+          },
+        ]
       : [],
   );
 }
 
-/** The package and all that it needs, directly or not. They run on one node, so there must be a node that suits them all. */
-function withNeeded(candidate: Package, all: readonly Package[]): Package[] {
+/**
+ * Returns the package and all of its direct and indirect dependencies. They run on the same node, so one node must suit
+ * them all.
+ */
+function withDependencies(candidate: Package, all: readonly Package[]): Package[] {
   if (candidate.dependsOn.length === 0) return [candidate];
   const needed = new Set([candidate.name]);
   for (const name of needed) for (const other of all.find((it) => it.name === name)?.dependsOn ?? []) needed.add(other);
   return all.filter(({ name }) => needed.has(name));
 }
 
-export function tooHeavy(candidate: Package, { nodes, packages }: Cluster, at: FilePath): Finding[] {
-  const group = withNeeded(candidate, packages);
+export function checkPackageWeight(
+  candidate: Package,
+  { nodes, packages }: Cluster,
+  at: ConfigKeyPath,
+): ConfigFinding[] {
+  const group = withDependencies(candidate, packages);
   const suiting = nodes.filter(({ name }) => group.every((one) => one.nodes.includes(name)));
   const most = Math.max(...suiting.map(({ capacity }) => capacity ?? Infinity));
   const weight = group.reduce((sum, one) => sum + one.weight, 0);
   if (suiting.length === 0 || weight <= most) return [];
   const names = group.map(({ name }) => name).join(', ');
-  const what = group.length === 1 ? `${names} weighs` : `${names} run on one node and weigh`;
-  return [{ path: [...at, 'weight'], text: `${what} ${weight}, but no node for that takes more than ${most}` }];
+  const what =
+    group.length === 1
+      ? `package ${names} has a weight of`
+      : `packages ${names} must run on the same node and have a total weight of`;
+  return [
+    {
+      path: [...at, 'weight'],
+      text: `${what} ${weight}, but the largest capacity of an eligible node is ${most}; lower the weight or raise the capacity`,
+    },
+  ];
 }
 
-function unplaceable(candidate: Package, all: readonly Package[], at: FilePath): Finding[] {
-  const group = withNeeded(candidate, all);
+function checkCommonNode(candidate: Package, all: readonly Package[], at: ConfigKeyPath): ConfigFinding[] {
+  const group = withDependencies(candidate, all);
   if (group.length < 2) return [];
   const names = group.map(({ name }) => name).join(', ');
   for (const { name, excludes } of group)
     for (const other of excludes)
       if (group.some((it) => it.name === other) && !group.find((it) => it.name === name)!.dependsOn.includes(other))
         return [
-          { path: [...at, 'dependsOn'], atKey: true, text: `${names} run on one node, but ${name} excludes ${other}` },
+          {
+            path: [...at, 'dependsOn'],
+            atKey: true,
+            text: `packages ${names} must run on the same node because of dependsOn, but ${name} excludes ${other}; remove the dependency or the exclusion`,
+          },
         ];
   if (candidate.nodes.some((node) => group.every(({ nodes }) => nodes.includes(node)))) return [];
   return [
     {
       path: [...at, 'dependsOn'],
       atKey: true,
-      text: `${names} run on one node, but there is none on which all of them may run`,
+      text: `packages ${names} must run on the same node because of dependsOn, but their nodes lists have no node in common; add a common node`,
     },
   ];
 }
 
-/** Finds packages that depend on each other in a circle. It is reported once, at the one that comes first in the file. */
-function circle(start: Package, all: readonly Package[], at: FilePath): Finding[] {
+/** Finds a circular dependency between packages. It is reported once, at the package that comes first in the file. */
+function checkCycle(start: Package, all: readonly Package[], at: ConfigKeyPath): ConfigFinding[] {
   const order = all.map(({ name }) => name);
-  const way = [start.name];
-  const tried = new Set(way);
+  const chain = [start.name];
+  const tried = new Set(chain);
   let found: string[] | null = null;
   const walk = (from: Package): void => {
     for (const name of from.dependsOn) {
       if (found) return;
-      if (name === start.name) found = [...way, name];
+      if (name === start.name) found = [...chain, name];
       const next = all.find((it) => it.name === name);
       if (!next || tried.has(name) || order.indexOf(name) < order.indexOf(start.name)) continue;
       tried.add(name);
-      way.push(name);
+      chain.push(name);
       walk(next);
-      way.pop();
+      chain.pop();
     }
   };
   walk(start);
@@ -78,7 +110,7 @@ function circle(start: Package, all: readonly Package[], at: FilePath): Finding[
     {
       path: [...at, 'dependsOn'],
       atKey: true,
-      text: `packages depend on each other in a circle: ${steps.join(' → ')}`,
+      text: `the packages have a circular dependency: ${steps.join(' → ')}; remove one of these dependencies`,
     },
   ];
 }

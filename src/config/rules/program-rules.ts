@@ -1,63 +1,83 @@
-/** What a package with programs must say, and what one without must not. */
-import type { Cluster, Package } from './cluster.js';
-import type { Finding } from './problem.js';
-import { isStorage } from './program-schema.js';
+/** Checks the settings that a package with programs must have, and that a package without programs must not have. */
+import type { Cluster, Package } from '../cluster.js';
+import type { ConfigFinding } from '../problem.js';
+import { isStorageResource } from '../schema/program-schema.js';
 
-export function programFindings({ packages }: Cluster): Finding[] {
+export function checkPackagePrograms({ packages }: Cluster): ConfigFinding[] {
   return [
-    ...packages.flatMap(keysOf),
-    ...packages.flatMap(warmPrograms),
-    ...sharedUnits(packages),
-    ...hostnames(packages),
+    ...packages.flatMap(checkProgramKeys),
+    ...packages.flatMap(checkWarmPrograms),
+    ...checkSharedUnits(packages),
+    ...checkHostnames(packages),
   ];
 }
 
-function keysOf(one: Package): Finding[] {
+function checkProgramKeys(one: Package): ConfigFinding[] {
   const at = ['packages', one.name];
   if (one.resources.every(({ kind }) => kind === 'address'))
     return (['exclusive', 'answers', 'onFailure'] as const)
       .filter((key) => one[key] !== undefined)
-      .map((key) => ({ path: [...at, key], atKey: true, text: `${key} is about programs, and ${one.name} has none` }));
+      .map((key) => ({
+        path: [...at, key],
+        atKey: true,
+        text: `${key} applies only to programs, and package ${one.name} has none; remove the key`,
+      }));
   if (one.exclusive !== undefined) return [];
-  const text = `${one.name} has programs, so it must say whether they may run on two nodes for a moment; expected exclusive: false if that does no harm (a web server), true if it does (a database, a shared disk)`;
+  const text = `package ${one.name} has programs, so it needs the exclusive key; set exclusive: false if they can safely run on two nodes for a moment (a web server), or exclusive: true if they cannot (a database, a shared disk)`;
   return [{ path: at, atKey: true, text }];
 }
 
-/** Halting the one package would stop the unit under the other. */
-function sharedUnits(packages: readonly Package[]): Finding[] {
+/** Checks that no systemd unit belongs to two packages, because stopping one package would stop the other's unit. */
+function checkSharedUnits(packages: readonly Package[]): ConfigFinding[] {
   const owners = new Map<string, string>();
   return packages.flatMap(({ name, resources }) =>
-    resources.flatMap((resource, i): Finding[] => {
+    resources.flatMap((resource, i): ConfigFinding[] => {
       if (resource.kind !== 'systemd') return [];
       const unit = resource.commands.start.at(-1)!.replace(/\.service$/, '');
       const owner = owners.get(unit);
       owners.set(unit, owner ?? name);
       if (owner === undefined) return [];
       return [
-        { path: ['packages', name, 'resources', i, 'systemd'], text: `the unit ${unit} belongs to ${owner} already` },
+        {
+          path: ['packages', name, 'resources', i, 'systemd'],
+          text: `the systemd unit ${unit} already belongs to package ${owner}; list each unit only once`,
+        },
       ];
     }),
   );
 }
 
-function warmPrograms({ name, resources }: Package): Finding[] {
-  return resources.flatMap((resource, i): Finding[] => {
+function checkWarmPrograms({ name, resources }: Package): ConfigFinding[] {
+  return resources.flatMap((resource, i): ConfigFinding[] => {
     if (resource.kind === 'address' || !resource.warm) return [];
     const path = ['packages', name, 'resources', i, 'warm'];
-    if (isStorage(resource)) return [{ path, text: 'storage cannot be warm: that would use it on all nodes at once' }];
+    if (isStorageResource(resource))
+      return [
+        {
+          path,
+          text: 'a storage resource cannot have warm: true, because that setting keeps it active on all nodes at once; remove the warm key',
+        },
+      ];
     const isFirst = !resource.deferred && resources.slice(0, i).every((it) => it.kind !== 'address' && it.warm);
-    return isFirst ? [] : [{ path, text: 'a warm program runs before all else: put it first, and do not defer it' }];
+    return isFirst
+      ? []
+      : [
+          {
+            path,
+            text: 'a program with warm: true also runs on standby nodes, so it must start first; move it to the top of the resources list, and do not set deferred: true on it',
+          },
+        ];
   });
 }
 
-/** A host has one name. */
-function hostnames(packages: readonly Package[]): Finding[] {
+/** Checks that two packages that set the host name cannot run on the same node, because a host has only one name. */
+function checkHostnames(packages: readonly Package[]): ConfigFinding[] {
   const naming = packages.filter(({ resources }) => resources.some((it) => 'hostname' in it));
   const mayMeet = (a: Package, b: Package): boolean =>
     a.nodes.some((node) => b.nodes.includes(node)) && !a.excludes.includes(b.name) && !b.excludes.includes(a.name);
-  return naming.flatMap((one, i): Finding[] => {
+  return naming.flatMap((one, i): ConfigFinding[] => {
     const other = naming.slice(0, i).find((it) => mayMeet(one, it))?.name;
-    const text = `${other} sets the host name, too; expected excludes: [${other}]`;
+    const text = `packages ${one.name} and ${other} both set the host name and could run on the same node; add excludes: [${other}]`;
     return other === undefined ? [] : [{ path: ['packages', one.name], atKey: true, text }];
   });
 }

@@ -1,51 +1,58 @@
 /**
- * Checks that a serial line is fast enough for the timing. When two nodes have no other path, the coordinator's message, its
- * answer and the lease go over it one after the other, and the line may be busy for half of the time only.
+ * Checks that a serial line is fast enough for the configured timing. If two nodes have no other path, each lease
+ * renewal sends three messages over it in turn (the coordinator's append, the reply and the lease grant), and the line
+ * may be busy for only half of the time.
  */
-import type { Ms } from '../input.js';
-import { leaseMs } from '../membership/span.js';
-import type { Cluster } from './cluster.js';
-import { showDuration } from './duration.js';
+import type { Ms } from '../../core/input.js';
+import { leaseMs } from '../../core/membership/lease-duration.js';
+import type { Cluster } from '../cluster.js';
+import { formatConfigDuration } from '../values/duration.js';
 
-const BITS_A_BYTE = 10;
-/** Size of a short beat with frame and checksum, without the parts that depend on the cluster. */
-const BEAT_BYTES = 74;
-/** Standing words: fixed, and for each package its state and epoch. */
-const STANDING_BYTES = 43;
+const BITS_PER_BYTE = 10;
+/** The size of a serial heartbeat with framing and checksum, without the parts that depend on the cluster. */
+const HEARTBEAT_BYTES = 74;
+/**
+ * The size of the heartbeat header in bytes: a fixed part, plus the state and placement version (epoch) of each
+ * package.
+ */
+const HEADER_BYTES = 43;
 const PACKAGE_BYTES = 15;
-/** Append, answer, grant. */
+/** The sizes of the append, reply and grant messages. */
 const APPEND_BYTES = 28;
 const ANSWER_BYTES = 60;
 const GRANT_BYTES = 57;
 const NIC_REPORT_BYTES = 5;
-/** NICs beyond that have their turn in later beats. */
+/** The maximum number of NICs in one heartbeat. Further NICs are reported in later heartbeats. */
 const NICS_MAX = 100;
 
-/** Longest time from the beginning of a lease's request to that of the next, and through it. */
-export function roundMs(cluster: Cluster, baud: number): Ms {
+/** Returns the longest time from the start of one lease request to the completion of the next over the serial line. */
+export function maxSerialLeaseRenewalMs(cluster: Cluster, baud: number): Ms {
   const nics = Math.max(...cluster.nodes.map(({ nets }) => nets.reduce((sum, net) => sum + 1 + net.standby.length, 0)));
   const each =
-    BEAT_BYTES +
-    STANDING_BYTES +
+    HEARTBEAT_BYTES +
+    HEADER_BYTES +
     PACKAGE_BYTES * cluster.packages.length +
     NIC_REPORT_BYTES +
     Math.min(NICS_MAX, nics) +
     Math.ceil(cluster.packages.length / 8);
-  const lineMs = (bytes: number): Ms => (bytes * BITS_A_BYTE * 1000) / baud;
-  const told = lineMs(2 * each + APPEND_BYTES + GRANT_BYTES);
-  return Math.max(cluster.timing.heartbeatMs, 2 * told) + told + lineMs(each + ANSWER_BYTES);
+  const lineMs = (bytes: number): Ms => (bytes * BITS_PER_BYTE * 1000) / baud;
+  const coordinatorSendMs = lineMs(2 * each + APPEND_BYTES + GRANT_BYTES);
+  return Math.max(cluster.timing.heartbeatMs, 2 * coordinatorSendMs) + coordinatorSendMs + lineMs(each + ANSWER_BYTES);
 }
 
-/** Why that baud rate is too small for the file; null: it is not. A lease must outlive the loss of one round. */
-export function tooSlow(cluster: Cluster, baud: number): string | null {
+/**
+ * Returns why the baud rate is too low for the configuration, or null if it is sufficient. A lease must stay valid even
+ * if the messages of one renewal are lost.
+ */
+export function whySerialTooSlow(cluster: Cluster, baud: number): string | null {
   const lease = leaseMs(cluster.timing);
-  const takes = roundMs(cluster, baud);
+  const takes = maxSerialLeaseRenewalMs(cluster, baud);
   if (takes <= lease / 2) return null;
   const enough = [9600, 19_200, 38_400, 57_600, 115_200, 230_400, 460_800, 921_600].find(
-    (rate) => roundMs(cluster, rate) <= lease / 2,
+    (rate) => maxSerialLeaseRenewalMs(cluster, rate) <= lease / 2,
   );
   return (
-    `at ${baud} baud a round of the membership takes ${showDuration(Math.round(takes))}, more than half of the lease of ` +
-    `${showDuration(Math.round(lease))}; ${enough === undefined ? 'use a longer heartbeat and nodeTimeout' : `at least ${enough} baud, or a longer heartbeat and nodeTimeout`}`
+    `the serial line is too slow: at ${baud} baud, renewing a lease takes ${formatConfigDuration(Math.round(takes))}, which is more than half of the lease of ` +
+    `${formatConfigDuration(Math.round(lease))}; ${enough === undefined ? 'increase heartbeat and nodeTimeout' : `use at least ${enough} baud, or increase heartbeat and nodeTimeout`}`
   );
 }

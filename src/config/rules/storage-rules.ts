@@ -1,37 +1,59 @@
-/** What a cluster file with exclusive packages must say, and what happens where it says little (docs/storage.md). */
-import type { Cluster, FenceAgent, Package } from './cluster.js';
-import type { Finding } from './problem.js';
-import { isStorage } from './program-schema.js';
+/**
+ * Checks the settings that are required if a package is exclusive (unsafe to run on two nodes at once), and warns of
+ * the consequences of missing ones (docs/configuring/storage.md).
+ */
+import type { Cluster, FenceAgent, Package } from '../cluster.js';
+import type { ConfigFinding } from '../problem.js';
+import { isStorageResource } from '../schema/program-schema.js';
 
-/** A restart of batond on a busy host has to fit in. */
+/** The shortest watchdog timeout that leaves time for a restart of batond on a busy host. */
 const WATCHDOG_MIN_MS = 10_000;
-/** A `device` of the agent Filesystem that is a disk, and not `tmpfs` or a file server. */
+/** Matches a `device` parameter of the Filesystem agent that names a disk, rather than `tmpfs` or a file server. */
 const DISK = /^(?:\/dev\/|-[LU]|LABEL=|UUID=)/;
 
-export function storageFindings(cluster: Cluster): Finding[] {
+export function checkStorageSettings(cluster: Cluster): ConfigFinding[] {
   const { packages, fenceAgents, watchdog } = cluster;
   const found = packages.flatMap((one) => packageFindings(cluster, one));
   found.push(...sharedDisks(packages));
   if (packages.some(({ exclusive }) => exclusive)) found.push(...fenceAgents.flatMap(agentFindings));
   if (watchdog && packages.every(({ onLeaseLoss }) => onLeaseLoss !== 'reboot'))
-    found.push({ path: ['watchdog'], atKey: true, text: 'it is armed only for packages with onLeaseLoss: reboot' });
+    found.push({
+      path: ['watchdog'],
+      atKey: true,
+      text: 'the watchdog is used only by packages with onLeaseLoss: reboot, and there are none; set that on an exclusive package, or remove watchdog',
+    });
   return found;
 }
 
-function packageFindings({ quorum, watchdog }: Cluster, { name, exclusive, onLeaseLoss }: Package): Finding[] {
+function packageFindings({ quorum, watchdog }: Cluster, { name, exclusive, onLeaseLoss }: Package): ConfigFinding[] {
   const path = ['packages', name, 'onLeaseLoss'];
   if (!exclusive)
-    return onLeaseLoss === 'halt' ? [] : [{ path, text: `${onLeaseLoss} is for exclusive packages; expected halt` }];
+    return onLeaseLoss === 'halt'
+      ? []
+      : [
+          {
+            path,
+            text: `onLeaseLoss: ${onLeaseLoss} applies only to exclusive packages; set exclusive: true, or use onLeaseLoss: halt`,
+          },
+        ];
   if (quorum === 'none') {
-    const text = `with quorum: none two nodes that are cut apart both start ${name}, which is exclusive; expected an arbiter, or a third node`;
+    const text = `with quorum: none, both nodes would start the exclusive package ${name} during a network partition (split brain); add an arbiter or a third node`;
     return [{ path: ['quorum'], text }];
   }
   if (onLeaseLoss !== 'reboot' || watchdog) return [];
-  return [{ path, text: 'reboot needs a watchdog; add at the top: watchdog: { device: /dev/watchdog, timeout: 30s }' }];
+  return [
+    {
+      path,
+      text: 'the value reboot needs a watchdog; add this top-level key: watchdog: { device: /dev/watchdog, timeout: 30s }',
+    },
+  ];
 }
 
-/** Each package is guarded alone: two with one disk may run on two nodes. Nodes that share no package may have a /dev/sdb each. */
-function sharedDisks(packages: readonly Package[]): Finding[] {
+/**
+ * Checks that two packages do not use the same disk, because they could run on different nodes and both write to it.
+ * Packages without a common node may each have their own /dev/sdb.
+ */
+function sharedDisks(packages: readonly Package[]): ConfigFinding[] {
   const uses = packages.flatMap((one) =>
     one.resources.flatMap((it, i) => {
       const device = it.kind === 'ocf' && it.ocf!.type === 'Filesystem' ? it.ocf!.parameters['device'] : undefined;
@@ -40,52 +62,57 @@ function sharedDisks(packages: readonly Package[]): Finding[] {
   );
   const collide = (a: Package, b: Package): boolean =>
     a !== b && (a.exclusive === true || b.exclusive === true) && a.nodes.some((node) => b.nodes.includes(node));
-  return uses.flatMap(({ one, device, i }, n): Finding[] => {
+  return uses.flatMap(({ one, device, i }, n): ConfigFinding[] => {
     const owner = uses.slice(0, n).find((use) => use.device === device && collide(use.one, one))?.one.name;
-    const text = `the disk ${device} belongs to ${owner} already, and two nodes would mount it; expected dependsOn: [${owner}] instead`;
+    const text = `the disk ${device} already belongs to package ${owner}, so two nodes could mount it at once; replace this resource with dependsOn: [${owner}]`;
     return owner === undefined ? [] : [{ path: ['packages', one.name, 'resources', i, 'ocf'], text }];
   });
 }
 
-function agentFindings({ run, cuts, action }: FenceAgent, i: number): Finding[] {
-  const wrong = (text: string): Finding[] => [{ path: ['fenceAgents', i], text }];
+function agentFindings({ run, cuts, action }: FenceAgent, i: number): ConfigFinding[] {
+  const wrong = (text: string): ConfigFinding[] => [{ path: ['fenceAgents', i], text }];
   if ('agent' in run && /^fence_(?:heuristics_|crosslink$)/.test(run.agent))
-    return cuts === undefined ? [] : wrong(`${run.agent} only looks, and cuts nothing; remove cuts`);
+    return cuts === undefined
+      ? []
+      : wrong(`${run.agent} only tests a condition and does not fence the node; remove the key cuts`);
   if (cuts === undefined)
     return wrong(
-      'exclusive packages depend on what this agent takes from a node; expected cuts: power, storage or ports',
+      'the cluster has exclusive packages, so baton must know what this fence agent disconnects; add cuts: power, cuts: storage or cuts: ports',
     );
   return cuts === 'storage' && action === 'reboot'
-    ? wrong('reboot gives the storage back to a node that may still have it mounted; expected action: off')
+    ? wrong('action: reboot would reconnect the storage to a node that may still have it mounted; set action: off')
     : [];
 }
 
-export function storageDoubts(cluster: Cluster): Finding[] {
+export function findStorageWarnings(cluster: Cluster): ConfigFinding[] {
   const found = cluster.packages.flatMap((one) =>
-    one.exclusive ? [...unfenced(cluster, one), ...unwatched(one)] : unguarded(one),
+    one.exclusive ? [...warnWithoutFencing(cluster, one), ...warnWithoutMonitor(one)] : warnNonExclusiveStorage(one),
   );
   if ((cluster.watchdog?.timeoutMs ?? Infinity) < WATCHDOG_MIN_MS)
-    found.push({ path: ['watchdog', 'timeout'], text: 'below 10s a restart of batond may reset the node' });
+    found.push({
+      path: ['watchdog', 'timeout'],
+      text: 'with a watchdog timeout below 10s, restarting batond may reboot the node; use 10s or more',
+    });
   return found;
 }
 
-function unfenced({ fenceAgents }: Cluster, { name, nodes, onLeaseLoss }: Package): Finding[] {
+function warnWithoutFencing({ fenceAgents }: Cluster, { name, nodes, onLeaseLoss }: Package): ConfigFinding[] {
   const cutting = fenceAgents.filter(({ cuts }) => cuts === 'power' || cuts === 'storage');
   const bare = nodes.filter((node) => !cutting.some((agent) => agent.nodes.includes(node)));
   if (bare.length === 0 || nodes.length === 1 || onLeaseLoss === 'reboot') return [];
-  const text = `nothing cuts ${bare.join(', ')} from power or storage: if the holder dies, ${name} stays down until an operator says baton node fenced; add a fence agent, or onLeaseLoss: reboot`;
+  const text = `no fence agent cuts the power or storage of ${bare.join(', ')}, so if the active node dies, package ${name} stays down until you run baton node fenced; add a fence agent, or set onLeaseLoss: reboot`;
   return [{ path: ['packages', name], atKey: true, text }];
 }
 
-function unwatched({ name, resources }: Package): Finding[] {
-  return resources.flatMap((it, i): Finding[] => {
+function warnWithoutMonitor({ name, resources }: Package): ConfigFinding[] {
+  return resources.flatMap((it, i): ConfigFinding[] => {
     if (it.kind === 'address' || it.kind === 'service' || it.warm || it.commands.monitor) return [];
-    const text = `${it.name} has no monitor: it counts as gone when its halt ends with 0, and is not noticed where somebody else started it`;
+    const text = `program ${it.name} has no monitor command, so baton cannot verify that it has stopped or detect that it was started by hand; use an exec resource with a monitor command`;
     return [{ path: ['packages', name, 'resources', i], text }];
   });
 }
 
-function unguarded({ name, resources }: Package): Finding[] {
-  const text = `${name} has storage, which two nodes may use at once; that is safe for NFS and cluster file systems only`;
-  return resources.some(isStorage) ? [{ path: ['packages', name, 'exclusive'], text }] : [];
+function warnNonExclusiveStorage({ name, resources }: Package): ConfigFinding[] {
+  const text = `package ${name} has storage but is not exclusive, so two nodes may use the storage at once; set exclusive: true unless it is NFS or a cluster file system`;
+  return resources.some(isStorageResource) ? [{ path: ['packages', name, 'exclusive'], text }] : [];
 }

@@ -1,10 +1,11 @@
-/** The warnings of `check`: settings that are valid, but probably do not do what was meant. */
-import { contains, isSingle, oneOfEach, subnetOf } from './address.js';
-import type { Cluster, Net, Prefix } from './cluster.js';
-import { mortalArbiter } from './etcd-hosts.js';
-import { followingMacs, silentMacs } from './macs.js';
-import type { Finding } from './problem.js';
-import { storageDoubts } from './storage-rules.js';
+/** Produces the warnings of `baton check`: settings that are valid but probably do not do what was intended. */
+import { prefixContains, isHostPrefix, firstPrefixPerSubnet, subnetCidr } from '../values/address.js';
+import type { Cluster, Net, IpPrefix } from '../cluster.js';
+import { warnEtcdOnClusterNode } from './etcd-hosts.js';
+import { warnMacFollowWithoutStandby, warnMacAging } from './macs.js';
+import type { ConfigFinding } from '../problem.js';
+import { checkReservedNames } from './reserved-names.js';
+import { findStorageWarnings } from './storage-rules.js';
 
 function nicsOf(cluster: Cluster, net: Net): string[] {
   return cluster.nodes.flatMap((node) =>
@@ -14,58 +15,74 @@ function nicsOf(cluster: Cluster, net: Net): string[] {
   );
 }
 
-/** Nets on which a NIC that falls silent could never be proven broken. */
-function unprovable(cluster: Cluster, net: Net): Finding[] {
+/** Warns about a network on which baton could never prove that a silent NIC has failed. */
+function checkFailureDetectable(cluster: Cluster, net: Net): ConfigFinding[] {
   if (net.targets.length > 0) return [];
   const path = ['nets', net.name];
   const nodes = cluster.nodes.filter((node) => node.nets.some((it) => it.net === net.name));
   const nics = nicsOf(cluster, net);
-  const cure = 'give it targets, such as targets: [the router]';
-  if (nodes.length === 0) return [{ path, atKey: true, text: 'no node has a NIC on this net' }];
+  const fix = 'add a ping target such as the router: targets: [ADDRESS]';
+  if (nodes.length === 0)
+    return [
+      {
+        path,
+        atKey: true,
+        text: 'no node has an interface on this network; add one under nodes, or remove the network',
+      },
+    ];
   if (nodes.length === 1) {
     return [
       {
         path,
         atKey: true,
-        text: `one node and no target: only a lost carrier can be proven here, never a silent NIC; ${cure}`,
+        text: `this network has one node and no ping target, so baton can detect a loss of carrier but not an interface that silently drops traffic; ${fix}`,
       },
     ];
   }
-  // Without a standby there is nowhere to switch to: two private NICs on one cable are as they should be.
+  // The warning applies only if some node has a standby NIC on this network. Otherwise there is nothing to fail over
+  // to, so two private NICs on a direct cable are fine.
   const standbys = nodes.some((node) => node.nets.some((it) => it.net === net.name && it.standby.length > 0));
   if (nics.length === 2 && (standbys || net.heartbeat !== 'private')) {
     return [
       {
         path,
         atKey: true,
-        text: `two NICs in the whole net (${nics.join(', ')}) and no target: when they stop hearing each other nothing can be proven; ${cure}`,
+        text: `this network has only two interfaces (${nics.join(', ')}) and no ping target, so if they lose contact, baton cannot tell which one has failed; ${fix}`,
       },
     ];
   }
   return [];
 }
 
-function heartbeats(cluster: Cluster): Finding[] {
+function heartbeats(cluster: Cluster): ConfigFinding[] {
   if (cluster.nodes.length < 2) return [];
   const carrying = cluster.nets.filter((net) => net.heartbeat !== undefined);
   if (carrying.length === 0) {
     if (cluster.packages.length === 0) return [];
     return [
-      { path: ['nets'], atKey: true, text: 'packages, but no net carries heartbeats; give one heartbeat: private' },
+      {
+        path: ['nets'],
+        atKey: true,
+        text: 'the cluster has packages, but no network carries heartbeats; set heartbeat: private or heartbeat: public on at least one network',
+      },
     ];
   }
   return carrying.flatMap((net) =>
-    cluster.nodes.flatMap((node): Finding[] => {
+    cluster.nodes.flatMap((node): ConfigFinding[] => {
       const mine = node.nets.find((it) => it.net === net.name);
       if (!mine)
         return [
-          { path: ['nodes', node.name], atKey: true, text: `no NIC on net ${net.name}, which carries heartbeats` },
+          {
+            path: ['nodes', node.name],
+            atKey: true,
+            text: `node ${node.name} has no interface on network ${net.name}, so it cannot exchange heartbeats there; add an interface for that network`,
+          },
         ];
       if (mine.addresses.length > 0) return [];
       return [
         {
           path: ['nodes', node.name, net.name],
-          text: `no address on net ${net.name}, which carries heartbeats to addresses`,
+          text: `node ${node.name} has no address on network ${net.name}, so it cannot exchange heartbeats there; add the address key`,
         },
       ];
     }),
@@ -73,38 +90,41 @@ function heartbeats(cluster: Cluster): Finding[] {
 }
 
 /**
- * Pairs of nodes between which heartbeats have no way. Each node is reported once, with the first such node before it in the
- * file.
+ * Warns about pairs of nodes whose addresses cannot exchange heartbeats on the network. Each node is reported once,
+ * against the first such node before it in the file.
  */
-function parted(cluster: Cluster, { name: net, heartbeat }: Net): Finding[] {
+function checkHeartbeatAddresses(cluster: Cluster, { name: net, heartbeat }: Net): ConfigFinding[] {
   if (heartbeat === undefined) return [];
   const ends = cluster.nodes.flatMap(({ name, nets }) => {
     const addresses = nets.find((it) => it.net === net)?.addresses ?? [];
     return addresses.length === 0 ? [] : [{ name, addresses }];
   });
-  const subnets = new Map(ends.flatMap(({ addresses }) => addresses.map((one) => [one, subnetOf(one)])));
-  return ends.flatMap(({ name, addresses }, i): Finding[] => {
+  const subnets = new Map(ends.flatMap(({ addresses }) => addresses.map((one) => [one, subnetCidr(one)])));
+  return ends.flatMap(({ name, addresses }, i): ConfigFinding[] => {
     const path = ['nodes', name, net, 'address'];
     for (const other of ends.slice(0, i)) {
-      const pair = pairOf(addresses, other.addresses);
+      const pair = heartbeatAddressPair(addresses, other.addresses);
       if (pair === null) {
         const [here, there] = [addresses, other.addresses].map(([first]) => `IPv${first!.family}`);
-        const text = `only ${here} here, only ${there} at ${other.name}: no heartbeats between the two over net ${net}`;
+        const text = `${name} and ${other.name} cannot exchange heartbeats over network ${net}, because ${name} has only ${here} and ${other.name} has only ${there}; give both an address of the same family`;
         return [{ path, text }];
       }
       const [own, its] = pair;
       if (subnets.get(own) === subnets.get(its)) continue;
-      if (contains(own, its.address) && contains(its, own.address)) continue;
+      if (prefixContains(own, its.address) && prefixContains(its, own.address)) continue;
       const [from, to] = pair.map(({ address, prefixLength }) => `${address}/${prefixLength}`);
-      const text = `heartbeats over net ${net} go between ${from} and ${to} of ${other.name}, which are not in one prefix`;
+      const text = `heartbeats on network ${net} are sent between ${from} (${name}) and ${to} (${other.name}), which are not in the same subnet; check the addresses and prefix lengths`;
       return [{ path, text }];
     }
     return [];
   });
 }
 
-/** Between which addresses heartbeats go: the first of each in the first family that both have. */
-function pairOf(own: readonly Prefix[], others: readonly Prefix[]): [Prefix, Prefix] | null {
+/**
+ * Returns the addresses between which heartbeats are sent: each node's first address in the first family that both
+ * have.
+ */
+function heartbeatAddressPair(own: readonly IpPrefix[], others: readonly IpPrefix[]): [IpPrefix, IpPrefix] | null {
   for (const family of [4, 6]) {
     const [from, to] = [own, others].map((all) => all.find((one) => one.family === family));
     if (from && to) return [from, to];
@@ -112,40 +132,43 @@ function pairOf(own: readonly Prefix[], others: readonly Prefix[]): [Prefix, Pre
   return null;
 }
 
-function votes(cluster: Cluster): Finding[] {
+function checkQuorumNone(cluster: Cluster): ConfigFinding[] {
   if (cluster.quorum !== 'none' || cluster.nodes.length < 2) return [];
   return [
-    { path: ['quorum'], text: 'none: two nodes that do not hear each other may both serve; an arbiter prevents it' },
+    {
+      path: ['quorum'],
+      text: 'with quorum: none, both nodes may serve the same virtual IPs if they lose contact (split brain); add an arbiter or a third node to prevent this',
+    },
   ];
 }
 
-function floatingAddresses(cluster: Cluster): Finding[] {
-  const subnets = new Map<string, Prefix[]>();
-  const subnetsOn = (net: string, family: 4 | 6): Prefix[] => {
+function floatingAddresses(cluster: Cluster): ConfigFinding[] {
+  const subnets = new Map<string, IpPrefix[]>();
+  const subnetsOn = (net: string, family: 4 | 6): IpPrefix[] => {
     const known = subnets.get(`${net} ${family}`);
     if (known) return known;
     const prefixes = cluster.nodes
       .flatMap((node) => node.nets.filter((it) => it.net === net))
-      .flatMap((it) => it.addresses.filter((prefix) => prefix.family === family && !isSingle(prefix)));
-    const distinct = oneOfEach(prefixes);
+      .flatMap((it) => it.addresses.filter((prefix) => prefix.family === family && !isHostPrefix(prefix)));
+    const distinct = firstPrefixPerSubnet(prefixes);
     subnets.set(`${net} ${family}`, distinct);
     return distinct;
   };
   return cluster.packages.flatMap((candidate) =>
-    candidate.resources.flatMap((resource, i): Finding[] => {
+    candidate.resources.flatMap((resource, i): ConfigFinding[] => {
       if (resource.kind !== 'address') return [];
       const { address, family } = resource.address;
       const prefixes = subnetsOn(resource.net, family);
       const path = ['packages', candidate.name, 'resources', i];
-      const found: Finding[] = [];
-      if (prefixes.length > 0 && !prefixes.some((prefix) => contains(prefix, address))) {
+      const found: ConfigFinding[] = [];
+      if (prefixes.length > 0 && !prefixes.some((prefix) => prefixContains(prefix, address))) {
         const example = `${address}/${family === 4 ? 24 : 64}`;
-        const cure = `; for clients in a subnet of its own give its prefix length, as in ${example}`;
-        const text = `${address} is in no prefix of net ${resource.net}: clients on it need a route`;
-        found.push({ path: [...path, 'address'], text: isSingle(resource.address) ? text + cure : text });
+        const fix = `; if it belongs to a separate subnet, add the prefix length, as in ${example}`;
+        const text = `the virtual IP ${address} is outside the nodes' subnets on network ${resource.net}, so clients in those subnets need a route to it`;
+        found.push({ path: [...path, 'address'], text: isHostPrefix(resource.address) ? text + fix : text });
       }
       if (resource.source && family === 4) {
-        const text = `does nothing for IPv4, where the route names the source: ip route ... src ${address}, or let the program bind to it`;
+        const text = `source has no effect on an IPv4 address, because routes select the source address; remove it, and either add a route with src ${address} or bind the program to the address`;
         found.push({ path: [...path, 'source'], text, hasNoEffect: true });
       }
       return found;
@@ -153,30 +176,31 @@ function floatingAddresses(cluster: Cluster): Finding[] {
   );
 }
 
-/** A switch that inspects ARP shuts the port at 15 a second. */
-function announcements(cluster: Cluster): Finding[] {
-  return cluster.nets.flatMap((net): Finding[] => {
+/** Warns about an announcement rate above 15 per second, at which a switch with ARP inspection disables the port. */
+function announcements(cluster: Cluster): ConfigFinding[] {
+  return cluster.nets.flatMap((net): ConfigFinding[] => {
     if (net.announceRate === undefined || net.announceRate <= 15) return [];
     return [
       {
         path: ['nets', net.name, 'announceRate'],
-        text: `${net.announceRate} a second; switches that inspect ARP shut an untrusted port at 15`,
+        text: `${net.announceRate} announcements per second may make a switch with ARP inspection disable the port; the usual limit is 15 per second`,
       },
     ];
   });
 }
 
-export function doubts(cluster: Cluster): Finding[] {
+export function findConfigWarnings(cluster: Cluster): ConfigFinding[] {
   return [
-    ...cluster.nets.flatMap((net) => unprovable(cluster, net)),
+    ...cluster.nets.flatMap((net) => checkFailureDetectable(cluster, net)),
     ...heartbeats(cluster),
-    ...cluster.nets.flatMap((net) => parted(cluster, net)),
-    ...votes(cluster),
-    ...mortalArbiter(cluster),
+    ...cluster.nets.flatMap((net) => checkHeartbeatAddresses(cluster, net)),
+    ...checkQuorumNone(cluster),
+    ...checkReservedNames(cluster),
+    ...warnEtcdOnClusterNode(cluster),
     ...floatingAddresses(cluster),
     ...announcements(cluster),
-    ...silentMacs(cluster),
-    ...followingMacs(cluster),
-    ...storageDoubts(cluster),
+    ...warnMacAging(cluster),
+    ...warnMacFollowWithoutStandby(cluster),
+    ...findStorageWarnings(cluster),
   ];
 }

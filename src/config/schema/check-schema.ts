@@ -1,19 +1,19 @@
-/** The form of a package's `checks`. */
+/** Defines the schema of a package's `checks`. */
 import type { z } from 'zod';
-import type { Check, CheckTarget } from './cluster.js';
-import { oneOf } from './problem.js';
-import * as word from './words.js';
-import { interval, mapping, program, read, whole } from './words.js';
+import type { HealthCheck, CheckTarget } from '../cluster.js';
+import { joinWithOr } from '../problem.js';
+import * as field from './value-schemas.js';
+import { interval, mapping, program, parsedString, integerInRange } from './value-schemas.js';
 
 const LOOPBACK = '127.0.0.1';
 
-const port = read('a port, or an address and port such as 10.77.0.9:80 or "[::1]:80"', (text) => {
+const port = parsedString('a port, or an address and port such as 10.77.0.9:80 or "[::1]:80"', (text) => {
   const [, inBrackets, plain, digits] = /^(?:(?:\[([^\]]+)\]|([^:\s]+)):)?(\d{1,5})$/.exec(text.trim()) ?? [];
   const number = Number(digits);
   return number >= 1 && number <= 65_535 ? { host: inBrackets ?? plain ?? LOOPBACK, port: number } : null;
 });
 
-const page = read('a URL that begins with http:// or https://, without user and password', (text) => {
+const httpUrl = parsedString('a URL that begins with http:// or https://, without user and password', (text) => {
   if (!/^https?:\/\//.test(text) || !URL.canParse(text)) return null;
   const { username, password } = new URL(text);
   return username === '' && password === '' ? text : null;
@@ -24,30 +24,62 @@ const kinds = ['tcp', 'http', 'command', 'process', 'file', 'noFile'] as const;
 export const check = mapping(
   {
     tcp: port.optional(),
-    http: page.optional(),
+    http: httpUrl.optional(),
     command: program.optional(),
-    process: word.someText.optional(),
-    file: word.absolutePath.optional(),
-    noFile: word.absolutePath.optional(),
+    process: field.nonEmptyString.optional(),
+    file: field.absolutePath.optional(),
+    noFile: field.absolutePath.optional(),
     every: interval.default(2000),
     timeout: interval.default(1000),
-    fall: whole(1, 1000).default(3),
-    rise: whole(1, 1000).default(2),
+    fall: integerInRange(1, 1000).default(3),
+    rise: integerInRange(1, 1000).default(2),
+    required: field.booleanValue.optional(),
+    leader: field.booleanValue.optional(),
+    user: field.userName.optional(),
   },
-  `a check: a mapping with ${oneOf(kinds)}`,
-).refine((it) => kinds.filter((kind) => it[kind] !== undefined).length === 1, `exactly one of ${kinds.join(', ')}`);
+  `a health check: a mapping with one of the keys ${joinWithOr(kinds)}`,
+)
+  .refine(
+    (it) => kinds.filter((kind) => it[kind] !== undefined).length === 1,
+    field.multiKeyValidationOptions(`a health check needs exactly one of these keys: ${kinds.join(', ')}`),
+  )
+  .refine(
+    (it) => !(it.leader === true && it.required === false),
+    field.multiKeyValidationOptions('a health check with leader: true cannot be optional; remove required: false'),
+  )
+  .refine(
+    (it) => it.user === undefined || it.command !== undefined,
+    field.multiKeyValidationOptions('the key user applies only to a command check; remove it from this check'),
+  );
 
-export type CheckOfFile = z.output<typeof check>;
+export type HealthCheckInput = z.output<typeof check>;
 
-function targetOf({ tcp, http, command, process, file, noFile }: CheckOfFile): CheckTarget {
-  if (tcp) return { kind: 'tcp', ...tcp };
-  if (http !== undefined) return { kind: 'http', url: http };
-  if (command) return { kind: 'command', command };
-  if (process !== undefined) return { kind: 'process', name: process };
-  return { kind: 'file', path: file ?? noFile ?? '', isThere: file !== undefined };
+function targetOf(check: HealthCheckInput): CheckTarget {
+  const kind = kinds.find((key) => check[key] !== undefined)!;
+  switch (kind) {
+    case 'tcp':
+      return { kind, ...check.tcp! };
+    case 'http':
+      return { kind, url: check.http! };
+    case 'command':
+      return { kind, command: check.command!, ...(check.user !== undefined && { user: check.user }) };
+    case 'process':
+      return { kind, name: check.process! };
+    case 'file':
+    case 'noFile':
+      return { kind: 'file', path: check[kind]!, isThere: kind === 'file' };
+  }
 }
 
-export function composeCheck(check: CheckOfFile): Check {
-  const { every, timeout, fall, rise } = check;
-  return { target: targetOf(check), everyMs: every, timeoutMs: timeout, fall, rise };
+export function buildHealthCheckFromConfig(check: HealthCheckInput): HealthCheck {
+  const { every, timeout, fall, rise, leader, required = leader } = check;
+  return {
+    target: targetOf(check),
+    everyMs: every,
+    timeoutMs: timeout,
+    fall,
+    rise,
+    ...(required && { required }),
+    ...(leader && { leader }),
+  };
 }

@@ -1,23 +1,26 @@
-/** The form of `console`. */
+/** Defines the schema of the `console` section. */
 import * as z from 'zod';
-import { hostAndPort } from './web-page.js';
-import * as word from './words.js';
-import { byForm, mapping, yesNo } from './words.js';
+import { splitHostAndPort } from '../model/web-console.js';
+import * as field from './value-schemas.js';
+import { unionSchemaByValueType, mapping, booleanValue } from './value-schemas.js';
 
-const EXPECTED = 'off, or { listen, control, cert, key }';
+const EXPECTED = 'off, or a mapping with the keys listen, control, cert and key';
 
-const listen = word.listen.refine((text) => {
-  const { port } = hostAndPort(text);
-  // What has no port at all was refused already.
+const listen = field.listen.refine((text) => {
+  const { port } = splitHostAndPort(text);
+  // A value without a port was already rejected by the base schema, so do not report it twice.
   return !/:\d{1,5}$/.test(text) || (port >= 1 && port <= 65535);
 }, 'a port from 1 to 65535');
 
-export const webPage = byForm(EXPECTED, {
+export const webConsoleSchema = unionSchemaByValueType(EXPECTED, {
   text: z.enum(['off', 'false', 'no'], EXPECTED).transform(() => undefined),
   mapping: mapping({
     listen: listen.default('127.0.0.1:7780'),
-    control: yesNo.default(false),
-    cert: word.absolutePath.optional(),
-    key: word.absolutePath.optional(),
-  }).refine(({ cert, key }) => (cert === undefined) === (key === undefined), 'both cert and key, or neither'),
+    control: booleanValue.default(false),
+    cert: field.absolutePath.optional(),
+    key: field.absolutePath.optional(),
+  }).refine(
+    ({ cert, key }) => (cert === undefined) === (key === undefined),
+    field.multiKeyValidationOptions('HTTPS needs both cert and key; set both, or remove both to use plain HTTP'),
+  ),
 });

@@ -1,19 +1,23 @@
 /**
- * The cluster file as a JSON Schema (draft 7) for editors, made from the schema that `check` uses. It knows keys, forms and choices.
- * What a value has to look like it only describes, and rules between keys are left to `check`.
+ * Generates a JSON Schema (draft 7) of the configuration file for editors, from the schema that `baton check` uses. It
+ * covers keys, structure and allowed choices. Value formats are only described, and rules between keys are left to
+ * `baton check`.
  */
 import * as z from 'zod';
 import { clusterSchema } from './schema.js';
-import { FORMS } from './words.js';
+import { ALTERNATIVES_BY_UNION_SCHEMA } from './value-schemas.js';
 
 type Json = z.core.JSONSchema.JSONSchema;
 
-/** Stands for each net among the keys of a node. */
+/** A placeholder for the network names among the keys of a node. */
 const ANY_NET = 'any net';
-/** baton takes every value as the text that is written, while an editor makes numbers and truth values of some. */
+/**
+ * The JSON types allowed for any scalar. baton reads every value as a string, but an editor parses some as numbers or
+ * booleans.
+ */
 const SCALAR = [{ type: 'string' }, { type: 'number' }, { type: 'boolean' }] as const;
 
-export function jsonSchema(): Json {
+export function buildConfigJsonSchema(): Json {
   return {
     $schema: 'http://json-schema.org/draft-07/schema#',
     title: 'cluster file of baton',
@@ -32,9 +36,9 @@ function convert(schema: z.ZodType): Json {
 }
 
 function adapt(schema: z.core.$ZodTypes, json: Json): void {
-  // Defaults are in the units of the program, such as milliseconds.
+  // Drop the defaults, because they are in internal units such as milliseconds.
   delete json.default;
-  const forms = FORMS.get(schema);
+  const forms = ALTERNATIVES_BY_UNION_SCHEMA.get(schema);
   if (forms !== undefined) json.anyOf = forms.map(convert);
   if (json.enum?.includes('false')) json.enum = [...new Set([...json.enum, false])];
   if (json.type === 'string') {
@@ -44,7 +48,8 @@ function adapt(schema: z.core.$ZodTypes, json: Json): void {
   const { def } = schema._zod;
   const expected = def.type === 'string' ? def.error?.({ code: 'custom', input: '', path: [] } as never) : undefined;
   if (typeof expected === 'string') json.description = expected;
-  // The one value that is prepared before it is checked is a net, which may be left empty.
+  // Allow null for a schema that preprocesses its value. Only a network's schema does so, and a network may be left
+  // empty.
   if (def.type === 'pipe' && def.in._zod.def.type === 'transform') Object.assign(json, { type: ['object', 'null'] });
   const net = json.properties?.[ANY_NET];
   if (net === undefined) return;

@@ -1,17 +1,30 @@
-/** The form of `notify`. */
+/** Defines the schema of the `notify` section. */
 import * as z from 'zod';
-import { DEFAULT_LIMIT, FACILITIES, type Destination, type Facility, type Notification } from './notification.js';
-import { EVENTS, SEVERITIES, TOPICS, type NotifyEvent, type Topic } from './notify-events.js';
-import { closest, oneOf } from './problem.js';
-import { serverUrl } from './server-url.js';
-import * as word from './words.js';
-import { byForm, choice, mapping, oneOrMore, read, whole } from './words.js';
+import {
+  DEFAULT_NOTIFY_RATE_LIMIT,
+  SYSLOG_FACILITIES,
+  type NotifyDestination,
+  type SyslogFacility,
+  type Notification,
+} from '../model/notification.js';
+import {
+  NOTIFY_EVENTS,
+  SEVERITIES,
+  NOTIFY_TOPICS,
+  type NotifyEvent,
+  type NotifyTopic,
+} from '../model/notify-events.js';
+import { closestMatch, joinWithOr } from '../problem.js';
+import { parseServerUrl } from '../values/server-url.js';
+import * as field from './value-schemas.js';
+import { unionSchemaByValueType, choice, mapping, oneOrMore, parsedString, integerInRange } from './value-schemas.js';
 
-const matching = (expected: string, pattern: RegExp) => read(expected, (text) => (pattern.test(text) ? text : null));
+const matching = (expected: string, pattern: RegExp) =>
+  parsedString(expected, (text) => (pattern.test(text) ? text : null));
 
 const hook = mapping({
-  url: word.url,
-  secret: word.someText.optional(),
+  url: field.url,
+  secret: field.nonEmptyString.optional(),
   headers: z
     .record(
       z.string().refine((name) => /^[\w-]+$/.test(name), 'the name of a header, such as Authorization'),
@@ -20,75 +33,92 @@ const hook = mapping({
     )
     .optional(),
 });
-const webhook = byForm('a URL, or a mapping with url and secret', {
-  text: word.url.transform((url): z.output<typeof hook> => ({ url })),
+const webhook = unionSchemaByValueType('a URL, or a mapping with url and secret', {
+  text: field.url.transform((url): z.output<typeof hook> => ({ url })),
   mapping: hook,
 });
 
-const mailbox = matching('a mail address such as admin@example.com', /^[^\r\n\0]+$/);
+const mailbox = matching('an email address such as admin@example.com', /^[^\r\n\0]+$/);
 const mail = mapping({
-  to: oneOrMore(mailbox).refine((all) => all.length > 0, 'at least one mail address'),
+  to: oneOrMore(mailbox).refine((all) => all.length > 0, 'at least one email address'),
   from: mailbox,
-  server: read('a mail server such as smtp://mail.example.com:25 or smtps://mail.example.com', (text) =>
-    serverUrl('mail', text) ? text : null,
+  server: parsedString('a mail server such as smtp://mail.example.com:25 or smtps://mail.example.com', (text) =>
+    parseServerUrl('mail', text) ? text : null,
   ),
-  user: word.someText.optional(),
-  password: word.someText.optional(),
-}).refine((it) => (it.user === undefined) === (it.password === undefined), 'both user and password, or neither');
+  user: field.nonEmptyString.optional(),
+  password: field.nonEmptyString.optional(),
+}).refine(
+  (it) => (it.user === undefined) === (it.password === undefined),
+  field.multiKeyValidationOptions('set both user and password, or neither'),
+);
 
-const logServer = read('udp://host:514, tcp://host:514, or a socket such as /dev/log', (text) =>
-  text.startsWith('/') || (serverUrl('syslog', text) && !text.includes('@')) ? text : null,
+const logServer = parsedString('udp://host:514, tcp://host:514, or a socket such as /dev/log', (text) =>
+  text.startsWith('/') || (parseServerUrl('syslog', text) && !text.includes('@')) ? text : null,
 );
 const log = mapping({
   server: logServer,
-  facility: choice(...(Object.keys(FACILITIES) as [Facility, ...Facility[]])).optional(),
+  facility: choice(...(Object.keys(SYSLOG_FACILITIES) as [SyslogFacility, ...SyslogFacility[]])).optional(),
 });
-const syslog = byForm('a server such as udp://host:514, or a mapping with server and facility', {
+const syslog = unionSchemaByValueType('a server such as udp://host:514, or a mapping with server and facility', {
   text: logServer.transform((server): z.output<typeof log> => ({ server })),
   mapping: log,
 });
 
 const snmp = mapping({
-  host: word.someText,
-  port: whole(1, 65_535).default(162),
-  community: word.someText.default('public'),
-  inform: word.yesNo.optional(),
+  host: field.nonEmptyString,
+  port: integerInRange(1, 65_535).default(162),
+  community: field.nonEmptyString.default('public'),
+  inform: field.booleanValue.optional(),
 });
 
-const EVENT_WORDS = [...Object.keys(TOPICS), ...Object.keys(EVENTS)];
+const EVENT_NAMES = [...Object.keys(NOTIFY_TOPICS), ...Object.keys(NOTIFY_EVENTS)];
 const event = z.string('an event such as node-lost, or a topic such as packages').transform((text, context) => {
-  if (EVENT_WORDS.includes(text)) return text as NotifyEvent | Topic;
-  const meant = closest(text, EVENT_WORDS) ?? 'node-lost';
-  const message = `an event such as ${meant}, or a topic: ${oneOf(Object.keys(TOPICS))}`;
+  if (EVENT_NAMES.includes(text)) return text as NotifyEvent | NotifyTopic;
+  const meant = closestMatch(text, EVENT_NAMES) ?? 'node-lost';
+  const message = `an event such as ${meant}, or a topic: ${joinWithOr(Object.keys(NOTIFY_TOPICS))}`;
   context.addIssue({ code: 'custom', message, input: text });
   return z.NEVER;
 });
 
-const KINDS = ['webhook', 'mail', 'syslog', 'snmp', 'exec'] as const;
-
-export const notification = mapping({
+const transports = {
   webhook: webhook.optional(),
   mail: mail.optional(),
   syslog: syslog.optional(),
   snmp: snmp.optional(),
-  exec: word.command.optional(),
+  exec: field.command.optional(),
+} satisfies Record<NotifyDestination['kind'], z.ZodType>;
+
+const KINDS = Object.keys(transports) as NotifyDestination['kind'][];
+
+export const notificationSchema = mapping({
+  ...transports,
+  user: field.userName.optional(),
   severity: choice(...SEVERITIES).default('info'),
   events: oneOrMore(event)
     .refine((all) => all.length > 0, 'at least one event')
     .optional(),
   except: oneOrMore(event).default([]),
-  limit: mapping({ messages: whole(1, 1000), per: word.secondOrMore }).optional(),
-  digest: word.secondOrMore.optional(),
-}).refine(
-  (it) => KINDS.filter((kind) => it[kind] !== undefined).length === 1,
-  'exactly one of webhook, mail, syslog, snmp and exec',
-);
+  limit: mapping({ messages: integerInRange(1, 1000), per: field.durationOfAtLeastOneSecond }).optional(),
+  digest: field.durationOfAtLeastOneSecond.optional(),
+  group: field.booleanValue.optional(),
+})
+  .refine(
+    (it) => KINDS.filter((kind) => it[kind] !== undefined).length === 1,
+    field.multiKeyValidationOptions('a receiver needs exactly one of the keys webhook, mail, syslog, snmp and exec'),
+  )
+  .refine(
+    (it) => it.user === undefined || it.exec !== undefined,
+    field.multiKeyValidationOptions(
+      'the key user applies only to an exec receiver; put the user name for a mail server under mail',
+    ),
+  );
 
-type Written = z.output<typeof notification>;
+type Written = z.output<typeof notificationSchema>;
 
-export function composeNotification(written: Written): Notification {
-  const { severity, events, except, limit, digest } = written;
-  const hasLimit = limit && (limit.messages !== DEFAULT_LIMIT.messages || limit.per !== DEFAULT_LIMIT.perMs);
+export function buildNotificationFromConfig(written: Written): Notification {
+  const { severity, events, except, limit, digest, group } = written;
+  const hasLimit =
+    limit && (limit.messages !== DEFAULT_NOTIFY_RATE_LIMIT.messages || limit.per !== DEFAULT_NOTIFY_RATE_LIMIT.perMs);
   return {
     ...composeDestination(written),
     ...(severity !== 'info' && { severity }),
@@ -96,25 +126,30 @@ export function composeNotification(written: Written): Notification {
     ...(except.length > 0 && { except }),
     ...(hasLimit && { limit: { messages: limit.messages, perMs: limit.per } }),
     ...(digest !== undefined && { digestMs: digest }),
+    ...(group !== undefined && { group }),
   };
 }
 
-function composeDestination({ webhook, mail, syslog, snmp, exec }: Written): Destination {
-  if (webhook) {
-    const { url, secret, headers } = webhook;
-    return { kind: 'webhook', url, ...(secret && { secret }), ...(headers && { headers }) };
+function composeDestination(written: Written): NotifyDestination {
+  const kind = KINDS.find((key) => written[key] !== undefined)!;
+  switch (kind) {
+    case 'webhook': {
+      const { url, secret, headers } = written.webhook!;
+      return { kind, url, ...(secret && { secret }), ...(headers && { headers }) };
+    }
+    case 'mail': {
+      const { user: login, password, ...rest } = written.mail!;
+      return { kind, ...rest, ...(login && password && { user: login, password }) };
+    }
+    case 'syslog': {
+      const { server, facility = 'daemon' } = written.syslog!;
+      return { kind, server, ...(facility !== 'daemon' && { facility }) };
+    }
+    case 'snmp': {
+      const { inform, ...rest } = written.snmp!;
+      return { kind, ...rest, ...(inform && { inform }) };
+    }
+    case 'exec':
+      return { kind, command: written.exec!, ...(written.user && { user: written.user }) };
   }
-  if (mail) {
-    const { user, password, ...rest } = mail;
-    return { kind: 'mail', ...rest, ...(user && password && { user, password }) };
-  }
-  if (syslog) {
-    const { server, facility = 'daemon' } = syslog;
-    return { kind: 'syslog', server, ...(facility !== 'daemon' && { facility }) };
-  }
-  if (snmp) {
-    const { inform, ...rest } = snmp;
-    return { kind: 'snmp', ...rest, ...(inform && { inform }) };
-  }
-  return { kind: 'exec', command: exec ?? [] };
 }

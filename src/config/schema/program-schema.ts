@@ -1,82 +1,120 @@
-/** The forms of programs among a package's `resources`. All kinds become the same thing: commands to start, watch and halt it. */
+/**
+ * Defines the schemas of the programs among a package's `resources`. Every kind is converted to the same form: commands
+ * that start, monitor and stop it.
+ */
 import { createHash } from 'node:crypto';
 import { basename } from 'node:path';
 import type { z } from 'zod';
-import { openPart } from '../secret.js';
-import type { Program, Resource } from './cluster.js';
-import { destinationIn, hostnameCommands, routingCommands } from './host-commands.js';
-import * as word from './words.js';
-import { byForm, byName, mapping, whole } from './words.js';
+import { redactParameterValue } from '../../core/secret.js';
+import type { PackageProgram, PackageResource } from '../cluster.js';
+import { findRouteDestination, hostnameResourceCommands, routingResourceCommands } from '../host-commands.js';
+import * as field from './value-schemas.js';
+import { unionSchemaByValueType, recordByName, mapping, integerInRange } from './value-schemas.js';
 
 const SYSTEMCTL = '/bin/systemctl';
 const OCF_AGENTS = '/usr/lib/ocf/resource.d';
-/** With --ismountpoint nobody is killed once the file system is gone, and the folder belongs to the one above it. */
+/**
+ * The command that kills the users of a file system. With --ismountpoint it kills nothing once the file system is
+ * unmounted and the directory belongs to its parent file system again.
+ */
 const KILL_USERS = ['/bin/fuser', '--kill', '--ismountpoint', '--mount'];
-/** Agents that make a disk usable on one host. */
+/** The OCF agents that activate a disk on one host. */
 const STORAGE_AGENTS = ['Filesystem', 'LVM', 'LVM-activate', 'ZFS', 'Raid1', 'mdraid', 'crypt'];
 
-const timed = { timeout: word.interval.default(60_000) };
-const restarted = { ...timed, restarts: whole(0, 1000).default(0), restartWindow: word.secondOrMore.default(600_000) };
-const watched = { every: word.interval.default(10_000), ...restarted };
+const stopped = { timeout: field.interval.default(60_000), stopTimeout: field.interval.optional() };
+const timed = { ...stopped, startTimeout: field.interval.optional() };
+const restarted = {
+  restarts: integerInRange(0, 1000).default(0),
+  restartWindow: field.durationOfAtLeastOneSecond.default(600_000),
+};
+const watched = {
+  every: field.interval.default(10_000),
+  ...timed,
+  monitorTimeout: field.interval.optional(),
+  ...restarted,
+};
 const DEFAULTS = mapping(watched).parse({});
 
-/** The kernel drops routes with their NIC's address or link. That is no reason to move the package. */
-const PUT_BACK = { every: 2000, restarts: 1000 };
+/**
+ * By default, a `route` or `rule` resource is checked often and restored many times. The kernel drops routes when their
+ * NIC loses its address or link, and that is no reason to move the package.
+ */
+const ROUTE_RESTART_DEFAULTS = { every: 2000, restarts: 1000 };
 
-const depth = word.someText.regex(/^[1-9]\d*$/, 'a check level such as 10 or 20');
-const ipWords = (example: string, isWhole = (_words: string[]): boolean => true) =>
-  word.read(`the words for ip(8), such as ${example}`, (text) =>
+const depth = field.nonEmptyString.regex(/^[1-9]\d*$/, 'a check level such as 10 or 20');
+const ipArguments = (example: string, isWhole = (_words: string[]): boolean => true) =>
+  field.parsedString(`arguments for ip(8), such as ${example}`, (text) =>
     /^[\w:][\w:./@ -]*$/.test(text) && isWhole(text.split(/ +/)) ? text : null,
   );
 
 export const PROGRAM_KINDS = ['exec', 'ocf', 'systemd', 'script', 'service', 'hostname', 'route', 'rule'] as const;
 
-export const programForms = {
+export const programSchemas = {
   ocf: mapping({
-    agent: word.ocfAgent,
-    parameters: word.parameters,
-    depths: byName(depth, word.interval, 'a mapping from check levels to durations, such as { 10: 1m }').default({}),
+    agent: field.ocfAgent,
+    parameters: field.agentParametersSchema,
+    depths: recordByName(depth, field.interval, 'a mapping from check levels to durations, such as { 10: 1m }').default(
+      {},
+    ),
     ...watched,
   }).optional(),
-  exec: mapping({ start: word.program, stop: word.program, monitor: word.program.optional(), ...watched }).optional(),
-  systemd: byForm('a unit such as nginx.service, or { unit, every, timeout, restarts }', {
-    text: word.unit.transform((unit) => ({ unit })),
-    mapping: mapping({ unit: word.unit, ...watched }),
+  exec: mapping({
+    start: field.program,
+    stop: field.program,
+    monitor: field.program.optional(),
+    ...watched,
   }).optional(),
-  script: byForm('an absolute path, or { path, timeout }', {
-    text: word.absolutePath.transform((path) => ({ path })),
-    mapping: mapping({ path: word.absolutePath, ...timed }),
+  systemd: unionSchemaByValueType('a unit such as nginx.service, or { unit, every, timeout, restarts }', {
+    text: field.unit.transform((unit) => ({ unit })),
+    mapping: mapping({ unit: field.unit, ...watched }),
   }).optional(),
-  service: byForm('a command, or { command, timeout, restarts, restartWindow }', {
-    text: word.program.transform((command) => ({ command })),
-    list: word.program.transform((command) => ({ command })),
-    mapping: mapping({ command: word.program, ...restarted }),
+  script: unionSchemaByValueType('an absolute path, or { path, timeout }', {
+    text: field.absolutePath.transform((path) => ({ path })),
+    mapping: mapping({ path: field.absolutePath, ...timed }),
   }).optional(),
-  hostname: word.hostName.optional(),
-  route: ipWords('10.88.0.0/16 via 10.77.0.254', (words) => destinationIn(words) !== undefined).optional(),
-  rule: ipWords('from 10.77.0.100 table 100').optional(),
-  deferred: word.yesNo.optional(),
-  warm: word.yesNo.optional(),
-  mountPoint: word.absolutePath.optional(),
-  reportsWithin: word.secondOrMore.optional(),
+  service: unionSchemaByValueType('a command, or { command, timeout, restarts, restartWindow }', {
+    text: field.program.transform((command) => ({ command })),
+    list: field.program.transform((command) => ({ command })),
+    mapping: mapping({ command: field.program, ...stopped, ...restarted }),
+  }).optional(),
+  hostname: field.hostName.optional(),
+  route: ipArguments('10.88.0.0/16 via 10.77.0.254', (words) => findRouteDestination(words) !== undefined).optional(),
+  rule: ipArguments('from 10.77.0.100 table 100').optional(),
+  deferred: field.booleanValue.optional(),
+  warm: field.booleanValue.optional(),
+  mountPoint: field.absolutePath.optional(),
+  reportsWithin: field.durationOfAtLeastOneSecond.optional(),
+  user: field.userName.optional(),
 };
 
-type ProgramOfFile = z.output<z.ZodObject<typeof programForms>> & { name?: string | undefined };
+type ProgramOfFile = z.output<z.ZodObject<typeof programSchemas>> & { name?: string | undefined };
 
-/** `before`: the programs that stand before it in its package. */
-export function composeProgram(written: ProgramOfFile, before: readonly Program[], forceHalt: boolean): Program {
-  const { exec, systemd, script, service, hostname, route, rule, warm, reportsWithin } = written;
-  const putBack = (route ?? rule) === undefined ? {} : PUT_BACK;
-  const timing = { ...DEFAULTS, ...putBack, ...exec, ...systemd, ...script, ...service, ...written.ocf };
-  const { every, timeout, restarts, restartWindow } = timing;
+/** Builds a `Program` from its configuration. `before` lists the programs that precede it in the package. */
+export function buildProgramFromConfig(
+  written: ProgramOfFile,
+  before: readonly PackageProgram[],
+  forceHalt: boolean,
+): PackageProgram {
+  const { exec, systemd, script, service, hostname, route, rule, warm, reportsWithin, user } = written;
+  const routeDefaults = (route ?? rule) === undefined ? {} : ROUTE_RESTART_DEFAULTS;
+  const timing = { ...DEFAULTS, ...routeDefaults, ...exec, ...systemd, ...script, ...service, ...written.ocf };
+  const { every, timeout, startTimeout, stopTimeout, monitorTimeout, restarts, restartWindow } = timing;
   const { kind, commands, ocf } = commandsOf(written);
   const mountPoint = written.mountPoint ?? (ocf?.type === 'Filesystem' ? ocf.parameters['directory'] : undefined);
-  // A program with another id is halted and started anew. An agent's new password is no reason for that.
+  // Leave secrets out of the ID. A program whose ID changes is restarted, and a new password is no reason for that.
   const parameters = Object.entries(ocf?.parameters ?? {})
-    .map(([name, value]) => [name, openPart(name, value)])
+    .map(([name, value]) => [name, redactParameterValue(name, value)])
     .filter(([, open]) => open !== null);
   const digest = createHash('sha256')
-    .update(JSON.stringify([kind, commands.start, ...parameters.sort(), ...(warm ? ['warm'] : [])]))
+    .update(
+      JSON.stringify([
+        kind,
+        commands.start,
+        ...parameters.sort(),
+        ...(warm ? ['warm'] : []),
+        ...(user ? [{ user }] : []),
+      ]),
+    )
     .digest('hex');
   const builtIn = (['hostname', 'route', 'rule'] as const).find((key) => written[key] !== undefined);
   const unique = (key: 'id' | 'name', text: string): string => {
@@ -96,17 +134,21 @@ export function composeProgram(written: ProgramOfFile, before: readonly Program[
     deferred: written.deferred ?? false,
     everyMs: every,
     timeoutMs: timeout,
+    ...(startTimeout && { startTimeoutMs: startTimeout }),
+    ...(stopTimeout && { stopTimeoutMs: stopTimeout }),
+    ...(monitorTimeout && { monitorTimeoutMs: monitorTimeout }),
+    ...(user && { user }),
     restarts,
     restartWindowMs: restartWindow,
   };
 }
 
-export function isStorage(resource: Resource): boolean {
+export function isStorageResource(resource: PackageResource): boolean {
   if (resource.kind === 'address') return false;
   return resource.mountPoint !== undefined || STORAGE_AGENTS.includes(resource.ocf?.type ?? '');
 }
 
-function commandsOf(written: ProgramOfFile): Pick<Program, 'kind' | 'commands' | 'ocf'> {
+function commandsOf(written: ProgramOfFile): Pick<PackageProgram, 'kind' | 'commands' | 'ocf'> {
   const { exec, ocf, systemd, script, service, hostname, route, rule } = written;
   if (ocf) {
     const [, provider = '', type = ''] = ocf.agent.split(':');
@@ -119,17 +161,17 @@ function commandsOf(written: ProgramOfFile): Pick<Program, 'kind' | 'commands' |
     return { kind: 'exec', commands: { start, halt, ...(monitor && { monitor }) } };
   }
   if (systemd) {
-    const told = (...words: string[]): string[] => [SYSTEMCTL, ...words, '--', systemd.unit];
-    const kill = told('kill', '--signal=KILL');
+    const systemctl = (...words: string[]): string[] => [SYSTEMCTL, ...words, '--', systemd.unit];
+    const kill = systemctl('kill', '--signal=KILL');
     return {
       kind: 'systemd',
-      commands: { start: told('start'), halt: told('stop'), monitor: told('is-active'), kill },
+      commands: { start: systemctl('start'), halt: systemctl('stop'), monitor: systemctl('is-active'), kill },
     };
   }
   if (script) return { kind: 'script', commands: { start: [script.path, 'start'], halt: [script.path, 'halt'] } };
   if (service) return { kind: 'service', commands: { start: service.command } };
-  if (hostname) return { kind: 'exec', commands: hostnameCommands(hostname) };
-  if (route) return { kind: 'exec', commands: routingCommands('route', route) };
-  if (rule) return { kind: 'exec', commands: routingCommands('rule', rule) };
+  if (hostname) return { kind: 'exec', commands: hostnameResourceCommands(hostname) };
+  if (route) return { kind: 'exec', commands: routingResourceCommands('route', route) };
+  if (rule) return { kind: 'exec', commands: routingResourceCommands('rule', rule) };
   throw new Error('a resource passed the schema without a kind');
 }

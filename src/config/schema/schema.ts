@@ -1,100 +1,108 @@
 /**
- * The form of the cluster file: every key with its type and default. Rules that span several keys are in `consistency.ts`. The
- * message of a single value says what would be right; it is shown after the word "expected".
+ * Defines the schema of the configuration file: every key with its type and default. Rules that span several keys are
+ * in `consistency.ts`. Each value's message describes what would be valid, and is shown after "expected".
  */
 import * as z from 'zod';
 import { check } from './check-schema.js';
-import { webPage } from './console-schema.js';
-import { copyJob } from './copy-schema.js';
-import { drillPlan } from './drill-schema.js';
-import { notification } from './notify-schema.js';
-import { oneOf } from './problem.js';
-import { PROGRAM_KINDS, programForms } from './program-schema.js';
-import * as word from './words.js';
-import { byForm, byName, choice, mapping, oneOrMore, whole, yesNo } from './words.js';
+import { webConsoleSchema } from './console-schema.js';
+import { copyJobSchema } from './copy-schema.js';
+import { drillPlanSchema } from './drill-schema.js';
+import { notificationSchema } from './notify-schema.js';
+import { joinWithOr } from '../problem.js';
+import { PROGRAM_KINDS, programSchemas } from './program-schema.js';
+import * as field from './value-schemas.js';
+import {
+  unionSchemaByValueType,
+  recordByName,
+  choice,
+  mapping,
+  oneOrMore,
+  integerInRange,
+  booleanValue,
+} from './value-schemas.js';
 
 const net = z.preprocess(
   (value) => value ?? {},
   mapping({
     heartbeat: choice('public', 'private').optional(),
-    targets: oneOrMore(word.plainAddress).default([]),
+    targets: oneOrMore(field.plainAddress).default([]),
     failureDetection: choice('inonly_or_inout', 'inout').default('inonly_or_inout'),
     mac: choice('follow').optional(),
-    autoSwitchBack: yesNo.default(true),
-    upDelay: word.duration.default(5000),
-    flapMax: whole(1, 1000).default(3),
-    flapWindow: word.duration.default(600_000),
-    announceEvery: word.secondOrMore.default(30_000),
-    announceRate: whole(1, 100_000).optional(),
+    autoSwitchBack: booleanValue.default(true),
+    upDelay: field.duration.default(5000),
+    flapMax: integerInRange(1, 1000).default(3),
+    flapWindow: field.duration.default(600_000),
+    announceEvery: field.durationOfAtLeastOneSecond.default(30_000),
+    announceRate: integerInRange(1, 100_000).optional(),
   }),
 );
 
 const nodeNet = mapping(
   {
-    primary: word.nicName,
-    standby: oneOrMore(word.nicName).default([]),
-    address: oneOrMore(word.hostPrefix).default([]),
+    primary: field.nicName,
+    standby: oneOrMore(field.nicName).default([]),
+    address: oneOrMore(field.hostPrefix).default([]),
   },
   'a mapping such as { primary: eth0, standby: [eth1], address: [10.77.0.1/24] }',
 );
 
-/** Keys of a node beside its nets; no net may have such a name. */
+/** The keys of a node other than its networks. No network may have one of these names. */
 const nodeKeys = ['serial', 'capacity'] as const;
 
-const serial = mapping({ device: word.absolutePath, baud: whole(1200, 4_000_000).default(115_200) });
+const serial = mapping({ device: field.absolutePath, baud: integerInRange(1200, 4_000_000).default(115_200) });
 
-const netName = word.name.refine(
+const netName = field.name.refine(
   (name) => !(nodeKeys as readonly string[]).includes(name),
-  `a name of letters, digits and dashes, at most 63, but not ${oneOf(nodeKeys)}, which are keys of a node`,
+  `a network name of at most 63 letters, digits and dashes, other than ${joinWithOr(nodeKeys)} (these are settings of a node)`,
 );
 
 function node(nets: readonly string[]) {
   const shape = Object.fromEntries(nets.map((name) => [name, nodeNet.optional()]));
   return mapping(
-    { ...(shape as Record<never, never>), serial: serial.optional(), capacity: whole(0).optional() },
-    'a mapping from nets to { primary, standby, address }',
+    { ...(shape as Record<never, never>), serial: serial.optional(), capacity: integerInRange(0).optional() },
+    'a mapping from network names to { primary, standby, address }',
   );
 }
 
-const timing = byForm('default, fast, calm or a mapping', {
+const timing = unionSchemaByValueType('default, fast, calm or a mapping', {
   text: choice('default', 'fast', 'calm'),
   mapping: mapping({
-    poll: word.duration.optional(),
-    pollMisses: whole(0, 100).optional(),
-    carrierPoll: word.duration.optional(),
-    heartbeat: word.duration.optional(),
-    nodeTimeout: word.duration.optional(),
-    margin: word.duration.optional(),
-    renewLateMax: word.duration.optional(),
+    poll: field.duration.optional(),
+    pollMisses: integerInRange(0, 100).optional(),
+    carrierPoll: field.duration.optional(),
+    heartbeat: field.duration.optional(),
+    nodeTimeout: field.duration.optional(),
+    margin: field.duration.optional(),
+    renewLateMax: field.duration.optional(),
   }),
 });
 
 const etcd = mapping({
-  endpoints: z.array(word.url, 'a list of URLs').min(1, 'at least one URL'),
-  ca: word.absolutePath.optional(),
-  cert: word.absolutePath.optional(),
-  key: word.absolutePath.optional(),
+  endpoints: z.array(field.url, 'a list of URLs').min(1, 'at least one URL'),
+  ca: field.absolutePath.optional(),
+  cert: field.absolutePath.optional(),
+  key: field.absolutePath.optional(),
 });
 
-const disk = byForm('a path, or a list of two', {
-  text: word.absolutePath.transform((path) => [path]),
-  list: z.array(word.absolutePath).min(1, 'one path or two').max(2, 'one path or two'),
+const disk = unionSchemaByValueType('a path, or a list of two paths', {
+  text: field.absolutePath.transform((path) => [path]),
+  list: z.array(field.absolutePath).min(1, 'one or two paths').max(2, 'one or two paths'),
 });
 
 const QUORUM =
-  'a mapping such as { arbiter: { etcd: { endpoints: [...] } } }, or none; without quorum the majority of nodes decides';
+  'none, or a mapping such as { arbiter: { etcd: { endpoints: [...] } } } (omit the quorum key to use a majority of the nodes)';
 
-const quorum = byForm(QUORUM, {
+const quorum = unionSchemaByValueType(QUORUM, {
   text: z.literal('none', QUORUM),
   mapping: mapping({
-    arbiter: mapping({ etcd: etcd.optional(), disk: disk.optional() }, 'etcd or disk')
+    arbiter: mapping({ etcd: etcd.optional(), disk: disk.optional() }, 'a mapping with the key etcd or disk')
       .refine(
         (arbiter) => (arbiter.etcd === undefined) !== (arbiter.disk === undefined),
-        'exactly one of etcd and disk',
+        field.multiKeyValidationOptions('an arbiter needs exactly one of the keys etcd and disk'),
       )
       .optional(),
     onArbiterLoss: choice('surrender', 'keep').default('surrender'),
-    startWait: word.duration.default(10_000),
+    startWait: field.duration.default(10_000),
   }),
 });
 
@@ -102,114 +110,141 @@ const kinds = ['address', ...PROGRAM_KINDS] as const;
 
 const resource = mapping(
   {
-    address: word.floatingAddress.optional(),
-    net: word.name.optional(),
-    mac: word.mac.optional(),
-    source: yesNo.optional(),
-    name: word.hostName.optional(),
-    ...programForms,
+    address: field.floatingAddress.optional(),
+    net: field.name.optional(),
+    mac: field.mac.optional(),
+    source: booleanValue.optional(),
+    name: field.hostName.optional(),
+    ...programSchemas,
   },
-  `a resource: a mapping with ${oneOf(kinds)}`,
+  `a resource: a mapping with ${joinWithOr(kinds)}`,
 )
-  .refine((it) => kinds.filter((kind) => it[kind] !== undefined).length === 1, `exactly one of ${kinds.join(', ')}`)
-  .refine((it) => it.address === undefined || it.net !== undefined, 'also the net of the address, such as net: public')
+  .refine(
+    (it) => kinds.filter((kind) => it[kind] !== undefined).length === 1,
+    field.multiKeyValidationOptions(`a resource needs exactly one of these keys: ${kinds.join(', ')}`),
+  )
+  .refine(
+    (it) => it.address === undefined || it.net !== undefined,
+    field.multiKeyValidationOptions('a virtual IP needs a network; add the net key, such as net: public'),
+  )
   .refine(
     (it) => it.address !== undefined || [it.net, it.mac, it.source].every((value) => value === undefined),
-    'net, mac and source with an address only',
+    field.multiKeyValidationOptions(
+      'the keys net, mac and source apply only to an address resource; remove them from this program',
+    ),
   )
   .refine(
     (it) => it.address === undefined || it.deferred === undefined,
-    'deferred with a program only: put the address last instead',
+    field.multiKeyValidationOptions(
+      'the key deferred applies only to programs; to add this address last, move it to the end of the resources',
+    ),
   )
   .refine(
     (it) => it.address === undefined || [it.warm, it.mountPoint, it.reportsWithin].every((key) => key === undefined),
-    'warm, mountPoint and reportsWithin with a program only',
+    field.multiKeyValidationOptions(
+      'the keys warm, mountPoint and reportsWithin apply only to programs; remove them from this address',
+    ),
+  )
+  .refine(
+    (it) => it.user === undefined || (it.exec ?? it.script ?? it.service ?? it.ocf) !== undefined,
+    field.multiKeyValidationOptions(
+      'the key user applies only to exec, script, service and ocf resources; for a systemd unit, set User= in the unit',
+    ),
   );
 
 const pack = mapping({
-  nodes: z.array(word.name, 'a list of nodes').min(1, 'at least one node'),
+  nodes: z.array(field.name, 'a list of nodes').min(1, 'at least one node'),
   failover: choice('configured-node', 'min-package-node', 'manual', 'never').default('configured-node'),
   failback: choice('manual', 'automatic').default('manual'),
-  enabled: yesNo.default(true),
+  enabled: booleanValue.default(true),
   onLeaseLoss: choice('halt', 'kill', 'reboot').default('halt'),
-  movesMax: whole(1, 1000).default(3),
-  movesWindow: word.duration.default(600_000),
-  priority: whole(-1_000_000, 1_000_000).default(0),
-  weight: whole(0).default(0),
-  dependsOn: oneOrMore(word.name).default([]),
-  excludes: oneOrMore(word.name).default([]),
-  exclusive: yesNo.optional(),
+  movesMax: integerInRange(1, 1000).default(3),
+  movesWindow: field.duration.default(600_000),
+  stopAfterMoves: integerInRange(1, 1000).optional(),
+  priority: integerInRange(-1_000_000, 1_000_000).default(0),
+  weight: integerInRange(0).default(0),
+  dependsOn: oneOrMore(field.name).default([]),
+  excludes: oneOrMore(field.name).default([]),
+  exclusive: booleanValue.optional(),
   answers: choice('whole', 'in-order').default('whole'),
   onFailure: choice('halt', 'kill').default('halt'),
-  forceHalt: yesNo.default(false),
-  givesWay: yesNo.default(false),
+  forceHalt: booleanValue.default(false),
+  givesWay: booleanValue.default(false),
   checks: z.array(check, 'a list of checks such as [{ tcp: 80 }]').default([]),
-  copy: z.array(copyJob, 'a list such as [{ path: /srv/www }]').default([]),
-  drill: drillPlan.optional(),
+  copy: z.array(copyJobSchema, 'a list such as [{ path: /srv/www }]').default([]),
+  drill: drillPlanSchema.optional(),
   resources: z.array(resource, 'a list of resources').min(1, 'at least one resource'),
 });
 
 const fenceAgent = mapping({
-  agent: word.fenceAgentName.optional(),
-  parameters: word.parameters,
-  plugs: byName(
-    word.name,
-    z.string('a plug: a text or a number'),
+  agent: field.fenceAgentName.optional(),
+  parameters: field.agentParametersSchema,
+  plugs: recordByName(
+    field.name,
+    z.string('a plug name or number'),
     'a mapping from nodes to plugs, such as { alpha: 3, beta: 4 }',
   ).optional(),
-  command: word.command.optional(),
-  nodes: oneOrMore(word.name).optional(),
+  command: field.command.optional(),
+  nodes: oneOrMore(field.name).optional(),
   action: choice('off', 'reboot').default('off'),
   unfence: choice('heard', 'manual').default('heard'),
   cuts: choice('power', 'storage', 'ports').optional(),
-  timeout: word.secondOrMore.optional(),
+  timeout: field.durationOfAtLeastOneSecond.optional(),
 })
-  .refine((it) => (it.agent === undefined) !== (it.command === undefined), 'exactly one of agent and command')
+  .refine(
+    (it) => (it.agent === undefined) !== (it.command === undefined),
+    field.multiKeyValidationOptions('a fence agent needs exactly one of the keys agent and command'),
+  )
   .refine(
     (it) => it.agent !== undefined || (it.plugs === undefined && Object.keys(it.parameters).length === 0),
-    'parameters and plugs with an agent only: a command gets the action and the node as its last arguments',
+    field.multiKeyValidationOptions(
+      'the keys parameters and plugs cannot be combined with the key command; a fence command receives only the action and the node name, as its last arguments',
+    ),
   );
 
 const watchdog = mapping({
-  device: word.absolutePath.default('/dev/watchdog'),
-  timeout: word.secondOrMore.refine((ms) => ms % 1000 === 0, 'whole seconds').default(30_000),
+  device: field.absolutePath.default('/dev/watchdog'),
+  timeout: field.durationOfAtLeastOneSecond
+    .refine((ms) => ms % 1000 === 0, 'a whole number of seconds, such as 30s')
+    .default(30_000),
 });
 
 const log = mapping({
   level: choice('trace', 'debug', 'info', 'warn', 'error').default('info'),
-  file: word.absolutePath.optional(),
-  keep: whole(1, 1000).default(7),
+  format: choice('json', 'text').default('json'),
+  file: field.absolutePath.optional(),
+  keep: integerInRange(1, 1000).default(7),
 });
 
-/** The file's schema for these nets: a node's keys are the names of the nets. */
+/** Returns the file's schema for these network names, which are needed because they are also the keys of each node. */
 export function clusterSchema(nets: readonly string[]) {
   return mapping(
     {
-      cluster: word.name,
-      key: word.absolutePath,
-      nets: byName(netName, net, 'a mapping from names to nets, such as { public: {} }'),
-      nodes: byName(word.name, node(nets), 'a mapping from names to nodes'),
+      cluster: field.name,
+      key: field.absolutePath,
+      nets: recordByName(netName, net, 'a mapping from names to networks, such as { public: {} }'),
+      nodes: recordByName(field.name, node(nets), 'a mapping from names to nodes'),
       timing: timing.default('default'),
       quorum: quorum.optional(),
       fence: choice('gate', 'lifetime', 'none').default('gate'),
       fenceAgents: z.array(fenceAgent, 'a list of fence agents').default([]),
       watchdog: watchdog.optional(),
-      packages: byName(word.name, pack, 'a mapping from names to packages').default({}),
-      port: whole(1, 65_535).default(7789),
+      packages: recordByName(field.name, pack, 'a mapping from names to packages').default({}),
+      port: integerInRange(1, 65_535).default(7789),
       log: log.prefault({}),
-      group: word.someText.optional(),
-      record: yesNo.default(false),
-      console: webPage.optional(),
-      notify: z.array(notification, 'a list such as [{ webhook: "http://127.0.0.1:9000/alert" }]').default([]),
-      switches: byName(
-        word.name,
-        z.array(word.nicOfNode, 'a list of NICs'),
-        'a mapping from switches to lists of NICs',
+      group: field.nonEmptyString.optional(),
+      record: booleanValue.default(false),
+      console: webConsoleSchema.optional(),
+      notify: z.array(notificationSchema, 'a list such as [{ webhook: "http://127.0.0.1:9000/alert" }]').default([]),
+      switches: recordByName(
+        field.name,
+        z.array(field.nodeDotNicSchema, 'a list of interfaces such as [alpha.eth0, beta.eth0]'),
+        'a mapping from switch names to lists of interfaces',
       ).default({}),
     },
-    'a mapping that begins with cluster: and key:',
+    'a YAML mapping with at least the keys cluster, key, nets and nodes',
   );
 }
 
-export type NodeNetOfFile = z.output<typeof nodeNet>;
-export type ClusterOfFile = z.output<ReturnType<typeof clusterSchema>>;
+export type ParsedNodeNetSection = z.output<typeof nodeNet>;
+export type ParsedClusterConfig = z.output<ReturnType<typeof clusterSchema>>;

@@ -1,16 +1,19 @@
-/** Addresses of the cluster file in canonical text, so that equal addresses are equal texts. */
+/** An IP address from the configuration file in canonical form, so that equal addresses are equal strings. */
 import ip6addr, { type Addr } from 'ip6addr';
 import { isIP } from 'node:net';
-import type { Prefix } from './cluster.js';
+import type { IpPrefix } from '../cluster.js';
 
 export interface PlainAddress {
   family: 4 | 6;
-  /** Dotted quad, or RFC 5952. */
+  /** The address as a dotted quad or in RFC 5952 form. */
   address: string;
 }
 
-/** RFC 5952 section 4.2.2: one zero field alone is not shortened, which ip6addr does. */
-function elide(fields: string): string {
+/**
+ * Compresses the longest run of zero fields. RFC 5952 section 4.2.2 forbids compressing a single zero field, which
+ * ip6addr would do.
+ */
+function compressZeroFields(fields: string): string {
   const parts = fields.split(':');
   let best = { from: 0, length: 1 };
   for (let from = 0; from < parts.length; from++) {
@@ -22,8 +25,8 @@ function elide(fields: string): string {
   return `${parts.slice(0, best.from).join(':')}::${parts.slice(best.from + best.length).join(':')}`;
 }
 
-/** ip6addr refuses some dotted tails that are valid, such as `::1.2.3.4`. */
-function attempt(text: string): Addr | null {
+/** Parses an address, or returns null. ip6addr rejects some valid addresses with a dotted tail, such as `::1.2.3.4`. */
+function tryParse(text: string): Addr | null {
   try {
     return ip6addr.parse(text);
   } catch {
@@ -31,19 +34,25 @@ function attempt(text: string): Addr | null {
   }
 }
 
-/** Null if it is not an address. A zone (`%eth0`), an octal look-alike (`010.0.0.1`) and IPv4 in IPv6 dress are none. */
+/**
+ * Parses an IP address, or returns null if it is invalid. Zones (`%eth0`), octets that look octal (`010.0.0.1`) and
+ * IPv4-mapped IPv6 addresses are rejected.
+ */
 export function parseAddress(text: string): PlainAddress | null {
   const family = isIP(text);
   if (family === 0 || text.includes('%')) return null;
-  const parsed = attempt(text);
+  const parsed = tryParse(text);
   if (!parsed) return null;
   if (family === 4) return { family: 4, address: parsed.toString() };
   if (parsed.kind() === 'ipv4') return null;
-  return { family: 6, address: elide(parsed.toString({ format: 'v6', zeroElide: false })) };
+  return { family: 6, address: compressZeroFields(parsed.toString({ format: 'v6', zeroElide: false })) };
 }
 
-/** `10.77.0.1/24`. Null if it is none; `hostLength` says what a missing length means, null that it must be there. */
-export function parsePrefix(text: string, hostLength: boolean): Prefix | null {
+/**
+ * Parses a prefix such as `10.77.0.1/24`, or returns null if it is invalid. If `hostLength` is set, a missing length
+ * means /32 or /128; otherwise the length is required.
+ */
+export function parsePrefix(text: string, hostLength: boolean): IpPrefix | null {
   const match = /^([^/]+)(?:\/(\d{1,3}))?$/.exec(text);
   const plain = parseAddress(match?.[1] ?? '');
   if (!match || !plain) return null;
@@ -54,33 +63,33 @@ export function parsePrefix(text: string, hostLength: boolean): Prefix | null {
   return { ...plain, prefixLength };
 }
 
-/** Is it one address and no subnet? A host that has it so says nothing of its neighbours. */
-export function isSingle({ family, prefixLength }: Prefix): boolean {
+/** Returns whether the prefix is a single address (/32 or /128), which says nothing about the host's neighbors. */
+export function isHostPrefix({ family, prefixLength }: IpPrefix): boolean {
   return prefixLength === (family === 4 ? 32 : 128);
 }
 
-/** Is the address on the link of that prefix? */
-export function contains(prefix: Prefix, address: string): boolean {
+/** Returns whether the address lies in the subnet of that prefix. */
+export function prefixContains(prefix: IpPrefix, address: string): boolean {
   return ip6addr.createCIDR(prefix.address, prefix.prefixLength).contains(address);
 }
 
-/** `10.77.0.0/24`: the same text for all prefixes of one subnet. */
-export function subnetOf({ address, prefixLength }: Prefix): string {
+/** Returns the prefix's subnet, such as `10.77.0.0/24`. All prefixes in one subnet yield the same string. */
+export function subnetCidr({ address, prefixLength }: IpPrefix): string {
   return `${ip6addr.createCIDR(address, prefixLength).address().toString()}/${prefixLength}`;
 }
 
-/** The first prefix of each subnet: what is asked of the subnets of many nodes need not be asked of each node. */
-export function oneOfEach(prefixes: readonly Prefix[]): Prefix[] {
-  const subnets = new Map<string, Prefix>();
+/** Returns the first prefix of each distinct subnet, so that a check on subnets need not be repeated for every node. */
+export function firstPrefixPerSubnet(prefixes: readonly IpPrefix[]): IpPrefix[] {
+  const subnets = new Map<string, IpPrefix>();
   for (const prefix of prefixes) {
-    const subnet = subnetOf(prefix);
+    const subnet = subnetCidr(prefix);
     if (!subnets.has(subnet)) subnets.set(subnet, prefix);
   }
   return [...subnets.values()];
 }
 
-/** Why a host cannot have this address, in words that follow "is"; null if it can. */
-export function unfitForHost(prefix: Prefix): string | null {
+/** Returns why a host cannot have this address, as a phrase that follows "is". Returns null if it can. */
+export function whyNotHostAddress(prefix: IpPrefix): string | null {
   const { family, address, prefixLength } = prefix;
   if (family === 4) {
     const first = Number(address.split('.')[0]);
@@ -98,14 +107,17 @@ export function unfitForHost(prefix: Prefix): string | null {
   if (address === '::') return 'the unspecified address';
   if (address === '::1') return 'a loopback address';
   if (address.startsWith('ff')) return 'a multicast address';
-  if (/^fe[89ab]/.test(address)) return 'a link-local address, which never moves';
+  if (/^fe[89ab]/.test(address)) return 'a link-local address';
   return null;
 }
 
-/** Why no host can have it beside these of its family, whose prefixes hold for it, too; null if one can. */
-export function unfitBeside(prefix: Prefix, others: readonly Prefix[]): string | null {
-  for (const { prefixLength } of [prefix, ...others.filter((other) => contains(other, prefix.address))]) {
-    const unfit = unfitForHost({ ...prefix, prefixLength });
+/**
+ * Returns why a host cannot have this address, given its own prefix length and that of each of `others` whose subnet
+ * contains it. Returns null if it can.
+ */
+export function whyNotHostAddressInSubnets(prefix: IpPrefix, others: readonly IpPrefix[]): string | null {
+  for (const { prefixLength } of [prefix, ...others.filter((other) => prefixContains(other, prefix.address))]) {
+    const unfit = whyNotHostAddress({ ...prefix, prefixLength });
     if (unfit !== null) return `${prefix.address}/${prefixLength} is ${unfit}`;
   }
   return null;

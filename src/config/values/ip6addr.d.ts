@@ -1,8 +1,8 @@
-/** The part of ip6addr 0.2 that baton uses; the package brings no types. */
+/** Type declarations for the parts of ip6addr 0.2 that baton uses, because the package has none. */
 declare module 'ip6addr' {
   export interface Addr {
     kind(): 'ipv4' | 'ipv6';
-    /** RFC 5952 text of an IPv6 address, dotted quad of an IPv4 one. */
+    /** Formats an IPv6 address in RFC 5952 form, or an IPv4 address as a dotted quad. */
     toString(options?: { format?: 'auto' | 'v4' | 'v4-mapped' | 'v6'; zeroElide?: boolean }): string;
     toBuffer(buffer?: Uint8Array): Uint8Array;
   }

@@ -1,10 +1,10 @@
-/** The `server` of a receiver of `notify`. */
+/** Parses the `server` setting of a `notify` receiver. */
 
-/** The schemes that a kind's `server` may have. The first one is meant where none is written. */
+/** The URL schemes that each kind of receiver allows. The first is the default. */
 const SCHEMES = { mail: ['smtp:', 'smtps:'], syslog: ['udp:', 'tcp:'] };
 
-/** Reads `host`, `host:port` or `scheme://user:password@host:port`. Null: it is none of these. */
-export function serverUrl(kind: keyof typeof SCHEMES, server: string): URL | null {
+/** Parses `host`, `host:port` or `scheme://user:password@host:port`. Returns null for anything else. */
+export function parseServerUrl(kind: keyof typeof SCHEMES, server: string): URL | null {
   const text = server.includes('://') ? server : `${SCHEMES[kind][0]}//${server}`;
   if (!URL.canParse(text)) return null;
   const url = new URL(text);
@@ -12,5 +12,5 @@ export function serverUrl(kind: keyof typeof SCHEMES, server: string): URL | nul
   return isBare && SCHEMES[kind].includes(url.protocol) ? url : null;
 }
 
-/** As a socket wants it: an IPv6 address has no brackets. */
-export const hostOf = (url: URL): string => url.hostname.replace(/^\[|\]$/g, '');
+/** Returns the URL's host in the form that a socket needs, without the brackets around an IPv6 address. */
+export const urlHostWithoutBrackets = (url: URL): string => url.hostname.replace(/^\[|\]$/g, '');

@@ -1,11 +1,11 @@
-/** Whom a node hears, by its status. */
+/** Determines from a node's status which nodes it sees as online. */
 import type { NodeStatus } from '../status.js';
 
-/** The node itself, and the peers that are alive or have been silent only for a moment. */
-export function heardNodes({ node, peers }: NodeStatus): string[] {
+/** Returns the node itself and its peers that are alive or only suspect. */
+export function onlineNodeNames({ node, peers }: NodeStatus): string[] {
   return [node, ...peers.filter(({ health }) => health === 'alive' || health === 'suspect').map((it) => it.node)];
 }
 
-export function isHeard(status: NodeStatus, node: string): boolean {
-  return heardNodes(status).includes(node);
+export function isNodeOnline(status: NodeStatus, node: string): boolean {
+  return onlineNodeNames(status).includes(node);
 }

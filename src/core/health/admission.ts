@@ -1,225 +1,268 @@
 /**
- * Which datagrams count as heartbeats: cheapest checks first, each refusal a named reason. Nothing is kept of a bad one
- * but its count; where many come, an alarm says from whom.
+ * Decides which datagrams are accepted as heartbeats. The cheapest checks run first, and each rejection has a named
+ * reason. Rejected datagrams are only counted, but if many arrive, an alarm names their sender.
  *
- *   length, magic, version, cluster ─▶ addresses ─▶ names ─▶ incarnation, replay ─▶ seal ─▶ proof ─▶ file ─▶ duplicate
+ *   length, magic, version, cluster ─▶ addresses ─▶ names ─▶ incarnation, replay ─▶ decryption
+ *     ─▶ session proof ─▶ configuration ─▶ duplicate
  */
-import type { HealthDrop } from '../cause.js';
-import { checkNames, checkStart, incarnationIn, readBeat, sequenceIn, type Beat } from '../frame/heartbeat.js';
+import type { HealthInputDropReason } from '../cause.js';
 import {
-  checkShortBeat,
-  decodeShortBeat,
-  lineText,
-  openShortBeat,
-  shortBeatIncarnation,
-  shortBeatSequence,
-} from '../frame/short-beat.js';
-import { CHECK_REPORT } from '../frame/check-report.js';
-import { CLOCK } from '../frame/clock.js';
-import { keyWordIn } from '../frame/key-word.js';
-import { isMail, type Part } from '../frame/part.js';
+  validateHeartbeatNames,
+  validateHeartbeatPrefix,
+  readHeartbeatIncarnation,
+  decryptAndDecodeHeartbeat,
+  readHeartbeatSequence,
+  type Heartbeat,
+} from '../wire/heartbeat.js';
+import {
+  validateSerialHeartbeat,
+  decodeSerialHeartbeat,
+  serialKeyDerivationInfo,
+  decryptSerialHeartbeat,
+  readSerialIncarnation,
+  readSerialSequence,
+} from '../wire/serial-heartbeat.js';
+import { CHECK_REPORT_PART_KIND } from '../wire/check-report.js';
+import { CLOCK_PART_KIND } from '../wire/clock.js';
+import { decodeKeyReport } from '../wire/key-report.js';
+import { isConfigTransferPart, type HeartbeatPart } from '../wire/part.js';
 import type { Input } from '../input.js';
-import type { World } from '../world.js';
-import { bridgedNet } from './bridged.js';
-import { challenge, digestOf, OWN_KINDS, sendBeat } from './beat.js';
-import { takeClock } from './clock-rate.js';
-import { takeCheckReport } from './check.js';
-import { noteCopy } from './copy.js';
-import { planPeer } from './heartbeat.js';
-import { hearKeys, takenKeys } from './keys.js';
-import { judgePath } from './path.js';
-import { heardBeat } from './peer.js';
-import { markSeen, wasSeen } from './replay.js';
-import { forgetPublicSilence, heardPrivately, isRerouted } from './reroute.js';
-import { admitSession, isRetired, livesOn, type Proof } from './session.js';
-import { drop, type Context, type Moment } from './state.js';
-import type { PeerState, PathState } from './peer-state.js';
-import { takeTestimony } from './testimony.js';
+import type { NodeContext } from '../world.js';
+import { bridgedNetName } from './bridged.js';
+import {
+  sendSessionChallenge,
+  shortConfigDigest,
+  FIRST_NON_HEALTH_PART_KIND,
+  sendHeartbeat,
+} from './heartbeat-sender.js';
+import { handleClockReport } from './clock-rate.js';
+import { handleCheckReport } from './check.js';
+import { recordClonedPeerDetected } from './cloned-node.js';
+import { updateHeartbeatDeadlineForPeer } from './heartbeat-schedule.js';
+import { handleKeyReport, acceptedKeys } from './keys.js';
+import { updateHeartbeatPathHealth } from './path.js';
+import { recordPeerHeartbeat } from './peer.js';
+import { markReceived, isReplayed } from './replay.js';
+import { resetPublicPathTimers, recordHeartbeatOnPrivatePath, usesPublicHeartbeatFallback } from './reroute.js';
+import {
+  admitPeerIncarnation,
+  isReplacedPeerIncarnation,
+  isReplacedPeerDaemonStillAlive,
+  type LivenessProof,
+} from './session.js';
+import { countDroppedInput, type HealthContext, type HealthContextWithoutActions } from './state.js';
+import type { PeerState, HeartbeatPathState } from './peer-state.js';
+import { handleLinkReport } from './link-report.js';
 
-export type Datagram = Extract<Input, { kind: 'datagram-received' }>;
+export type DatagramInput = Extract<Input, { kind: 'datagram-received' }>;
 
-export function takeDatagram(context: Context, datagram: Datagram): void {
+export function handleDatagram(context: HealthContext, datagram: DatagramInput): void {
   const { world, state, now } = context;
   const { bytes } = datagram;
-  const bad = checkStart(bytes, state.clusterTag);
+  const bad = validateHeartbeatPrefix(bytes, state.clusterTag);
   if (bad === 'heartbeat-other-cluster') state.otherClusterAt = now;
-  if (bad !== null) return drop(state, bad);
-  const path = pathOf(context, datagram);
-  if (typeof path === 'string') return drop(state, path);
+  if (bad !== null) return countDroppedInput(state, bad);
+  const path = findPath(context, datagram);
+  if (typeof path === 'string') return countDroppedInput(state, path);
   const peer = state.peers[path.peer]!;
-  const misnamed = checkNames(bytes, peer.node, world.self.name, path.net);
-  if (misnamed !== null) return drop(state, misnamed);
+  const misnamed = validateHeartbeatNames(bytes, peer.node, world.self.name, path.net);
+  if (misnamed !== null) return countDroppedInput(state, misnamed);
   const accepted = state.sessions[peer.node]?.accepted ?? '';
-  const incarnation = incarnationIn(bytes, accepted);
+  const incarnation = readHeartbeatIncarnation(bytes, accepted);
   const isPresent = accepted === incarnation;
-  if (isPresent && wasSeen(path.seen, sequenceIn(bytes))) return drop(state, 'heartbeat-replayed');
+  if (isPresent && isReplayed(path.seen, readHeartbeatSequence(bytes)))
+    return countDroppedInput(state, 'heartbeat-replayed');
   const { sealedWith } = peer;
-  const beat = unseal(context, peer, path, incarnation, bytes);
-  if (isRetired(state, peer.node, incarnation) && !isAlive(context, peer, beat)) {
+  const heartbeat = decryptFromPeer(context, peer, path, incarnation, bytes);
+  if (isReplacedPeerIncarnation(state, peer.node, incarnation) && !isRetiredSenderAlive(context, peer, heartbeat)) {
     peer.sealedWith = sealedWith;
-    return drop(state, 'heartbeat-retired');
+    return countDroppedInput(state, 'heartbeat-retired');
   }
-  if (beat === 'heartbeat-seal' || beat === 'heartbeat-key') {
+  if (heartbeat === 'heartbeat-seal' || heartbeat === 'heartbeat-key') {
     peer.badSeals++;
     peer.badSealAt = now;
   }
-  if (typeof beat === 'string') return drop(state, beat);
+  if (typeof heartbeat === 'string') return countDroppedInput(state, heartbeat);
   peer.badSeals = 0;
-  takeBeat(context, peer, path, incarnation, sequenceIn(bytes), beat);
+  acceptHeartbeat(context, peer, path, incarnation, readHeartbeatSequence(bytes), heartbeat);
 }
 
-/** As `takeDatagram`. The line itself says from whom; it may be joined to another node, or to itself. */
-export function takeSerial(context: Context, bytes: Uint8Array): void {
+/**
+ * Validates and handles a heartbeat from the serial line. The line implies the sender, but it may be miswired to
+ * another node or looped back.
+ */
+export function handleSerialFrame(context: HealthContext, bytes: Uint8Array): void {
   const { world, state, now } = context;
   const path = Object.values(state.paths).find(({ kind }) => kind === 'serial');
-  if (path === undefined) return drop(state, 'serial-without-line');
-  const bad = checkShortBeat(bytes);
-  if (bad !== null) return drop(state, bad);
+  if (path === undefined) return countDroppedInput(state, 'serial-without-line');
+  const bad = validateSerialHeartbeat(bytes);
+  if (bad !== null) return countDroppedInput(state, bad);
   const peer = state.peers[path.peer]!;
-  const incarnation = shortBeatIncarnation(bytes);
+  const incarnation = readSerialIncarnation(bytes);
   if (incarnation === world.incarnation) {
     state.serial.ownAt = now;
-    return drop(state, 'serial-looped');
+    return countDroppedInput(state, 'serial-looped');
   }
-  // Over the line alone nobody comes back: it says less, and nets are tried first.
-  if (isRetired(state, peer.node, incarnation)) return drop(state, 'heartbeat-retired');
-  const sequence = shortBeatSequence(bytes);
+  // Drop a heartbeat from a peer daemon instance that a newer one has replaced. Such an instance can be accepted again
+  // only over a network, because the serial line carries less information and the networks are tried first.
+  if (isReplacedPeerIncarnation(state, peer.node, incarnation)) return countDroppedInput(state, 'heartbeat-retired');
+  const sequence = readSerialSequence(bytes);
   const isPresent = state.sessions[peer.node]?.accepted === incarnation;
-  if (isPresent && wasSeen(path.seen, sequence)) return drop(state, 'heartbeat-replayed');
+  if (isPresent && isReplayed(path.seen, sequence)) return countDroppedInput(state, 'heartbeat-replayed');
   const channel = { cluster: world.cluster.name, source: peer.node, destination: world.self.name, incarnation };
-  const text = lineText(channel);
+  const text = serialKeyDerivationInfo(channel);
   let plain: Uint8Array | null = null;
-  for (const key of takenKeys(state)) {
-    plain = openShortBeat(bytes, text, world.cipher, key);
+  for (const key of acceptedKeys(state)) {
+    plain = decryptSerialHeartbeat(bytes, text, world.cipher, key);
     if (plain !== null) peer.sealedWith = key;
     if (plain !== null) break;
   }
   if (plain === null) {
     peer.badSeals++;
     peer.badSealAt = now;
-    return drop(state, 'heartbeat-seal');
+    return countDroppedInput(state, 'heartbeat-seal');
   }
-  const beat = decodeShortBeat(plain);
-  if (beat === null) return drop(state, 'heartbeat-malformed');
+  const heartbeat = decodeSerialHeartbeat(plain);
+  if (heartbeat === null) return countDroppedInput(state, 'heartbeat-malformed');
   peer.badSeals = 0;
-  takeBeat(context, peer, path, incarnation, sequence, beat);
+  acceptHeartbeat(context, peer, path, incarnation, sequence, heartbeat);
 }
 
-/** By net of the NIC and both addresses: all must be as the cluster file says. */
-function pathOf({ world, state }: Moment, { nic, to, from }: Datagram): PathState | HealthDrop {
+/** Finds the heartbeat path for a datagram. The NIC's network and both IP addresses must match the configuration. */
+function findPath(
+  { world, state }: HealthContextWithoutActions,
+  { nic, to, from }: DatagramInput,
+): HeartbeatPathState | HealthInputDropReason {
   const net = state.nics[nic]?.net;
   if (net === undefined) return 'heartbeat-unknown-nic';
   let known = false;
   for (const key in state.paths) {
     const path = state.paths[key]!;
     if (path.to !== from) continue;
-    if (path.from === to && bridgedNet(world, path.net) === net) return path;
+    if (path.from === to && bridgedNetName(world, path.net) === net) return path;
     known = true;
   }
   return known ? 'heartbeat-wrong-net' : 'heartbeat-unknown-node';
 }
 
-function unseal(
-  { world, state }: Moment,
+function decryptFromPeer(
+  { world, state }: HealthContextWithoutActions,
   peer: PeerState,
-  { net }: PathState,
+  { net }: HeartbeatPathState,
   incarnation: string,
   bytes: Uint8Array,
-): Beat | 'heartbeat-key' | 'heartbeat-seal' | 'heartbeat-malformed' {
+): Heartbeat | 'heartbeat-key' | 'heartbeat-seal' | 'heartbeat-malformed' {
   const channel = { cluster: world.cluster.name, source: peer.node, destination: world.self.name, net, incarnation };
-  const read = readBeat(bytes, channel, world.cipher, takenKeys(state));
+  const read = decryptAndDecodeHeartbeat(bytes, channel, world.cipher, acceptedKeys(state));
   if (typeof read === 'string') return read;
   peer.sealedWith = read.key;
   return read.beat ?? 'heartbeat-malformed';
 }
 
-function proofOf({ incarnation }: World, { accepted, claimed, echo }: Beat): Proof {
+function sessionProof({ incarnation }: NodeContext, { accepted, claimed, echo }: Heartbeat): LivenessProof {
   const namesUs = accepted === incarnation || claimed === incarnation;
   return { namesUs, echoed: accepted === incarnation ? echo.sequence : 0, by: 'beat' };
 }
 
-/** Of one that was replaced: what it says was no recording. */
-function isAlive({ world, state }: Moment, { node }: PeerState, beat: ReturnType<typeof unseal>): boolean {
-  return typeof beat !== 'string' && livesOn(state, node, proofOf(world, beat));
+/**
+ * Returns whether a heartbeat from a peer daemon instance that a newer one has replaced proves that the old instance is
+ * still running, rather than being a replay.
+ */
+function isRetiredSenderAlive(
+  { world, state }: HealthContextWithoutActions,
+  { node }: PeerState,
+  heartbeat: ReturnType<typeof decryptFromPeer>,
+): boolean {
+  return typeof heartbeat !== 'string' && isReplacedPeerDaemonStillAlive(state, node, sessionProof(world, heartbeat));
 }
 
-function takeBeat(
-  context: Context,
+function acceptHeartbeat(
+  context: HealthContext,
   peer: PeerState,
-  path: PathState,
+  path: HeartbeatPathState,
   incarnation: string,
   sequence: number,
-  beat: Beat,
+  heartbeat: Heartbeat,
 ): void {
   const { world, state, now } = context;
   const isNewClaim = state.sessions[peer.node]?.claimed !== incarnation;
-  const refused = admitSession(context, peer.node, incarnation, proofOf(world, beat));
-  if (refused === 'unproven' && isNewClaim) challenge(context, peer, path);
-  if (refused === 'copied') noteCopy(context, peer.node);
-  if (refused !== null) return drop(state, `heartbeat-${refused}`);
+  const refused = admitPeerIncarnation(context, peer.node, incarnation, sessionProof(world, heartbeat));
+  if (refused === 'unproven' && isNewClaim) sendSessionChallenge(context, peer, path);
+  if (refused === 'copied') recordClonedPeerDetected(context, peer.node);
+  if (refused !== null) return countDroppedInput(state, `heartbeat-${refused}`);
   const isNewest = sequence > peer.seen.highest;
   if (isNewest) {
     state.sessions[peer.node]!.wordAt = now;
-    hearKeys(peer, keyWordIn(beat.parts, peer.sealedWith), now);
+    handleKeyReport(peer, decodeKeyReport(heartbeat.parts, peer.sealedWith), now);
   }
-  heardOver(context, peer, path, sequence, beat);
-  if (!digestOf(world).startsWith(beat.digest)) {
+  recordPathActivity(context, peer, path, sequence, heartbeat);
+  if (!shortConfigDigest(world).startsWith(heartbeat.digest)) {
     peer.otherFileAt = now;
-    for (const part of beat.parts) if (isMail(part)) world.mail.push({ node: peer.node, part });
-    return drop(state, 'heartbeat-other-file');
+    for (const part of heartbeat.parts) if (isConfigTransferPart(part)) world.mail.push({ node: peer.node, part });
+    return countDroppedInput(state, 'heartbeat-other-file');
   }
-  // Each copy, for the way that brought the first may not lead back.
-  if (beat.asks) sendBeat(context, peer, [], path);
-  if (wasSeen(peer.seen, sequence)) return drop(state, 'heartbeat-duplicate');
-  markSeen(peer.seen, sequence);
-  if (isNewest) takeFlags(context, peer, beat);
-  heardBeat(context, peer, isNewest ? beat.left : peer.health === 'left');
-  judgePath(context, path);
-  handOn(context, peer, incarnation, sequence, beat, isNewest);
-  if (!beat.asks && beat.accepted !== world.incarnation) sendBeat(context, peer, [], path);
-  planPeer(context, peer);
+  // If the sender asks for a reply, answer on every path that delivers this heartbeat, because the path that delivered
+  // it first may not work in the other direction.
+  if (heartbeat.asks) sendHeartbeat(context, peer, [], path);
+  if (isReplayed(peer.seen, sequence)) return countDroppedInput(state, 'heartbeat-duplicate');
+  markReceived(peer.seen, sequence);
+  if (isNewest) applyFlags(context, peer, heartbeat);
+  recordPeerHeartbeat(context, peer, isNewest ? heartbeat.left : peer.health === 'left');
+  updateHeartbeatPathHealth(context, path);
+  dispatchParts(context, peer, incarnation, sequence, heartbeat, isNewest);
+  if (!heartbeat.asks && heartbeat.accepted !== world.incarnation) sendHeartbeat(context, peer, [], path);
+  updateHeartbeatDeadlineForPeer(context, peer);
 }
 
-/** Whatever its content: the way works in this direction, and maybe in the other. */
-function heardOver(context: Context, peer: PeerState, path: PathState, sequence: number, beat: Beat): void {
+/**
+ * Records that the path works inbound, whatever the heartbeat contains. An echo of this node's sequence number shows
+ * that it also works outbound.
+ */
+function recordPathActivity(
+  context: HealthContext,
+  peer: PeerState,
+  path: HeartbeatPathState,
+  sequence: number,
+  heartbeat: Heartbeat,
+): void {
   const { world, now } = context;
-  markSeen(path.seen, sequence);
+  markReceived(path.seen, sequence);
   path.heardAt = now;
   path.silentFrom = now;
-  const { sequence: echoed, agoMs } = beat.echo;
-  const isOurs = beat.accepted === world.incarnation && echoed > 0 && echoed <= peer.sequence;
+  const { sequence: echoed, agoMs } = heartbeat.echo;
+  const isOurs = heartbeat.accepted === world.incarnation && echoed > 0 && echoed <= peer.sequence;
   if (isOurs) path.echoedAt = Math.max(path.echoedAt, now - agoMs);
-  if (path.kind === 'private') heardPrivately(context, peer);
-  if (path.state === 'down') judgePath(context, path);
+  if (path.kind === 'private') recordHeartbeatOnPrivatePath(context, peer);
+  if (path.state === 'down') updateHeartbeatPathHealth(context, path);
 }
 
-function takeFlags(context: Moment, peer: PeerState, beat: Beat): void {
+function applyFlags(context: HealthContextWithoutActions, peer: PeerState, heartbeat: Heartbeat): void {
   const { now } = context;
-  const before = isRerouted(peer);
-  peer.asksReroute = beat.rerouted;
-  if (!before && isRerouted(peer)) {
-    forgetPublicSilence(context, peer);
+  const before = usesPublicHeartbeatFallback(peer);
+  peer.asksReroute = heartbeat.rerouted;
+  if (!before && usesPublicHeartbeatFallback(peer)) {
+    resetPublicPathTimers(context, peer);
     peer.dueAt = Math.min(peer.dueAt, now);
   }
 }
 
-function handOn(
-  context: Context,
+function dispatchParts(
+  context: HealthContext,
   peer: PeerState,
   incarnation: string,
   sequence: number,
-  beat: Beat,
+  heartbeat: Heartbeat,
   isNewest: boolean,
 ): void {
   const { world, state, now, out } = context;
-  const answersUs = beat.accepted === world.incarnation;
-  const parts: Part[] = [];
-  for (const part of beat.parts)
-    if (isMail(part)) world.mail.push({ node: peer.node, part });
-    else if (part.kind >= OWN_KINDS) parts.push(part);
-    else if (part.kind === CHECK_REPORT) {
-      if (isNewest) takeCheckReport(context, peer.node, part.bytes);
-    } else if (part.kind === CLOCK) takeClock(state, peer, part, answersUs, now, out);
-    else takeTestimony(context, peer, part);
+  const answersUs = heartbeat.accepted === world.incarnation;
+  const parts: HeartbeatPart[] = [];
+  for (const part of heartbeat.parts)
+    if (isConfigTransferPart(part)) world.mail.push({ node: peer.node, part });
+    else if (part.kind >= FIRST_NON_HEALTH_PART_KIND) parts.push(part);
+    else if (part.kind === CHECK_REPORT_PART_KIND) {
+      if (isNewest) handleCheckReport(context, peer.node, part.bytes);
+    } else if (part.kind === CLOCK_PART_KIND) handleClockReport(state, peer, part, answersUs, now, out);
+    else handleLinkReport(context, peer, part);
   world.heard.push({ node: peer.node, incarnation, sequence, parts });
 }

@@ -1,50 +1,54 @@
 /**
- * The health stage goes on under another cluster file. What follows from a file is made anew, as at a start. What was learnt of the
- * NICs, nodes and paths that stand in both files is kept, so that no verdict changes for the file's sake.
+ * Switches health monitoring to a new configuration. Everything derived from the configuration is rebuilt as at
+ * startup. Knowledge about the NICs, nodes and paths that are in both configurations is kept, so that the switch itself
+ * marks nothing up or down.
  */
-import type { Cluster } from '../config/cluster.js';
-import { isSame } from '../equality.js';
-import { goneFrom, keepOnly } from '../gone.js';
-import { clear, clearAbout } from '../journal.js';
-import { forgiveSilence, planBeats } from './heartbeat.js';
+import type { Cluster } from '../../config/cluster.js';
+import { isDeepEqual } from '../equality.js';
+import { namesRemovedFromConfig, retainEntries } from '../removed-names.js';
+import { clearAlarm, clearAlarmsForRemovedSubjects } from '../journal.js';
+import { extendPeerTimeoutsAfterStall, scheduleHeartbeats } from './heartbeat-schedule.js';
 import type { NetState, NicState } from './nic-state.js';
-import { replan } from './phase.js';
-import { nicNames } from './place.js';
-import { levelSequences } from './session.js';
-import { start } from './start.js';
-import { nicKey, type Context, type HealthState } from './state.js';
+import { recomputeNextPollDeadline } from './poll-schedule.js';
+import { configuredNicNames } from './nic-index.js';
+import { raiseNicSequenceNumbersToMax } from './session.js';
+import { initialState } from './initial-state.js';
+import { nicKey, type HealthContext, type HealthState } from './state.js';
 
-/** `world` has the next file. */
-export function followFile(context: Context, before: Cluster): void {
+/** Migrates the health state from the configuration `before` to the new one, which is already in `context.world`. */
+export function applyConfig(context: HealthContext, before: Cluster): void {
   const { world, state, now } = context;
-  const fresh = start(world, now);
+  const fresh = initialState(world, now);
   state.netOf = fresh.netOf;
-  followPeers(context, fresh, before);
-  followNics(context, fresh, before);
-  followChecks(context, fresh, before);
-  for (const byNic of [state.macs, state.senders]) keepOnly<unknown>(byNic, (key) => key in state.netOf);
-  keepOnly(state.cabling, (_, { nic, from }) => nic in state.nics && from in state.netOf);
-  clearAbout(context, goneFrom(before, world.cluster, world.self.name));
-  // It may have been a standby, and nobody asks a primary whether it is ready.
+  migratePeers(context, fresh, before);
+  migrateNics(context, fresh, before);
+  migrateChecks(context, fresh, before);
+  for (const byNic of [state.macs, state.senders]) retainEntries<unknown>(byNic, (key) => key in state.netOf);
+  retainEntries(state.cabling, (_, { nic, from }) => nic in state.nics && from in state.netOf);
+  clearAlarmsForRemovedSubjects(context, namesRemovedFromConfig(before, world.cluster, world.self.name));
+  // Clear the standby readiness of each primary NIC, which may have been a standby in the old configuration.
   for (const { net, primary } of world.self.nets) {
-    clear(context, `unfit ${primary}`, { net, nic: primary });
+    clearAlarm(context, `unfit ${primary}`, { net, nic: primary });
     const nic = context.state.nics[primary];
     if (nic !== undefined) nic.readiness = [];
   }
-  // What was a usual pause under a slower timing is no silence.
-  if (!isSame(before.timing, world.cluster.timing)) forgiveSilence(context, before.timing.heartbeatMs);
+  // If the timing settings changed, extend the peers' timeouts, because a pause that was normal under slower settings
+  // must not count as a failure.
+  if (!isDeepEqual(before.timing, world.cluster.timing))
+    extendPeerTimeoutsAfterStall(context, before.timing.heartbeatMs);
   state.keys.reviewAt = now;
-  replan(state);
-  planBeats(context);
+  recomputeNextPollDeadline(state);
+  scheduleHeartbeats(context);
 }
 
-function followPeers({ world, state }: Context, fresh: HealthState, before: Cluster): void {
+function migratePeers({ world, state }: HealthContext, fresh: HealthState, before: Cluster): void {
   for (const [key, path] of Object.entries(fresh.paths)) {
     const known = state.paths[key];
     if (known?.kind === path.kind && known.from === path.from && known.to === path.to) fresh.paths[key] = known;
   }
   state.paths = fresh.paths;
-  // Sequences are nonces: they never begin anew within one run of the daemon, not for a node that comes back into the file.
+  // Sequence numbers are nonces, so they never restart within one run of the daemon, even for a node that is removed
+  // and added again.
   const sequences = (state.sequences ??= {});
   for (const { node, sequence } of Object.values(state.peers)) sequences[node] = sequence;
   for (const [node, peer] of Object.entries(fresh.peers)) {
@@ -54,55 +58,57 @@ function followPeers({ world, state }: Context, fresh: HealthState, before: Clus
       continue;
     }
     const { paths, hasPrivate, nets, nicCount } = peer;
-    // Its NICs are told by their place in the file.
+    // A peer's NICs are identified by their index in the configuration, so map the old indexes to the new ones.
     const [was, is] = [before, world.cluster].map(({ nodes }) => nodes.find(({ name }) => name === node)!);
-    const said = (nic: string): number => known.nics[nicNames(was!).indexOf(nic)] ?? -1;
-    const nics = known.nics.length === 0 ? [] : nicNames(is!).map(said);
+    const reportedHealth = (nic: string): number => known.nics[configuredNicNames(was!).indexOf(nic)] ?? -1;
+    const nics = known.nics.length === 0 ? [] : configuredNicNames(is!).map(reportedHealth);
     const reroute = hasPrivate === known.hasPrivate ? {} : { privateSilentFrom: peer.since, reroutedAt: null };
     fresh.peers[node] = { ...known, paths, hasPrivate, nets, nicCount, nics, dueAt: peer.dueAt, ...reroute };
   }
   state.peers = fresh.peers;
 }
 
-function followNics(context: Context, fresh: HealthState, before: Cluster): void {
+function migrateNics(context: HealthContext, fresh: HealthState, before: Cluster): void {
   const { world, state } = context;
-  const sequence = levelSequences(state);
+  const sequence = raiseNicSequenceNumbersToMax(state);
   for (const [name, nic] of Object.entries(fresh.nics)) {
     const known = state.nics[name];
-    if (known?.net === nic.net) fresh.nics[name] = keptNic(context, known, nic);
+    if (known?.net === nic.net) fresh.nics[name] = migrateNic(context, known, nic);
     else nic.sequence = sequence;
   }
   state.nics = fresh.nics;
   for (const [name, net] of Object.entries(fresh.nets)) {
     const known = state.nets[name];
-    const isKept = isSame(known?.members, net.members) && isSame(before.timing, world.cluster.timing);
-    // Else it begins with full polling, as after a start: nobody knows yet who hears whom, or how often.
+    const isKept = isDeepEqual(known?.members, net.members) && isDeepEqual(before.timing, world.cluster.timing);
+    // Keep a network's monitoring state only if its NICs and timing are unchanged. Otherwise it starts with fast
+    // testing of all NICs (full polling), as at startup, because its connectivity and polling rate are unknown.
     if (known !== undefined && isKept) fresh.nets[name] = known;
-    else if (known !== undefined) doubtAll(context, net, known);
+    else if (known !== undefined) restartNetEvaluation(context, net, known);
   }
   state.nets = fresh.nets;
 }
 
-function keptNic({ world, state }: Context, known: NicState, { role, net }: NicState): NicState {
+function migrateNic({ world, state }: HealthContext, known: NicState, { role, net }: NicState): NicState {
   const targets = world.cluster.nets.flatMap((one) => one.targets.map(({ address }) => address));
-  keepOnly(known.targets, (address) => targets.includes(address));
+  retainEntries(known.targets, (address) => targets.includes(address));
   for (const byNic of [known.hears, known.expects, known.long?.of ?? {}])
-    keepOnly<unknown>(byNic, (key) => state.netOf[key] === net);
+    retainEntries<unknown>(byNic, (key) => state.netOf[key] === net);
   return { ...known, role };
 }
 
-function doubtAll({ state, now }: Context, net: NetState, known: NetState): void {
+function restartNetEvaluation({ state, now }: HealthContext, net: NetState, known: NetState): void {
   net.probesPass = known.probesPass;
   net.unsettled = known.unsettled;
   if (net.nics.includes(known.poller)) net.poller = known.poller;
   for (const nic of net.nics) Object.assign(state.nics[nic]!, { windowFrom: now, expects: {} });
 }
 
-function followChecks({ world, state }: Context, { checks }: HealthState, before: Cluster): void {
+function migrateChecks({ world, state }: HealthContext, { checks }: HealthState, before: Cluster): void {
   const known = state.checks;
   checks.asked = known.asked;
   for (const { name, checks: wanted, nodes } of world.cluster.packages) {
-    if (wanted === undefined || !isSame(wanted, before.packages.find((one) => one.name === name)?.checks)) continue;
+    if (wanted === undefined || !isDeepEqual(wanted, before.packages.find((one) => one.name === name)?.checks))
+      continue;
     checks.failures[name] = known.failures[name]!;
     if (name in checks.own && name in known.own) checks.own[name] = known.own[name]!;
     for (const key of nodes.map((node) => nicKey(node, name)))

@@ -1,22 +1,28 @@
 /**
- * Bridged nets. NICs that reach each other at layer 2 are one bridged net, whatever nets of the cluster file they carry: a
- * standby that stands by for two nets, on whichever node, joins these two. Polls, hearing and verdicts are of bridged nets;
- * addresses, paths and packages of the nets in the file.
+ * Groups the configured networks into bridged networks, which are sets of NICs that reach each other at layer 2. Two
+ * configured networks belong to the same bridged network if any node has one standby NIC for both. NIC monitoring works
+ * per bridged network, while addresses, heartbeat paths and packages refer to configured networks.
  */
-import type { Cluster, ClusterNode, Net } from '../config/cluster.js';
-import type { World } from '../world.js';
-import { computedOnce } from '../computed-once.js';
+import type { Cluster, ClusterNode, Net } from '../../config/cluster.js';
+import type { NodeContext } from '../world.js';
+import { memoizeByObject } from '../computed-once.js';
 
-interface Bridged {
-  /** Net of the file → the bridged net that it lies on, which has the name of its first in the file. */
+interface BridgedNets {
+  /**
+   * Maps each configured network to its bridged network, which is named after its first member in the configuration
+   * file.
+   */
   nameOf: ReadonlyMap<string, string>;
-  /** Names of bridged nets on which several nets of the file lie. */
+  /** The names of the bridged networks that contain several configured networks. */
   shared: ReadonlySet<string>;
-  /** What the file says of a bridged net: as of its first, with the targets of all. */
+  /**
+   * The settings of each bridged network. They are copied from its first configured network, with the ping targets of
+   * all members.
+   */
   nets: ReadonlyMap<string, Net>;
 }
 
-const bridgedIn = computedOnce((cluster: Cluster): Bridged => {
+const computeBridgedNets = memoizeByObject((cluster: Cluster): BridgedNets => {
   const nameOf = new Map(cluster.nets.map(({ name }) => [name, name]));
   const order = cluster.nets.map(({ name }) => name);
   const join = (one: string, other: string): void => {
@@ -40,31 +46,39 @@ const bridgedIn = computedOnce((cluster: Cluster): Bridged => {
     const known = nets.get(name);
     if (known === undefined) nets.set(name, net);
     else {
-      const strange = net.targets.filter((target) => !known.targets.some(({ address }) => address === target.address));
-      nets.set(name, { ...known, targets: [...known.targets, ...strange] });
+      const additional = net.targets.filter(
+        (target) => !known.targets.some(({ address }) => address === target.address),
+      );
+      nets.set(name, { ...known, targets: [...known.targets, ...additional] });
     }
   }
   const shared = new Set([...nameOf].flatMap(([net, name]) => (net === name ? [] : [name])));
   return { nameOf, shared, nets };
 });
 
-/** Name of the bridged net on which a net of the file lies; a name that is not in the file is its own. */
-export function bridgedNet(world: Pick<World, 'cluster'>, net: string): string {
-  return bridgedIn(world.cluster).nameOf.get(net) ?? net;
+/** Returns the name of the bridged network that contains a configured network. An unknown name is returned unchanged. */
+export function bridgedNetName(world: Pick<NodeContext, 'cluster'>, net: string): string {
+  return computeBridgedNets(world.cluster).nameOf.get(net) ?? net;
 }
 
-/** By the name of a bridged net. */
-export function netOf(world: Pick<World, 'cluster'>, name: string): Net {
-  return bridgedIn(world.cluster).nets.get(name)!;
+/** Returns the settings of the bridged network with that name. */
+export function bridgedNetConfig(world: Pick<NodeContext, 'cluster'>, name: string): Net {
+  return computeBridgedNets(world.cluster).nets.get(name)!;
 }
 
-/** Do several nets of the file lie on it? Then an address on a NIC need not be of the net of a target. */
-export function isShared(world: Pick<World, 'cluster'>, name: string): boolean {
-  return bridgedIn(world.cluster).shared.has(name);
+/**
+ * Returns whether the bridged network contains several configured networks. If so, a NIC's address may belong to a
+ * different network than a ping target.
+ */
+export function bridgesSeveralConfiguredNets(world: Pick<NodeContext, 'cluster'>, name: string): boolean {
+  return computeBridgedNets(world.cluster).shared.has(name);
 }
 
-/** What that node has of a bridged net: NICs in file order, each once, with the primaries first. */
-export function nicsOn(world: Pick<World, 'cluster'>, { nets }: ClusterNode, name: string): string[] {
-  const parts = nets.filter(({ net }) => bridgedNet(world, net) === name);
+/**
+ * Returns a node's NICs on a bridged network, without duplicates. The primaries come first, and otherwise the
+ * configuration order is kept.
+ */
+export function nicsOnBridgedNet(world: Pick<NodeContext, 'cluster'>, { nets }: ClusterNode, name: string): string[] {
+  const parts = nets.filter(({ net }) => bridgedNetName(world, net) === name);
   return [...new Set([...parts.map(({ primary }) => primary), ...parts.flatMap(({ standby }) => standby)])];
 }

@@ -1,22 +1,35 @@
-/** A poll frame of one net heard on a NIC of another: cables are swapped or plugged into the wrong switch, or two nets are joined. */
-import type { Poll } from '../frame/poll-content.js';
-import { clear, raise } from '../journal.js';
-import { findingsIn, segmentsOf, type Card, type Finding } from './segment.js';
+/**
+ * Detects the test frames (poll frames) of one network that arrive on a NIC of another. That means that cables are
+ * swapped or plugged into the wrong switch, or that two networks are connected.
+ */
+import type { PollFrame } from '../wire/poll-content.js';
+import { clearAlarm, raiseAlarm } from '../journal.js';
+import { findCablingErrors, buildLayer2Segments, type SegmentNic, type CablingFinding } from './segment.js';
 import type { NicState } from './nic-state.js';
-import type { Context } from './state.js';
+import type { HealthContext } from './state.js';
 
-/** A sighting is over after this many light polls without another. */
-const POLLS_UNTIL_OVER = 25;
-/** Heard within so many polls: on one wire. A lost frame or two do not matter. */
+/**
+ * The number of normal poll intervals after which a frame that arrived from the wrong network is forgotten, unless
+ * another arrives.
+ */
+const POLLS_UNTIL_EXPIRY = 25;
+/**
+ * Two NICs count as being on the same segment if a frame passed between them within this many polls. This tolerates a
+ * few lost frames.
+ */
 const POLLS_ON_WIRE = 6;
-/** What is found is told after so many, more than those: while a cable moves, frames of both places count. */
-const POLLS_UNTIL_TOLD = 10;
+/**
+ * A cabling error must persist for this many polls before it raises an alarm. This exceeds `POLLS_ON_WIRE`, because a
+ * NIC whose cable is being moved appears on both its old and its new segment for that long.
+ */
+const POLLS_UNTIL_ALARM = 10;
 
-export function sight({ state, now, out }: Context, nic: NicState, poll: Poll): void {
+export function recordPollFromOtherNetwork({ state, now, out }: HealthContext, nic: NicState, poll: PollFrame): void {
   const from = `${poll.node}/${poll.nic}`;
   const key = `${nic.nic} ${from}`;
   const known = state.cabling[key];
-  // An answer has no rows: what the last poll said still counts.
+  // Find out whether a ping target answers the sending NIC. A frame that only answers a poll has no connectivity rows,
+  // so the value from the sender's last poll is kept.
   const row = poll.rows.find((one) => one.nic === poll.nic);
   const answers = row === undefined ? known?.answers === true : row.target === 'answers';
   state.cabling[key] = { at: now, nic: nic.nic, net: nic.net, from, fromNet: poll.net, answers };
@@ -27,60 +40,63 @@ export function sight({ state, now, out }: Context, nic: NicState, poll: Poll): 
   out.push({ kind: 'journal', entry: { at: now, event: 'cabling', ...about, cause: 'foreign-net', evidence } });
 }
 
-/** Once a light poll, while there are sightings, or alarms of them. */
-export function reviewCabling(context: Context): void {
+/**
+ * Updates the cabling alarms once per normal poll interval, as long as frames arrive from the wrong network or such an
+ * alarm is raised.
+ */
+export function updateCablingAlarms(context: HealthContext): void {
   const { world, state, now } = context;
   const { miscabled } = state;
   if (miscabled === null || now < miscabled.lookAt) return;
   const { pollMs } = world.cluster.timing;
   miscabled.lookAt = now + pollMs;
-  const over = now - POLLS_UNTIL_OVER * pollMs;
+  const over = now - POLLS_UNTIL_EXPIRY * pollMs;
   for (const [key, { at }] of Object.entries(state.cabling)) if (at <= over) delete state.cabling[key];
   const isOver = Object.keys(state.cabling).length === 0;
-  const segments = isOver ? [] : segmentsOf(context, now - POLLS_ON_WIRE * pollMs);
-  const texts = findingsIn(segments).map(textOf);
+  const segments = isOver ? [] : buildLayer2Segments(context, now - POLLS_ON_WIRE * pollMs);
+  const texts = findCablingErrors(segments).map(describeFinding);
   const found = [...new Set(texts)].sort().join('\n');
   if (found !== miscabled.found) {
     miscabled.found = found;
     miscabled.since = now;
   }
-  if (!isOver && now - miscabled.since < POLLS_UNTIL_TOLD * pollMs) return;
+  if (!isOver && now - miscabled.since < POLLS_UNTIL_ALARM * pollMs) return;
   for (const key of Object.keys(state.alarms))
-    if (key.startsWith('cabling ') && !texts.includes(key.slice(8))) clear(context, key);
-  for (const text of texts) raise(context, `cabling ${text}`, 'cabling', text);
+    if (key.startsWith('cabling ') && !texts.includes(key.slice(8))) clearAlarm(context, key);
+  for (const text of texts) raiseAlarm(context, `cabling ${text}`, 'cabling', text);
   if (isOver) state.miscabled = null;
 }
 
-const named = ({ nic, net }: Card): string => `${nic} (net ${net})`;
+const describeNic = ({ nic, net }: SegmentNic): string => `${nic} (network ${net})`;
 
-function textOf(finding: Finding): string {
+function describeFinding(finding: CablingFinding): string {
   switch (finding.kind) {
     case 'joined':
-      return `the nets ${finding.nets.join(' and ')} are joined: a cable or a switch port connects them`;
+      return `the networks ${finding.nets.join(' and ')} should be separate, but a cable or a switch port connects them`;
     case 'swapped': {
       const [one, other] = [...finding.cards].sort(byNic);
-      return `the cables of two cards of ${one!.node} are swapped: ${named(one!)} and ${named(other!)}`;
+      return `the cables of two interfaces of ${one!.node} are swapped: ${describeNic(one!)} and ${describeNic(other!)}`;
     }
     case 'misplaced':
-      return `${named(finding.card)} of ${finding.card.node} is plugged into net ${finding.lies}`;
+      return `${describeNic(finding.card)} of ${finding.card.node} is plugged into the wrong network, ${finding.lies}`;
     case 'undecided': {
-      const [some, others] = finding.sides.map(cardsText).sort();
-      if (finding.crossed) return `the cables of two cards are swapped: either at ${some!}, or at ${others!}`;
-      return `one of these is plugged into the wrong net, for they are on one wire: at ${some!}; at ${others!}`;
+      const [some, others] = finding.sides.map(describeNics).sort();
+      if (finding.crossed) return `the cables of two interfaces are swapped, either on ${some!}, or on ${others!}`;
+      return `interfaces of different networks receive each other's frames, so a cable is plugged into the wrong network. The mistake is either on ${some!}, or on ${others!}`;
     }
   }
 }
 
-function cardsText(cards: readonly Card[]): string {
+function describeNics(cards: readonly SegmentNic[]): string {
   const nodes = [...new Set(cards.map(({ node }) => node))].sort();
   const of = (node: string): string[] =>
     cards
       .filter((card) => card.node === node)
       .sort(byNic)
-      .map(named);
+      .map(describeNic);
   return nodes.map((node) => `${node}: ${of(node).join(' and ')}`).join(', ');
 }
 
-function byNic(one: Card, other: Card): number {
+function byNic(one: SegmentNic, other: SegmentNic): number {
   return `${one.node}/${one.nic}` < `${other.node}/${other.nic}` ? -1 : 1;
 }

@@ -1,33 +1,49 @@
 /**
- * The checks of packages: each node that may run a package looks whether that is of use there, and tells the others.
+ * Runs the health checks of packages. Each node that may run a package checks whether the package would work there, and
+ * reports the result to the other nodes.
  *
- *   woke ──due──▶ run-check ─▶ check-answered ──fall, rise──▶ verdict ──with each beat──▶ the other nodes
+ *   woke ──due──▶ run-check ─▶ check-answered ──fall, rise──▶ verdict ──in each heartbeat──▶ the other nodes
  *
- * Once a node says that a check fails, the others look at once: only what passes after that proves that they are better.
+ * When a node reports a failure, the other nodes run their checks immediately, because only a pass after that failure
+ * proves that they are healthier.
  */
-import type { Check, Cluster, Package } from '../config/cluster.js';
-import { computedOnce } from '../computed-once.js';
-import { decodeCheckReport, encodeCheckReport, PACKAGES_A_REPORT, type CheckVerdict } from '../frame/check-report.js';
-import type { Part } from '../frame/part.js';
+import type { HealthCheck, Cluster, Package } from '../../config/cluster.js';
+import { memoizeByObject } from '../computed-once.js';
+import {
+  decodeCheckReport,
+  encodeCheckReport,
+  MAX_PACKAGES_PER_REPORT,
+  type PackageCheckResult,
+} from '../wire/check-report.js';
+import type { HeartbeatPart } from '../wire/part.js';
 import type { Input, Ms } from '../input.js';
-import { journal, record } from '../journal.js';
-import type { World } from '../world.js';
-import { checkText } from './check-text.js';
-import type { CheckState, ChecksState } from './check-state.js';
-import { drop, FAR, nicKey, type Context, type HealthState, type Moment } from './state.js';
+import { logEvent, recordDecision } from '../journal.js';
+import type { NodeContext } from '../world.js';
+import { describeCheck } from './check-text.js';
+import {
+  type HealthCheckState,
+  type AllChecksState,
+  countDroppedInput,
+  FAR_FUTURE,
+  nicKey,
+  type HealthContext,
+  type HealthState,
+  type HealthContextWithoutActions,
+} from './state.js';
 
-type Checked = Package & { checks: Check[] };
+type Checked = Package & { checks: HealthCheck[] };
 type Answered = Extract<Input, { kind: 'check-answered' }>;
 
-const NOT_KNOWN: CheckVerdict = { passes: null, failing: null, failure: 0 };
+const DISCARDED_MAX = 3;
+const NOT_KNOWN: PackageCheckResult = { passes: null, failing: null, failure: 0 };
 
-export const checkedPackages = computedOnce((cluster: Cluster): readonly Checked[] =>
+export const packagesWithChecks = memoizeByObject((cluster: Cluster): readonly Checked[] =>
   cluster.packages.flatMap((one) => (one.checks === undefined ? [] : [{ ...one, checks: one.checks }])),
 );
 
-export function startChecks({ cluster, self }: World, now: Ms): ChecksState {
-  const mine = checkedPackages(cluster).filter(({ nodes }) => nodes.includes(self.name));
-  const fresh = (): CheckState => ({
+export function initialChecksState({ cluster, self }: NodeContext, now: Ms): AllChecksState {
+  const mine = packagesWithChecks(cluster).filter(({ nodes }) => nodes.includes(self.name));
+  const fresh = (): HealthCheckState => ({
     passes: null,
     row: 0,
     dueAt: now,
@@ -40,17 +56,17 @@ export function startChecks({ cluster, self }: World, now: Ms): ChecksState {
   return {
     own: Object.fromEntries(mine.map(({ name, checks }) => [name, checks.map(fresh)])),
     told: {},
-    failures: Object.fromEntries(checkedPackages(cluster).map(({ name }) => [name, 0])),
+    failures: Object.fromEntries(packagesWithChecks(cluster).map(({ name }) => [name, 0])),
     asked: 0,
-    dueAt: mine.length > 0 ? now : FAR,
+    dueAt: mine.length > 0 ? now : FAR_FUTURE,
   };
 }
 
-/** All that is due. One that is under way is not begun again. */
-export function runChecks({ world, state, now, out }: Context): void {
+/** Starts all health checks that are due. A check that is still running is not started again. */
+export function runDueChecks({ world, state, now, out }: HealthContext): void {
   const { checks: all } = state;
   if (now < all.dueAt) return;
-  for (const { name, checks } of checkedPackages(world.cluster))
+  for (const { name, checks } of packagesWithChecks(world.cluster))
     for (const [i, one] of (all.own[name] ?? []).entries()) {
       if (one.asked !== null || now < one.dueAt) continue;
       const { target, everyMs, timeoutMs } = checks[i]!;
@@ -59,29 +75,37 @@ export function runChecks({ world, state, now, out }: Context): void {
       one.dueAt = now + everyMs;
       out.push({ kind: 'run-check', id: one.asked, package: name, check: target, withinMs: timeoutMs });
     }
-  plan(all);
+  scheduleChecks(all);
 }
 
-function plan(all: ChecksState): void {
-  all.dueAt = FAR;
+function scheduleChecks(all: AllChecksState): void {
+  all.dueAt = FAR_FUTURE;
   for (const name in all.own)
     for (const { asked, dueAt } of all.own[name]!) if (asked === null && dueAt < all.dueAt) all.dueAt = dueAt;
 }
 
-export function takeResult(context: Context, { id, result, text }: Answered): void {
+export function handleCheckResult(context: HealthContext, { id, result, text }: Answered): void {
   const { world, state } = context;
-  for (const { name, checks } of checkedPackages(world.cluster)) {
+  for (const { name, checks } of packagesWithChecks(world.cluster)) {
     const i = state.checks.own[name]?.findIndex(({ asked }) => asked === id) ?? -1;
     if (i < 0) continue;
     const one = state.checks.own[name]![i]!;
     one.asked = null;
-    if (result !== 'unknown') count(context, name, checks[i]!, one, result === 'passes', text);
-    return plan(state.checks);
+    delete one.discarded;
+    if (result !== 'unknown') countResult(context, name, checks[i]!, one, result === 'passes', text);
+    return scheduleChecks(state.checks);
   }
-  drop(state, 'check-unasked');
+  countDroppedInput(state, 'check-unasked');
 }
 
-function count(context: Context, name: string, check: Check, one: CheckState, succeeds: boolean, text: string): void {
+function countResult(
+  context: HealthContext,
+  name: string,
+  check: HealthCheck,
+  one: HealthCheckState,
+  succeeds: boolean,
+  text: string,
+): void {
   if (succeeds) one.succeededWith = one.begunWith;
   else one.text = text;
   if (succeeds === one.passes) {
@@ -89,101 +113,139 @@ function count(context: Context, name: string, check: Check, one: CheckState, su
     return;
   }
   one.row++;
-  // What was never seen to fail passes at once: a restarted daemon finds a service that runs.
+  // A check with no result yet passes on its first success, so that a restarted daemon recognizes a running service
+  // immediately.
   const needed = succeeds ? (one.passes === null ? 1 : check.rise) : check.fall;
   if (one.row < needed) return;
   const before = one.passes;
   one.passes = succeeds;
   one.row = 0;
   if (!succeeds) one.failure = ++context.state.checks.failures[name]!;
-  if (before !== null || !succeeds) tell(context, name, check, text, before, succeeds);
+  if (before !== null || !succeeds) logResultChange(context, name, check, text, before, succeeds);
 }
 
-const wordOf = (passes: boolean): string => (passes ? 'passes' : 'fails');
+const resultLabel = (passes: boolean): string => (passes ? 'passes' : 'fails');
 
-/** Of a change to `passes`. */
-function tell(
-  context: Context,
+/** Logs that the result of a check has changed to `passes`. */
+function logResultChange(
+  context: HealthContext,
   name: string,
-  check: Check,
+  check: HealthCheck,
   text: string,
   before: boolean | null,
   passes: boolean,
 ): void {
-  const what = checkText(check.target);
+  const what = describeCheck(check.target);
   const cause = passes ? 'check-passed' : 'check-failed';
   const evidence = { check: what, ...(!passes && { text }) };
-  const from = before === null ? {} : { from: wordOf(before) };
-  journal(context, { event: 'check', package: name, ...from, to: wordOf(passes), cause, evidence });
-  const said = passes ? 'passes again here' : `fails here: ${text}`;
-  record(context, name, `${what} of ${name} ${said}`, cause, evidence);
+  const from = before === null ? {} : { from: resultLabel(before) };
+  logEvent(context, { event: 'check', package: name, ...from, to: resultLabel(passes), cause, evidence });
+  const description = passes ? 'passes again on this node' : `fails on this node: ${text}`;
+  recordDecision(context, name, `the health check (${what}) of ${name} ${description}`, cause, evidence);
 }
 
-/** What was under way while this process slept says nothing of the service. */
-export function forgiveChecks({ state, now }: Moment): void {
+/**
+ * Discards the checks that were running while this process was stalled. It does so only DISCARDED_MAX times in a row, or frequent
+ * stalls would let a hung service keep its last pass forever.
+ */
+export function discardChecksAfterDaemonStall({ state, now }: HealthContextWithoutActions): void {
   for (const name in state.checks.own)
     for (const one of state.checks.own[name]!) {
-      if (one.asked === null) continue;
+      if (one.asked === null || (one.discarded ?? 0) >= DISCARDED_MAX) continue;
+      one.discarded = (one.discarded ?? 0) + 1;
       one.asked = null;
       one.dueAt = now;
     }
-  plan(state.checks);
+  scheduleChecks(state.checks);
 }
 
-function ownVerdict(checks: readonly CheckState[]): CheckVerdict {
-  const failing = checks.findIndex(({ passes }) => passes === false);
-  if (failing >= 0) return { passes: false, failing, failure: checks[failing]!.failure };
-  if (checks.some(({ passes }) => passes === null)) return NOT_KNOWN;
-  return { passes: true, failing: null, failure: Math.min(...checks.map(({ succeededWith }) => succeededWith)) };
+/**
+ * Combines this node's checks of a package into one result, which can name only one failing check. A failing `required`
+ * check is named first, then a failing `leader` check. Any other is named only when all required checks are known to
+ * pass. `passesRequiredChecks` relies on this order.
+ */
+function ownVerdict(checks: readonly HealthCheck[], states: readonly HealthCheckState[]): PackageCheckResult {
+  const firstFailing = (matters: (check: HealthCheck) => boolean): PackageCheckResult | null => {
+    const failing = states.findIndex(({ passes }, i) => passes === false && matters(checks[i]!));
+    return failing < 0 ? null : { passes: false, failing, failure: states[failing]!.failure };
+  };
+  const required =
+    firstFailing(({ required, leader }) => !!required && !leader) ?? firstFailing(({ leader }) => !!leader);
+  if (required !== null) return required;
+  if (states.some(({ passes }, i) => passes === null && checks[i]!.required)) return NOT_KNOWN;
+  const optional = firstFailing(() => true);
+  if (optional !== null) return optional;
+  if (states.some(({ passes }) => passes === null)) return NOT_KNOWN;
+  return { passes: true, failing: null, failure: Math.min(...states.map(({ succeededWith }) => succeededWith)) };
 }
 
-/** Null: that package has no checks. */
-export function checkVerdict(
-  { cluster, self }: World,
+/** Returns whether a node with this verdict is known to pass all required checks of the package. */
+export function passesRequiredChecks({ checks }: Package, verdict: PackageCheckResult | null | undefined): boolean {
+  if (!checks?.some(({ required }) => required) || verdict?.passes === true) return true;
+  return verdict?.failing != null && !checks[verdict.failing]!.required;
+}
+
+/** Returns the health check result of a package on a node, or null if the package has no checks. */
+export function checkResultOnNode(
+  { cluster, self }: NodeContext,
   state: HealthState,
   node: string,
   name: string,
-): CheckVerdict | null {
-  if (!checkedPackages(cluster).some((one) => one.name === name)) return null;
+): PackageCheckResult | null {
+  const checks = packagesWithChecks(cluster).find((one) => one.name === name)?.checks;
+  if (checks === undefined) return null;
   if (node !== self.name) return state.checks.told[nicKey(node, name)] ?? NOT_KNOWN;
   const own = state.checks.own[name];
-  return own === undefined ? NOT_KNOWN : ownVerdict(own);
+  return own === undefined ? NOT_KNOWN : ownVerdict(checks, own);
 }
 
-/** For the beat with that sequence; large clusters say it in turns. */
-export function checkReport({ world, state }: Moment, sequence: number): Part[] {
-  const packages = checkedPackages(world.cluster);
+/**
+ * Builds the check report for the heartbeat with that sequence number. In a large cluster, the packages are spread over
+ * successive heartbeats.
+ */
+export function buildCheckReport({ world, state }: HealthContextWithoutActions, sequence: number): HeartbeatPart[] {
+  const packages = packagesWithChecks(world.cluster);
   if (packages.length === 0) return [];
-  const first = (sequence % Math.ceil(packages.length / PACKAGES_A_REPORT)) * PACKAGES_A_REPORT;
-  const told = packages.slice(first, first + PACKAGES_A_REPORT);
-  const verdicts = told.map(({ name }) => checkVerdict(world, state, world.self.name, name)!);
+  const first = (sequence % Math.ceil(packages.length / MAX_PACKAGES_PER_REPORT)) * MAX_PACKAGES_PER_REPORT;
+  const included = packages.slice(first, first + MAX_PACKAGES_PER_REPORT);
+  const verdicts = included.map(({ name }) => checkResultOnNode(world, state, world.self.name, name)!);
   return [encodeCheckReport({ first, packages: verdicts })];
 }
 
-/** Of the newest beat of that node: an older one that comes late knows less. */
-export function takeCheckReport({ world, state, now }: Moment, node: string, bytes: Uint8Array): void {
+/**
+ * Handles a peer's check report. It must come from that peer's newest heartbeat, because a delayed one has outdated
+ * results.
+ */
+export function handleCheckReport(
+  { world, state, now }: HealthContextWithoutActions,
+  node: string,
+  bytes: Uint8Array,
+): void {
   const report = decodeCheckReport(bytes);
-  const packages = checkedPackages(world.cluster);
+  const packages = packagesWithChecks(world.cluster);
   if (report === null || report.first + report.packages.length > packages.length)
-    return drop(state, 'heartbeat-malformed');
+    return countDroppedInput(state, 'heartbeat-malformed');
   for (const [i, verdict] of report.packages.entries()) {
     const { name } = packages[report.first + i]!;
     const key = nicKey(node, name);
     const before = state.checks.told[key];
     state.checks.told[key] = verdict;
-    hearFailure(state.checks, name, verdict.failure, before === undefined);
-    if (verdict.passes === false && before?.passes !== false) hurry(state.checks, name, now);
+    recordPeerFailure(state.checks, name, verdict.failure, before === undefined);
+    if (verdict.passes === false && before?.passes !== false) runChecksNow(state.checks, name, now);
   }
 }
 
-/** What failed here before others were heard counts as their newest: they cannot have looked since. */
-function hearFailure(all: ChecksState, name: string, failure: number, isFirst: boolean): void {
+/**
+ * Records the sequence number of a peer's check failure if it is the highest so far. On the peer's first report, this
+ * node's own failures get still higher numbers, because the peer cannot have rerun its checks in response to them yet.
+ */
+function recordPeerFailure(all: AllChecksState, name: string, failure: number, isFirst: boolean): void {
   if (failure <= all.failures[name]!) return;
   all.failures[name] = failure;
   if (isFirst) for (const one of all.own[name] ?? []) if (one.passes === false) one.failure = ++all.failures[name];
 }
 
-function hurry(all: ChecksState, name: string, now: Ms): void {
+function runChecksNow(all: AllChecksState, name: string, now: Ms): void {
   for (const one of all.own[name] ?? []) one.dueAt = now;
-  plan(all);
+  scheduleChecks(all);
 }

@@ -1,71 +1,77 @@
 /**
- * Do two clocks run at rates that leases allow for? Leases stand on the ratio of the rates of two nodes, and
- * that is what each measures of each other. Who is told the time of another knows its age to within the round trip, by whose
- * bounds everything here is reckoned: a path that jitters, or whose delay changes for good, makes the measurement coarse,
- * never wrong. So an alarm is a proof, and so is its end.
+ * Checks that the clocks of two nodes run at rates that are safe for leases. Leases depend on the ratio of the rates,
+ * so each node measures that ratio for each peer. The age of a peer's timestamp is known to within the round-trip time,
+ * and all calculations use those bounds. Jitter or a permanent change in delay therefore makes the measurement less
+ * precise but never wrong, and the alarm is raised and cleared only on proof.
  */
 import type { Action } from '../action.js';
-import { CLOCK_ERROR, decodeClock, encodeClock } from '../frame/clock.js';
-import type { Part } from '../frame/part.js';
+import { MAX_CLOCK_RATE_ERROR, decodeClock, encodeClock } from '../wire/clock.js';
+import type { HeartbeatPart } from '../wire/part.js';
 import type { Ms } from '../input.js';
-import { clear, raise, record } from '../journal.js';
+import { clearAlarm, raiseAlarm, recordDecision } from '../journal.js';
 import type { ClockSample, ClockState, PeerState } from './peer-state.js';
-import { NEVER, type HealthState, type Context } from './state.js';
+import { NEVER, type HealthState, type HealthContext } from './state.js';
 
-/** One word so often. */
-const SAID_EVERY_MS: Ms = 2000;
-/** Of so long a span the sample with the shortest round trip counts. */
+/** The interval between clock reports to a peer. */
+const REPORT_INTERVAL_MS: Ms = 2000;
+/** Within each span of this length, only the sample with the shortest round trip is kept. */
 const SPAN_MS: Ms = 10_000;
-/** Samples are compared that are so far apart. */
-const OVER_MS: Ms = 60_000;
-const SPANS_KEPT = OVER_MS / SPAN_MS + 2;
-/** A word that was answered later says little: the answer was not under way that long. */
+/** The minimum time between the two samples that are compared. */
+const MEASUREMENT_MS: Ms = 60_000;
+const SPANS_KEPT = MEASUREMENT_MS / SPAN_MS + 2;
+/** A timestamp that the peer held for longer than this before echoing it is too imprecise to use. */
 const HELD_MAX_MS: Ms = 20_000;
-/** For what is rounded. */
-const ROUNDED_MS: Ms = 0.1;
+/** The margin for the rounding of timestamps. */
+const ROUNDING_MARGIN_MS: Ms = 0.1;
 
-/** The greatest and the least that one clock may be faster than another, as parts of it. */
-export const FASTER_MAX = (1 + CLOCK_ERROR) / (1 - CLOCK_ERROR) - 1;
-export const FASTER_MIN = (1 - CLOCK_ERROR) / (1 + CLOCK_ERROR) - 1;
+/** The largest and smallest allowed differences between the rates of two clocks, as fractions. */
+export const CLOCK_RATE_DIFFERENCE_MAX = (1 + MAX_CLOCK_RATE_ERROR) / (1 - MAX_CLOCK_RATE_ERROR) - 1;
+export const CLOCK_RATE_DIFFERENCE_MIN = (1 - MAX_CLOCK_RATE_ERROR) / (1 + MAX_CLOCK_RATE_ERROR) - 1;
 
-export function startClock(): ClockState {
+export function initialClockState(): ClockState {
   return { saidAt: NEVER, heard: null, samples: [] };
 }
 
 const micros = (span: Ms): number => Math.max(0, Math.round(span * 1000));
 
-/** What the next beat to that peer says of clocks; null: nothing yet. */
-export function clockPart({ clock }: PeerState, now: Ms): Part | null {
-  if (now - clock.saidAt < SAID_EVERY_MS) return null;
+/** Builds the clock report for the next heartbeat to the peer. Returns null if none is due yet. */
+export function buildClockReportForHeartbeat({ clock }: PeerState, now: Ms): HeartbeatPart | null {
+  if (now - clock.saidAt < REPORT_INTERVAL_MS) return null;
   clock.saidAt = now;
   const { heard } = clock;
   const answer = heard === null ? { heard: 0, held: 0 } : { heard: heard.time, held: micros(now - heard.at) };
   return encodeClock({ time: micros(now), ...answer });
 }
 
-/** A part of an admitted beat. `answersUs`: its sender speaks to this daemon, not to one that was here before. */
-export function takeClock(
+/**
+ * Handles the clock timestamps in an accepted heartbeat. `answersUs` is whether the heartbeat is addressed to the
+ * current instance of this daemon, rather than to one from before a restart.
+ */
+export function handleClockReport(
   state: HealthState,
   peer: PeerState,
-  part: Part,
+  part: HeartbeatPart,
   answersUs: boolean,
   now: Ms,
   out: Action[],
 ): void {
-  const word = decodeClock(part);
-  if (word === null) return;
+  const report = decodeClock(part);
+  if (report === null) return;
   const { clock } = peer;
-  if (clock.heard === null || word.time > clock.heard.time) clock.heard = { time: word.time, at: now };
-  const heldMs = word.held / 1000;
-  if (!answersUs || word.heard === 0 || heldMs > HELD_MAX_MS) return;
-  clock.roundTripMs = Math.max(0, now - word.heard / 1000 - heldMs);
-  // By its clock, which may be fast, that is how old its word can be at most.
-  const roundTripMs = (1 + FASTER_MAX) * Math.max(0, now - word.heard / 1000 - (1 - FASTER_MAX) * heldMs) + ROUNDED_MS;
-  keep(clock, { at: now, aheadMs: now - word.time / 1000, roundTripMs });
-  judge(state, peer, now, out);
+  if (clock.heard === null || report.time > clock.heard.time) clock.heard = { time: report.time, at: now };
+  const heldMs = report.held / 1000;
+  if (!answersUs || report.heard === 0 || heldMs > HELD_MAX_MS) return;
+  clock.roundTripMs = Math.max(0, now - report.heard / 1000 - heldMs);
+  // Compute the maximum age of the peer's timestamp by the peer's clock, which may run fast.
+  const roundTripMs =
+    (1 + CLOCK_RATE_DIFFERENCE_MAX) *
+      Math.max(0, now - report.heard / 1000 - (1 - CLOCK_RATE_DIFFERENCE_MAX) * heldMs) +
+    ROUNDING_MARGIN_MS;
+  addSample(clock, { at: now, aheadMs: now - report.time / 1000, roundTripMs });
+  updateAlarm(state, peer, now, out);
 }
 
-function keep({ samples }: ClockState, sample: ClockSample): void {
+function addSample({ samples }: ClockState, sample: ClockSample): void {
   const last = samples.at(-1);
   const span = ({ at }: ClockSample): number => Math.floor(at / SPAN_MS);
   if (last === undefined || span(last) !== span(sample)) samples.push(sample);
@@ -73,18 +79,21 @@ function keep({ samples }: ClockState, sample: ClockSample): void {
   if (samples.length > SPANS_KEPT) samples.shift();
 }
 
-/** By how much the peer's clock is faster than the own one, at least and at most, as parts of it; null: not known yet. */
-export function fasterBy({ samples }: ClockState): { least: number; most: number; overMs: Ms } | null {
+/**
+ * Returns the lower and upper bounds on how much faster the peer's clock runs than the local one, as fractions. Returns
+ * null if there are not enough samples yet.
+ */
+export function clockRateDifference({ samples }: ClockState): { least: number; most: number; overMs: Ms } | null {
   const last = samples.at(-1);
-  const first = samples.findLast(({ at }) => last!.at - at >= OVER_MS);
+  const first = samples.findLast(({ at }) => last!.at - at >= MEASUREMENT_MS);
   if (last === undefined || first === undefined) return null;
   const overMs = last.at - first.at;
   const fellMs = first.aheadMs - last.aheadMs;
   return { least: (fellMs - first.roundTripMs) / overMs, most: (fellMs + last.roundTripMs) / overMs, overMs };
 }
 
-function judge(state: HealthState, peer: PeerState, now: Ms, out: Action[]): void {
-  const measured = fasterBy(peer.clock);
+function updateAlarm(state: HealthState, peer: PeerState, now: Ms, out: Action[]): void {
+  const measured = clockRateDifference(peer.clock);
   if (measured === null) return;
   const { least, most, overMs } = measured;
   const context = { state, now, out };
@@ -92,19 +101,25 @@ function judge(state: HealthState, peer: PeerState, now: Ms, out: Action[]): voi
   const about = { peer: peer.node };
   const isKnown = state.alarms[key] !== undefined;
   const evidence = { leastPpm: ppm(least), mostPpm: ppm(most), overMs };
-  if (least > FASTER_MAX || most < FASTER_MIN) {
-    const text = `the clock of ${peer.node} runs ${rateText(measured)} than this node's; leases are safe up to ${ppm(FASTER_MAX)} ppm: see which of the two is wrong, and what sets it`;
-    if (!isKnown) record(context, peer.node, text, 'clock-rate', evidence);
-    raise(context, key, 'clock-rate', text, { ...about, evidence });
-  } else if (isKnown && least >= FASTER_MIN && most <= FASTER_MAX) {
-    record(context, peer.node, `the clock of ${peer.node} runs as it should again`, 'clock-rate', evidence);
-    clear(context, key, { ...about, evidence });
+  if (least > CLOCK_RATE_DIFFERENCE_MAX || most < CLOCK_RATE_DIFFERENCE_MIN) {
+    const text = `the clock of ${peer.node} runs ${rateText(measured)} than the clock of this node, and leases are safe only up to a difference of ${ppm(CLOCK_RATE_DIFFERENCE_MAX)} ppm`;
+    if (!isKnown) recordDecision(context, peer.node, text, 'clock-rate', evidence);
+    raiseAlarm(context, key, 'clock-rate', text, { ...about, evidence });
+  } else if (isKnown && least >= CLOCK_RATE_DIFFERENCE_MIN && most <= CLOCK_RATE_DIFFERENCE_MAX) {
+    recordDecision(
+      context,
+      peer.node,
+      `the clock of ${peer.node} runs at the correct rate again`,
+      'clock-rate',
+      evidence,
+    );
+    clearAlarm(context, key, { ...about, evidence });
   }
 }
 
-/** Who is gone has no clock: what comes back is measured anew. */
-export function forgetAlarm(context: Context, peer: PeerState): void {
-  clear(context, alarmKey(peer), { peer: peer.node });
+/** Clears the clock rate alarm about a peer that is gone. Its clock is measured again when it returns. */
+export function clearClockRateAlarm(context: HealthContext, peer: PeerState): void {
+  clearAlarm(context, alarmKey(peer), { peer: peer.node });
 }
 
 function alarmKey({ node }: PeerState): string {

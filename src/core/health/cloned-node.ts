@@ -1,59 +1,85 @@
 /**
- * A copied machine: two batonds with one name, one key and one state directory. Each could vote once more with the other's vote, so
- * only one of them counts, and both live until somebody shuts the copy down.
+ * Detects a cloned machine: two daemons with the same name, key and state directory. Each could cast the same vote
+ * again, so only one of them counts. Both keep running until an operator shuts the clone down.
  *
- *   at the peers   the one that was there goes on; the other is known by what it has heard lately, and counts once the first was
- *                  silent for nodeTimeout, when every lease of it is over (`session.ts`)
- *   at the two     each hears the other's polling frames; the one that came later neither stands nor leads (`isSecond`), and the
- *                  first defends its addresses (RFC 5227 section 2.4), or the peers' heartbeats would go to the copy's MAC
+ * The peers keep accepting the daemon that was there first. They recognize the second as live because it echoes recent
+ * traffic, and accept it only after the first has been silent for `nodeTimeout`, when all of its leases have expired
+ * (`session.ts`).
+ *
+ * The two machines receive each other's poll frames. The later one neither campaigns nor coordinates (`isLaterClone`).
+ * The first defends its addresses (RFC 5227 section 2.4), because the peers' heartbeats would otherwise go to the
+ * clone's MAC.
  */
-import { gratuitousRequest } from '../frame/arp.js';
-import { ipFamily } from '../frame/ip.js';
-import { unsolicitedAdvertisement } from '../frame/ndp.js';
-import type { Poll } from '../frame/poll-content.js';
-import { clear, raise } from '../journal.js';
-import { NEVER, nicKey, type HealthState, type Context, type Moment } from './state.js';
+import { gratuitousArpRequest } from '../wire/arp.js';
+import { ipFamily } from '../wire/ip.js';
+import { unsolicitedAdvertisement } from '../wire/ndp.js';
+import type { PollFrame } from '../wire/poll-content.js';
+import { clearAlarm, raiseAlarm } from '../journal.js';
+import { NEVER, nicKey, type HealthState, type HealthContext, type HealthContextWithoutActions } from './state.js';
 import type { PeerSession } from './peer-state.js';
 
-/** It is gone when it was not heard for so many intervals. */
+/** A clone counts as gone after this many heartbeat intervals of silence. */
 const GONE_AFTER = 15;
-/** Of two that start so soon after each other, counted in nodeTimeout, both are the second. */
+/**
+ * If two clones of a machine start within this many `nodeTimeout` periods of each other, each assumes that the other
+ * was there first.
+ */
 const SECOND_WITHIN = 5;
 
-/** A word of that node was refused, and its sender lives. `from`: the card of a polling frame; the first is told of. */
-export function noteCopy({ state, now }: Moment, node: string, from = { nic: '', mac: '' }): void {
+/**
+ * Records that a message was rejected because it came from a live clone of that node. `from` is the NIC that sent the
+ * clone's test frame, and only the first such NIC is kept for the alarm.
+ */
+export function recordClonedPeerDetected(
+  { state, now }: HealthContextWithoutActions,
+  node: string,
+  from = { nic: '', mac: '' },
+): void {
   const session = state.sessions[node]!;
   const { nic, mac } = session.copy?.nic ? session.copy : from;
   session.copy = { at: now, nic, mac };
 }
 
-/** How far a peer's frames have come, as this node heard them at least nodeTimeout ago: what names later ones is no recording. */
-export function markHeard({ world, now }: Moment, session: PeerSession): void {
+/**
+ * Keeps track of the peer's sequence number as of at least `nodeTimeout` ago. A frame that echoes a later number cannot
+ * be a replay.
+ */
+export function advanceReplaySequenceThreshold(
+  { world, now }: HealthContextWithoutActions,
+  session: PeerSession,
+): void {
   if (now - session.markedAt < world.cluster.timing.nodeTimeoutMs) return;
   session.settled = session.mark;
   session.mark = session.heard;
   session.markedAt = now;
 }
 
-/** A frame in this node's own name, of another incarnation: an earlier run's, played again, or that of a copy which lives. */
-export function hearOwnName({ world, state, now }: Moment, poll: Poll, mac: string): void {
-  const lives = poll.sessions.some(({ node, incarnation, heard }) => {
+/**
+ * Handles a NIC test frame that has this node's name but comes from another daemon instance. It is either a replay from
+ * before a restart, or comes from a live clone of this machine.
+ */
+export function handlePollWithOwnName(
+  { world, state, now }: HealthContextWithoutActions,
+  poll: PollFrame,
+  mac: string,
+): void {
+  const isLive = poll.sessions.some(({ node, incarnation, heard }) => {
     const session = state.sessions[node];
     return session?.accepted === incarnation && session.settled > 0 && heard > session.settled;
   });
-  if (!lives) return;
+  if (!isLive) return;
   const { nodeTimeoutMs } = world.cluster.timing;
-  const isSecond = now - state.startedAt < SECOND_WITHIN * nodeTimeoutMs;
-  state.double ??= { at: now, nic: poll.nic, mac, isSecond, defendedAt: NEVER };
+  const isLaterClone = now - state.startedAt < SECOND_WITHIN * nodeTimeoutMs;
+  state.double ??= { at: now, nic: poll.nic, mac, isSecond: isLaterClone, defendedAt: NEVER };
   state.double.at = now;
 }
 
-/** Does another machine with this node's name and votes live, which was there before? */
-export function isSecond({ double }: HealthState): boolean {
+/** Returns whether another live machine with this node's name and votes was there first. */
+export function isLaterClone({ double }: HealthState): boolean {
   return double?.isSecond === true;
 }
 
-export function reviewCopies(context: Context): void {
+export function updateClonedNodeAlarms(context: HealthContext): void {
   const { world, state, now } = context;
   const over = now - GONE_AFTER * world.cluster.timing.heartbeatMs;
   const { double } = state;
@@ -67,12 +93,17 @@ export function reviewCopies(context: Context): void {
     if (double.at > over) {
       const senders = sendersText(double.nic, world.host[double.nic]?.mac, double.mac);
       const so = double.isSecond
-        ? 'it was there first, so this one decides nothing'
-        : 'it came later and counts for nothing';
-      raise(context, key, 'node-copied', `another machine runs as ${name}, too${senders}: ${so}. ${cure(name)}`);
+        ? 'The other machine started first, so this one takes no part in the cluster'
+        : 'The other machine started later, so the cluster ignores it';
+      raiseAlarm(
+        context,
+        key,
+        'node-copied',
+        `another machine is also running as ${name}${senders}. ${so}. ${fixAdvice(name)}`,
+      );
     } else {
       state.double = null;
-      clear(context, key);
+      clearAlarm(context, key);
     }
   }
   for (const node in state.sessions) {
@@ -82,35 +113,38 @@ export function reviewCopies(context: Context): void {
     if (session.copy.at > over) {
       const { nic, mac } = session.copy;
       const senders = sendersText(nic, state.macs[nicKey(node, nic)], mac);
-      const text = `two machines run as ${node}${senders}: only the one that was there first counts. ${cure(node)}`;
-      raise(context, key, 'node-copied', text, { peer: node });
+      const text = `two machines are running as ${node}${senders}. The cluster ignores the one that started later. ${fixAdvice(node)}`;
+      raiseAlarm(context, key, 'node-copied', text, { peer: node });
     } else {
       session.copy = null;
-      clear(context, key, { peer: node });
+      clearAlarm(context, key, { peer: node });
     }
   }
 }
 
-/** Those that heartbeats go to, with the copy gone as well: until it is sure that it is. */
-function defend({ world, state, out }: Context): void {
-  const said = new Set<string>();
+/**
+ * Defends this node's heartbeat addresses against a clone by announcing them. This continues after the clone falls
+ * silent, until it is certainly gone.
+ */
+function defend({ world, state, out }: HealthContext): void {
+  const announced = new Set<string>();
   for (const { kind, nic, from, usable } of Object.values(state.paths)) {
     const mac = world.host[nic]?.mac;
-    if (kind === 'serial' || !usable || mac === undefined || said.has(from)) continue;
-    said.add(from);
-    const bytes = ipFamily(from) === 4 ? gratuitousRequest(mac, from) : unsolicitedAdvertisement(mac, from, false);
+    if (kind === 'serial' || !usable || mac === undefined || announced.has(from)) continue;
+    announced.add(from);
+    const bytes = ipFamily(from) === 4 ? gratuitousArpRequest(mac, from) : unsolicitedAdvertisement(mac, from, false);
     out.push({ kind: 'send-frame', nic, bytes });
   }
 }
 
-/** A copy may have the MAC of its original, too. */
+/** Describes the MAC addresses of the two machines. A clone may have the same MAC as its original. */
 function sendersText(nic: string, first: string | undefined, second: string): string {
   if (first === undefined || second === '') return '';
   return first === second
-    ? ` (both ${nic} have the MAC ${first})`
-    : ` (${nic} has the MAC ${first}, and there ${second})`;
+    ? ` (${nic} has the MAC address ${first} on both)`
+    : ` (${nic} has the MAC address ${first} on one and ${second} on the other)`;
 }
 
-function cure(node: string): string {
-  return `Shut the copy down; if it is to stay, give it a name, addresses and an empty state directory of its own, unlike ${node}`;
+function fixAdvice(node: string): string {
+  return `Shut down the copy of ${node}, or give it its own name, its own addresses and an empty state directory`;
 }

@@ -1,31 +1,35 @@
 /**
- * Does this node still reach anybody beyond its routers? It is said when a default route that it had is on no NIC any more, and
- * when the routers of those that it has are targets and answer none of its NICs. Either may be somebody's wish or beyond what can
- * be mended here; clients elsewhere are cut off all the same. What a daemon does not find at its start it takes for meant.
+ * Raises an alarm if this node can no longer reach other subnets. That is the case if a default route has disappeared
+ * from all NICs, or if the gateways of all remaining ones are ping targets that answer no NIC. The cause may be
+ * intentional or beyond repair from here, but remote clients are cut off either way. A route that is already missing
+ * when the daemon starts is assumed to be intentional.
  */
 import type { Ms, NicObservation, Route } from '../input.js';
-import { clear, raise } from '../journal.js';
-import { netOf } from './bridged.js';
-import { computedOnce } from '../computed-once.js';
-import { answers } from './target.js';
-import type { Context, Moment } from './state.js';
+import { clearAlarm, raiseAlarm } from '../journal.js';
+import { bridgedNetConfig } from './bridged.js';
+import { memoizeByObject } from '../computed-once.js';
+import { isTargetAnswering } from './target.js';
+import type { HealthContext, HealthContextWithoutActions } from './state.js';
 
-/** By then a switch is done, and what went with a link is put back. */
-const TOLD_AFTER: Ms = 5000;
+/**
+ * The delay before the alarm, by which time an interface failover has finished and the routes lost with a link are
+ * restored.
+ */
+const ALARM_AFTER_MS: Ms = 5000;
 const MAIN_TABLE = 254;
 const UNICAST = 1;
 
-interface Way {
-  /** Family and table: each has default routes of its own. */
+interface DefaultRoute {
+  /** The address family and routing table, each combination of which has its own default routes. */
   key: string;
   nic: string;
   gateway: string | undefined;
 }
 
-const waysOver = computedOnce(({ nic, routes }: NicObservation): readonly Way[] =>
+const defaultRoutesOver = memoizeByObject(({ nic, routes }: NicObservation): readonly DefaultRoute[] =>
   routes.filter(isDefault).map(({ family, table, gateway, nextHops }) => {
-    const leg = nextHops?.find((hop) => hop.nic === nic);
-    return { key: `${family} ${table}`, nic, gateway: gateway ?? leg?.gateway };
+    const ownHop = nextHops?.find((hop) => hop.nic === nic);
+    return { key: `${family} ${table}`, nic, gateway: gateway ?? ownHop?.gateway };
   }),
 );
 
@@ -33,30 +37,31 @@ function isDefault({ destination, type }: Route): boolean {
   return type === UNICAST && (destination === '0.0.0.0/0' || destination === '::/0');
 }
 
-/** One look, at each poll. */
-export function reviewWaysOut(context: Context): void {
+/** Checks the default routes. It is called on every poll. */
+export function updateDefaultRouteAlarms(context: HealthContext): void {
   const { world, state } = context;
-  const found: Record<string, Way[]> = {};
-  for (const nic in world.host) for (const way of waysOver(world.host[nic]!)) (found[way.key] ??= []).push(way);
+  const found: Record<string, DefaultRoute[]> = {};
+  for (const nic in world.host)
+    for (const route of defaultRoutesOver(world.host[nic]!)) (found[route.key] ??= []).push(route);
   for (const key in found) state.waysOut[key] ??= { via: [], since: null };
   for (const key in state.waysOut) review(context, key, found[key] ?? []);
 }
 
-function review(context: Context, key: string, ways: readonly Way[]): void {
+function review(context: HealthContext, key: string, routes: readonly DefaultRoute[]): void {
   const { state, now } = context;
   const known = state.waysOut[key]!;
-  if (ways.length > 0) known.via = [...new Set(ways.flatMap(({ gateway }) => gateway ?? []))].sort();
-  const isLost = ways.length === 0;
-  const leads = !isLost && !ways.every((way) => isSilent(context, way));
-  known.since = leads ? null : (known.since ?? now);
+  if (routes.length > 0) known.via = [...new Set(routes.flatMap(({ gateway }) => gateway ?? []))].sort();
+  const isLost = routes.length === 0;
+  const mayWork = !isLost && !routes.every((route) => isGatewaySilent(context, route));
+  known.since = mayWork ? null : (known.since ?? now);
   const about = `no-way-out ${key}`;
-  if (known.since === null) return clear(context, about);
-  if (now - known.since < TOLD_AFTER) return;
+  if (known.since === null) return clearAlarm(context, about);
+  if (now - known.since < ALARM_AFTER_MS) return;
   const via = known.via.length === 0 ? '' : ` via ${known.via.join(', ')}`;
   const why = isLost
-    ? `${nameOf(key)}${via} is gone from all NICs of the cluster file; if that is meant, restart batond`
-    : `no router of ${nameOf(key)}${via} answers`;
-  raise(context, about, 'no-way-out', `nobody beyond the router is reached: ${why}`);
+    ? `${nameOf(key)}${via} has disappeared from all interfaces that baton manages. If you removed it on purpose, restart batond`
+    : `the router of ${nameOf(key)}${via} does not answer`;
+  raiseAlarm(context, about, 'no-way-out', `this node cannot reach other subnets: ${why}`);
 }
 
 function nameOf(key: string): string {
@@ -65,11 +70,11 @@ function nameOf(key: string): string {
   return `the IPv${family} default route${where}`;
 }
 
-/** Its router is a target, and answers none of the NICs that could hear it. */
-function isSilent({ world, state }: Moment, { nic, gateway }: Way): boolean {
+/** Returns whether the route's gateway is a ping target that answers none of the local NICs with carrier. */
+function isGatewaySilent({ world, state }: HealthContextWithoutActions, { nic, gateway }: DefaultRoute): boolean {
   const net = state.nics[nic] && state.nets[state.nics[nic].net];
-  if (!net || !netOf(world, net.name).targets.some(({ address }) => address === gateway)) return false;
-  const lit = net.nics.flatMap((name) => (state.nics[name]!.link === 'up' ? state.nics[name]! : []));
-  const asked = lit.flatMap(({ targets }) => targets[gateway ?? ''] ?? []);
-  return lit.length > 0 && !asked.some((target) => answers(world, target));
+  if (!net || !bridgedNetConfig(world, net.name).targets.some(({ address }) => address === gateway)) return false;
+  const withCarrier = net.nics.flatMap((name) => (state.nics[name]!.link === 'up' ? state.nics[name]! : []));
+  const asked = withCarrier.flatMap(({ targets }) => targets[gateway ?? ''] ?? []);
+  return withCarrier.length > 0 && !asked.some((target) => isTargetAnswering(world, target));
 }

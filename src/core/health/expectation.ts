@@ -1,31 +1,46 @@
-/** Light polling: whose next frame is when overdue, and what it means that it is. */
-import type { Poll } from '../frame/poll-content.js';
+/**
+ * Tracks when each NIC's next test frame is overdue during normal, slow polling (light polling), and reports the missed
+ * ones.
+ */
+import type { PollFrame } from '../wire/poll-content.js';
 import type { Ms } from '../input.js';
-import { carryingNics, FAR, type HealthState, type Moment } from './state.js';
+import { nicsWithCarrier, FAR_FUTURE, type HealthState, type HealthContextWithoutActions } from './state.js';
 import type { NetState, NicState, NicKey } from './nic-state.js';
-import { graceMs } from './window.js';
+import { pollGraceMs } from './window.js';
 
-/** On a grid, so that hundreds of nets are looked at in few wake-ups. */
-function overdueAt({ world, now }: Moment): Ms {
-  const gridMs = graceMs(world) / 10;
-  return Math.ceil((now + world.cluster.timing.pollMs + graceMs(world)) / gridMs) * gridMs;
+/**
+ * Returns the time at which the next frame is overdue. It is rounded up to a grid, so that hundreds of networks can be
+ * checked in few wake-ups.
+ */
+function overdueAt({ world, now }: HealthContextWithoutActions): Ms {
+  const gridMs = pollGraceMs(world) / 10;
+  return Math.ceil((now + world.cluster.timing.pollMs + pollGraceMs(world)) / gridMs) * gridMs;
 }
 
-/** A frame came; when the next one of its sender is overdue. Only pollers and those who answer ours can be counted on. */
-export function expectNext(context: Moment, net: NetState, nic: NicState, key: NicKey, poll: Poll): void {
+/**
+ * Records when the sender's next test frame will be overdue. Frames are expected only from each node's polling NIC, and
+ * from the NICs that answer this node's polling NIC.
+ */
+export function setNextPollFrameDeadline(
+  context: HealthContextWithoutActions,
+  net: NetState,
+  nic: NicState,
+  key: NicKey,
+  poll: PollFrame,
+): void {
   const { world, state } = context;
   if (poll.node !== world.self.name) followPeerPoller(state, net, key, poll);
   const counted = poll.kind === 'full' ? poll.poller : poll.kind === 'poll' || nic.nic === net.poller;
   if (net.polling === 'full' || !counted) return;
   const dueAt = overdueAt(context);
-  const wasDueAt = nic.expects[key] ?? FAR;
+  const wasDueAt = nic.expects[key] ?? FAR_FUTURE;
   nic.expects[key] = dueAt;
-  // Frames that come in time put the look off, again and again: it is for the one that does not.
+  // Each timely frame postpones the check, so that the check runs only when a frame is missing.
   net.checkDueAt = wasDueAt > net.checkDueAt ? Math.min(net.checkDueAt, dueAt) : firstDue(state, net);
 }
 
 function firstDue(state: HealthState, net: NetState): Ms {
-  let first = FAR;
+  let first = FAR_FUTURE;
   for (const name of net.nics) {
     const nic = state.nics[name]!;
     if (nic.link !== 'up') continue;
@@ -34,8 +49,11 @@ function firstDue(state: HealthState, net: NetState): Ms {
   return first;
 }
 
-/** A node has one poller a net: its new one ends what was expected of the old one. */
-function followPeerPoller(state: HealthState, net: NetState, key: NicKey, poll: Poll): void {
+/**
+ * Tracks which of a peer's NICs sends its periodic test frames. Only one per network does, so frames are no longer
+ * expected from the previous one.
+ */
+function followPeerPoller(state: HealthState, net: NetState, key: NicKey, poll: PollFrame): void {
   const sender = state.senders[key]!;
   if (poll.poller && !sender.poller)
     for (const member of net.members) {
@@ -48,17 +66,20 @@ function followPeerPoller(state: HealthState, net: NetState, key: NicKey, poll: 
   sender.polls = poll.kind === 'poll';
 }
 
-/** One overdue frame. */
-export interface Miss {
+/** A poll frame that the local NIC `nic` expected from the NIC `of` and did not receive in time. */
+export interface MissedPoll {
   nic: NicState;
   of: NicKey;
 }
 
-/** Takes out what is overdue, and sets the net's next look. */
-export function overdue({ state, now }: Moment, net: NetState): Miss[] {
-  const misses: Miss[] = [];
-  let next = FAR;
-  for (const nic of carryingNics(state, net))
+/**
+ * Removes and returns the expected test frames that are overdue, and schedules the network's next check for missing
+ * frames.
+ */
+export function collectOverduePolls({ state, now }: HealthContextWithoutActions, net: NetState): MissedPoll[] {
+  const misses: MissedPoll[] = [];
+  let next = FAR_FUTURE;
+  for (const nic of nicsWithCarrier(state, net))
     for (const [of, dueAt] of Object.entries(nic.expects)) {
       if (dueAt <= now) {
         delete nic.expects[of];
@@ -69,8 +90,8 @@ export function overdue({ state, now }: Moment, net: NetState): Miss[] {
   return misses;
 }
 
-/** After the own stall everything has a whole interval again. */
-export function postpone(context: Moment, net: NetState): void {
+/** Gives every expected frame a full interval again after this daemon has stalled. */
+export function postponeExpectedPolls(context: HealthContextWithoutActions, net: NetState): void {
   const { state } = context;
   const dueAt = overdueAt(context);
   for (const name of net.nics) {

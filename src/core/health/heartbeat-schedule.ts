@@ -1,66 +1,75 @@
-/** The heartbeats of this node: when they are due, and what is judged then. */
-import { healthIn } from '../frame/nic-report.js';
+/** Schedules this node's heartbeats and the peer evaluations that run with them. */
+import { unpackNicHealth } from '../wire/nic-report.js';
 import type { Ms } from '../input.js';
-import type { World } from '../world.js';
-import { sendDue } from './beat.js';
-import { reviewCopies } from './copy.js';
-import { judgePath } from './path.js';
-import { reviewSilence, silenceDueAt } from './peer.js';
-import { rerouteDueAt, reviewReroute } from './reroute.js';
-import { reviewPort } from './sign-of-life.js';
-import { reviewStrangers } from './stranger.js';
-import { FAR, type HealthState, type Context, type Moment } from './state.js';
+import type { NodeContext } from '../world.js';
+import { sendPeriodicHeartbeat } from './heartbeat-sender.js';
+import { updateClonedNodeAlarms } from './cloned-node.js';
+import { updateHeartbeatPathHealth } from './path.js';
+import { markSilentPeerSuspectOrLost, nextPeerSilenceTimeoutAt } from './peer.js';
+import { publicHeartbeatFallbackDueAt, fallBackToPublicPathsIfDue } from './reroute.js';
+import { updateBlockedHeartbeatAlarm } from './sign-of-life.js';
+import { updateHeartbeatMismatchAlarms } from './foreign-heartbeats.js';
+import { FAR_FUTURE, type HealthState, type HealthContext, type HealthContextWithoutActions } from './state.js';
 import type { PeerState } from './peer-state.js';
 
-/** With more peers, to be woken once too often costs less than to look at all of them with each beat. */
+/**
+ * With up to this many peers, the next heartbeat deadline is recomputed exactly from all of them. With more, an
+ * occasional early wake-up is cheaper than that scan.
+ */
 const EXACT_PEERS_MAX = 16;
 
-/** All that is due. */
-export function beatOn(context: Context): void {
+/** Evaluates the peers and sends the heartbeats that are due. */
+export function runHeartbeatTimers(context: HealthContext): void {
   const { world, state, now } = context;
   if (now < state.beatDueAt) return;
-  reviewCopies(context);
+  updateClonedNodeAlarms(context);
   for (const name in state.peers) {
     const peer = state.peers[name]!;
     if (now < peerDueAt(world, peer)) continue;
-    reviewPeer(context, peer);
-    if (now >= peer.dueAt) sendDue(context, peer);
+    updatePeerHealthAndAlarms(context, peer);
+    if (now >= peer.dueAt) sendPeriodicHeartbeat(context, peer);
   }
-  planBeats(context);
+  scheduleHeartbeats(context);
 }
 
-/** All that is judged of one peer; at least once an interval. */
-export function reviewPeer(context: Context, peer: PeerState): void {
+/** Runs all evaluations of one peer. It is called at least once per heartbeat interval. */
+export function updatePeerHealthAndAlarms(context: HealthContext, peer: PeerState): void {
   const { state, now } = context;
-  reviewSilence(context, peer);
-  if (reviewReroute(context, peer)) peer.dueAt = now;
-  for (const key of peer.paths) judgePath(context, state.paths[key]!);
-  reviewStrangers(context, peer);
-  reviewPort(context, peer);
+  markSilentPeerSuspectOrLost(context, peer);
+  if (fallBackToPublicPathsIfDue(context, peer)) peer.dueAt = now;
+  for (const key of peer.paths) updateHeartbeatPathHealth(context, state.paths[key]!);
+  updateHeartbeatMismatchAlarms(context, peer);
+  updateBlockedHeartbeatAlarm(context, peer);
 }
 
-/** From all peers. */
-export function planBeats({ world, state }: Moment): void {
-  let dueAt = FAR;
+/** Recomputes the next heartbeat deadline from all peers. */
+export function scheduleHeartbeats({ world, state }: HealthContextWithoutActions): void {
+  let dueAt = FAR_FUTURE;
   for (const name in state.peers) dueAt = Math.min(dueAt, peerDueAt(world, state.peers[name]!));
   state.beatDueAt = dueAt;
 }
 
-/** After something that concerns one peer: never too late, and not too early where that is cheap. */
-export function planPeer(context: Moment, peer: PeerState): void {
+/**
+ * Updates the time of the next heartbeat wake-up after one peer's state has changed. In a small cluster the time is
+ * recomputed exactly. In a large one it may be earlier than needed, but never later.
+ */
+export function updateHeartbeatDeadlineForPeer(context: HealthContextWithoutActions, peer: PeerState): void {
   const { world, state } = context;
-  if (world.cluster.nodes.length <= EXACT_PEERS_MAX) planBeats(context);
+  if (world.cluster.nodes.length <= EXACT_PEERS_MAX) scheduleHeartbeats(context);
   else state.beatDueAt = Math.min(state.beatDueAt, peerDueAt(world, peer));
 }
 
-function peerDueAt(world: World, peer: PeerState): Ms {
-  if (peer.paths.length === 0) return FAR;
-  const reroutes = peer.hasPrivate && peer.reroutedAt === null ? rerouteDueAt(world, peer) : FAR;
-  return Math.min(peer.dueAt, silenceDueAt(world, peer), reroutes);
+function peerDueAt(world: NodeContext, peer: PeerState): Ms {
+  if (peer.paths.length === 0) return FAR_FUTURE;
+  const reroutes = peer.hasPrivate && peer.reroutedAt === null ? publicHeartbeatFallbackDueAt(world, peer) : FAR_FUTURE;
+  return Math.min(peer.dueAt, nextPeerSilenceTimeoutAt(world, peer), reroutes);
 }
 
-/** Silence during the own stall is evidence against nobody. */
-export function forgiveSilence({ state, now }: Moment, forMs: Ms): void {
+/**
+ * Shifts the silence timers by the length of this daemon's own stall, because silence during the stall is no evidence
+ * against any peer.
+ */
+export function extendPeerTimeoutsAfterStall({ state, now }: HealthContextWithoutActions, forMs: Ms): void {
   const later = (at: Ms): Ms => Math.min(now, at + forMs);
   for (const name in state.peers) {
     const peer = state.peers[name]!;
@@ -76,15 +85,15 @@ export function forgiveSilence({ state, now }: Moment, forMs: Ms): void {
   }
 }
 
-/** Has that peer a NIC of the net that is not down, as it last said? Null: unknown. */
-export function peerNetUp(state: HealthState, node: string, net: string): boolean | null {
+/** Returns whether the peer last reported at least one NIC on the network that is not down, or null if that is unknown. */
+export function isPeerNetUp(state: HealthState, node: string, net: string): boolean | null {
   const peer = state.peers[node];
   let unknown = true;
-  for (const place of peer?.nets[net] ?? []) {
-    const packed = peer!.nics[place] ?? -1;
+  for (const index of peer?.nets[net] ?? []) {
+    const packed = peer!.nics[index] ?? -1;
     unknown = packed < 0;
     if (unknown) break;
-    if (healthIn(packed) !== 'down') return true;
+    if (unpackNicHealth(packed) !== 'down') return true;
   }
   return unknown ? null : false;
 }

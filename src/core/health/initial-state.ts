@@ -1,26 +1,29 @@
-/** The state in which a daemon begins: nothing seen, nobody heard, and so everything in doubt. */
-import { clusterTag } from '../frame/poll.js';
+/**
+ * Builds the health stage's state at daemon startup, when no NIC has been observed and no peer has been received, so
+ * everything is unverified.
+ */
+import { clusterNameHash } from '../wire/poll.js';
 import type { Ms } from '../input.js';
-import type { World } from '../world.js';
-import { bridgedNet, nicsOn } from './bridged.js';
-import { startChecks } from './check.js';
-import { planBeats } from './heartbeat.js';
-import { startKeys } from './keys.js';
-import { startPeers } from './peer.js';
-import { NETS_A_PHASE, plan } from './phase.js';
-import { startSerial } from './serial.js';
-import { FAR, NEVER, nicKey, type HealthState } from './state.js';
+import type { NodeContext } from '../world.js';
+import { bridgedNetName, nicsOnBridgedNet } from './bridged.js';
+import { initialChecksState } from './check.js';
+import { scheduleHeartbeats } from './heartbeat-schedule.js';
+import { initialKeyState } from './keys.js';
+import { initialPeers } from './peer.js';
+import { NETS_POLLED_SIMULTANEOUSLY, updatePollDeadlineForNet } from './poll-schedule.js';
+import { initialSerialState } from './serial.js';
+import { FAR_FUTURE, NEVER, nicKey, type HealthState } from './state.js';
 import type { NetState, NicState } from './nic-state.js';
-import { fullPollMs } from './window.js';
+import { fullPollIntervalMs } from './window.js';
 
 const PHASES = 10;
 
-export function start(world: World, now: Ms): HealthState {
+export function initialState(world: NodeContext, now: Ms): HealthState {
   const state: HealthState = {
-    ...startPeers(world, now),
-    keys: startKeys(world, now),
-    serial: startSerial(world.self),
-    checks: startChecks(world, now),
+    ...initialPeers(world, now),
+    keys: initialKeyState(world, now),
+    serial: initialSerialState(world.self),
+    checks: initialChecksState(world, now),
     words: [],
     stopping: false,
     leaving: false,
@@ -40,37 +43,37 @@ export function start(world: World, now: Ms): HealthState {
     waysOut: {},
     alarms: {},
     decisions: [],
-    clusterTag: clusterTag(world.cluster.name),
-    dueAt: FAR,
+    clusterTag: clusterNameHash(world.cluster.name),
+    dueAt: FAR_FUTURE,
   };
   for (const node of world.cluster.nodes)
     for (const part of node.nets)
       for (const nic of [part.primary, ...part.standby])
-        state.netOf[nicKey(node.name, nic)] = bridgedNet(world, part.net);
+        state.netOf[nicKey(node.name, nic)] = bridgedNetName(world, part.net);
   const primaries = new Set(world.self.nets.map(({ primary }) => primary));
-  const names = new Set(world.self.nets.map(({ net }) => bridgedNet(world, net)));
+  const names = new Set(world.self.nets.map(({ net }) => bridgedNetName(world, net)));
   [...names].forEach((name, i) => {
-    const phaseMs = ((Math.floor(i / NETS_A_PHASE) % PHASES) * world.cluster.timing.pollMs) / PHASES;
-    const nics = nicsOn(world, world.self, name);
-    for (const nic of nics) state.nics[nic] = startNic(world, name, nic, primaries.has(nic), now);
+    const phaseMs = ((Math.floor(i / NETS_POLLED_SIMULTANEOUSLY) % PHASES) * world.cluster.timing.pollMs) / PHASES;
+    const nics = nicsOnBridgedNet(world, world.self, name);
+    for (const nic of nics) state.nics[nic] = initialNic(world, name, nic, primaries.has(nic), now);
     const firstStandby = nics.find((nic) => !primaries.has(nic));
-    state.nets[name] = startNet(world, name, nics, firstStandby ?? nics[0]!, now + phaseMs);
+    state.nets[name] = initialNet(world, name, nics, firstStandby ?? nics[0]!, now + phaseMs);
   });
-  for (const net of Object.values(state.nets)) plan(state, net);
+  for (const net of Object.values(state.nets)) updatePollDeadlineForNet(state, net);
   const context = { world, now };
-  planBeats({ ...context, state });
+  scheduleHeartbeats({ ...context, state });
   return state;
 }
 
-function startNet(world: World, name: string, nics: string[], poller: string, now: Ms): NetState {
+function initialNet(world: NodeContext, name: string, nics: string[], poller: string, now: Ms): NetState {
   const members = world.cluster.nodes.flatMap((node) =>
-    nicsOn(world, node, name).map((nic) => ({ node: node.name, nic, key: nicKey(node.name, nic) })),
+    nicsOnBridgedNet(world, node, name).map((nic) => ({ node: node.name, nic, key: nicKey(node.name, nic) })),
   );
   return {
     name,
     nics,
     members,
-    // A start is a doubt about everything.
+    // Start with fast testing of all NICs (full polling), because nothing is known about the network yet.
     polling: 'full',
     poller,
     doubtUntil: now + 2 * world.cluster.timing.pollMs,
@@ -78,7 +81,7 @@ function startNet(world: World, name: string, nics: string[], poller: string, no
     holdMs: 2 * world.cluster.timing.pollMs,
     leftFullAt: NEVER,
     pollDueAt: now,
-    checkDueAt: now + fullPollMs(world) / 2,
+    checkDueAt: now + fullPollIntervalMs(world) / 2,
     unsettled: false,
     probesPass: false,
     reports: {},
@@ -86,7 +89,7 @@ function startNet(world: World, name: string, nics: string[], poller: string, no
   };
 }
 
-function startNic(world: World, net: string, nic: string, primary: boolean, now: Ms): NicState {
+function initialNic(world: NodeContext, net: string, nic: string, primary: boolean, now: Ms): NicState {
   return {
     nic,
     key: nicKey(world.self.name, nic),
@@ -114,7 +117,7 @@ function startNic(world: World, net: string, nic: string, primary: boolean, now:
     movedAt: NEVER,
     downs: [],
     flapHoldMs: 0,
-    // Until it was seen there is nothing to act on.
+    // Start as suspect, so that nothing is acted on before the NIC has been observed.
     verdict: { health: 'suspect', reason: 'waiting', since: now, rank: 3, holdUntil: NEVER },
     readiness: [],
     ports: null,

@@ -1,13 +1,16 @@
-/** The ports of a bond or team: told when they change. They decide nothing, for the bond is up while one of them lives. */
+/**
+ * Logs state changes of the ports of a bond or team. They affect no decision, because the bond is up as long as one
+ * port works.
+ */
 import type { Cause } from '../cause.js';
 import type { Action } from '../action.js';
 import type { LagPort, Ms } from '../input.js';
-import { record } from '../journal.js';
+import { recordDecision } from '../journal.js';
 import type { HealthState } from './state.js';
 import type { NicState } from './nic-state.js';
 
-/** `observed`: undefined for a NIC that is no bond, or is missing. */
-export function followPorts(
+/** Stores a NIC's ports and logs their changes. `observed` is undefined if the NIC is missing or is not a bond or team. */
+export function logPortChanges(
   state: HealthState,
   nic: NicState,
   observed: readonly LagPort[] | undefined,
@@ -23,11 +26,11 @@ export function followPorts(
     const [from, to] = [stateOf(before, port), stateOf(observed, port)];
     if (from === to) continue;
     const evidence = { port, ports: Object.fromEntries(observed.map((one) => [one.nic, one.state])) };
-    // The cause is the port, by its own name.
+    // The name of the port serves as the event's cause.
     out.push({
       kind: 'journal',
       entry: { at: now, event: 'port', net: nic.net, nic: nic.nic, from, to, cause: port as Cause, evidence },
     });
-    record({ state, now, out }, nic.nic, `port ${port}: ${from} → ${to}`, 'port', evidence);
+    recordDecision({ state, now, out }, nic.nic, `port ${port} changed from ${from} to ${to}`, 'port', evidence);
   }
 }

@@ -1,58 +1,68 @@
 /**
- * What beats say of NICs and nets. A NIC whose net is dead for it cannot hear what the poll frames of the others say; by
- * heartbeat it learns that they hear each other, or that a target answers them.
+ * Builds and handles the reports about NICs and networks that heartbeats carry. A NIC that is cut off from its network
+ * receives no poll frames, so its node learns from heartbeats that the other NICs reach each other or a ping target.
  */
-import { decodeNicReport, encodeNicReport, NIC_REPORT, NICS_A_REPORT, packNic } from '../frame/nic-report.js';
-import type { Part } from '../frame/part.js';
-import type { HearingRow, TargetTestimony } from '../frame/poll-content.js';
 import {
-  decodeHearing,
-  decodeTargets,
-  encodeHearing,
-  encodeTargets,
-  ENTRIES_A_TESTIMONY,
-  fitsHearing,
-  HEARING,
-  NETS_A_TESTIMONY,
-  NOT_LATELY,
-  TARGETS,
-  type HearingTestimony,
-  type MemberRow,
-} from '../frame/testimony.js';
+  decodeNicReport,
+  encodeNicReport,
+  NIC_REPORT_PART_KIND,
+  MAX_NICS_PER_REPORT,
+  packNicHealth,
+} from '../wire/nic-report.js';
+import type { HeartbeatPart } from '../wire/part.js';
+import type { ConnectivityRow, PingTargetState } from '../wire/poll-content.js';
+import {
+  decodeConnectivityReport,
+  decodePingTargetReport,
+  encodeConnectivityReport,
+  encodePingTargetReport,
+  MAX_ENTRIES_PER_REPORT,
+  fitsInConnectivityReport,
+  CONNECTIVITY_PART_KIND,
+  MAX_NETS_PER_REPORT,
+  AGE_NEVER_OR_TOO_OLD,
+  PING_TARGET_REPORT_PART_KIND,
+  type ConnectivityReport,
+  type ConnectivityReportRow,
+} from '../wire/link-report.js';
 import type { Ms } from '../input.js';
-import { bridgedNet } from './bridged.js';
-import { checkReport } from './check.js';
-import { bookRows, rowsOf } from './hearing.js';
-import { nicNames } from './place.js';
-import { drop, nicKey, type HealthState, type Moment } from './state.js';
+import { bridgedNetName } from './bridged.js';
+import { buildCheckReport } from './check.js';
+import { storePeerConnectivityRows, buildConnectivityRows } from './connectivity.js';
+import { configuredNicNames } from './nic-index.js';
+import { countDroppedInput, nicKey, type HealthState, type HealthContextWithoutActions } from './state.js';
 import type { PeerState } from './peer-state.js';
 import type { NetState } from './nic-state.js';
 
-const TARGET_WORDS: readonly TargetTestimony[] = ['not-asked', 'answers', 'silent'];
+const TARGET_STATES: readonly PingTargetState[] = ['not-asked', 'answers', 'silent'];
 
-/** What the beat with that sequence says, the most important first; large hosts say it in turns. */
-export function testimony(context: Moment, sequence: number): Part[] {
+/**
+ * Builds the reports for the heartbeat with that sequence number, most important first. A host with many NICs spreads
+ * them over successive heartbeats.
+ */
+export function buildLinkReports(context: HealthContextWithoutActions, sequence: number): HeartbeatPart[] {
   const { world, state } = context;
   const parts = [nicReport(context, sequence)];
   if (world.cluster.nets.some(({ targets }) => targets.length > 0)) parts.push(targetReport(context, sequence));
-  parts.push(...checkReport(context, sequence));
+  parts.push(...buildCheckReport(context, sequence));
   const inFull: NetState[] = [];
   for (const name in state.nets) if (state.nets[name]!.polling === 'full') inFull.push(state.nets[name]!);
-  // All of them, as far as there is room: nets that die together are judged together, within a window.
+  // Report every network on which a fault is being investigated (full polling), as far as space allows, so that
+  // networks that fail together are evaluated at the same time.
   for (let i = 0; i < inFull.length; i++) {
     const chosen = inFull[(sequence + i) % inFull.length]!;
-    parts.push(hearingReport(context, chosen, Math.floor(sequence / inFull.length)));
+    parts.push(connectivityReport(context, chosen, Math.floor(sequence / inFull.length)));
   }
   return parts;
 }
 
-function nicReport({ world, state }: Moment, sequence: number): Part {
-  const names = nicNames(world.self);
-  const first = firstInTurn(sequence, names.length, NICS_A_REPORT);
+function nicReport({ world, state }: HealthContextWithoutActions, sequence: number): HeartbeatPart {
+  const names = configuredNicNames(world.self);
+  const first = firstInTurn(sequence, names.length, MAX_NICS_PER_REPORT);
   const nics: number[] = [];
-  for (let i = first; i < Math.min(names.length, first + NICS_A_REPORT); i++) {
+  for (let i = first; i < Math.min(names.length, first + MAX_NICS_PER_REPORT); i++) {
     const { health, reason } = state.nics[names[i]!]!.verdict;
-    nics.push(packNic(health, reason));
+    nics.push(packNicHealth(health, reason));
   }
   return encodeNicReport({ first, nics });
 }
@@ -61,19 +71,19 @@ function firstInTurn(sequence: number, count: number, atOnce: number): number {
   return (sequence % Math.max(1, Math.ceil(count / atOnce))) * atOnce;
 }
 
-function targetReport(context: Moment, sequence: number): Part {
+function targetReport(context: HealthContextWithoutActions, sequence: number): HeartbeatPart {
   const { world, state } = context;
   const { nets } = world.self;
-  const first = firstInTurn(sequence, nets.length, NETS_A_TESTIMONY);
+  const first = firstInTurn(sequence, nets.length, MAX_NETS_PER_REPORT);
   const agoMs: Ms[] = [];
-  for (let i = first; i < Math.min(nets.length, first + NETS_A_TESTIMONY); i++)
-    agoMs.push(answeredAgoMs(context, state.nets[bridgedNet(world, nets[i]!.net)]!));
-  return encodeTargets({ first, agoMs });
+  for (let i = first; i < Math.min(nets.length, first + MAX_NETS_PER_REPORT); i++)
+    agoMs.push(answeredAgoMs(context, state.nets[bridgedNetName(world, nets[i]!.net)]!));
+  return encodePingTargetReport({ first, agoMs });
 }
 
-/** Of the NIC that was answered last. */
-function answeredAgoMs({ state, now }: Moment, net: NetState): Ms {
-  let least = NOT_LATELY;
+/** Returns how long ago a ping target last answered any local NIC on the network. */
+function answeredAgoMs({ state, now }: HealthContextWithoutActions, net: NetState): Ms {
+  let least = AGE_NEVER_OR_TOO_OLD;
   for (const name of net.nics) {
     const { link, targets } = state.nics[name]!;
     if (link !== 'up') continue;
@@ -82,80 +92,95 @@ function answeredAgoMs({ state, now }: Moment, net: NetState): Ms {
   return least;
 }
 
-function hearingReport(context: Moment, net: NetState, turn: number): Part {
+function connectivityReport(context: HealthContextWithoutActions, net: NetState, turn: number): HeartbeatPart {
   const { world, state } = context;
   const first = state.nics[net.poller]!;
-  const places = new Map(net.members.map(({ key }, place) => [key, place]));
-  const placeOf = (node: string, nic: string): number => places.get(nicKey(node, nic))!;
-  const rows = rowsOf(context, net, first).map((row) => ({
-    member: placeOf(world.self.name, row.nic),
-    target: TARGET_WORDS.indexOf(row.target),
+  const indexes = new Map(net.members.map(({ key }, index) => [key, index]));
+  const indexOf = (node: string, nic: string): number => indexes.get(nicKey(node, nic))!;
+  const rows = buildConnectivityRows(context, net, first).map((row) => ({
+    member: indexOf(world.self.name, row.nic),
+    target: TARGET_STATES.indexOf(row.target),
     lossPermille: row.lossPermille,
-    heard: row.heard.map(({ node, nic, agoMs }) => ({ member: placeOf(node, nic), agoMs })),
+    heard: row.heard.map(({ node, nic, agoMs }) => ({ member: indexOf(node, nic), agoMs })),
   }));
-  const place = world.cluster.nets.findIndex(({ name }) => name === net.name);
-  return encodeHearing({ net: place, rows: fitsHearing(rows) ? rows : [rowInTurn(rows, turn)] });
+  const index = world.cluster.nets.findIndex(({ name }) => name === net.name);
+  return encodeConnectivityReport({
+    net: index,
+    rows: fitsInConnectivityReport(rows) ? rows : [rowInTurn(rows, turn)],
+  });
 }
 
-/** Of one row as many entries as fit, in the order of the cluster file: each has its turn. */
-function rowInTurn(rows: MemberRow[], turn: number): MemberRow {
+/**
+ * Selects the part of the connectivity matrix to send this turn: one row, and as many of its entries as fit, in
+ * configuration order. Successive turns cover all rows and entries.
+ */
+function rowInTurn(rows: ConnectivityReportRow[], turn: number): ConnectivityReportRow {
   const row = rows[turn % rows.length]!;
-  const pieces = Math.max(1, Math.ceil(row.heard.length / ENTRIES_A_TESTIMONY));
-  const from = (Math.floor(turn / rows.length) % pieces) * ENTRIES_A_TESTIMONY;
+  const pieces = Math.max(1, Math.ceil(row.heard.length / MAX_ENTRIES_PER_REPORT));
+  const from = (Math.floor(turn / rows.length) % pieces) * MAX_ENTRIES_PER_REPORT;
   const heard = [...row.heard].sort((a, b) => a.member - b.member);
-  return { ...row, heard: heard.slice(from, from + ENTRIES_A_TESTIMONY) };
+  return { ...row, heard: heard.slice(from, from + MAX_ENTRIES_PER_REPORT) };
 }
 
-/** What is not of this stage's kinds is left to others. */
-export function takeTestimony(context: Moment, peer: PeerState, part: Part): void {
+/** Handles a NIC, ping target or connectivity report from a peer. Other kinds of part are ignored. */
+export function handleLinkReport(context: HealthContextWithoutActions, peer: PeerState, part: HeartbeatPart): void {
   const { state } = context;
   switch (part.kind) {
-    case NIC_REPORT:
-      return takeNicReport(state, peer, part.bytes);
-    case TARGETS:
-      return takeTargets(context, peer, part.bytes);
-    case HEARING: {
-      const said = decodeHearing(part.bytes);
-      if (said === null) drop(state, 'heartbeat-malformed');
-      else takeHearing(context, peer, said);
+    case NIC_REPORT_PART_KIND:
+      return handleNicReport(state, peer, part.bytes);
+    case PING_TARGET_REPORT_PART_KIND:
+      return handleTargetReport(context, peer, part.bytes);
+    case CONNECTIVITY_PART_KIND: {
+      const decoded = decodeConnectivityReport(part.bytes);
+      if (decoded === null) countDroppedInput(state, 'heartbeat-malformed');
+      else handleConnectivityReport(context, peer, decoded);
     }
   }
 }
 
-function takeNicReport(state: HealthState, peer: PeerState, bytes: Uint8Array): void {
+function handleNicReport(state: HealthState, peer: PeerState, bytes: Uint8Array): void {
   const report = decodeNicReport(bytes);
-  if (report === null || report.first + report.nics.length > peer.nicCount) return drop(state, 'heartbeat-malformed');
+  if (report === null || report.first + report.nics.length > peer.nicCount)
+    return countDroppedInput(state, 'heartbeat-malformed');
   for (let i = 0; i < report.nics.length; i++) {
     while (peer.nics.length < report.first + i) peer.nics.push(-1);
     peer.nics[report.first + i] = report.nics[i]!;
   }
 }
 
-function takeTargets({ world, state, now }: Moment, peer: PeerState, bytes: Uint8Array): void {
-  const said = decodeTargets(bytes);
-  if (said === null) return drop(state, 'heartbeat-malformed');
+function handleTargetReport(
+  { world, state, now }: HealthContextWithoutActions,
+  peer: PeerState,
+  bytes: Uint8Array,
+): void {
+  const decoded = decodePingTargetReport(bytes);
+  if (decoded === null) return countDroppedInput(state, 'heartbeat-malformed');
   const nets = world.cluster.nodes.find(({ name }) => name === peer.node)!.nets;
-  for (let i = 0; i < said.agoMs.length; i++) {
-    const net = nets[said.first + i]?.net;
-    const agoMs = said.agoMs[i]!;
-    if (net !== undefined && agoMs < NOT_LATELY) peer.targetAt[bridgedNet(world, net)] = now - agoMs;
+  for (let i = 0; i < decoded.agoMs.length; i++) {
+    const net = nets[decoded.first + i]?.net;
+    const agoMs = decoded.agoMs[i]!;
+    if (net !== undefined && agoMs < AGE_NEVER_OR_TOO_OLD) peer.targetAt[bridgedNetName(world, net)] = now - agoMs;
   }
 }
 
-function takeHearing(context: Moment, peer: PeerState, said: HearingTestimony): void {
+function handleConnectivityReport(
+  context: HealthContextWithoutActions,
+  peer: PeerState,
+  decoded: ConnectivityReport,
+): void {
   const { world, state } = context;
-  const net = state.nets[world.cluster.nets[said.net]?.name ?? ''];
+  const net = state.nets[world.cluster.nets[decoded.net]?.name ?? ''];
   if (net === undefined) return;
-  const rows: HearingRow[] = [];
-  for (const { member, target, lossPermille, heard } of said.rows) {
+  const rows: ConnectivityRow[] = [];
+  for (const { member, target, lossPermille, heard } of decoded.rows) {
     const by = net.members[member];
-    const word = TARGET_WORDS[target];
-    if (by?.node !== peer.node || word === undefined) return drop(state, 'heartbeat-malformed');
+    const targetState = TARGET_STATES[target];
+    if (by?.node !== peer.node || targetState === undefined) return countDroppedInput(state, 'heartbeat-malformed');
     const entries = heard.flatMap((entry) => {
       const of = net.members[entry.member];
       return of === undefined ? [] : [{ node: of.node, nic: of.nic, agoMs: entry.agoMs }];
     });
-    rows.push({ nic: by.nic, target: word, lossPermille, heard: entries });
+    rows.push({ nic: by.nic, target: targetState, lossPermille, heard: entries });
   }
-  bookRows(context, net, { node: peer.node, kind: 'full', rows });
+  storePeerConnectivityRows(context, net, { node: peer.node, kind: 'full', rows });
 }

@@ -1,33 +1,40 @@
-/** Missing, admin and carrier: what the kernel says of the NIC itself is acted on at once. */
+/**
+ * Tracks the link state that the kernel reports for a NIC: missing, administratively down, or without carrier. Changes
+ * take effect immediately.
+ */
 import type { Ms, NicObservation } from '../input.js';
-import type { NicState, Link } from './nic-state.js';
+import type { NicState, LinkState } from './nic-state.js';
 
-/** Takes an observation. Returns whether the link changed. */
-export function observeLink(nic: NicState, observed: NicObservation | undefined, now: Ms): boolean {
+/** Updates the link state from a netlink observation. Returns whether it changed. */
+export function applyLinkObservation(nic: NicState, observed: NicObservation | undefined, now: Ms): boolean {
   if (observed === undefined) {
     nic.polled = 'unknown';
     nic.ifindex = 0;
-    return enter(nic, 'missing', now);
+    return setLinkState(nic, 'missing', now);
   }
   if (observed.ifindex !== nic.ifindex) {
     nic.ifindex = observed.ifindex;
     nic.polled = 'unknown';
   }
-  const told = !observed.admin ? 'admin' : observed.carrier ? 'up' : 'down';
-  const isNews = told !== nic.observed;
-  nic.observed = told;
-  // The kernel may hold back what the lock-free poll has seen already, and says what it said before with every other news.
-  if (nic.polled === 'up' ? !isNews : nic.polled !== 'unknown' && told === 'up') return false;
-  return enter(nic, told, now);
+  const reported = !observed.admin ? 'admin' : observed.carrier ? 'up' : 'down';
+  const hasChanged = reported !== nic.observed;
+  nic.observed = reported;
+  // Ignore a netlink report that may be stale. Netlink can lag behind baton's direct polling of the carrier, and it
+  // repeats its old link state with every unrelated notification.
+  if (nic.polled === 'up' ? !hasChanged : nic.polled !== 'unknown' && reported === 'up') return false;
+  return setLinkState(nic, reported, now);
 }
 
-/** Takes a word of the lock-free poll. Returns whether the link changed. */
-export function pollLink(nic: NicState, polled: 'up' | 'down' | 'admin' | 'missing', now: Ms): boolean {
+/**
+ * Updates the link state from baton's direct polling of the carrier, which takes no kernel lock. Returns whether the
+ * state changed.
+ */
+export function applyCarrierPoll(nic: NicState, polled: 'up' | 'down' | 'admin' | 'missing', now: Ms): boolean {
   nic.polled = polled === 'missing' ? 'unknown' : polled;
-  return enter(nic, polled, now);
+  return setLinkState(nic, polled, now);
 }
 
-function enter(nic: NicState, link: Link, now: Ms): boolean {
+function setLinkState(nic: NicState, link: LinkState, now: Ms): boolean {
   if (nic.link === link) return false;
   nic.link = link;
   nic.expects = {};

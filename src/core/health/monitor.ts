@@ -1,126 +1,152 @@
 /**
- * The health of every NIC of this node and of every other node. The only file of this stage that
- * others call.
+ * The entry point of the health stage, which determines the health of this node's NICs and of every other node.
  *
- *   host-observed, carrier-changed ─▶ link ──────────────┐
- *   counters-read ─▶ counter                             ▼
- *   frame-received ─▶ session ─▶ hearing ─▶ judgement ─▶ verdict ─▶ flap, readiness, poller
- *                        └▶ cabling            ▲
- *   echo-answered, probe replies ─▶ target ────┘
- *   woke ─▶ round ─▶ poller (light, full), expectation (a missed poll), judgement
+ *   host-observed, carrier-changed ─▶ link ────────────────────┐
+ *   counters-read ─▶ counter                                   ▼
+ *   frame-received ─▶ session ─▶ connectivity ─▶ evaluation ─▶ verdict ─▶ flap, readiness, poller
+ *                        └▶ cabling                  ▲
+ *   echo-answered, probe replies ─▶ target ──────────┘
+ *   woke ─▶ round ─▶ poller (light, full), expectation (a missed poll), evaluation
  *
- *   datagram-received, serial-received ─▶ admission ─▶ session, path, reroute, peer ─▶ world.heard, testimony
- *   woke ─▶ heartbeat ─▶ peer (suspect, lost), reroute, path, stranger ─▶ beat
- *   speak ─▶ beat
+ *   datagram-received, serial-received ─▶ admission ─▶ session, path, reroute, peer ─▶ world.heard, link reports
+ *   woke ─▶ heartbeat timers ─▶ peer (suspect, lost), reroute, path, foreign senders ─▶ heartbeat
+ *   message from another stage ─▶ heartbeat
  *
- * The intuition: while all is well, one NIC a node and net speaks up now and then, and everybody knows when its next
- * word is due. The first word that fails to come makes all of them speak, fast, and say whom they hear. Whoever is
- * then neither heard nor hears for a whole window, while others hear each other, is broken, and it is known which half
- * of it. Silence alone proves nothing.
+ * While everything is healthy, one NIC per node and network sends a poll frame periodically, and all others know when
+ * the next one is due. The first missed frame makes all NICs poll rapidly and report which NICs they receive. A NIC
+ * that fails to send or receive for a whole window, while others reach each other, is faulty, and the reports show in
+ * which direction. Silence alone proves nothing.
  */
 import type { Action } from '../action.js';
-import { ETHERTYPE_POLL, etherTypeOf } from '../frame/ethernet.js';
-import { isMacvlanName } from '../frame/macvlan.js';
-import { decodePoll, POLL_LENGTH_MAX, senderIn, type PollDrop } from '../frame/poll.js';
-import type { Poll } from '../frame/poll-content.js';
-import { readMac } from '../frame/mac.js';
+import { ETHERTYPE_POLL, readEtherType } from '../wire/ethernet.js';
+import { isMacvlanName } from '../wire/macvlan.js';
+import { decodePoll, POLL_LENGTH_MAX, readClaimedSenderNic, type PollDropReason } from '../wire/poll.js';
+import type { PollFrame } from '../wire/poll-content.js';
+import { readMac } from '../wire/mac.js';
 import type { Input, Ms } from '../input.js';
-import type { World } from '../world.js';
-import { takeDatagram, takeSerial } from './admission.js';
-import { sight } from './cabling.js';
-import { forgiveChecks, runChecks, takeResult } from './check.js';
-import { hearOwnName, noteCopy } from './copy.js';
-import { readCounters } from './counter.js';
-import { expectNext, postpone } from './expectation.js';
-import { bridgedNet } from './bridged.js';
-import { beatOn, forgiveSilence, planBeats } from './heartbeat.js';
-import { locatePaths } from './path.js';
-import { bookFrame, bookRows, heardThereAt } from './hearing.js';
-import { judgeLink } from './judgement.js';
-import { hearKeys, reviewKeys, takeKeys, takenKeys } from './keys.js';
-import { hearLate, hearLong } from './long-frame.js';
-import { followPorts } from './lag-port.js';
-import { observeLink, pollLink } from './link.js';
-import { plan, replan } from './phase.js';
-import { doubt, enterFull, send } from './poller.js';
-import { reviewReadiness } from './readiness.js';
-import { followLine } from './serial.js';
-import { pollOn, verdictsChanged } from './round.js';
-import { admit } from './session.js';
-import { drop, FAR, NEVER, nicKey, type HealthState, type Context, type Moment } from './state.js';
-import type { NetState, NicState, Verdict } from './nic-state.js';
-import { answered, answerIn, restartTargets } from './target.js';
-import { fullPollMs, graceMs } from './window.js';
+import type { NodeContext } from '../world.js';
+import { handleDatagram, handleSerialFrame } from './admission.js';
+import { recordPollFromOtherNetwork } from './cabling.js';
+import { discardChecksAfterDaemonStall, runDueChecks, handleCheckResult } from './check.js';
+import { handlePollWithOwnName, recordClonedPeerDetected } from './cloned-node.js';
+import { updateCounters } from './counter.js';
+import { setNextPollFrameDeadline, postponeExpectedPolls } from './expectation.js';
+import { bridgedNetName } from './bridged.js';
+import { runHeartbeatTimers, extendPeerTimeoutsAfterStall, scheduleHeartbeats } from './heartbeat-schedule.js';
+import { updateHeartbeatPathInterfaces } from './path.js';
+import { recordPollFrame, storePeerConnectivityRows, lastTimeNodeReceivedFromNic } from './connectivity.js';
+import { evaluateLinkChange } from './nic-evaluation.js';
+import { handleKeyReport, advanceKeyRotationAndAlarms, handleKeysRead, acceptedKeys } from './keys.js';
+import { handleLateMtuProbe, handleMtuProbe } from './mtu-probe.js';
+import { logPortChanges } from './lag-port.js';
+import { applyLinkObservation, applyCarrierPoll } from './link.js';
+import { updatePollDeadlineForNet, recomputeNextPollDeadline } from './poll-schedule.js';
+import { startFullPollingOnSuspicion, enterFullPolling, sendPollFrame } from './poller.js';
+import { updateStandbyNicReadiness } from './readiness.js';
+import { handleSerialChanged } from './serial.js';
+import { runPollTimers, handleNicHealthChange } from './round.js';
+import { admitPollFrame } from './session.js';
+import {
+  countDroppedInput,
+  FAR_FUTURE,
+  NEVER,
+  nicKey,
+  type HealthState,
+  type HealthContext,
+  type HealthContextWithoutActions,
+} from './state.js';
+import type { NetState, NicState, NicHealthVerdict } from './nic-state.js';
+import { recordTargetReply, pingTargetThatSentReply, capPingTargetMissCounts } from './target.js';
+import { fullPollIntervalMs, pollGraceMs } from './window.js';
 
-export type { Verdict } from './nic-state.js';
+export type { NicHealthVerdict } from './nic-state.js';
 export type { HealthState } from './state.js';
-export { reachesTarget, reachOn, type Reach } from './reach.js';
-export { takenKeys } from './keys.js';
-export { checkText } from './check-text.js';
-export { checkedPackages, checkVerdict } from './check.js';
-export type { CheckVerdict } from '../frame/check-report.js';
-export { livesUnheard, seesNoTarget } from './sign-of-life.js';
-export { isSecond } from './copy.js';
-export { start } from './start.js';
-export { followFile } from './next-file.js';
-export { leave, netUp, nodeOfMac, peer, setRevisionWord, setWords, speak, type PeerView } from './voice.js';
+export { reachesPingTarget, clientReachability, type ClientReachability } from './reach.js';
+export { acceptedKeys } from './keys.js';
+export { describeCheck } from './check-text.js';
+export { packagesWithChecks, checkResultOnNode, passesRequiredChecks } from './check.js';
+export type { PackageCheckResult } from '../wire/check-report.js';
+export { isAliveWithoutHeartbeats, peerReachesNoTarget } from './sign-of-life.js';
+export { isLaterClone } from './cloned-node.js';
+export { initialState } from './initial-state.js';
+export { applyConfig } from './apply-config.js';
+export {
+  announceLeaving,
+  isNetUp,
+  nodeOfMac,
+  peerInfo,
+  setConfigRevisionInHeartbeats,
+  setRecurringParts,
+  sendToPeer,
+  type PeerView,
+} from './peer-messaging.js';
 export { status, type HealthNetStatus, type HealthNicStatus, type HealthStatus } from './status.js';
 
-/** With more nets, to be woken once too often costs less than to look at all of them with each frame. */
+/**
+ * With up to this many networks, the next polling deadline is recomputed exactly from all of them. With more, an
+ * occasional early wake-up is cheaper than that scan on every frame.
+ */
 const EXACT_NETS_MAX = 16;
 
-/** Infinity: never. */
-export function deadline(_world: World, state: HealthState): Ms {
+/** Returns the time at which this stage must run next, or Infinity if nothing is due. */
+export function deadline(_world: NodeContext, state: HealthState): Ms {
   const dueAt = Math.min(state.dueAt, state.beatDueAt, state.checks.dueAt);
-  return dueAt >= FAR ? Infinity : dueAt;
+  return dueAt >= FAR_FUTURE ? Infinity : dueAt;
 }
 
-/** What is decided of an own NIC; one that is not in the cluster file is missing. */
-export function verdict(state: HealthState, nic: string): Verdict {
+/** Returns the health verdict of a local NIC. A NIC that is not in the configuration counts as missing. */
+export function nicVerdict(state: HealthState, nic: string): NicHealthVerdict {
   return state.nics[nic]?.verdict ?? { health: 'down', reason: 'missing', since: 0, rank: 4, holdUntil: NEVER };
 }
 
-/** Full polling of one net, or of all, for at least one window. Its first frames go out at the next wake-up, which is due. */
-export function pollNow(context: Context, name?: string): void {
+/**
+ * Starts fast testing of all NICs (full polling) on one network, or on all networks, for at least one measurement
+ * window. The first frames are sent at the next wake-up, which becomes due immediately.
+ */
+export function startFullRateNicPolling(context: HealthContext, name?: string): void {
   const { world, state, now } = context;
   for (const net of Object.values(state.nets)) {
-    if (name !== undefined && net.name !== bridgedNet(world, name)) continue;
-    const windowMs = (world.cluster.timing.pollMisses + 2) * fullPollMs(world);
-    enterFull(context, net, windowMs, 'operator', {});
+    if (name !== undefined && net.name !== bridgedNetName(world, name)) continue;
+    const windowMs = (world.cluster.timing.pollMisses + 2) * fullPollIntervalMs(world);
+    enterFullPolling(context, net, windowMs, 'operator', {});
     net.pollDueAt = now;
-    plan(state, net);
+    updatePollDeadlineForNet(state, net);
   }
 }
 
-function answerPollNow(context: Context, id: number, name: string | undefined): void {
+function answerPollNow(context: HealthContext, id: number, name: string | undefined): void {
   const { world, out } = context;
   const known = world.self.nets.map(({ net }) => net);
   if (name !== undefined && !known.includes(name)) {
-    const text = `this node has no net ${name}; it has ${known.join(', ')}`;
+    const text = `this node has no network named ${name}. Its networks are: ${known.join(', ')}`;
     out.push({ kind: 'answer-operator', id, answer: { ok: false, text } });
     return;
   }
-  pollNow(context, name);
-  out.push({ kind: 'answer-operator', id, answer: { ok: true, text: `full polling of ${name ?? known.join(', ')}` } });
+  startFullRateNicPolling(context, name);
+  out.push({
+    kind: 'answer-operator',
+    id,
+    answer: { ok: true, text: `polling all interfaces on network ${name ?? known.join(', ')}` },
+  });
 }
 
-export function take(world: World, state: HealthState, now: Ms, input: Input, out: Action[]): void {
+export function handleInput(world: NodeContext, state: HealthState, now: Ms, input: Input, out: Action[]): void {
   const context = { world, state, now, out };
   switch (input.kind) {
     case 'file-taken':
       pathsChanged(context);
       return;
     case 'host-observed':
-      for (const nic of [...input.nics.map((it) => it.nic), ...input.missing]) takeObservation(context, nic);
+      for (const nic of [...input.nics.map((it) => it.nic), ...input.missing]) handleObservation(context, nic);
       pathsChanged(context);
       return;
     case 'carrier-changed': {
       const nic = state.nics[input.nic];
-      if (nic === undefined) return drop(state, 'unknown-nic');
+      if (nic === undefined) return countDroppedInput(state, 'unknown-nic');
       let changed = false;
-      // What was lost and regained between two looks was both.
+      // A carrier that was lost and regained between two polls counts as both transitions.
       for (const link of input.state === 'blinked' ? (['down', 'up'] as const) : [input.state]) {
-        if (!pollLink(nic, link, now)) continue;
+        if (!applyCarrierPoll(nic, link, now)) continue;
         linkChanged(context, nic);
         changed = true;
       }
@@ -128,44 +154,44 @@ export function take(world: World, state: HealthState, now: Ms, input: Input, ou
       return;
     }
     case 'counters-read':
-      readCounters(context, input.counters, world.cluster.timing.pollMs);
+      updateCounters(context, input.counters, world.cluster.timing.pollMs);
       return;
     case 'frame-received':
-      takeFrame(context, input.nic, input.bytes);
+      handleFrame(context, input.nic, input.bytes);
       return;
     case 'datagram-received':
-      takeDatagram(context, input);
+      handleDatagram(context, input);
       return;
     case 'serial-received':
-      takeSerial(context, input.bytes);
+      handleSerialFrame(context, input.bytes);
       return;
     case 'serial-changed':
-      followLine(state, input);
+      handleSerialChanged(state, input);
       pathsChanged(context);
       return;
     case 'echo-answered': {
       const nic = state.nics[input.nic];
-      if (nic === undefined) drop(state, 'unknown-nic');
-      else takeAnswer(context, nic, input.target, 'echo');
+      if (nic === undefined) countDroppedInput(state, 'unknown-nic');
+      else handleTargetReply(context, nic, input.target, 'echo');
       return;
     }
     case 'check-answered':
-      takeResult(context, input);
+      handleCheckResult(context, input);
       return;
     case 'keys-read':
-      takeKeys(context, input);
+      handleKeysRead(context, input);
       return;
     case 'stalled':
-      takeStall(context);
-      forgiveChecks(context);
-      forgiveSilence(context, input.forMs);
-      planBeats(context);
+      handleStall(context);
+      discardChecksAfterDaemonStall(context);
+      extendPeerTimeoutsAfterStall(context, input.forMs);
+      scheduleHeartbeats(context);
       return;
     case 'woke':
-      pollOn(context);
-      beatOn(context);
-      runChecks(context);
-      reviewKeys(context);
+      runPollTimers(context);
+      runHeartbeatTimers(context);
+      runDueChecks(context);
+      advanceKeyRotationAndAlarms(context);
       return;
     case 'operator-asked':
       if (input.request.ask === 'poll-now') answerPollNow(context, input.id, input.request.net);
@@ -192,56 +218,58 @@ export function take(world: World, state: HealthState, now: Ms, input: Input, ou
   }
 }
 
-/** Where the own addresses lie may have changed. */
-function pathsChanged(context: Context): void {
-  locatePaths(context);
-  planBeats(context);
+/** Updates the heartbeat paths, because this node's addresses may have moved to other NICs. */
+function pathsChanged(context: HealthContext): void {
+  updateHeartbeatPathInterfaces(context);
+  scheduleHeartbeats(context);
 }
 
-function takeObservation(context: Context, name: string): void {
+function handleObservation(context: HealthContext, name: string): void {
   const { world, state, now, out } = context;
   const nic = state.nics[name];
-  // A macvlan is as well as its NIC.
-  if (nic === undefined) return isMacvlanName(name) ? undefined : drop(state, 'unknown-nic');
-  followPorts(state, nic, world.host[name]?.ports, now, out);
-  if (observeLink(nic, world.host[name], now)) linkChanged(context, nic);
-  else reviewReadiness(context, state.nets[nic.net]!);
+  // A macvlan has no health of its own; it shares that of its parent NIC.
+  if (nic === undefined) return isMacvlanName(name) ? undefined : countDroppedInput(state, 'unknown-nic');
+  logPortChanges(state, nic, world.host[name]?.ports, now, out);
+  if (applyLinkObservation(nic, world.host[name], now)) linkChanged(context, nic);
+  else updateStandbyNicReadiness(context, state.nets[nic.net]!);
 }
 
-function linkChanged(context: Context, nic: NicState): void {
+function linkChanged(context: HealthContext, nic: NicState): void {
   const { state } = context;
   const net = state.nets[nic.net]!;
-  judgeLink(context, nic);
-  verdictsChanged(context, net);
+  evaluateLinkChange(context, nic);
+  handleNicHealthChange(context, net);
 }
 
-function takeFrame(context: Context, name: string, bytes: Uint8Array): void {
+function handleFrame(context: HealthContext, name: string, bytes: Uint8Array): void {
   const { world, state } = context;
   const nic = state.nics[name];
-  if (nic === undefined) return drop(state, 'unknown-nic');
-  if (etherTypeOf(bytes) !== ETHERTYPE_POLL) {
+  if (nic === undefined) return countDroppedInput(state, 'unknown-nic');
+  if (readEtherType(bytes) !== ETHERTYPE_POLL) {
     if (!hasAny(nic.targets)) return;
-    const target = answerIn(context, nic, bytes);
-    if (target !== null) takeAnswer(context, nic, target, 'probe');
+    const target = pingTargetThatSentReply(context, nic, bytes);
+    if (target !== null) handleTargetReply(context, nic, target, 'probe');
     return;
   }
   const poll = readPoll(context, bytes);
-  if (typeof poll === 'string') return drop(state, poll);
+  if (typeof poll === 'string') return countDroppedInput(state, poll);
   const key = nicKey(poll.node, poll.nic);
-  if (state.netOf[key] === undefined) return drop(state, 'poll-unknown-sender');
-  // Of a long frame nothing is known before small ones of its sender came, by which it could be told from one that is played back.
+  if (state.netOf[key] === undefined) return countDroppedInput(state, 'poll-unknown-sender');
+  // Ignore a large test frame (MTU probe) until normal ones have arrived from its sender, because it cannot be
+  // distinguished from a replay before that.
   if (bytes.length > POLL_LENGTH_MAX && nic.hears[key] === undefined) return;
-  const refused = admit(context, nic, key, poll);
-  if (refused === 'poll-copied') noteCopy(context, poll.node, { nic: poll.nic, mac: readMac(bytes, 6) });
-  if (refused === 'poll-stale' && bytes.length > POLL_LENGTH_MAX) hearLate(context, nic, key, poll);
-  if (refused === 'poll-foreign-incarnation') hearOwnName(context, poll, readMac(bytes, 6));
-  if (refused !== null) return drop(state, refused);
-  hearPollKeys(context, poll);
-  if (poll.net !== nic.net) return sight(context, nic, poll);
-  if (state.netOf[key] !== nic.net) return drop(state, 'poll-unknown-sender');
+  const refused = admitPollFrame(context, nic, key, poll);
+  if (refused === 'poll-copied')
+    recordClonedPeerDetected(context, poll.node, { nic: poll.nic, mac: readMac(bytes, 6) });
+  if (refused === 'poll-stale' && bytes.length > POLL_LENGTH_MAX) handleLateMtuProbe(context, nic, key, poll);
+  if (refused === 'poll-foreign-incarnation') handlePollWithOwnName(context, poll, readMac(bytes, 6));
+  if (refused !== null) return countDroppedInput(state, refused);
+  handlePollKeyReport(context, poll);
+  if (poll.net !== nic.net) return recordPollFromOtherNetwork(context, nic, poll);
+  if (state.netOf[key] !== nic.net) return countDroppedInput(state, 'poll-unknown-sender');
   if (poll.node !== world.self.name) state.macs[key] = readMac(bytes, 6);
-  if (bytes.length > POLL_LENGTH_MAX) return hearLong(context, nic, key, poll, bytes.length);
-  takePoll(context, nic, key, poll);
+  if (bytes.length > POLL_LENGTH_MAX) return handleMtuProbe(context, nic, key, poll, bytes.length);
+  handlePoll(context, nic, key, poll);
 }
 
 function hasAny(record: Readonly<Record<string, unknown>>): boolean {
@@ -249,86 +277,101 @@ function hasAny(record: Readonly<Record<string, unknown>>): boolean {
   return false;
 }
 
-/** Heartbeats tell more, and in order; frames tell of those that send none, and at first. */
-function hearPollKeys({ state, now }: Moment, { node, keys }: Poll): void {
+/**
+ * Reads the peer's accepted cluster keys from a NIC test frame, but only if the peer has no heartbeat path or has not
+ * reported its keys yet. Heartbeats are preferred because they are ordered and more complete.
+ */
+function handlePollKeyReport({ state, now }: HealthContextWithoutActions, { node, keys }: PollFrame): void {
   const peer = state.peers[node];
-  if (peer !== undefined && (peer.paths.length === 0 || peer.keys.length === 0)) hearKeys(peer, keys, now);
+  if (peer !== undefined && (peer.paths.length === 0 || peer.keys.length === 0)) handleKeyReport(peer, keys, now);
 }
 
-function readPoll(context: Moment, bytes: Uint8Array): Poll | PollDrop {
+function readPoll(context: HealthContextWithoutActions, bytes: Uint8Array): PollFrame | PollDropReason {
   const { world, state } = context;
-  return ownPoll(context, bytes) ?? decodePoll(bytes, state.clusterTag, world.seal, takenKeys(state));
+  return matchOwnPoll(context, bytes) ?? decodePoll(bytes, state.clusterTag, world.seal, acceptedKeys(state));
 }
 
-/** A frame that we have just sent, byte for byte, needs no seal to be believed: most frames of an idle net are such. */
-function ownPoll({ world, state }: Moment, bytes: Uint8Array): Poll | null {
-  const sent = state.nics[senderIn(bytes, world.self.name) ?? '']?.sent;
+/**
+ * Recognizes a frame that is byte for byte one that this node has just sent, and so needs no HMAC check. Most frames on
+ * an idle network are of this kind.
+ */
+function matchOwnPoll({ world, state }: HealthContextWithoutActions, bytes: Uint8Array): PollFrame | null {
+  const sent = state.nics[readClaimedSenderNic(bytes, world.self.name) ?? '']?.sent;
   if (sent == null || bytes.length < sent.text.length) return null;
   for (let i = 0; i < sent.text.length; i++) if (bytes[i] !== sent.text.charCodeAt(i)) return null;
   return sent.poll;
 }
 
-function takePoll(context: Context, nic: NicState, key: string, poll: Poll): void {
+function handlePoll(context: HealthContext, nic: NicState, key: string, poll: PollFrame): void {
   const { world, state, now } = context;
   const net = state.nets[nic.net]!;
   const { pollMs } = world.cluster.timing;
-  const isNew = bookFrame(context, nic, key, poll);
+  const isNew = recordPollFrame(context, nic, key, poll);
   const isOwn = poll.node === world.self.name;
-  if (!isOwn && poll.kind !== 'answer') takeRows(context, net, key, poll);
+  if (!isOwn && poll.kind !== 'answer') handleRows(context, net, key, poll);
   if (!isOwn && poll.asks) {
     net.askedUntil = now + 2 * pollMs;
-    if (net.polling === 'light') enterFull(context, net, 0, 'asked', { by: key });
+    if (net.polling === 'light') enterFullPolling(context, net, 0, 'asked', { by: key });
   }
-  if (isNew && isNews(state, nic, isOwn ? poll.nic : null))
-    doubt(context, net, 'heard-again', { nic: nic.key, heard: key });
-  expectNext(context, net, nic, key, poll);
+  if (isNew && mayChangeVerdict(state, nic, isOwn ? poll.nic : null))
+    startFullPollingOnSuspicion(context, net, 'heard-again', { nic: nic.key, heard: key });
+  setNextPollFrameDeadline(context, net, nic, key, poll);
   if (isOwn && poll.kind === 'poll' && poll.nic === net.poller && net.polling === 'light')
-    send(context, net, nic, 'answer');
-  if (world.self.nets.length <= EXACT_NETS_MAX) replan(state);
-  else plan(state, net);
+    sendPollFrame(context, net, nic, 'answer');
+  if (world.self.nets.length <= EXACT_NETS_MAX) recomputeNextPollDeadline(state);
+  else updatePollDeadlineForNet(state, net);
 }
 
-function takeRows(context: Context, net: NetState, by: string, poll: Poll): void {
+function handleRows(context: HealthContext, net: NetState, by: string, poll: PollFrame): void {
   const { state } = context;
   for (const name of net.nics)
-    if (state.nics[name]!.verdict.reason === 'mute') return takeRowsOfMute(context, net, by, poll);
-  bookRows(context, net, poll);
+    if (state.nics[name]!.verdict.reason === 'mute') return handleRowsWithMuteNic(context, net, by, poll);
+  storePeerConnectivityRows(context, net, poll);
 }
 
-/** A mute NIC cannot know by itself that it is heard again: whoever hears it says so. */
-function takeRowsOfMute(context: Context, net: NetState, by: string, poll: Poll): void {
+/**
+ * Stores a peer's report of which NICs it receives, while a local NIC is unable to transmit. Such a NIC cannot detect
+ * its own recovery, so it depends on a peer reporting that it receives the NIC again.
+ */
+function handleRowsWithMuteNic(context: HealthContext, net: NetState, by: string, poll: PollFrame): void {
   const { world, state } = context;
   const mute = net.nics.map((name) => state.nics[name]!).filter(({ verdict }) => verdict.reason === 'mute');
-  const before = mute.map(({ key }) => heardThereAt(net, poll.node, key));
-  bookRows(context, net, poll);
-  const longAgo = 2 * (world.cluster.timing.pollMs + graceMs(world));
-  const again = mute.find(({ key }, i) => heardThereAt(net, poll.node, key) - before[i]! > longAgo);
-  if (again) doubt(context, net, 'heard-again', { nic: by, heard: again.key });
+  const before = mute.map(({ key }) => lastTimeNodeReceivedFromNic(net, poll.node, key));
+  storePeerConnectivityRows(context, net, poll);
+  const longAgo = 2 * (world.cluster.timing.pollMs + pollGraceMs(world));
+  const again = mute.find(({ key }, i) => lastTimeNodeReceivedFromNic(net, poll.node, key) - before[i]! > longAgo);
+  if (again) startFullPollingOnSuspicion(context, net, 'heard-again', { nic: by, heard: again.key });
 }
 
-/** A word after a long silence matters where a verdict stands that it may change. */
-function isNews(state: HealthState, nic: NicState, ownSender: string | null): boolean {
+/**
+ * Returns whether a frame that arrives after a long silence could change a NIC's health. It could if the receiving NIC,
+ * or a local NIC that sent the frame, is not fully up.
+ */
+function mayChangeVerdict(state: HealthState, nic: NicState, ownSender: string | null): boolean {
   const plain = ({ verdict: { health, reason } }: NicState): boolean => health === 'up' && reason === undefined;
   return !plain(nic) || (ownSender !== null && !plain(state.nics[ownSender]!));
 }
 
-function takeAnswer(context: Context, nic: NicState, target: string, to: 'echo' | 'probe'): void {
+function handleTargetReply(context: HealthContext, nic: NicState, target: string, to: 'echo' | 'probe'): void {
   const { state } = context;
   const net = state.nets[nic.net]!;
-  if (!answered(context, nic, target, to)) return;
-  doubt(context, net, 'target-answers', { nic: nic.key, target });
-  plan(state, net);
+  if (!recordTargetReply(context, nic, target, to)) return;
+  startFullPollingOnSuspicion(context, net, 'target-answers', { nic: nic.key, target });
+  updatePollDeadlineForNet(state, net);
 }
 
-/** Silence during the own stall is evidence against nobody. */
-function takeStall(context: Moment): void {
+/**
+ * Restarts the evidence windows after this daemon has stalled, because silence during the stall is no evidence against
+ * any NIC.
+ */
+function handleStall(context: HealthContextWithoutActions): void {
   const { state, now } = context;
   for (const net of Object.values(state.nets)) {
-    postpone(context, net);
+    postponeExpectedPolls(context, net);
     for (const name of net.nics) {
       const nic = state.nics[name]!;
       nic.windowFrom = now;
-      restartTargets(nic);
+      capPingTargetMissCounts(nic);
     }
   }
 }

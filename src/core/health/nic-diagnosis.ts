@@ -1,106 +1,121 @@
 /**
- * The verdict table (docs/how-it-decides.md): what a whole window of evidence says of one NIC that has carrier. The first row that
- * fits decides. (Missing, admin and carrier are judged by `link`, at once and without any window.)
+ * The evidence about a NIC with carrier, collected over a whole measurement window. The NIC's health is decided from it
+ * by the first matching row of the table in docs/reference/internals/decisions.md. A missing NIC, admin down and
+ * carrier loss are handled immediately in `link.ts`.
  */
-import type { DownReason, UpNote } from '../status.js';
-import type { Hearing, Relation } from './hearing.js';
+import type { DownReason, NicUpCaveat } from '../status.js';
+import type { ConnectivityMatrix, ReceptionState } from './connectivity.js';
 import type { NicKey } from './nic-state.js';
-import type { TargetEvidence } from './target.js';
+import type { PingTargetEvidence } from './target.js';
 
-export interface Evidence {
+export interface NicEvidence {
   nic: NicKey;
-  hearing: Hearing;
-  target: TargetEvidence;
-  /** It heard somebody since its last carrier-up. */
+  hearing: ConnectivityMatrix;
+  target: PingTargetEvidence;
+  /** Whether the NIC has received a poll frame since its carrier last came up. */
   proven: boolean;
-  /** Its silence lasted a whole window, if it is silent. */
+  /** Whether a whole window has passed, so that silence counts as evidence. */
   wholeWindow: boolean;
 }
 
-/** `undecided`: the window is not over yet. */
-export type Finding =
-  'up' | Exclude<DownReason, 'missing' | 'admin' | 'carrier'> | Exclude<UpNote, 'small-frames'> | 'undecided';
+/** The diagnosis of a NIC. `undecided` means that the window is not over yet. */
+export type NicFinding =
+  'up' | Exclude<DownReason, 'missing' | 'admin' | 'carrier'> | Exclude<NicUpCaveat, 'small-frames'> | 'undecided';
 
-/** What the journal shows of a finding. */
-export interface Seen {
+/**
+ * Lists which NICs this NIC receives and which do or do not receive it. The event log shows this as the evidence for a
+ * finding.
+ */
+export interface NicReachability {
   hears: NicKey[];
   heardBy: NicKey[];
   unheardBy: NicKey[];
   undecided: NicKey[];
 }
 
-export function look({ nic, hearing }: Evidence): Seen {
+export function summarizeReachability({ nic, hearing }: NicEvidence): NicReachability {
   const others = hearing.known.filter((key) => key !== nic);
-  const say = (relation: Relation): NicKey[] => others.filter((by) => hearing.relation(by, nic) === relation);
+  const nicsWithState = (relation: ReceptionState): NicKey[] =>
+    others.filter((by) => hearing.relation(by, nic) === relation);
   return {
     hears: hearing.heardOf(nic),
-    heardBy: say('hears'),
-    unheardBy: say('not'),
-    undecided: say('undecided'),
+    heardBy: nicsWithState('hears'),
+    unheardBy: nicsWithState('not'),
+    undecided: nicsWithState('undecided'),
   };
 }
 
-export function judge(evidence: Evidence, seen: Seen): Finding {
+export function diagnoseNic(evidence: NicEvidence, reachability: NicReachability): NicFinding {
   if (evidence.target === 'answers') return 'up';
-  if (seen.hears.length === 0) return judgeWithoutHearing(evidence, seen);
-  if (seen.heardBy.length === 0) return judgeUnheard(evidence, seen);
+  if (reachability.hears.length === 0) return diagnoseNotReceiving(evidence, reachability);
+  if (reachability.heardBy.length === 0) return diagnoseNotReceived(evidence, reachability);
   if (evidence.target === 'unreachable') return 'unreachable';
   if (evidence.target === 'undecided') return 'undecided';
-  if (isSplit(evidence, seen)) return 'split';
-  return isOneWay(evidence, seen) ? 'one-way' : 'up';
+  if (isSplit(evidence, reachability)) return 'split';
+  return isOneWay(evidence, reachability) ? 'one-way' : 'up';
 }
 
-/** It hears nobody: silent, deaf, or nothing can be proven. */
-function judgeWithoutHearing(evidence: Evidence, seen: Seen): Finding {
-  if (!evidence.wholeWindow || (seen.heardBy.length === 0 && seen.undecided.length > 0)) return 'undecided';
-  const third = missesWhatOthersHear(evidence);
-  if (seen.heardBy.length > 0 && third) return 'deaf';
-  if (seen.heardBy.length === 0 && third && evidence.proven) return 'silent';
+/**
+ * Diagnoses a NIC that receives no frames from other NICs. If the evidence proves it, the result is `silent` (it
+ * neither sends nor receives) or `deaf` (it only sends).
+ */
+function diagnoseNotReceiving(evidence: NicEvidence, reachability: NicReachability): NicFinding {
+  if (!evidence.wholeWindow || (reachability.heardBy.length === 0 && reachability.undecided.length > 0))
+    return 'undecided';
+  const third = missesWhatOthersReceive(evidence);
+  if (reachability.heardBy.length > 0 && third) return 'deaf';
+  if (reachability.heardBy.length === 0 && third && evidence.proven) return 'silent';
   if (evidence.target === 'unreachable') return 'unreachable';
   if (evidence.target === 'undecided') return 'undecided';
-  if (seen.heardBy.length > 0) return 'one-way';
+  if (reachability.heardBy.length > 0) return 'one-way';
   return evidence.proven ? 'isolated' : 'unproven';
 }
 
-/** It hears others, and nobody is known to hear it. */
-function judgeUnheard(evidence: Evidence, seen: Seen): Finding {
+/** Diagnoses a NIC that receives frames from other NICs, but whose own frames are not known to reach any of them. */
+function diagnoseNotReceived(evidence: NicEvidence, reachability: NicReachability): NicFinding {
   const { hearing, nic } = evidence;
-  const relations = seen.hears.map((by) => hearing.relation(by, nic));
+  const relations = reachability.hears.map((by) => hearing.relation(by, nic));
   const nobodyDoes = relations.every((relation) => relation === 'not');
-  if (nobodyDoes && hearsThird(evidence, seen.hears)) return 'mute';
-  if (relations.includes('undecided') || seen.undecided.length > 0) return 'undecided';
+  if (nobodyDoes && receivesThirdNic(evidence, reachability.hears)) return 'mute';
+  if (relations.includes('undecided') || reachability.undecided.length > 0) return 'undecided';
   if (evidence.target === 'unreachable') return 'unreachable';
   if (evidence.target === 'undecided') return 'undecided';
   return relations.includes('not') ? 'one-way' : 'up';
 }
 
-/** One of `witnesses` hears somebody who is neither itself nor the NIC in question. */
-function hearsThird({ nic, hearing }: Evidence, witnesses: NicKey[]): boolean {
-  return witnesses.some((by) => by !== nic && hearing.heardOf(by).some((of) => of !== nic));
+/** Returns whether any of `observers` receives a third NIC, other than the one being diagnosed. */
+function receivesThirdNic({ nic, hearing }: NicEvidence, observers: NicKey[]): boolean {
+  return observers.some((by) => by !== nic && hearing.heardOf(by).some((of) => of !== nic));
 }
 
-/** One of the others hears somebody whom the NIC in question should hear too, and does not. */
-function missesWhatOthersHear({ nic, hearing }: Evidence): boolean {
+/** Returns whether another NIC receives a sender that the NIC being diagnosed should also receive but does not. */
+function missesWhatOthersReceive({ nic, hearing }: NicEvidence): boolean {
   return hearing.known.some(
     (by) => by !== nic && hearing.heardOf(by).some((of) => of !== nic && hearing.relation(nic, of) === 'not'),
   );
 }
 
-/** Some NIC has nothing to do with it in either direction, and yet hears others: what lies between is the trunk. */
-function isSplit({ nic, hearing }: Evidence, seen: Seen): boolean {
-  return seen.unheardBy.some(
+/**
+ * Returns whether some NIC has no contact with this one in either direction but does receive frames from others. The
+ * fault then lies in the link between their switches.
+ */
+function isSplit({ nic, hearing }: NicEvidence, reachability: NicReachability): boolean {
+  return reachability.unheardBy.some(
     (by) => hearing.relation(nic, by) === 'not' && hearing.heardOf(by).some((of) => of !== nic),
   );
 }
 
-/** One direction between it and another fails, and no third says whose fault it is. */
-function isOneWay({ nic, hearing }: Evidence, seen: Seen): boolean {
+/**
+ * Returns whether one direction between this NIC and another fails, and no third NIC shows which of the two is at
+ * fault.
+ */
+function isOneWay({ nic, hearing }: NicEvidence, reachability: NicReachability): boolean {
   const blames = (deaf: NicKey, mute: NicKey): boolean => {
     const deafHearsNobody = hearing.heardOf(deaf).length === 0;
     const nobodyElseHears = !hearing.known.some((by) => by !== deaf && hearing.relation(by, mute) === 'hears');
     return deafHearsNobody || nobodyElseHears;
   };
-  const unheard = seen.unheardBy.some((by) => hearing.relation(nic, by) === 'hears' && !blames(by, nic));
-  const unhearing = seen.heardBy.some((of) => hearing.relation(nic, of) === 'not' && !blames(nic, of));
+  const unheard = reachability.unheardBy.some((by) => hearing.relation(nic, by) === 'hears' && !blames(by, nic));
+  const unhearing = reachability.heardBy.some((of) => hearing.relation(nic, of) === 'not' && !blames(nic, of));
   return unheard || unhearing;
 }

@@ -1,38 +1,44 @@
-/** From evidence to verdict: looks at every NIC of a net under full polling, and at those that wait for their up delay. */
+/**
+ * Decides from the collected evidence whether each NIC is up, suspect or down. It evaluates all NICs of a network while
+ * they are tested at the fast rate (full polling), and the recovering NICs that are waiting for their up delay.
+ */
 import type { Cause } from '../cause.js';
-import type { Net } from '../config/cluster.js';
+import type { Net } from '../../config/cluster.js';
 import type { Ms } from '../input.js';
-import type { DownReason, UpNote } from '../status.js';
-import { netOf } from './bridged.js';
-import { awaitsCount, isStalled } from './counter.js';
-import { hearingOf, LATE_PART, type Hearing } from './hearing.js';
-import { noteOf } from './long-frame.js';
-import { judge, look, type Finding, type Seen } from './nic.js';
-import { carryingNics, NEVER, type Context, type Moment } from './state.js';
+import type { DownReason, NicUpCaveat } from '../status.js';
+import { bridgedNetConfig } from './bridged.js';
+import { isAwaitingRxCounterUpdate, isRxCounterStalled } from './counter.js';
+import { buildConnectivityMatrix, LATE_POLL_TOLERANCE_FRACTION, type ConnectivityMatrix } from './connectivity.js';
+import { caveatForFailedMtuProbes } from './mtu-probe.js';
+import { diagnoseNic, summarizeReachability, type NicFinding, type NicReachability } from './nic-diagnosis.js';
+import { nicsWithCarrier, NEVER, type HealthContext, type HealthContextWithoutActions } from './state.js';
 import type { NetState, NicState } from './nic-state.js';
-import { awaitsTarget, targetEvidence } from './target.js';
-import { become } from './verdict.js';
-import { framesNeeded, fullPollMs, netLoss } from './window.js';
+import { hasAnsweringPingTarget, isAwaitingFirstTargetReply, pingTargetEvidence } from './target.js';
+import { setNicVerdict } from './verdict.js';
+import { missedFramesThreshold, fullPollIntervalMs, worstNetFrameLossRate } from './window.js';
 
 const LINK_REASONS = { down: 'carrier', admin: 'admin', missing: 'missing' } as const;
 
-const CONDEMNING: Finding[] = ['silent', 'deaf', 'mute', 'unreachable'];
+const FAILURE_FINDINGS: NicFinding[] = ['silent', 'deaf', 'mute', 'unreachable'];
 
-/** The link changed: down at once; up again means to wait. Returns whether the verdict changed. */
-export function judgeLink(context: Context, nic: NicState): boolean {
+/**
+ * Handles a link change. A lost link marks the NIC down immediately, and a restored link starts the up delay. Returns
+ * whether the verdict changed.
+ */
+export function evaluateLinkChange(context: HealthContext, nic: NicState): boolean {
   const { world } = context;
-  const net = netOf(world, nic.net);
+  const net = bridgedNetConfig(world, nic.net);
   const { link } = nic;
   if (link === 'unseen') return false;
-  if (link !== 'up') return become(context, net, nic, 'down', LINK_REASONS[link], LINK_REASONS[link], { link });
-  // Its first sight is no repair.
+  if (link !== 'up') return setNicVerdict(context, net, nic, 'down', LINK_REASONS[link], LINK_REASONS[link], { link });
+  // The first observation of a NIC is not a recovery, so it needs no up delay.
   if (nic.waitingSince === NEVER && nic.verdict.health === 'suspect')
-    return become(context, net, nic, 'up', 'unproven', 'observed', { link });
+    return setNicVerdict(context, net, nic, 'up', 'unproven', 'observed', { link });
   return startWaiting(context, net, nic, 'carrier-returned', { link });
 }
 
 function startWaiting(
-  context: Context,
+  context: HealthContext,
   net: Net,
   nic: NicState,
   cause: Cause,
@@ -41,54 +47,64 @@ function startWaiting(
   const { state, now } = context;
   nic.waitingSince = now;
   state.nets[nic.net]!.unsettled = true;
-  return become(context, net, nic, 'suspect', 'waiting', cause, evidence);
-}
-
-/** Judges every NIC with carrier by the window that ends now. Returns whether one is in doubt or its verdict changed. */
-export function judgeNet(context: Context, net: NetState): boolean {
-  const { world, state, now } = context;
-  const frames = framesNeeded(world, netLoss(context, net));
-  const hearing = hearingOf(context, net, frames);
-  const windowMs = frames * fullPollMs(world);
-  let restless = false;
-  for (const nic of carryingNics(state, net)) {
-    const evidence = {
-      nic: nic.key,
-      hearing,
-      target: targetEvidence(context, net, nic),
-      proven: nic.proven,
-      wholeWindow: now - nic.windowFrom >= windowMs + LATE_PART * fullPollMs(world),
-    };
-    restless ||= evidence.target === 'undecided' && awaitsTarget(nic, now);
-    const seen = look(evidence);
-    const finding = lasting(net, nic, hearing, seen, judge(evidence, seen));
-    restless = conclude(context, nic, finding, { ...seen, target: evidence.target, windowMs }) || restless;
-  }
-  return restless;
+  return setNicVerdict(context, net, nic, 'suspect', 'waiting', cause, evidence);
 }
 
 /**
- * What stands is not given up, and nothing is noted, before every pair was looked at for a whole window: what would
- * speak against it may just not have been heard yet. Frames both ways are proof enough that a NIC works.
+ * Evaluates every NIC with carrier over the window that ends now. Returns whether any NIC is still suspect or its
+ * verdict changed.
  */
-function lasting(net: NetState, nic: NicState, hearing: Hearing, seen: Seen, finding: Finding): Finding {
-  if (finding === 'undecided' || CONDEMNING.includes(finding)) return finding;
+export function evaluateNicHealthOnNet(context: HealthContext, net: NetState): boolean {
+  const { world, state, now } = context;
+  const frames = missedFramesThreshold(world, worstNetFrameLossRate(context, net));
+  const hearing = buildConnectivityMatrix(context, net, frames);
+  const windowMs = frames * fullPollIntervalMs(world);
+  let isUnsettled = false;
+  for (const nic of nicsWithCarrier(state, net)) {
+    const evidence = {
+      nic: nic.key,
+      hearing,
+      target: pingTargetEvidence(context, net, nic),
+      proven: nic.proven,
+      wholeWindow: now - nic.windowFrom >= windowMs + LATE_POLL_TOLERANCE_FRACTION * fullPollIntervalMs(world),
+    };
+    isUnsettled ||= evidence.target === 'undecided' && isAwaitingFirstTargetReply(nic, now);
+    const reachability = summarizeReachability(evidence);
+    const finding = deferUntilWindowComplete(net, nic, hearing, reachability, diagnoseNic(evidence, reachability));
+    isUnsettled =
+      applyFinding(context, nic, finding, { ...reachability, target: evidence.target, windowMs }) || isUnsettled;
+  }
+  return isUnsettled;
+}
+
+/**
+ * Leaves a NIC's health unchanged until every pair of NICs has been observed for a whole measurement window, because
+ * contrary evidence may still arrive. Frames in both directions, however, are enough to prove that a NIC works.
+ */
+function deferUntilWindowComplete(
+  net: NetState,
+  nic: NicState,
+  hearing: ConnectivityMatrix,
+  reachability: NicReachability,
+  finding: NicFinding,
+): NicFinding {
+  if (finding === 'undecided' || FAILURE_FINDINGS.includes(finding)) return finding;
   const { health, reason } = nic.verdict;
   const plain = health === 'suspect' || (health === 'up' && (reason === undefined || reason === 'unproven'));
-  const bothWays = seen.hears.length > 0 && seen.heardBy.length > 0;
-  if (finding === 'up' && (plain || (health === 'down' && bothWays))) return 'up';
+  const isBidirectional = reachability.hears.length > 0 && reachability.heardBy.length > 0;
+  if (finding === 'up' && (plain || (health === 'down' && isBidirectional))) return 'up';
   const open = net.members.some(({ key }) => key !== nic.key && hearing.relation(nic.key, key) === 'undecided');
   return open ? 'undecided' : finding;
 }
 
-function conclude(
-  context: Context,
+function applyFinding(
+  context: HealthContext,
   nic: NicState,
-  finding: Finding,
-  evidence: Seen & Record<string, unknown>,
+  finding: NicFinding,
+  evidence: NicReachability & Record<string, unknown>,
 ): boolean {
   const { world, now } = context;
-  const net = netOf(world, nic.net);
+  const net = bridgedNetConfig(world, nic.net);
   const { health, reason } = nic.verdict;
   switch (finding) {
     case 'undecided':
@@ -97,69 +113,85 @@ function conclude(
     case 'deaf':
     case 'mute':
     case 'unreachable':
-      if (isCondemned(context, net, nic, finding)) return become(context, net, nic, 'down', finding, finding, evidence);
-      return rise(context, net, nic, finding, evidence) || awaitsCount(nic, world.cluster.timing.pollMs, now);
+      if (shouldMarkDown(context, net, nic, finding))
+        return setNicVerdict(context, net, nic, 'down', finding, finding, evidence);
+      return (
+        markWorking(context, net, nic, finding, evidence) ||
+        isAwaitingRxCounterUpdate(nic, world.cluster.timing.pollMs, now)
+      );
     case 'split':
     case 'one-way':
     case 'isolated':
     case 'unproven':
-      return rise(context, net, nic, finding, evidence);
+      return markWorking(context, net, nic, finding, evidence);
     case 'up':
-      return rise(context, net, nic, undefined, evidence);
+      return markWorking(context, net, nic, undefined, evidence);
   }
 }
 
-/** The classic rule, `inout`, condemns only a NIC whose both counts stalled; the others are noted. */
-function isCondemned({ world, now }: Moment, net: Net, nic: NicState, reason: DownReason): boolean {
-  if (net.failureDetection === 'inonly_or_inout') return true;
-  return reason === 'silent' && isStalled(nic, world.cluster.timing.pollMs, now);
-}
-
-/** Nothing condemns it. One that was down has to wait for its up delay first. */
-function rise(
-  context: Context,
+/**
+ * Returns whether a diagnosis marks the NIC down. If failure detection is set to `inout`, that happens only if the NIC
+ * neither sends nor receives and its receive counter has stalled. Other faults are then only reported.
+ */
+function shouldMarkDown(
+  { world, now }: HealthContextWithoutActions,
   net: Net,
   nic: NicState,
-  note: UpNote | DownReason | undefined,
+  reason: DownReason,
+): boolean {
+  if (net.failureDetection === 'inonly_or_inout') return true;
+  return reason === 'silent' && isRxCounterStalled(nic, world.cluster.timing.pollMs, now);
+}
+
+/** Handles a finding that does not mark the NIC down. A NIC that was down must first wait for its up delay. */
+function markWorking(
+  context: HealthContext,
+  net: Net,
+  nic: NicState,
+  note: NicUpCaveat | DownReason | undefined,
   evidence: Record<string, unknown>,
 ): boolean {
   const { health, reason } = nic.verdict;
   const cause = note ?? 'heard';
   if (health === 'down') return startWaiting(context, net, nic, cause, evidence);
   if (health === 'suspect' && reason === 'waiting') return false;
-  return become(context, net, nic, 'up', note ?? noteOf(nic), cause, evidence);
+  return setNicVerdict(context, net, nic, 'up', note ?? caveatForFailedMtuProbes(nic), cause, evidence);
 }
 
-/** Ends the waiting of NICs on which frames were received for `upDelay`. Returns whether a verdict changed. */
-export function endWaits(context: Context, net: NetState): boolean {
+/** Marks the NICs up that have received frames for `upDelay`. Returns whether any verdict changed. */
+export function markNicsUpAfterUpDelay(context: HealthContext, net: NetState): boolean {
   const { world, state, now } = context;
-  const { upDelayMs } = netOf(world, net.name);
+  const { upDelayMs } = bridgedNetConfig(world, net.name);
   const { pollMs } = world.cluster.timing;
   let changed = false;
   let waiting = false;
-  for (const nic of carryingNics(state, net)) {
+  for (const nic of nicsWithCarrier(state, net)) {
     const { health, reason } = nic.verdict;
     if (health !== 'suspect' || reason !== 'waiting') continue;
     const receives = nic.proven && now - nic.heardAnyAt < 5 * pollMs;
-    const since = receives ? Math.max(nic.waitingSince, nic.receivingSince) : alone(context, net, nic, pollMs);
+    const since = receives ? Math.max(nic.waitingSince, nic.receivingSince) : aloneSince(context, net, nic, pollMs);
     if (now - since < upDelayMs) {
       waiting = true;
       continue;
     }
-    const note = receives ? noteOf(nic) : 'unproven';
+    // A NIC that is alone on its network receives no test frames from other NICs, but a ping target that answers proves
+    // just as well that it works.
+    const note = receives || hasAnsweringPingTarget(world, nic, now) ? caveatForFailedMtuProbes(nic) : 'unproven';
     const evidence = { receivingForMs: now - since, upDelayMs };
-    changed = become(context, netOf(world, net.name), nic, 'up', note, 'up-delay-over', evidence) || changed;
+    changed =
+      setNicVerdict(context, bridgedNetConfig(world, net.name), nic, 'up', note, 'up-delay-over', evidence) || changed;
   }
   net.unsettled = waiting;
   return changed;
 }
 
 /**
- * Since when there was nobody whom it could have heard: then only time can tell. Where no NIC ever heard one, the net may drop our
- * frames.
+ * Returns since when a recovering NIC has been waiting with no other NIC that could send it test frames, or `now` if
+ * there is one. Without one, only the up delay can decide. Local NICs that have received no test frame do not count,
+ * because the network may be dropping them.
  */
-function alone({ state, now }: Moment, net: NetState, nic: NicState, pollMs: Ms): Ms {
-  const others = carryingNics(state, net).some((other) => other !== nic && other.proven);
+function aloneSince({ state, now }: HealthContextWithoutActions, net: NetState, nic: NicState, pollMs: Ms): Ms {
+  const others = nicsWithCarrier(state, net).some((other) => other !== nic && other.proven);
   const peers = Object.values(net.reports).some((report) => now - report.at < 5 * pollMs);
   return others || peers ? now : nic.waitingSince;
 }

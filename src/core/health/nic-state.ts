@@ -1,72 +1,85 @@
-/** What the health stage remembers of the NICs and nets of this node, as plain data. */
-import type { HearingEntry, Poll, TargetTestimony } from '../frame/poll-content.js';
+/** Defines the health stage's state for this node's NICs and networks, as plain data. */
+import type { ConnectivityEntry, PollFrame, PingTargetState } from '../wire/poll-content.js';
 import type { LagPort, Ms } from '../input.js';
 import type { NicHealth, HealthReason } from '../status.js';
 
-/** What one NIC heard of the long frames of one sender. */
-export interface LongHeard {
-  /** When it last heard one. */
+/** Tracks a local NIC's reception of the MTU probes from one sender. */
+export interface MtuProbeReception {
+  /** The time at which this NIC last received an MTU probe from the sender. */
   at: Ms;
-  /** Of the newest that any NIC of this node heard. */
+  /** The sequence number of the sender's newest probe that any local NIC received. */
   sequence: number;
-  /** Those that a sibling heard since this one last did. */
+  /** The number of probes that another local NIC has received since this NIC last did. */
   missed: number;
 }
 
-export interface LongState {
-  /** Turns in a row in which long frames passed both ways, as far as anybody could tell. */
+export interface MtuProbeState {
+  /** The number of consecutive probe intervals in which large frames passed in both directions, as far as is known. */
   passed: number;
-  of: Record<NicKey, LongHeard>;
-  /** Own ones that no sibling heard, in a row, though one could. */
+  of: Record<NicKey, MtuProbeReception>;
+  /** The number of consecutive probes from this NIC that no other local NIC received, although one should have. */
   unheard: number;
-  /** The last one that it sent was heard by a sibling; null: there was none. */
+  /** Whether another local NIC received this NIC's last probe. It is null if none was sent. */
   echoed: boolean | null;
-  /** It passes small frames only: which way long ones fail, and by whom that is known. Null: nothing says so. */
+  /**
+   * Set if the NIC passes only small frames. It gives the direction in which large frames fail and the NIC that
+   * provided the evidence.
+   */
   fails: { way: 'in' | 'out'; of: NicKey; frames: number } | null;
 }
 
-/** `alpha/eth0`: one NIC of the cluster. */
+/** Identifies one NIC in the cluster, such as `alpha/eth0`. */
 export type NicKey = string;
 
-export type Link = 'unseen' | 'up' | 'down' | 'admin' | 'missing';
+export type LinkState = 'unseen' | 'up' | 'down' | 'admin' | 'missing';
 
-export interface Verdict {
+export interface NicHealthVerdict {
   health: NicHealth;
   reason?: HealthReason;
   since: Ms;
-  /** Order of health, best first: 0 up · 1 unproven · 2 one-way, isolated, split, small frames only or condemned only in name · 3 suspect · 4 down. */
+  /**
+   * The health as a rank, where lower is better: 0 is up, 1 is up but has not yet received a test frame, 2 is up with a
+   * defect (one-way, isolated, split, small frames only, or a failure that is only reported), 3 is suspect and 4 is
+   * down.
+   */
   rank: number;
-  /** Until then no switch *back* to this NIC, for it flaps. */
+  /** The time until which failback to this NIC is held off because it is flapping. */
   holdUntil: Ms;
 }
 
-/** Random loss: of the last frames, and the slowly forgotten worst. */
-export interface Loss {
+/** An estimate of random frame loss: the rate over recent frames, and the worst rate, which decays slowly. */
+export interface LossEstimate {
   lossNow: number;
   lossHeld: number;
 }
 
-/** One direction between two NICs, seen at its end. */
-export interface Heard extends Loss {
+/** The receiving NIC's record of the poll frames from one sender. */
+export interface PollReceptionFromSender extends LossEstimate {
   at: Ms;
   sequence: number;
   round: number;
 }
 
-export interface TargetState extends Loss {
-  /** First question. */
+export interface PingTargetTracker extends LossEstimate {
+  /** The time of the first request to this ping target. */
   since: Ms;
   askedAt: Ms;
   answeredAt: Ms;
-  /** Of the newest answer that came in time; for status only. */
+  /** The round-trip time of the latest timely reply. It is used only for status output. */
   roundTripMs?: Ms;
-  /** Probes since the last answer that had their time and got none. */
+  /** The number of probes that have timed out since the last reply. */
   missed: number;
-  /** Probed by ARP or neighbour discovery, for want of an address. */
+  /** Whether the target is probed by ARP or neighbor discovery, because the NIC has no address to ping from. */
   byProbe: boolean;
-  /** Is silence to such probes evidence? Not before one was answered: they may be dropped on the way. */
+  /**
+   * Whether unanswered ARP or NDP probes count as evidence. They do not until one has been answered, because the
+   * network may drop them.
+   */
   owesProbes: boolean;
-  /** It did not answer an echo, and is probed as well until it does: it may have been told to answer none. */
+  /**
+   * Whether the target missed an echo request. It is then also probed by ARP or NDP until it answers one, because it
+   * may be configured to ignore pings.
+   */
   shunsEchoes: boolean;
 }
 
@@ -75,84 +88,105 @@ export interface NicState {
   key: NicKey;
   net: string;
   role: 'primary' | 'standby';
-  link: Link;
-  /** Last word of the lock-free poll; it is ahead of what an observation says. */
+  link: LinkState;
+  /** The latest link state from baton's direct polling of the carrier, which is more current than netlink notifications. */
   polled: 'unknown' | 'up' | 'down' | 'admin';
-  /** What the last observation said. */
+  /** The link state in the latest netlink observation. */
   observed: 'unknown' | 'up' | 'down' | 'admin';
   ifindex: number;
-  /** Heard somebody since its last carrier-up. */
+  /** Whether the NIC has received a poll frame since its carrier last came up. */
   proven: boolean;
-  /** Silence before it is evidence of nothing. */
+  /** The start of the evidence window. Silence before this time proves nothing. */
   windowFrom: Ms;
-  /** Frames came without a long pause since. */
+  /** The time since which frames have arrived without a long pause. */
   receivingSince: Ms;
   heardAnyAt: Ms;
-  /** When it stopped being down; it is up again after frames were received on it for `upDelay`. */
+  /** The time at which the NIC stopped being down. It counts as up once it has received frames for `upDelay`. */
   waitingSince: Ms;
   sequence: number;
   round: number;
-  /** The last frame it sent, one character a byte, and what it says apart from rows and sessions. */
-  sent: { text: string; poll: Poll } | null;
-  hears: Record<NicKey, Heard>;
-  /** As `NicStatus.polls`; for status only. Absent in the state of an older recording. */
+  /**
+   * The last test frame that the NIC sent, both as text with one character per byte and decoded. The decoded form omits
+   * the connectivity rows and the list of peer sessions.
+   */
+  sent: { text: string; poll: PollFrame } | null;
+  hears: Record<NicKey, PollReceptionFromSender>;
+  /**
+   * The numbers of test frames received and lost, used only for status output (`NicStatus.polls`). They are absent in
+   * state that an older version recorded.
+   */
   polls?: { heard: number; lost: number };
-  /** Light polling: when the next frame of that NIC is overdue. */
+  /** The time at which each sender's next test frame is overdue, during normal, slow polling (light polling). */
   expects: Record<NicKey, Ms>;
-  targets: Record<string, TargetState>;
+  targets: Record<string, PingTargetTracker>;
   rxPackets: number;
   txPackets: number;
   rxLinkLocal: number;
-  /** Its received count rose, link-local groups aside; seen at that reading. */
+  /** The time of the last reading in which the receive counter had risen, not counting link-local multicast frames. */
   movedAt: Ms;
-  /** Its card updates the received count by a timer, so often. Absent: at once, as far as is known. */
+  /**
+   * The interval at which the NIC updates its receive counter. It is absent if the counter appears to update
+   * immediately.
+   */
   countPauseMs?: Ms;
-  /** Frames were heard since, and the count did not rise yet. */
+  /** The time since which frames have been received without the receive counter rising. */
   uncountedSince?: Ms;
-  /** When it went down, within `flapWindow`. */
+  /** The times at which the NIC went down within `flapWindow`. */
   downs: Ms[];
   flapHoldMs: Ms;
-  verdict: Verdict;
+  verdict: NicHealthVerdict;
   readiness: string[];
-  /** What long frames say of it. Absent: nothing yet. */
-  long?: LongState;
-  /** Of a bond or team, as last observed; null: it is none, or was not looked at yet. */
+  /** The results of the MTU probes. It is absent until there are any. */
+  long?: MtuProbeState;
+  /** The last observed ports of a bond or team. It is null for other NICs and before the first observation. */
   ports: LagPort[] | null;
 }
 
-/** What a NIC of another node said last. */
-export interface Report {
+/** The latest connectivity report from a NIC of another node. */
+export interface PeerNicReport {
   at: Ms;
-  target: TargetTestimony;
+  target: PingTargetState;
   lossPermille: number;
-  /** What it said of whom, and when, the newest first; older words count for those whom newer ones had no room to name. */
-  words: { at: Ms; heard: readonly HearingEntry[] }[];
+  /**
+   * The reported connectivity entries with their arrival times, newest first. Older entries remain valid for the NICs
+   * that newer reports had no room to list.
+   */
+  words: { at: Ms; heard: readonly ConnectivityEntry[] }[];
 }
 
 export interface NetState {
   name: string;
-  /** Own NICs in file order, the primary first. */
+  /** The local NICs on this network in configuration order, with the primary first. */
   nics: string[];
-  /** All NICs of the net, over all nodes. */
+  /** All NICs on this network, across all nodes. */
   members: { node: string; nic: string; key: NicKey }[];
   polling: 'light' | 'full';
   poller: string;
-  /** Own doubt lasts until then. */
+  /** The time until which all NICs are tested at the fast rate (full polling) because this node suspects a fault. */
   doubtUntil: Ms;
-  /** A peer's doubt lasts until then. */
+  /** The time until which all NICs are tested at the fast rate (full polling) because a peer has asked for it. */
   askedUntil: Ms;
-  /** Length of the next own doubt; doubles while doubts follow each other closely. */
+  /**
+   * How long fast testing (full polling) will last the next time that this node suspects a fault. It doubles while
+   * suspicions follow each other closely.
+   */
   holdMs: Ms;
   leftFullAt: Ms;
   pollDueAt: Ms;
   checkDueAt: Ms;
-  /** When its NICs try long frames next. */
+  /** The time at which the network's NICs send their next MTU probes. */
   longDueAt?: Ms;
-  /** A NIC waits for its up delay or there is something else to look at while polling is light. */
+  /**
+   * Whether the network must be evaluated although no fault is suspected, for example because a NIC is waiting for its
+   * up delay.
+   */
   unsettled: boolean;
-  /** A target answered a probe: the net lets them through. */
+  /** Whether a ping target has answered an ARP or NDP probe, which shows that the network lets such probes through. */
   probesPass: boolean;
-  reports: Record<NicKey, Report>;
-  /** How each other node polled when it was last heard. One under light polling owes no frames at the full rate. */
+  reports: Record<NicKey, PeerNicReport>;
+  /**
+   * The rate at which each peer was last seen sending test frames: `light` is the normal, slow rate, and `full` the
+   * fast rate. A peer at the slow rate is not expected to send at the fast one.
+   */
   peers: Record<string, 'light' | 'full'>;
 }

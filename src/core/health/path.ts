@@ -1,56 +1,69 @@
 /**
- * The ways to a peer: every net with heartbeats on which both nodes have an address of the cluster file, and the serial
- * line of two nodes. A path over a net lies on the NIC that has this node's address now, and on no other: where that NIC
- * has no carrier, nothing is sent elsewhere.
+ * Tracks the heartbeat paths to each peer. There is one for every heartbeat network on which both nodes have a
+ * configured address, and one for the serial line between two nodes. A network path uses only the NIC that currently
+ * has this node's address, so nothing is sent on it while that NIC has no carrier.
  */
 import type { Cause } from '../cause.js';
-import type { ClusterNode } from '../config/cluster.js';
+import type { ClusterNode } from '../../config/cluster.js';
 import type { Ms } from '../input.js';
-import type { World } from '../world.js';
-import { clear, hasAlarms, raise } from '../journal.js';
-import { bridgedNet } from './bridged.js';
-import { isRerouted } from './reroute.js';
-import { seenNone } from './replay.js';
-import { hasLine, lineTrouble, SERIAL } from './serial.js';
-import { hearsFrames } from './sign-of-life.js';
-import { NEVER, type HealthState, type Context, type Moment } from './state.js';
-import type { PeerState, PathState } from './peer-state.js';
+import type { NodeContext } from '../world.js';
+import { clearAlarm, hasAlarms, raiseAlarm } from '../journal.js';
+import { bridgedNetName } from './bridged.js';
+import { usesPublicHeartbeatFallback } from './reroute.js';
+import { emptyReplayWindow } from './replay.js';
+import { hasSerialLine, describeSerialFailure, SERIAL_NET_NAME } from './serial.js';
+import { receivesPollFrames } from './sign-of-life.js';
+import { NEVER, type HealthState, type HealthContext, type HealthContextWithoutActions } from './state.js';
+import type { PeerState, HeartbeatPathState } from './peer-state.js';
 
-/** Standing checks of a public path, in intervals. */
-export const CHECK_EVERY = 5;
-/** A path is down after that many beats in a row that should have come over it. */
-const SILENT_BEATS = 5;
-/** Standing checks are few: fewer of them must be missing. */
-const SILENT_CHECKS = 3;
-/** An outage is told to the operator after that many intervals. */
-export const TOLD_AFTER = 5;
+/**
+ * The number of heartbeat intervals between two test heartbeats on a public network path that is not currently carrying
+ * the regular heartbeats.
+ */
+export const HEARTBEATS_PER_IDLE_PATH_CHECK = 5;
+/** A path is down after this many consecutive heartbeats have failed to arrive on it. */
+const MISSED_HEARTBEATS_MAX = 5;
+/**
+ * A public network path that carries only occasional test heartbeats is down after this many are missed. The limit is
+ * lower than for an active path because they are less frequent.
+ */
+const MISSED_CHECKS_MAX = 3;
+/** The number of heartbeat intervals for which a path must be down before an alarm is raised. */
+export const HEARTBEATS_UNTIL_PATH_DOWN_ALARM = 5;
 
-export function pathKey(peer: string, net: string): string {
+export function heartbeatPathKey(peer: string, net: string): string {
   return `${peer}/${net}`;
 }
 
-/** To every other node of the cluster file, in its order. */
-export function startPaths(world: World, now: Ms): Record<string, PathState> {
-  const paths: Record<string, PathState> = {};
+/** Creates the heartbeat paths to all other nodes, in configuration order. */
+export function initialHeartbeatPaths(world: NodeContext, now: Ms): Record<string, HeartbeatPathState> {
+  const paths: Record<string, HeartbeatPathState> = {};
   for (const node of world.cluster.nodes) {
     if (node.name === world.self.name) continue;
     for (const { name, heartbeat } of world.cluster.nets) {
       const pair = heartbeat === undefined ? null : addressesOn(world.self, node, name);
       if (heartbeat !== undefined && pair !== null)
-        paths[pathKey(node.name, name)] = startPath(node.name, name, heartbeat, pair, now);
+        paths[heartbeatPathKey(node.name, name)] = initialPath(node.name, name, heartbeat, pair, now);
     }
-    if (hasLine(world, node)) paths[pathKey(node.name, SERIAL)] = startPath(node.name, SERIAL, 'serial', ['', ''], now);
+    if (hasSerialLine(world, node))
+      paths[heartbeatPathKey(node.name, SERIAL_NET_NAME)] = initialPath(
+        node.name,
+        SERIAL_NET_NAME,
+        'serial',
+        ['', ''],
+        now,
+      );
   }
   return paths;
 }
 
-function startPath(
+function initialPath(
   peer: string,
   net: string,
-  kind: PathState['kind'],
+  kind: HeartbeatPathState['kind'],
   [from, to]: [string, string],
   now: Ms,
-): PathState {
+): HeartbeatPathState {
   return {
     peer,
     net,
@@ -60,7 +73,7 @@ function startPath(
     nic: '',
     locatedAt: now,
     usable: false,
-    seen: seenNone(),
+    seen: emptyReplayWindow(),
     heardAt: NEVER,
     silentFrom: now,
     echoedAt: NEVER,
@@ -70,7 +83,10 @@ function startPath(
   };
 }
 
-/** The first of each in the first family that both have; both ends come to the same pair. */
+/**
+ * Returns each node's first address on the network, in the first address family that both have. Both ends choose the
+ * same pair.
+ */
 function addressesOn(own: ClusterNode, other: ClusterNode, net: string): [string, string] | null {
   for (const family of [4, 6]) {
     const [from, to] = [own, other].map((node) =>
@@ -81,18 +97,21 @@ function addressesOn(own: ClusterNode, other: ClusterNode, net: string): [string
   return null;
 }
 
-/** Where the own addresses lie now, and whether the line's device is open. A path that can be used from now on has its first beat at once. */
-export function locatePaths(context: Context): void {
+/**
+ * Updates which NIC holds each path's local address, and whether the serial device is open. A path that becomes usable
+ * gets a heartbeat immediately.
+ */
+export function updateHeartbeatPathInterfaces(context: HealthContext): void {
   const { state, now } = context;
   for (const key in state.paths) {
     const path = state.paths[key]!;
-    const nic = path.kind === 'serial' ? '' : nicWith(context, path);
+    const nic = path.kind === 'serial' ? '' : nicWithSourceAddress(context, path);
     if (nic !== path.nic) Object.assign(path, { nic, locatedAt: now });
     const usable = isUsable(state, path);
     if (usable === path.usable) continue;
     path.usable = usable;
     if (!usable) {
-      judgePath(context, path);
+      updateHeartbeatPathHealth(context, path);
       continue;
     }
     path.checkDueAt = Math.min(path.checkDueAt, now);
@@ -101,45 +120,52 @@ export function locatePaths(context: Context): void {
   }
 }
 
-/** During a local switch two NICs have it; then the one with carrier. */
-function nicWith({ world, state }: Moment, path: PathState): string {
+/**
+ * Returns the NIC that has the path's local address. During an interface failover two NICs have it, and the one with
+ * carrier is chosen.
+ */
+function nicWithSourceAddress({ world, state }: HealthContextWithoutActions, path: HeartbeatPathState): string {
   let found = '';
-  for (const nic of state.nets[bridgedNet(world, path.net)]?.nics ?? []) {
+  for (const nic of state.nets[bridgedNetName(world, path.net)]?.nics ?? []) {
     const has = world.host[nic]?.addresses.some(({ local }) => local === path.from) === true;
     if (has && (found === '' || state.nics[nic]!.link === 'up')) found = nic;
   }
   return found;
 }
 
-function isUsable(state: HealthState, path: PathState): boolean {
+function isUsable(state: HealthState, path: HeartbeatPathState): boolean {
   if (path.kind === 'serial') return state.serial.isUp;
   return path.nic !== '' && state.nics[path.nic]!.link === 'up';
 }
 
-/** Does it carry the peer's heartbeats now, all of them? */
-export function isCarrying(peer: PeerState, path: PathState): boolean {
-  return path.kind !== 'public' || !peer.hasPrivate || isRerouted(peer);
+/** Returns whether the path currently carries all heartbeats to the peer, rather than only periodic checks. */
+export function isActiveHeartbeatPath(peer: PeerState, path: HeartbeatPathState): boolean {
+  return path.kind !== 'public' || !peer.hasPrivate || usesPublicHeartbeatFallback(peer);
 }
 
-/** How old a word over it may be while it is up. */
-function patienceMs(world: World, peer: PeerState, path: PathState): Ms {
+/** Returns how long the path may be silent before it counts as down. */
+function pathTimeoutMs(world: NodeContext, peer: PeerState, path: HeartbeatPathState): Ms {
   const { heartbeatMs } = world.cluster.timing;
-  return (isCarrying(peer, path) ? SILENT_BEATS : SILENT_CHECKS * CHECK_EVERY) * heartbeatMs;
+  return (
+    (isActiveHeartbeatPath(peer, path) ? MISSED_HEARTBEATS_MAX : MISSED_CHECKS_MAX * HEARTBEATS_PER_IDLE_PATH_CHECK) *
+    heartbeatMs
+  );
 }
 
-/** Up: heard, and heard at the other end. */
-export function judgePath(context: Context, path: PathState): void {
+/** Updates the path's state. A path is up if heartbeats arrive on it and the peer reports receiving ours. */
+export function updateHeartbeatPathHealth(context: HealthContext, path: HeartbeatPathState): void {
   const { world, state, now } = context;
   const peer = state.peers[path.peer]!;
-  const patience = patienceMs(world, peer, path);
-  const heard = now - path.silentFrom <= patience;
-  const echoed = now - path.echoedAt <= patience;
+  const timeoutMs = pathTimeoutMs(world, peer, path);
+  const heard = now - path.silentFrom <= timeoutMs;
+  const echoed = now - path.echoedAt <= timeoutMs;
   const { usable } = path;
-  // What was said before it went down is no proof that it works again.
+  // The path counts as working only if the peer has acknowledged one of our heartbeats on it since it went down. An
+  // earlier acknowledgment proves nothing.
   const proven = path.state === 'up' || path.echoedAt >= path.since;
   const is = usable && heard && echoed && proven ? 'up' : 'down';
   if (is !== path.state) {
-    const silent = now - path.silentFrom > patience / 2;
+    const silent = now - path.silentFrom > timeoutMs / 2;
     const cause =
       is === 'up'
         ? 'heard-both-ways'
@@ -150,12 +176,17 @@ export function judgePath(context: Context, path: PathState): void {
           : silent
             ? 'silent'
             : 'not-heard-there';
-    become(context, path, is, cause);
+    setPathState(context, path, is, cause);
   }
   reviewAlarm(context, peer, path);
 }
 
-function become({ now, out }: Context, path: PathState, is: PathState['state'], cause: Cause): void {
+function setPathState(
+  { now, out }: HealthContext,
+  path: HeartbeatPathState,
+  is: HeartbeatPathState['state'],
+  cause: Cause,
+): void {
   const evidence = { kind: path.kind, nic: path.nic, forMs: now - path.since };
   const { peer, net, state: from } = path;
   out.push({ kind: 'journal', entry: { at: now, event: 'path', peer, net, from, to: is, cause, evidence } });
@@ -163,33 +194,39 @@ function become({ now, out }: Context, path: PathState, is: PathState['state'], 
   path.since = now;
 }
 
-function reviewAlarm(context: Context, peer: PeerState, path: PathState): void {
+function reviewAlarm(context: HealthContext, peer: PeerState, path: HeartbeatPathState): void {
   const { world, state, now } = context;
   if (path.state === 'up' && !hasAlarms(state)) return;
-  const key = `path-down ${pathKey(path.peer, path.net)}`;
+  const key = `path-down ${heartbeatPathKey(path.peer, path.net)}`;
   const { net, peer: node } = path;
-  if (path.state === 'up' || peer.health !== 'alive') return clear(context, key, { net, peer: node });
+  if (path.state === 'up' || peer.health !== 'alive') return clearAlarm(context, key, { net, peer: node });
   const sinceMs = now - Math.max(path.since, peer.since);
-  // A peer that found it up first says so with its next check only.
-  const awaitsCheck = path.echoedAt === NEVER && path.heardAt !== NEVER && !isCarrying(peer, path);
-  if (sinceMs <= (TOLD_AFTER + (awaitsCheck ? CHECK_EVERY : 0)) * world.cluster.timing.heartbeatMs) return;
+  // Allow time for the peer's acknowledgment. If the peer saw the path come up first, it reports that only with its
+  // next periodic test heartbeat.
+  const awaitsCheck = path.echoedAt === NEVER && path.heardAt !== NEVER && !isActiveHeartbeatPath(peer, path);
+  if (
+    sinceMs <=
+    (HEARTBEATS_UNTIL_PATH_DOWN_ALARM + (awaitsCheck ? HEARTBEATS_PER_IDLE_PATH_CHECK : 0)) *
+      world.cluster.timing.heartbeatMs
+  )
+    return;
   const text =
     path.kind === 'serial'
-      ? lineTrouble(context, path)
-      : `no heartbeats go both ways between this node and ${node} over ${path.kind} net ${net}: ${causeOf(context, peer, path)}`;
-  raise(context, key, 'path-down', text, { net, peer: node });
+      ? describeSerialFailure(context, path)
+      : `this node cannot exchange heartbeats with ${node} over network ${net}: ${describePathFailure(context, peer, path)}`;
+  raiseAlarm(context, key, 'path-down', text, { net, peer: node });
 }
 
-/** Why a path over a net is down, as far as can be seen from here. */
-function causeOf(context: Moment, peer: PeerState, path: PathState): string {
+/** Explains why a network path is down, as far as this node can determine. */
+function describePathFailure(context: HealthContextWithoutActions, peer: PeerState, path: HeartbeatPathState): string {
   const { world, now } = context;
   const { nic, net, usable } = path;
   const port = `UDP port ${world.cluster.port}`;
-  if (nic === '') return `no NIC of this node has ${path.from}`;
-  if (!usable) return `${nic} of this node is down`;
-  if (now - path.heardAt <= patienceMs(world, peer, path))
-    return `those of ${peer.node} come in, and ours do not arrive there: does a firewall there let ${port} in?`;
-  if (hearsFrames(context, peer.node, net))
-    return `polling frames of ${peer.node} do come in there: does a firewall, here or there, keep out ${port}?`;
-  return `nor do polling frames of ${peer.node} come in there: look at cable, switch and NIC, at both ends`;
+  if (nic === '') return `no interface of this node has the address ${path.from}`;
+  if (!usable) return `interface ${nic} of this node is down`;
+  if (now - path.heardAt <= pathTimeoutMs(world, peer, path))
+    return `heartbeats from ${peer.node} arrive, but ${peer.node} receives none from this node. Check that its firewall allows ${port}`;
+  if (receivesPollFrames(context, peer.node, net))
+    return `poll frames from ${peer.node} do arrive, so the link works. Check that the firewalls of both nodes allow ${port}`;
+  return `no poll frames arrive from ${peer.node} either. Check the cable, the switch port and the interface at both ends`;
 }

@@ -1,82 +1,100 @@
-/** What the stages after this one say to other nodes, and ask of them. */
+/** Provides the functions with which the later stages send messages to other nodes and query their health. */
 import type { Action } from '../action.js';
-import { PART, type Part } from '../frame/part.js';
+import { PART_KIND, type HeartbeatPart } from '../wire/part.js';
 import type { Ms } from '../input.js';
 import type { PeerHealth } from '../status.js';
-import type { World } from '../world.js';
-import { keepWords, sayFarewell, sendBeat, sendSpoken } from './beat.js';
-import { peerNetUp, planPeer, reviewPeer } from './heartbeat.js';
-import { drop, NEVER, type HealthState } from './state.js';
+import type { NodeContext } from '../world.js';
+import {
+  replaceRecurringHeartbeatParts,
+  sendFinalHeartbeats,
+  sendHeartbeat,
+  sendHeartbeatWithParts,
+} from './heartbeat-sender.js';
+import { isPeerNetUp, updateHeartbeatDeadlineForPeer, updatePeerHealthAndAlarms } from './heartbeat-schedule.js';
+import { countDroppedInput, NEVER, type HealthState } from './state.js';
 
-/** What every beat says from now on, besides what this stage says by itself. */
-export function setWords(state: HealthState, parts: readonly Part[]): void {
-  keepWords(state, parts, (kind) => kind !== PART.revision);
-}
-
-/** The same for the word on the cluster file, which another stage says. */
-export function setRevisionWord(state: HealthState, part: Part): void {
-  keepWords(state, [part], (kind) => kind === PART.revision);
+/**
+ * Sets the message parts that other stages attach to every heartbeat from now on, in addition to the parts for health
+ * monitoring.
+ */
+export function setRecurringParts(state: HealthState, parts: readonly HeartbeatPart[]): void {
+  replaceRecurringHeartbeatParts(state, parts, (kind) => kind !== PART_KIND.revision);
 }
 
 /**
- * One beat to that peer now, with these parts beside the standing words, over every path that carries its heartbeats;
- * more than one if they do not fit. It stands for the periodic one. `again`: it was said lately and may be lost; then it goes
- * over no serial line, and stands for nothing.
+ * Sets the configuration revision that every heartbeat reports. It is set separately from the other recurring message
+ * parts because the reconfiguration stage owns it.
  */
-export function speak(
-  world: World,
+export function setConfigRevisionInHeartbeats(state: HealthState, part: HeartbeatPart): void {
+  replaceRecurringHeartbeatParts(state, [part], (kind) => kind === PART_KIND.revision);
+}
+
+/**
+ * Sends the message parts to a peer now, on every active path, together with the parts that every heartbeat carries.
+ * Several heartbeats are used if they do not fit in one. The message replaces the next periodic heartbeat, unless it is
+ * a resend (`isResend`), which also skips the serial line.
+ */
+export function sendToPeer(
+  world: NodeContext,
   state: HealthState,
   now: Ms,
   node: string,
-  parts: readonly Part[],
+  parts: readonly HeartbeatPart[],
   out: Action[],
-  again = false,
+  isResend = false,
 ): void {
-  const peer = state.peers[node];
-  if (peer === undefined) return drop(state, 'unknown-peer');
+  const peerInfo = state.peers[node];
+  if (peerInfo === undefined) return countDroppedInput(state, 'unknown-peer');
   const context = { world, state, now, out };
-  if (again) return sendBeat(context, peer, parts, 'nets');
-  // Where it speaks each interval no periodic beat is ever due, and this is the time to look.
-  reviewPeer(context, peer);
-  sendSpoken(context, peer, parts);
-  planPeer(context, peer);
+  if (isResend) return sendHeartbeat(context, peerInfo, parts, 'nets');
+  // Evaluate the peer here, because no periodic heartbeat ever becomes due if a stage sends a message in every
+  // interval.
+  updatePeerHealthAndAlarms(context, peerInfo);
+  sendHeartbeatWithParts(context, peerInfo, parts);
+  updateHeartbeatDeadlineForPeer(context, peerInfo);
 }
 
-/** This node stops on purpose: every beat says so from now on, the first two at once. Nobody waits for it any more. */
-export function leave(world: World, state: HealthState, now: Ms, out: Action[]): void {
+/**
+ * Announces that this node is stopping on purpose, so that no peer waits for it. Two heartbeats are sent immediately,
+ * and all later ones carry the flag too.
+ */
+export function announceLeaving(world: NodeContext, state: HealthState, now: Ms, out: Action[]): void {
   const context = { world, state, now, out };
-  sayFarewell(context);
+  sendFinalHeartbeats(context);
 }
 
-/** What is known of another node. */
+/** The health stage's view of another node. */
 export interface PeerView {
   health: PeerHealth | 'unheard';
-  /** Since when it is so. */
+  /** The time since which the node has had this health. */
   since: Ms;
-  /** When its last admitted beat came; NEVER before the first. */
+  /** The time of the node's last accepted heartbeat, or `NEVER` before the first. */
   heardAt: Ms;
-  /** When it was last heard under another cluster file; NEVER: not at all. */
+  /** The time of the node's last heartbeat with a different configuration, or `NEVER`. */
   otherFileAt: Ms;
-  /** The one that counts; '' before it proved itself. */
+  /** The ID of the node's current daemon instance (its incarnation), or '' until an instance has proved that it is live. */
   incarnation: string;
 }
 
-export function peer(state: HealthState, node: string): PeerView {
+export function peerInfo(state: HealthState, node: string): PeerView {
   const known = state.peers[node];
   if (known === undefined) return { health: 'unheard', since: 0, heardAt: NEVER, otherFileAt: NEVER, incarnation: '' };
   const { health, since, heardAt, otherFileAt } = known;
   return { health, since, heardAt, otherFileAt, incarnation: state.sessions[node]?.accepted ?? '' };
 }
 
-/** Has that node a NIC of the net that is not down? Of other nodes as they last said; null: unknown. */
-export function netUp(world: World, state: HealthState, node: string, net: string): boolean | null {
-  if (node !== world.self.name) return peerNetUp(state, node, net);
+/**
+ * Returns whether the node has a NIC on the network that is not down, or null if that is unknown. For other nodes, this
+ * is based on their last report.
+ */
+export function isNetUp(world: NodeContext, state: HealthState, node: string, net: string): boolean | null {
+  if (node !== world.self.name) return isPeerNetUp(state, node, net);
   const own = world.self.nets.find((part) => part.net === net);
   if (own === undefined) return null;
   return [own.primary, ...own.standby].some((nic) => state.nics[nic]!.verdict.health !== 'down');
 }
 
-/** The node one of whose NICs last polled under that MAC; null: none that was heard. */
+/** Returns the node whose NIC last sent poll frames from that MAC address, or null if there is none. */
 export function nodeOfMac(state: HealthState, mac: string): string | null {
   const key = Object.keys(state.macs).find((each) => state.macs[each] === mac);
   return key === undefined ? null : key.slice(0, key.indexOf('/'));

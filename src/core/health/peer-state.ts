@@ -1,92 +1,122 @@
-/** What the health stage remembers of other nodes, and of the ways to them, as plain data. */
+/** Defines the health stage's state for other nodes and the heartbeat paths to them, as plain data. */
 import type { Ms } from '../input.js';
-import type { KeyId } from '../frame/seal.js';
+import type { KeyId } from '../wire/crypto.js';
 import type { PeerHealth } from '../status.js';
 
-/** The own clock was ahead of the peer's by at most `aheadMs`, and at least by that less the round trip. */
+/**
+ * One comparison of clocks. The local clock was ahead of the peer's by at most `aheadMs`, and by at least `aheadMs`
+ * minus the round-trip time.
+ */
 export interface ClockSample {
   at: Ms;
   aheadMs: Ms;
   roundTripMs: Ms;
 }
 
-/** Of one peer. */
+/** The state of the clock rate measurement for one peer. */
 export interface ClockState {
   saidAt: Ms;
-  /** The newest time of its clock, in microseconds, and when it was heard. */
+  /** The peer's newest timestamp in microseconds, and the local time at which it arrived. */
   heard: { time: number; at: Ms } | null;
-  /** The best of each span, oldest first. */
+  /** The sample with the shortest round trip from each time span, oldest first. */
   samples: ClockSample[];
-  /** The newest, without the allowance for clocks that differ which a sample has; for status only. */
+  /**
+   * The latest round-trip time, without the margin for clock error that samples include. It is used only for status
+   * output.
+   */
   roundTripMs?: Ms;
 }
 
-/** Numbers of a rising sequence that were seen: the highest, and which of the 64 up to it; bit i of `low` is highest − i, of `high` highest − 32 − i. */
-export interface Seen64 {
+/**
+ * An anti-replay window: the highest sequence number received, and which of the 64 numbers up to it were received. Bit
+ * i of `low` stands for highest − i, and bit i of `high` for highest − 32 − i.
+ */
+export interface ReplayWindow {
   highest: number;
   low: number;
   high: number;
 }
 
 export interface PeerSession {
-  /** Incarnation that proved itself by naming ours; '' before. */
+  /**
+   * The ID of the peer's daemon instance (its incarnation) that has proved that it is live, by echoing this daemon's
+   * own ID. It is '' until one has.
+   */
   accepted: string;
-  /** Incarnation that it claims and that we name, so that it can prove itself; '' if there is none. */
+  /**
+   * The ID of a new daemon instance of the peer that has not yet proved that it is live. This node names it in its
+   * messages so that it can. It is '' if there is none.
+   */
   claimed: string;
-  /** The highest sequences of our beats to it and of our frames when that claim was first seen. */
+  /**
+   * This node's highest heartbeat and test frame sequence numbers at the time when the peer's new, unverified daemon
+   * instance first appeared.
+   */
   claimedFrom: { beat: number; frame: number };
-  /** The highest sequence in frames of `accepted`, and of `claimed`, that were heard. */
+  /**
+   * The highest test frame sequence numbers received from the peer's verified daemon instance (`accepted`) and from its
+   * new, unverified one (`claimed`).
+   */
   heard: number;
   claimedHeard: number;
-  /** As `claimedFrom`, of `accepted`: who was replaced and names later ones lives beside it. */
+  /**
+   * This node's sequence numbers at the time when the peer's current daemon instance first appeared. If an older
+   * instance echoes later numbers, it is still running beside the current one.
+   */
   acceptedFrom: { beat: number; frame: number };
-  /** Last word of `accepted`. */
+  /** The time of the last message from the peer's verified daemon instance. */
   wordAt: Ms;
-  /** It has named something that was sent after the present claim: it lives, and so does who claims to be it. */
+  /**
+   * Whether the peer's verified daemon instance has echoed something that was sent after a new instance appeared, which
+   * proves that both are running.
+   */
   livesBeside: boolean;
   retired: string[];
-  /** Another machine of that name which lives, and is refused; as its last polling frame said. */
+  /** The rejected live clone of this peer, as described by its last poll frame. It is null if there is none. */
   copy: { at: Ms; nic: string; mac: string } | null;
-  /** What `heard` was when, and before that. */
+  /**
+   * Two checkpoints of the peer's sequence number (`heard`), used to recognize replays. `mark` was taken at the time
+   * `markedAt`, and `settled` is the one before it.
+   */
   mark: number;
   markedAt: Ms;
   settled: number;
 }
 
-/** This end of the serial line. */
+/** The state of this node's end of the serial line. */
 export interface SerialState {
-  /** The device is open. */
+  /** Whether the serial device is open. */
   isUp: boolean;
-  /** Why not; '' if it is. */
+  /** The reason why the device is not open, or '' if it is. */
   text: string;
-  /** When it has had its share of the line for what was sent. */
+  /** The time from which the serial line may be used again, given the data sent so far and the limit on its load. */
   freeAt: Ms;
-  /** When a beat of this daemon's own came back over it. */
+  /** The last time at which one of this daemon's own heartbeats was looped back on the line. */
   ownAt: Ms;
 }
 
-/** One net, or serial line, over which heartbeats to one peer can travel. */
-export interface PathState {
+/** One network or serial line over which heartbeats to one peer can travel. */
+export interface HeartbeatPathState {
   peer: string;
   net: string;
   kind: 'private' | 'public' | 'serial';
-  /** Own address and the peer's, of one family; '' over a serial line. */
+  /** The local address and the peer's address, of the same family. Both are '' for a serial line. */
   from: string;
   to: string;
-  /** Own NIC that has the address now; '' if none has, and over a serial line. */
+  /** The local NIC that currently has the address. It is '' if no NIC has it, and for a serial line. */
   nic: string;
-  /** Since when it is that one. */
+  /** The time since which the address has been on that NIC. */
   locatedAt: Ms;
-  /** That NIC has carrier; the line's device is open. */
+  /** Whether that NIC has carrier or, for a serial line, whether the device is open. */
   usable: boolean;
-  /** Sequences of the peer's that came over it. */
-  seen: Seen64;
+  /** The peer's sequence numbers that have arrived on this path. */
+  seen: ReplayWindow;
   heardAt: Ms;
-  /** Silence before it is evidence of nothing. */
+  /** The time from which silence on this path is measured. Earlier silence proves nothing. */
   silentFrom: Ms;
-  /** When the peer last heard us over it, as it says. */
+  /** The last time at which the peer received a heartbeat from us on this path, according to its echo. */
   echoedAt: Ms;
-  /** It carries no heartbeats now but a standing check, which is due then. */
+  /** The time at which the next test heartbeat is due on this path, while it is not carrying the regular heartbeats. */
   checkDueAt: Ms;
   state: 'up' | 'down';
   since: Ms;
@@ -97,64 +127,76 @@ export interface PeerState {
   health: PeerHealth | 'unheard';
   since: Ms;
   heardAt: Ms;
-  /** Silence before it is evidence of nothing. */
+  /** The time from which the peer's silence is measured. Earlier silence proves nothing. */
   silentFrom: Ms;
-  /** Since when its polling frames come in and its heartbeats do not; null: that is not so. */
+  /**
+   * The time since which the peer's poll frames have arrived but its heartbeats have not. It is null if that is not the
+   * case.
+   */
   onlyFramesFrom: Ms | null;
-  /** When the next beat is due. */
+  /** The time at which the next heartbeat to the peer is due. */
   dueAt: Ms;
-  /** Of the last beat to it. */
+  /** The sequence number of the last heartbeat sent to the peer. */
   sequence: number;
-  /** Sequences of its beats that were admitted, whichever path they took. */
-  seen: Seen64;
+  /** The sequence numbers of the peer's heartbeats that were accepted on any path. */
+  seen: ReplayWindow;
   paths: string[];
   hasPrivate: boolean;
-  /** As `silentFrom`, over private paths. */
+  /** The time from which silence on the private paths is measured. */
   privateSilentFrom: Ms;
-  /** Private paths were heard without a pause since. */
+  /** The time since which heartbeats have arrived on the private paths without a pause. */
   privateRunFrom: Ms;
-  /** Since when the private paths are silent here; null: they are not. */
+  /**
+   * The time at which this node began sending heartbeats over the public networks because the private ones were silent.
+   * It is null while the private ones work.
+   */
   reroutedAt: Ms | null;
-  /** The journal has it. */
+  /** Whether the current fallback of heartbeats to the public networks has been written to the event log. */
   rerouteTold: boolean;
-  /** It says that its private paths to us are silent. */
+  /** Whether the peer reports that its private paths to this node are silent. */
   asksReroute: boolean;
-  /** When it was last asked to prove a new incarnation. */
+  /** The last time at which a new daemon instance of the peer was challenged to prove that it is live. */
   challengedAt: Ms;
-  /** Net → places of its NICs of that net in `nics`. */
+  /** For each network, the indexes in `nics` of the peer's NICs on that network. */
   nets: Record<string, number[]>;
-  /** Its NICs in file order as it last said, one number each; -1: not said yet. */
+  /**
+   * The last reported health of the peer's NICs in configuration order, each packed into a number. -1 means not
+   * reported yet.
+   */
   nics: number[];
   nicCount: number;
-  /** Net → when a target last answered it there, as it says. */
+  /** For each network, the last time at which a ping target answered the peer, according to its reports. */
   targetAt: Record<string, Ms>;
-  /** Bad seals under its name in a row, and the last of them. */
+  /** The number of consecutive messages in the peer's name that failed authentication, and the time of the last one. */
   badSeals: number;
   badSealAt: Ms;
   otherFileAt: Ms;
-  /** Cluster keys that it takes, as it last said, the newest last; none: it has not said yet. */
+  /** The cluster keys that the peer last reported accepting, newest last. It is empty before its first report. */
   keys: KeyId[];
   keysSince: Ms;
-  /** As `KeyState.settled`, of it. */
+  /** Whether the peer knows that every node accepts its newest key. See `KeyState.settled`. */
   keysSettled: boolean;
-  /** Its last message, admitted or not; '' before the first. */
+  /**
+   * The key that authenticated the peer's last message, whether or not the message was accepted. It is '' before the
+   * first.
+   */
   sealedWith: KeyId;
   clock: ClockState;
 }
 
-export interface KeyState {
-  /** What the key file holds, the newest last, and since when. */
+export interface ClusterKeyRotationState {
+  /** The keys in the key file, newest last, and the time at which they last changed. */
   file: KeyId[];
   since: Ms;
-  /** Of those, the ones that are in use: without the older one once that is given up. */
+  /** The keys from the file that are in use. The older key is removed once it has been retired. */
   taken: KeyId[];
-  /** Every node of the cluster file takes the newest. */
+  /** Whether every configured node accepts the newest key. */
   settled: boolean;
-  /** Since when the older one may be given up; null: it may not. */
+  /** The time since which the older key may be retired. It is null while it may not. */
   readySince: Ms | null;
-  /** Keys that are out of the file → until when they are taken all the same. */
+  /** Maps each key that was removed from the file to the time until which it is still accepted. */
   leaving: Record<KeyId, Ms>;
-  /** What is wrong with the key file. */
+  /** The problem with the key file, or null if there is none. */
   trouble: string | null;
   reviewAt: Ms;
 }

@@ -1,39 +1,40 @@
 /**
- * Is another node there?
+ * Tracks whether each other node is alive.
  *
- *   unheard ──▶ alive ──silent for half of nodeTimeout──▶ suspect ──for the whole──▶ lost
- *                 ▲ └──────────── it says so ────────────────────────▶ left         │
- *                 └──────────────────────────── heard ─────────────────────────────┘
+ *   unheard ──▶ alive ──silent for half of nodeTimeout──▶ suspect ──for all of it──▶ lost
+ *                 ▲ └──────────── it announces its stop ─────────────▶ left          │
+ *                 └──────────────────────────── heartbeat ───────────────────────────┘
  *
- * A suspect is asked over every path at four times the rate. Silence during the own stall counts against nobody.
+ * A suspect peer is queried on every path at four times the normal rate. Silence during this daemon's own stall does
+ * not count against any peer.
  */
 import type { Cause } from '../cause.js';
-import type { ClusterNode } from '../config/cluster.js';
+import type { ClusterNode } from '../../config/cluster.js';
 import type { Ms } from '../input.js';
 import type { PeerHealth } from '../status.js';
-import type { World } from '../world.js';
-import { clear, raise } from '../journal.js';
-import { forgetAlarm, startClock } from './clock-rate.js';
-import { startPaths } from './path.js';
-import { nicNames } from './place.js';
-import { seenNone } from './replay.js';
-import { FAR, NEVER, type HealthState, type Context } from './state.js';
-import type { PeerState, PathState } from './peer-state.js';
+import type { NodeContext } from '../world.js';
+import { clearAlarm, raiseAlarm } from '../journal.js';
+import { clearClockRateAlarm, initialClockState } from './clock-rate.js';
+import { initialHeartbeatPaths } from './path.js';
+import { configuredNicNames } from './nic-index.js';
+import { emptyReplayWindow } from './replay.js';
+import { FAR_FUTURE, NEVER, type HealthState, type HealthContext } from './state.js';
+import type { PeerState, HeartbeatPathState } from './peer-state.js';
 
-export function startPeers(world: World, now: Ms): Pick<HealthState, 'peers' | 'paths'> {
-  const paths = startPaths(world, now);
+export function initialPeers(world: NodeContext, now: Ms): Pick<HealthState, 'peers' | 'paths'> {
+  const paths = initialHeartbeatPaths(world, now);
   const peers: Record<string, PeerState> = {};
   for (const node of world.cluster.nodes) {
     if (node.name === world.self.name) continue;
     const own = Object.entries(paths).filter(([, path]) => path.peer === node.name);
-    peers[node.name] = startPeer(node, own, now);
+    peers[node.name] = initialPeer(node, own, now);
   }
   return { peers, paths };
 }
 
-function startPeer(node: ClusterNode, paths: [string, PathState][], now: Ms): PeerState {
-  const nics = nicNames(node);
-  const places = node.nets.map((part) => [part.net, [part.primary, ...part.standby].map((nic) => nics.indexOf(nic))]);
+function initialPeer(node: ClusterNode, paths: [string, HeartbeatPathState][], now: Ms): PeerState {
+  const nics = configuredNicNames(node);
+  const indexes = node.nets.map((part) => [part.net, [part.primary, ...part.standby].map((nic) => nics.indexOf(nic))]);
   return {
     node: node.name,
     health: 'unheard',
@@ -41,9 +42,9 @@ function startPeer(node: ClusterNode, paths: [string, PathState][], now: Ms): Pe
     heardAt: NEVER,
     silentFrom: now,
     onlyFramesFrom: null,
-    dueAt: paths.length > 0 ? now : FAR,
+    dueAt: paths.length > 0 ? now : FAR_FUTURE,
     sequence: 0,
-    seen: seenNone(),
+    seen: emptyReplayWindow(),
     paths: paths.map(([key]) => key),
     hasPrivate: paths.some(([, path]) => path.kind === 'private'),
     privateSilentFrom: now,
@@ -52,7 +53,7 @@ function startPeer(node: ClusterNode, paths: [string, PathState][], now: Ms): Pe
     rerouteTold: false,
     asksReroute: false,
     challengedAt: NEVER,
-    nets: Object.fromEntries(places) as PeerState['nets'],
+    nets: Object.fromEntries(indexes) as PeerState['nets'],
     nics: [],
     nicCount: nics.length,
     targetAt: {},
@@ -63,52 +64,56 @@ function startPeer(node: ClusterNode, paths: [string, PathState][], now: Ms): Pe
     keysSince: now,
     keysSettled: false,
     sealedWith: '',
-    clock: startClock(),
+    clock: initialClockState(),
   };
 }
 
-/** Another daemon speaks for that node from now on: its sequences begin anew, and it has to say its own words. */
-export function forgetBeats(state: HealthState, node: string): void {
+/**
+ * Resets what is known about a peer when a new daemon takes over its name. The new daemon's sequence numbers start
+ * again, and it must send its own reports.
+ */
+export function resetPeerHeartbeatState(state: HealthState, node: string): void {
   const peer = state.peers[node];
   if (peer === undefined) return;
-  peer.seen = seenNone();
+  peer.seen = emptyReplayWindow();
   peer.asksReroute = false;
   peer.nics = [];
   peer.targetAt = {};
-  peer.clock = startClock();
+  peer.clock = initialClockState();
   for (const key of peer.paths) {
     const path = state.paths[key]!;
-    path.seen = seenNone();
+    path.seen = emptyReplayWindow();
     path.heardAt = NEVER;
   }
 }
 
-/** A beat of it was admitted. */
-export function heardBeat(context: Context, peer: PeerState, left: boolean): void {
+/** Records that a heartbeat from the peer was accepted. */
+export function recordPeerHeartbeat(context: HealthContext, peer: PeerState, left: boolean): void {
   const { now } = context;
   peer.heardAt = now;
   peer.silentFrom = now;
-  if (left) become(context, peer, 'left', 'said-so');
-  else if (peer.health !== 'alive') become(context, peer, 'alive', 'heard');
+  if (left) setPeerHealth(context, peer, 'left', 'said-so');
+  else if (peer.health !== 'alive') setPeerHealth(context, peer, 'alive', 'heard');
 }
 
-/** What its silence says by now. */
-export function reviewSilence(context: Context, peer: PeerState): void {
-  // By the very moments that it asks to be woken at: a difference of times rounds otherwise than their sum.
+/** Marks the peer suspect or lost if it has been silent for long enough. */
+export function markSilentPeerSuspectOrLost(context: HealthContext, peer: PeerState): void {
+  // The timeouts below are compared with the exact deadline that the wake-up was scheduled for, rather than with the
+  // elapsed time, because floating-point subtraction rounds differently from addition.
   const { world, now } = context;
-  const isDue = (): boolean => now >= silenceDueAt(world, peer);
-  if (peer.health === 'alive' && isDue()) become(context, peer, 'suspect', 'silent');
-  if (peer.health === 'suspect' && isDue()) become(context, peer, 'lost', 'silent');
+  const isDue = (): boolean => now >= nextPeerSilenceTimeoutAt(world, peer);
+  if (peer.health === 'alive' && isDue()) setPeerHealth(context, peer, 'suspect', 'silent');
+  if (peer.health === 'suspect' && isDue()) setPeerHealth(context, peer, 'lost', 'silent');
 }
 
-/** When its silence says more than now. */
-export function silenceDueAt(world: World, { health, silentFrom }: PeerState): Ms {
+/** Returns the time at which continued silence will change the peer's health. */
+export function nextPeerSilenceTimeoutAt(world: NodeContext, { health, silentFrom }: PeerState): Ms {
   const { nodeTimeoutMs } = world.cluster.timing;
   if (health === 'alive') return silentFrom + nodeTimeoutMs / 2;
-  return health === 'suspect' ? silentFrom + nodeTimeoutMs : FAR;
+  return health === 'suspect' ? silentFrom + nodeTimeoutMs : FAR_FUTURE;
 }
 
-function become(context: Context, peer: PeerState, to: PeerHealth, cause: Cause): void {
+function setPeerHealth(context: HealthContext, peer: PeerState, to: PeerHealth, cause: Cause): void {
   const { now, out } = context;
   if (peer.health === to) return;
   const { node, health: from } = peer;
@@ -117,8 +122,11 @@ function become(context: Context, peer: PeerState, to: PeerHealth, cause: Cause)
   peer.health = to;
   peer.since = now;
   if (to === 'suspect') peer.dueAt = now;
-  if (to === 'lost' || to === 'left') forgetAlarm(context, peer);
+  if (to === 'lost' || to === 'left') clearClockRateAlarm(context, peer);
   const key = `node-lost ${node}`;
-  if (to === 'lost') raise(context, key, 'node-lost', `${node} is silent on all paths`, { peer: node });
-  else if (to !== 'suspect') clear(context, key, { peer: node });
+  if (to === 'lost')
+    raiseAlarm(context, key, 'node-lost', `${node} is offline: no heartbeats arrive from it on any network`, {
+      peer: node,
+    });
+  else if (to !== 'suspect') clearAlarm(context, key, { peer: node });
 }

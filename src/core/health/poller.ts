@@ -1,63 +1,70 @@
 /**
- * Light and full polling of one bridged net.
+ * Implements light and full polling of one bridged network.
  *
- *            missed · news · a peer asks · operator
+ *            missed frame · new sender · a peer asks · operator
  *   light ──────────────────────────────────────────▶ full
- *     ▲  poller: one group frame each `poll`            every NIC with carrier: a group frame each `poll`/4,
- *     │  others: an answer to the local poller          with all that it hears
+ *     ▲  poller: one multicast frame each `poll`        every NIC with carrier: a multicast frame each `poll`/4,
+ *     │  others: an answer to the local poller          listing the NICs that it receives
  *     └──────────────────────────────────────────────────┘
- *              nobody has been in doubt for a while
+ *              no node has suspected a fault for a while
  *
- * A NIC that does not hear the local poller cannot answer it; it polls by itself instead, so that both sides of a cut
- * trunk stay watched and a repaired NIC is noticed.
+ * A NIC that does not receive the local poller cannot answer it, so it sends its own polls instead. This keeps both
+ * sides of a cut trunk monitored and lets a repaired NIC be noticed.
  */
 import type { Cause } from '../cause.js';
-import { encodePoll, POLL_GROUP } from '../frame/poll.js';
-import type { Poll, PollKind } from '../frame/poll-content.js';
+import { encodePoll, POLL_MULTICAST_MAC } from '../wire/poll.js';
+import type { PollFrame, PollKind } from '../wire/poll-content.js';
 import type { Ms } from '../input.js';
-import { rowsOf } from './hearing.js';
-import { keyToAll, keyWord } from './keys.js';
-import { sessionsOf } from './session.js';
-import { carryingNics, NEVER, nicKey, type HealthState, type Context } from './state.js';
+import { buildConnectivityRows } from './connectivity.js';
+import { keyForMulticast, buildKeyReport } from './keys.js';
+import { listPeerSessionsForPollFrame } from './session.js';
+import { nicsWithCarrier, NEVER, nicKey, type HealthState, type HealthContext } from './state.js';
 import type { NetState, NicState } from './nic-state.js';
-import { probe, restartTargets } from './target.js';
-import { fullPollMs, graceMs } from './window.js';
+import { probePingTargets, capPingTargetMissCounts } from './target.js';
+import { fullPollIntervalMs, pollGraceMs } from './window.js';
 
-/** First healthy standby in file order, else the first primary that can; one without carrier cannot poll. */
-export function choosePoller(state: HealthState, net: NetState): string {
+/**
+ * Chooses the NIC that polls the network: the first healthy standby in configuration order, or else the first primary
+ * with carrier. A NIC without carrier cannot poll.
+ */
+export function choosePollingNic(state: HealthState, net: NetState): string {
   const nics = net.nics.map((name) => state.nics[name]!);
-  const isLit = (nic: NicState): boolean => nic.link === 'up';
+  const hasCarrier = (nic: NicState): boolean => nic.link === 'up';
   const isPrimary = (nic: NicState): boolean => nic.role === 'primary';
-  const healthy = nics.find((nic) => !isPrimary(nic) && isLit(nic) && nic.verdict.health === 'up');
-  const primary = nics.find((nic) => isPrimary(nic) && isLit(nic));
-  return (healthy ?? primary ?? nics.find(isLit) ?? nics[0]!).nic;
+  const healthy = nics.find((nic) => !isPrimary(nic) && hasCarrier(nic) && nic.verdict.health === 'up');
+  const primary = nics.find((nic) => isPrimary(nic) && hasCarrier(nic));
+  return (healthy ?? primary ?? nics.find(hasCarrier) ?? nics[0]!).nic;
 }
 
-/** Follows the verdicts. A new poller of a net under light polling polls at once, before anybody misses the old one. */
-export function followPoller(context: Context, net: NetState): void {
+/**
+ * Chooses again which NIC sends the network's periodic test frames, after a NIC's health has changed. During slow
+ * (light) polling a newly chosen NIC sends immediately, before any peer misses the frames of the old one.
+ */
+export function reselectPollingNic(context: HealthContext, net: NetState): void {
   const { world, state } = context;
-  const poller = choosePoller(state, net);
+  const poller = choosePollingNic(state, net);
   if (poller === net.poller) return;
   net.poller = poller;
   for (const name of net.nics) {
     const nic = state.nics[name]!;
     for (const other of net.nics) delete nic.expects[nicKey(world.self.name, other)];
   }
-  if (net.polling === 'light') send(context, net, state.nics[poller]!, 'poll');
+  if (net.polling === 'light') sendPollFrame(context, net, state.nics[poller]!, 'poll');
 }
 
-export function send(context: Context, net: NetState, nic: NicState, kind: PollKind): void {
+export function sendPollFrame(context: HealthContext, net: NetState, nic: NicState, kind: PollKind): void {
   const { world, state, now, out } = context;
   const observed = world.host[nic.nic];
   if (observed === undefined || nic.link !== 'up') return;
-  const destination = kind === 'answer' ? world.host[net.poller]?.mac : POLL_GROUP;
+  const destination = kind === 'answer' ? world.host[net.poller]?.mac : POLL_MULTICAST_MAC;
   if (destination === undefined) return;
   nic.sequence++;
   if (kind !== 'answer') nic.round = (nic.round + 1) % 2 ** 32;
-  // The own node knows all that already.
+  // Include the session list and the connectivity rows in a frame only if other nodes will receive it, because this
+  // node already has that information.
   const forPeers = kind !== 'answer' && net.members.length > net.nics.length;
-  const key = keyToAll(state);
-  const poll: Poll = {
+  const key = keyForMulticast(state);
+  const poll: PollFrame = {
     kind,
     asks: net.polling === 'full' && now < net.doubtUntil,
     poller: nic.nic === net.poller,
@@ -67,9 +74,9 @@ export function send(context: Context, net: NetState, nic: NicState, kind: PollK
     node: world.self.name,
     nic: nic.nic,
     net: net.name,
-    keys: keyWord(state, key),
-    sessions: forPeers ? sessionsOf(context, net) : [],
-    rows: forPeers ? rowsOf(context, net, nic) : [],
+    keys: buildKeyReport(state, key),
+    sessions: forPeers ? listPeerSessionsForPollFrame(context, net) : [],
+    rows: forPeers ? buildConnectivityRows(context, net, nic) : [],
   };
   const bytes = encodePoll(poll, world.cluster.name, destination, observed.mac, world.seal, key);
   nic.sent = {
@@ -79,32 +86,38 @@ export function send(context: Context, net: NetState, nic: NicState, kind: PollK
   out.push({ kind: 'send-frame', nic: nic.nic, bytes });
 }
 
-/** One due time of light polling. Returns whether a target missed its time. */
-export function pollLightly(context: Context, net: NetState): boolean {
+/**
+ * Sends one round of test frames at the normal, slow rate (light polling). Returns whether a ping target failed to
+ * answer in time.
+ */
+export function sendLightPolls(context: HealthContext, net: NetState): boolean {
   const { world, state, now } = context;
   const { pollMs } = world.cluster.timing;
   const pollerKey = nicKey(world.self.name, net.poller);
   let missed = false;
-  for (const nic of carryingNics(state, net)) {
+  for (const nic of nicsWithCarrier(state, net)) {
     const hearsPoller = now - (nic.hears[pollerKey]?.at ?? NEVER) < 1.5 * pollMs;
-    if (nic.nic === net.poller || !hearsPoller) send(context, net, nic, 'poll');
-    missed = probe(context, nic) || missed;
+    if (nic.nic === net.poller || !hearsPoller) sendPollFrame(context, net, nic, 'poll');
+    missed = probePingTargets(context, nic) || missed;
   }
   return missed;
 }
 
-/** One due time of full polling. */
-export function pollFully(context: Context, net: NetState): void {
+/** Sends one round of test frames from every NIC with carrier, as is done while a fault is suspected (full polling). */
+export function sendFullPolls(context: HealthContext, net: NetState): void {
   const { state } = context;
-  for (const nic of carryingNics(state, net)) {
-    send(context, net, nic, 'full');
-    probe(context, nic);
+  for (const nic of nicsWithCarrier(state, net)) {
+    sendPollFrame(context, net, nic, 'full');
+    probePingTargets(context, nic);
   }
 }
 
-/** Starts full polling, or prolongs it. `forMs`: how long this node itself will be in doubt, at least. */
-export function enterFull(
-  { world, state, now, out }: Context,
+/**
+ * Starts or extends the fast testing of all NICs on the network (full polling). `forMs` is the minimum time for which
+ * this node itself keeps it on.
+ */
+export function enterFullPolling(
+  { world, state, now, out }: HealthContext,
   net: NetState,
   forMs: Ms,
   cause: Cause,
@@ -114,38 +127,49 @@ export function enterFull(
   if (net.polling === 'full') return;
   net.polling = 'full';
   net.pollDueAt = now;
-  net.checkDueAt = now + fullPollMs(world) / 2;
+  net.checkDueAt = now + fullPollIntervalMs(world) / 2;
   for (const name of net.nics) {
     const nic = state.nics[name]!;
     nic.windowFrom = now;
     nic.expects = {};
-    restartTargets(nic);
+    capPingTargetMissCounts(nic);
   }
   const entry = { at: now, event: 'polling', net: net.name, from: 'light', to: 'full', cause, evidence } as const;
   out.push({ kind: 'journal', entry });
 }
 
-/** Own doubt: as long as the last one and twice as long where doubts follow each other closely, as on a lossy net. */
-export function doubt(context: Context, net: NetState, cause: Cause, evidence: Record<string, unknown>): void {
+/**
+ * Starts fast testing of all NICs (full polling) because this node suspects a fault. The duration doubles when
+ * suspicions follow each other closely, as on a lossy network.
+ */
+export function startFullPollingOnSuspicion(
+  context: HealthContext,
+  net: NetState,
+  cause: Cause,
+  evidence: Record<string, unknown>,
+): void {
   const { world, now } = context;
   const { pollMs } = world.cluster.timing;
   if (net.polling === 'light') {
     const close = now - net.leftFullAt < 50 * pollMs;
     net.holdMs = close ? Math.min(2 * net.holdMs, 50 * pollMs) : 2 * pollMs;
   }
-  enterFull(context, net, net.holdMs, cause, evidence);
+  enterFullPolling(context, net, net.holdMs, cause, evidence);
 }
 
-/** Back to light polling. From the pairs that work a next frame is expected. */
-export function leaveFull({ world, state, now, out }: Context, net: NetState): void {
+/**
+ * Returns from fast testing of all NICs to normal, slow polling, and expects a next test frame for each pair of NICs
+ * that currently works.
+ */
+export function leaveFullPolling({ world, state, now, out }: HealthContext, net: NetState): void {
   const { pollMs } = world.cluster.timing;
   net.polling = 'light';
   net.leftFullAt = now;
   net.pollDueAt = now;
-  const dueAt = now + pollMs + 2 * graceMs(world);
-  const recently = now - pollMs - graceMs(world);
+  const dueAt = now + pollMs + 2 * pollGraceMs(world);
+  const recently = now - pollMs - pollGraceMs(world);
   const pollerKey = nicKey(world.self.name, net.poller);
-  for (const nic of carryingNics(state, net)) {
+  for (const nic of nicsWithCarrier(state, net)) {
     for (const [key, heard] of Object.entries(nic.hears)) {
       const own = key.startsWith(`${world.self.name}/`);
       const counted = own ? nic.nic === net.poller || key === pollerKey : state.senders[key]?.poller === true;

@@ -1,19 +1,19 @@
-/** Each standby shows at all times whether it would work if it were needed, and if not, why. */
-import type { NodeNet } from '../config/cluster.js';
+/** Updates whether each standby NIC would work if it were needed now and, if not, the reasons. */
+import type { NodeNet } from '../../config/cluster.js';
 import type { NicObservation } from '../input.js';
-import type { World } from '../world.js';
-import { clear, raise } from '../journal.js';
+import type { NodeContext } from '../world.js';
+import { clearAlarm, raiseAlarm } from '../journal.js';
 import type { NetState, NicState } from './nic-state.js';
 import { isLinkLocal } from './target.js';
-import { describe } from './verdict.js';
-import type { Context } from './state.js';
+import { verdictLabel, describeNicHealth } from './verdict.js';
+import type { HealthContext } from './state.js';
 
-export function reviewReadiness(context: Context, net: NetState): void {
+export function updateStandbyNicReadiness(context: HealthContext, net: NetState): void {
   const { world, state, now, out } = context;
   for (const name of net.nics) {
     const nic = state.nics[name]!;
     if (nic.role === 'primary' || nic.link === 'unseen') continue;
-    const why = reasons(world, nic);
+    const why = notReadyReasons(world, nic);
     if (why.join() === nic.readiness.join()) continue;
     const from = describeReadiness(nic.readiness);
     nic.readiness = why;
@@ -22,8 +22,18 @@ export function reviewReadiness(context: Context, net: NetState): void {
     const cause = why.length === 0 ? 'ready' : 'unfit';
     out.push({ kind: 'journal', entry: { at: now, event: 'readiness', ...about, from, to, cause, evidence: { why } } });
     const key = `unfit ${name}`;
-    if (why.length === 0) clear(context, key, about);
-    else raise(context, key, 'standby-unfit', `standby ${name} is not fit: ${why.join(', ')}`, about);
+    const problems = why.map((it) =>
+      it === verdictLabel(nic.verdict) ? `it is ${describeNicHealth(nic.verdict)}` : it,
+    );
+    if (why.length === 0) clearAlarm(context, key, about);
+    else
+      raiseAlarm(
+        context,
+        key,
+        'standby-unfit',
+        `standby interface ${name} is not ready: ${problems.join('; ')}`,
+        about,
+      );
   }
 }
 
@@ -31,23 +41,36 @@ function describeReadiness(why: string[]): string {
   return why.length === 0 ? 'ready' : why.join(', ');
 }
 
-/** Of every net that it stands by for. */
-function reasons(world: World, nic: NicState): string[] {
+/** Returns the reasons why a standby is not ready, across all networks that it serves. */
+function notReadyReasons(world: NodeContext, nic: NicState): string[] {
   const { health, reason } = nic.verdict;
-  // A missed poll is a question; the answer comes within a window.
-  const why = health === 'up' || reason === 'missed' ? [] : [describe(nic.verdict)];
+  // One missed test frame does not make the standby unready, because the fast testing that follows decides within one
+  // measurement window whether the NIC has failed.
+  const why = health === 'up' || reason === 'missed' ? [] : [verdictLabel(nic.verdict)];
   const standby = world.host[nic.nic];
   if (standby === undefined) return why;
   const served = world.self.nets.filter((part) => part.standby.includes(nic.nic));
-  for (const part of served) why.push(...unlikeness(world, part, standby));
-  // What one net has there is no stranger to the others.
+  for (const part of served) why.push(...mismatchesWithPrimary(world, part, standby));
+  // An address is unexpected only if it belongs to none of the networks that the standby serves.
   const [first = [], ...rest] = served.map((part) => foreignAddresses(part, world.host[part.primary], standby));
-  const foreign = first.filter((address) => rest.every((each) => each.includes(address)));
-  if (foreign.length > 0) why.push(`carries ${foreign.join(', ')}`);
+  const foreign = first.filter(
+    (address) => rest.every((each) => each.includes(address)) && !isVirtualIp(world, address),
+  );
+  if (foreign.length > 0) why.push(`it has an unexpected address (${foreign.join(', ')})`);
   return [...new Set(why)];
 }
 
-function unlikeness(world: World, file: NodeNet, standby: NicObservation): string[] {
+/**
+ * Returns whether the address is a virtual IP. Those are not reported as unexpected on a standby NIC, because baton
+ * adds and removes them itself, and during a failback one stays there a moment longer than the node's own address.
+ */
+function isVirtualIp({ cluster }: NodeContext, address: string): boolean {
+  return cluster.packages.some(({ resources }) =>
+    resources.some((it) => it.kind === 'address' && it.address.address === address),
+  );
+}
+
+function mismatchesWithPrimary(world: NodeContext, file: NodeNet, standby: NicObservation): string[] {
   const why: string[] = [];
   const primary = world.host[file.primary];
   if (primary !== undefined) why.push(...differences(primary, standby));
@@ -58,10 +81,13 @@ function unlikeness(world: World, file: NodeNet, standby: NicObservation): strin
 
 function differences(primary: NicObservation, standby: NicObservation): string[] {
   const why: string[] = [];
-  if (standby.mtu !== primary.mtu) why.push(`MTU ${standby.mtu}, not ${primary.mtu}`);
-  if (standby.linkType !== primary.linkType) why.push(`link type ${standby.linkType}, not ${primary.linkType}`);
+  if (standby.mtu !== primary.mtu) why.push(`its MTU is ${standby.mtu} instead of ${primary.mtu}`);
+  if (standby.linkType !== primary.linkType)
+    why.push(`its link type is ${standby.linkType} instead of ${primary.linkType}`);
   if (standby.master !== primary.master)
-    why.push(standby.master === undefined ? `not in ${primary.master}` : `in ${standby.master}`);
+    why.push(
+      standby.master === undefined ? `it is not a member of ${primary.master}` : `it is a member of ${standby.master}`,
+    );
   return why;
 }
 
@@ -71,10 +97,13 @@ function withoutIpv6(standby: NicObservation): string[] {
   );
   if (off) return ['disable_ipv6 is set'];
   const linkLocal = standby.addresses.some(({ family, local }) => family === 6 && isLinkLocal(local));
-  return linkLocal ? [] : ['no link-local address'];
+  return linkLocal ? [] : ['it has no IPv6 link-local address'];
 }
 
-/** The net's own addresses may be here because they were switched to it, learnt ones with them; then the primary has none. */
+/**
+ * Returns the standby's addresses that should not be there. After an interface failover it rightly has the network's
+ * configured and learned addresses, and the primary then has none.
+ */
 function foreignAddresses(file: NodeNet, primary: NicObservation | undefined, standby: NicObservation): string[] {
   const own = new Set(file.addresses.map(({ address }) => address));
   const global = (nic: NicObservation | undefined): string[] =>

@@ -1,41 +1,44 @@
-/** Which numbers of a rising sequence were seen, out of the 64 up to the highest (RFC 4303 section 3.4.3). */
-import type { Seen64 } from './peer-state.js';
+/** Implements an anti-replay window over the last 64 sequence numbers (RFC 4303 section 3.4.3). */
+import type { ReplayWindow } from './peer-state.js';
 
-export function seenNone(): Seen64 {
+export function emptyReplayWindow(): ReplayWindow {
   return { highest: 0, low: 0, high: 0 };
 }
 
-/** Seen, or too old to tell. Numbers begin at 1. */
-export function wasSeen(seen: Seen64, sequence: number): boolean {
-  if (sequence > seen.highest) return false;
-  const behind = seen.highest - sequence;
+/** Returns whether the sequence number was already received or is too old for the window. Sequence numbers start at 1. */
+export function isReplayed(replayWindow: ReplayWindow, sequence: number): boolean {
+  if (sequence > replayWindow.highest) return false;
+  const behind = replayWindow.highest - sequence;
   if (behind >= 64 || sequence < 1) return true;
-  return (((behind < 32 ? seen.low : seen.high) >>> (behind & 31)) & 1) === 1;
+  return (((behind < 32 ? replayWindow.low : replayWindow.high) >>> (behind & 31)) & 1) === 1;
 }
 
-/** What came before the first was sent to nobody who could tell, or to a run before: it is taken for seen. */
-export function markSeen(seen: Seen64, sequence: number): void {
-  if (seen.highest === 0) {
-    seen.highest = sequence;
-    seen.low = seen.high = 0xffffffff;
+/**
+ * Marks a sequence number as received. All numbers before the first one count as received too, because they may have
+ * been sent to an earlier run of this daemon.
+ */
+export function markReceived(replayWindow: ReplayWindow, sequence: number): void {
+  if (replayWindow.highest === 0) {
+    replayWindow.highest = sequence;
+    replayWindow.low = replayWindow.high = 0xffffffff;
     return;
   }
-  const ahead = sequence - seen.highest;
+  const ahead = sequence - replayWindow.highest;
   if (ahead <= 0) {
     const behind = -ahead;
-    if (behind < 32) seen.low = (seen.low | (1 << behind)) >>> 0;
-    else if (behind < 64) seen.high = (seen.high | (1 << (behind - 32))) >>> 0;
+    if (behind < 32) replayWindow.low = (replayWindow.low | (1 << behind)) >>> 0;
+    else if (behind < 64) replayWindow.high = (replayWindow.high | (1 << (behind - 32))) >>> 0;
     return;
   }
-  seen.highest = sequence;
+  replayWindow.highest = sequence;
   if (ahead >= 64) {
-    seen.high = 0;
-    seen.low = 1;
+    replayWindow.high = 0;
+    replayWindow.low = 1;
   } else if (ahead >= 32) {
-    seen.high = (seen.low << (ahead - 32)) >>> 0;
-    seen.low = 1;
+    replayWindow.high = (replayWindow.low << (ahead - 32)) >>> 0;
+    replayWindow.low = 1;
   } else {
-    seen.high = ((seen.high << ahead) | (seen.low >>> (32 - ahead))) >>> 0;
-    seen.low = ((seen.low << ahead) | 1) >>> 0;
+    replayWindow.high = ((replayWindow.high << ahead) | (replayWindow.low >>> (32 - ahead))) >>> 0;
+    replayWindow.low = ((replayWindow.low << ahead) | 1) >>> 0;
   }
 }

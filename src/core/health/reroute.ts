@@ -1,58 +1,68 @@
 /**
- * Over which paths the heartbeats to a peer go. While no private path to it was heard for 1.5 intervals they go over the
- * public ones too, at once and without a word; told only when it lasts. One end that does not hear is enough: it says so,
- * and both reroute, or the deaf one would hear the standing check alone and take the other for lost.
+ * Decides which paths carry the heartbeats to a peer. When all private paths have been silent for 1.5 intervals,
+ * heartbeats are immediately sent on the public paths too, and an alarm follows only if that persists. If only one end
+ * stops receiving, it tells the other and both reroute. Otherwise it would receive only the periodic checks and declare
+ * the peer lost.
  */
 import type { Cause } from '../cause.js';
 import type { Ms } from '../input.js';
-import type { World } from '../world.js';
-import { clear, raise } from '../journal.js';
+import type { NodeContext } from '../world.js';
+import { clearAlarm, raiseAlarm } from '../journal.js';
 import type { PeerState } from './peer-state.js';
-import type { Context, Moment } from './state.js';
+import type { HealthContext, HealthContextWithoutActions } from './state.js';
 
 const SILENT_INTERVALS = 1.5;
-const BACK_INTERVALS = 10;
-const TOLD_INTERVALS = 5;
+const RECOVERY_INTERVALS = 10;
+const ALARM_INTERVALS = 5;
 
-export function isRerouted(peer: PeerState): boolean {
+export function usesPublicHeartbeatFallback(peer: PeerState): boolean {
   return peer.hasPrivate && (peer.reroutedAt !== null || peer.asksReroute);
 }
 
-/** When its private paths have been silent for too long; only while they are not rerouted. */
-export function rerouteDueAt(world: World, peer: PeerState): Ms {
+/**
+ * Returns the time at which the peer's private paths will have been silent for too long. It applies only while
+ * heartbeats are not rerouted.
+ */
+export function publicHeartbeatFallbackDueAt(world: NodeContext, peer: PeerState): Ms {
   return peer.privateSilentFrom + SILENT_INTERVALS * world.cluster.timing.heartbeatMs;
 }
 
-/** A beat came over a private path. */
-export function heardPrivately(context: Context, peer: PeerState): void {
+/**
+ * Records a heartbeat on a private network path, and stops the fallback to the public networks once the private paths
+ * have been stable for long enough.
+ */
+export function recordHeartbeatOnPrivatePath(context: HealthContext, peer: PeerState): void {
   const { world, now } = context;
   const { heartbeatMs } = world.cluster.timing;
   if (now - peer.privateSilentFrom > SILENT_INTERVALS * heartbeatMs) peer.privateRunFrom = now;
   peer.privateSilentFrom = Math.max(peer.privateSilentFrom, now);
-  if (peer.reroutedAt === null || now - peer.privateRunFrom < BACK_INTERVALS * heartbeatMs) return;
+  if (peer.reroutedAt === null || now - peer.privateRunFrom < RECOVERY_INTERVALS * heartbeatMs) return;
   const forMs = now - peer.reroutedAt;
   peer.reroutedAt = null;
-  if (peer.rerouteTold) tell(context, peer, 'public', 'private', 'heard-again', { forMs });
+  if (peer.rerouteTold) logReroute(context, peer, 'public', 'private', 'heard-again', { forMs });
   peer.rerouteTold = false;
-  clear(context, alarmKey(peer), { peer: peer.node });
+  clearAlarm(context, alarmKey(peer), { peer: peer.node });
 }
 
-/** Returns whether it was rerouted just now: then a beat is due. */
-export function reviewReroute(context: Context, peer: PeerState): boolean {
+/**
+ * Starts sending heartbeats over the public networks if the private ones have been silent for too long. Returns whether
+ * that has just begun, in which case a heartbeat is due immediately.
+ */
+export function fallBackToPublicPathsIfDue(context: HealthContext, peer: PeerState): boolean {
   const { world, now } = context;
   if (!peer.hasPrivate) return false;
-  const begins = peer.reroutedAt === null && now >= rerouteDueAt(world, peer);
+  const begins = peer.reroutedAt === null && now >= publicHeartbeatFallbackDueAt(world, peer);
   if (begins) {
     peer.reroutedAt = now;
     peer.privateRunFrom = now;
-    forgetPublicSilence(context, peer);
+    resetPublicPathTimers(context, peer);
   }
-  reviewTelling(context, peer);
+  reviewAlarm(context, peer);
   return begins;
 }
 
-/** Until now its public paths owed a standing check only. */
-export function forgetPublicSilence({ state, now }: Moment, peer: PeerState): void {
+/** Restarts the timeouts of the peer's public paths, which until now only had to carry the infrequent periodic checks. */
+export function resetPublicPathTimers({ state, now }: HealthContextWithoutActions, peer: PeerState): void {
   for (const key of peer.paths) {
     const path = state.paths[key]!;
     if (path.kind !== 'public' || path.state !== 'up') continue;
@@ -61,24 +71,24 @@ export function forgetPublicSilence({ state, now }: Moment, peer: PeerState): vo
   }
 }
 
-function reviewTelling(context: Context, peer: PeerState): void {
+function reviewAlarm(context: HealthContext, peer: PeerState): void {
   const { world, now } = context;
-  if (peer.health !== 'alive') return clear(context, alarmKey(peer), { peer: peer.node });
+  if (peer.health !== 'alive') return clearAlarm(context, alarmKey(peer), { peer: peer.node });
   if (peer.reroutedAt === null) return;
   const forMs = now - Math.max(peer.privateSilentFrom, peer.since);
-  if (forMs < TOLD_INTERVALS * world.cluster.timing.heartbeatMs) return;
-  if (!peer.rerouteTold) tell(context, peer, 'private', 'public', 'silent', { forMs });
+  if (forMs < ALARM_INTERVALS * world.cluster.timing.heartbeatMs) return;
+  if (!peer.rerouteTold) logReroute(context, peer, 'private', 'public', 'silent', { forMs });
   peer.rerouteTold = true;
-  const text = `the private paths to ${peer.node} are silent, heartbeats go over the public net`;
-  raise(context, alarmKey(peer), 'rerouted', text, { peer: peer.node });
+  const text = `${peer.node} cannot be reached over any dedicated heartbeat link, so heartbeats now use the public network`;
+  raiseAlarm(context, alarmKey(peer), 'rerouted', text, { peer: peer.node });
 }
 
 function alarmKey(peer: PeerState): string {
   return `rerouted ${peer.node}`;
 }
 
-function tell(
-  { now, out }: Context,
+function logReroute(
+  { now, out }: HealthContext,
   { node }: PeerState,
   from: string,
   to: string,

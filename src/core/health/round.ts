@@ -1,54 +1,64 @@
 /**
- * Rounds of polling: what is due of each bridged net, its polls and the looks at what came of them.
+ * Runs the polling rounds of each bridged network, which send the due polls and evaluate the results.
  *
- *   light: a poll each `poll`; one that fails to come is a doubt
- *   full:  a poll each `poll`/4, half of that later a judgement over the window, until nobody is in doubt
+ *   light: one poll each `poll`; a missing frame starts full polling
+ *   full:  one poll each `poll`/4, with an evaluation of the window halfway between polls, until no node suspects a fault
  */
 import type { Ms } from '../input.js';
-import { netOf } from './bridged.js';
-import { reviewCabling } from './cabling.js';
-import { overdue, type Miss } from './expectation.js';
-import { endHold } from './flap.js';
-import { endWaits, judgeNet } from './judgement.js';
-import { pollLong } from './long-frame.js';
-import { lightPollMs, plan } from './phase.js';
-import { doubt, followPoller, leaveFull, pollFully, pollLightly } from './poller.js';
-import { reviewReadiness } from './readiness.js';
-import { FAR, type Context, type Moment } from './state.js';
+import { bridgedNetConfig } from './bridged.js';
+import { updateCablingAlarms } from './cabling.js';
+import { collectOverduePolls, type MissedPoll } from './expectation.js';
+import { expireNicFlapHoldDown } from './flap.js';
+import { markNicsUpAfterUpDelay, evaluateNicHealthOnNet } from './nic-evaluation.js';
+import { runMtuProbes } from './mtu-probe.js';
+import { lightPollIntervalMs, updatePollDeadlineForNet } from './poll-schedule.js';
+import {
+  startFullPollingOnSuspicion,
+  reselectPollingNic,
+  leaveFullPolling,
+  sendFullPolls,
+  sendLightPolls,
+} from './poller.js';
+import { updateStandbyNicReadiness } from './readiness.js';
+import { FAR_FUTURE, type HealthContext, type HealthContextWithoutActions } from './state.js';
 import type { NetState, NicState } from './nic-state.js';
-import { become } from './verdict.js';
-import { reviewWaysOut } from './way-out.js';
-import { fullPollMs, graceMs } from './window.js';
+import { setNicVerdict } from './verdict.js';
+import { updateDefaultRouteAlarms } from './default-route.js';
+import { fullPollIntervalMs, pollGraceMs } from './window.js';
 
-/** All that follows from a verdict. */
-export function verdictsChanged(context: Context, net: NetState): void {
+/** Updates everything that depends on the verdicts of the network's NICs. */
+export function handleNicHealthChange(context: HealthContext, net: NetState): void {
   const { state } = context;
-  followPoller(context, net);
-  reviewReadiness(context, net);
-  plan(state, net);
+  reselectPollingNic(context, net);
+  updateStandbyNicReadiness(context, net);
+  updatePollDeadlineForNet(state, net);
 }
 
-/** All nets of which something is due. */
-export function pollOn(context: Context): void {
+/** Runs the polls and evaluations that are due on any network. */
+export function runPollTimers(context: HealthContext): void {
   const { state, now } = context;
   if (now < state.dueAt) return;
-  state.dueAt = FAR;
+  state.dueAt = FAR_FUTURE;
   const next = nextLightPoll(context);
   for (const net of Object.values(state.nets)) {
     if (now >= Math.min(net.pollDueAt, net.checkDueAt)) {
       if (net.polling === 'light') wakeLight(context, net, next);
-      // Not else: a missed poll starts full polling in the same step.
+      // This is not an `else`, because a missed test frame can switch the network from slow (`light`) to fast (`full`)
+      // polling in the same step.
       if (net.polling === 'full') wakeFull(context, net);
     }
-    plan(state, net);
+    updatePollDeadlineForNet(state, net);
   }
-  reviewCabling(context);
-  reviewWaysOut(context);
+  updateCablingAlarms(context);
+  updateDefaultRouteAlarms(context);
 }
 
-/** When the next net is due that is not due now; FAR: none. */
-function nextLightPoll({ state, now }: Moment): Ms {
-  let next = FAR;
+/**
+ * Returns the earliest future time at which a network's routine test frame (light poll) is due, or `FAR_FUTURE` if
+ * there is none.
+ */
+function nextLightPoll({ state, now }: HealthContextWithoutActions): Ms {
+  let next = FAR_FUTURE;
   for (const name in state.nets) {
     const { polling, pollDueAt } = state.nets[name]!;
     if (polling === 'light' && pollDueAt > now && pollDueAt < next) next = pollDueAt;
@@ -56,71 +66,81 @@ function nextLightPoll({ state, now }: Moment): Ms {
   return next;
 }
 
-/** `next`: when another net is due. This one joins it, early rather than late, so that one wake-up serves all from then on. */
-function wakeLight(context: Context, net: NetState, next: Ms): void {
+/**
+ * Runs the due work of a network on which no fault is suspected (light polling). `next` is when another network's poll
+ * is due. This network brings its next poll forward to that time, so that a single wake-up serves both from then on.
+ */
+function wakeLight(context: HealthContext, net: NetState, next: Ms): void {
   const { world, now } = context;
-  const misses = now >= net.checkDueAt ? overdue(context, net) : [];
-  if (misses.length > 0) return missed(context, net, misses);
+  const misses = now >= net.checkDueAt ? collectOverduePolls(context, net) : [];
+  if (misses.length > 0) return handleMissedPolls(context, net, misses);
   if (now < net.pollDueAt) return;
-  net.pollDueAt = Math.min(next, nextDue(net.pollDueAt, lightPollMs(world), now));
-  if (pollLong(context, net)) verdictsChanged(context, net);
-  if (pollLightly(context, net)) {
-    doubt(context, net, 'target-missed', {});
+  net.pollDueAt = Math.min(next, nextDue(net.pollDueAt, lightPollIntervalMs(world), now));
+  if (runMtuProbes(context, net)) handleNicHealthChange(context, net);
+  if (sendLightPolls(context, net)) {
+    startFullPollingOnSuspicion(context, net, 'target-missed', {});
     return;
   }
-  lookAfter(context, net);
+  expireDelaysAndHolds(context, net);
 }
 
-/** A poll that was due did not come. Whoever hears nobody any more is suspect until a window of full polls is over. */
-function missed(context: Context, net: NetState, misses: Miss[]): void {
+/**
+ * Handles overdue test frames. A NIC that no longer receives anything is suspect until all NICs have been tested at the
+ * fast rate for one measurement window.
+ */
+function handleMissedPolls(context: HealthContext, net: NetState, misses: MissedPoll[]): void {
   const { world, state, now } = context;
-  const evidence = { missed: misses.map(({ nic, of }) => `${nic.key} has not heard ${of}`) };
-  doubt(context, net, 'missed', evidence);
+  const evidence = { missed: misses.map(({ nic, of }) => `${nic.key} received no poll frame from ${of}`) };
+  startFullPollingOnSuspicion(context, net, 'missed', evidence);
   const { pollMs } = world.cluster.timing;
-  const hearsNobody = (nic: NicState): boolean => now - nic.heardAnyAt >= pollMs + graceMs(world) / 2;
+  const receivesNothing = (nic: NicState): boolean => now - nic.heardAnyAt >= pollMs + pollGraceMs(world) / 2;
   for (const { nic, of } of misses) {
     const sibling = Object.values(state.nics).find(({ key }) => key === of);
-    // If it hears others, the silence is the other's.
-    const accused = hearsNobody(nic) ? nic : sibling;
-    if (accused === undefined || accused.link !== 'up' || accused.verdict.health !== 'up') continue;
-    const about = { ...evidence, heardAgoMs: now - accused.heardAnyAt };
-    become(context, netOf(world, net.name), accused, 'suspect', 'missed', 'missed', about);
+    // Suspect the receiving NIC if it receives nothing at all. If it still receives other senders, suspect the silent
+    // sender instead.
+    const suspect = receivesNothing(nic) ? nic : sibling;
+    if (suspect === undefined || suspect.link !== 'up' || suspect.verdict.health !== 'up') continue;
+    const about = { ...evidence, heardAgoMs: now - suspect.heardAnyAt };
+    setNicVerdict(context, bridgedNetConfig(world, net.name), suspect, 'suspect', 'missed', 'missed', about);
   }
 }
 
-function wakeFull(context: Context, net: NetState): void {
+function wakeFull(context: HealthContext, net: NetState): void {
   const { world, now, out } = context;
-  const fullMs = fullPollMs(world);
+  const fullMs = fullPollIntervalMs(world);
   if (now >= net.checkDueAt) {
     const before = out.length;
-    const restless = judgeNet(context, net);
-    if (restless) net.doubtUntil = Math.max(net.doubtUntil, now + (world.cluster.timing.pollMisses + 2) * fullMs);
-    if (out.length > before) verdictsChanged(context, net);
-    net.checkDueAt = FAR;
+    const isUnsettled = evaluateNicHealthOnNet(context, net);
+    if (isUnsettled) net.doubtUntil = Math.max(net.doubtUntil, now + (world.cluster.timing.pollMisses + 2) * fullMs);
+    if (out.length > before) handleNicHealthChange(context, net);
+    net.checkDueAt = FAR_FUTURE;
   }
   if (now < net.pollDueAt) return;
   if (now >= net.doubtUntil && now >= net.askedUntil) {
-    leaveFull(context, net);
+    leaveFullPolling(context, net);
     return;
   }
   net.pollDueAt = nextDue(net.pollDueAt, fullMs, now);
   net.checkDueAt = now + fullMs / 2;
-  pollFully(context, net);
-  if (pollLong(context, net)) verdictsChanged(context, net);
-  lookAfter(context, net);
+  sendFullPolls(context, net);
+  if (runMtuProbes(context, net)) handleNicHealthChange(context, net);
+  expireDelaysAndHolds(context, net);
 }
 
-/** Up delays and holds, at each poll of a net that has such. */
-function lookAfter(context: Context, net: NetState): void {
+/**
+ * Ends the up delays of recovered NICs, and the failback hold-downs of flapping NICs, once they have expired. It is
+ * called on every poll.
+ */
+function expireDelaysAndHolds(context: HealthContext, net: NetState): void {
   const { state } = context;
   for (const name of net.nics) {
     const nic = state.nics[name]!;
-    if (nic.downs.length > 0) endHold(context, nic);
+    if (nic.downs.length > 0) expireNicFlapHoldDown(context, nic);
   }
-  if (net.unsettled && endWaits(context, net)) verdictsChanged(context, net);
+  if (net.unsettled && markNicsUpAfterUpDelay(context, net)) handleNicHealthChange(context, net);
 }
 
-/** Keeps the phase, unless that moment has passed as well. */
+/** Returns the next due time. It keeps the phase of the schedule, unless that time has already passed too. */
 function nextDue(dueAt: Ms, everyMs: Ms, now: Ms): Ms {
   return dueAt + everyMs > now ? dueAt + everyMs : now + everyMs;
 }

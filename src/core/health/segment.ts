@@ -1,49 +1,52 @@
 /**
- * What this node's NICs hear, put together to segments: NICs that hear each other at layer 2, of whichever nets. From these it
- * is told what is plugged in wrongly.
+ * Groups NICs into layer 2 segments by which frames this node's NICs receive, regardless of their configured networks,
+ * and derives cabling errors from the segments.
  *
- *   left   beta/eth0 gamma/eth0 alpha/hb0     most nodes have their public NIC here: alpha/hb0 is in the wrong place
- *   heart  beta/hb0  gamma/hb0  alpha/eth0    and so is alpha/eth0, in the other's: the two are swapped
+ *   segment 1  beta/eth0 gamma/eth0 alpha/hb0     most nodes have their public NIC here, so alpha/hb0 is misplaced
+ *   segment 2  beta/hb0  gamma/hb0  alpha/eth0    alpha/eth0 is misplaced the other way, so the two are swapped
  *
- *   left   alpha/eth0 alpha/hb0 beta/eth0 beta/hb0     several nodes have both here: the nets are joined
+ *   segment 1  alpha/eth0 alpha/hb0 beta/eth0 beta/hb0     several nodes have both NICs here, so the networks are joined
  */
 import type { Ms } from '../input.js';
-import { carryingNics, nicKey, type Moment } from './state.js';
+import { nicsWithCarrier, nicKey, type HealthContextWithoutActions } from './state.js';
 import type { NetState, NicState, NicKey } from './nic-state.js';
-import { targetTestimony } from './target.js';
+import { pingTargetState } from './target.js';
 
-export interface Card {
+export interface SegmentNic {
   node: string;
   nic: string;
   net: string;
 }
 
-export interface Segment {
-  cards: Card[];
-  /** Nets of which a target answers there. */
+export interface Layer2Segment {
+  cards: SegmentNic[];
+  /** The networks whose ping targets answer on this segment. */
   answering: string[];
 }
 
-export type Finding =
+export type CablingFinding =
   | { kind: 'joined'; nets: [string, string] }
-  | { kind: 'swapped'; cards: [Card, Card] }
-  /** It is in the segment of net `lies`. */
-  | { kind: 'misplaced'; card: Card; lies: string }
-  /** Cards of two nets on one segment, and nothing tells which of them belong there; `crossed`: on two, the other way round. */
-  | { kind: 'undecided'; sides: [Card[], Card[]]; crossed: boolean };
+  | { kind: 'swapped'; cards: [SegmentNic, SegmentNic] }
+  /** The NIC is plugged into the segment of the network `lies` instead of its own. */
+  | { kind: 'misplaced'; card: SegmentNic; lies: string }
+  /**
+   * NICs of two networks share a segment, and nothing shows which of them belong there. `crossed` means that a second
+   * segment has the opposite mix.
+   */
+  | { kind: 'undecided'; sides: [SegmentNic[], SegmentNic[]]; crossed: boolean };
 
-/** As heard since `after`. */
-export function segmentsOf(context: Moment, after: Ms): Segment[] {
+/** Builds the layer 2 segments from the frames received after the time `after`. */
+export function buildLayer2Segments(context: HealthContextWithoutActions, after: Ms): Layer2Segment[] {
   const { state } = context;
-  let segments: Segment[] = [];
+  let segments: Layer2Segment[] = [];
   for (const net of Object.values(state.nets))
-    for (const nic of carryingNics(state, net)) {
-      const own = around(context, net, nic, after);
+    for (const nic of nicsWithCarrier(state, net)) {
+      const own = segmentAround(context, net, nic, after);
       const keys = own.cards.map(keyOf);
-      const touches = ({ cards }: Segment): boolean => cards.some((card) => keys.includes(keyOf(card)));
+      const touches = ({ cards }: Layer2Segment): boolean => cards.some((member) => keys.includes(keyOf(member)));
       const all = [own, ...segments.filter(touches)];
       const cards = Object.values(
-        Object.fromEntries(all.flatMap((one) => one.cards).map((card) => [keyOf(card), card])),
+        Object.fromEntries(all.flatMap((one) => one.cards).map((member) => [keyOf(member), member])),
       );
       const answering = [...new Set(all.flatMap((one) => one.answering))];
       segments = [...segments.filter((one) => !touches(one)), { cards, answering }];
@@ -51,51 +54,51 @@ export function segmentsOf(context: Moment, after: Ms): Segment[] {
   return segments;
 }
 
-const keyOf = ({ node, nic }: Card): NicKey => nicKey(node, nic);
+const keyOf = ({ node, nic }: SegmentNic): NicKey => nicKey(node, nic);
 
-/** That NIC and all that it hears. */
-function around(context: Moment, net: NetState, nic: NicState, after: Ms): Segment {
+/** Returns the segment that consists of the NIC and all NICs that it receives. */
+function segmentAround(context: HealthContextWithoutActions, net: NetState, nic: NicState, after: Ms): Layer2Segment {
   const { state } = context;
-  const sightings = Object.values(state.cabling).filter((one) => one.nic === nic.nic && one.at > after);
+  const foreignPolls = Object.values(state.cabling).filter((one) => one.nic === nic.nic && one.at > after);
   const heard = Object.keys(nic.hears).filter((key) => nic.hears[key]!.at > after);
-  const answers = targetTestimony(context, net, nic) === 'answers';
+  const answers = pingTargetState(context, net, nic) === 'answers';
   return {
     cards: [
-      ...[nic.key, ...heard].map((key) => cardOf(key, net.name)),
-      ...sightings.map(({ from, fromNet }) => cardOf(from, fromNet)),
+      ...[nic.key, ...heard].map((key) => toSegmentNic(key, net.name)),
+      ...foreignPolls.map(({ from, fromNet }) => toSegmentNic(from, fromNet)),
     ],
     answering: [
       ...(answers ? [net.name] : []),
-      ...sightings.filter((one) => one.answers).map(({ fromNet }) => fromNet),
+      ...foreignPolls.filter((one) => one.answers).map(({ fromNet }) => fromNet),
     ],
   };
 }
 
-function cardOf(key: NicKey, net: string): Card {
+function toSegmentNic(key: NicKey, net: string): SegmentNic {
   const slash = key.indexOf('/');
   return { node: key.slice(0, slash), nic: key.slice(slash + 1), net };
 }
 
-export function findingsIn(segments: readonly Segment[]): Finding[] {
-  const findings: Finding[] = [];
-  const apart: Segment[] = [];
-  const undecided: [Card[], Card[]][] = [];
+export function findCablingErrors(segments: readonly Layer2Segment[]): CablingFinding[] {
+  const findings: CablingFinding[] = [];
+  const apart: Layer2Segment[] = [];
+  const undecided: [SegmentNic[], SegmentNic[]][] = [];
   for (const segment of segments) {
     const joined = joinedNets(segment);
     if (joined === null) apart.push(segment);
     else findings.push({ kind: 'joined', nets: joined });
   }
   const nets = netsOfSegments(apart);
-  const misplaced: { card: Card; lies: string }[] = [];
+  const misplaced: { card: SegmentNic; lies: string }[] = [];
   for (const segment of apart) {
     const lies = nets.get(segment);
     if (lies !== undefined)
-      misplaced.push(...segment.cards.filter(({ net }) => net !== lies).map((card) => ({ card, lies })));
+      misplaced.push(...segment.cards.filter(({ net }) => net !== lies).map((member) => ({ card: member, lies })));
     else undecided.push(sidesOf(segment));
   }
   while (undecided.length > 0) {
     const [one, other] = undecided.shift()!;
-    const at = undecided.findIndex(([third, fourth]) => areOfSame(one, fourth) && areOfSame(other, third));
+    const at = undecided.findIndex(([third, fourth]) => areOnSameNodes(one, fourth) && areOnSameNodes(other, third));
     const [third, fourth] = at === -1 ? [[], []] : undecided.splice(at, 1)[0]!;
     findings.push({
       kind: 'undecided',
@@ -117,14 +120,17 @@ export function findingsIn(segments: readonly Segment[]): Finding[] {
   return findings;
 }
 
-function nodesOn({ cards }: Segment, of?: string): Set<string> {
+function nodesOn({ cards }: Layer2Segment, of?: string): Set<string> {
   return new Set(cards.filter(({ net }) => of === undefined || net === of).map(({ node }) => node));
 }
 
-const netsOn = ({ cards }: Segment): string[] => [...new Set(cards.map(({ net }) => net))].sort();
+const netsOn = ({ cards }: Layer2Segment): string[] => [...new Set(cards.map(({ net }) => net))].sort();
 
-/** One node with cards of both has plugged one in wrongly; where it is two, or nobody else is there, the nets are joined. */
-function joinedNets(segment: Segment): [string, string] | null {
+/**
+ * Returns two networks that are joined on this segment, or null. One node with NICs of both networks indicates a
+ * misplaced cable. The networks count as joined if two nodes have both, or if only one node is on the segment.
+ */
+function joinedNets(segment: Layer2Segment): [string, string] | null {
   const nets = netsOn(segment);
   const enough = Math.min(2, nodesOn(segment).size);
   for (const [i, one] of nets.entries())
@@ -136,11 +142,11 @@ function joinedNets(segment: Segment): [string, string] | null {
 }
 
 /**
- * Which net a segment belongs to: the one whose target answers there, else the one that most nodes have there, else the one that is
- * left when all others have theirs.
+ * Determines the network of each segment. It is the network whose ping target answers there, or else the one that most
+ * nodes have there, or else the one that is left after the other segments are assigned.
  */
-function netsOfSegments(segments: readonly Segment[]): Map<Segment, string> {
-  const nets = new Map<Segment, string>();
+function netsOfSegments(segments: readonly Layer2Segment[]): Map<Layer2Segment, string> {
+  const nets = new Map<Layer2Segment, string>();
   for (const segment of segments) {
     const sole = segment.answering.length === 1 ? segment.answering : mostNodes(segment, netsOn(segment));
     if (sole.length === 1) nets.set(segment, sole[0]!);
@@ -154,17 +160,17 @@ function netsOfSegments(segments: readonly Segment[]): Map<Segment, string> {
   return nets;
 }
 
-function mostNodes(segment: Segment, nets: readonly string[]): string[] {
+function mostNodes(segment: Layer2Segment, nets: readonly string[]): string[] {
   const most = Math.max(...nets.map((net) => nodesOn(segment, net).size));
   return nets.filter((net) => nodesOn(segment, net).size === most);
 }
 
-function sidesOf(segment: Segment): [Card[], Card[]] {
+function sidesOf(segment: Layer2Segment): [SegmentNic[], SegmentNic[]] {
   const [one] = netsOn(segment);
   return [segment.cards.filter(({ net }) => net === one), segment.cards.filter(({ net }) => net !== one)];
 }
 
-function areOfSame(some: readonly Card[], others: readonly Card[]): boolean {
-  const nodes = (cards: readonly Card[]): string => [...new Set(cards.map(({ node }) => node))].sort().join();
+function areOnSameNodes(some: readonly SegmentNic[], others: readonly SegmentNic[]): boolean {
+  const nodes = (cards: readonly SegmentNic[]): string => [...new Set(cards.map(({ node }) => node))].sort().join();
   return nodes(some) === nodes(others);
 }

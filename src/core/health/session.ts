@@ -1,33 +1,45 @@
 /**
- * Whose frames are worth listening to. A frame under a good seal may still be an old one played again, so
- * - a peer's incarnation counts only after a frame under it named our own present incarnation, which no recording from
- *   before our start can do;
- * - a present incarnation is replaced only by a message whose sender has heard something of ours that was sent after its claim
- *   was first seen: what a daemon that is gone left waiting for a MAC in its kernel may leave after its successor's first
- *   word, and what was recorded of it may be played again; both name us as well;
- * - a present incarnation is not replaced while it speaks. If it still does when its successor has come, the two are a machine and
- *   its copy: then the other counts only once the present one was silent for nodeTimeout, when all its leases are over. So one that
- *   was replaced may come back, by the same proof;
- * - under one incarnation the sequence of a sending NIC only rises.
+ * Decides which incarnation of each peer is accepted. An authentic message may still be a replay, so these rules apply:
+ * - A peer's incarnation is accepted only after one of its messages names this node's current incarnation, which no
+ *   message recorded before this daemon's start can do.
+ * - An accepted incarnation is replaced only by a sender that echoes something sent after its claim first arrived.
+ *   Naming this node is not enough: a dead daemon's messages may be replayed, or may leave its kernel's ARP queue after
+ *   its successor's first message.
+ * - An accepted incarnation is not replaced while it still sends. If it continues after its successor has appeared, the
+ *   two are a machine and its clone. The newcomer is then accepted only after the current one has been silent for
+ *   `nodeTimeout`, when all its leases have expired. A replaced incarnation may return with the same proof.
+ * - Within one incarnation, each sending NIC's sequence number only increases.
  */
-import type { Poll, Session } from '../frame/poll-content.js';
-import type { World } from '../world.js';
-import { markHeard } from './copy.js';
-import { forgetBeats } from './peer.js';
-import { NEVER, type HealthState, type Moment } from './state.js';
+import type { PollFrame, PollSession } from '../wire/poll-content.js';
+import type { NodeContext } from '../world.js';
+import { advanceReplaySequenceThreshold } from './cloned-node.js';
+import { resetPeerHeartbeatState } from './peer.js';
+import { NEVER, type HealthState, type HealthContextWithoutActions } from './state.js';
 import type { PeerSession } from './peer-state.js';
 import type { NetState, NicState, NicKey } from './nic-state.js';
 
-/** Each replaced incarnation is one restart of a peer's daemon. */
+/**
+ * The number of a peer's earlier daemon instances (incarnations) that are remembered, so that their replayed messages
+ * are recognized. Each restart of the peer's daemon adds one.
+ */
 const RETIRED_MAX = 1000;
-/** One that lives says something within so many heartbeats; a daemon that starts takes longer. */
-const SPEAKS_WITHIN = 1.5;
+/** A live daemon sends something within this many heartbeat intervals, while a restart takes longer. */
+const LIVE_WITHIN_INTERVALS = 1.5;
 
-export type Refused = 'retired' | 'unproven' | 'copied';
-export type SessionDrop = 'poll-loop' | 'poll-foreign-incarnation' | 'poll-stale' | `poll-${Refused}`;
+export type SessionRejection = 'retired' | 'unproven' | 'copied';
+export type PollSessionDropReason =
+  'poll-loop' | 'poll-foreign-incarnation' | 'poll-stale' | `poll-${SessionRejection}`;
 
-/** Null: the sender is who it says it is, now. */
-export function admit(context: Moment, nic: NicState, key: NicKey, poll: Poll): SessionDrop | null {
+/**
+ * Checks that a NIC test frame is not a replay, and comes from the daemon instance that this node has accepted for the
+ * sender. Returns the reason to drop it, or null.
+ */
+export function admitPollFrame(
+  context: HealthContextWithoutActions,
+  nic: NicState,
+  key: NicKey,
+  poll: PollFrame,
+): PollSessionDropReason | null {
   const { world, state, now } = context;
   if (poll.node === world.self.name) {
     if (poll.incarnation !== world.incarnation) return 'poll-foreign-incarnation';
@@ -43,41 +55,49 @@ export function admit(context: Moment, nic: NicState, key: NicKey, poll: Poll): 
   const session = state.sessions[poll.node]!;
   session.heard = Math.max(session.heard, poll.sequence);
   session.wordAt = now;
-  // The first that counts names us: what does not may be played back, of before our start, and an earlier run has heard more.
-  if (session.mark > 0 || poll.sessions.some((it) => namesUs(world, it))) markHeard(context, session);
+  // Begin tracking the sequence number that separates replays from live frames only with a frame that names this daemon
+  // instance. Any other frame may be a replay from before this daemon started, and its number would be too low.
+  if (session.mark > 0 || poll.sessions.some((it) => namesUs(world, it)))
+    advanceReplaySequenceThreshold(context, session);
   return null;
 }
 
-function admitFrame(context: Moment, poll: Poll): Refused | null {
+function admitFrame(context: HealthContextWithoutActions, poll: PollFrame): SessionRejection | null {
   const { world, state } = context;
   const { node, incarnation, sequence, sessions } = poll;
   const ours = sessions.find((it) => namesUs(world, it));
-  const proof: Proof = { namesUs: ours !== undefined, echoed: ours?.heard ?? 0, by: 'frame' };
-  const refused = admitSession(context, node, incarnation, proof);
+  const proof: LivenessProof = { namesUs: ours !== undefined, echoed: ours?.heard ?? 0, by: 'frame' };
+  const refused = admitPeerIncarnation(context, node, incarnation, proof);
   const session = state.sessions[node]!;
   if (refused === 'unproven') session.claimedHeard = Math.max(session.claimedHeard, sequence);
   return refused;
 }
 
-function namesUs({ self, incarnation }: World, session: Session): boolean {
+function namesUs({ self, incarnation }: NodeContext, session: PollSession): boolean {
   return session.node === self.name && session.incarnation === incarnation;
 }
 
-/** What a message under a good seal says for its sender. */
-export interface Proof {
-  /** It named our present incarnation. */
+/** The evidence in an authentic message that its sender is live and that the message is not a replay. */
+export interface LivenessProof {
+  /**
+   * Whether the message contains the ID of this node's current daemon instance, which a message recorded before its
+   * start cannot.
+   */
   namesUs: boolean;
-  /** The highest sequence of ours that its sender has heard, in beats or in frames. */
+  /**
+   * The highest of this node's sequence numbers that the sender has received, in heartbeats or in poll frames according
+   * to `by`.
+   */
   echoed: number;
   by: 'beat' | 'frame';
 }
 
-export function admitSession(
-  { world, state, now }: Moment,
+export function admitPeerIncarnation(
+  { world, state, now }: HealthContextWithoutActions,
   node: string,
   incarnation: string,
-  proof: Proof,
-): Refused | null {
+  proof: LivenessProof,
+): SessionRejection | null {
   const session = (state.sessions[node] ??= newSession());
   const { accepted, retired } = session;
   if (accepted === incarnation) {
@@ -85,7 +105,7 @@ export function admitSession(
     return null;
   }
   const isBack = retired.includes(incarnation);
-  if (isBack && !livesOn(state, node, proof)) return 'retired';
+  if (isBack && !isReplacedPeerDaemonStillAlive(state, node, proof)) return 'retired';
   if (!isBack && session.claimed !== incarnation) {
     session.claimed = incarnation;
     session.claimedHeard = 0;
@@ -96,25 +116,28 @@ export function admitSession(
   if (accepted !== '' && state.peers[node]?.health !== 'left') {
     const { heartbeatMs, nodeTimeoutMs } = world.cluster.timing;
     const isCopied = isBack || session.livesBeside;
-    if (now - session.wordAt < (isCopied ? nodeTimeoutMs : SPEAKS_WITHIN * heartbeatMs))
+    if (now - session.wordAt < (isCopied ? nodeTimeoutMs : LIVE_WITHIN_INTERVALS * heartbeatMs))
       return isCopied ? 'copied' : 'unproven';
   }
   replace(state, node, session, incarnation, isBack);
   return null;
 }
 
-/** Of a replaced incarnation: has it heard what was sent since? */
-export function livesOn({ sessions }: HealthState, node: string, proof: Proof): boolean {
+/**
+ * Returns whether a peer's old daemon instance has received something that was sent after a new instance replaced it,
+ * which proves that it is still running.
+ */
+export function isReplacedPeerDaemonStillAlive({ sessions }: HealthState, node: string, proof: LivenessProof): boolean {
   return isLater(proof, sessions[node]!.acceptedFrom);
 }
 
-/** Has its sender heard something of ours that was sent after that? */
-function isLater({ namesUs, echoed, by }: Proof, from: PeerSession['claimedFrom']): boolean {
+/** Returns whether the sender has received a message that this node sent after the sequence numbers in `from`. */
+function isLater({ namesUs, echoed, by }: LivenessProof, from: PeerSession['claimedFrom']): boolean {
   return namesUs && echoed > from[by];
 }
 
 function sentSoFar(state: HealthState, node: string): PeerSession['claimedFrom'] {
-  return { beat: state.peers[node]?.sequence ?? 0, frame: levelSequences(state) };
+  return { beat: state.peers[node]?.sequence ?? 0, frame: raiseNicSequenceNumbersToMax(state) };
 }
 
 function replace(state: HealthState, node: string, session: PeerSession, by: string, isBack: boolean): void {
@@ -139,21 +162,24 @@ export function newSession(): PeerSession {
   };
 }
 
-/** From now on any frame has a higher sequence than all before, whichever NIC sends it. Returns the highest so far. */
-export function levelSequences({ nics }: HealthState): number {
+/**
+ * Raises every local NIC's sequence number to the highest of them, and returns it. Any later frame from any NIC then
+ * has a higher number than all earlier frames.
+ */
+export function raiseNicSequenceNumbersToMax({ nics }: HealthState): number {
   const all = Object.values(nics);
   const highest = Math.max(0, ...all.map(({ sequence }) => sequence));
   for (const nic of all) nic.sequence = highest;
   return highest;
 }
 
-export function isRetired(state: HealthState, node: string, incarnation: string): boolean {
+export function isReplacedPeerIncarnation(state: HealthState, node: string, incarnation: string): boolean {
   return state.sessions[node]?.retired.includes(incarnation) === true;
 }
 
-/** What was known of its NICs came from a daemon that is gone, as did its sequences. */
+/** Discards the peer's NIC reports and sequence numbers, because they came from a daemon that is gone. */
 function forgetPeer(state: HealthState, node: string): void {
-  forgetBeats(state, node);
+  resetPeerHeartbeatState(state, node);
   const theirs = (key: string): boolean => key.startsWith(`${node}/`);
   for (const key of Object.keys(state.senders)) if (theirs(key)) delete state.senders[key];
   for (const net of Object.values(state.nets))
@@ -169,10 +195,16 @@ function forgetPeer(state: HealthState, node: string): void {
 }
 
 /**
- * The same frame reaches several of our NICs, so each keeps its own last sequence; what any of them knew a poll ago is
- * old on all, or a recording made on one could be played to another.
+ * Rejects a stale poll frame. The same frame reaches several local NICs, so each tracks its own last sequence number. A
+ * number that any of them had seen one poll interval ago is stale on all, or a frame recorded on one NIC could be
+ * replayed to another.
  */
-function admitSequence({ world, state, now }: Moment, nic: NicState, key: NicKey, poll: Poll): SessionDrop | null {
+function admitSequence(
+  { world, state, now }: HealthContextWithoutActions,
+  nic: NicState,
+  key: NicKey,
+  poll: PollFrame,
+): PollSessionDropReason | null {
   const sender = (state.senders[key] ??= { mark: 0, markedAt: now, settled: 0, poller: false, polls: false });
   if (poll.sequence <= (nic.hears[key]?.sequence ?? 0) || poll.sequence <= sender.settled) return 'poll-stale';
   if (poll.sequence > sender.mark && now - sender.markedAt >= world.cluster.timing.pollMs) {
@@ -183,12 +215,18 @@ function admitSequence({ world, state, now }: Moment, nic: NicState, key: NicKey
   return null;
 }
 
-/** What our frames on that net say: each peer with the incarnation that counts and the one that wants to. */
-export function sessionsOf({ world, state }: Moment, net: NetState): Session[] {
-  const sessions: Session[] = [];
+/**
+ * Builds the session list for this node's test frames on a network. For each peer, it names the verified daemon
+ * instance and any new one that has yet to prove that it is live.
+ */
+export function listPeerSessionsForPollFrame(
+  { world, state }: HealthContextWithoutActions,
+  net: NetState,
+): PollSession[] {
+  const sessions: PollSession[] = [];
   let last = world.self.name;
   for (const { node } of net.members) {
-    // Those of one node follow each other.
+    // The NICs of one node are adjacent in the list, so comparing with the previous entry skips duplicates.
     if (node === last || node === world.self.name) continue;
     last = node;
     const session = state.sessions[node];

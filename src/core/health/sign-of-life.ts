@@ -1,16 +1,20 @@
 /**
- * A node whose heartbeats do not come in, but whose polling frames do: it lives. Frames lie below IP, where no firewall of UDP
- * ports looks. What it does nobody can tell by them, only that it is there.
+ * Detects a node whose poll frames arrive although its heartbeats do not, which shows that it is alive. Poll frames
+ * travel below IP, so a UDP firewall does not block them. They prove only that the node is running, not what it is
+ * doing.
  */
 import type { Ms } from '../input.js';
-import type { World } from '../world.js';
-import { clear, raise } from '../journal.js';
-import { bridgedNet } from './bridged.js';
-import { NEVER, type HealthState, type Context, type Moment } from './state.js';
+import type { NodeContext } from '../world.js';
+import { clearAlarm, raiseAlarm } from '../journal.js';
+import { bridgedNetName } from './bridged.js';
+import { NEVER, type HealthState, type HealthContext, type HealthContextWithoutActions } from './state.js';
 import type { PeerState } from './peer-state.js';
 
-/** When a polling frame of that node last came in; NEVER: none has. `nets`: names of bridged nets, where not all count. */
-function frameAt({ nics }: HealthState, node: string, nets?: readonly string[]): Ms {
+/**
+ * Returns the time of the last poll frame from that node, or `NEVER`. If `nets` is given, only those bridged networks
+ * count.
+ */
+function lastFrameAt({ nics }: HealthState, node: string, nets?: readonly string[]): Ms {
   let last = NEVER;
   for (const name in nics) {
     const { hears, net } = nics[name]!;
@@ -20,43 +24,59 @@ function frameAt({ nics }: HealthState, node: string, nets?: readonly string[]):
   return last;
 }
 
-/** Do its frames still come, so long after the last heartbeat? Of a node that died both end together. */
-function outlives(context: Moment, frame: Ms, { heardAt, otherFileAt, silentFrom }: PeerState, byMs: Ms): boolean {
+/**
+ * Returns whether the peer's poll frames still arrive more than `byMs` after its last heartbeat. When a node dies, both
+ * stop together.
+ */
+function framesOutlastHeartbeats(
+  context: HealthContextWithoutActions,
+  frame: Ms,
+  { heardAt, otherFileAt, silentFrom }: PeerState,
+  byMs: Ms,
+): boolean {
   return frame - Math.max(heardAt, otherFileAt, silentFrom) > byMs && isFresh(context, frame);
 }
 
-function isFresh({ world, now }: Moment, frame: Ms): boolean {
+function isFresh({ world, now }: HealthContextWithoutActions, frame: Ms): boolean {
   const {
     cluster: { timing },
   } = world;
   return now - frame <= timing.nodeTimeoutMs + 2 * timing.pollMs;
 }
 
-/** Do its polling frames come in on that net? Heartbeats that do not are kept out by something that looks at IP. */
-export function hearsFrames(context: Moment, node: string, net: string): boolean {
+/**
+ * Returns whether the node's poll frames arrive on that network. If they do and its heartbeats do not, something
+ * filters IP traffic.
+ */
+export function receivesPollFrames(context: HealthContextWithoutActions, node: string, net: string): boolean {
   const { world, state } = context;
-  return isFresh(context, frameAt(state, node, [bridgedNet(world, net)]));
+  return isFresh(context, lastFrameAt(state, node, [bridgedNetName(world, net)]));
 }
 
-/** Is that node there, though no heartbeat of it is heard? */
-export function livesUnheard(world: World, state: HealthState, node: string, now: Ms): boolean {
+/** Returns whether the node's poll frames show that it is alive although none of its heartbeats arrive. */
+export function isAliveWithoutHeartbeats(world: NodeContext, state: HealthState, node: string, now: Ms): boolean {
   const peer = state.peers[node];
   if (peer === undefined || peer.health === 'alive' || peer.health === 'left') return false;
-  // By more than a lost heartbeat; and before the node counts as lost, or two would serve for a moment.
+  // The node counts as alive if its test frames continue for two heartbeat intervals after its last heartbeat. That
+  // margin must exceed one lost heartbeat, but must end before the node counts as lost, or two nodes would briefly
+  // serve at once.
   const context = { world, state, now };
-  return outlives(context, frameAt(state, node), peer, 2 * world.cluster.timing.heartbeatMs);
+  return framesOutlastHeartbeats(context, lastFrameAt(state, node), peer, 2 * world.cluster.timing.heartbeatMs);
 }
 
-/** Does no target answer there, as its frames say? */
-export function seesNoTarget({ nets }: HealthState, node: string): boolean {
-  const said = Object.values(nets).flatMap(({ reports }) =>
+/** Returns whether the node's poll frames report that no ping target answers it. */
+export function peerReachesNoTarget({ nets }: HealthState, node: string): boolean {
+  const reported = Object.values(nets).flatMap(({ reports }) =>
     Object.keys(reports).flatMap((key) => (key.startsWith(`${node}/`) ? [reports[key]!.target] : [])),
   );
-  return said.includes('silent') && !said.includes('answers');
+  return reported.includes('silent') && !reported.includes('answers');
 }
 
-/** On a net where heartbeats should come, too, something keeps them out. */
-export function reviewPort(context: Context, peer: PeerState): void {
+/**
+ * Raises an alarm if a peer's poll frames arrive on a heartbeat network but its heartbeats do not, which means that
+ * something blocks them.
+ */
+export function updateBlockedHeartbeatAlarm(context: HealthContext, peer: PeerState): void {
   const { world, state, now } = context;
   const { node, health } = peer;
   const key = `heartbeats-blocked ${node}`;
@@ -64,18 +84,18 @@ export function reviewPort(context: Context, peer: PeerState): void {
   const nets = isThere
     ? []
     : peer.paths.flatMap((path) =>
-        state.paths[path]!.kind === 'serial' ? [] : [bridgedNet(world, state.paths[path]!.net)],
+        state.paths[path]!.kind === 'serial' ? [] : [bridgedNetName(world, state.paths[path]!.net)],
       );
   const { nodeTimeoutMs } = world.cluster.timing;
-  if (nets.length === 0 || !outlives(context, frameAt(state, node, nets), peer, nodeTimeoutMs)) {
+  if (nets.length === 0 || !framesOutlastHeartbeats(context, lastFrameAt(state, node, nets), peer, nodeTimeoutMs)) {
     peer.onlyFramesFrom = null;
-    return clear(context, key, { peer: node });
+    return clearAlarm(context, key, { peer: node });
   }
-  // When a net is whole again the frames are there a moment before the heartbeats.
+  // Wait before raising the alarm, because poll frames arrive slightly before heartbeats when a network recovers.
   peer.onlyFramesFrom ??= now;
   if (now - peer.onlyFramesFrom < nodeTimeoutMs) return;
   const text =
-    `polling frames of ${node} come in, and none of its heartbeats: a firewall, here or there, does not let UDP port ` +
-    `${world.cluster.port} through, or its cluster file names another one`;
-  raise(context, key, 'heartbeats-blocked', text, { peer: node });
+    `${node} is running, because its poll frames arrive, but its heartbeats do not. Either a firewall on one of the nodes blocks UDP port ` +
+    `${world.cluster.port}, or ${node} is configured with a different port`;
+  raiseAlarm(context, key, 'heartbeats-blocked', text, { peer: node });
 }

@@ -1,101 +1,154 @@
-/** All that the health stage remembers, as plain data: of NICs and nets (`nic-state.ts`), of other nodes and the ways to them (`peer-state.ts`). */
-import type { HealthDrop } from '../cause.js';
+/**
+ * Defines the complete state of the health stage, as plain data. The parts about NICs and networks are in
+ * `nic-state.ts`, and those about peers and heartbeat paths in `peer-state.ts`. It includes the state of the package
+ * health checks.
+ */
+import type { HealthInputDropReason } from '../cause.js';
 import type { Action } from '../action.js';
-import type { World } from '../world.js';
+import type { NodeContext } from '../world.js';
 import type { Ms } from '../input.js';
-import type { Alarm, Decision } from '../status.js';
-import type { ChecksState } from './check-state.js';
-import type { KeyState, PathState, PeerSession, PeerState, SerialState } from './peer-state.js';
+import type { Alarm, DecisionExplanation } from '../status.js';
+import type { PackageCheckResult } from '../wire/check-report.js';
+import type { ClusterKeyRotationState, HeartbeatPathState, PeerSession, PeerState, SerialState } from './peer-state.js';
 import type { NetState, NicKey, NicState } from './nic-state.js';
 
-/** Long before everything: state must survive JSON, which knows no -Infinity. */
-export const NEVER: Ms = -1e15;
-/** Long after everything. */
-export const FAR: Ms = 1e15;
+/** The state of one health check on this node. */
+export interface HealthCheckState {
+  /** How many consecutive attempts were discarded because the daemon stalled. */
+  discarded?: number;
+  /** Whether the check passes. It is null until there are enough results. */
+  passes: boolean | null;
+  /** The number of consecutive results that contradict `passes`. */
+  row: number;
+  dueAt: Ms;
+  /** The ID of the attempt in progress, or null if none is running. */
+  asked: number | null;
+  /**
+   * Failures of a package's checks are numbered across the cluster. These fields hold the highest number known when the
+   * current attempt began (`begunWith`) and when the last successful attempt began (`succeededWith`).
+   */
+  begunWith: number;
+  succeededWith: number;
+  /** The cluster-wide sequence number that this check's last failure was given. */
+  failure: number;
+  /** The error message of the last failed attempt. */
+  text: string;
+}
 
-/** Of one sending NIC, whichever of our NICs heard it. */
-export interface Sender {
-  /** A sequence, and since when it is known. */
+export interface AllChecksState {
+  /** The state of each package's checks on this node, in configuration order. */
+  own: Record<string, HealthCheckState[]>;
+  /** The last result that each peer reported for each package, keyed like `beta/web`. */
+  told: Record<string, PackageCheckResult>;
+  /** For each package, the highest sequence number that any node is known to have given to a failure of its checks. */
+  failures: Record<string, number>;
+  asked: number;
+  dueAt: Ms;
+}
+
+/** A time far in the past, for events that never happened. The state must survive JSON, which has no -Infinity. */
+export const NEVER: Ms = -1e15;
+/** A time far in the future, for deadlines that are never reached. */
+export const FAR_FUTURE: Ms = 1e15;
+
+/** The state of one sending NIC, shared by all local NICs that receive its frames. */
+export interface PollSenderState {
+  /** A recent sequence number from the sender, and the time at which it was recorded. */
   mark: number;
   markedAt: Ms;
-  /** Frames up to this sequence are old news on every NIC. */
+  /** Frames up to this sequence number are stale on every local NIC. */
   settled: number;
-  /** It is its node's poller. */
+  /** Whether the sender is the NIC that sends its node's periodic test frames on this network. */
   poller: boolean;
-  /** Its last frame was a light poll, so the next one is due. */
+  /** Whether the sender's last frame was a periodic test frame at the normal, slow rate, so that another is expected. */
   polls: boolean;
 }
 
-export interface Sighting {
+export interface PollFromOtherNetworkRecord {
   at: Ms;
   nic: string;
   net: string;
   from: NicKey;
   fromNet: string;
-  /** A target of its net answers there, as it says. */
+  /** Whether the sender reports that a ping target of its network answers it. */
   answers: boolean;
 }
 
 export interface HealthState {
-  keys: KeyState;
+  keys: ClusterKeyRotationState;
   peers: Record<string, PeerState>;
-  /** `beta/hb0` → the path to beta over net hb0. */
-  paths: Record<string, PathState>;
+  /** The heartbeat paths by peer and network. For example, `beta/hb0` is the path to beta over the network hb0. */
+  paths: Record<string, HeartbeatPathState>;
   serial: SerialState;
-  checks: ChecksState;
-  /** What every beat says besides what this stage says: one character a byte. */
+  checks: AllChecksState;
+  /** The message parts that other stages attach to every heartbeat, stored as text with one character per byte. */
   words: { kind: number; text: string }[];
-  /** Node → the sequence of beats to it when the cluster file last changed. Absent: it has not. */
+  /**
+   * Each peer's heartbeat sequence number at the last configuration change. It is absent if the configuration has not
+   * changed.
+   */
   sequences?: Record<string, number>;
-  /** A clean stop is under way. */
+  /** Whether a clean stop is in progress. */
   stopping: boolean;
-  /** Every beat says that this node stops on purpose. */
+  /** Whether every heartbeat announces that this node is stopping on purpose. */
   leaving: boolean;
   beatDueAt: Ms;
   otherClusterAt: Ms;
   dropped: Record<string, number>;
   nets: Record<string, NetState>;
   nics: Record<string, NicState>;
-  /** Every NIC of the cluster file → its net. */
+  /**
+   * Maps every configured NIC in the cluster to its bridged network, which is the group of networks that share its
+   * layer 2 segment.
+   */
   netOf: Record<NicKey, string>;
-  /** NIC of another node → MAC under which it last polled. */
+  /** The MAC address from which each NIC of another node last polled. */
   macs: Record<NicKey, string>;
   sessions: Record<string, PeerSession>;
-  /** Another machine of this node's name that lives. */
+  /** The live clone that uses this node's name, or null if there is none. */
   double: { at: Ms; nic: string; mac: string; isSecond: boolean; defendedAt: Ms } | null;
   startedAt: Ms;
-  senders: Record<NicKey, Sender>;
-  cabling: Record<string, Sighting>;
-  /** While there are sightings: what is found wrong, since when it is the same, and when to look again. */
+  senders: Record<NicKey, PollSenderState>;
+  cabling: Record<string, PollFromOtherNetworkRecord>;
+  /**
+   * The current cabling errors, the time since which they have been unchanged, and the time of the next check. It is
+   * null while no test frames from the wrong network are recorded.
+   */
   miscabled: { found: string; since: Ms; lookAt: Ms } | null;
-  /** Family and table → the default routes there, since one was seen. */
-  waysOut: Record<string, WayOut>;
+  /**
+   * The state of the default routes, by address family and routing table. An entry exists once such a route has been
+   * seen.
+   */
+  waysOut: Record<string, DefaultRouteState>;
   alarms: Record<string, Alarm>;
-  /** The last verdicts, newest last. */
-  decisions: Decision[];
+  /** The most recent decisions, newest last. */
+  decisions: DecisionExplanation[];
   clusterTag: number;
   dueAt: Ms;
 }
 
-/** This stage at one moment, for whoever only looks. */
-export interface Moment {
-  readonly world: World;
+/** The health stage's context at one moment, for functions that emit no actions. */
+export interface HealthContextWithoutActions {
+  readonly world: NodeContext;
   readonly state: HealthState;
   readonly now: Ms;
 }
 
-/** One step of this stage: what it asks for is put into `out`. */
-export interface Context extends Moment {
+/** The context for one step of the health stage. Requested actions are appended to `out`. */
+export interface HealthContext extends HealthContextWithoutActions {
   readonly out: Action[];
 }
 
-export function drop(state: HealthState, reason: HealthDrop): void {
+export function countDroppedInput(state: HealthState, reason: HealthInputDropReason): void {
   state.dropped[reason] = (state.dropped[reason] ?? 0) + 1;
 }
 
 const keysByNode = new Map<string, Map<string, NicKey>>();
 
-/** The same text each time: one put together anew has to be looked up among all texts before it can serve as a key. */
+/**
+ * Returns the `node/nic` key of a NIC. The strings are cached, because a newly concatenated string must be interned
+ * before it can serve as a property key.
+ */
 export function nicKey(node: string, nic: string): NicKey {
   let keys = keysByNode.get(node);
   if (keys === undefined) keysByNode.set(node, (keys = new Map<string, NicKey>()));
@@ -104,19 +157,19 @@ export function nicKey(node: string, nic: string): NicKey {
   return key;
 }
 
-/** Own NICs of a net that have carrier. */
-export function carryingNics(state: HealthState, net: NetState): NicState[] {
-  const carrying: NicState[] = [];
+/** Returns the local NICs on a network that have carrier. */
+export function nicsWithCarrier(state: HealthState, net: NetState): NicState[] {
+  const withCarrier: NicState[] = [];
   for (const name of net.nics) {
     const nic = state.nics[name]!;
-    if (nic.link === 'up') carrying.push(nic);
+    if (nic.link === 'up') withCarrier.push(nic);
   }
-  return carrying;
+  return withCarrier;
 }
 
-export interface WayOut {
-  /** The routers, as last seen. */
+export interface DefaultRouteState {
+  /** The gateways of the default routes, as last observed. */
   via: string[];
-  /** Since when nobody is reached by it; null: somebody may be. */
+  /** The time since which the default routes have been missing or dead. It is null while they may work. */
   since: Ms | null;
 }

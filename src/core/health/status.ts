@@ -1,34 +1,42 @@
-/** This stage's part of the status document. */
-import { healthIn, reasonIn } from '../frame/nic-report.js';
+/** Builds the health stage's part of the node status. */
+import { unpackNicHealth, unpackNicHealthReason } from '../wire/nic-report.js';
 import type { Ms } from '../input.js';
-import type { Alarm, Decision, KeysStatus, NetStatus, NicStatus, PathStatus, PeerStatus } from '../status.js';
-import type { World } from '../world.js';
-import { bridgedNet } from './bridged.js';
-import { heardIn } from './hearing.js';
+import type {
+  Alarm,
+  DecisionExplanation,
+  ClusterKeysStatus,
+  NetStatus,
+  NicStatus,
+  HeartbeatPathStatus,
+  PeerStatus,
+} from '../status.js';
+import type { NodeContext } from '../world.js';
+import { bridgedNetName } from './bridged.js';
+import { receptionTimesInReport } from './connectivity.js';
 import { keysStatus } from './keys.js';
-import { nicNames } from './place.js';
-import { isRerouted } from './reroute.js';
-import { NEVER, type HealthState, type Moment } from './state.js';
-import type { PeerState, PathState } from './peer-state.js';
+import { configuredNicNames } from './nic-index.js';
+import { usesPublicHeartbeatFallback } from './reroute.js';
+import { NEVER, type HealthState, type HealthContextWithoutActions } from './state.js';
+import type { PeerState, HeartbeatPathState } from './peer-state.js';
 import type { NetState, NicState } from './nic-state.js';
-import { answers, isProbeBlocked } from './target.js';
-import { framesNeeded, fullPollMs, graceMs, netLoss } from './window.js';
+import { isTargetAnswering, areArpOrNdpProbesFiltered } from './target.js';
+import { missedFramesThreshold, fullPollIntervalMs, pollGraceMs, worstNetFrameLossRate } from './window.js';
 
 export type HealthNicStatus = Omit<NicStatus, 'carrying' | 'locked'>;
 export type HealthNetStatus = Pick<NetStatus, 'name' | 'polling' | 'hearing'>;
 
 export interface HealthStatus {
   alarms: Alarm[];
-  decisions: Decision[];
+  decisions: DecisionExplanation[];
   nics: HealthNicStatus[];
   nets: HealthNetStatus[];
   peers: PeerStatus[];
-  paths: PathStatus[];
+  paths: HeartbeatPathStatus[];
   dropped: Record<string, number>;
-  keys: KeysStatus;
+  keys: ClusterKeysStatus;
 }
 
-export function status(world: World, state: HealthState, now: Ms): HealthStatus {
+export function status(world: NodeContext, state: HealthState, now: Ms): HealthStatus {
   const nets = Object.values(state.nets);
   const context = { world, state, now };
   return {
@@ -43,45 +51,53 @@ export function status(world: World, state: HealthState, now: Ms): HealthStatus 
   };
 }
 
-/** A net of the file, with the hearing of the whole bridged net that it lies on. */
-function netStatus(context: Moment, name: string): HealthNetStatus {
+/**
+ * Returns the status of a configured network, with the connectivity matrix of the whole bridged network that contains
+ * it.
+ */
+function netStatus(context: HealthContextWithoutActions, name: string): HealthNetStatus {
   const { world, state } = context;
-  const net = state.nets[bridgedNet(world, name)]!;
+  const net = state.nets[bridgedNetName(world, name)]!;
   return { name, polling: net.polling, hearing: matrix(context, net) };
 }
 
-function peerStatus(world: World, { node, health, since, nics, clock }: PeerState): PeerStatus {
+function peerStatus(world: NodeContext, { node, health, since, nics, clock }: PeerState): PeerStatus {
   const self = world.cluster.nodes.find(({ name }) => name === node);
-  const names = self === undefined ? [] : nicNames(self);
-  const said = names.flatMap((nic, i): [string, string][] => {
+  const names = self === undefined ? [] : configuredNicNames(self);
+  const reported = names.flatMap((nic, i): [string, string][] => {
     const packed = nics[i] ?? -1;
     if (packed < 0) return [];
-    const reason = reasonIn(packed);
-    return [[nic, reason === undefined ? healthIn(packed) : `${healthIn(packed)} ${reason}`]];
+    const reason = unpackNicHealthReason(packed);
+    return [[nic, reason === undefined ? unpackNicHealth(packed) : `${unpackNicHealth(packed)} ${reason}`]];
   });
   const { roundTripMs } = clock;
   return {
     node,
     health,
     since,
-    ...(said.length > 0 && { nics: Object.fromEntries(said) }),
+    ...(reported.length > 0 && { nics: Object.fromEntries(reported) }),
     ...(health === 'alive' && roundTripMs !== undefined && { roundTripMs }),
   };
 }
 
-function pathStatus(state: HealthState, { peer, net, kind, state: is }: PathState): PathStatus {
-  return { peer, net, kind, state: is, rerouted: kind === 'public' && isRerouted(state.peers[peer]!) };
+function pathStatus(state: HealthState, { peer, net, kind, state: is }: HeartbeatPathState): HeartbeatPathStatus {
+  return { peer, net, kind, state: is, rerouted: kind === 'public' && usesPublicHeartbeatFallback(state.peers[peer]!) };
 }
 
-/** The last window: while polling is light, as many light polls as a full window has full ones. */
-function shownMs(context: Moment, net: NetState): Ms {
+/**
+ * Returns the length of the period over which the status reports NIC connectivity. During slow (light) polling it is
+ * longer, so that it covers as many polls as during fast (full) polling.
+ */
+function shownMs(context: HealthContextWithoutActions, net: NetState): Ms {
   const { world } = context;
   const { pollMs, pollMisses } = world.cluster.timing;
-  if (net.polling === 'light') return pollMisses * pollMs + graceMs(world);
-  return framesNeeded(world, netLoss(context, net)) * fullPollMs(world) + graceMs(world);
+  if (net.polling === 'light') return pollMisses * pollMs + pollGraceMs(world);
+  return (
+    missedFramesThreshold(world, worstNetFrameLossRate(context, net)) * fullPollIntervalMs(world) + pollGraceMs(world)
+  );
 }
 
-function nicStatus(context: Moment, net: NetState, nic: NicState): HealthNicStatus {
+function nicStatus(context: HealthContextWithoutActions, net: NetState, nic: NicState): HealthNicStatus {
   const { world } = context;
   const hearing = matrix(context, net);
   const { health, reason, since } = nic.verdict;
@@ -109,23 +125,23 @@ function nicStatus(context: Moment, net: NetState, nic: NicState): HealthNicStat
   };
 }
 
-function targetsStatus(context: Moment, nic: NicState): NicStatus['targets'] {
+function targetsStatus(context: HealthContextWithoutActions, nic: NicState): NicStatus['targets'] {
   const { world, now } = context;
   const shown: NicStatus['targets'] = {};
   for (const [address, target] of Object.entries(nic.targets)) {
     const everAnswered = target.answeredAt !== NEVER;
     shown[address] = {
-      answers: nic.link === 'up' && answers(world, target, now),
+      answers: nic.link === 'up' && isTargetAnswering(world, target, now),
       ...(everAnswered ? { agoMs: now - target.answeredAt } : {}),
       ...(target.roundTripMs === undefined ? {} : { roundTripMs: target.roundTripMs }),
-      ...(isProbeBlocked(context, nic, target) ? { note: 'probe-blocked' as const } : {}),
+      ...(areArpOrNdpProbesFiltered(context, nic, target) ? { note: 'probe-blocked' as const } : {}),
     };
   }
   return shown;
 }
 
-/** `from` was heard by `to`. */
-function matrix(context: Moment, net: NetState): HealthNetStatus['hearing'] {
+/** Lists the NIC pairs for which `to` received a frame from `from` within the window. */
+function matrix(context: HealthContextWithoutActions, net: NetState): HealthNetStatus['hearing'] {
   const { state, now } = context;
   const limit = shownMs(context, net);
   const pairs: HealthNetStatus['hearing'] = [];
@@ -137,6 +153,6 @@ function matrix(context: Moment, net: NetState): HealthNetStatus['hearing'] {
     for (const [from, heard] of Object.entries(nic.hears)) add(from, nic.key, heard.at);
   }
   for (const [to, report] of Object.entries(net.reports))
-    for (const [from, { at }] of Object.entries(heardIn(report))) add(from, to, at);
+    for (const [from, { at }] of Object.entries(receptionTimesInReport(report))) add(from, to, at);
   return pairs;
 }

@@ -1,27 +1,34 @@
 /**
- * Targets: on-link addresses that should always answer. A NIC with an address of the family asks by echo. One without
- * asks by frame: ARP with sender 0.0.0.0, a neighbour solicitation from its link-local address, or from :: where it has
- * none. Never with the stationary address, which is another NIC's.
+ * Probes the ping targets, which are on-link addresses that should always answer. A NIC with an address of the target's
+ * family sends an ICMP echo request. Any other NIC sends an ARP probe from 0.0.0.0, or a neighbor solicitation from its
+ * link-local address or from :: if it has none. It never uses the node's stationary address, which belongs to another
+ * NIC.
  */
-import { arpProbe, decodeArp, isReply } from '../frame/arp.js';
-import { decodeEthernet, etherTypeOf, ETHERTYPE_ARP } from '../frame/ethernet.js';
-import { samePrefix, UNSPECIFIED_V4 } from '../frame/ip.js';
-import { decodeNdp, neighbourProbe, neighbourSolicitation } from '../frame/ndp.js';
-import type { TargetTestimony } from '../frame/poll-content.js';
+import { arpProbe, decodeArp, isArpReplyFrame } from '../wire/arp.js';
+import { decodeEthernet, readEtherType, ETHERTYPE_ARP } from '../wire/ethernet.js';
+import { samePrefix, UNSPECIFIED_V4 } from '../wire/ip.js';
+import { decodeNdp, neighborProbeFrame, neighborSolicitationFrame } from '../wire/ndp.js';
+import type { PingTargetState } from '../wire/poll-content.js';
 import type { Address, Ms, NicObservation } from '../input.js';
-import type { World } from '../world.js';
-import { isShared, netOf } from './bridged.js';
-import { drop, NEVER, type Context, type Moment } from './state.js';
-import type { NetState, NicState, TargetState } from './nic-state.js';
-import { countLoss, framesNeeded, fullPollMs, netLoss } from './window.js';
+import type { NodeContext } from '../world.js';
+import { bridgesSeveralConfiguredNets, bridgedNetConfig } from './bridged.js';
+import { countDroppedInput, NEVER, type HealthContext, type HealthContextWithoutActions } from './state.js';
+import type { NetState, NicState, PingTargetTracker } from './nic-state.js';
+import { updateLossEstimate, missedFramesThreshold, fullPollIntervalMs, worstNetFrameLossRate } from './window.js';
 
-/** Does a target answer through it? `unreachable`: not through it, while one answers through another NIC of the net. */
-export type TargetEvidence = 'answers' | 'unreachable' | 'undecided' | 'none';
+/**
+ * Whether a ping target answers through a NIC. `unreachable` means that none does, although one answers through another
+ * NIC on the network.
+ */
+export type PingTargetEvidence = 'answers' | 'unreachable' | 'undecided' | 'none';
 
 const IFA_F_TENTATIVE = 0x40;
-/** The kernel asks for a neighbour thrice, a second apart, and holds back the echo until it knows (MAX_MULTICAST_SOLICIT, RFC 4861 section 10). */
+/**
+ * The time that address resolution may take. The kernel sends three solicitations one second apart, and holds back the
+ * echo request until it has a reply (MAX_MULTICAST_SOLICIT, RFC 4861 section 10).
+ */
 const RESOLVED_WITHIN: Ms = 3000;
-/** More unanswered probes in a row than this were an outage, not random loss. */
+/** More consecutive unanswered probes than this count as an outage, not as random loss. */
 const LOST_MAX = 20;
 
 export function isLinkLocal(address: string): boolean {
@@ -34,16 +41,19 @@ function linkLocalOf(observed: NicObservation): string | undefined {
   )?.local;
 }
 
-/** Asks every target of the net once through that NIC. Returns whether one that answered until now missed its time. */
-export function probe({ world, state, now, out }: Context, nic: NicState): boolean {
+/**
+ * Probes every ping target of the network once through that NIC. Returns whether a target that had been answering has
+ * just missed a reply.
+ */
+export function probePingTargets({ world, state, now, out }: HealthContext, nic: NicState): boolean {
   const observed = world.host[nic.nic];
   if (observed === undefined) return false;
   if (nic.nic in world.moving) {
-    forgive(nic);
+    discardPendingProbes(nic);
     return false;
   }
   let missed = false;
-  for (const { family, address } of netOf(world, nic.net).targets) {
+  for (const { family, address } of bridgedNetConfig(world, nic.net).targets) {
     const target = (nic.targets[address] ??= {
       since: now,
       askedAt: NEVER,
@@ -55,96 +65,118 @@ export function probe({ world, state, now, out }: Context, nic: NicState): boole
       owesProbes: false,
       shunsEchoes: false,
     });
-    // Full polling may begin in the very step of a light probe: that one still has its time to be answered.
-    if (now - target.askedAt < fullPollMs(world) / 2) continue;
+    // Skip a target that was probed only a moment ago. Fast polling may begin in the same step as a routine probe,
+    // which must still get its time to be answered.
+    if (now - target.askedAt < fullPollIntervalMs(world) / 2) continue;
     if (target.askedAt > target.answeredAt) {
       target.missed++;
       if (target.missed === 1 && target.answeredAt > NEVER) missed = true;
     }
     target.askedAt = now;
-    const bytes = probeOf(world, nic, observed, family, address);
+    const bytes = probeFrameFor(world, nic, observed, family, address);
     const byProbe = bytes !== null;
-    // One that was silent before its address went away is still so.
+    // When a NIC loses its address and switches from ping to ARP or NDP probes, a target that was already silent
+    // continues to count as silent.
     if (byProbe && !target.byProbe)
       target.owesProbes =
-        target.answeredAt !== NEVER && (state.nets[nic.net]!.probesPass || !answers(world, target, now));
+        target.answeredAt !== NEVER && (state.nets[nic.net]!.probesPass || !isTargetAnswering(world, target, now));
     target.byProbe = byProbe;
     if (byProbe) out.push({ kind: 'send-frame', nic: nic.nic, bytes });
     else {
       out.push({ kind: 'send-echo', nic: nic.nic, target: address });
       target.shunsEchoes ||= target.missed > 0;
       if (target.shunsEchoes)
-        out.push({ kind: 'send-frame', nic: nic.nic, bytes: questionFrame(observed, family, address) });
+        out.push({ kind: 'send-frame', nic: nic.nic, bytes: buildAddressProbeFrame(observed, family, address) });
     }
   }
   return missed;
 }
 
-/** By target: reckoned from the observation alone, and asked at each poll. */
-const probes = new WeakMap<NicObservation, Record<string, Uint8Array | null>>();
+/** Caches the probe frame for each target. It depends only on the NIC observation, and is needed on every poll. */
+const probeFrameCache = new WeakMap<NicObservation, Record<string, Uint8Array | null>>();
 
-/** The frame that asks it; null: an echo can. */
-function probeOf(
-  world: World,
+/** Returns the ARP or NDP frame that probes the target, or null if the NIC can use an echo request. */
+function probeFrameFor(
+  world: NodeContext,
   nic: NicState,
   observed: NicObservation,
   family: 4 | 6,
   target: string,
 ): Uint8Array | null {
-  let known = probes.get(observed);
-  if (known === undefined) probes.set(observed, (known = {}));
+  let known = probeFrameCache.get(observed);
+  if (known === undefined) probeFrameCache.set(observed, (known = {}));
   if (known[target] === undefined) {
-    const hasAddress = observed.addresses.some((it) => it.family === family && isNear(world, nic, it, target));
-    known[target] = hasAddress ? null : questionFrame(observed, family, target);
+    const hasAddress = observed.addresses.some((it) => it.family === family && isUsableSource(world, nic, it, target));
+    known[target] = hasAddress ? null : buildAddressProbeFrame(observed, family, target);
   }
   return known[target];
 }
 
-/** An echo under an address of another net of the file would be answered by way of a router, or not at all. */
-function isNear(world: World, nic: NicState, { local, prefixLength }: Address, target: string): boolean {
+/**
+ * Returns whether the address can be the source of an echo request to the target. A reply to an address of another
+ * configured network would come through a router, or not at all.
+ */
+function isUsableSource(world: NodeContext, nic: NicState, { local, prefixLength }: Address, target: string): boolean {
   if (isLinkLocal(local)) return false;
-  return !isShared(world, nic.net) || isLinkLocal(target) || samePrefix(local, target, prefixLength);
+  return (
+    !bridgesSeveralConfiguredNets(world, nic.net) || isLinkLocal(target) || samePrefix(local, target, prefixLength)
+  );
 }
 
-/** Who has that address? It tells nobody of one of ours, unless by a link-local address of the NIC, to which the answer comes. */
-export function questionFrame(observed: NicObservation, family: 4 | 6, target: string): Uint8Array {
+/**
+ * Builds an ARP probe or neighbor solicitation for the address. It reveals none of this node's addresses, except the
+ * NIC's IPv6 link-local address, to which the reply is sent.
+ */
+export function buildAddressProbeFrame(observed: NicObservation, family: 4 | 6, target: string): Uint8Array {
   if (family === 4) return arpProbe(observed.mac, target);
   const source = linkLocalOf(observed);
   return source === undefined
-    ? neighbourProbe(observed.mac, target)
-    : neighbourSolicitation(observed.mac, source, target);
+    ? neighborProbeFrame(observed.mac, target)
+    : neighborSolicitationFrame(observed.mac, source, target);
 }
 
-/** Books an answer to an echo, or to a probe by frame. Returns whether it came after a silence that may have had consequences. */
-export function answered({ world, state, now }: Moment, nic: NicState, address: string, to: 'echo' | 'probe'): boolean {
+/**
+ * Records a target's reply to an echo request or an ARP or NDP probe. Returns whether it ends a silence that was long
+ * enough to affect a verdict.
+ */
+export function recordTargetReply(
+  { world, state, now }: HealthContextWithoutActions,
+  nic: NicState,
+  address: string,
+  to: 'echo' | 'probe',
+): boolean {
   const target = nic.targets[address];
   if (target === undefined || target.askedAt === NEVER) {
-    drop(state, 'target-unasked');
+    countDroppedInput(state, 'target-unasked');
     return false;
   }
   const { missed } = target;
-  if (target.answeredAt !== NEVER) countLoss(target, missed, LOST_MAX);
-  const isNews = missed >= world.cluster.timing.pollMisses || target.answeredAt === NEVER;
-  // After a miss nobody knows which of the questions this answers.
+  if (target.answeredAt !== NEVER) updateLossEstimate(target, missed, LOST_MAX);
+  const followsSilence = missed >= world.cluster.timing.pollMisses || target.answeredAt === NEVER;
+  // After a miss it is unknown which request this reply answers, so the round-trip time cannot be measured.
   if (missed === 0 && target.askedAt > target.answeredAt) target.roundTripMs = now - target.askedAt;
   target.answeredAt = now;
   target.missed = 0;
   if (to === 'echo') target.shunsEchoes = false;
   else target.owesProbes = state.nets[nic.net]!.probesPass = true;
-  return isNews;
+  return followsSilence;
 }
 
-/** A frame of ARP or neighbour discovery: the target that answers our probe with it, or null. */
-export function answerIn({ world, now }: Moment, nic: NicState, bytes: Uint8Array): string | null {
-  // Most that comes is a question to others.
-  if (etherTypeOf(bytes) === ETHERTYPE_ARP && !isReply(bytes)) return null;
+/** Returns the target that an ARP or NDP frame comes from if the frame answers this NIC's probe, and null otherwise. */
+export function pingTargetThatSentReply(
+  { world, now }: HealthContextWithoutActions,
+  nic: NicState,
+  bytes: Uint8Array,
+): string | null {
+  // Return early for ARP requests, which make up most of the traffic.
+  if (readEtherType(bytes) === ETHERTYPE_ARP && !isArpReplyFrame(bytes)) return null;
   const observed = world.host[nic.nic];
   const frame = decodeEthernet(bytes);
   if (observed === undefined || typeof frame === 'string') return null;
   const toUs = frame.destination === observed.mac;
   if (frame.etherType === ETHERTYPE_ARP) {
     const arp = decodeArp(frame.payload);
-    // Only a reply to 0.0.0.0 is the answer to a probe of ours; any other frame proves but one direction.
+    // Only a reply to 0.0.0.0 answers our probe. Any other frame proves only that the inbound direction works.
     if (typeof arp === 'string' || !toUs || arp.op !== 'reply' || arp.tpa !== UNSPECIFIED_V4) return null;
     return arp.spa in nic.targets ? arp.spa : null;
   }
@@ -152,85 +184,105 @@ export function answerIn({ world, now }: Moment, nic: NicState, bytes: Uint8Arra
   if (typeof ndp === 'string' || ndp.type !== 'neighbour-advertisement') return null;
   const target = nic.targets[ndp.target];
   if (target === undefined) return null;
-  // From :: the answer goes to all nodes (RFC 4861 section 7.2.4): it is ours only if it comes right after our probe.
-  const ours = toUs || (linkLocalOf(observed) === undefined && now - target.askedAt <= fullPollMs(world) / 2);
+  // The reply to a probe from :: goes to all nodes (RFC 4861 section 7.2.4), so it counts only if it arrives right
+  // after our probe.
+  const ours = toUs || (linkLocalOf(observed) === undefined && now - target.askedAt <= fullPollIntervalMs(world) / 2);
   return ours ? ndp.target : null;
 }
 
 /**
- * What was asked while its addresses moved, under an address that it may have lost meanwhile, counts for nothing. What was
- * missed before still counts: a NIC that was dead before the move has not answered since.
+ * Discards the NIC's unanswered probes while its addresses are moving, because they may have used an address that it
+ * has since lost. Earlier misses still count, because a NIC that was dead before the move has not answered since.
  */
-function forgive(nic: NicState): void {
+function discardPendingProbes(nic: NicState): void {
   for (const target of Object.values(nic.targets)) target.askedAt = Math.min(target.askedAt, target.answeredAt);
 }
 
-/** Silence before a stall, or before full polling began, is not counted. */
-export function restartTargets(nic: NicState): void {
+/**
+ * Caps each ping target's count of missed replies at one, so that silence from before a daemon stall, or from before
+ * fast (full) polling began, is not counted.
+ */
+export function capPingTargetMissCounts(nic: NicState): void {
   for (const target of Object.values(nic.targets)) target.missed = Math.min(target.missed, 1);
 }
 
-/** Probes are dropped somewhere: none was answered, though the NIC hears the net well and a target lives. */
-export function isProbeBlocked({ world, state, now }: Moment, nic: NicState, target: TargetState): boolean {
+/**
+ * Returns whether the network appears to drop ARP or NDP probes: none was answered, although the NIC receives poll
+ * frames and a target answers another NIC.
+ */
+export function areArpOrNdpProbesFiltered(
+  { world, state, now }: HealthContextWithoutActions,
+  nic: NicState,
+  target: PingTargetTracker,
+): boolean {
   if (!target.byProbe || target.owesProbes || nic.heardAnyAt === NEVER) return false;
   if (target.missed < world.cluster.timing.pollMisses) return false;
-  return state.nets[nic.net]!.nics.some((name) => name !== nic.nic && answersThrough(world, state.nics[name]!, now));
+  return state.nets[nic.net]!.nics.some(
+    (name) => name !== nic.nic && hasAnsweringPingTarget(world, state.nics[name]!, now),
+  );
 }
 
-/** Does a target answer through that NIC? Without `now`: did one when it was asked last, which may be long ago? */
-export function answersThrough(world: World, nic: NicState, now?: Ms): boolean {
-  return nic.link === 'up' && Object.values(nic.targets).some((target) => answers(world, target, now));
+/** Returns whether any ping target answers through the NIC. Without `now`, the latest result counts however old it is. */
+export function hasAnsweringPingTarget(world: NodeContext, nic: NicState, now?: Ms): boolean {
+  return nic.link === 'up' && Object.values(nic.targets).some((target) => isTargetAnswering(world, target, now));
 }
 
-/** Of one that was not asked lately, as during a stall or without carrier, few questions were missed, and yet it may be dead. */
-export function answers(world: World, { answeredAt, missed }: TargetState, now?: Ms): boolean {
+/**
+ * Returns whether a ping target is answering. With `now`, the last reply must also be recent: a target that was not
+ * probed lately, during a stall or without carrier, has few misses but may be dead.
+ */
+export function isTargetAnswering(world: NodeContext, { answeredAt, missed }: PingTargetTracker, now?: Ms): boolean {
   const { pollMs, pollMisses } = world.cluster.timing;
   const isRecent = now === undefined ? answeredAt !== NEVER : now - answeredAt <= (pollMisses + 1) * pollMs;
   return missed < pollMisses && isRecent;
 }
 
-/** What our frames say of that NIC. */
-export function targetTestimony(context: Moment, net: NetState, nic: NicState): TargetTestimony {
+/** Returns the state of the NIC's ping targets, as reported in this node's poll frames. */
+export function pingTargetState(context: HealthContextWithoutActions, net: NetState, nic: NicState): PingTargetState {
   const { world, now } = context;
-  const asked: TargetState[] = [];
+  const asked: PingTargetTracker[] = [];
   for (const address in nic.targets) {
     const target = nic.targets[address]!;
-    if (answers(world, target, now)) return 'answers';
-    if (isTelling(target) && !isYoung(target, now)) asked.push(target);
+    if (isTargetAnswering(world, target, now)) return 'answers';
+    if (isSilenceEvidence(target) && !isStillResolving(target, now)) asked.push(target);
   }
   if (asked.length === 0) return 'not-asked';
   const enough = probesNeeded(context, net, asked);
   return asked.every((target) => target.missed >= enough) ? 'silent' : 'not-asked';
 }
 
-/** Is its silence evidence? */
-function isTelling({ byProbe, owesProbes }: TargetState): boolean {
+/** Returns whether the target's silence counts as evidence. */
+function isSilenceEvidence({ byProbe, owesProbes }: PingTargetTracker): boolean {
   return !byProbe || owesProbes;
 }
 
-/** It may wait for its neighbour: the first answer is still to come. */
-function isYoung({ answeredAt, byProbe, since }: TargetState, now: Ms): boolean {
+/** Returns whether the first echo request may still be waiting for address resolution. */
+function isStillResolving({ answeredAt, byProbe, since }: PingTargetTracker, now: Ms): boolean {
   return answeredAt === NEVER && !byProbe && now - since < RESOLVED_WITHIN;
 }
 
-/** Nothing can be said of it before it was asked long enough, and until then it must be asked. */
-export function awaitsTarget(nic: NicState, now: Ms): boolean {
-  return Object.values(nic.targets).some((target) => isYoung(target, now));
-}
-
-/** A question and its answer cross the net twice, and the target may have losses of its own. */
-function probesNeeded(context: Moment, net: NetState, asked: TargetState[]): number {
-  const { world } = context;
-  const both = 1 - (1 - netLoss(context, net)) ** 2;
-  const loss = asked.reduce((worst, target) => Math.max(worst, target.lossHeld), both);
-  return Math.max(world.cluster.timing.pollMisses + 1, framesNeeded(world, loss));
+/** Returns whether a target has not been probed for long enough to judge it, so that probing must continue. */
+export function isAwaitingFirstTargetReply(nic: NicState, now: Ms): boolean {
+  return Object.values(nic.targets).some((target) => isStillResolving(target, now));
 }
 
 /**
- * A peer says by heartbeat that a target answered it since this NIC should have been answered: not just before, or a net
- * that dies for all would condemn the NIC that noticed first.
+ * Returns how many consecutive probes must go unanswered. A probe and its reply cross the network twice, and the target
+ * may have losses of its own.
  */
-function answersPeer({ world, state, now }: Moment, nic: NicState): boolean {
+function probesNeeded(context: HealthContextWithoutActions, net: NetState, asked: PingTargetTracker[]): number {
+  const { world } = context;
+  const both = 1 - (1 - worstNetFrameLossRate(context, net)) ** 2;
+  const loss = asked.reduce((worst, target) => Math.max(worst, target.lossHeld), both);
+  return Math.max(world.cluster.timing.pollMisses + 1, missedFramesThreshold(world, loss));
+}
+
+/**
+ * Returns whether a peer reports that a ping target answered it after this NIC's own reply was due, which shows that
+ * the target works. An earlier answer does not count, or a failure of the whole network would mark down the NIC that
+ * noticed it first.
+ */
+function targetAnsweredPeer({ world, state, now }: HealthContextWithoutActions, nic: NicState): boolean {
   const { pollMs, nodeTimeoutMs } = world.cluster.timing;
   const lastAnswer = Object.values(nic.targets).reduce((latest, it) => Math.max(latest, it.answeredAt), NEVER);
   const after = Math.max(lastAnswer + 2 * pollMs, now - nodeTimeoutMs - pollMs);
@@ -238,18 +290,22 @@ function answersPeer({ world, state, now }: Moment, nic: NicState): boolean {
   return false;
 }
 
-/** The target's part of the evidence on one NIC. */
-export function targetEvidence(context: Moment, net: NetState, nic: NicState): TargetEvidence {
+/** Returns what the ping targets contribute to the evidence about a NIC. */
+export function pingTargetEvidence(
+  context: HealthContextWithoutActions,
+  net: NetState,
+  nic: NicState,
+): PingTargetEvidence {
   const { world, state, now } = context;
-  const own = targetTestimony(context, net, nic);
+  const own = pingTargetState(context, net, nic);
   if (own === 'answers') return 'answers';
   const freshAfter = now - 2 * world.cluster.timing.pollMs;
   const elsewhere =
-    net.nics.some((name) => name !== nic.nic && answersThrough(world, state.nics[name]!, now)) ||
-    answersPeer(context, nic) ||
+    net.nics.some((name) => name !== nic.nic && hasAnsweringPingTarget(world, state.nics[name]!, now)) ||
+    targetAnsweredPeer(context, nic) ||
     Object.values(net.reports).some((report) => report.target === 'answers' && report.at >= freshAfter);
   if (!elsewhere) return 'none';
   if (own === 'silent') return 'unreachable';
-  const judged = Object.values(nic.targets).some(isTelling);
+  const judged = Object.values(nic.targets).some(isSilenceEvidence);
   return judged ? 'undecided' : 'none';
 }

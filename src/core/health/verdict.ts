@@ -1,11 +1,11 @@
-/** What is decided of a NIC: entered only through `become`, which keeps the journal. */
+/** Changes a NIC's health verdict. All changes go through `setNicVerdict`, which writes them to the event log. */
 import type { Cause } from '../cause.js';
-import type { Net } from '../config/cluster.js';
+import type { Net } from '../../config/cluster.js';
 import type { HealthReason, NicHealth } from '../status.js';
-import { record } from '../journal.js';
-import { countDown } from './flap.js';
-import type { NicState, Verdict } from './nic-state.js';
-import type { Context } from './state.js';
+import { recordDecision } from '../journal.js';
+import { recordNicFailure } from './flap.js';
+import type { NicState, NicHealthVerdict } from './nic-state.js';
+import type { HealthContext } from './state.js';
 
 const RANK_SUSPECT = 3;
 const RANK_DOWN = 4;
@@ -17,14 +17,14 @@ function rankOf(health: NicHealth, reason: HealthReason | undefined): number {
   return reason === 'unproven' ? 1 : 2;
 }
 
-/** `up`, `up split`, `suspect missed`, `down carrier`. */
-export function describe({ health, reason }: Pick<Verdict, 'health' | 'reason'>): string {
+/** Returns a short label for a verdict, such as `up`, `up split`, `suspect missed` or `down carrier`. */
+export function verdictLabel({ health, reason }: Pick<NicHealthVerdict, 'health' | 'reason'>): string {
   return reason === undefined ? health : `${health} ${reason}`;
 }
 
-/** Returns whether anything changed. */
-export function become(
-  context: Context,
+/** Sets a NIC's verdict and logs the change. Returns whether the verdict changed. */
+export function setNicVerdict(
+  context: HealthContext,
   net: Net,
   nic: NicState,
   health: NicHealth,
@@ -38,13 +38,48 @@ export function become(
   const { holdUntil } = old;
   const since = old.health === health ? old.since : now;
   nic.verdict = { health, ...(reason === undefined ? {} : { reason }), since, rank: rankOf(health, reason), holdUntil };
-  const from = describe(old);
-  const to = describe(nic.verdict);
+  const from = verdictLabel(old);
+  const to = verdictLabel(nic.verdict);
   const entry = { at: now, event: 'nic-health', net: nic.net, nic: nic.nic, from, to, cause, evidence } as const;
   out.push({ kind: 'journal', entry });
-  record(context, nic.nic, `${nic.nic}: ${from} → ${to}`, cause, evidence);
-  // One that was never up again has not failed again.
+  recordDecision(
+    context,
+    nic.nic,
+    `${nic.nic}: changed from ${describeNicHealth(old)} to ${describeNicHealth({ health, reason })}`,
+    cause,
+    evidence,
+  );
+  // A NIC that fails during its up delay never recovered, so this is not counted as another flap unless it lost
+  // carrier.
   const isRelapse = old.reason === 'waiting' && reason !== 'carrier';
-  if (health === 'down' && old.health !== 'down' && !isRelapse) countDown(context, net, nic);
+  if (health === 'down' && old.health !== 'down' && !isRelapse) recordNicFailure(context, net, nic);
   return true;
+}
+
+const REASON_TEXTS: Readonly<Record<HealthReason, string>> = {
+  missing: 'the interface does not exist',
+  admin: 'admin down',
+  carrier: 'no carrier',
+  silent: 'no frames pass in either direction',
+  deaf: 'it receives no frames',
+  mute: 'its frames reach no other interface',
+  unreachable: 'no ping target answers',
+  split: 'it reaches only a part of the network',
+  'one-way': 'frames pass in one direction only',
+  isolated: 'it reaches no other interface',
+  unproven: 'not verified yet',
+  'small-frames': 'only small frames pass',
+  missed: 'it missed a poll frame',
+  waiting: 'its link has only just come up',
+};
+
+/** Returns the health for use in a sentence: "down (no carrier)". */
+export function describeNicHealth({
+  health,
+  reason,
+}: {
+  health: NicHealth;
+  reason?: HealthReason | undefined;
+}): string {
+  return reason === undefined ? health : `${health} (${REASON_TEXTS[reason]})`;
 }

@@ -1,43 +1,49 @@
 /**
- * How long silence must last before it proves anything.
+ * Computes how long silence must last before it proves a failure.
  *
- * A clean net needs `pollMisses` full polls. Where frames are lost at random, three in a row get lost by chance, so the
- * window grows until as many frames are missing as chance does not explain: with a loss of p, n of them by p^n, and n
- * is chosen so that this is below FALSE_ALARM. The loss is the worst that any pair of NICs of the net shows, in either
- * direction, for one bad cable shows in every pair that it is part of.
+ * A loss-free network needs `pollMisses` full polls. On a lossy network three consecutive frames can be lost by chance,
+ * so the window grows until chance no longer explains the gap. With a loss rate p, n frames are lost with probability
+ * p^n, and n is chosen so that this is below `FALSE_ALARM`. The rate is the worst that any pair of NICs on the network
+ * shows in either direction, because one bad cable affects every pair that includes it.
  */
-import type { World } from '../world.js';
+import type { NodeContext } from '../world.js';
 import type { Ms } from '../input.js';
-import type { NetState, NicState, Heard, Loss } from './nic-state.js';
-import type { Moment } from './state.js';
+import type { NetState, NicState, PollReceptionFromSender, LossEstimate } from './nic-state.js';
+import type { HealthContextWithoutActions } from './state.js';
 
 const FALSE_ALARM = 1e-9;
-/** Below it three misses suffice: 0.0009^3 < 1e-9. */
+/** The loss rate below which three misses are enough, because 0.0009^3 < 1e-9. */
 const LOSS_MIN = 9e-4;
 const LOSS_MAX = 0.9;
-/** One frame's weight in `lossNow`: sixteen frames of memory. */
+/** The weight of one frame in the moving average `lossNow`, which thus covers about sixteen frames. */
 const GAIN = 1 / 16;
-/** `lossHeld` halves in 500 frames. */
+/** The decay factor per frame, with which `lossHeld` halves in 500 frames. */
 const FORGET = 0.5 ** (1 / 500);
 
-/** Interval of full polls: four times the rate of light ones. */
-export function fullPollMs(world: World): Ms {
+/**
+ * Returns the interval between test frames while a fault is suspected (full polling), when they are sent at four times
+ * the normal rate.
+ */
+export function fullPollIntervalMs(world: NodeContext): Ms {
   return world.cluster.timing.pollMs / 4;
 }
 
-/** A light poll is missed when it is this much overdue. */
-export function graceMs(world: World): Ms {
-  return fullPollMs(world);
+/** Returns how late a test frame may be during normal, slow polling before it counts as missed. */
+export function pollGraceMs(world: NodeContext): Ms {
+  return fullPollIntervalMs(world);
 }
 
-/** Frames that must be missing in a row, given that loss. */
-export function framesNeeded(world: World, loss: number): number {
+/** Returns how many consecutive frames must be missing to prove a failure at that loss rate. */
+export function missedFramesThreshold(world: NodeContext, loss: number): number {
   const p = Math.min(LOSS_MAX, Math.max(LOSS_MIN, loss));
   return Math.max(world.cluster.timing.pollMisses, Math.ceil(Math.log(FALSE_ALARM) / Math.log(p)));
 }
 
-/** One came after `lost` others did not. More than `lostMax` were an outage, not random loss. */
-export function countLoss(loss: Loss, lost: number, lostMax: number): void {
+/**
+ * Updates a loss estimate when a frame arrives after `lost` missing ones. More than `lostMax` count as an outage, not
+ * as random loss.
+ */
+export function updateLossEstimate(loss: LossEstimate, lost: number, lostMax: number): void {
   if (lost > lostMax) return;
   for (let i = 0; i < lost; i++) loss.lossNow += (1 - loss.lossNow) * GAIN;
   loss.lossHeld = Math.max(loss.lossNow, loss.lossHeld * FORGET);
@@ -45,38 +51,52 @@ export function countLoss(loss: Loss, lost: number, lostMax: number): void {
 }
 
 /**
- * Frames that should have come since the last one count too, unless there are so many that the sender is gone, or it
- * was not heard since full polling began and may be the one in question.
+ * Returns the rate at which frames from one sender are lost, counting the frames that are overdue now. Overdue frames
+ * are not counted if there are so many that the sender is gone, or if the sender has been silent since fast polling
+ * began and may be the faulty NIC.
  */
-function pairLoss({ world, now }: Moment, nic: NicState, heard: Heard): number {
-  if (heard.at < nic.windowFrom) return heard.lossHeld;
-  const fullMs = fullPollMs(world);
-  const missing = Math.floor((now - heard.at - fullMs / 2) / fullMs);
-  if (missing < 1 || missing >= world.cluster.timing.pollMisses) return heard.lossHeld;
-  return Math.max(heard.lossHeld, 1 - (1 - heard.lossNow) * (1 - GAIN) ** missing);
+function pairLoss(
+  { world, now }: HealthContextWithoutActions,
+  nic: NicState,
+  reception: PollReceptionFromSender,
+): number {
+  if (reception.at < nic.windowFrom) return reception.lossHeld;
+  const fullMs = fullPollIntervalMs(world);
+  const missing = Math.floor((now - reception.at - fullMs / 2) / fullMs);
+  if (missing < 1 || missing >= world.cluster.timing.pollMisses) return reception.lossHeld;
+  return Math.max(reception.lossHeld, 1 - (1 - reception.lossNow) * (1 - GAIN) ** missing);
 }
 
-/** Worst loss that one NIC sees from any one sender; while polling is full. */
-export function nicLoss(context: Moment, nic: NicState): number {
+/**
+ * Returns the worst frame loss rate that the NIC sees from any one sender. Use it while all NICs send test frames at
+ * the fast rate (full polling).
+ */
+export function worstNicFrameLossRate(context: HealthContextWithoutActions, nic: NicState): number {
   let worst = 0;
   for (const key in nic.hears) worst = Math.max(worst, pairLoss(context, nic, nic.hears[key]!));
   return worst;
 }
 
-/** As `nicLoss`, while polling is light and nobody owes frames at the full rate. */
-export function heldLoss(nic: NicState): number {
+/**
+ * Returns the worst recorded frame loss rate that the NIC sees from any one sender. Use it during normal, slow polling,
+ * when no frames are expected at the fast rate.
+ */
+export function worstRecordedFrameLossRate(nic: NicState): number {
   let worst = 0;
   for (const key in nic.hears) worst = Math.max(worst, nic.hears[key]!.lossHeld);
   return worst;
 }
 
-/** Worst loss of the net as far as this node knows; while polling is full. */
-export function netLoss(context: Moment, net: NetState): number {
+/**
+ * Returns the worst frame loss rate on the network, as far as this node knows. Use it while all NICs send test frames
+ * at the fast rate (full polling).
+ */
+export function worstNetFrameLossRate(context: HealthContextWithoutActions, net: NetState): number {
   const { world, state, now } = context;
   let worst = 0;
   for (const name of net.nics) {
     const nic = state.nics[name]!;
-    if (nic.link === 'up') worst = Math.max(worst, nicLoss(context, nic));
+    if (nic.link === 'up') worst = Math.max(worst, worstNicFrameLossRate(context, nic));
   }
   const freshAfter = now - 10 * world.cluster.timing.pollMs;
   for (const report of Object.values(net.reports))

@@ -1,44 +1,47 @@
 /**
- * What this node knows of a register that cannot be undone: it never goes back. One that does was restored from an older
- * backup, and may have forgotten whom it voted for and what it acknowledged (rule A6: that is the same as lost data).
- * Nothing is counted of it, and nothing taken from it, until it is another voter or shows the newer state again.
+ * The newest state that this node has seen in the etcd arbiter. If the arbiter later shows an older state, it was
+ * restored from a backup and may have forgotten its votes and acknowledgments. Rule A6 then requires it to be ignored,
+ * until it is registered as a new voter or shows the newer state again.
  */
-import type { ArbiterStamp, RegisterAnswer } from './arbiter-record.js';
-import { compareVersions, type Version } from './document.js';
+import type { ArbiterCompareAndSwapToken, ArbiterRegisterResponse } from './arbiter-record.js';
+import { compareVersions, type StateVersion } from './cluster-state.js';
 
-export interface ArbiterMemory {
+export interface LastSeenArbiterState {
   storageId: string;
-  stamp: ArbiterStamp;
+  stamp: ArbiterCompareAndSwapToken;
   term: number;
   beat: number;
-  version: Version;
+  version: StateVersion;
 }
 
-type Shown = Extract<RegisterAnswer, { outcome: 'done' | 'refused' }>;
+type RegisterContents = Extract<ArbiterRegisterResponse, { outcome: 'done' | 'refused' }>;
 
-/** What it shows is older than what it showed before, and by what that is told; null: it is not. */
-export function setBack(known: ArbiterMemory | null, { stamp, record }: Shown): string | null {
+/** Describes how the arbiter's state has gone backward compared with `known`. Returns null if it has not. */
+export function describeArbiterRollback(
+  known: LastSeenArbiterState | null,
+  { stamp, record }: RegisterContents,
+): string | null {
   if (known?.storageId !== record.storageId) return null;
   const { version } = record.document;
-  if (record.term < known.term) return `its term is ${record.term} and was ${known.term}`;
+  if (record.term < known.term) return `its election term went back from ${known.term} to ${record.term}`;
   if (compareVersions(version, known.version) < 0)
-    return `its document is ${versionText(version)} and was ${versionText(known.version)}`;
-  if (record.beat < known.beat) return `its count of writes is ${record.beat} and was ${known.beat}`;
+    return `its cluster state went back from version ${versionText(known.version)} to ${versionText(version)}`;
+  if (record.beat < known.beat) return `its write counter went back from ${known.beat} to ${record.beat}`;
   if (stamp.created === known.stamp.created && isLess(stamp.modified, known.stamp.modified))
-    return `its revision is ${stamp.modified} and was ${known.stamp.modified}`;
+    return `its etcd revision went back from ${known.stamp.modified} to ${stamp.modified}`;
   return null;
 }
 
-export function remember({ stamp, record }: Shown): ArbiterMemory {
+export function snapshotArbiter({ stamp, record }: RegisterContents): LastSeenArbiterState {
   const { storageId, term, beat, document } = record;
   return { storageId, stamp, term, beat, version: document.version };
 }
 
-function versionText({ term, revision }: Version): string {
+function versionText({ term, revision }: StateVersion): string {
   return `${term}.${revision}`;
 }
 
-/** Of decimal texts without leading zeros. */
+/** Compares two decimal strings that have no leading zeros. */
 function isLess(a: string, b: string): boolean {
   return a.length === b.length ? a < b : a.length < b.length;
 }

@@ -1,97 +1,116 @@
-/** What the arbiter stores, and how it is asked: a register with compare-and-swap, or shared disks. */
-import { readDocument, readVersion, readVoter, type Document, type Version, type Voter } from './document.js';
+/**
+ * The record that the arbiter stores. The arbiter is either a compare-and-swap register (etcd) or a set of shared
+ * disks.
+ */
+import {
+  parseClusterState,
+  parseStateVersion,
+  parseVoter,
+  type ClusterState,
+  type StateVersion,
+  type Voter,
+} from './cluster-state.js';
 
 export interface ArbiterRecord {
   storageId: string;
   term: number;
   votedFor: Voter | null;
-  document: Document;
-  /** Rises with each of a coordinator's writes. */
+  document: ClusterState;
+  /** A counter that increases with each write by a coordinator. */
   beat: number;
 }
 
-/** The record as it is stored there; null: it is none of ours. */
-export function readArbiterRecord(value: ArbiterRecord): ArbiterRecord | null {
+/** Validates a record that was read from the arbiter. Returns null if it is not a valid baton record. */
+export function parseArbiterRecord(value: ArbiterRecord): ArbiterRecord | null {
   const { storageId, term, votedFor, document, beat } = value as Partial<ArbiterRecord>;
-  const read = readDocument(document);
-  const voted = votedFor === null ? null : readVoter(votedFor);
+  const read = parseClusterState(document);
+  const voted = votedFor === null ? null : parseVoter(votedFor);
   if (typeof storageId !== 'string' || typeof beat !== 'number' || read === null) return null;
-  if (readVersion({ term, revision: 0 }) === null || (votedFor !== null && voted === null)) return null;
+  if (parseStateVersion({ term, revision: 0 }) === null || (votedFor !== null && voted === null)) return null;
   return { storageId, term: term!, votedFor: voted, document: read, beat };
 }
 
-/** Which state of the register: `created` changes when it was made anew, `modified` with every write. Decimal text, for they are 64 bits wide. */
-export interface ArbiterStamp {
+/**
+ * Identifies one state of the register for compare-and-swap. `created` changes when the key is recreated, and
+ * `modified` with every write. Both are decimal strings, because they are 64 bits wide.
+ */
+export interface ArbiterCompareAndSwapToken {
   created: string;
   modified: string;
 }
 
-export type RegisterRequest =
+export type ArbiterRegisterRequest =
   | { ask: 'read' }
-  /** Only if there is none. */
+  /** Creates the record, but only if none exists. */
   | { ask: 'create'; record: ArbiterRecord }
-  /** Only if it is still in that state. */
-  | { ask: 'write'; expect: ArbiterStamp; record: ArbiterRecord };
+  /** Writes the arbiter's record as a compare-and-swap, only if its version still equals `expect`. */
+  | { ask: 'write'; expect: ArbiterCompareAndSwapToken; record: ArbiterRecord };
 
-/** What a node has in its own block of a shared disk (A7). */
-export interface DiskBlock {
+/**
+ * The content of a node's own block on a shared arbiter disk. Each node writes its block and then reads all others, so
+ * at least one of two competing nodes sees the other (rule A7).
+ */
+export interface ArbiterDiskBlock {
   term: number;
-  /** Of the node in that term; a candidate that failed writes none. */
+  /** The node's role in that term. A candidate that has lost writes `none`. */
   role: 'none' | 'candidate' | 'coordinator';
-  /** Rises with each of a coordinator's writes. */
+  /** A counter that increases with each write as coordinator. */
   beat: number;
-  /** Incarnation of the daemon that wrote it, 16 hex digits: numbers of two runs are not compared. */
+  /**
+   * The ID of the daemon instance that wrote the block, as 16 hex digits. Counters from different instances are not
+   * compared.
+   */
   run: string;
-  /** Rises with every write. */
+  /** A counter that increases with every write. */
   writes: number;
-  /** Of the document in it. */
-  version: Version;
+  /** The version of the cluster state that is stored in the block. */
+  version: StateVersion;
 }
 
 export type DiskRequest =
   | { ask: 'look' }
-  /** Write the own block, then read all. */
+  /** Writes this node's block, and then reads all blocks. */
   | {
       ask: 'put';
-      /** Only if it is still that disk. */
+      /** The expected storage ID. The write happens only if the disk still has it. */
       storageId: string;
-      block: DiskBlock;
-      document: Document;
-      /** Also over an own block that is damaged. */
+      block: ArbiterDiskBlock;
+      document: ClusterState;
+      /** Whether to write even if this node's block is damaged. */
       mend: boolean;
     };
 
-export type ArbiterRequest = RegisterRequest | DiskRequest;
+export type ArbiterRequest = ArbiterRegisterRequest | DiskRequest;
 
-/** What a disk shows. */
-export interface DiskView {
+/** The result of reading the arbiter disks. */
+export interface ArbiterDiskReadResult {
   outcome: 'blocks';
   storageId: string;
-  /** By node; null: damaged. Absent: never written. */
-  blocks: Record<string, DiskBlock | null>;
-  /** The newest in any block; null: all are blank. */
-  document: Document | null;
+  /** Each node's block, or null if the block is damaged. A node that has never written has no entry. */
+  blocks: Record<string, ArbiterDiskBlock | null>;
+  /** The newest cluster state in any block. It is null if all blocks are blank. */
+  document: ClusterState | null;
 }
 
-/** Why nothing came of a question. Absent: no more is known. */
-export type ArbiterTrouble =
-  /** It holds something else than this cluster's arbiter: never written to. */
+/** The reason why an arbiter request failed, if it is known. */
+export type ArbiterFailureReason =
+  /** The storage holds something other than this cluster's arbiter data, and is never written to. */
   | 'foreign'
-  /** Nobody has made an arbiter of it yet. */
+  /** The storage has not been initialized as an arbiter yet. */
   | 'unprepared'
-  /** What it holds fails its checksum. */
+  /** The stored data fails its checksum. */
   | 'damaged'
-  /** It shows what it held before. */
+  /** The storage returns older data than it should. */
   | 'stale';
 
-export type RegisterAnswer =
-  /** The answer of a read, or: created, written. */
-  | { outcome: 'done'; stamp: ArbiterStamp; record: ArbiterRecord }
-  /** There is none: found by a read or a write. */
+export type ArbiterRegisterResponse =
+  /** The read, create or write succeeded. */
+  | { outcome: 'done'; stamp: ArbiterCompareAndSwapToken; record: ArbiterRecord }
+  /** A read or write found that the record does not exist. */
   | { outcome: 'missing' }
-  /** The comparison failed; this is what is there. */
-  | { outcome: 'refused'; stamp: ArbiterStamp; record: ArbiterRecord }
-  /** No answer in time, or none that can be understood: a write may have been done or not. */
-  | { outcome: 'unknown'; text: string; why?: ArbiterTrouble };
+  /** The compare-and-swap failed. The answer contains the current record. */
+  | { outcome: 'refused'; stamp: ArbiterCompareAndSwapToken; record: ArbiterRecord }
+  /** There was no valid answer in time, so a write may or may not have taken effect. */
+  | { outcome: 'unknown'; text: string; why?: ArbiterFailureReason };
 
-export type ArbiterAnswer = RegisterAnswer | DiskView;
+export type ArbiterAnswer = ArbiterRegisterResponse | ArbiterDiskReadResult;

@@ -1,48 +1,62 @@
 /**
- * The arbiter, a voter with storage but no clock and no will: nodes act for it. One question at a time;
- * of one without an answer nothing is counted, and the key is read again.
+ * Operates the arbiter, a passive voter that has storage but no clock or logic of its own, so the nodes act on its
+ * behalf. Only one request is outstanding at a time. An unanswered request counts for nothing, and the key is then read
+ * again.
  */
 import type { Input, Ms } from '../input.js';
-import type { World } from '../world.js';
-import { advance, acked } from './commit.js';
-import { remember, setBack } from './arbiter-memory.js';
-import { readArbiterRecord, type ArbiterRecord, type ArbiterRequest, type RegisterAnswer } from './arbiter-record.js';
-import { findings, amendment, noDisk, put } from './disk-arbiter.js';
-import { ARBITER, compareVersions, type Document } from './document.js';
-import { adopt, isSynced } from './durable.js';
-import { followTerm, putOff } from './post.js';
-import { isQuorum, isVoter } from './quorum.js';
-import { freshWord, isSilent } from './service.js';
+import type { NodeContext } from '../world.js';
+import { advanceCommit, recordAck } from './commit.js';
+import { snapshotArbiter, describeArbiterRollback } from './arbiter-memory.js';
 import {
-  drawWords,
-  FAR,
+  parseArbiterRecord,
+  type ArbiterRecord,
+  type ArbiterRequest,
+  type ArbiterRegisterResponse,
+} from './arbiter-record.js';
+import {
+  diskReadToArbiterResponse,
+  writeToRefreshOwnDiskBlock,
+  initialDiskArbiterState,
+  buildDiskWrite,
+} from './disk-arbiter.js';
+import { ARBITER_VOTER_NAME, compareVersions, type ClusterState } from './cluster-state.js';
+import { adoptClusterState, isRecordOnDisk } from './durable.js';
+import { followHigherTerm, resetElectionTimer } from './role.js';
+import { isQuorum, isVoter } from './quorum.js';
+import { policyForSkippingArbiterWrite, isArbiterUnusedByCoordinators } from './arbiter-yield.js';
+import {
+  randomHexWords,
+  FAR_FUTURE,
   NEVER,
-  patienceMs,
+  replyTimeoutMs,
   selfVoter,
-  versionOf,
+  clusterStateVersionInRecord,
   voterKey,
-  type ArbiterQuestion,
+  type PendingArbiterRequest,
   type ArbiterState,
-  type Coordinatorship,
+  type CoordinatorState,
   type MembershipState,
   type VoterKey,
-  type Context,
-  type Moment,
+  type MembershipContext,
+  type MembershipContextWithoutActions,
 } from './state.js';
 
-/** A register is written to at least so often, or nobody would know that it takes no writes before the vote that needs one. */
-export const REWRITE_MS: Ms = 300_000;
+/**
+ * The maximum interval between writes to the etcd arbiter. Without them, nobody would notice that writes fail until a
+ * vote needs one.
+ */
+export const ARBITER_WRITE_INTERVAL_MAX_MS: Ms = 300_000;
 
-/** Two writes in a row that came to nothing are no chance. */
-export function takesVotes({ arbiter }: MembershipState): boolean {
+/** Returns whether the arbiter accepts writes. Two consecutive failed writes are taken as proof that it does not. */
+export function canArbiterVote({ arbiter }: MembershipState): boolean {
   return arbiter === null || arbiter.lostWrites < 2;
 }
 
-export function startArbiter(world: World): ArbiterState | null {
+export function initialArbiterState(world: NodeContext): ArbiterState | null {
   const { quorum } = world.cluster;
   if (typeof quorum !== 'object' || quorum.arbiter === undefined) return null;
   return {
-    disk: quorum.arbiter.kind === 'disk' ? noDisk() : null,
+    disk: quorum.arbiter.kind === 'disk' ? initialDiskArbiterState() : null,
     trouble: null,
     question: null,
     askedAt: NEVER,
@@ -51,7 +65,7 @@ export function startArbiter(world: World): ArbiterState | null {
     triedAt: NEVER,
     lostWrites: 0,
     failure: '',
-    lostSince: FAR,
+    lostSince: FAR_FUTURE,
     pauseUntil: NEVER,
     seen: null,
     missing: false,
@@ -62,101 +76,111 @@ export function startArbiter(world: World): ArbiterState | null {
   };
 }
 
-export function askArbiter(
-  { world, now, out }: Context,
+export function sendArbiterRequest(
+  { world, now, out }: MembershipContext,
   arbiter: ArbiterState,
   request: ArbiterRequest,
-  purpose: ArbiterQuestion['purpose'],
+  purpose: PendingArbiterRequest['purpose'],
 ): void {
   const id = ++arbiter.sequence;
   arbiter.question = { id, at: now, request, purpose };
   arbiter.askedAt = now;
   if (!isRead(request)) arbiter.triedAt = now;
-  out.push({ kind: 'ask-arbiter', id, request, withinMs: patienceMs(world) });
+  out.push({ kind: 'ask-arbiter', id, request, withinMs: replyTimeoutMs(world) });
 }
 
 function isRead({ ask }: ArbiterRequest): boolean {
   return ask === 'read' || ask === 'look';
 }
 
-/** The voter that it is now, as far as is known. */
-export function arbiterVoter({ arbiter }: MembershipState): VoterKey | null {
+/** Returns the arbiter's current identity as a voter, or null if it has not been read. */
+export function arbiterVoterKey({ arbiter }: MembershipState): VoterKey | null {
   const seen = arbiter?.seen;
-  return seen ? voterKey({ name: ARBITER, storageId: seen.record.storageId }) : null;
+  return seen ? voterKey({ name: ARBITER_VOTER_NAME, storageId: seen.record.storageId }) : null;
 }
 
 function isUpToDate(state: MembershipState, { document }: ArbiterRecord): boolean {
-  return compareVersions(versionOf(state.record), document.version) >= 0;
+  return compareVersions(clusterStateVersionInRecord(state.record), document.version) >= 0;
 }
 
-/** A4 as pre-vote: nobody has written to it for as long as the promise, and its document is not newer. */
-export function arbiterMayAgree(context: Moment): boolean {
+/**
+ * Rule A4, as a pre-vote: returns whether no coordinator has written to the arbiter for the promise period, and its
+ * cluster state is not newer than this node's.
+ */
+export function wouldArbiterGrantVote(context: MembershipContextWithoutActions): boolean {
   const { state } = context;
   const seen = state.arbiter?.seen;
-  return !!seen && isSilent(context, seen) && isUpToDate(state, seen.record);
+  return !!seen && isArbiterUnusedByCoordinators(context, seen) && isUpToDate(state, seen.record);
 }
 
-/** What there is to ask of it now. A question without an answer for twice its time is given up. */
-export function consultArbiter(context: Context): void {
+/** Sends the next arbiter request, if one is due. A request is abandoned if it is unanswered after twice its timeout. */
+export function sendNextArbiterRequestIfDue(context: MembershipContext): void {
   const { world, state, now } = context;
-  const { arbiter, post } = state;
+  const { arbiter, election } = state;
   if (arbiter === null) return;
   if (arbiter.question !== null) {
-    if (now < arbiter.question.at + 2 * patienceMs(world)) return;
+    if (now < arbiter.question.at + 2 * replyTimeoutMs(world)) return;
     arbiter.question = null;
     arbiter.missed++;
   }
-  if (post.role === 'candidate' && askVote(context, post, arbiter)) return;
-  if (post.role === 'coordinator' && askAck(context, post, arbiter)) return;
-  const amended = now < arbiter.pauseUntil ? null : amendment(context, arbiter);
-  if (amended !== null) askArbiter(context, arbiter, amended, { for: 'look' });
-  else if (now >= lookAt(context, arbiter)) ask(context, arbiter);
+  if (election.role === 'candidate' && requestVote(context, election, arbiter)) return;
+  if (election.role === 'coordinator' && requestAck(context, election, arbiter)) return;
+  const amended = now < arbiter.pauseUntil ? null : writeToRefreshOwnDiskBlock(context, arbiter);
+  if (amended !== null) sendArbiterRequest(context, arbiter, amended, { for: 'look' });
+  else if (now >= nextReadAt(context, arbiter)) readArbiter(context, arbiter);
 }
 
-function ask(context: Context, arbiter: ArbiterState): void {
-  askArbiter(context, arbiter, { ask: arbiter.disk === null ? 'read' : 'look' }, { for: 'look' });
+function readArbiter(context: MembershipContext, arbiter: ArbiterState): void {
+  sendArbiterRequest(context, arbiter, { ask: arbiter.disk === null ? 'read' : 'look' }, { for: 'look' });
 }
 
-/** A3: a candidate writes its term and name, which is the arbiter's vote. False: there is nothing to ask now. */
-function askVote(
-  context: Context,
-  post: Extract<MembershipState['post'], { role: 'candidate' }>,
+/**
+ * Rule A3: a candidate obtains the arbiter's vote by writing its term and name. Returns false if there is nothing to
+ * request now.
+ */
+function requestVote(
+  context: MembershipContext,
+  election: Extract<MembershipState['election'], { role: 'candidate' }>,
   arbiter: ArbiterState,
 ): boolean {
   const { state } = context;
   const { term } = state.record;
   const self = selfVoter(context);
   const { seen } = arbiter;
-  if (seen === null || post.askedArbiter || post.votes[voterKey(self)] === undefined) return false;
+  if (seen === null || election.askedArbiter || election.votes[voterKey(self)] === undefined) return false;
   if (seen.record.term >= term || !isUpToDate(state, seen.record)) return false;
-  post.askedArbiter = true;
+  election.askedArbiter = true;
   const purpose = { for: 'vote', term, seenAt: seen.since } as const;
   const request: ArbiterRequest =
     arbiter.disk === null
       ? { ask: 'write', expect: seen.stamp, record: { ...seen.record, term, votedFor: self } }
-      : put(context, arbiter.disk, 'candidate', state.record.document!);
-  askArbiter(context, arbiter, request, purpose);
+      : buildDiskWrite(context, arbiter.disk, 'candidate', state.record.document!);
+  sendArbiterRequest(context, arbiter, request, purpose);
   return true;
 }
 
-/** A2: only where the nodes alone are no fresh quorum, or its document is old. A6: a missing key is made anew. */
-function askAck(context: Context, post: Coordinatorship, arbiter: ArbiterState): boolean {
+/**
+ * Obtains the arbiter's acknowledgment of this coordinator by writing to the arbiter. The write is needed only if the
+ * nodes' recent replies do not form a quorum, or the arbiter's cluster state is out of date (rule A2). A missing
+ * arbiter key is recreated (rule A6).
+ */
+function requestAck(context: MembershipContext, election: CoordinatorState, arbiter: ArbiterState): boolean {
   const { state, now } = context;
   const { document, term } = state.record;
-  if (document === null || !isSynced(state) || now < arbiter.pauseUntil) return false;
+  if (document === null || !isRecordOnDisk(state) || now < arbiter.pauseUntil) return false;
   if (arbiter.missing) {
-    createArbiter(context, arbiter, () => document, { for: 'look' });
+    initializeArbiter(context, arbiter, () => document, { for: 'look' });
     return true;
   }
   const { seen } = arbiter;
   if (seen === null) {
-    ask(context, arbiter);
+    readArbiter(context, arbiter);
     return true;
   }
-  if (!needsAck(context, post)) return false;
+  if (!needsAck(context, election)) return false;
   if (arbiter.disk !== null) {
-    const request = put(context, arbiter.disk, 'coordinator', document);
-    askArbiter(context, arbiter, request, { for: 'ack' });
+    const request = buildDiskWrite(context, arbiter.disk, 'coordinator', document);
+    sendArbiterRequest(context, arbiter, request, { for: 'ack' });
     return true;
   }
   const { votedFor, beat, storageId } = seen.record;
@@ -167,93 +191,101 @@ function askAck(context: Context, post: Coordinatorship, arbiter: ArbiterState):
     document,
     beat: beat + 1,
   };
-  askArbiter(context, arbiter, { ask: 'write', expect: seen.stamp, record }, { for: 'ack' });
+  sendArbiterRequest(context, arbiter, { ask: 'write', expect: seen.stamp, record }, { for: 'ack' });
   return true;
 }
 
-function needsAck({ world, state, now }: Moment, post: Coordinatorship): boolean {
+function needsAck({ world, state, now }: MembershipContextWithoutActions, election: CoordinatorState): boolean {
   const { document, term } = state.record;
   const { seen, lostWrites, triedAt } = state.arbiter!;
   if (document === null || !seen || seen.record.term > term) return false;
   if (compareVersions(seen.record.document.version, document.version) < 0) return true;
-  const isNode = (voter: VoterKey): boolean => !voter.startsWith(`${ARBITER}/`);
-  const arbiter = arbiterVoter(state);
-  const own = arbiter === null ? undefined : post.acked[arbiter];
-  // Its own last ack is fresh enough: the next one goes with the next beat.
+  const isNode = (voter: VoterKey): boolean => !voter.startsWith(`${ARBITER_VOTER_NAME}/`);
+  const arbiter = arbiterVoterKey(state);
+  const own = arbiter === null ? undefined : election.acked[arbiter];
+  // The arbiter's last acknowledgment is still fresh, so the next one can wait for the next heartbeat.
   if (own !== undefined && now - own.sentAt < world.cluster.timing.heartbeatMs) return false;
-  if (own !== undefined && now - own.sentAt >= REWRITE_MS) return true;
+  if (own !== undefined && now - own.sentAt >= ARBITER_WRITE_INTERVAL_MAX_MS) return true;
   if (lostWrites > 0 && now - triedAt >= world.cluster.timing.nodeTimeoutMs) return true;
-  const { counts, freshMs } = freshWord(world, state.arbiter!);
+  const { counts, freshMs } = policyForSkippingArbiterWrite(world, state.arbiter!);
   return !isQuorum(
     document.voters,
-    (voter) => (counts === 'all' || isNode(voter)) && now - (post.acked[voter]?.sentAt ?? NEVER) < freshMs,
+    (voter) => (counts === 'all' || isNode(voter)) && now - (election.acked[voter]?.sentAt ?? NEVER) < freshMs,
   );
 }
 
-/** A6: a blank voter gets its first document. `of`: the document for the voter with that storageId. */
-export function createArbiter(
-  context: Context,
+/**
+ * Rule A6: writes the first cluster state to a blank arbiter. `of` returns the cluster state for the arbiter's new
+ * storage ID.
+ */
+export function initializeArbiter(
+  context: MembershipContext,
   arbiter: ArbiterState,
-  of: (storageId: string) => Document,
-  purpose: ArbiterQuestion['purpose'],
+  of: (storageId: string) => ClusterState,
+  purpose: PendingArbiterRequest['purpose'],
 ): void {
   const { world, state } = context;
   const { disk } = arbiter;
   if (disk !== null) {
-    const role = state.post.role === 'coordinator' ? 'coordinator' : 'none';
-    return askArbiter(context, arbiter, put(context, disk, role, of(disk.storageId)), purpose);
+    const role = state.election.role === 'coordinator' ? 'coordinator' : 'none';
+    return sendArbiterRequest(context, arbiter, buildDiskWrite(context, disk, role, of(disk.storageId)), purpose);
   }
-  const storageId = drawWords(world, 4);
+  const storageId = randomHexWords(world, 4);
   const record = { storageId, term: state.record.term, votedFor: null, document: of(storageId), beat: 0 };
-  askArbiter(context, arbiter, { ask: 'create', record }, purpose);
+  sendArbiterRequest(context, arbiter, { ask: 'create', record }, purpose);
 }
 
-/** A4: each nodeTimeout in peace, and at every chance from one and a half heartbeats of silence on. */
-function lookAt({ world, state }: Moment, arbiter: ArbiterState): Ms {
-  const peaceful = arbiter.askedAt + world.cluster.timing.nodeTimeoutMs;
-  if (state.post.role === 'coordinator') return peaceful;
-  return Math.min(peaceful, Math.max(state.heardAt + patienceMs(world), arbiter.pauseUntil));
+/**
+ * Rule A4: returns the time of the next read. The arbiter is read once per `nodeTimeout` in steady state, and as often
+ * as possible once the coordinator has been silent for 1.5 heartbeat intervals.
+ */
+function nextReadAt({ world, state }: MembershipContextWithoutActions, arbiter: ArbiterState): Ms {
+  const steadyStateAt = arbiter.askedAt + world.cluster.timing.nodeTimeoutMs;
+  if (state.election.role === 'coordinator') return steadyStateAt;
+  return Math.min(steadyStateAt, Math.max(state.heardAt + replyTimeoutMs(world), arbiter.pauseUntil));
 }
 
-/** When there may be something to ask of it. */
-export function arbiterMoments(context: Moment): Ms[] {
+/** Returns the times at which an arbiter request may become due. */
+export function arbiterDeadlines(context: MembershipContextWithoutActions): Ms[] {
   const { world, state } = context;
-  const { arbiter, post } = state;
+  const { arbiter, election } = state;
   if (arbiter === null) return [];
-  if (arbiter.question !== null) return [arbiter.question.at + 2 * patienceMs(world)];
-  const moments = [lookAt(context, arbiter), arbiter.pauseUntil];
-  if (post.role === 'coordinator') {
-    const { freshMs } = freshWord(world, arbiter);
-    moments.push(...Object.values(post.acked).map(({ sentAt }) => sentAt + freshMs));
+  if (arbiter.question !== null) return [arbiter.question.at + 2 * replyTimeoutMs(world)];
+  const deadlines = [nextReadAt(context, arbiter), arbiter.pauseUntil];
+  if (election.role === 'coordinator') {
+    const { freshMs } = policyForSkippingArbiterWrite(world, arbiter);
+    deadlines.push(...Object.values(election.acked).map(({ sentAt }) => sentAt + freshMs));
   }
-  return moments;
+  return deadlines;
 }
 
-/** The question whose purpose is fulfilled; null: none. */
-export function arbiterAnswered(
-  context: Context,
+/** Handles the arbiter's answer. Returns the request if it succeeded, and null otherwise. */
+export function handleArbiterAnswer(
+  context: MembershipContext,
   { id, answer: given }: Extract<Input, { kind: 'arbiter-answered' }>,
-): ArbiterQuestion | null {
+): PendingArbiterRequest | null {
   const { world, state, now } = context;
   const { arbiter } = state;
   const question = arbiter?.question;
   if (!arbiter || !question || question.id !== id) return null;
   arbiter.question = null;
-  const answer = given.outcome === 'blocks' ? findings(context, arbiter, question, given) : given;
-  const isLook = isRead(question.request);
-  if (answer.outcome !== 'done' || isLook) arbiter.pauseUntil = now + world.cluster.timing.heartbeatMs / 4;
+  const answer = given.outcome === 'blocks' ? diskReadToArbiterResponse(context, arbiter, question, given) : given;
+  const wasRead = isRead(question.request);
+  if (answer.outcome !== 'done' || wasRead) arbiter.pauseUntil = now + world.cluster.timing.heartbeatMs / 4;
   if (answer.outcome === 'unknown') {
     arbiter.missed++;
     arbiter.trouble = { why: answer.why ?? null, text: answer.text };
-    if (!isLook) {
+    if (!wasRead) {
       arbiter.lostWrites++;
       arbiter.failure = answer.text;
     }
-    // What a register is now is not known: a write may have been done. The blocks of others are theirs alone.
-    if (!isLook && arbiter.disk === null) arbiter.seen = null;
+    // The content of the etcd key is now unknown, because the failed write may have taken effect. A disk arbiter's
+    // content stays known, because a write cannot affect the other nodes' blocks.
+    if (!wasRead && arbiter.disk === null) arbiter.seen = null;
     return null;
   }
-  const back = answer.outcome === 'missing' || arbiter.disk !== null ? null : setBack(arbiter.memory, answer);
+  const back =
+    answer.outcome === 'missing' || arbiter.disk !== null ? null : describeArbiterRollback(arbiter.memory, answer);
   if (back !== null) {
     arbiter.missed++;
     arbiter.trouble = { why: 'stale', text: back };
@@ -263,70 +295,84 @@ export function arbiterAnswered(
   }
   arbiter.answeredAt = now;
   arbiter.missed = 0;
-  // Of a disk the view tells whether a write is there. Who follows a coordinator writes nothing to a register, and need not.
-  const isLed =
-    state.post.role !== 'coordinator' && now - state.coordinatorHeardAt < world.cluster.timing.nodeTimeoutMs;
-  if (arbiter.disk === null && (!isLook || isLed)) arbiter.lostWrites = 0;
+  // Reset the count of failed writes only for an etcd arbiter, because reading a disk arbiter shows whether a write
+  // arrived. A follower never needs to write to etcd, so a successful read resets its count too.
+  const hasCoordinator =
+    state.election.role !== 'coordinator' && now - state.coordinatorHeardAt < world.cluster.timing.nodeTimeoutMs;
+  if (arbiter.disk === null && (!wasRead || hasCoordinator)) arbiter.lostWrites = 0;
   arbiter.trouble = null;
   arbiter.missing = answer.outcome === 'missing';
   if (answer.outcome === 'missing') arbiter.seen = null;
-  else if (!look(context, arbiter, answer, question)) return null;
+  else if (!applyArbiterRecord(context, arbiter, answer, question)) return null;
   return answer.outcome === 'done' ? question : null;
 }
 
-/** May this node take that document? A blank one takes the first of its own cluster, which names it, and none of a former one. */
-export function isOwnCluster(context: Moment, { voters }: Document): boolean {
+/**
+ * Returns whether this node may adopt the cluster state. A node without state adopts only one that lists it as a voter,
+ * and so never one from an earlier cluster.
+ */
+export function mayAdoptClusterState(context: MembershipContextWithoutActions, { voters }: ClusterState): boolean {
   const { state } = context;
   return state.record.document !== null || isVoter(voters, selfVoter(context));
 }
 
-/** A1, A4, A5: what the answer shows. False: nothing that can be understood. */
-function look(
-  context: Context,
+/**
+ * Processes the record that the arbiter returned: notes when its content was first seen (rule A4), and adopts a higher
+ * term or a newer cluster state from it (rules A1, A5). Returns false if the record is invalid.
+ */
+function applyArbiterRecord(
+  context: MembershipContext,
   arbiter: ArbiterState,
-  answer: Extract<RegisterAnswer, { outcome: 'done' | 'refused' }>,
-  question: ArbiterQuestion,
+  answer: Extract<ArbiterRegisterResponse, { outcome: 'done' | 'refused' }>,
+  question: PendingArbiterRequest,
 ): boolean {
   const { state, now } = context;
-  const record = readArbiterRecord(answer.record);
+  const record = parseArbiterRecord(answer.record);
   if (record === null) {
     arbiter.seen = null;
     return false;
   }
   arbiter.storageId = record.storageId;
-  if (arbiter.disk === null) arbiter.memory = remember({ ...answer, record });
+  if (arbiter.disk === null) arbiter.memory = snapshotArbiter({ ...answer, record });
   const before = arbiter.seen;
   const isNew = before?.stamp.created !== answer.stamp.created || before.stamp.modified !== answer.stamp.modified;
   arbiter.seen = { stamp: answer.stamp, record, since: isNew ? now : before.since };
   if (isNew) {
     const isOwn = arbiter.disk === null && answer.outcome === 'done' && question.request.ask !== 'read';
-    // Somebody coordinates through it.
+    // Another node is coordinating through the arbiter, so postpone this node's election.
     if (
       !isOwn &&
       before?.record.term === record.term &&
       record.term >= state.record.term &&
-      state.post.role !== 'coordinator'
+      state.election.role !== 'coordinator'
     )
-      putOff(context);
+      resetElectionTimer(context);
   }
-  followTerm(context, record.term);
-  if (state.post.role !== 'coordinator' && isOwnCluster(context, record.document)) adopt(context, record.document);
-  if (answer.outcome === 'done') count(context, arbiter, record, question);
+  followHigherTerm(context, record.term);
+  if (state.election.role !== 'coordinator' && mayAdoptClusterState(context, record.document))
+    adoptClusterState(context, record.document);
+  if (answer.outcome === 'done') countWrite(context, arbiter, record, question);
   return true;
 }
 
-/** A write that succeeded is the arbiter's word. */
-function count(context: Context, arbiter: ArbiterState, record: ArbiterRecord, { at, purpose }: ArbiterQuestion): void {
+/** Counts a successful write as the arbiter's vote or acknowledgment. */
+function countWrite(
+  context: MembershipContext,
+  arbiter: ArbiterState,
+  record: ArbiterRecord,
+  { at, purpose }: PendingArbiterRequest,
+): void {
   const { state } = context;
-  const { post } = state;
-  const voter = voterKey({ name: ARBITER, storageId: record.storageId });
+  const { election } = state;
+  const voter = voterKey({ name: ARBITER_VOTER_NAME, storageId: record.storageId });
   if (record.term !== state.record.term) return;
-  if (purpose.for === 'vote' && post.role === 'candidate' && purpose.term === record.term) {
+  if (purpose.for === 'vote' && election.role === 'candidate' && purpose.term === record.term) {
     if (arbiter.disk !== null) arbiter.disk.wonIn = record.term;
-    // On a disk it is the view after the write that shows since when nobody coordinated through it.
-    post.votes[voter] = arbiter.disk === null ? purpose.seenAt : arbiter.seen!.since;
+    // Store the arbiter's vote with the time since which no coordinator has written to the arbiter. For a disk arbiter,
+    // only the read that follows this node's write shows that time.
+    election.votes[voter] = arbiter.disk === null ? purpose.seenAt : arbiter.seen!.since;
   }
-  if (purpose.for !== 'ack' || post.role !== 'coordinator') return;
-  acked(post, voter, at, record.document.version);
-  advance(context, post);
+  if (purpose.for !== 'ack' || election.role !== 'coordinator') return;
+  recordAck(election, voter, at, record.document.version);
+  advanceCommit(context, election);
 }

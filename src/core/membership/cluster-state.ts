@@ -1,138 +1,207 @@
 /**
- * The document: the cluster's whole memory. Written by the coordinator only, replicated whole.
+ * Defines the cluster state, the replicated record of everything that the cluster has decided. Only the coordinator
+ * writes it, and it is always replicated as a whole.
  */
-import type { Origin, Revision } from '../revision.js';
+import type { RevisionOrigin, Revision } from '../revision.js';
 
-/** Ordered by term, then revision. (−1, 0) is the blank document of a node without state. */
-export interface Version {
+/**
+ * The version of a cluster state. Versions are ordered by term, then by revision. (−1, 0) is the blank version of a
+ * node without state.
+ */
+export interface StateVersion {
   term: number;
   revision: number;
 }
 
-/** Name of the arbiter as a voter; no node's name can be it. */
-export const ARBITER = '@arbiter';
+/** The arbiter's name in the list of voters. It is not a valid node name. */
+export const ARBITER_VOTER_NAME = '@arbiter';
 
 export interface Voter {
   name: string;
-  /** 32 hex digits, made with the voter's durable record: a lost disk is another voter. */
+  /**
+   * The ID of the voter's durable record, as 32 hex digits. It is generated with the record, so a node that loses its
+   * disk becomes a different voter.
+   */
   storageId: string;
 }
 
 export interface Placement {
-  /** Null: nowhere. */
+  /** The node on which the package is placed, or null if it is not placed anywhere. */
   node: string | null;
-  /** Version of the document that made the placement. */
-  epoch: Version;
+  /** The version of the cluster state that made this placement. */
+  epoch: StateVersion;
   state: 'run' | 'halt';
-  /** Keys of `reasons`, the newest first; the last one is why it came to its node. */
+  /**
+   * The keys of this placement's entries in `reasons`, newest first. The last one explains why the package moved to its
+   * node.
+   */
   why?: string[];
-  /** A prepared move (C7): who has served it so far, and in which epoch. Absent: nobody else can have it. */
-  giver?: { node: string; epoch: Version };
-  /** Of a halted exclusive package: its node has said that all is gone, so nobody has to ask or shut that node again. */
+  /**
+   * During a prepared move, in which the old node serves until the new one is ready (rule C7), this names the old node
+   * and the version of its placement. If absent, no other node can still have the package.
+   */
+  giver?: { node: string; epoch: StateVersion };
+  /**
+   * Set on a stopped exclusive package once its node has confirmed that everything is released. That node then need not
+   * be asked again or fenced.
+   */
   isLetGo?: true;
-  /** It was placed under a cluster file by which it starts only beside a watchdog of this time-out. */
+  /**
+   * Set if the package was placed under a configuration that lets it start only with an armed watchdog. The value is
+   * the watchdog's timeout.
+   */
   watchdogMs?: number;
 }
 
-/** Why a package was placed, or halted. */
-export interface Reason {
-  /** The named cause. */
+/** The reason why a package was placed or stopped. */
+export interface PlacementReason {
+  /** The cause code. */
   cause: string;
-  /** In words. */
+  /** The explanation for operators. */
   text: string;
-  /** Node on which it was before, if that is another one. */
+  /** The node on which the package was before, if it moved. */
   from?: string;
 }
 
-/** What operators said, until they say otherwise. */
-export interface Orders {
-  /** `baton cluster halt`: nothing runs. */
+/** The operator commands that stay in effect until an operator reverses them. */
+export interface OperatorOverrides {
+  /** Whether `baton cluster halt` is in effect, so that no package runs. */
   clusterHalted: boolean;
-  /** `baton node halt`: nothing runs there. */
+  /** The nodes that were stopped with `baton node halt`, on which no package runs. */
   haltedNodes: string[];
-  /** Nodes that will not come back: nobody waits for them. */
+  /** The nodes that were permanently removed, so that the cluster does not wait for them. */
   removedNodes: string[];
-  /** Package → what was ordered. Absent: as the cluster file says. */
-  packages: Record<string, PackageOrder>;
-  /** By `package db` or `node alpha`. Absent: none. */
-  locks?: Record<string, Lock>;
-  /** `baton cluster halt --keep-packages`. `nodes`: those whose gate may be open without a lease. */
+  /** The operator's orders for each package. A package without an entry follows the configuration file. */
+  packages: Record<string, PackageOverride>;
+  /** The locks, keyed like `package db` or `node alpha`. It is absent if there are none. */
+  locks?: Record<string, OperatorLock>;
+  /**
+   * The state of maintenance mode (`baton cluster halt --keep-packages`). `nodes` lists the nodes whose firewall gate
+   * may pass traffic for virtual IPs without a lease.
+   */
   kept?: { phase: 'beginning' | 'on' | 'ending'; nodes: string[] };
 }
 
-export interface Lock {
+export interface OperatorLock {
   owner: string;
   reason: string;
-  /** How long it lasts from the document of that version on; absent: until it is unlocked. */
+  /**
+   * The remaining duration of the lock, counted from the cluster state version `from`. If absent, the lock lasts until
+   * it is released.
+   */
   left?: { ms: number; from: string };
-  /** The package was down when it was locked, and so it stays. */
+  /** Whether the package was down when it was locked, in which case it stays down. */
   isDown?: true;
 }
 
-export interface PackageOrder {
+export interface PackageOverride {
   enabled?: boolean;
-  /** `baton package halt`: it stays down until started. */
+  /** Whether the package was stopped with `baton package halt`. It then stays down until an operator starts it. */
   halted?: boolean;
-  /** Node to which an operator moved it: it does not go home by itself while it runs there. */
+  /** The node to which an operator moved the package. While it runs there, it does not fail back automatically. */
   at?: string;
-  /** Epoch in which a program ended with exit code 1, for which the package was disabled. */
+  /**
+   * The placement version (epoch) under which one of the package's programs exited with code 1, which disabled the
+   * package.
+   */
   failedIn?: string;
+  /** The package's recent failovers. It is absent if the package has not failed over within its `movesWindow`. */
+  failovers?: RecentFailoverSeries | undefined;
+  /**
+   * How often an operator has cleared the package's failures. When the number changes, a node on which the package had
+   * failed accepts it again.
+   */
+  resets?: number;
 }
 
-export interface FenceMark {
-  /** `due`: no agent had success yet. */
+/** A run of failovers, each within `movesWindow` of the previous one. */
+export interface RecentFailoverSeries {
+  count: number;
+  /** The kind of the last failure: the node failed, or the service on it. */
+  kind: 'node' | 'service';
+  /** The least time from the last failover to the next one of the same kind. */
+  backOffMs: number;
+}
+
+export interface FenceRecord {
+  /** The progress of the fencing. `due` means that no fence agent has succeeded yet. */
   state: 'due' | 'done';
-  /** Which agent did it: index in the cluster file; absent: none yet, or an operator vouches. */
+  /**
+   * The index in the configuration file of the fence agent that succeeded. It is absent if none has yet, or if an
+   * operator confirmed the fencing.
+   */
   by?: number;
-  /** How the node was kept from shared storage; an operator's word counts as `power`. Absent: it was not. */
+  /**
+   * How the node was cut off from shared storage. An operator's confirmation counts as `power`. It is absent if the
+   * node was not cut off.
+   */
   cut?: 'power' | 'storage';
 }
 
-/** The revision of the cluster file whose digest the document has. */
-export interface AppliedFile extends Revision, Origin {
-  /** The file before, while the change is under way: leases of that one are good under this one (F3). */
+/** The configuration revision whose digest is recorded in the cluster state. */
+export interface AppliedRevision extends Revision, RevisionOrigin {
+  /**
+   * The previous configuration, recorded while the change is in progress. Its leases remain valid under the new one
+   * (rule F3).
+   */
   before?: { digest: string; id: string };
-  /** Floating addresses that no node raises yet (F4). Absent: nothing of the file before answers anywhere (F5). */
+  /**
+   * The floating addresses that no node may bring up yet (rule F4). It is absent once no node serves anything under the
+   * previous configuration (rule F5).
+   */
   barred?: string[];
-  /** The nodes that lived, and the packages that ran. `confirmMs`: an operator has to keep it within that time. */
+  /**
+   * The terms of the new configuration's probation: the nodes that were alive and the packages that were running before
+   * the change must be healthy again, or it is rolled back. With `confirmMs`, an operator must also confirm the
+   * revision within that time.
+   */
   trial?: { nodes: string[]; packages: string[]; confirmMs?: number };
 }
 
-export interface Document {
-  version: Version;
-  /** `previous` present: a joint document. */
+export interface ClusterState {
+  version: StateVersion;
+  /** The voters. `previous` is present during a voter change (joint consensus). */
   voters: { next: Voter[]; previous?: Voter[] };
   placements: Record<string, Placement>;
-  /** Absent: a version wrote it that keeps none. */
-  reasons?: Record<string, Reason>;
-  orders: Orders;
-  /** Nodes that were shut by fence agents, or are to be. */
-  fences?: Record<string, FenceMark>;
-  /** Of the cluster file under which leases are granted: no lease runs under another one. */
+  /** The reasons for the placements. It is absent if the state was written by a version of baton that records none. */
+  reasons?: Record<string, PlacementReason>;
+  orders: OperatorOverrides;
+  /** The nodes that have been fenced by fence agents or are due to be. */
+  fences?: Record<string, FenceRecord>;
+  /** The digest of the configuration file under which leases are granted. No lease is valid under any other file. */
   digest: string;
-  /** Written under `quorum: none`: that it has one voter says nothing of what others have decided. */
+  /**
+   * Set if the state was written with `quorum: none`. Its single voter then proves nothing about what other nodes have
+   * decided.
+   */
   alone?: true;
-  /** When such a lease is surely over, T(L) of that file; absent: as of the reader's. */
+  /**
+   * The time after which a lease that was granted under the configuration `digest` has certainly expired. If absent, a
+   * node uses the value from its own configuration.
+   */
   overMs?: number;
-  /** Absent: no cluster file was ever applied. */
-  file?: AppliedFile;
-  /** Node → the run of its daemon that is given time to restart (U1). Absent: none. */
+  /** The current configuration revision. It is absent if none was ever applied. */
+  file?: AppliedRevision;
+  /**
+   * Maps each node that has announced a restart to the ID of the daemon run that gets a grace period for it (rule U1).
+   * It is absent if there are none.
+   */
   restarts?: Record<string, string>;
 }
 
-export const BLANK: Version = { term: -1, revision: 0 };
+export const BLANK_VERSION: StateVersion = { term: -1, revision: 0 };
 
-/** Negative: `a` is older. */
-export function compareVersions(a: Version, b: Version): number {
+/** Compares two cluster state versions. The result is negative if `a` is older. */
+export function compareVersions(a: StateVersion, b: StateVersion): number {
   return a.term - b.term || a.revision - b.revision;
 }
 
-export function showVersion({ term, revision }: Version): string {
+export function formatStateVersion({ term, revision }: StateVersion): string {
   return `${term}.${revision}`;
 }
 
-/** The newer of two. */
-export function newerVersion(a: Version, b: Version): Version {
+/** Returns the newer of two cluster state versions. */
+export function newerVersion(a: StateVersion, b: StateVersion): StateVersion {
   return compareVersions(a, b) >= 0 ? a : b;
 }
 
@@ -146,13 +215,19 @@ function isText(value: unknown): value is string {
   return typeof value === 'string';
 }
 
-/** At most a day: a damaged one does not close a cluster for good. */
-function isSpan(value: unknown): value is number {
+/**
+ * Returns whether the value is a duration of at most one day, so that a damaged value cannot block a cluster
+ * permanently.
+ */
+function isValidDuration(value: unknown): value is number {
   return typeof value === 'number' && value >= 0 && value <= 86_400_000;
 }
 
-/** What a peer, the arbiter or the disk calls a version, if it is one; null: it is none. The same for the others here. */
-export function readVersion(value: unknown): Version | null {
+/**
+ * Validates a version that comes from a peer, the arbiter or the disk. Like the other parsers in this file, it returns
+ * null if the value is invalid.
+ */
+export function parseStateVersion(value: unknown): StateVersion | null {
   if (!isRecord(value)) return null;
   const { term, revision } = value;
   if (!Number.isSafeInteger(term) || !Number.isSafeInteger(revision)) return null;
@@ -160,23 +235,23 @@ export function readVersion(value: unknown): Version | null {
   return { term: term as number, revision: revision as number };
 }
 
-export function readVoter(value: unknown): Voter | null {
+export function parseVoter(value: unknown): Voter | null {
   if (!isRecord(value)) return null;
   const { name, storageId } = value;
   return isText(name) && isText(storageId) && /^[0-9a-f]{32}$/.test(storageId) ? { name, storageId } : null;
 }
 
-function readVoters(value: unknown): Voter[] | null {
+function parseVoters(value: unknown): Voter[] | null {
   if (!Array.isArray(value)) return null;
-  const voters = value.map(readVoter).filter((voter) => voter !== null);
+  const voters = value.map(parseVoter).filter((voter) => voter !== null);
   return voters.length === value.length && voters.length > 0 ? voters : null;
 }
 
-function readPlacement(value: unknown): Placement | null {
+function parsePlacement(value: unknown): Placement | null {
   if (!isRecord(value)) return null;
   const { node, state, why, isLetGo, watchdogMs } = value;
-  const giver = value['giver'] === undefined ? undefined : readGiver(value['giver']);
-  const epoch = readVersion(value['epoch']);
+  const giver = value['giver'] === undefined ? undefined : parseSourceNode(value['giver']);
+  const epoch = parseStateVersion(value['epoch']);
   if ((node !== null && !isText(node)) || epoch === null || (state !== 'run' && state !== 'halt')) return null;
   if (giver === null) return null;
   return {
@@ -185,21 +260,24 @@ function readPlacement(value: unknown): Placement | null {
     state,
     ...(Array.isArray(why) && why.every(isText) && { why }),
     ...(giver && { giver }),
-    ...(isSpan(watchdogMs) && { watchdogMs }),
+    ...(isValidDuration(watchdogMs) && { watchdogMs }),
     ...(isLetGo === true && { isLetGo }),
   };
 }
 
-function readGiver(value: unknown): Placement['giver'] | null {
+function parseSourceNode(value: unknown): Placement['giver'] | null {
   if (!isRecord(value) || !isText(value['node'])) return null;
-  const epoch = readVersion(value['epoch']);
+  const epoch = parseStateVersion(value['epoch']);
   return epoch === null ? null : { node: value['node'], epoch };
 }
 
-/** Nothing is decided by them: one that is none is left out, and harms nothing else. */
-function readReasons(value: unknown): Record<string, Reason> | undefined {
+/**
+ * Parses the placement reasons. No decision depends on them, so an invalid entry is skipped without rejecting the
+ * cluster state.
+ */
+function parseReasons(value: unknown): Record<string, PlacementReason> | undefined {
   if (!isRecord(value)) return undefined;
-  const reasons: Record<string, Reason> = {};
+  const reasons: Record<string, PlacementReason> = {};
   for (const [key, found] of Object.entries(value)) {
     if (!isRecord(found)) continue;
     const { cause, text, from } = found;
@@ -208,19 +286,19 @@ function readReasons(value: unknown): Record<string, Reason> | undefined {
   return reasons;
 }
 
-function readOrders(value: unknown): Orders | null {
+function parseOrders(value: unknown): OperatorOverrides | null {
   if (!isRecord(value) || typeof value['clusterHalted'] !== 'boolean' || !isRecord(value['packages'])) return null;
   const { clusterHalted, haltedNodes, removedNodes } = value;
   if (!Array.isArray(haltedNodes) || !Array.isArray(removedNodes)) return null;
   if (!haltedNodes.every(isText) || !removedNodes.every(isText)) return null;
   if (!Object.values(value['packages']).every(isRecord)) return null;
-  const packages = value['packages'] as Orders['packages'];
+  const packages = value['packages'] as OperatorOverrides['packages'];
   return { ...value, clusterHalted, haltedNodes, removedNodes, packages };
 }
 
-function readFences(value: unknown): Record<string, FenceMark> | null {
+function parseFences(value: unknown): Record<string, FenceRecord> | null {
   if (!isRecord(value)) return null;
-  const fences: Record<string, FenceMark> = {};
+  const fences: Record<string, FenceRecord> = {};
   for (const [node, found] of Object.entries(value)) {
     if (!isRecord(found)) return null;
     const { state, by, cut } = found;
@@ -238,8 +316,8 @@ function isTexts(value: unknown): value is string[] {
   return Array.isArray(value) && value.every(isText);
 }
 
-function readFile(value: unknown): AppliedFile | null {
-  if (!isRecord(value) || readVersion(value['since']) === null) return null;
+function parseAppliedRevision(value: unknown): AppliedRevision | null {
+  if (!isRecord(value) || parseStateVersion(value['since']) === null) return null;
   const { number, id, by, cause, before, barred, trial } = value;
   const fits =
     Number.isSafeInteger(number) &&
@@ -247,35 +325,38 @@ function readFile(value: unknown): AppliedFile | null {
     (before === undefined || (isRecord(before) && isText(before['digest']) && isText(before['id']))) &&
     (barred === undefined || isTexts(barred)) &&
     (trial === undefined || (isRecord(trial) && isTexts(trial['nodes']) && isTexts(trial['packages'])));
-  return fits ? (value as unknown as AppliedFile) : null;
+  return fits ? (value as unknown as AppliedRevision) : null;
 }
 
-function readRestarts(value: unknown): Record<string, string> | null {
+function parseRestarts(value: unknown): Record<string, string> | null {
   return isRecord(value) && Object.values(value).every(isText) ? (value as Record<string, string>) : null;
 }
 
-/** Fields of orders that this version does not know are kept. */
-export function readDocument(value: unknown): Document | null {
+/**
+ * Validates a cluster state, and returns null if it is invalid. Unknown fields in the stored operator commands
+ * (`orders`) are preserved.
+ */
+export function parseClusterState(value: unknown): ClusterState | null {
   if (!isRecord(value) || !isRecord(value['voters']) || !isRecord(value['placements'])) return null;
   const { voters, digest, overMs, alone } = value;
-  const fences = value['fences'] === undefined ? undefined : readFences(value['fences']);
-  const file = value['file'] === undefined ? undefined : readFile(value['file']);
-  const restarts = value['restarts'] === undefined ? undefined : readRestarts(value['restarts']);
+  const fences = value['fences'] === undefined ? undefined : parseFences(value['fences']);
+  const file = value['file'] === undefined ? undefined : parseAppliedRevision(value['file']);
+  const restarts = value['restarts'] === undefined ? undefined : parseRestarts(value['restarts']);
   if (file === null || restarts === null) return null;
-  const version = readVersion(value['version']);
-  const next = readVoters(voters['next']);
-  const previous = voters['previous'] === undefined ? undefined : readVoters(voters['previous']);
-  const orders = readOrders(value['orders']);
+  const version = parseStateVersion(value['version']);
+  const next = parseVoters(voters['next']);
+  const previous = voters['previous'] === undefined ? undefined : parseVoters(voters['previous']);
+  const orders = parseOrders(value['orders']);
   if (version === null || version.term < 0 || next === null || previous === null || orders === null) return null;
-  if (!isText(digest) || fences === null || (overMs !== undefined && !isSpan(overMs))) return null;
-  const placements: Document['placements'] = {};
+  if (!isText(digest) || fences === null || (overMs !== undefined && !isValidDuration(overMs))) return null;
+  const placements: ClusterState['placements'] = {};
   for (const [name, found] of Object.entries(value['placements'])) {
-    const placement = readPlacement(found);
+    const placement = parsePlacement(found);
     if (placement === null) return null;
     placements[name] = placement;
   }
   const who = previous === undefined ? { next } : { next, previous };
-  const reasons = readReasons(value['reasons']);
+  const reasons = parseReasons(value['reasons']);
   const rest = {
     ...(overMs !== undefined && { overMs }),
     ...(fences !== undefined && { fences }),

@@ -1,82 +1,87 @@
-/** The next document of the coordinator, and when it is committed: when a quorum has stored it. */
+/** Lets the coordinator write the next version of the cluster state, and commits it once a quorum has stored it. */
 import type { Cause } from '../cause.js';
 import type { Ms } from '../input.js';
 import {
-  BLANK,
+  BLANK_VERSION,
   compareVersions,
   newerVersion,
-  showVersion,
-  type Document,
+  formatStateVersion,
+  type ClusterState,
   type Placement,
-  type Version,
-} from './document.js';
-import { change } from './durable.js';
-import { isQuorum, namesOf } from './quorum.js';
-import { versionOf, type Coordinatorship, type VoterKey, type Context } from './state.js';
+  type StateVersion,
+} from './cluster-state.js';
+import { updateDurableRecord } from './durable.js';
+import { isQuorum, voterNames } from './quorum.js';
+import { clusterStateVersionInRecord, type CoordinatorState, type VoterKey, type MembershipContext } from './state.js';
 
-/** The next document: sent to all while it is stored here. */
-export function putForward(
-  context: Context,
-  post: Coordinatorship,
-  content: Omit<Document, 'version'>,
+/** Creates the next version of the cluster state. It is sent to all nodes while it is being stored locally. */
+export function appendClusterState(
+  context: MembershipContext,
+  election: CoordinatorState,
+  content: Omit<ClusterState, 'version'>,
   cause: Cause,
-): Version {
+): StateVersion {
   const { state } = context;
   const { term, document } = state.record;
-  const version = { term, revision: versionOf(state.record).revision + 1 };
-  post.cause = cause;
-  post.before = document;
-  change(context, { document: { ...content, version } });
-  post.roundWanted = true;
+  const version = { term, revision: clusterStateVersionInRecord(state.record).revision + 1 };
+  election.cause = cause;
+  election.before = document;
+  updateDurableRecord(context, { document: { ...content, version } });
+  election.roundWanted = true;
   return version;
 }
 
-export function acked(post: Coordinatorship, voter: VoterKey, sentAt: Ms, version: Version): void {
-  const known = post.acked[voter];
+export function recordAck(election: CoordinatorState, voter: VoterKey, sentAt: Ms, version: StateVersion): void {
+  const known = election.acked[voter];
   if (known === undefined) {
-    post.acked[voter] = { sentAt, version: newerVersion(BLANK, version) };
+    election.acked[voter] = { sentAt, version: newerVersion(BLANK_VERSION, version) };
     return;
   }
   known.sentAt = Math.max(known.sentAt, sentAt);
   known.version = newerVersion(known.version, version);
 }
 
-/** C1: only documents of the own term are counted; older ones become committed with them. */
-export function advance({ state, now, out }: Context, post: Coordinatorship): void {
+/**
+ * Commits the cluster state if a quorum has stored it. Rule C1: only versions of the current term are counted, and
+ * older ones are committed with them.
+ */
+export function advanceCommit({ state, now, out }: MembershipContext, election: CoordinatorState): void {
   const { document } = state.record;
-  if (document === null || compareVersions(post.committed, document.version) >= 0) return;
-  const has = (voter: VoterKey): boolean => compareVersions(post.acked[voter]?.version ?? BLANK, document.version) >= 0;
+  if (document === null || compareVersions(election.committed, document.version) >= 0) return;
+  const has = (voter: VoterKey): boolean =>
+    compareVersions(election.acked[voter]?.version ?? BLANK_VERSION, document.version) >= 0;
   if (!isQuorum(document.voters, has)) return;
-  post.committed = document.version;
-  // Said at once: the new holder may start only when told. The two nodes of a prepared move are told each in its turn (C7).
-  const placed = placedAnew(post.before, document);
+  election.committed = document.version;
+  // Announce the commit immediately, because a package's new owner may start it only after learning of the commit. In a
+  // prepared move (rule C7), the old owner is notified first instead, and the new one after the package is released.
+  const placed = changedPlacements(election.before, document);
   const isPrepared = ({ giver, epoch }: Placement): boolean =>
     giver !== undefined && compareVersions(epoch, document.version) === 0;
-  if (placed.length === 0 || !placed.every(([, placement]) => isPrepared(placement))) post.roundWanted = true;
-  const evidence = { version: showVersion(document.version), ...differences(post.before, document, placed) };
-  out.push({ kind: 'journal', entry: { at: now, event: 'committed', cause: post.cause, evidence } });
+  if (placed.length === 0 || !placed.every(([, placement]) => isPrepared(placement))) election.roundWanted = true;
+  const evidence = { version: formatStateVersion(document.version), ...differences(election.before, document, placed) };
+  out.push({ kind: 'journal', entry: { at: now, event: 'committed', cause: election.cause, evidence } });
 }
 
-function placedAnew(before: Document | null, after: Document): [string, Placement][] {
+function changedPlacements(before: ClusterState | null, after: ClusterState): [string, Placement][] {
   return Object.entries(after.placements).filter(
     ([name, placement]) => JSON.stringify(before?.placements[name]) !== JSON.stringify(placement),
   );
 }
 
 function differences(
-  before: Document | null,
-  after: Document,
-  anew: readonly [string, Placement][],
+  before: ClusterState | null,
+  after: ClusterState,
+  changed: readonly [string, Placement][],
 ): Record<string, unknown> {
   const placed: Record<string, string> = {};
-  for (const [name, { node, state, epoch }] of anew) {
-    placed[name] = `${node ?? 'nowhere'} ${state} ${showVersion(epoch)}`;
+  for (const [name, { node, state, epoch }] of changed) {
+    placed[name] = `${node ?? 'nowhere'} ${state} ${formatStateVersion(epoch)}`;
   }
   const isOtherVoters = JSON.stringify(before?.voters) !== JSON.stringify(after.voters);
   const isOrdered = JSON.stringify(before?.orders) !== JSON.stringify(after.orders);
   return {
     ...(Object.keys(placed).length > 0 && { placed }),
     ...(isOrdered && { orders: after.orders }),
-    ...(isOtherVoters && { voters: namesOf(after.voters.next) }),
+    ...(isOtherVoters && { voters: voterNames(after.voters.next) }),
   };
 }

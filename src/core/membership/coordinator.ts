@@ -1,51 +1,71 @@
-/** The coordinator at work: rounds of questions, answers, commit, grants (rules Q2, Q3, C1 to C5). */
-import type { MembershipDrop } from '../cause.js';
-import type { AnswerMessage } from '../frame/dialogue.js';
+/**
+ * Implements the coordinator: it sends rounds of appends, collects the replies, commits the cluster state and grants
+ * leases (rules Q2, Q3, C1 to C5).
+ */
+import type { MembershipInputDropReason } from '../cause.js';
+import type { AppendReplyMessage } from '../wire/membership-message.js';
 import type { Ms } from '../input.js';
-import { nextSequence, repeatMs, sentAtOf } from './answer.js';
-import { awaitsFile, isOfOwnFile, mayLease, underOwnFile } from './cluster-file.js';
-import { acked, advance, putForward } from './commit.js';
-import { BLANK, compareVersions, type Document, type Version } from './document.js';
-import { isSynced, mayLead } from './durable.js';
-import { mayGrant, noteGrant } from './fence.js';
-import { committedFor, followHandovers, withoutGivers } from './handover.js';
-import { nextKept, stillKept } from './maintenance.js';
-import { becomeFollower, followTerm, leaseBound, majorityLeaseEnd } from './post.js';
-import { changeableDocument, isFreeAt, noteLetGo } from './proposal.js';
-import { hasRestarts, nextRestarts, restartOverAt, withRestarts } from './restart.js';
-import { leaseMs, surelyOverMs } from './span.js';
-import { enclose, encloseAgain, lead } from './speech.js';
+import { nextMessageSequence, retransmitMs, sentAtForSequence } from './follower.js';
 import {
-  FAR,
+  isConfigRevisionPendingLocally,
+  matchesLocalConfig,
+  mayGrantLeases,
+  adaptClusterStateToLocalConfig,
+} from './lease-config.js';
+import { recordAck, advanceCommit, appendClusterState } from './commit.js';
+import { BLANK_VERSION, compareVersions, type ClusterState, type StateVersion } from './cluster-state.js';
+import { isRecordOnDisk, mayActAsCoordinator } from './durable.js';
+import { fencingAllowsLeaseGrant, invalidateFencingOnLeaseGrant } from './fence.js';
+import { commitVersionToReportToNode, advanceHandovers, withoutFinishedHandovers } from './handover.js';
+import { overridesForNextMaintenancePhase, nodesStillInMaintenance } from './maintenance.js';
+import { becomeFollower, followHigherTerm, latestPossibleLeaseExpiry, majorityLeaseEnd } from './role.js';
+import { clusterStateIfChangeable, isPackageReleasedByNode, recordReleasedPackages } from './proposal.js';
+import {
+  hasPendingDaemonRestarts,
+  updatedPendingDaemonRestarts,
+  restartGraceEndsAt,
+  withPendingDaemonRestarts,
+} from './restart.js';
+import { leaseMs, safeWaitForLeaseExpiryMs } from './lease-duration.js';
+import { inlineOrChunkClusterState, clusterStatePayloadForResend, enqueueCoordinatorMessage } from './outbox.js';
+import {
+  FAR_FUTURE,
   NEVER,
-  others,
-  selfKey,
-  versionOf,
+  otherNodeNames,
+  selfVoterKey,
+  clusterStateVersionInRecord,
   voterKey,
-  type Coordinatorship,
+  type CoordinatorState,
   type MembershipState,
-  type Context,
-  type Moment,
+  type MembershipContext,
+  type MembershipContextWithoutActions,
 } from './state.js';
-import { finishVoters, reviewVoters } from './voters.js';
+import { finishVoterChange, startVoterChangeIfDue } from './voters.js';
 
-/** Of nodeTimeout: so long a new coordinator has for its first round (Q3). */
-const FIRST_ROUND_PART = 0.7;
+/** The fraction of `nodeTimeout` within which a new coordinator must complete its first round (rule Q3). */
+const FIRST_ROUND_FRACTION = 0.7;
 
-/** Elected. First act: the own document, unchanged, under the own term (E9). */
-export function takePost(context: Context, oldLeasesEnd: Ms, document = context.state.record.document): void {
+/**
+ * Makes this node the coordinator. Its first action is to write its cluster state, unchanged, under the new term (rule
+ * E9).
+ */
+export function becomeCoordinator(
+  context: MembershipContext,
+  oldLeasesEnd: Ms,
+  document = context.state.record.document,
+): void {
   const { world, state, now } = context;
-  state.post = {
+  state.election = {
     role: 'coordinator',
     since: now,
     oldLeasesEnd,
-    committed: BLANK,
+    committed: BLANK_VERSION,
     acked: {},
     leaseBounds: {},
     answered: {},
     roundAt: NEVER,
     round: 0,
-    repeatAt: FAR,
+    repeatAt: FAR_FUTURE,
     roundWanted: true,
     cause: 'elected',
     before: null,
@@ -62,206 +82,261 @@ export function takePost(context: Context, oldLeasesEnd: Ms, document = context.
   state.coordinatorHeardAt = now;
   state.append = null;
   state.answerOwed = false;
-  if (document !== null) putForward(context, state.post, document, 'elected');
+  if (document !== null) appendClusterState(context, state.election, document, 'elected');
 }
 
-export function hearAnswer(
-  context: Context,
+export function handleAppendReply(
+  context: MembershipContext,
   { node, incarnation }: { node: string; incarnation: string },
-  message: AnswerMessage,
-): MembershipDrop | null {
+  message: AppendReplyMessage,
+): MembershipInputDropReason | null {
   const { world, state, now } = context;
   const { term, echo, sequence, storageId, version, held } = message;
   if (term > state.record.term) {
-    followTerm(context, term);
+    followHigherTerm(context, term);
     return null;
   }
-  const { post } = state;
-  const sentAt = sentAtOf(state, echo.sequence);
-  // C2: of this term and of this run of the daemon.
-  if (post.role !== 'coordinator' || term !== state.record.term) return 'answer-other-term';
+  const { election } = state;
+  const sentAt = sentAtForSequence(state, echo.sequence);
+  // Rule C2: the reply must belong to the current term and to this run of the daemon.
+  if (election.role !== 'coordinator' || term !== state.record.term) return 'answer-other-term';
   if (echo.incarnation !== world.incarnation || sentAt === undefined) return 'answer-unasked';
-  acked(post, voterKey({ name: node, storageId }), sentAt, version);
-  const known = post.answered[node];
-  // Another incarnation is a newer one: the session admits none that was displaced.
+  recordAck(election, voterKey({ name: node, storageId }), sentAt, version);
+  const known = election.answered[node];
+  // Keep only the node's newest reply. A reply from a different daemon run (`incarnation`) must be newer, because the
+  // session layer rejects messages from replaced runs.
   if (known === undefined || known.incarnation !== incarnation || known.sequence < sequence)
-    post.answered[node] = { at: now, round: echo.sequence, incarnation, sequence, storageId, version, held };
-  advance(context, post);
-  grant(context, post, node, { incarnation, sequence }, version);
+    election.answered[node] = { at: now, round: echo.sequence, incarnation, sequence, storageId, version, held };
+  advanceCommit(context, election);
+  grant(context, election, node, { incarnation, sequence }, version);
   return null;
 }
 
-/** A lease, no longer than the majority lease (C4); before it leaves it is noted when it is surely over (C5). */
+/**
+ * Grants a node a lease that ends no later than the coordinator's own lease from the majority (rule C4). Before sending
+ * the grant, it records when the lease will certainly have expired (rule C5).
+ */
 function grant(
-  context: Moment,
-  post: Coordinatorship,
+  context: MembershipContextWithoutActions,
+  election: CoordinatorState,
   node: string,
   echo: { incarnation: string; sequence: number },
-  version: Version,
+  version: StateVersion,
 ): void {
   const { world, state, now } = context;
   const { document, term } = state.record;
   const { timing } = world.cluster;
-  if (!document || !mayLease(world, post, document) || !mayLead(context)) return;
-  const durationMs = Math.min(leaseMs(timing), majorityLeaseEnd(world, state, post) - now);
-  if (durationMs < timing.heartbeatMs / 2 || !mayGrant(context, node)) return;
-  noteGrant(state, node);
-  post.leaseBounds[node] = Math.max(leaseBound(post, node), now + surelyOverMs(durationMs, timing));
+  if (!document || !mayGrantLeases(world, election, document) || !mayActAsCoordinator(context)) return;
+  const durationMs = Math.min(leaseMs(timing), majorityLeaseEnd(world, state, election) - now);
+  if (durationMs < timing.heartbeatMs / 2 || !fencingAllowsLeaseGrant(context, node)) return;
+  invalidateFencingOnLeaseGrant(state, node);
+  election.leaseBounds[node] = Math.max(
+    latestPossibleLeaseExpiry(election, node),
+    now + safeWaitForLeaseExpiryMs(durationMs, timing),
+  );
   const lacks = compareVersions(version, document.version) < 0;
-  const enclosed = lacks ? send(context, post, node, document, timing.heartbeatMs) : { how: 'none' as const };
-  lead(state, node, {
+  const enclosed = lacks
+    ? encloseState(context, election, node, document, timing.heartbeatMs)
+    : { how: 'none' as const };
+  enqueueCoordinatorMessage(state, node, {
     kind: 'grant',
     term,
     echo,
     durationMs,
     need: document.version,
-    committed: committedFor(context, post, node),
+    committed: commitVersionToReportToNode(context, election, node),
     document: enclosed,
   });
 }
 
 /**
- * One round: an append to every node, and the own lease and age counted from it (Q2). Nodes that are not among `first` get theirs
- * when it is repeated.
+ * Starts a round by sending every node an append, the coordinator's periodic message. The coordinator's own lease is
+ * counted from this time (rule Q2), and so is the time since it last answered a coordinator. Nodes that are not in
+ * `first` get their append with the retransmission.
  */
-export function sendRound(context: Moment, post: Coordinatorship, first = others(context.world)): void {
+export function sendAppendRound(
+  context: MembershipContextWithoutActions,
+  election: CoordinatorState,
+  first = otherNodeNames(context.world),
+): void {
   const { world, state, now } = context;
-  if (state.record.document === null || !mayLead(context)) return;
-  post.roundAt = now;
-  post.roundWanted = false;
-  post.round = nextSequence(context);
-  // Many moves in a row must not put the others off again and again.
-  const isWhole = first.length === others(world).length;
-  post.repeatAt = Math.min(isWhole ? FAR : post.repeatAt, now + repeatMs(world));
+  if (state.record.document === null || !mayActAsCoordinator(context)) return;
+  election.roundAt = now;
+  election.roundWanted = false;
+  election.round = nextMessageSequence(context);
+  // A partial round must not postpone the retransmission, or many moves in a row would keep the other nodes waiting.
+  const isWhole = first.length === otherNodeNames(world).length;
+  election.repeatAt = Math.min(isWhole ? FAR_FUTURE : election.repeatAt, now + retransmitMs(world));
   state.answeredAt = now;
-  acked(post, selfKey(context), now, versionOf(state.durable));
-  for (const node of first) append(context, post, node);
+  recordAck(election, selfVoterKey(context), now, clusterStateVersionInRecord(state.durable));
+  for (const node of first) append(context, election, node);
 }
 
-/** The same append once more to those who owe an answer: four lost frames in a row would end a lease, or begin an election. */
-function repeat(context: Moment, post: Coordinatorship): void {
+/**
+ * Retransmits the append to the nodes that have not replied. Otherwise four consecutive lost packets would end a lease
+ * or start an election.
+ */
+function repeat(context: MembershipContextWithoutActions, election: CoordinatorState): void {
   const { world, state, now } = context;
-  if (!mayLead(context)) return;
-  post.repeatAt = now + repeatMs(world);
-  for (const node of others(world)) if (owesAnswer(state, post, node)) append(context, post, node, true);
+  if (!mayActAsCoordinator(context)) return;
+  election.repeatAt = now + retransmitMs(world);
+  for (const node of otherNodeNames(world))
+    if (owesAnswer(state, election, node)) append(context, election, node, true);
 }
 
-function owesAnswer(state: MembershipState, post: Coordinatorship, node: string): boolean {
-  return isThere(state, node) && (post.answered[node]?.round ?? 0) < post.round;
+function owesAnswer(state: MembershipState, election: CoordinatorState, node: string): boolean {
+  return isReachable(state, node) && (election.answered[node]?.round ?? 0) < election.round;
 }
 
-function isThere({ peers }: MembershipState, node: string): boolean {
+function isReachable({ peers }: MembershipState, node: string): boolean {
   const health = peers[node]?.health;
   return health === 'alive' || health === 'suspect';
 }
 
-function append(context: Moment, post: Coordinatorship, node: string, again = false): void {
+function append(
+  context: MembershipContextWithoutActions,
+  election: CoordinatorState,
+  node: string,
+  isResend = false,
+): void {
   const { world, state } = context;
   const { document, term } = state.record;
   if (document === null) return;
   const { heartbeatMs } = world.cluster.timing;
-  const knows = compareVersions(post.answered[node]?.version ?? BLANK, document.version) >= 0;
+  const knows = compareVersions(election.answered[node]?.version ?? BLANK_VERSION, document.version) >= 0;
   const enclosed =
-    knows || !isThere(state, node)
+    knows || !isReachable(state, node)
       ? { how: 'none' as const }
-      : again
-        ? encloseAgain(document)
-        : send(context, post, node, document, heartbeatMs);
-  const { round: sequence } = post;
-  const committed = committedFor(context, post, node);
-  lead(state, node, { kind: 'append', term, sequence, committed, document: enclosed }, again);
+      : isResend
+        ? clusterStatePayloadForResend(document)
+        : encloseState(context, election, node, document, heartbeatMs);
+  const { round: sequence } = election;
+  const committed = commitVersionToReportToNode(context, election, node);
+  enqueueCoordinatorMessage(state, node, { kind: 'append', term, sequence, committed, document: enclosed }, isResend);
 }
 
-/** A document in pieces goes out once in half a heartbeat. */
-function send(
-  { state, now }: Moment,
-  post: Coordinatorship,
+/**
+ * Returns the cluster state in the form in which it is attached to a message for a node. A state so large that it needs
+ * chunks is sent at most once per half heartbeat interval.
+ */
+function encloseState(
+  { state, now }: MembershipContextWithoutActions,
+  election: CoordinatorState,
   node: string,
-  document: Document,
+  document: ClusterState,
   heartbeatMs: Ms,
-): ReturnType<typeof enclose> {
-  const last = post.pieced[node];
+): ReturnType<typeof inlineOrChunkClusterState> {
+  const last = election.pieced[node];
   const isUnderWay =
     last !== undefined && now - last.at < heartbeatMs / 2 && compareVersions(last.version, document.version) === 0;
   if (isUnderWay) return { how: 'pieces' };
-  const enclosed = enclose(state, node, document, { founds: false, term: state.record.term });
-  if (enclosed.how === 'pieces') post.pieced[node] = { version: document.version, at: now };
+  const enclosed = inlineOrChunkClusterState(state, node, document, { founds: false, term: state.record.term });
+  if (enclosed.how === 'pieces') election.pieced[node] = { version: document.version, at: now };
   return enclosed;
 }
 
-/** All that a coordinator does by the clock. */
-export function coordinate(context: Context, post: Coordinatorship): void {
+/** Runs the coordinator's time-driven work. */
+export function runCoordinator(context: MembershipContext, election: CoordinatorState): void {
   const { world, state, now } = context;
-  if (now >= resignsAt(context, post)) return becomeFollower(context);
-  if (post.roundWanted || now >= post.roundAt + world.cluster.timing.heartbeatMs) {
-    sendRound(context, post);
-    reviewVoters(context, post);
-  } else if (now >= post.repeatAt) repeat(context, post);
-  if (isSynced(state)) acked(post, selfKey(context), NEVER, versionOf(state.durable));
-  advance(context, post);
-  const due = followHandovers(context, post, (name, giver) => isFreeAt(context, post, name, giver, 'halt'));
-  endHandovers(context, post);
-  noteLetGo(context, post);
-  followMaintenance(context, post);
-  followRestarts(context, post);
-  takeOwnFile(context, post);
-  finishVoters(context, post);
-  if (post.roundWanted) sendRound(context, post);
-  // An address is dark meanwhile, and answers of the others would be in the way.
-  else if (due.length > 0) sendRound(context, post, due);
+  if (now >= stepDownAt(context, election)) return becomeFollower(context);
+  if (election.roundWanted || now >= election.roundAt + world.cluster.timing.heartbeatMs) {
+    sendAppendRound(context, election);
+    startVoterChangeIfDue(context, election);
+  } else if (now >= election.repeatAt) repeat(context, election);
+  if (isRecordOnDisk(state))
+    recordAck(election, selfVoterKey(context), NEVER, clusterStateVersionInRecord(state.durable));
+  advanceCommit(context, election);
+  const due = advanceHandovers(context, election, (name, giver) =>
+    isPackageReleasedByNode(context, election, name, giver, 'halt'),
+  );
+  endHandovers(context, election);
+  recordReleasedPackages(context, election);
+  followMaintenance(context, election);
+  followRestarts(context, election);
+  switchToLocalConfig(context, election);
+  finishVoterChange(context, election);
+  if (election.roundWanted) sendAppendRound(context, election);
+  // Send only to the nodes that must act next in a package move, because its address is down in the meantime and
+  // replies from other nodes would cause delay.
+  else if (due.length > 0) sendAppendRound(context, election, due);
 }
 
-/** Once the new node runs it nobody need ask the old one any more. */
-function endHandovers(context: Context, post: Coordinatorship): void {
+/**
+ * Removes the source node from a placement once the new node runs the package, because its confirmation is no longer
+ * needed.
+ */
+function endHandovers(context: MembershipContext, election: CoordinatorState): void {
   const { world, state } = context;
-  if (post.given.length === 0) return;
-  const document = changeableDocument(context);
+  if (election.given.length === 0) return;
+  const document = clusterStateIfChangeable(context);
   if (document === null) return;
   const runs = (name: string, node: string): boolean =>
     (node === world.self.name ? world.jobs : state.peers[node]?.standing?.jobs)?.[name]?.state === 'running';
-  const done = withoutGivers(post, document, runs);
-  if (done !== null) putForward(context, post, done, 'settled');
+  const done = withoutFinishedHandovers(election, document, runs);
+  if (done !== null) appendClusterState(context, election, done, 'settled');
 }
 
-/** Once nothing of another cluster file is left. */
-function takeOwnFile(context: Context, post: Coordinatorship): void {
+/**
+ * Writes this node's configuration into the cluster state, once all leases and other leftovers of a different
+ * configuration are gone.
+ */
+function switchToLocalConfig(context: MembershipContext, election: CoordinatorState): void {
   const { world, state, now } = context;
   const { document } = state.record;
-  if (document === null || isOfOwnFile(world, document) || now < post.oldLeasesEnd || !isSynced(state)) return;
-  if (compareVersions(post.committed, document.version) !== 0) return;
-  if (stillKept(world, state, document).length > 0 || document.restarts || awaitsFile(world, state)) return;
-  putForward(context, post, underOwnFile(world, document), 'cluster-file');
+  if (document === null || matchesLocalConfig(world, document) || now < election.oldLeasesEnd || !isRecordOnDisk(state))
+    return;
+  if (compareVersions(election.committed, document.version) !== 0) return;
+  if (
+    nodesStillInMaintenance(world, state, document).length > 0 ||
+    document.restarts ||
+    isConfigRevisionPendingLocally(world, state)
+  )
+    return;
+  appendClusterState(context, election, adaptClusterStateToLocalConfig(world, document), 'cluster-file');
 }
 
-/** Q3: when this coordinator steps down, unless a majority answers again. */
-export function resignsAt({ world, state }: Moment, post: Coordinatorship): Ms {
-  const firstRoundEnd = post.since + FIRST_ROUND_PART * world.cluster.timing.nodeTimeoutMs;
-  return Math.max(majorityLeaseEnd(world, state, post), firstRoundEnd);
+/** Rule Q3: returns the time at which this coordinator steps down unless a majority replies again. */
+export function stepDownAt({ world, state }: MembershipContextWithoutActions, election: CoordinatorState): Ms {
+  const firstRoundEnd = election.since + FIRST_ROUND_FRACTION * world.cluster.timing.nodeTimeoutMs;
+  return Math.max(majorityLeaseEnd(world, state, election), firstRoundEnd);
 }
 
-/** When the coordinator has something to do by the clock alone, besides what C6 waits for. */
-export function coordinatorMoments(context: Moment, post: Coordinatorship): Ms[] {
+/**
+ * Returns the times at which the coordinator has time-driven work, except for the times at which a lost node's packages
+ * become free to move (rule C6).
+ */
+export function coordinatorDeadlines(context: MembershipContextWithoutActions, election: CoordinatorState): Ms[] {
   const { world, state } = context;
-  const isOwed = others(world).some((node) => owesAnswer(state, post, node));
-  const beatAt = post.roundAt + world.cluster.timing.heartbeatMs;
-  const moments = [beatAt, isOwed ? post.repeatAt : FAR, resignsAt(context, post), post.oldLeasesEnd];
-  for (const node in state.record.document?.restarts) moments.push(restartOverAt(state, post, node));
-  return moments;
+  const isOwed = otherNodeNames(world).some((node) => owesAnswer(state, election, node));
+  const nextRoundAt = election.roundAt + world.cluster.timing.heartbeatMs;
+  const deadlines = [
+    nextRoundAt,
+    isOwed ? election.repeatAt : FAR_FUTURE,
+    stepDownAt(context, election),
+    election.oldLeasesEnd,
+  ];
+  for (const node in state.record.document?.restarts) deadlines.push(restartGraceEndsAt(state, election, node));
+  return deadlines;
 }
 
-function followMaintenance(context: Context, post: Coordinatorship): void {
+function followMaintenance(context: MembershipContext, election: CoordinatorState): void {
   const { world, state } = context;
-  const document = state.record.document?.orders.kept ? changeableDocument(context) : null;
-  const orders = document && nextKept(world, state, document);
-  if (orders) putForward(context, post, { ...document, orders }, 'kept');
+  const document = state.record.document?.orders.kept ? clusterStateIfChangeable(context) : null;
+  const orders = document && overridesForNextMaintenancePhase(world, state, document);
+  if (orders) appendClusterState(context, election, { ...document, orders }, 'kept');
 }
 
-/** Under a document of another cluster file, too: the own one is not taken before these restarts are over. */
-function followRestarts(context: Context, post: Coordinatorship): void {
+/**
+ * Updates the cluster state's list of daemons that have announced a restart. This also runs if the state was written
+ * under another configuration file, because the coordinator does not switch to its own file until these restarts are
+ * over.
+ */
+function followRestarts(context: MembershipContext, election: CoordinatorState): void {
   const { state } = context;
   const { document } = state.record;
-  if (document === null || !hasRestarts(context) || !isSynced(state)) return;
-  if (compareVersions(post.committed, document.version) !== 0) return;
-  const restarts = nextRestarts(context, post, document);
-  if (restarts !== null) putForward(context, post, withRestarts(document, restarts), 'restart');
+  if (document === null || !hasPendingDaemonRestarts(context) || !isRecordOnDisk(state)) return;
+  if (compareVersions(election.committed, document.version) !== 0) return;
+  const restarts = updatedPendingDaemonRestarts(context, election, document);
+  if (restarts !== null)
+    appendClusterState(context, election, withPendingDaemonRestarts(document, restarts), 'restart');
 }

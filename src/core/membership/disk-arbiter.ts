@@ -1,37 +1,50 @@
 /**
- * Shared disks as arbiter, as in Disk Paxos (Gafni and Lamport 2003; rule A7): each node writes one block of its own
- * and reads all. A vote or an ack in term t is: write the own block with t, then read the others.
+ * Uses shared disks as the arbiter, as in Disk Paxos (Gafni and Lamport 2003; rule A7). Each node writes its own block
+ * and reads all blocks. To get a vote or acknowledgment in term t, a node writes t to its block and then reads the
+ * others.
  *
- *   alpha   write t ─────────── read ──▶ sees beta's t or not
- *   beta         write t ── read ──────▶ of two writes before two reads, at least one is seen by the other
+ *   alpha   write t ─────────── read ──▶ may or may not see beta's t
+ *   beta         write t ── read ──────▶ both write before they read, so at least one sees the other
  *
- * What two disks show is one view: a write is done when it is on both, and the newer of two blocks of a node counts.
- * A write that comes late harms nobody: whoever gave it up does not count it, and for the others it is the word of a
- * rival of an old term, or of one of this term that has no majority.
+ * Two disks form one view: a write is complete when it is on both, and the newer of a node's two blocks counts. A
+ * delayed write is harmless. The node that abandoned it does not count it, and the others see a competitor that either
+ * has an old term or lacks a majority.
  */
-import { compareVersions, readDocument, readVersion, type Document, type Version } from './document.js';
-import type { ArbiterTrouble, DiskBlock, DiskRequest, DiskView, RegisterAnswer } from './arbiter-record.js';
-import { isSynced } from './durable.js';
+import {
+  compareVersions,
+  parseClusterState,
+  parseStateVersion,
+  type ClusterState,
+  type StateVersion,
+} from './cluster-state.js';
+import type {
+  ArbiterFailureReason,
+  ArbiterDiskBlock,
+  DiskRequest,
+  ArbiterDiskReadResult,
+  ArbiterRegisterResponse,
+} from './arbiter-record.js';
+import { isRecordOnDisk } from './durable.js';
 import { isVoter } from './quorum.js';
 import {
   NEVER,
   selfVoter,
-  versionOf,
+  clusterStateVersionInRecord,
   voterKey,
-  type ArbiterQuestion,
+  type PendingArbiterRequest,
   type ArbiterState,
-  type DiskMemory,
-  type Moment,
+  type DiskArbiterLocalState,
+  type MembershipContextWithoutActions,
 } from './state.js';
-import type { World } from '../world.js';
+import type { NodeContext } from '../world.js';
 
-type Put = Extract<DiskRequest, { ask: 'put' }>;
-type Blocks = DiskView['blocks'];
+type DiskWriteRequest = Extract<DiskRequest, { ask: 'put' }>;
+type Blocks = ArbiterDiskReadResult['blocks'];
 
-/** A node's block is written at least once in so many of nodeTimeout. */
-export const REWRITE_TIMEOUTS = 10;
+/** The maximum interval between writes of a node's block, in multiples of `nodeTimeout`. */
+export const NODE_TIMEOUTS_PER_DISK_REWRITE = 10;
 
-export function noDisk(): DiskMemory {
+export function initialDiskArbiterState(): DiskArbiterLocalState {
   return {
     storageId: '',
     blocks: {},
@@ -43,121 +56,137 @@ export function noDisk(): DiskMemory {
   };
 }
 
-/** Every write gets numbers of its own, so that whether it is there can be seen. */
-export function put(
-  context: Moment,
-  disk: DiskMemory,
-  role: DiskBlock['role'],
-  document: Document,
+/**
+ * Builds a request to write this node's block. Every write has unique counters, so that a later read shows whether it
+ * arrived.
+ */
+export function buildDiskWrite(
+  context: MembershipContextWithoutActions,
+  disk: DiskArbiterLocalState,
+  role: ArbiterDiskBlock['role'],
+  document: ClusterState,
   term = context.state.record.term,
-): Put {
+): DiskWriteRequest {
   const { world, state } = context;
   disk.writes++;
   if (role === 'coordinator') disk.beat++;
   if (role === 'candidate') disk.stoodIn = term;
   const { beat, writes } = disk;
-  const block: DiskBlock = { term, role, beat, run: runOf(world), writes, version: document.version };
-  // What a damaged block held is known to a voter that lost nothing: it stored it before it wrote it (P1).
+  const block: ArbiterDiskBlock = { term, role, beat, run: runOf(world), writes, version: document.version };
+  // A voter that has lost no state may repair its damaged block, because it stored the content locally before writing
+  // it (rule P1).
   const mend = state.record.document !== null && isVoter(state.record.document.voters, selfVoter(context));
   return { ask: 'put', storageId: disk.storageId, block, document, mend };
 }
 
-function runOf({ incarnation }: World): string {
+function runOf({ incarnation }: NodeContext): string {
   return incarnation.padStart(16, '0').slice(0, 16);
 }
 
-function isSameWrite(a: DiskBlock | null | undefined, b: DiskBlock): boolean {
+function isSameWrite(a: ArbiterDiskBlock | null | undefined, b: ArbiterDiskBlock): boolean {
   return a?.writes === b.writes && a.run === b.run;
 }
 
 /**
- * What the own block should say and does not: that a candidate failed, or anything at all. In peace it is written again now
- * and then, or nobody would know that a disk takes no writes before the vote that needs one.
+ * Returns a write that brings this node's block up to date, or null. One is needed if the block is missing or damaged,
+ * or still shows a failed candidacy. The block is also rewritten periodically, or nobody would notice that writes fail
+ * until a vote needs one.
  */
-export function amendment(context: Moment, arbiter: ArbiterState): Put | null {
+export function writeToRefreshOwnDiskBlock(
+  context: MembershipContextWithoutActions,
+  arbiter: ArbiterState,
+): DiskWriteRequest | null {
   const { world, state, now } = context;
   const { disk, lostWrites, triedAt } = arbiter;
   const own = disk?.blocks[world.self.name];
-  const { post, record } = state;
-  if (!disk || record.document === null || !isSynced(state)) return null;
-  // Of a damaged one the node itself knows what was in it (P1), whatever the others' show.
-  const newest = newestVersion(disk.blocks);
-  const mayWrite = newest !== null && compareVersions(versionOf(record), newest) >= 0;
+  const { election, record } = state;
+  if (!disk || record.document === null || !isRecordOnDisk(state)) return null;
+  // A node may always rewrite its own damaged block, whatever the other blocks show, because it knows what the block
+  // held (rule P1).
+  const newest = newestVersionInBlocks(disk.blocks);
+  const mayWrite = newest !== null && compareVersions(clusterStateVersionInRecord(record), newest) >= 0;
   if (own !== null && !mayWrite) return null;
   const self = selfVoter(context);
   const { nodeTimeoutMs } = world.cluster.timing;
   const mayTry = now >= triedAt + nodeTimeoutMs;
   if (!own) {
     if (!mayTry || !isVoter(record.document.voters, self)) return null;
-    const stood = record.votedFor !== null && voterKey(record.votedFor) === voterKey(self);
-    const role = post.role === 'coordinator' ? post.role : stood ? 'candidate' : 'none';
-    return put(context, disk, role, record.document);
+    const hasCampaigned = record.votedFor !== null && voterKey(record.votedFor) === voterKey(self);
+    const role = election.role === 'coordinator' ? election.role : hasCampaigned ? 'candidate' : 'none';
+    return buildDiskWrite(context, disk, role, record.document);
   }
-  const isDue = lostWrites > 0 || now >= disk.wroteAt + REWRITE_TIMEOUTS * nodeTimeoutMs;
+  const isDue = lostWrites > 0 || now >= disk.wroteAt + NODE_TIMEOUTS_PER_DISK_REWRITE * nodeTimeoutMs;
   if (mayTry && isDue && own.term <= record.term) {
-    const again = put(context, disk, 'none', record.document, own.term);
+    const again = buildDiskWrite(context, disk, 'none', record.document, own.term);
     return { ...again, block: { ...again.block, role: own.role } };
   }
-  // Only a vote that was asked for in this run and never counted: one from before a restart may have made a coordinator.
+  // Withdraw a candidacy from this node's block only if this run of the daemon started it and never won. A candidacy
+  // from before a restart may have succeeded.
   const failed = own.role === 'candidate' && own.term === disk.stoodIn && own.term !== disk.wonIn;
-  const isInOffice = post.role === 'candidate' || post.role === 'coordinator';
+  const isInOffice = election.role === 'candidate' || election.role === 'coordinator';
   if (!failed || own.term > record.term || (isInOffice && own.term === record.term)) return null;
-  return put(context, disk, 'none', record.document, own.term);
+  return buildDiskWrite(context, disk, 'none', record.document, own.term);
 }
 
 /**
- * What came of writing that block, by the view that was read after it. `won`: no other has a higher term, nor this one in
- * a role for itself, and no newer document is there. `unclear`: it may count for others, but for nothing here.
+ * Judges this node's write to the arbiter disk by the blocks that were read after it. `won` means that no other node
+ * has a higher term, an election role in the same term, or a newer cluster state. `unclear` means that other nodes may
+ * count the write, but this node must not rely on it.
  */
-export function judgePut(
+export function checkDiskWriteForConflicts(
   self: string,
-  { block, document }: Pick<Put, 'block' | 'document'>,
+  { block, document }: Pick<DiskWriteRequest, 'block' | 'document'>,
   blocks: Blocks,
-): Judgement {
+): DiskWriteResult {
   const own = blocks[self];
-  if (own === null) return unclear('damaged', `the block of ${self} is damaged`);
+  if (own === null) return unclear('damaged', `the slot of node ${self} on the arbiter disk is damaged`);
   if (!isSameWrite(own, block) || own?.term !== block.term || own.role !== block.role)
-    return unclear('stale', 'what was written is not there');
+    return unclear('stale', 'the arbiter disk did not return the data that was just written to it');
   for (const [node, other] of Object.entries(blocks)) {
     if (node === self) continue;
-    if (other === null) return unclear('damaged', `the block of ${node} is damaged`);
+    if (other === null) return unclear('damaged', `the slot of node ${node} on the arbiter disk is damaged`);
     if (other.term > block.term || (other.term === block.term && other.role !== 'none')) return LOST;
     if (compareVersions(other.version, document.version) > 0) return LOST;
   }
   return WON;
 }
 
-export type Judgement = { is: 'won' } | { is: 'lost' } | { is: 'unclear'; why: ArbiterTrouble; text: string };
+export type DiskWriteResult =
+  { is: 'won' } | { is: 'lost' } | { is: 'unclear'; why: ArbiterFailureReason; text: string };
 
-const WON: Judgement = { is: 'won' };
-const LOST: Judgement = { is: 'lost' };
+const WON: DiskWriteResult = { is: 'won' };
+const LOST: DiskWriteResult = { is: 'lost' };
 
-function unclear(why: ArbiterTrouble, text: string): Judgement & { is: 'unclear' } {
+function unclear(why: ArbiterFailureReason, text: string): DiskWriteResult & { is: 'unclear' } {
   return { is: 'unclear', why, text };
 }
 
-/** What a view says, in the words of a register: its stamp is the same as long as no other node coordinated through it (A4). */
-export function findings(
-  { world, now }: Moment,
+/**
+ * Translates the blocks read from an arbiter disk into the form of an etcd arbiter's answer. The answer's version stamp
+ * stays the same as long as no other node has written to the disk as coordinator (rule A4).
+ */
+export function diskReadToArbiterResponse(
+  { world, now }: MembershipContextWithoutActions,
   arbiter: ArbiterState,
-  { request }: ArbiterQuestion,
-  given: DiskView,
-): RegisterAnswer {
+  { request }: PendingArbiterRequest,
+  given: ArbiterDiskReadResult,
+): ArbiterRegisterResponse {
   const self = world.self.name;
-  const view = readView(given);
-  const disk = (arbiter.disk ??= noDisk());
-  if (view === null) return { outcome: 'unknown', text: 'a view that makes no sense', why: 'damaged' };
+  const view = parseView(given);
+  const disk = (arbiter.disk ??= initialDiskArbiterState());
+  if (view === null) return { outcome: 'unknown', text: 'the data on the arbiter disk is invalid', why: 'damaged' };
   if (view.storageId !== disk.storageId) {
-    Object.assign(disk, noDisk(), { storageId: view.storageId });
+    Object.assign(disk, initialDiskArbiterState(), { storageId: view.storageId });
     arbiter.lostWrites = 0;
   }
   const own = view.blocks[self];
-  const doubt = doubtOf(self, disk, view.blocks);
-  if (doubt !== null) {
-    // Two that are damaged: each node mends its own, or both wait for ever.
+  const problem = findBlockProblem(self, disk, view.blocks);
+  if (problem !== null) {
+    // Although this read of the disk is rejected, remember whether this node's own block is damaged. If two blocks are
+    // damaged, each node must repair its own, or both would wait forever.
     if (own !== undefined && (own === null || disk.blocks[self] === null))
       disk.blocks = { ...disk.blocks, [self]: own };
-    return { outcome: 'unknown', text: doubt.text, why: doubt.why };
+    return { outcome: 'unknown', text: problem.text, why: problem.why };
   }
   disk.blocks = view.blocks;
   disk.beat = Math.max(disk.beat, own?.beat ?? 0);
@@ -167,66 +196,75 @@ export function findings(
   const known = Object.entries(blocks).flatMap(([node, block]) => (block === null ? [] : [{ node, ...block }]));
   const term = Math.max(...known.map((block) => block.term));
   const record = { storageId, term, votedFor: null, document, beat: Math.max(...known.map(({ beat }) => beat)) };
-  const rivals = known.filter(({ node }) => node !== self).map(({ node, run, beat }) => [node, run, beat]);
-  const stamp = { created: storageId, modified: JSON.stringify(rivals) };
+  const otherBlocks = known.filter(({ node }) => node !== self).map(({ node, run, beat }) => [node, run, beat]);
+  const stamp = { created: storageId, modified: JSON.stringify(otherBlocks) };
   if (request.ask !== 'put') return { outcome: 'done', stamp, record };
   if (request.storageId !== storageId) return { outcome: 'refused', stamp, record };
-  const judgement = judgePut(self, request, blocks);
+  const result = checkDiskWriteForConflicts(self, request, blocks);
   if (isSameWrite(own, request.block)) {
     disk.wroteAt = now;
     arbiter.lostWrites = 0;
   }
-  if (judgement.is === 'unclear') return { outcome: 'unknown', text: judgement.text, why: judgement.why };
-  return { outcome: judgement.is === 'won' ? 'done' : 'refused', stamp, record };
+  if (result.is === 'unclear') return { outcome: 'unknown', text: result.text, why: result.why };
+  return { outcome: result.is === 'won' ? 'done' : 'refused', stamp, record };
 }
 
-/** Nothing that a view shows counts while a rival's block cannot be read, or is older than it was. */
-function doubtOf(self: string, { blocks: before }: DiskMemory, blocks: Blocks): (Judgement & { is: 'unclear' }) | null {
+/**
+ * Returns a problem if another node's block is unreadable or a block has gone back to an older version. The whole view
+ * is then ignored.
+ */
+function findBlockProblem(
+  self: string,
+  { blocks: before }: DiskArbiterLocalState,
+  blocks: Blocks,
+): (DiskWriteResult & { is: 'unclear' }) | null {
   for (const [node, block] of Object.entries(blocks))
-    if (block === null && node !== self) return unclear('damaged', `the block of ${node} is damaged`);
+    if (block === null && node !== self)
+      return unclear('damaged', `the slot of node ${node} on the arbiter disk is damaged`);
   for (const [node, known] of Object.entries(before)) {
     const block = blocks[node];
     if (!known || block === null || (block !== undefined && block.run !== known.run)) continue;
-    if ((block?.writes ?? 0) < known.writes) return unclear('stale', `the block of ${node} is older than it was`);
+    if ((block?.writes ?? 0) < known.writes)
+      return unclear('stale', `the slot of node ${node} on the arbiter disk went back to an older version`);
   }
   return null;
 }
 
-/** What a driver or a recording calls a view; null: it is none. */
-function readView({ storageId, blocks, document }: DiskView): DiskView | null {
-  const read = document === null ? null : readDocument(document);
+/** Validates a disk view from a driver or a recording. Returns null if it is invalid. */
+function parseView({ storageId, blocks, document }: ArbiterDiskReadResult): ArbiterDiskReadResult | null {
+  const read = document === null ? null : parseClusterState(document);
   if (typeof storageId !== 'string' || !/^[0-9a-f]{32}$/.test(storageId)) return null;
   if (document !== null && read === null) return null;
   if (typeof blocks !== 'object' || blocks === null) return null;
   const known: Blocks = {};
   for (const [node, value] of Object.entries(blocks)) {
-    const block = value === null ? null : readBlock(value);
+    const block = value === null ? null : parseDiskBlock(value);
     if (value !== null && block === null) return null;
     known[node] = block;
   }
-  const newest = newestVersion(known);
+  const newest = newestVersionInBlocks(known);
   if ((newest === null) !== (read === null)) return null;
   if (newest !== null && compareVersions(newest, read!.version) !== 0) return null;
   return { outcome: 'blocks', storageId, blocks: known, document: read };
 }
 
-/** Of the documents in these blocks; null: there is none. */
-export function newestVersion(blocks: Blocks): Version | null {
+/** Returns the newest cluster state version in the blocks, or null if there is none. */
+export function newestVersionInBlocks(blocks: Blocks): StateVersion | null {
   const versions = Object.values(blocks).flatMap((block) => (block === null ? [] : [block.version]));
-  return versions.reduce<Version | null>((a, b) => (a !== null && compareVersions(a, b) >= 0 ? a : b), null);
+  return versions.reduce<StateVersion | null>((a, b) => (a !== null && compareVersions(a, b) >= 0 ? a : b), null);
 }
 
 const ROLES: readonly unknown[] = ['none', 'candidate', 'coordinator'];
 
-/** Null: it is none. */
-export function readBlock(value: unknown): DiskBlock | null {
+/** Validates a value as an arbiter disk block. Returns null if it is invalid. */
+export function parseDiskBlock(value: unknown): ArbiterDiskBlock | null {
   if (typeof value !== 'object' || value === null) return null;
   const { term, role, beat, run, writes, version } = value as Record<string, unknown>;
-  const counted = readVersion({ term, revision: beat });
-  const stored = readVersion(version);
+  const counted = parseStateVersion({ term, revision: beat });
+  const stored = parseStateVersion(version);
   if (counted === null || counted.term < 0 || stored === null || stored.term < 0 || !ROLES.includes(role)) return null;
-  if (readVersion({ term: 0, revision: writes }) === null) return null;
+  if (parseStateVersion({ term: 0, revision: writes }) === null) return null;
   if (typeof run !== 'string' || !/^[0-9a-f]{16}$/.test(run)) return null;
   const block = { term: counted.term, role, beat: counted.revision, run, writes, version: stored };
-  return block as DiskBlock;
+  return block as ArbiterDiskBlock;
 }

@@ -1,46 +1,53 @@
 /**
- * The durable record (rules P1, P2): whole to the disk with each change; nothing that depends on it is said before
- * it is there. A disk that refuses is tried again each second, and meanwhile this node is silent but for its heartbeat.
+ * Maintains the durable record (rules P1, P2). Each change writes the whole record to disk, and no message that depends
+ * on it is sent before the write completes. A failed write is retried every second, and meanwhile this node sends
+ * nothing but heartbeats.
  */
 import type { Input } from '../input.js';
-import { clearAlarm, raiseAlarm } from './alarm.js';
-import { compareVersions, readDocument, readVersion, readVoter, type Document } from './document.js';
+import { clearMembershipAlarm, raiseMembershipAlarm } from './alarm.js';
 import {
-  drawStorageId,
-  FAR,
+  compareVersions,
+  parseClusterState,
+  parseStateVersion,
+  parseVoter,
+  type ClusterState,
+} from './cluster-state.js';
+import {
+  generateStorageId,
+  FAR_FUTURE,
   selfVoter,
-  versionOf,
+  clusterStateVersionInRecord,
   type DurableRecord,
   type MembershipState,
-  type Context,
-  type Moment,
+  type MembershipContext,
+  type MembershipContextWithoutActions,
 } from './state.js';
 
 const RETRY_MS = 1000;
 
-/** The record of the state directory; null: missing or not one. */
-export function readRecord(value: unknown): DurableRecord | null {
+/** Validates the record from the state directory. Returns null if it is missing or invalid. */
+export function parseDurableRecord(value: unknown): DurableRecord | null {
   if (typeof value !== 'object' || value === null) return null;
   const { storageId, term, votedFor, document } = value as Record<string, unknown>;
   if (typeof storageId !== 'string' || !/^[0-9a-f]{32}$/.test(storageId)) return null;
-  if (readVersion({ term, revision: 0 }) === null || (term as number) < 0) return null;
-  const voted = votedFor === null ? null : readVoter(votedFor);
-  const stored = document === null ? null : readDocument(document);
+  if (parseStateVersion({ term, revision: 0 }) === null || (term as number) < 0) return null;
+  const voted = votedFor === null ? null : parseVoter(votedFor);
+  const stored = document === null ? null : parseClusterState(document);
   if ((votedFor !== null && voted === null) || (document !== null && stored === null)) return null;
   return { storageId, term: term as number, votedFor: voted, document: stored };
 }
 
-/** The daemon has started: takes the record of the disk, or makes a new voter (P2). */
-export function restore(context: Context, input: Extract<Input, { kind: 'started' }>): void {
+/** Loads the durable record at daemon startup. Without a valid record, the node becomes a new voter (rule P2). */
+export function restoreDurableRecord(context: MembershipContext, input: Extract<Input, { kind: 'started' }>): void {
   const { world, state, now, out } = context;
-  const found = readRecord(input.durable);
+  const found = parseDurableRecord(input.durable);
   if (found !== null) {
     state.record = found;
     state.durable = found;
     return;
   }
   state.wasBlank = true;
-  state.record = { storageId: drawStorageId(world), term: 0, votedFor: null, document: null };
+  state.record = { storageId: generateStorageId(world), term: 0, votedFor: null, document: null };
   store(context);
   const damaged = input.damaged || input.durable !== null;
   const cause = damaged ? 'record-damaged' : 'no-record';
@@ -48,73 +55,80 @@ export function restore(context: Context, input: Extract<Input, { kind: 'started
   out.push({ kind: 'journal', entry: { at: now, event: 'state-lost', cause, evidence } });
 }
 
-/** Changes the record; what depends on it waits from here on. */
-export function change(context: Context, part: Partial<DurableRecord>): void {
+/**
+ * Changes the durable record and starts writing it. Anything that depends on the record waits until the write
+ * completes.
+ */
+export function updateDurableRecord(context: MembershipContext, part: Partial<DurableRecord>): void {
   const { state } = context;
   state.record = { ...state.record, ...part };
   store(context);
 }
 
-function store({ state, out }: Context): void {
+function store({ state, out }: MembershipContext): void {
   const id = ++state.storeId;
   state.storing.push({ id, at: state.now, record: state.record });
-  state.retryAt = FAR;
+  state.retryAt = FAR_FUTURE;
   out.push({ kind: 'store', id, record: state.record });
 }
 
-/** Is all that this node knows on its disk? */
-export function isSynced(state: MembershipState): boolean {
-  return state.durable !== null && state.storing.length === 0 && state.retryAt === FAR;
+/** Returns whether the current durable record has been completely written to disk. */
+export function isRecordOnDisk(state: MembershipState): boolean {
+  return state.durable !== null && state.storing.length === 0 && state.retryAt === FAR_FUTURE;
 }
 
 /**
- * May this coordinator speak although its newest proposal is not on its own disk yet? Its term and vote are, and the proposal
- * counts for no voter before that one has stored it, its own included (Ongaro 2014 section 10.2.1). A disk that refuses or
- * hangs silences it all the same, so that another one is elected.
+ * Returns whether this coordinator may send although its newest proposal is not on its own disk yet. That is safe once
+ * its term and vote are stored, because a proposal counts for a voter, including itself, only after that voter has
+ * stored it (Ongaro 2014 section 10.2.1). A failing or hanging disk still silences the coordinator, so that another is
+ * elected.
  */
-export function mayLead({ world, state }: Moment): boolean {
+export function mayActAsCoordinator({ world, state }: MembershipContextWithoutActions): boolean {
   const { durable, record, storing, alarms } = state;
-  // Until a store has succeeded again: each attempt may hang as the last one failed.
+  // After a failed write, stay silent until one succeeds, because each retry may hang as well.
   if (durable === null || alarms['state-not-stored'] !== undefined || durable.term !== record.term) return false;
   if (durable.votedFor?.name !== record.votedFor?.name || durable.votedFor?.storageId !== record.votedFor?.storageId)
     return false;
   return storing.every(({ at }) => state.now - at < world.cluster.timing.nodeTimeoutMs);
 }
 
-export function persisted({ state, now, out }: Context, { id, failed }: Extract<Input, { kind: 'persisted' }>): void {
+export function handleDurableWriteResult(
+  { state, now, out }: MembershipContext,
+  { id, failed }: Extract<Input, { kind: 'persisted' }>,
+): void {
   const done = state.storing.filter((storing) => storing.id <= id);
   if (done.length === 0) return;
   state.storing = state.storing.filter((storing) => storing.id > id);
   if (failed === undefined) {
     state.durable = done.at(-1)!.record;
     state.storedId = done.at(-1)!.id;
-    clearAlarm(state, 'state-not-stored', now, out);
+    clearMembershipAlarm(state, 'state-not-stored', now, out);
     return;
   }
-  const text = `the state directory takes nothing (${failed.text}): this node says nothing that depends on it`;
-  raiseAlarm(state, 'state-not-stored', text, now, out);
+  const text = `the cluster state cannot be written to the state directory (${failed.text}), so this node cannot vote or accept packages`;
+  raiseMembershipAlarm(state, 'state-not-stored', text, now, out);
   if (state.storing.length === 0) state.retryAt = now + RETRY_MS;
 }
 
-export function retry(context: Context): void {
+export function retryFailedDurableRecordWrite(context: MembershipContext): void {
   const { state, now } = context;
   if (now >= state.retryAt) store(context);
 }
 
 /**
- * Takes a document that is newer than the stored one. A term is never below that of the document. Who stands gives up: of
- * the candidates of a term none may count its votes by voters that this very term's coordinator has changed.
+ * Adopts a cluster state if it is newer than the stored one, and raises the term to at least that state's. A candidate
+ * gives up, because it must not count its votes against a voter set that the coordinator of the same term has changed.
  */
-export function adopt(context: Context, document: Document): boolean {
+export function adoptClusterState(context: MembershipContext, document: ClusterState): boolean {
   const { state } = context;
-  if (compareVersions(document.version, versionOf(state.record)) <= 0) return false;
-  if (state.post.role !== 'coordinator') state.post = { role: 'follower' };
+  if (compareVersions(document.version, clusterStateVersionInRecord(state.record)) <= 0) return false;
+  if (state.election.role !== 'coordinator') state.election = { role: 'follower' };
   const { term } = document.version;
-  change(context, term > state.record.term ? { document, term, votedFor: null } : { document });
+  updateDurableRecord(context, term > state.record.term ? { document, term, votedFor: null } : { document });
   return true;
 }
 
-/** E1: a higher term is taken, the vote forgotten. The caller makes it a follower. */
-export function takeTerm(context: Context, term: number): void {
-  change(context, { term, votedFor: null });
+/** Rule E1: adopts a higher term and forgets the vote. The caller makes this node a follower. */
+export function adoptTerm(context: MembershipContext, term: number): void {
+  updateDurableRecord(context, { term, votedFor: null });
 }

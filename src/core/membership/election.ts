@@ -1,60 +1,67 @@
-/** Standing, asking, voting, winning (rules E1 to E10). */
-import type { AskMessage, ReplyMessage } from '../frame/dialogue.js';
+/** Implements the election of the coordinator: campaigning, pre-votes, votes and winning (rules E1 to E10). */
+import type { VoteRequestMessage, VoteReplyMessage } from '../wire/membership-message.js';
 import type { Ms } from '../input.js';
-import { arbiterMayAgree, arbiterVoter } from './arbiter.js';
-import { grantedOverMs } from './cluster-file.js';
-import { takePost } from './coordinator.js';
-import { compareVersions, type Document, type Voter } from './document.js';
-import { change, isSynced } from './durable.js';
-import { becomeFollower, followTerm, majorityLeaseEnd, putOff } from './post.js';
+import { wouldArbiterGrantVote, arbiterVoterKey } from './arbiter.js';
+import { maxLeaseExpiryMs } from './lease-config.js';
+import { becomeCoordinator } from './coordinator.js';
+import { compareVersions, type ClusterState, type Voter } from './cluster-state.js';
+import { updateDurableRecord, isRecordOnDisk } from './durable.js';
+import { becomeFollower, followHigherTerm, majorityLeaseEnd, resetElectionTimer } from './role.js';
 import { isQuorum } from './quorum.js';
-import { say } from './speech.js';
+import { enqueueMessage } from './outbox.js';
 import {
-  between,
-  others,
-  promiseMs,
-  selfKey,
+  randomBetween,
+  otherNodeNames,
+  minElectionTimeoutMs,
+  selfVoterKey,
   selfVoter,
-  versionOf,
+  clusterStateVersionInRecord,
   voterKey,
   type MembershipState,
   type VoterKey,
-  type Context,
-  type Moment,
+  type MembershipContext,
+  type MembershipContextWithoutActions,
 } from './state.js';
 
-const TRY_GROWTH = 1.5;
+const RETRY_BACKOFF_FACTOR = 1.5;
 
 /**
- * E2: the time has come. A blank node stands for nothing; neither does one whose disk lags behind, or a copied machine, whose vote
- * is another's (`isSecond`).
+ * Rule E2: starts a pre-vote if the election timeout has expired. A node does not campaign if it has no cluster state,
+ * if its record is not on disk yet, or if it is a clone whose vote belongs to another machine (`isClone`).
  */
-export function standIfDue(context: Moment, isSecond: boolean): void {
+export function campaignIfDue(context: MembershipContextWithoutActions, isClone: boolean): void {
   const { world, state, now } = context;
-  if (now < state.electAt || state.post.role === 'coordinator') return;
-  state.electAt = now + between(world, 0.6, 1.5) * retryMs(context);
+  if (now < state.electAt || state.election.role === 'coordinator') return;
+  state.electAt = now + randomBetween(world, 0.6, 1.5) * retryMs(context);
   const { document, term } = state.record;
-  // Who decided alone may have been one of two: only an operator knows which.
-  if (document === null || document.alone === true || !isSynced(state) || isSecond) return;
-  if (isPatient(context, document)) return;
+  // A node that ran with `quorum: none` may have been one side of a split brain, and only an operator knows which side
+  // is right.
+  if (document === null || document.alone === true || !isRecordOnDisk(state) || isClone) return;
+  if (isWaitingForPeersAfterBoot(context, document)) return;
   state.tries++;
   const round = ++state.sequence;
-  state.post = { role: 'pre-candidate', round, since: now, yes: { [selfKey(context)]: true } };
-  ask(context, { pre: true, term: term + 1, round });
+  state.election = { role: 'pre-candidate', round, since: now, yes: { [selfVoterKey(context)]: true } };
+  requestVotes(context, { pre: true, term: term + 1, round });
 }
 
-/** Tries that fail again and again come further apart: where disks and machines are slow, one must have the time to win. */
-function retryMs({ world, state }: Moment): Ms {
-  const promise = promiseMs(world);
+/**
+ * Returns the delay between election attempts. It grows with each failure, so that a candidate has time to win even
+ * with slow disks and machines.
+ */
+function retryMs({ world, state }: MembershipContextWithoutActions): Ms {
+  const promise = minElectionTimeoutMs(world);
   const longest = Math.max(promise, world.cluster.timing.nodeTimeoutMs);
-  return Math.min(promise * TRY_GROWTH ** state.tries, longest);
+  return Math.min(promise * RETRY_BACKOFF_FACTOR ** state.tries, longest);
 }
 
-/** E10: just after the host's start the peers get time to appear before the arbiter makes up for them. */
-export function isPatient(context: Moment, document: Document): boolean {
+/**
+ * Rule E10: returns whether this node is still waiting for its peers to appear after the host has booted, before it
+ * uses the arbiter in their place.
+ */
+export function isWaitingForPeersAfterBoot(context: MembershipContextWithoutActions, document: ClusterState): boolean {
   const { state, now } = context;
   if (now >= state.patientUntil || state.arbiter === null) return false;
-  const self = selfKey(context);
+  const self = selfVoterKey(context);
   const present = (voter: VoterKey): boolean =>
     voter === self ||
     Object.entries(state.peers).some(
@@ -64,30 +71,34 @@ export function isPatient(context: Moment, document: Document): boolean {
   return !isQuorum(document.voters, present);
 }
 
-function ask({ world, state }: Moment, { pre, term, round }: Pick<AskMessage, 'pre' | 'term' | 'round'>): void {
-  const version = versionOf(state.record);
+function requestVotes(
+  { world, state }: MembershipContextWithoutActions,
+  { pre, term, round }: Pick<VoteRequestMessage, 'pre' | 'term' | 'round'>,
+): void {
+  const version = clusterStateVersionInRecord(state.record);
   const { storageId } = state.record;
-  for (const node of others(world)) say(state, node, { kind: 'ask', pre, term, version, storageId, round });
+  for (const node of otherNodeNames(world))
+    enqueueMessage(state, node, { kind: 'ask', pre, term, version, storageId, round });
 }
 
-function isUpToDate(state: MembershipState, version: AskMessage['version']): boolean {
-  return compareVersions(version, versionOf(state.record)) >= 0;
+function isUpToDate(state: MembershipState, version: VoteRequestMessage['version']): boolean {
+  return compareVersions(version, clusterStateVersionInRecord(state.record)) >= 0;
 }
 
-/** Is a coordinator known to be at work, as far as this voter can tell? */
-function isLed({ world, state, now }: Moment): boolean {
-  if (now - state.heardAt < promiseMs(world)) return true;
-  return state.post.role === 'coordinator' && now < majorityLeaseEnd(world, state, state.post);
+/** Returns whether a coordinator is active, as far as this voter knows. */
+function hasActiveCoordinator({ world, state, now }: MembershipContextWithoutActions): boolean {
+  if (now - state.heardAt < minElectionTimeoutMs(world)) return true;
+  return state.election.role === 'coordinator' && now < majorityLeaseEnd(world, state, state.election);
 }
 
-export function hearAsk(context: Context, node: string, message: AskMessage): void {
+export function handleVoteRequest(context: MembershipContext, node: string, message: VoteRequestMessage): void {
   const { state, now } = context;
-  if (message.pre) return hearPreAsk(context, node, message);
+  if (message.pre) return handlePreVoteRequest(context, node, message);
   const { term, version, storageId, round } = message;
   const candidate: Voter = { name: node, storageId };
   const isMine = (voted: Voter | null): boolean => voted !== null && voterKey(voted) === voterKey(candidate);
   const reply = (yes: boolean): void =>
-    say(state, node, {
+    enqueueMessage(state, node, {
       kind: 'reply',
       pre: false,
       yes,
@@ -97,31 +108,40 @@ export function hearAsk(context: Context, node: string, message: AskMessage): vo
       ageMs: now - state.answeredAt,
     });
   if (term < state.record.term || (term === state.record.term && !isMine(state.record.votedFor))) return reply(false);
-  // E5: refused without taking the term. P2: a blank voter gives no vote.
-  if (isLed(context) || state.record.document === null) return;
-  followTerm(context, term);
+  // Rule E5: while a coordinator is active, the request is refused without adopting its term. Rule P2: a voter without
+  // state does not vote.
+  if (hasActiveCoordinator(context) || state.record.document === null) return;
+  followHigherTerm(context, term);
   const { votedFor } = state.record;
   if ((votedFor !== null && !isMine(votedFor)) || !isUpToDate(state, version)) return;
-  if (votedFor === null) change(context, { votedFor: candidate });
-  putOff(context);
+  if (votedFor === null) updateDurableRecord(context, { votedFor: candidate });
+  resetElectionTimer(context);
   reply(true);
 }
 
-/** E4: changes no durable state. */
-function hearPreAsk(context: Moment, node: string, message: AskMessage): void {
+/** Rule E4: answers a pre-vote request without changing any durable state. */
+function handlePreVoteRequest(
+  context: MembershipContextWithoutActions,
+  node: string,
+  message: VoteRequestMessage,
+): void {
   const { world, state, now } = context;
   const { term, version, round } = message;
   const { heartbeatMs } = world.cluster.timing;
-  const { post } = state;
-  let yes = term > state.record.term && !isLed(context) && state.record.document !== null && isUpToDate(state, version);
-  if (yes && post.role === 'pre-candidate' && now - post.since < heartbeatMs / 2) {
-    const order = compareVersions(version, versionOf(state.record));
+  const { election } = state;
+  let yes =
+    term > state.record.term &&
+    !hasActiveCoordinator(context) &&
+    state.record.document !== null &&
+    isUpToDate(state, version);
+  if (yes && election.role === 'pre-candidate' && now - election.since < heartbeatMs / 2) {
+    const order = compareVersions(version, clusterStateVersionInRecord(state.record));
     if (order < 0 || (order === 0 && node > world.self.name)) yes = false;
-    else state.post = { role: 'follower' };
+    else state.election = { role: 'follower' };
   }
-  if (yes) state.electAt = Math.max(state.electAt, now + between(world, 0.5, 1) * promiseMs(world));
+  if (yes) state.electAt = Math.max(state.electAt, now + randomBetween(world, 0.5, 1) * minElectionTimeoutMs(world));
   const { record } = state;
-  say(state, node, {
+  enqueueMessage(state, node, {
     kind: 'reply',
     pre: true,
     yes,
@@ -132,47 +152,54 @@ function hearPreAsk(context: Moment, node: string, message: AskMessage): void {
   });
 }
 
-export function hearReply(context: Context, node: string, message: ReplyMessage): void {
+export function handleVoteReply(context: MembershipContext, node: string, message: VoteReplyMessage): void {
   const { state, now } = context;
   const { pre, yes, term, storageId, round, ageMs } = message;
-  if (term > state.record.term) return followTerm(context, term);
-  const { post } = state;
+  if (term > state.record.term) return followHigherTerm(context, term);
+  const { election } = state;
   const voter = voterKey({ name: node, storageId });
   if (pre) {
-    if (yes && post.role === 'pre-candidate' && round === post.round) post.yes[voter] = true;
-  } else if (yes && post.role === 'candidate' && term === state.record.term) {
-    post.votes[voter] = Math.max(post.votes[voter] ?? now - ageMs, now - ageMs);
+    if (yes && election.role === 'pre-candidate' && round === election.round) election.yes[voter] = true;
+  } else if (yes && election.role === 'candidate' && term === state.record.term) {
+    election.votes[voter] = Math.max(election.votes[voter] ?? now - ageMs, now - ageMs);
   }
 }
 
-/** Has the present round got its quorum? */
-export function tally(context: Context): void {
+/**
+ * Counts the votes of the current round. With a quorum, a pre-candidate becomes a candidate and a candidate becomes the
+ * coordinator.
+ */
+export function tallyVotes(context: MembershipContext): void {
   const { world, state, now } = context;
-  const { post } = state;
+  const { election } = state;
   const { document, term } = state.record;
   if (document === null) return;
-  if (post.role === 'pre-candidate') {
-    const arbiter = arbiterMayAgree(context) ? arbiterVoter(state) : null;
-    if (!isQuorum(document.voters, (voter) => post.yes[voter] === true || voter === arbiter)) return;
-    change(context, { term: term + 1, votedFor: selfVoter(context) });
-    state.post = { role: 'candidate', since: now, votes: {}, askedArbiter: false };
-    ask(context, { pre: false, term: term + 1, round: ++state.sequence });
-  } else if (post.role === 'candidate') {
-    const own = selfKey(context);
-    if (isSynced(state)) post.votes[own] = state.answeredAt;
-    if (post.votes[own] === undefined) return;
-    if (!isQuorum(document.voters, (voter) => post.votes[voter] !== undefined)) return;
-    // E8: over all votes, not only those of the quorum: which voter the old coordinator had cannot be known.
-    const newest = Math.max(...Object.values(post.votes));
-    takePost(context, newest + grantedOverMs(world, document));
+  if (election.role === 'pre-candidate') {
+    const arbiter = wouldArbiterGrantVote(context) ? arbiterVoterKey(state) : null;
+    if (!isQuorum(document.voters, (voter) => election.yes[voter] === true || voter === arbiter)) return;
+    updateDurableRecord(context, { term: term + 1, votedFor: selfVoter(context) });
+    state.election = { role: 'candidate', since: now, votes: {}, askedArbiter: false };
+    requestVotes(context, { pre: false, term: term + 1, round: ++state.sequence });
+  } else if (election.role === 'candidate') {
+    const own = selfVoterKey(context);
+    if (isRecordOnDisk(state)) election.votes[own] = state.answeredAt;
+    if (election.votes[own] === undefined) return;
+    if (!isQuorum(document.voters, (voter) => election.votes[voter] !== undefined)) return;
+    // Compute when the previous coordinator's leases expire from the latest contact with it that any voter reports
+    // (rule E8). Use all votes and not only a quorum, because it is unknown which voter that coordinator relied on.
+    const newest = Math.max(...Object.values(election.votes));
+    becomeCoordinator(context, newest + maxLeaseExpiryMs(world, document));
   }
 }
 
-/** A coordinator that says goodbye needs no promise: its voters may elect another at once. */
-export function farewell(context: Moment, node: string): void {
+/**
+ * Handles a coordinator's announcement that it is stopping. The voters then need not wait for its silence, and may
+ * elect another immediately.
+ */
+export function handleCoordinatorDeparture(context: MembershipContextWithoutActions, node: string): void {
   const { world, state, now } = context;
-  if (state.coordinator !== node || state.post.role === 'coordinator') return;
-  state.heardAt = Math.min(state.heardAt, now - promiseMs(world));
-  state.electAt = Math.min(state.electAt, now + between(world, 0, 0.25) * promiseMs(world));
-  if (state.post.role !== 'follower') becomeFollower(context);
+  if (state.coordinator !== node || state.election.role === 'coordinator') return;
+  state.heardAt = Math.min(state.heardAt, now - minElectionTimeoutMs(world));
+  state.electAt = Math.min(state.electAt, now + randomBetween(world, 0, 0.25) * minElectionTimeoutMs(world));
+  if (state.election.role !== 'follower') becomeFollower(context);
 }

@@ -1,26 +1,30 @@
-/** Who may still use the storage of an exclusive package (rules X1 to X3). Neither a goodbye nor the end of a lease says anything of a disk. */
-import { computedOnce } from '../computed-once.js';
-import type { Cluster, Package } from '../config/cluster.js';
+/**
+ * Determines which nodes may still be using the storage of an exclusive package (rules X1 to X3). Neither a clean
+ * shutdown nor an expired lease proves that a node has stopped using a disk.
+ */
+import { memoizeByObject } from '../computed-once.js';
+import type { Cluster, Package } from '../../config/cluster.js';
 import type { Ms } from '../input.js';
-import type { World } from '../world.js';
-import type { Placement } from './document.js';
-import { agentName, agentsOf, storageCutBy } from './fence-agent.js';
-import { surelyOverMs } from './span.js';
-import { FAR, type MembershipState } from './state.js';
+import type { NodeContext } from '../world.js';
+import type { Placement } from './cluster-state.js';
+import { fenceAgentName, fenceAgentsForNode, storageFencingMethod } from './fence-agent.js';
+import { safeWaitForLeaseExpiryMs } from './lease-duration.js';
+import { FAR_FUTURE, type MembershipState } from './state.js';
 
 /**
- * A daemon that stood still may feed the watchdog once on an old look, and the kernel feeds it once more when that daemon is killed.
- * Each can come at the last moment of the time-out before.
+ * The number of watchdog timeouts that can pass before the watchdog reboots the node. A stalled daemon may feed the
+ * watchdog once based on an outdated check, and the kernel feeds it once more when that daemon is killed. Each can
+ * happen at the very end of the previous timeout.
  */
-export const TIMEOUTS_UNTIL_RESET = 3;
+export const WATCHDOG_TIMEOUTS_UNTIL_REBOOT = 3;
 
-export const exclusivePackages = computedOnce(
+export const exclusivePackages = memoizeByObject(
   ({ packages }: Cluster): ReadonlyMap<string, Package> =>
     new Map(packages.filter(({ exclusive }) => exclusive).map((one) => [one.name, one])),
 );
 
-/** Is an exclusive package placed on that node, and not known to be gone from it? */
-export function holdsStorage({ cluster }: World, { record }: MembershipState, node: string): boolean {
+/** Returns whether an exclusive package is placed on that node and is not confirmed to be released there. */
+export function holdsExclusiveStorage({ cluster }: NodeContext, { record }: MembershipState, node: string): boolean {
   for (const name of exclusivePackages(cluster).keys()) {
     const placement = record.document?.placements[name];
     if (placement?.node === node && !placement.isLetGo) return true;
@@ -28,30 +32,47 @@ export function holdsStorage({ cluster }: World, { record }: MembershipState, no
   return false;
 }
 
-/** The names of the agents that can keep that node from shared storage. */
-export function storageAgents(cluster: Cluster, node: string): string[] {
-  return agentsOf(cluster, node).filter(storageCutBy).map(agentName);
+/** Returns the names of the fence agents that can cut that node off from shared storage. */
+export function storageFenceAgentNames(cluster: Cluster, node: string): string[] {
+  return fenceAgentsForNode(cluster, node).filter(storageFencingMethod).map(fenceAgentName);
 }
 
-/** X1b: an agent has cut its power or its storage, or an operator vouches, and it had no lease since. */
-export function isCutOff({ fencing }: MembershipState, node: string): boolean {
+/** Returns whether the package is exclusive, and neither a fence agent nor a watchdog can release it from that node. */
+export function needsManualFencing(cluster: Cluster, name: string, node: string): boolean {
+  const one = exclusivePackages(cluster).get(name);
+  return one !== undefined && one.onLeaseLoss !== 'reboot' && storageFenceAgentNames(cluster, node).length === 0;
+}
+
+/**
+ * Rule X1b: returns whether a fence agent has cut the node's power or storage, or an operator has confirmed that it is
+ * off, and it has had no lease since.
+ */
+export function isCutOffFromStorage({ fencing }: MembershipState, node: string): boolean {
   const fence = fencing.nodes[node];
   return fence?.does === 'fence' && fence.cut !== undefined && !fence.isGranted;
 }
 
-/** What a new placement of that package says of the watchdog. */
-export function watchdogOf(cluster: Cluster, name: string): Pick<Placement, 'watchdogMs'> {
+/** Returns the watchdog timeout to record in a new placement of the package, if the package relies on a watchdog. */
+export function watchdogTimeoutForPlacement(cluster: Cluster, name: string): Pick<Placement, 'watchdogMs'> {
   const isGuarded = exclusivePackages(cluster).get(name)?.onLeaseLoss === 'reboot';
   return isGuarded ? { watchdogMs: cluster.watchdog!.timeoutMs } : {};
 }
 
-/** X1c: by then the watchdog has reset a holder whose leases are over at `leasesEnd`, or it holds nothing any more. */
-export function resetAt({ cluster }: World, { watchdogMs }: Placement, leasesEnd: Ms): Ms {
-  return watchdogMs === undefined ? FAR : leasesEnd + surelyOverMs(TIMEOUTS_UNTIL_RESET * watchdogMs, cluster.timing);
+/**
+ * Rule X1c: returns the time by which an owner whose leases expire at `leasesEnd` has either been reset by its watchdog
+ * or released everything.
+ */
+export function watchdogResetAt({ cluster }: NodeContext, { watchdogMs }: Placement, leasesEnd: Ms): Ms {
+  return watchdogMs === undefined
+    ? FAR_FUTURE
+    : leasesEnd + safeWaitForLeaseExpiryMs(WATCHDOG_TIMEOUTS_UNTIL_REBOOT * watchdogMs, cluster.timing);
 }
 
-/** X2: which node may have that package though it is not placed there, in words; null: none. */
-export function otherUser(world: World, state: MembershipState, name: string): string | null {
+/**
+ * Rule X2: describes a node that may still have the package although it is not placed there. Returns null if there is
+ * none.
+ */
+export function describeNodeStillUsingStorage(world: NodeContext, state: MembershipState, name: string): string | null {
   const { document } = state.record;
   if (document === null || !exclusivePackages(world.cluster).has(name)) return null;
   const { node: holder = null, isLetGo } = document.placements[name] ?? {};
@@ -60,32 +81,37 @@ export function otherUser(world: World, state: MembershipState, name: string): s
     const job = node === world.self.name ? world.jobs[name] : peer?.standing?.jobs[name];
     const isHeard = node === world.self.name || peer?.health === 'alive' || peer?.health === 'suspect';
     const cut = document.fences?.[node]?.cut;
-    // A node that is heard has its power, whoever said otherwise.
+    // A node that sends heartbeats has power, even if it was recorded as powered off.
     if (job?.held === false || cut === 'storage' || (cut === 'power' && !isHeard)) continue;
-    if (isHeard && job?.isUnclean) return uncleanText(name, node);
+    if (isHeard && job?.isUnclean) return incompletePackageStopText(name, node);
     if (node === holder && !isLetGo) continue;
-    if (isHeard) return `${node} has not seen ${name} gone yet`;
-    // What was never placed may run there under another name, or by a document that was lost.
+    if (isHeard) return `${node} has not yet confirmed that ${name} is stopped there`;
+    // A package that the cluster state has never placed may still be running on this peer, under another name or from a
+    // cluster state that was lost.
     if (job?.isUnclean || (holder === null && !document.orders.removedNodes.includes(node)))
-      return `${node} is not heard, and may have ${name}; ${vouchText(node)}`;
+      return `${node} is offline and may still be running ${name}. ${manualFenceHint(node)}`;
   }
   return null;
 }
 
-export function uncleanText(name: string, node: string): string {
-  return `${name} is unclean on ${node}: baton status there tells what is left; end that, or reboot ${node}, or say there: baton package clear ${name}`;
+export function incompletePackageStopText(name: string, node: string): string {
+  return `${name} did not stop completely on ${node}. Stop what baton status lists there, or reboot ${node}. If nothing is left, run on ${node}: baton package clear ${name}`;
 }
 
-export function vouchText(node: string): string {
-  return `only if ${node} is surely off: baton node fenced ${node}`;
+export function manualFenceHint(node: string): string {
+  return `If you are certain that ${node} is powered off, run: baton node fenced ${node}`;
 }
 
-/** What a package waits for whose holder is not heard. */
-export function awaitedText(world: World, placement: Placement, node: string): string {
-  const ways = storageAgents(world.cluster, node).map((agent) => `is shut by ${agent}`);
+/** Describes what an exclusive package is waiting for while its owner is unreachable. */
+export function describeWaitForStorageRelease(world: NodeContext, placement: Placement, node: string): string {
+  const conditions = storageFenceAgentNames(world.cluster, node).map((agent) => `is fenced by ${agent}`);
   if (placement.watchdogMs !== undefined)
-    ways.push(`is reset by its watchdog, ${Math.ceil(resetAt(world, placement, 0) / 1000)} s after its lease`);
+    conditions.push(
+      `is reset by its watchdog, ${Math.ceil(watchdogResetAt(world, placement, 0) / 1000)} s after its lease expires`,
+    );
   const waits =
-    ways.length > 0 ? `it waits until ${node} ${ways.join(' or ')}` : `no agent cuts ${node} from power or storage`;
-  return `${node} may still use its storage: ${waits}; ${vouchText(node)}`;
+    conditions.length > 0
+      ? `so failover waits until ${node} ${conditions.join(' or ')}`
+      : `and no fence agent can cut its power or its storage access`;
+  return `${node} may still be using the shared storage, ${waits}. ${manualFenceHint(node)}`;
 }

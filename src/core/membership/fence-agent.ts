@@ -1,107 +1,124 @@
-/** Which program shuts or opens a node, and what it is told: fence agents read their parameters from stdin, never from the command line. */
-import type { RunAgentWords } from '../action.js';
-import type { Cluster, FenceAgent } from '../config/cluster.js';
-import type { AgentTraits, Ms } from '../input.js';
-import { secretValues, secretWords } from '../secret.js';
+/**
+ * Determines which executable fences or unfences a node, and with what input. Fence agents get their parameters on
+ * stdin, never on the command line.
+ */
+import type { RunAgentOptions } from '../action.js';
+import type { Cluster, FenceAgent } from '../../config/cluster.js';
+import type { FenceAgentMetadata, Ms } from '../input.js';
+import { secretValues, secretsInArgument } from '../secret.js';
 
 export type FenceAction = FenceAgent['action'] | 'on' | 'monitor';
 
-/** Where the fence-agents package puts them. */
-const AGENTS = '/usr/sbin';
-/** What an agent says beyond that is of no use to anybody. */
+/** The directory in which the fence-agents package installs its agents. */
+const AGENT_DIRECTORY = '/usr/sbin';
+/** The number of bytes of an agent's output that are kept. More would not be useful. */
 const OUTPUT_MAX = 2048;
 
-/** Those that can shut that node, in the order of the file. */
-export function agentsOf({ fenceAgents }: Cluster, node: string): FenceAgent[] {
+/** Returns the agents that can fence that node, in configuration order. */
+export function fenceAgentsForNode({ fenceAgents }: Cluster, node: string): FenceAgent[] {
   return fenceAgents.filter(({ nodes }) => nodes.includes(node));
 }
 
-/** `fence_ipmilan`, or the command's path. */
-export function agentName({ run }: FenceAgent): string {
+/** Returns the agent's name, such as `fence_ipmilan`, or the path of a custom command. */
+export function fenceAgentName({ run }: FenceAgent): string {
   return 'agent' in run ? run.agent : run.command[0]!;
 }
 
-export function agentPath({ run }: FenceAgent): string {
-  return 'agent' in run ? `${AGENTS}/${run.agent}` : run.command[0]!;
+export function fenceAgentPath({ run }: FenceAgent): string {
+  return 'agent' in run ? `${AGENT_DIRECTORY}/${run.agent}` : run.command[0]!;
 }
 
 /**
- * What an agent's success means for the node's addresses; its metadata does not tell.
+ * Returns what an agent's success means for the node's addresses, which its metadata does not reveal.
  *
- *   node    it is off, or cut from the net: nobody answers for them there any more
- *   beside  something else was taken from the node, its disks or its virtual machines; it answers on
- *   gate    nothing was done: the agent looked around, and the next one may act, or may not
+ *   node    the node is off or disconnected, so it no longer answers for its addresses
+ *   beside  the node lost something else, such as its disks or virtual machines, and still answers
+ *   gate    the agent only ran a heuristic check, which decides whether the next agent may act
  */
-export function reachOf({ run, cuts }: FenceAgent): 'node' | 'beside' | 'gate' {
+export function fenceAgentEffectOnAddresses({ run, cuts }: FenceAgent): 'node' | 'beside' | 'gate' {
   if (cuts === 'storage') return 'beside';
   if (!('agent' in run)) return 'node';
-  if (GATES.test(run.agent)) return 'gate';
-  return BESIDE.has(run.agent) ? 'beside' : 'node';
+  if (HEURISTIC_AGENTS.test(run.agent)) return 'gate';
+  return NON_ISOLATING_AGENTS.has(run.agent) ? 'beside' : 'node';
 }
 
-/** How its success keeps the node from shared storage; undefined: it does not. */
-export function storageCutBy({ cuts }: FenceAgent): 'power' | 'storage' | undefined {
+/** Returns how the agent cuts a node off from shared storage, or undefined if it does not. */
+export function storageFencingMethod({ cuts }: FenceAgent): 'power' | 'storage' | undefined {
   return cuts === 'ports' ? undefined : cuts;
 }
 
-/** They look whether others answer, by which nobody is shut. */
-const GATES = /^fence_(?:heuristics_\w+|crosslink)$/;
-/** Keys on shared disks, ports of storage switches, and OpenStack's word of which machines are to live elsewhere. */
-const BESIDE = new Set([
+/** Matches the agents that only check whether other hosts answer, and fence nothing. */
+const HEURISTIC_AGENTS = /^fence_(?:heuristics_\w+|crosslink)$/;
+/**
+ * The agents that leave the node on the network. They act on reservation keys of shared disks, on ports of storage
+ * switches, or on OpenStack's placement of virtual machines.
+ */
+const NON_ISOLATING_AGENTS = new Set([
   ...['fence_scsi', 'fence_mpath'],
   ...['fence_brocade', 'fence_cisco_mds', 'fence_sanbox2'],
   ...['fence_compute', 'fence_evacuate'],
 ]);
-/** Their `on` is the node's own, also before they have told so. */
-const OPEN_THEMSELVES = new Set(['fence_scsi', 'fence_mpath']);
+/**
+ * The agents whose `on` action must run on the fenced node itself. This is known even before their metadata has been
+ * read.
+ */
+const SELF_UNFENCING_AGENTS = new Set(['fence_scsi', 'fence_mpath']);
 
-/** By which action it shuts a node: that of the file, or the only one that it knows. */
-export function shutsBy({ action }: FenceAgent, traits: AgentTraits | null | undefined): FenceAgent['action'] {
+/** Returns the action with which the agent fences: the configured one, or the other one if the agent supports only that. */
+export function effectiveFenceAction(
+  { action }: FenceAgent,
+  traits: FenceAgentMetadata | null | undefined,
+): FenceAgent['action'] {
   const other = action === 'off' ? 'reboot' : 'off';
   const isOther = traits?.actions.includes(action) === false && traits.actions.includes(other);
   return isOther ? other : action;
 }
 
-/** Can what it has shut by `off` be opened again by it, run on another node? */
-export function canOpen(agent: FenceAgent, traits: AgentTraits | null | undefined): boolean {
-  if (reachOf(agent) === 'gate' || shutsBy(agent, traits) !== 'off') return false;
-  if (OPEN_THEMSELVES.has(agentName(agent)) || traits?.opensItself === true) return false;
+/** Returns whether another node can use this agent to unfence a node that it has fenced with `off`. */
+export function canUnfenceRemotely(agent: FenceAgent, traits: FenceAgentMetadata | null | undefined): boolean {
+  if (fenceAgentEffectOnAddresses(agent) === 'gate' || effectiveFenceAction(agent, traits) !== 'off') return false;
+  if (SELF_UNFENCING_AGENTS.has(fenceAgentName(agent)) || traits?.opensItself === true) return false;
   return traits == null || traits.actions.length === 0 || traits.actions.includes('on');
 }
 
-/** The time of the file; where it names none, what the agent needs if that is more. */
-export function withinMsOf(
+/**
+ * Returns the agent's timeout. It is the configured one or, if none is configured, the longer of the default and what
+ * the agent's metadata requires.
+ */
+export function fenceAgentTimeoutMs(
   { timeoutMs, mayTakeLonger }: FenceAgent,
   action: FenceAction,
-  traits: AgentTraits | null | undefined,
+  traits: FenceAgentMetadata | null | undefined,
 ): Ms {
   return mayTakeLonger && traits ? Math.max(timeoutMs, traits.needsMs[action]) : timeoutMs;
 }
 
-/** What it is told and nobody else must be. */
-export function secretsOf({ run }: FenceAgent): string[] {
-  return 'agent' in run ? secretValues(run.parameters) : run.command.slice(1).flatMap(secretWords);
+/** Returns the secrets that are passed to the agent and must be redacted everywhere else. */
+export function fenceAgentSecrets({ run }: FenceAgent): string[] {
+  return 'agent' in run ? secretValues(run.parameters) : run.command.slice(1).flatMap(secretsInArgument);
 }
 
-export function parametersFor({ run }: FenceAgent, node: string): Record<string, string> {
+export function fenceAgentParameters({ run }: FenceAgent, node: string): Record<string, string> {
   if (!('agent' in run)) return {};
   const plug = run.plugs[node];
   const entries = Object.entries(run.parameters).map(([name, value]) => [name, value.replaceAll('{node}', node)]);
   return { ...(Object.fromEntries(entries) as Record<string, string>), ...(plug !== undefined && { plug }) };
 }
 
-export function runOf(
+export function buildFenceAgentRun(
   { name: cluster }: Cluster,
   agent: FenceAgent,
   action: FenceAction,
   node: string,
-  traits?: AgentTraits | null,
-): RunAgentWords {
+  traits?: FenceAgentMetadata | null,
+): RunAgentOptions {
   const { run } = agent;
   const environment = { BATON_CLUSTER: cluster, BATON_NODE: node, BATON_ACTION: action };
-  const withinMs = withinMsOf(agent, action, traits);
-  const common = { environment, withinMs, outputMax: OUTPUT_MAX, secrets: secretsOf(agent) };
+  const withinMs = fenceAgentTimeoutMs(agent, action, traits);
+  const common = { environment, withinMs, outputMax: OUTPUT_MAX, secrets: fenceAgentSecrets(agent) };
   if (!('agent' in run)) return { command: [...run.command, action, node], stdin: '', ...common };
-  const lines = Object.entries({ action, ...parametersFor(agent, node) }).map(([name, value]) => `${name}=${value}\n`);
-  return { command: [agentPath(agent)], stdin: lines.join(''), ...common };
+  const lines = Object.entries({ action, ...fenceAgentParameters(agent, node) }).map(
+    ([name, value]) => `${name}=${value}\n`,
+  );
+  return { command: [fenceAgentPath(agent)], stdin: lines.join(''), ...common };
 }

@@ -1,52 +1,61 @@
-/** What the coordinator remembers of nodes that fence agents shut or open. */
-import type { FenceAgent } from '../config/cluster.js';
-import type { AgentTraits, Ms } from '../input.js';
+/** The coordinator's record of fencing or unfencing one node with fence agents. */
+import type { FenceAgent } from '../../config/cluster.js';
+import type { FenceAgentMetadata, Ms } from '../input.js';
 
-export interface Fence {
+export interface FenceOperation {
   does: 'fence' | 'unfence';
-  /** The named cause of the journal. */
+  /** The cause code for the event log. */
   cause: 'node-lost' | 'heard-again' | 'operator';
   since: Ms;
   phase: 'waiting' | 'running' | 'failed' | 'done';
-  /** Of `waiting` and `failed`: when an agent is run next. */
+  /** In the phases `waiting` and `failed`, the time at which the next agent is run. */
   dueAt: Ms;
-  /** Which of the node's agents is at work, or is tried next: index among those of `agents`. */
+  /** The position in `agents` of the agent that is running or will run next. */
   at: number;
-  /** Indexes among the cluster file's agents, in the order in which they are run. */
+  /** The indexes of the node's agents in the configuration file, in the order in which they run. */
   agents: number[];
-  /** Of the run: its id, and when it began (C6c: no grant since). */
+  /**
+   * The ID of the running fence agent's process, and the time at which it started. The fencing counts only if the node
+   * has been granted no lease since then (rule C6c).
+   */
   run: string | null;
   begunAt: Ms;
-  /** How long it may take. */
+  /** The timeout of the running agent. */
   withinMs?: Ms;
-  /** When the phase last changed. */
+  /** The time at which the phase last changed. */
   changedAt: Ms;
-  /** Rounds in which every agent failed. */
+  /** The number of rounds in which every agent failed. */
   failures: number;
-  /** What went wrong last. */
+  /** The most recent error message. */
   text: string;
-  /** Index of the agent that did it; null: none yet, or an operator vouches. */
+  /** The index of the agent that fenced the node. It is null if none has yet, or if an operator confirmed the fencing. */
   by: number | null;
-  /** How that agent was told to. */
+  /** The action with which that agent was run. */
   action?: FenceAgent['action'];
-  /** As in `FenceMark`; an agent may have done that before the last one succeeds. */
+  /**
+   * How the node was cut off from shared storage, as in `FenceRecord`. An earlier agent may have done this before the
+   * last one succeeds.
+   */
   cut?: 'power' | 'storage';
-  /** A lease was granted to the node after that: C6c holds no more. */
+  /** Whether the node has been granted a lease since this fencing, so that it no longer counts as fenced (rule C6c). */
   isGranted: boolean;
 }
 
-/** Plain data, and of one term: the next coordinator begins anew. */
-export interface Fencing {
+/** The fencing state of one term, as plain data. The next coordinator starts from scratch. */
+export interface FencingState {
   term: number;
-  /** Programs that were run, for their ids. */
+  /** The number of agent runs so far, from which their IDs are generated. */
   runs: number;
-  /** What each agent of the cluster file says of itself. Absent: not read yet. */
-  traits?: (AgentTraits | null)[];
-  nodes: Record<string, Fence>;
-  /** Of a node that does not coordinate: since when the document has a node that is to be shut and is not; null: none. */
+  /** The metadata of each configured fence agent. It is absent until it has been read. */
+  traits?: (FenceAgentMetadata | null)[];
+  nodes: Record<string, FenceOperation>;
+  /**
+   * On a node that is not the coordinator, the time since which the cluster state has listed a node that is due to be
+   * fenced. It is null if there is none.
+   */
   dueSince: Ms | null;
 }
 
-export function noFencing(): Fencing {
+export function initialFencingState(): FencingState {
   return { term: -1, runs: 0, nodes: {}, dueSince: null };
 }

@@ -1,96 +1,117 @@
 /**
- * What the coordinator knows of nodes that it shuts, and what follows from it for grants and packages (rule C6c).
+ * Derives what the coordinator's fencing state means for lease grants and packages (rule C6c).
  *
- *   lost ──▶ waiting ──▶ running ──success──▶ done ──heard, has let go──▶ unfence: running ──▶ done
+ *   lost ──▶ waiting ──▶ running ──success──▶ done ──back, has released all──▶ unfence: running ──▶ done
  *               ▲           │ every agent failed
  *               └─back-off──┘
  */
-import type { Package } from '../config/cluster.js';
+import type { Package } from '../../config/cluster.js';
 import type { Ms } from '../input.js';
-import type { World } from '../world.js';
-import type { Document, FenceMark } from './document.js';
+import type { NodeContext } from '../world.js';
+import type { ClusterState, FenceRecord } from './cluster-state.js';
 import type { MembershipStatus } from '../status.js';
-import { agentName, agentsOf } from './fence-agent.js';
-import type { Coordinatorship, MembershipState, Moment } from './state.js';
-import type { Fence } from './fence-state.js';
+import { fenceAgentName, fenceAgentsForNode } from './fence-agent.js';
+import type { CoordinatorState, MembershipState, MembershipContextWithoutActions } from './state.js';
+import type { FenceOperation } from './fence-state.js';
 
 /**
- * Until then what is heard of a node that was shut may be from before: it would seem to be back, and lost again at once,
- * to be shut again while it boots.
+ * Returns the time until which heartbeats from a fenced node may predate the fencing. Trusting them would make the node
+ * seem to return and fail again, so that it would be fenced again while booting.
  */
-export function heardBeforeUntil({ cluster }: World, { changedAt }: Fence): Ms {
+export function distrustFencedHeartbeatsUntil({ cluster }: NodeContext, { changedAt }: FenceOperation): Ms {
   return changedAt + cluster.timing.nodeTimeoutMs;
 }
 
-/** A server boots within that time: firmware, memory test, the system. */
+/** The time within which a server is assumed to boot, including firmware, memory test and operating system. */
 const BOOTS_WITHIN_MS: Ms = 300_000;
 
 /**
- * Until then a node that an operator opened, and that is not heard yet, may be booting: it was shut with success, and its
- * silence is the old one. Zero: it was heard, or nobody opened it.
+ * Returns the time until which a node that an operator has unfenced may still be booting, so that its silence is not a
+ * new failure. Returns 0 if it has sent a heartbeat since, or was not unfenced by an operator.
  */
-export function bootsUntil({ peers }: MembershipState, node: string, fence: Fence | undefined): Ms {
+export function unfencedNodeBootGraceEnd(
+  { peers }: MembershipState,
+  node: string,
+  fence: FenceOperation | undefined,
+): Ms {
   if (fence?.does !== 'unfence' || fence.cause !== 'operator') return 0;
   return (peers[node]?.heardAt ?? 0) > fence.since ? 0 : fence.changedAt + BOOTS_WITHIN_MS;
 }
 
-/** C4, C6c: a node that is being shut gets no lease. */
-export function mayGrant({ world, state, now }: Moment, node: string): boolean {
+/** Rules C4 and C6c: returns false while the node is being fenced, because it must get no lease then. */
+export function fencingAllowsLeaseGrant({ world, state, now }: MembershipContextWithoutActions, node: string): boolean {
   const { fencing } = state;
   const fence = fencing.nodes[node];
   if (fence?.does !== 'fence') return true;
   if (fence.phase === 'running') return false;
-  return fence.phase !== 'done' || now >= heardBeforeUntil(world, fence);
+  return fence.phase !== 'done' || now >= distrustFencedHeartbeatsUntil(world, fence);
 }
 
-/** C6c: a lease takes the success back. */
-export function noteGrant({ fencing }: MembershipState, node: string): void {
+/** Rule C6c: records that the node was granted a lease, which invalidates any earlier fencing. */
+export function invalidateFencingOnLeaseGrant({ fencing }: MembershipState, node: string): void {
   const fence = fencing.nodes[node];
   if (fence?.does === 'fence') fence.isGranted = true;
 }
 
-/** C6c: shut with success, begun after the last grant, and none since. A node that has lost only its disks still answers. */
-export function isFenced({ world, state, now }: Moment, post: Coordinatorship, node: string): boolean {
+/**
+ * Rule C6c: returns whether the node was successfully fenced by an operation that began after its last grant, with no
+ * grant since. Cutting only its storage does not count, because it still answers clients.
+ */
+export function isFenced(
+  { world, state, now }: MembershipContextWithoutActions,
+  election: CoordinatorState,
+  node: string,
+): boolean {
   const fence = state.fencing.nodes[node];
   if (fence?.does !== 'fence' || fence.phase !== 'done' || fence.isGranted) return false;
   if (fence.by !== null && world.cluster.fenceAgents[fence.by]?.cuts === 'storage') return false;
-  // One that is off can take no lease from an older coordinator; one that was rebooted could, until that has no majority any more.
+  // Determine whether the fencing left the node powered off, so that it cannot get a lease from an earlier coordinator.
+  // A rebooted node could, until that coordinator has lost its majority.
   const isOff = fence.by === null || (fence.action ?? world.cluster.fenceAgents[fence.by]?.action) !== 'reboot';
-  return isOff || now >= post.oldLeasesEnd;
+  return isOff || now >= election.oldLeasesEnd;
 }
 
-/** Does the gate silence the addresses of a node without a lease? With quorum none each node leases to itself. */
-function isGated({ cluster }: World, { kind }: MembershipState): boolean {
+/**
+ * Returns whether the gate (baton's nftables rules) blocks the virtual IPs of a node without a lease. That is no
+ * protection with `quorum: none`, where each node grants its own lease.
+ */
+function isGated({ cluster }: NodeContext, { kind }: MembershipState): boolean {
   return kind === 'voting' && cluster.fence === 'gate';
 }
 
-/** A MAC in two places confuses switches though no address answers: the gate does not hold it back. */
+/**
+ * Returns whether the package has a virtual IP with its own MAC address. baton's nftables rules do not block a MAC, and
+ * the same MAC on two nodes confuses switches even if the IP address is blocked.
+ */
 function hasMac({ resources }: Package): boolean {
   return resources.some((one) => one.kind === 'address' && one.mac !== undefined);
 }
 
-/** Packages that do not leave a lost node before it is shut, where there are agents for it. */
-export function needsFence(world: World, state: MembershipState, candidate: Package): boolean {
+/** Returns whether the package must stay on a lost node until that node is fenced, provided that it has fence agents. */
+export function needsFence(world: NodeContext, state: MembershipState, candidate: Package): boolean {
   return hasMac(candidate) || !isGated(world, state);
 }
 
-/** Must the addresses of that package wait until the node is shut? Where the gate protects them, one round of agents is enough. */
-export function waitsForFence(world: World, state: MembershipState, name: string, node: string): boolean {
+/**
+ * Returns whether the package's addresses may move only after the node is fenced. If the node's nftables gate blocks
+ * them without a lease, they wait only until each fence agent has been tried once.
+ */
+export function waitsForFence(world: NodeContext, state: MembershipState, name: string, node: string): boolean {
   const candidate = world.cluster.packages.find((one) => one.name === name);
   if (candidate === undefined || state.peers[node]?.health === 'left') return false;
-  if (agentsOf(world.cluster, node).length === 0 || !needsFence(world, state, candidate)) return false;
+  if (fenceAgentsForNode(world.cluster, node).length === 0 || !needsFence(world, state, candidate)) return false;
   const fence = state.fencing.nodes[node];
   const hadRound =
     fence?.does === 'fence' && (fence.failures > 0 || (fence.phase === 'done' && fence.cut === 'storage'));
   return !(isGated(world, state) && hadRound);
 }
 
-/** For the status: what the coordinator does, else what the document says. */
-export function fencesOf({ world, state }: Moment): MembershipStatus['fences'] {
+/** Returns the fencing status of each node, from the coordinator's own operations or else from the cluster state. */
+export function fenceStatuses({ world, state }: MembershipContextWithoutActions): MembershipStatus['fences'] {
   const { cluster } = world;
   const { fencing, record } = state;
   const marked = record.document?.fences ?? {};
-  const known = Object.keys(fencing.nodes).filter((node) => !isOpen(fencing.nodes[node]!));
+  const known = Object.keys(fencing.nodes).filter((node) => !isUnfenced(fencing.nodes[node]!));
   const nodes = [...new Set([...Object.keys(marked), ...known])].sort();
   return nodes.map((node) => {
     const fence = fencing.nodes[node];
@@ -101,17 +122,20 @@ export function fencesOf({ world, state }: Moment): MembershipStatus['fences'] {
     return {
       node,
       state: stateOf(fence, mark),
-      ...(agent !== undefined && { agent: agentName(agent) }),
+      ...(agent !== undefined && { agent: fenceAgentName(agent) }),
       ...(text !== undefined && { text }),
     };
   });
 }
 
-function isOpen({ does, phase }: Fence): boolean {
+function isUnfenced({ does, phase }: FenceOperation): boolean {
   return does === 'unfence' && phase === 'done';
 }
 
-function stateOf(fence: Fence | undefined, mark: FenceMark | undefined): MembershipStatus['fences'][number]['state'] {
+function stateOf(
+  fence: FenceOperation | undefined,
+  mark: FenceRecord | undefined,
+): MembershipStatus['fences'][number]['state'] {
   if (fence === undefined) return mark?.state === 'done' ? 'shut' : 'due';
   if (fence.does === 'unfence') return 'opening';
   switch (fence.phase) {
@@ -126,20 +150,21 @@ function stateOf(fence: Fence | undefined, mark: FenceMark | undefined): Members
   }
 }
 
-/** Has an agent been at work, so that it may have done something? */
-export function wasTried({ run, text, phase }: Fence): boolean {
+/** Returns whether a fence agent has been started, so that it may have had an effect. */
+export function wasFencingAttempted({ run, text, phase }: FenceOperation): boolean {
   return run !== null || text !== '' || phase === 'done';
 }
 
-/** Quorum none: so long the second of two waits, for the first to shut it. */
-const SECOND_MS: Ms = 5000;
+/** With `quorum: none`, how long the lower-priority node waits, so that the other node can fence it first. */
+const LOSER_DELAY_MS: Ms = 5000;
 
 /**
- * Quorum none: each of two that are cut from each other would shut the other. The one that runs more goes first, then the
- * one that comes first in the file; the second does not even make itself coordinator before.
+ * Returns how long to wait before fencing the peer. With `quorum: none`, two partitioned nodes would otherwise fence
+ * each other. The node with more packages goes first, and on a tie the one listed first in the configuration. The other
+ * does not even make itself coordinator before the delay is over.
  */
-export function turnMs({ cluster, self }: World, { kind, record }: MembershipState, node: string): Ms {
-  if (kind !== 'solo' || agentsOf(cluster, node).length === 0) return 0;
+export function fenceRaceDelayMs({ cluster, self }: NodeContext, { kind, record }: MembershipState, node: string): Ms {
+  if (kind !== 'solo' || fenceAgentsForNode(cluster, node).length === 0) return 0;
   const placed = Object.values(record.document?.placements ?? {});
   const [mine, its] = [self.name, node].map((name) => placed.filter((one) => one.node === name).length) as [
     number,
@@ -147,36 +172,43 @@ export function turnMs({ cluster, self }: World, { kind, record }: MembershipSta
   ];
   const names = cluster.nodes.map(({ name }) => name);
   const isFirst = mine === its ? names.indexOf(self.name) < names.indexOf(node) : mine > its;
-  return isFirst ? 0 : SECOND_MS;
+  return isFirst ? 0 : LOSER_DELAY_MS;
 }
 
-type Markable = Pick<Document, 'fences' | 'placements' | 'orders'>;
+type Markable = Pick<ClusterState, 'fences' | 'placements' | 'orders'>;
 
-/** What the document is to say of nodes that were shut, or are to be, so that the next coordinator knows. */
-function marks({ world, state }: Moment, { fences: present, placements, orders }: Markable): Document['fences'] {
+/**
+ * Returns the fence records that the cluster state should contain, so that the next coordinator knows which nodes are
+ * fenced or due to be.
+ */
+function desiredFenceRecords(
+  { world, state }: MembershipContextWithoutActions,
+  { fences: present, placements, orders }: Markable,
+): ClusterState['fences'] {
   const { self } = world;
   const { fencing } = state;
   const removed = orders.removedNodes.filter((name) => Object.values(placements).every(({ node }) => node !== name));
-  const marked: Record<string, FenceMark> = { ...present };
-  // A former coordinator had begun; nobody shuts the one that coordinates, nor what was taken out of the cluster.
+  const marked: Record<string, FenceRecord> = { ...present };
+  // Drop pending records from an earlier coordinator for this node and for removed nodes, because neither is ever
+  // fenced.
   for (const node of [self.name, ...removed])
     if (marked[node]?.state === 'due' && !marked[node].cut) delete marked[node];
   for (const [node, fence] of Object.entries(fencing.nodes)) {
     if (fence.does === 'fence') {
-      if (!wasTried(fence)) continue;
+      if (!wasFencingAttempted(fence)) continue;
       const by = fence.by === null ? {} : { by: fence.by };
-      // Power may have come back by hand; disks stay cut until the node is opened.
+      // Keep a storage cut on record until the node is unfenced. Power, by contrast, may have been restored by hand.
       const cut = present?.[node]?.cut === 'storage' ? 'storage' : fence.cut;
       marked[node] = { ...(fence.phase === 'done' ? { state: 'done', ...by } : { state: 'due' }), ...(cut && { cut }) };
-    } else if (isOpen(fence)) delete marked[node];
+    } else if (isUnfenced(fence)) delete marked[node];
   }
   return Object.keys(marked).length > 0 ? marked : undefined;
 }
 
-/** The document with the marks as they should be. */
-export function withMarks<T extends Markable>(context: Moment, document: T): T {
+/** Returns the cluster state with up-to-date fence records. */
+export function withFenceRecords<T extends Markable>(context: MembershipContextWithoutActions, document: T): T {
   const { fences, ...rest } = document;
-  const wanted = marks(context, document);
+  const wanted = desiredFenceRecords(context, document);
   if (JSON.stringify(wanted) === JSON.stringify(fences)) return document;
   return (wanted === undefined ? rest : { ...rest, fences: wanted }) as T;
 }

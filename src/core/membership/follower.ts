@@ -1,27 +1,32 @@
-/** The follower's side of the coordinator's round: append in, document stored, answer out. */
-import type { AppendMessage, Enclosure, Message, PieceMessage } from '../frame/dialogue.js';
+/** Implements the follower's side of a coordinator round: it receives an append, stores the cluster state and replies. */
+import type {
+  AppendMessage,
+  ClusterStateAttachment,
+  MembershipMessage,
+  StateChunkMessage,
+} from '../wire/membership-message.js';
 import type { Ms } from '../input.js';
-import type { World } from '../world.js';
-import { compareVersions, newerVersion, readDocument, type Document } from './document.js';
-import { adopt, isSynced } from './durable.js';
-import { becomeFollower, followTerm, putOff } from './post.js';
+import type { NodeContext } from '../world.js';
+import { compareVersions, newerVersion, parseClusterState, type ClusterState } from './cluster-state.js';
+import { adoptClusterState, isRecordOnDisk } from './durable.js';
+import { becomeFollower, followHigherTerm, resetElectionTimer } from './role.js';
 import { isVoter } from './quorum.js';
-import { say } from './speech.js';
+import { enqueueMessage } from './outbox.js';
 import {
-  drop,
-  FAR,
+  countDroppedInput,
+  FAR_FUTURE,
   packageNames,
   selfVoter,
-  versionOf,
+  clusterStateVersionInRecord,
   type MembershipState,
-  type Pieces,
-  type Context,
-  type Moment,
+  type StateChunkBuffer,
+  type MembershipContext,
+  type MembershipContextWithoutActions,
 } from './state.js';
-import { leaseMs } from './span.js';
+import { leaseMs } from './lease-duration.js';
 
-export function hearAppend(
-  context: Context,
+export function handleAppend(
+  context: MembershipContext,
   { node, incarnation }: { node: string; incarnation: string },
   message: AppendMessage,
 ): void {
@@ -29,7 +34,7 @@ export function hearAppend(
   const { term, sequence } = message;
   if (term < state.record.term) {
     const { storageId } = state.record;
-    return say(state, node, {
+    return enqueueMessage(state, node, {
       kind: 'reply',
       pre: true,
       yes: false,
@@ -39,18 +44,19 @@ export function hearAppend(
       ageMs: 0,
     });
   }
-  followTerm(context, term);
-  if (state.post.role === 'coordinator') return drop(state, 'append-of-own-term');
-  if (state.post.role !== 'follower') becomeFollower(context);
+  followHigherTerm(context, term);
+  if (state.election.role === 'coordinator') return countDroppedInput(state, 'append-of-own-term');
+  if (state.election.role !== 'follower') becomeFollower(context);
   state.heardAt = now;
   state.tries = 0;
   state.answeredAt = now;
-  putOff(context);
+  resetElectionTimer(context);
   state.patientUntil = now;
   state.coordinator = node;
   state.coordinatorHeardAt = now;
-  takeDocument(context, message.document);
-  // N3: that it is committed is as good from an append as from a grant of the same coordinator.
+  adoptClusterStateFromMessage(context, message.document);
+  // The coordinator's append message also reports which version is committed. If this node's lease comes from the same
+  // coordinator, record that version just as if it had come with a lease grant (rule N3).
   if (state.lease.term === term)
     state.lease = { ...state.lease, committed: newerVersion(state.lease.committed, message.committed) };
   const known = state.append;
@@ -59,118 +65,134 @@ export function hearAppend(
   state.answerOwed = true;
 }
 
-/** Null: it does not make sense. */
-export function documentOf(text: string): Document | null {
+/** Parses a cluster state from JSON. Returns null if it is invalid. */
+export function parseClusterStateJson(text: string): ClusterState | null {
   try {
-    return readDocument(JSON.parse(text));
+    return parseClusterState(JSON.parse(text));
   } catch {
     return null;
   }
 }
 
-/** A document enclosed in an append or grant of a coordinator of the present term. */
-export function takeDocument(context: Context, enclosed: Enclosure): void {
+/** Adopts the cluster state enclosed in an append or grant from the coordinator of the current term. */
+export function adoptClusterStateFromMessage(context: MembershipContext, enclosed: ClusterStateAttachment): void {
   const { state } = context;
   if (enclosed.how !== 'whole') return;
-  const document = documentOf(enclosed.text);
-  if (document === null) drop(state, 'document-malformed');
-  else adopt(context, document);
+  const document = parseClusterStateJson(enclosed.text);
+  if (document === null) countDroppedInput(state, 'document-malformed');
+  else adoptClusterState(context, document);
 }
 
 /**
- * Pieces of one document from one node at a time; the newest version displaces an older one that is incomplete. The last
- * to come makes the document known, and the append that it belongs to is answered anew.
+ * Collects the chunks of a cluster state, one version per sender at a time. A newer version replaces an incomplete
+ * older one. When the last chunk arrives, the state is adopted and its append is answered again.
  */
-export function hearPiece(context: Context, node: string, piece: PieceMessage): void {
+export function handleStateChunk(context: MembershipContext, node: string, piece: StateChunkMessage): void {
   const { state } = context;
   const { founds, term, version, index, count, text } = piece;
-  if (term < state.record.term) return drop(state, 'piece-old-term');
+  if (term < state.record.term) return countDroppedInput(state, 'piece-old-term');
   const known = state.pieces[node];
   const isSame =
     known?.term === term &&
     known.founds === founds &&
     known.count === count &&
     !compareVersions(known.version, version);
-  const pieces: Pieces = isSame ? known : { founds, term, version, count, texts: {} };
+  const pieces: StateChunkBuffer = isSame ? known : { founds, term, version, count, texts: {} };
   state.pieces[node] = pieces;
   pieces.texts[index] = text;
   if (Object.keys(pieces.texts).length < count) return;
   delete state.pieces[node];
   const whole = Array.from({ length: count }, (_, i) => pieces.texts[i] ?? '').join('');
-  const document = documentOf(whole);
-  if (document === null || compareVersions(document.version, version) !== 0) return drop(state, 'document-malformed');
-  if (founds) return takeFounding(context, document);
-  followTerm(context, term);
-  if (state.post.role !== 'coordinator' && adopt(context, document)) state.answerOwed = state.append?.term === term;
+  const document = parseClusterStateJson(whole);
+  if (document === null || compareVersions(document.version, version) !== 0)
+    return countDroppedInput(state, 'document-malformed');
+  if (founds) return adoptFoundingState(context, document);
+  followHigherTerm(context, term);
+  if (state.election.role !== 'coordinator' && adoptClusterState(context, document))
+    state.answerOwed = state.append?.term === term;
 }
 
-/** P3: the first document of a blank node, or one that an operator forced. */
-function takeFounding(context: Context, document: Document): void {
+/** Rule P3: adopts the first cluster state of a node without state, or one that an operator has forced. */
+function adoptFoundingState(context: MembershipContext, document: ClusterState): void {
   const { state } = context;
-  if (!isVoter(document.voters, selfVoter(context))) return drop(state, 'founded-without-us');
-  if (state.record.document !== null && document.version.revision !== 0) return drop(state, 'founded-already');
-  if (state.post.role !== 'follower') becomeFollower(context);
-  adopt(context, document);
+  if (!isVoter(document.voters, selfVoter(context))) return countDroppedInput(state, 'founded-without-us');
+  if (state.record.document !== null && document.version.revision !== 0)
+    return countDroppedInput(state, 'founded-already');
+  if (state.election.role !== 'follower') becomeFollower(context);
+  adoptClusterState(context, document);
 }
 
-/** Packages of which the kernel has a floating address, or may have: what nobody has looked at yet may be there. */
-export function heldPackages(world: World): string[] {
+/**
+ * Returns the packages that have or may have a floating address in the kernel. A package that has not been checked yet
+ * counts as held.
+ */
+export function packagesWithAddressesOnHost(world: NodeContext): string[] {
   return packageNames(world).filter((name) => world.jobs[name]?.held ?? true);
 }
 
-/** Are these the packages that are held? */
-export function isHeld(world: World, names: readonly string[]): boolean {
+/** Returns whether `names` lists exactly the packages that this node holds. */
+export function matchesPackagesHeldLocally(world: NodeContext, names: readonly string[]): boolean {
   let at = 0;
   for (const name of packageNames(world)) if ((world.jobs[name]?.held ?? true) && names[at++] !== name) return false;
   return at === names.length;
 }
 
-/** Has a package gone that the last answer called held? Then the coordinator is told at once (C6a). */
-function isLetGo({ world, state }: Moment): boolean {
+/**
+ * Returns whether a package that the last reply reported as held has been released. If so, the coordinator is notified
+ * immediately (rule C6a).
+ */
+function hasReleasedPackage({ world, state }: MembershipContextWithoutActions): boolean {
   return state.saidHeld.some((name) => world.jobs[name]?.held === false);
 }
 
-/** The answer that is owed, or a new one to the same append; none before all is on the disk. */
-export function answer(context: Moment): void {
+/**
+ * Sends the pending reply to the coordinator's append, or repeats it. Nothing is sent until the durable record is on
+ * disk.
+ */
+export function sendAppendReply(context: MembershipContextWithoutActions): void {
   const { world, state, now } = context;
   const { append } = state;
-  if (append === null || append.term !== state.record.term || state.post.role !== 'follower') return;
-  const isNew = state.answerOwed || isLetGo(context);
-  if (!isSynced(state) || !(isNew || now >= repeatsAt(context))) return;
-  // Of two that were coordinators at once the one that yields answers with no address left.
-  if (state.yields && heldPackages(world).some((name) => !world.jobs[name]?.isDark)) return;
+  if (append === null || append.term !== state.record.term || state.election.role !== 'follower') return;
+  const isNew = state.answerOwed || hasReleasedPackage(context);
+  if (!isRecordOnDisk(state) || !(isNew || now >= nextReplyRetransmitAt(context))) return;
+  // After two nodes were coordinators at once, the one that steps down replies to the other only when it has removed
+  // all its floating addresses.
+  if (state.yields && packagesWithAddressesOnHost(world).some((name) => !world.jobs[name]?.isUnreachable)) return;
   state.yields = false;
   state.answerOwed = false;
   state.ungrantedSince = now;
-  state.saidHeld = heldPackages(world);
-  const sequence = nextSequence(context);
+  state.saidHeld = packagesWithAddressesOnHost(world);
+  const sequence = nextMessageSequence(context);
   const { node, incarnation, sequence: appendSequence, term } = append;
-  const message: Message = {
+  const message: MembershipMessage = {
     kind: 'answer',
     term,
     echo: { incarnation, sequence: appendSequence },
     sequence,
     storageId: state.record.storageId,
-    version: versionOf(state.durable),
+    version: clusterStateVersionInRecord(state.durable),
     held: state.saidHeld,
   };
-  say(state, node, message, !isNew);
+  enqueueMessage(state, node, message, !isNew);
 }
 
-/** So long who asked waits for an answer, and who answered for a grant, before a frame counts as lost. */
-export function repeatMs({ cluster }: World): Ms {
+/** Returns how long to wait for a reply to an append, or for a grant after a reply, before the message counts as lost. */
+export function retransmitMs({ cluster }: NodeContext): Ms {
   return cluster.timing.heartbeatMs / 4;
 }
 
-/** When the same append is answered anew, for no grant has come; until the next round is due. */
-export function repeatsAt({ world, state }: Moment): Ms {
+/** Returns the time at which to repeat the reply because no grant has arrived. Repeats stop when the next round is due. */
+export function nextReplyRetransmitAt({ world, state }: MembershipContextWithoutActions): Ms {
   const { ungrantedSince, heardAt } = state;
-  const at = (ungrantedSince ?? FAR) + repeatMs(world);
-  return at < heardAt + world.cluster.timing.heartbeatMs ? at : FAR;
+  const at = (ungrantedSince ?? FAR_FUTURE) + retransmitMs(world);
+  return at < heardAt + world.cluster.timing.heartbeatMs ? at : FAR_FUTURE;
 }
 
-/** Of an append or answer that is sent now. One that was sent a lease ago is good for nothing any more. */
-export function nextSequence({ world, state, now }: Moment): number {
+/**
+ * Returns the sequence number for an append or reply that is sent now, and records the time. Records older than one
+ * lease duration are useless and are discarded.
+ */
+export function nextMessageSequence({ world, state, now }: MembershipContextWithoutActions): number {
   const oldest = now - leaseMs(world.cluster.timing);
   while (state.sent.length > 0 && state.sent[0]!.at < oldest) state.sent.shift();
   const sequence = ++state.sequence;
@@ -178,7 +200,10 @@ export function nextSequence({ world, state, now }: Moment): number {
   return sequence;
 }
 
-/** When the append or answer with that number was sent; undefined: never, or too long ago. */
-export function sentAtOf({ sent }: MembershipState, sequence: number): Ms | undefined {
+/**
+ * Returns the time at which the append or reply with that sequence number was sent. Returns undefined if it was never
+ * sent or is too old.
+ */
+export function sentAtForSequence({ sent }: MembershipState, sequence: number): Ms | undefined {
   return sent.find((one) => one.sequence === sequence)?.at;
 }

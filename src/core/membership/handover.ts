@@ -1,151 +1,201 @@
 /**
- * A prepared move (rule C7): the new node has the order on its disk before the old one lets go, so that clients wait for no disk.
+ * Implements the prepared move (rule C7). The receiving node stores the order before the source node releases the
+ * package, so that clients never wait for a disk write.
  *
- *   giver      serves ────────────────────────────────told: committed──▶ lets go, says so
- *   document   names both ──stored by the receiver──▶ │                            │
- *   receiver                                                                       └─told: committed──▶ starts
+ *   source          serves ──────────────────────────learns of the commit──▶ releases, confirms
+ *   cluster state   names both ──stored by the receiver──▶ │                            │
+ *   receiver                                                                            └─learns of the commit──▶ starts
  *
- * Both obey a document only once they were told that it is committed (N3, N5). So the coordinator steers them by whom it tells when. Another
- * coordinator finds both nodes in the document, and does the same.
+ * A node obeys a cluster state only after it learns that the state is committed (rules N3, N5), so the coordinator
+ * sequences the move by when it notifies each node. A new coordinator finds both nodes in the cluster state and does
+ * the same.
  */
-import { computedOnce } from '../computed-once.js';
-import { compareVersions, showVersion, type Document, type Placement, type Version } from './document.js';
-import { isSynced } from './durable.js';
+import { memoizeByObject } from '../computed-once.js';
+import {
+  compareVersions,
+  formatStateVersion,
+  type ClusterState,
+  type Placement,
+  type StateVersion,
+} from './cluster-state.js';
+import { isRecordOnDisk } from './durable.js';
 import { needsFence } from './fence.js';
-import { others, type Coordinatorship, type Moment } from './state.js';
+import { otherNodeNames, type CoordinatorState, type MembershipContextWithoutActions } from './state.js';
 
 interface Handover extends Required<Pick<Placement, 'epoch' | 'giver'>> {
   name: string;
-  /** Of the placement: one that comes after it is another move. */
+  /** Identifies the move by package and epoch, so that a later placement counts as a different move. */
   key: string;
   receiver: string | null;
 }
 
 const NONE: readonly Handover[] = [];
 
-/** Mostly none, and asked for with every message. */
-const handoversIn = computedOnce(({ placements }: Document): readonly Handover[] => {
+/**
+ * Lists the prepared moves in a cluster state. The result is cached, because it is needed for every message and is
+ * usually empty.
+ */
+const handoversIn = memoizeByObject(({ placements }: ClusterState): readonly Handover[] => {
   const found = Object.entries(placements).flatMap(([name, { node: receiver, epoch, giver }]) =>
     giver === undefined ? [] : { name, key: keyOf(name, epoch), receiver, epoch, giver },
   );
   return found.length === 0 ? NONE : found;
 });
 
-function keyOf(name: string, epoch: Version): string {
-  return `${name} ${showVersion(epoch)}`;
+function keyOf(name: string, epoch: StateVersion): string {
+  return `${name} ${formatStateVersion(epoch)}`;
 }
 
-function handovers({ state }: Moment): readonly Handover[] {
+function handovers({ state }: MembershipContextWithoutActions): readonly Handover[] {
   const { document } = state.record;
   return document === null ? NONE : handoversIn(document);
 }
 
 /**
- * May a move of that package be prepared? Only addresses: the gate keeps them from answering in two places, whoever is late. And only
- * where every node that is heard knows how, for any of them may coordinate in a moment. With `quorum: none` each of the two may go
- * on alone in the middle of it.
+ * Returns whether the package may use a prepared move, in which the old node serves until the new one is ready. The
+ * package must have only addresses, which the nftables gate keeps from answering on two nodes even if one is late.
+ * Every known node must support prepared moves, because any of them may become coordinator. `quorum: none` is excluded,
+ * because either node may continue alone in the middle of the move.
  */
-export function mayPrepare({ world, state }: Moment, name: string): boolean {
+export function canPrepareHandover({ world, state }: MembershipContextWithoutActions, name: string): boolean {
   const candidate = world.cluster.packages.find((one) => one.name === name);
   if (state.kind !== 'voting' || candidate === undefined || needsFence(world, state, candidate)) return false;
   if (candidate.resources.some(({ kind }) => kind !== 'address')) return false;
-  return others(world).every((node) => {
+  return otherNodeNames(world).every((node) => {
     const { standing = null, abilities } = state.peers[node] ?? {};
     return standing === null || abilities?.handsOver === true;
   });
 }
 
-/** What a document orders one node to do with a package; null: it is none of its business. */
-export function orderFor(placement: Placement | undefined, node: string): Pick<Placement, 'epoch' | 'state'> | null {
+/** Returns what a placement orders one node to do with the package, or null if it does not concern that node. */
+export function desiredPackageStateOnNode(
+  placement: Placement | undefined,
+  node: string,
+): Pick<Placement, 'epoch' | 'state'> | null {
   if (placement?.giver?.node === node) return { epoch: placement.giver.epoch, state: 'halt' };
   return placement?.node === node ? placement : null;
 }
 
-/** The newest version that this node may know to be committed. */
-export function committedFor(context: Moment, post: Coordinatorship, node: string): Version {
-  let known = post.committed;
-  const stopBefore = (epoch: Version): void => {
+/**
+ * Returns the newest version that the coordinator may report as committed to that node. During a package move, this
+ * holds each node back until it is its turn to act.
+ */
+export function commitVersionToReportToNode(
+  context: MembershipContextWithoutActions,
+  election: CoordinatorState,
+  node: string,
+): StateVersion {
+  let known = election.committed;
+  const stopBefore = (epoch: StateVersion): void => {
     if (compareVersions(known, epoch) >= 0) known = { term: epoch.term, revision: epoch.revision - 1 };
   };
   for (const { key, receiver, epoch, giver } of handovers(context)) {
-    if (node === giver.node && !post.prepared.includes(key)) stopBefore(epoch);
-    if (node === receiver && !post.given.includes(key)) stopBefore(epoch);
+    if (node === giver.node && !election.prepared.includes(key)) stopBefore(epoch);
+    if (node === receiver && !election.given.includes(key)) stopBefore(epoch);
   }
-  for (const one of post.withheld) if (one.node === node) stopBefore(one.epoch);
+  for (const one of election.withheld) if (one.node === node) stopBefore(one.epoch);
   return known;
 }
 
 /**
- * The next document has the package elsewhere, and nobody waits for a receiver that was told nothing. As long as that knows the former
- * document only, it must not hear that this was committed.
+ * Abandons a package move whose destination node was never told to start, because the next cluster state places the
+ * package elsewhere without waiting for that node. Until it has stored the next state, that node must not learn that
+ * the earlier one was committed, or it would start the package.
  */
-export function giveUp(post: Coordinatorship, document: Document, name: string, next: Placement, until: Version): void {
+export function abandonHandover(
+  election: CoordinatorState,
+  document: ClusterState,
+  name: string,
+  next: Placement,
+  until: StateVersion,
+): void {
   const present = document.placements[name];
   if (present?.giver === undefined || present.node === null || present.node === next.node) return;
-  if (!mayHaveStarted(post, document, name)) post.withheld.push({ node: present.node, epoch: present.epoch, until });
-}
-
-/** May the receiver have started it? One whom this coordinator has told nothing of the move cannot. */
-export function mayHaveStarted(post: Coordinatorship, document: Document, name: string): boolean {
-  const { epoch, giver } = document.placements[name]!;
-  return giver === undefined || epoch.term !== document.version.term || post.given.includes(keyOf(name, epoch));
-}
-
-/** Returns the other nodes whose turn has come: they are to be told now. `hasGiven`: C6, for the giver. */
-export function followHandovers(
-  context: Moment,
-  post: Coordinatorship,
-  hasGiven: (name: string, giver: string) => boolean,
-): string[] {
-  const { world, state } = context;
-  const hasStored = (node: string | null, version: Version): boolean => {
-    if (node === world.self.name) return isSynced(state);
-    const stored = post.answered[node ?? '']?.version;
-    return stored !== undefined && compareVersions(stored, version) >= 0;
-  };
-  if (post.withheld.length > 0) post.withheld = post.withheld.filter(({ node, until }) => !hasStored(node, until));
-  const present = handovers(context);
-  if (post.prepared.length + post.given.length > 0) {
-    const isPresent = (key: string): boolean => present.some((one) => one.key === key);
-    post.prepared = post.prepared.filter(isPresent);
-    post.given = post.given.filter(isPresent);
-  }
-  const due: (string | null)[] = [];
-  for (const { name, key, receiver, epoch, giver } of present) {
-    if (compareVersions(post.committed, epoch) < 0) continue;
-    if (hasStored(receiver, epoch) && !post.prepared.includes(key)) {
-      post.prepared.push(key);
-      due.push(giver.node);
-    }
-    if (!post.given.includes(key) && hasGiven(name, giver.node)) {
-      post.given.push(key);
-      due.push(receiver);
-    }
-  }
-  return due.length === 0 ? [] : others(world).filter((node) => due.includes(node));
-}
-
-/** The placement of a package that goes back to its giver. Who was not told to let go yet goes on without a gap. */
-export function takenBack(post: Coordinatorship, document: Document, name: string, next: Version): Placement | null {
-  const { epoch, giver } = document.placements[name]!;
-  if (giver === undefined || mayHaveStarted(post, document, name)) return null;
-  const wasTold = post.prepared.includes(keyOf(name, epoch));
-  return { node: giver.node, epoch: wasTold ? next : giver.epoch, state: 'run' };
+  if (!mayNewOwnerHaveStartedPackage(election, document, name))
+    election.withheld.push({ node: present.node, epoch: present.epoch, until });
 }
 
 /**
- * Without the givers of moves that are done: another coordinator need not ask them any more. Null: there is none. `runs`: does the
- * receiver say so?
+ * Returns whether the receiver may have started the package. It cannot have if this coordinator began the move and has
+ * not notified it.
  */
-export function withoutGivers(
-  post: Coordinatorship,
-  document: Document,
+export function mayNewOwnerHaveStartedPackage(
+  election: CoordinatorState,
+  document: ClusterState,
+  name: string,
+): boolean {
+  const { epoch, giver } = document.placements[name]!;
+  return giver === undefined || epoch.term !== document.version.term || election.given.includes(keyOf(name, epoch));
+}
+
+/**
+ * Advances the package moves in progress, and returns the other nodes that must be notified now. `hasReleased` returns
+ * whether the source node has released the package, lost its lease or been fenced (rule C6).
+ */
+export function advanceHandovers(
+  context: MembershipContextWithoutActions,
+  election: CoordinatorState,
+  hasReleased: (name: string, giver: string) => boolean,
+): string[] {
+  const { world, state } = context;
+  const hasStored = (node: string | null, version: StateVersion): boolean => {
+    if (node === world.self.name) return isRecordOnDisk(state);
+    const stored = election.answered[node ?? '']?.version;
+    return stored !== undefined && compareVersions(stored, version) >= 0;
+  };
+  if (election.withheld.length > 0)
+    election.withheld = election.withheld.filter(({ node, until }) => !hasStored(node, until));
+  const present = handovers(context);
+  if (election.prepared.length + election.given.length > 0) {
+    const isPresent = (key: string): boolean => present.some((one) => one.key === key);
+    election.prepared = election.prepared.filter(isPresent);
+    election.given = election.given.filter(isPresent);
+  }
+  const due: (string | null)[] = [];
+  for (const { name, key, receiver, epoch, giver } of present) {
+    if (compareVersions(election.committed, epoch) < 0) continue;
+    if (hasStored(receiver, epoch) && !election.prepared.includes(key)) {
+      election.prepared.push(key);
+      due.push(giver.node);
+    }
+    if (!election.given.includes(key) && hasReleased(name, giver.node)) {
+      election.given.push(key);
+      due.push(receiver);
+    }
+  }
+  return due.length === 0 ? [] : otherNodeNames(world).filter((node) => due.includes(node));
+}
+
+/**
+ * Returns the placement that gives a package back to its source node, or null if that is not possible. A source that
+ * was not yet notified keeps its epoch and serves without a gap.
+ */
+export function placementRevertedToSourceNode(
+  election: CoordinatorState,
+  document: ClusterState,
+  name: string,
+  next: StateVersion,
+): Placement | null {
+  const { epoch, giver } = document.placements[name]!;
+  if (giver === undefined || mayNewOwnerHaveStartedPackage(election, document, name)) return null;
+  const wasNotified = election.prepared.includes(keyOf(name, epoch));
+  return { node: giver.node, epoch: wasNotified ? next : giver.epoch, state: 'run' };
+}
+
+/**
+ * Returns the cluster state without the source nodes of finished moves, so that a later coordinator need not ask them.
+ * Returns null if no move has finished. `runs` returns whether the receiver reports the package as running.
+ */
+export function withoutFinishedHandovers(
+  election: CoordinatorState,
+  document: ClusterState,
   runs: (name: string, node: string) => boolean,
-): Document | null {
+): ClusterState | null {
   const placements = { ...document.placements };
   let isChanged = false;
   for (const [name, { giver, ...placement }] of Object.entries(placements)) {
-    if (giver === undefined || placement.node === null || !post.given.includes(keyOf(name, placement.epoch))) continue;
+    if (giver === undefined || placement.node === null || !election.given.includes(keyOf(name, placement.epoch)))
+      continue;
     if (!runs(name, placement.node)) continue;
     placements[name] = placement;
     isChanged = true;

@@ -1,32 +1,39 @@
 /**
- * Which cluster file the leases are of. Another file may have longer ones, and an address in another package; and nodes that
- * are not restarted yet hold theirs. So a coordinator whose document is of another file grants nothing and changes nothing
- * until every lease of that file is surely over (E8 with the longer T(L)); then the document takes the own file.
+ * Ties leases to the configuration file under which they were granted. Another file may have longer leases or assign an
+ * address to a different package, and nodes that have not restarted yet still hold its leases. A coordinator whose
+ * cluster state belongs to another file therefore grants and changes nothing until all those leases have certainly
+ * expired (rule E8 with the longer expiry bound, T(L)). It then writes its own file into the cluster state.
  *
- *   elected ──E9: unchanged, digest and all──▶ committed ──oldLeasesEnd──▶ own digest, own T(L) ──▶ committed: grants
+ *   elected ──E9: state unchanged──▶ committed ──oldLeasesEnd──▶ local digest and T(L) ──▶ committed: grants
  *
- * That is the way for files that were edited by hand. One that is applied needs no waiting (`next-file.ts`, and the change stage).
+ * This procedure is for manually edited files. A file applied with `baton apply` needs no waiting (see `apply-config.ts`
+ * and the reconfig stage).
  */
-import type { Timing } from '../config/cluster.js';
+import type { Timing } from '../../config/cluster.js';
 import type { Ms } from '../input.js';
-import { compareRevisions, numberOf, type Revision, type TextId } from '../revision.js';
-import type { World } from '../world.js';
-import { compareVersions, type Document, type Version } from './document.js';
-import { watchdogOf } from './exclusive.js';
-import { leaseMs, surelyOverMs } from './span.js';
+import { compareRevisions, revisionNumber, type Revision, type ConfigTextId } from '../revision.js';
+import type { NodeContext } from '../world.js';
+import { compareVersions, type ClusterState, type StateVersion } from './cluster-state.js';
+import { watchdogTimeoutForPlacement } from './exclusive.js';
+import { leaseMs, safeWaitForLeaseExpiryMs } from './lease-duration.js';
 import type { MembershipState } from './state.js';
 
-/** T(L) of this node's file. */
-function longestOverMs(timing: Timing): Ms {
-  return surelyOverMs(leaseMs(timing), timing);
+/** Returns T(L) for these timing settings: the time after which the longest lease has certainly expired. */
+function leaseExpiryBoundMs(timing: Timing): Ms {
+  return safeWaitForLeaseExpiryMs(leaseMs(timing), timing);
 }
 
-export function ownFile({ cluster }: World): Required<Pick<Document, 'digest' | 'overMs'>> {
-  return { digest: cluster.digest, overMs: longestOverMs(cluster.timing) };
+export function localConfigDigestAndLeaseExpiry({
+  cluster,
+}: NodeContext): Required<Pick<ClusterState, 'digest' | 'overMs'>> {
+  return { digest: cluster.digest, overMs: leaseExpiryBoundMs(cluster.timing) };
 }
 
-/** The same document without what the own file does not name any more, and without all that was ordered of that. */
-export function withoutGone({ cluster }: World, document: Document): Document {
+/**
+ * Returns the cluster state without the placements, orders and locks of anything that this node's configuration no
+ * longer lists.
+ */
+export function withoutRemovedPackages({ cluster }: NodeContext, document: ClusterState): ClusterState {
   const named = new Set(cluster.packages.map(({ name }) => name));
   const ofNamed = <T>(all: Record<string, T>): Record<string, T> =>
     Object.fromEntries(Object.entries(all).filter(([name]) => named.has(name)));
@@ -38,72 +45,102 @@ export function withoutGone({ cluster }: World, document: Document): Document {
   return { ...document, placements: ofNamed(document.placements), orders };
 }
 
-/** The same document under the own file. Where files were applied, that becomes the next revision, so that all nodes take it. */
-export function underOwnFile(world: World, document: Document): Document {
+/**
+ * Returns the cluster state adapted to this node's configuration. If revisions are in use, that configuration becomes
+ * the next revision, so that all nodes activate it.
+ */
+export function adaptClusterStateToLocalConfig(world: NodeContext, document: ClusterState): ClusterState {
   const { packages, fence } = world.cluster;
-  const { orders, placements } = withoutGone(world, document);
+  const { orders, placements } = withoutRemovedPackages(world, document);
   delete orders.kept;
-  // With its lease over, a node that may not run it any more is silent, but where nothing closes the gate: there it has to say so.
+  // If the new configuration no longer allows a package on its node, remove the placement, since that node stops
+  // serving when its lease expires. With `fence: none` nothing blocks its addresses then, so the node has to confirm
+  // the stop instead.
   if (fence !== 'none')
     for (const { name, nodes, exclusive } of packages) {
       const placement = placements[name];
       if (!exclusive && placement?.node != null && placement.state === 'run' && !nodes.includes(placement.node))
         placements[name] = { ...placement, node: null };
     }
-  // The holder may run under either file, so only a watchdog that both have counts, with the longer time-out.
+  // The package's owner may be running either configuration, so a watchdog counts only if both have one, and then with
+  // the longer timeout.
   for (const [name, { watchdogMs: before, ...placement }] of Object.entries(placements)) {
     if (before === undefined) continue;
-    const { watchdogMs } = watchdogOf(world.cluster, name);
+    const { watchdogMs } = watchdogTimeoutForPlacement(world.cluster, name);
     placements[name] = watchdogMs ? { ...placement, watchdogMs: Math.max(before, watchdogMs) } : placement;
   }
-  return { ...document, ...ownFile(world), placements, orders, ...ownRevision(world, document) };
+  return {
+    ...document,
+    ...localConfigDigestAndLeaseExpiry(world),
+    placements,
+    orders,
+    ...ownRevision(world, document),
+  };
 }
 
-/** The revision that the document after this one brings. `known`: the newest that this node knows of besides. */
-export function nextRevision({ version, file }: Document, known: Revision | null | undefined, id: TextId): Revision {
-  const number = Math.max(numberOf(known), numberOf(file)) + 1;
+/**
+ * Returns the revision that the next version of the cluster state will introduce. `known` is the newest revision that
+ * this node knows of from elsewhere.
+ */
+export function nextConfigRevision(
+  { version, file }: ClusterState,
+  known: Revision | null | undefined,
+  id: ConfigTextId,
+): Revision {
+  const number = Math.max(revisionNumber(known), revisionNumber(file)) + 1;
   return { number, since: { term: version.term, revision: version.revision + 1 }, id };
 }
 
-function ownRevision({ file, self }: World, document: Document): Pick<Document, 'file'> {
+function ownRevision({ file, self }: NodeContext, document: ClusterState): Pick<ClusterState, 'file'> {
   if (file.revision === null && document.file === undefined) return {};
-  const revision = nextRevision(document, file.revision, file.id);
-  const why = file.departs === 'went-back' && { why: 'no coordinator was left under the file before' };
+  const revision = nextConfigRevision(document, file.revision, file.id);
+  const why = file.departs === 'went-back' && { why: 'no coordinator could be elected with the new configuration' };
   return { file: { ...revision, by: self.name, cause: why ? 'went-back' : 'own-file', ...why } };
 }
 
-/** F4: the addresses that this node may not raise. A node that still runs the file before knows of no other owner. */
-export function barredIn(world: World, document: Document | null): readonly string[] {
-  return (isOfOwnFile(world, document) && document?.file?.barred) || NONE;
+/**
+ * Rule F4: returns the addresses that a configuration change moves to another package, and that this node may not bring
+ * up yet. The list is empty on a node that still runs the previous configuration.
+ */
+export function addressesBlockedByConfigChange(world: NodeContext, document: ClusterState | null): readonly string[] {
+  return (matchesLocalConfig(world, document) && document?.file?.barred) || NONE;
 }
 
 const NONE: readonly string[] = [];
 
-/** Are leases granted under this document those of the own file? */
-export function isOfOwnFile({ cluster }: World, document: Document | null): boolean {
+/** Returns whether leases granted under this cluster state belong to this node's configuration. */
+export function matchesLocalConfig({ cluster }: NodeContext, document: ClusterState | null): boolean {
   return document?.digest === cluster.digest;
 }
 
 /**
- * May leases of the own file be granted under this document of the own term? Once a document of that file is committed:
- * whoever is elected without one waits for those of the former file alone.
+ * Returns whether the coordinator may grant leases now. A cluster state that names its configuration file must be
+ * committed first. Otherwise the next coordinator might not know of that file, and would wait only as long as the
+ * previous file's leases last.
  */
-export function mayLease(
-  world: World,
-  { committed, before }: { committed: Version; before: Document | null },
-  document: Document | null,
+export function mayGrantLeases(
+  world: NodeContext,
+  { committed, before }: { committed: StateVersion; before: ClusterState | null },
+  document: ClusterState | null,
 ): boolean {
-  if (document === null || committed.term !== document.version.term || !isOfOwnFile(world, document)) return false;
-  return isOfOwnFile(world, before) || compareVersions(committed, document.version) >= 0;
+  if (document === null || committed.term !== document.version.term || !matchesLocalConfig(world, document))
+    return false;
+  return matchesLocalConfig(world, before) || compareVersions(committed, document.version) >= 0;
 }
 
-/** When leases that run under this document are surely over: T(L) of its file or of the own one, whichever is longer. */
-export function grantedOverMs({ cluster }: World, document: Document | null): Ms {
-  return Math.max(longestOverMs(cluster.timing), document?.overMs ?? 0);
+/**
+ * Returns the time after which leases under this cluster state have certainly expired. It is computed for both the
+ * state's configuration and this node's, and the longer time is used.
+ */
+export function maxLeaseExpiryMs({ cluster }: NodeContext, document: ClusterState | null): Ms {
+  return Math.max(leaseExpiryBoundMs(cluster.timing), document?.overMs ?? 0);
 }
 
-/** Is the document's file a revision that this node has yet to take? A coordinator does not put its own file in the place of that. */
-export function awaitsFile({ file }: World, { record, forgone }: MembershipState): boolean {
+/**
+ * Returns whether the cluster state names a revision that this node has yet to activate. A coordinator must not replace
+ * such a revision with its own configuration.
+ */
+export function isConfigRevisionPendingLocally({ file }: NodeContext, { record, forgone }: MembershipState): boolean {
   const applied = record.document?.file;
   return compareRevisions(applied, file.revision) > 0 && compareRevisions(applied, forgone) !== 0;
 }

@@ -1,33 +1,45 @@
-/** The holder's side: grants, the lease, and what may be served under it (rules N1 to N3, N8, C8). */
-import type { MembershipDrop } from '../cause.js';
-import type { GrantMessage } from '../frame/dialogue.js';
+/**
+ * Implements the lease holder's side: it handles grants, tracks the lease and determines what may be served under it
+ * (rules N1 to N3, N8, C8).
+ */
+import type { MembershipInputDropReason } from '../cause.js';
+import type { LeaseGrantMessage } from '../wire/membership-message.js';
 import type { Ms } from '../input.js';
-import type { World } from '../world.js';
-import { sentAtOf, takeDocument } from './answer.js';
-import { compareVersions, newerVersion, type Document, type Version } from './document.js';
-import { committedFor, orderFor } from './handover.js';
-import { keepLease } from './post.js';
-import { versionOf, type Context, type Moment } from './state.js';
+import type { NodeContext } from '../world.js';
+import { sentAtForSequence, adoptClusterStateFromMessage } from './follower.js';
+import { compareVersions, newerVersion, type ClusterState, type StateVersion } from './cluster-state.js';
+import { commitVersionToReportToNode, desiredPackageStateOnNode } from './handover.js';
+import { updateCoordinatorLease } from './role.js';
+import { clusterStateVersionInRecord, type MembershipContext, type MembershipContextWithoutActions } from './state.js';
 
-/** N1: it counts from when the answer that it echoes was sent. */
-export function hearGrant(context: Context, message: GrantMessage): MembershipDrop | null {
+/**
+ * Handles a lease grant from the coordinator. Each grant answers a message from this node, and the lease is counted
+ * from the time at which that message was sent (rule N1).
+ */
+export function handleLeaseGrant(
+  context: MembershipContext,
+  message: LeaseGrantMessage,
+): MembershipInputDropReason | null {
   const { world, state, now } = context;
   const { term, echo, durationMs, need, committed } = message;
-  if (term !== state.record.term || state.post.role === 'coordinator') return 'grant-other-term';
-  const sentAt = sentAtOf(state, echo.sequence);
+  if (term !== state.record.term || state.election.role === 'coordinator') return 'grant-other-term';
+  const sentAt = sentAtForSequence(state, echo.sequence);
   if (echo.incarnation !== world.incarnation || sentAt === undefined) return 'grant-unasked';
   state.ungrantedSince = null;
   state.grantTookMs = now - sentAt;
-  takeDocument(context, message.document);
+  adoptClusterStateFromMessage(context, message.document);
   const end = sentAt + durationMs;
   if (end > now) state.grants.push({ end, term, need, committed });
   return null;
 }
 
-/** N2: usable once the document that it needs is on the disk; its time runs meanwhile. A lease is only lengthened. */
-export function useGrants({ state, now }: Moment): void {
+/**
+ * Rule N2: applies each grant once the cluster state that it requires is on disk. A grant's time keeps running while it
+ * waits, and a lease is only ever extended.
+ */
+export function applyPendingGrants({ state, now }: MembershipContextWithoutActions): void {
   const { term } = state.record;
-  const durable = versionOf(state.durable);
+  const durable = clusterStateVersionInRecord(state.durable);
   const waiting = state.grants.filter((grant) => grant.term === term && grant.end > now);
   state.grants = waiting.filter(({ need }) => compareVersions(durable, need) < 0);
   for (const grant of waiting) {
@@ -42,28 +54,28 @@ export function useGrants({ state, now }: Moment): void {
   }
 }
 
-/** Null: it has none, or that is over. */
-export function leaseEndOf(context: Moment): Ms | null {
+/** Returns the time at which this node's lease ends, or null if it has no valid lease. */
+export function currentLeaseEnd(context: MembershipContextWithoutActions): Ms | null {
   const { state, now } = context;
-  if (state.post.role === 'coordinator') keepLease(context, state.post);
+  if (state.election.role === 'coordinator') updateCoordinatorLease(context, state.election);
   const end = Math.max(state.lease.end, state.restart?.until ?? -Infinity);
   return end > now ? end : null;
 }
 
-/** N3: the packages that this node may serve now, with the epoch of their placement. */
-export function servable(context: Moment): Record<string, Version> {
+/** Rule N3: returns the packages that this node may serve now, each with the epoch of its placement. */
+export function servablePackages(context: MembershipContextWithoutActions): Record<string, StateVersion> {
   const { world, state } = context;
   const durable = state.durable?.document;
   const newest = state.record.document;
-  if (!durable || !newest || leaseEndOf(context) === null) return {};
+  if (!durable || !newest || currentLeaseEnd(context) === null) return {};
   const { lease } = state;
-  const may: Record<string, Version> = {};
+  const may: Record<string, StateVersion> = {};
   for (const [name, placement] of Object.entries(durable.placements)) {
-    const stored = orderFor(placement, world.self.name);
-    const told = orderFor(newest.placements[name], world.self.name);
-    if (stored === null || told === null || compareVersions(stored.epoch, told.epoch) !== 0) continue;
+    const stored = desiredPackageStateOnNode(placement, world.self.name);
+    const latest = desiredPackageStateOnNode(newest.placements[name], world.self.name);
+    if (stored === null || latest === null || compareVersions(stored.epoch, latest.epoch) !== 0) continue;
     const { epoch, state: ordered } = stored;
-    if (ordered === 'halt' || told.state === 'halt') {
+    if (ordered === 'halt' || latest.state === 'halt') {
       if (isRunning(world, name, epoch) && !(ordered === 'halt' && isKnownCommitted(context, newest)))
         may[name] = epoch;
       continue;
@@ -75,23 +87,27 @@ export function servable(context: Moment): Record<string, Version> {
 }
 
 /**
- * An order to halt holds once it is stored here and known to be committed. Until then the package is served on: nobody else may
- * start it before this node says that it let go (C6a), which it cannot before the order is on its disk, or its lease is over
- * (C6b). Clients wait for one commit less, and for no disk.
+ * Returns whether this node knows that the cluster state is committed. An order to stop takes effect only once it is
+ * stored here and known to be committed, and until then the package keeps running. That is safe because no other node
+ * may start it before this node confirms the release (rule C6a), which requires the order on disk, or before its lease
+ * expires (rule C6b). Clients thus wait for one commit less and for no disk write.
  */
-export function isKnownCommitted(context: Moment, { version }: Document): boolean {
-  const { post, lease } = context.state;
-  if (post.role === 'coordinator')
-    return compareVersions(committedFor(context, post, context.world.self.name), version) >= 0;
+export function isKnownCommitted(context: MembershipContextWithoutActions, { version }: ClusterState): boolean {
+  const { election, lease } = context.state;
+  if (election.role === 'coordinator')
+    return compareVersions(commitVersionToReportToNode(context, election, context.world.self.name), version) >= 0;
   return lease.term === version.term && compareVersions(lease.committed, version) >= 0;
 }
 
-function isRunning(world: World, name: string, epoch: Version): boolean {
+function isRunning(world: NodeContext, name: string, epoch: StateVersion): boolean {
   return world.jobs[name]?.state !== 'suspended' && isServing(world, name, epoch);
 }
 
-/** It started under this epoch and has not stopped since; a suspended one goes on. */
-function isServing(world: World, name: string, epoch: Version): boolean {
+/**
+ * Returns whether the package started under this epoch and has not stopped since. A suspended package counts, because
+ * it resumes.
+ */
+function isServing(world: NodeContext, name: string, epoch: StateVersion): boolean {
   const job = world.jobs[name];
   if (!job?.epoch || compareVersions(job.epoch, epoch) !== 0) return false;
   return job.state === 'starting' || job.state === 'running' || job.state === 'suspended';

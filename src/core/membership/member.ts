@@ -1,68 +1,121 @@
 /**
- * Who is the cluster: election, document, quorum, lease by the rules of docs/membership.md. The only file of this stage that others call.
+ * The entry point of the membership stage, which implements elections, the cluster state, quorum and leases according
+ * to docs/reference/internals/membership.md.
  *
- *   started ───────────▶ durable (the record of the disk, or a new voter)
- *   beats (world.heard) ─▶ words     what every beat says: storage id, term, role, version, jobs
- *                      ├▶ election   ask, reply ──────────────▶ coordinator ──append, grant──▶ speech
- *                      ├▶ answer     append, piece ──answer──▶ speech ──beats──▶ health.speak
- *                      └▶ lease      grant
- *   persisted ─────────▶ durable ──▶ what waited for the disk goes out (speech)
- *   arbiter-answered ──▶ arbiter ──▶ a vote, an ack, a document
- *   woke ──────────────▶ election, coordinator, formation, arbiter, by their deadlines
+ *   started ───────────▶ durable record (loaded from disk, or a new voter)
+ *   heartbeats ────────┬▶ header       storage ID, term, role, version, jobs
+ *                      ├▶ election     ask, reply ──▶ coordinator ──append, grant──▶ outbox
+ *                      ├▶ follower     append, piece ──answer──▶ outbox ──▶ heartbeats of the health stage
+ *                      └▶ lease        grant
+ *   persisted ─────────▶ durable record ──▶ the outbox sends what waited for the disk
+ *   arbiter-answered ──▶ arbiter ──▶ a vote, an acknowledgment or a cluster state
+ *   woke ──────────────▶ election, coordinator, formation and arbiter, by their deadlines
  *
- * Each message and outcome only changes the state; `settle` then does whatever that state calls for, and is the only
- * place that does. A coordinator therefore commits and tells at once, in the step that brought the last answer.
+ * Messages and results only change the state. `reconcile` is the one place that then acts on that state. A coordinator
+ * therefore commits and announces the commit in the same step that brings the last reply.
  */
-import type { Cause, MembershipDrop } from '../cause.js';
+import type { Cause, MembershipInputDropReason } from '../cause.js';
 import type { Action } from '../action.js';
-import { decodeMessage, type Message } from '../frame/dialogue.js';
-import { PART } from '../frame/part.js';
-import { isSecond, speak } from '../health/monitor.js';
+import { decodeMembershipMessage, type MembershipMessage } from '../wire/membership-message.js';
+import { PART_KIND } from '../wire/part.js';
+import { isLaterClone, sendToPeer } from '../health/monitor.js';
 import type { HealthState } from '../health/state.js';
 import type { Input, Ms } from '../input.js';
-import type { Alarm, Decision, MembershipStatus } from '../status.js';
-import type { HeardBeat, World } from '../world.js';
-import { account, report, reportMoments } from './account.js';
-import { answer, hearAppend, hearPiece, heldPackages, isHeld, repeatsAt } from './answer.js';
-import { arbiterAnswered, arbiterMoments, consultArbiter, startArbiter } from './arbiter.js';
-import { putForward } from './commit.js';
-import { coordinate, coordinatorMoments, hearAnswer } from './coordinator.js';
-import { BLANK, type Document, type Version } from './document.js';
-import { persisted, restore, retry } from './durable.js';
-import { farewell, hearAsk, hearReply, standIfDue, tally } from './election.js';
+import type { Alarm, DecisionExplanation, MembershipStatus } from '../status.js';
+import type { AcceptedHeartbeat, NodeContext } from '../world.js';
+import { buildMembershipStatus, logMembershipChanges, membershipStatusChangeTimes } from './status.js';
+import {
+  sendAppendReply,
+  handleAppend,
+  handleStateChunk,
+  packagesWithAddressesOnHost,
+  matchesPackagesHeldLocally,
+  nextReplyRetransmitAt,
+} from './follower.js';
+import { handleArbiterAnswer, arbiterDeadlines, sendNextArbiterRequestIfDue, initialArbiterState } from './arbiter.js';
+import { appendClusterState } from './commit.js';
+import { runCoordinator, coordinatorDeadlines, handleAppendReply } from './coordinator.js';
+import { BLANK_VERSION, type ClusterState, type StateVersion } from './cluster-state.js';
+import { handleDurableWriteResult, restoreDurableRecord, retryFailedDurableRecordWrite } from './durable.js';
+import {
+  handleCoordinatorDeparture,
+  handleVoteRequest,
+  handleVoteReply,
+  campaignIfDue,
+  tallyVotes,
+} from './election.js';
 import { exclusivePackages } from './exclusive.js';
-import { noFencing } from './fence-state.js';
-import { agentExited, awaitsJudgement, fence, fencingMoments, open, vouch } from './fencing.js';
-import { fitnessMoments } from './fitness.js';
-import { forceDocument, forceRefusal, formed, formIfAll, spread } from './formation.js';
-import { mayHaveStarted, mayPrepare } from './handover.js';
-import { hearGrant, isKnownCommitted, leaseEndOf, servable, useGrants } from './lease.js';
-import { becomeFollower, majorityLeaseEnd, putOff } from './post.js';
-import { changeableDocument, freeAt, isFree, proposeChange, type DocumentChange } from './proposal.js';
-import { mayGetTime, takeTime } from './restart.js';
-import { reachOfSide } from './service.js';
-import { aloneAt, goSolo } from './solo.js';
-import { flush } from './speech.js';
-import { drop, FAR, NEVER, packageNames, soonest, type MembershipState, type Context, type Moment } from './state.js';
-import { arePeersKnown, hearWords, refreshPeers, speakWords } from './words.js';
+import { initialFencingState } from './fence-state.js';
+import {
+  handleFenceAgentExited,
+  hasNodeAwaitingFencing,
+  advanceFenceOperations,
+  fencingDeadlines,
+  unfence,
+  confirmFencedByOperator,
+} from './fencing.js';
+import { healthFlagDeadlines } from './node-fitness.js';
+import {
+  forceClusterState,
+  whyForceStartIsRefused,
+  logClusterFormed,
+  formClusterIfAllPresent,
+  distributeInitialState,
+} from './formation.js';
+import { mayNewOwnerHaveStartedPackage, canPrepareHandover } from './handover.js';
+import { handleLeaseGrant, isKnownCommitted, currentLeaseEnd, servablePackages, applyPendingGrants } from './lease.js';
+import { becomeFollower, majorityLeaseEnd, resetElectionTimer } from './role.js';
+import {
+  clusterStateIfChangeable,
+  nextPackageReleaseAt,
+  isPackageFreeToMove,
+  proposeChange,
+  type ClusterStateChange,
+} from './proposal.js';
+import { mayGrantRestartGrace, extendLeaseForRestart } from './restart.js';
+import { bestClientReachInOwnPartition } from './arbiter-yield.js';
+import { earliestTimeToLeadWithoutPeer, electCoordinatorWithoutQuorum } from './solo.js';
+import { flushOutbox } from './outbox.js';
+import {
+  countDroppedInput,
+  FAR_FUTURE,
+  NEVER,
+  packageNames,
+  earliestFutureTime,
+  type MembershipState,
+  type MembershipContext,
+  type MembershipContextWithoutActions,
+} from './state.js';
+import {
+  isPeerHealthUnchanged,
+  handleHeartbeatHeader,
+  syncPeerHealthAndListLeaving,
+  publishHeartbeatHeader,
+} from './heartbeat-header.js';
 
 export type { MembershipState } from './state.js';
-export { hasQuorum, isIndispensable } from './account.js';
-export { grantedOverMs } from './cluster-file.js';
-export { followFile } from './next-file.js';
-export { fenceAwaited, mayBeShared, olderNodes, peerFacts, view } from './node-view.js';
-export type { NodeView } from './node-view.js';
-export type { DocumentChange } from './proposal.js';
-export { reasonsOf } from './reasons.js';
+export { hasQuorum, isNeededForQuorum } from './status.js';
+export { maxLeaseExpiryMs } from './lease-config.js';
+export { applyConfig } from './apply-config.js';
+export {
+  describeFenceWait,
+  mayBeServedElsewhere,
+  nodesWithoutLockSupport,
+  peerVersionStatus,
+  buildCoordinatorViewOfNode,
+} from './node-view.js';
+export type { CoordinatorViewOfNode } from './node-view.js';
+export type { ClusterStateChange } from './proposal.js';
+export { placementReasons } from './reasons.js';
 
-export interface MembershipReport {
+export interface MembershipStageStatus {
   membership: MembershipStatus | null;
   alarms: Alarm[];
-  decisions: Decision[];
+  decisions: DecisionExplanation[];
   dropped: Record<string, number>;
 }
 
-export function start(world: World, now: Ms): MembershipState {
+export function initialState(world: NodeContext, now: Ms): MembershipState {
   const { quorum, packages } = world.cluster;
   return {
     kind: packages.length === 0 ? 'off' : quorum === 'none' ? 'solo' : 'voting',
@@ -76,18 +129,18 @@ export function start(world: World, now: Ms): MembershipState {
     storing: [],
     storeId: 0,
     storedId: 0,
-    retryAt: FAR,
+    retryAt: FAR_FUTURE,
     wasBlank: false,
-    post: { role: 'follower' },
+    election: { role: 'follower' },
     heardAt: now,
     answeredAt: now,
-    electAt: FAR,
+    electAt: FAR_FUTURE,
     tries: 0,
     spreadAt: NEVER,
     patientUntil: NEVER,
     sequence: 0,
     sent: [],
-    lease: { end: NEVER, term: -1, committed: BLANK },
+    lease: { end: NEVER, term: -1, committed: BLANK_VERSION },
     grants: [],
     grantTookMs: null,
     lapses: [],
@@ -102,20 +155,20 @@ export function start(world: World, now: Ms): MembershipState {
     outbox: [],
     pieces: {},
     peers: {},
-    arbiter: startArbiter(world),
-    fencing: noFencing(),
+    arbiter: initialArbiterState(world),
+    fencing: initialFencingState(),
     leaving: false,
     words: [],
     told: { role: 'follower', coordinator: null, lease: false, voters: null },
     quorumMissedAt: now,
     now,
-    dueAt: FAR,
+    dueAt: FAR_FUTURE,
   };
 }
 
-/** False: the input was none of this stage's business, and nothing is other than before it. */
-export function take(
-  world: World,
+/** Handles one input. Returns false if the input did not concern this stage and nothing has changed. */
+export function handleInput(
+  world: NodeContext,
   state: MembershipState,
   now: Ms,
   health: HealthState,
@@ -125,27 +178,27 @@ export function take(
   if (state.kind === 'off') return false;
   state.now = now;
   if (!state.started && input.kind !== 'started') return false;
-  let hasLetGo = false;
-  // Mostly nothing has changed there.
-  if (!isHeld(world, state.held)) {
-    hasLetGo = isLetGo(world, state);
-    state.held = heldPackages(world);
+  let hasReleased = false;
+  // The set of held packages rarely changes, so check before rebuilding it.
+  if (!matchesPackagesHeldLocally(world, state.held)) {
+    hasReleased = hasReleasedPackage(world, state);
+    state.held = packagesWithAddressesOnHost(world);
   }
   const context = { world, state, now, out };
   switch (input.kind) {
     case 'started':
-      begin(context, input);
+      handleStarted(context, input);
       break;
     case 'persisted':
-      persisted(context, input);
+      handleDurableWriteResult(context, input);
       break;
     case 'arbiter-answered': {
-      const done = arbiterAnswered(context, input);
-      if (done?.purpose.for === 'formation') formed(context, 'all-present');
+      const done = handleArbiterAnswer(context, input);
+      if (done?.purpose.for === 'formation') logClusterFormed(context, 'all-present');
       break;
     }
     case 'agent-exited':
-      agentExited(context, input);
+      handleFenceAgentExited(context, input);
       break;
     case 'agents-described':
       state.fencing.traits = input.agents;
@@ -153,297 +206,360 @@ export function take(
     case 'file-taken':
       break;
     case 'stop-asked':
-      if (input.asksForTime && askForTime(context, health)) break;
-      if (!hasLetGo) return false;
+      if (input.asksForTime && requestRestartGrace(context, health)) break;
+      if (!hasReleased) return false;
       break;
     case 'stalled':
-      awake(context, input.forMs);
+      handleStall(context, input.forMs);
       break;
     case 'woke':
-      if (now < state.dueAt && !hasLetGo && !awaitsPeers(context, health)) return false;
+      if (now < state.dueAt && !hasReleased && !hasPeerHealthChanged(context, health)) return false;
       break;
     default:
-      // Most inputs are none of this stage's business.
-      if (world.heard.length === 0 && !hasLetGo) return false;
+      // Most inputs do not concern this stage.
+      if (world.heard.length === 0 && !hasReleased) return false;
   }
-  for (const node of refreshPeers(context, health)) farewell(context, node);
-  for (const beat of world.heard) hearBeat(context, beat);
-  settle(context, health, input);
+  for (const node of syncPeerHealthAndListLeaving(context, health)) handleCoordinatorDeparture(context, node);
+  for (const heartbeat of world.heard) handleHeartbeat(context, heartbeat);
+  reconcile(context, health, input);
   return true;
 }
 
-function begin(context: Context, input: Extract<Input, { kind: 'started' }>): void {
+function handleStarted(context: MembershipContext, input: Extract<Input, { kind: 'started' }>): void {
   const { world, state, now } = context;
   const { quorum } = world.cluster;
   state.started = true;
   state.startedAt = now;
   state.heardAt = now;
   state.answeredAt = now;
-  putOff(context);
+  resetElectionTimer(context);
   if (typeof quorum === 'object') state.patientUntil = now - input.hostUpMs + quorum.startWaitMs;
-  restore(context, input);
+  restoreDurableRecord(context, input);
 }
 
-/** U1: the daemon is about to restart. False: it can get no time for that. */
-function askForTime(context: Context, health: HealthState): boolean {
+/** Rule U1: asks the cluster to wait for this daemon, which is about to restart. Returns false if that is not possible. */
+function requestRestartGrace(context: MembershipContext, health: HealthState): boolean {
   const { world, state, now, out } = context;
-  if (state.leaving || state.restart || leaseEndOf(context) === null || !mayGetTime(world, state)) return false;
+  if (state.leaving || state.restart || currentLeaseEnd(context) === null || !mayGrantRestartGrace(world, state))
+    return false;
   state.restart = { until: null };
-  speakWords(context, health);
-  if (state.post.role !== 'coordinator' && state.coordinator !== null)
-    speak(world, health, now, state.coordinator, [], out);
+  publishHeartbeatHeader(context, health);
+  if (state.election.role !== 'coordinator' && state.coordinator !== null)
+    sendToPeer(world, health, now, state.coordinator, [], out);
   return true;
 }
 
-/** Silence during the own stall is evidence against nobody; the own lease and ages run on. */
-function awake({ world, state, now }: Moment, forMs: Ms): void {
+/**
+ * Handles this daemon's own stall. Silence during the stall is no evidence against any peer, but this node's lease and
+ * ages keep running.
+ */
+function handleStall({ world, state, now }: MembershipContextWithoutActions, forMs: Ms): void {
   state.electAt = Math.max(state.electAt, now + world.cluster.timing.heartbeatMs);
-  const { post } = state;
-  if (post.role !== 'coordinator') return;
-  for (const status of Object.values(post.answered)) status.at = Math.min(now, status.at + forMs);
+  const { election } = state;
+  if (election.role !== 'coordinator') return;
+  for (const status of Object.values(election.answered)) status.at = Math.min(now, status.at + forMs);
 }
 
-function hearBeat(context: Context, beat: HeardBeat): void {
+function handleHeartbeat(context: MembershipContext, heartbeat: AcceptedHeartbeat): void {
   const { world, state } = context;
-  hearWords(context, beat);
-  for (const part of beat.parts) {
-    if (part.kind <= PART.standing || part.kind > PART.piece) continue;
-    const message = decodeMessage(part, packageNames(world));
-    if (message === null) drop(state, 'dialogue-malformed');
-    else hear(context, beat, message);
+  handleHeartbeatHeader(context, heartbeat);
+  for (const part of heartbeat.parts) {
+    if (part.kind <= PART_KIND.standing || part.kind > PART_KIND.piece) continue;
+    const message = decodeMembershipMessage(part, packageNames(world));
+    if (message === null) countDroppedInput(state, 'dialogue-malformed');
+    else handleMessage(context, heartbeat, message);
   }
 }
 
-function hear(context: Context, beat: HeardBeat, message: Message): void {
+function handleMessage(context: MembershipContext, heartbeat: AcceptedHeartbeat, message: MembershipMessage): void {
   const { state } = context;
-  const count = (reason: MembershipDrop | null): void => void (reason !== null && drop(state, reason));
+  const count = (reason: MembershipInputDropReason | null): void =>
+    void (reason !== null && countDroppedInput(state, reason));
   switch (message.kind) {
     case 'append':
-      return hearAppend(context, beat, message);
+      return handleAppend(context, heartbeat, message);
     case 'answer':
-      return count(hearAnswer(context, beat, message));
+      return count(handleAppendReply(context, heartbeat, message));
     case 'grant':
-      return count(hearGrant(context, message));
+      return count(handleLeaseGrant(context, message));
     case 'ask':
-      return hearAsk(context, beat.node, message);
+      return handleVoteRequest(context, heartbeat.node, message);
     case 'reply':
-      return hearReply(context, beat.node, message);
+      return handleVoteReply(context, heartbeat.node, message);
     case 'piece':
-      return hearPiece(context, beat.node, message);
+      return handleStateChunk(context, heartbeat.node, message);
   }
 }
 
-/** Has a package gone from here since this stage's last step? */
-function isLetGo(world: World, state: MembershipState): boolean {
+/** Returns whether this node has released a package since this stage's last step. */
+function hasReleasedPackage(world: NodeContext, state: MembershipState): boolean {
   for (const name of state.held) if (world.jobs[name]?.held === false) return true;
   return false;
 }
 
-function hasFailure({ jobs }: World): boolean {
+function hasFailure({ jobs }: NodeContext): boolean {
   for (const name in jobs) if (jobs[name]!.failure !== undefined) return true;
   return false;
 }
 
-/** What C6b frees is to go on at once when its node is lost: its lease may have ended before. */
-function awaitsPeers(context: Moment, health: HealthState): boolean {
+/**
+ * Returns whether this node is the coordinator and a peer's health has changed. That needs immediate handling, because
+ * a lost node's lease may already have ended, which frees its packages to move (rule C6b).
+ */
+function hasPeerHealthChanged(context: MembershipContextWithoutActions, health: HealthState): boolean {
   const { state } = context;
-  return state.post.role === 'coordinator' && !arePeersKnown(context, health);
+  return state.election.role === 'coordinator' && !isPeerHealthUnchanged(context, health);
 }
 
-/** Does what the state calls for. */
-function settle(context: Context, health: HealthState, input: Input): void {
+/** Does all work that the current state calls for. */
+function reconcile(context: MembershipContext, health: HealthState, input: Input): void {
   const { world, state, now } = context;
-  retry(context);
-  useGrants(context);
-  if (state.arbiter !== null) state.arbiter.reach = reachOfSide(context, health);
-  // Peers' silence is judged only after all that had come was heard.
-  const judges = input.kind === 'woke';
-  const standsAside = isSecond(health) || world.file.leftWith !== undefined;
-  if (standsAside && state.post.role !== 'follower') becomeFollower(context);
-  if (state.kind === 'solo') goSolo(context, health, judges && !standsAside);
+  retryFailedDurableRecordWrite(context);
+  applyPendingGrants(context);
+  if (state.arbiter !== null) state.arbiter.reach = bestClientReachInOwnPartition(context, health);
+  // Decide that a peer is silent only on a timer wake-up, when all queued messages have been processed.
+  const mayJudgeSilence = input.kind === 'woke';
+  const mustNotLead = isLaterClone(health) || world.file.leftWith !== undefined;
+  if (mustNotLead && state.election.role !== 'follower') becomeFollower(context);
+  if (state.kind === 'solo') electCoordinatorWithoutQuorum(context, health, mayJudgeSilence && !mustNotLead);
   else {
-    formIfAll(context);
-    spread(context);
-    tally(context);
-    if (judges) standIfDue(context, standsAside);
-    tally(context);
+    formClusterIfAllPresent(context);
+    distributeInitialState(context);
+    tallyVotes(context);
+    if (mayJudgeSilence) campaignIfDue(context, mustNotLead);
+    tallyVotes(context);
   }
-  if (state.post.role === 'coordinator') coordinate(context, state.post);
-  if (state.restart && leaseEndOf(context) !== null)
-    takeTime(context, isKnownCommitted(context, state.record.document!));
-  fence(context, judges);
-  consultArbiter(context);
-  answer(context);
-  const speaks = state.outbox.length > 0;
-  // The coordinator must not hear that a package is gone from here before it hears that no other node is to start it.
-  // Nor may the beat that says so still call an exclusive package held (X2).
-  if (speaks && (hasFailure(context.world) || exclusivePackages(context.world.cluster).size > 0))
-    speakWords(context, health);
-  flush(context, health);
-  speakWords(context, health);
-  report(context);
-  plan(context, judges);
-  // To speak is to look at the peer: who was found lost by that is judged at once.
-  if (speaks && awaitsPeers(context, health)) state.dueAt = now;
+  if (state.election.role === 'coordinator') runCoordinator(context, state.election);
+  if (state.restart && currentLeaseEnd(context) !== null)
+    extendLeaseForRestart(context, isKnownCommitted(context, state.record.document!));
+  advanceFenceOperations(context, mayJudgeSilence);
+  sendNextArbiterRequestIfDue(context);
+  sendAppendReply(context);
+  const hasMessages = state.outbox.length > 0;
+  // Update the heartbeat header before sending, because the same heartbeat may report that a package is released. The
+  // coordinator must already know by then if no other node may start a failed package, and the header must not still
+  // report an exclusive package as held (rule X2).
+  if (hasMessages && (hasFailure(context.world) || exclusivePackages(context.world.cluster).size > 0))
+    publishHeartbeatHeader(context, health);
+  flushOutbox(context, health);
+  publishHeartbeatHeader(context, health);
+  logMembershipChanges(context);
+  scheduleNextStep(context, mayJudgeSilence);
+  // Sending also evaluates the peer's health, so handle a peer that was just found lost immediately.
+  if (hasMessages && hasPeerHealthChanged(context, health)) state.dueAt = now;
 }
 
-/** What is due but waits for a wake-up to be judged (`judged` false) is due now. */
-function plan(context: Moment, judged: boolean): void {
+/**
+ * Computes this stage's next deadline. If `judged` is false, overdue work that has to wait for a wake-up becomes due
+ * now.
+ */
+function scheduleNextStep(context: MembershipContextWithoutActions, judged: boolean): void {
   const { world, state, now } = context;
-  const { post } = state;
-  const moments = [state.retryAt, ...arbiterMoments(context), ...reportMoments(context)];
-  moments.push(...fitnessMoments(world, state));
-  if (post.role === 'follower') moments.push(repeatsAt(context));
-  if (state.durable?.document?.version.revision === 0) moments.push(state.spreadAt);
-  if (post.role === 'coordinator') moments.push(...coordinatorMoments(context, post), freeAt(context));
-  if (post.role === 'coordinator') moments.push(...fencingMoments(context, post));
-  state.dueAt = soonest(now, moments);
-  if (post.role === 'coordinator') {
-    if (!judged && awaitsJudgement(context, post)) state.dueAt = now;
+  const { election } = state;
+  const deadlines = [state.retryAt, ...arbiterDeadlines(context), ...membershipStatusChangeTimes(context)];
+  deadlines.push(...healthFlagDeadlines(world, state));
+  if (election.role === 'follower') deadlines.push(nextReplyRetransmitAt(context));
+  if (state.durable?.document?.version.revision === 0) deadlines.push(state.spreadAt);
+  if (election.role === 'coordinator')
+    deadlines.push(...coordinatorDeadlines(context, election), nextPackageReleaseAt(context));
+  if (election.role === 'coordinator') deadlines.push(...fencingDeadlines(context, election));
+  state.dueAt = earliestFutureTime(now, deadlines);
+  if (election.role === 'coordinator') {
+    if (!judged && hasNodeAwaitingFencing(context, election)) state.dueAt = now;
     return;
   }
-  const judgements = [state.electAt];
+  const silenceDeadlines = [state.electAt];
   if (state.kind === 'solo') {
-    const at = aloneAt(context);
-    judgements.push(at);
-    // It waits for a target, and nothing else tells when that answers.
+    const at = earliestTimeToLeadWithoutPeer(context);
+    silenceDeadlines.push(at);
+    // This node may lead without its peer as soon as a ping target answers. No input signals that, so check once per
+    // heartbeat interval.
     if (now >= at) state.dueAt = Math.min(state.dueAt, now + world.cluster.timing.heartbeatMs);
   }
-  for (const at of judgements) if (at > now || !judged) state.dueAt = Math.min(state.dueAt, Math.max(at, now));
+  for (const at of silenceDeadlines) if (at > now || !judged) state.dueAt = Math.min(state.dueAt, Math.max(at, now));
 }
 
-export function deadline(world: World, state: MembershipState): Ms {
+export function deadline(world: NodeContext, state: MembershipState): Ms {
   if (state.kind === 'off' || !state.started) return Infinity;
-  // The takeover stage, which comes later in the step, has seen a package go: coordinator and placement are to know at once.
-  if (isLetGo(world, state)) return state.now;
-  return state.dueAt >= FAR ? Infinity : state.dueAt;
+  // The takeover stage, which runs later in the step, has released a package. The coordinator and placement must learn
+  // of that immediately.
+  if (hasReleasedPackage(world, state)) return state.now;
+  return state.dueAt >= FAR_FUTURE ? Infinity : state.dueAt;
 }
 
-export function status(world: World, state: MembershipState, now: Ms): MembershipReport {
+export function status(world: NodeContext, state: MembershipState, now: Ms): MembershipStageStatus {
   const { alarms, decisions, dropped } = state;
   const context = { world, state, now };
-  return { membership: account(context), alarms: Object.values(alarms), decisions, dropped };
+  return { membership: buildMembershipStatus(context), alarms: Object.values(alarms), decisions, dropped };
 }
 
-/** N3: the packages that this node may serve now, with the epoch of their placement. Empty without a lease. */
-export function mayServe(world: World, state: MembershipState, now: Ms): Record<string, Version> {
+/**
+ * Rule N3: returns the packages that this node may serve now, each with the epoch of its placement. The result is empty
+ * without a lease.
+ */
+export function packagesAllowedToServe(
+  world: NodeContext,
+  state: MembershipState,
+  now: Ms,
+): Record<string, StateVersion> {
   const context = { world, state, now };
-  return servable(context);
+  return servablePackages(context);
 }
 
-/** Until when this node may serve, on its own clock; null: it has no lease, or that is over. */
-export function leaseEnd(world: World, state: MembershipState, now: Ms): Ms | null {
+/** Returns the local time until which this node may serve, or null if it has no valid lease. */
+export function leaseEnd(world: NodeContext, state: MembershipState, now: Ms): Ms | null {
   const context = { world, state, now };
-  return leaseEndOf(context);
+  return currentLeaseEnd(context);
 }
 
-/** The newest stored document, committed or not; null: none. */
-export function document(state: MembershipState): Document | null {
+/** Returns the newest stored cluster state, whether or not it is committed, or null if there is none. */
+export function clusterState(state: MembershipState): ClusterState | null {
   return state.record.document;
 }
 
-/** Whom this node takes for coordinator, as of its last step; null: none is heard. */
-export function coordinator(state: MembershipState): string | null {
+/** Returns the node that this node regarded as coordinator in its last step, or null if there was none. */
+export function knownCoordinator(state: MembershipState): string | null {
   return state.told.coordinator;
 }
 
-/** The committed document that may be changed now; null: this node is not coordinator, or a proposal is under way (C3, E9). */
-export function changeable(world: World, state: MembershipState, now: Ms): Document | null {
+/**
+ * Returns the committed cluster state if it may be changed now. Returns null if this node is not the coordinator or a
+ * proposal is in progress (rules C3, E9).
+ */
+export function changeableClusterState(world: NodeContext, state: MembershipState, now: Ms): ClusterState | null {
   const context = { world, state, now };
-  return changeableDocument(context);
+  return clusterStateIfChangeable(context);
 }
 
-/** When time alone may change what is told of documents, leases and releases: they are as they were until then, if nothing comes. */
-export function steadyUntil(world: World, state: MembershipState, now: Ms): Ms {
-  const { post } = state;
-  const leaseEnd = post.role === 'coordinator' ? majorityLeaseEnd(world, state, post) : FAR;
-  return Math.min(deadline(world, state), leaseEnd > now ? leaseEnd : FAR);
+/** Returns the time until which the cluster state, leases and releases stay unchanged if no input arrives. */
+export function membershipUnchangedUntil(world: NodeContext, state: MembershipState, now: Ms): Ms {
+  const { election } = state;
+  const leaseEnd = election.role === 'coordinator' ? majorityLeaseEnd(world, state, election) : FAR_FUTURE;
+  return Math.min(deadline(world, state), leaseEnd > now ? leaseEnd : FAR_FUTURE);
 }
 
-/** May that package be placed on another node than its present one (C6)? */
-export function isReleased(world: World, state: MembershipState, now: Ms, name: string): boolean {
+/** Returns whether the package may be placed on a node other than its current one (rule C6). */
+export function isPackageReleasedByOwner(world: NodeContext, state: MembershipState, now: Ms, name: string): boolean {
   const context = { world, state, now };
-  return isFree(context, name);
+  return isPackageFreeToMove(context, name);
 }
 
-/** C6c: an operator vouches that the node is off. A text says why that is of no use. */
-export function vouchOff(world: World, state: MembershipState, now: Ms, node: string, out: Action[]): string | null {
-  const context = { world, state, now, out };
-  const refused = vouch(context, node);
-  plan(context, false);
-  return refused;
-}
-
-/** Fence agents are to open the node again, heard or not. A text says why not. */
-export function openAgain(world: World, state: MembershipState, now: Ms, node: string, out: Action[]): string | null {
-  const context = { world, state, now, out };
-  const refused = open(context, node);
-  plan(context, false);
-  return refused;
-}
-
-/** C7: may the package run where it is until its new node is ready? */
-export function mayPrepareMove(world: World, state: MembershipState, now: Ms, name: string): boolean {
-  const context = { world, state, now };
-  return mayPrepare(context, name);
-}
-
-/** Node to which a package may go back at once, for its prepared move has not come to the new node yet; null: none. */
-export function giverOf(state: MembershipState, name: string): string | null {
-  const { post, record } = state;
-  const giver = record.document?.placements[name]?.giver;
-  if (giver === undefined || post.role !== 'coordinator') return null;
-  return mayHaveStarted(post, record.document!, name) ? null : giver.node;
-}
-
-/** The next document. A placement that C6 or C7 does not allow is left as it is, and counted. Null: nothing may be changed now. */
-export function propose(
-  world: World,
+/** Rule C6c: records an operator's confirmation that the node is off. Returns the reason for a refusal, or null. */
+export function confirmNodePoweredOff(
+  world: NodeContext,
   state: MembershipState,
   now: Ms,
-  change: DocumentChange,
+  node: string,
+  out: Action[],
+): string | null {
+  const context = { world, state, now, out };
+  const refused = confirmFencedByOperator(context, node);
+  scheduleNextStep(context, false);
+  return refused;
+}
+
+/** Has the fence agents unfence the node, whether or not it is reachable. Returns the reason for a refusal, or null. */
+export function unfenceNode(
+  world: NodeContext,
+  state: MembershipState,
+  now: Ms,
+  node: string,
+  out: Action[],
+): string | null {
+  const context = { world, state, now, out };
+  const refused = unfence(context, node);
+  scheduleNextStep(context, false);
+  return refused;
+}
+
+/** Rule C7: returns whether the package may keep running on its current node until its new node is ready. */
+export function mayServeUntilNewNodeIsReady(
+  world: NodeContext,
+  state: MembershipState,
+  now: Ms,
+  name: string,
+): boolean {
+  const context = { world, state, now };
+  return canPrepareHandover(context, name);
+}
+
+/**
+ * Returns the source node of a prepared move that the receiver cannot have started yet, so that the package may return
+ * there immediately. Returns null otherwise.
+ */
+export function sourceNodeOfRevertibleMove(state: MembershipState, name: string): string | null {
+  const { election, record } = state;
+  const giver = record.document?.placements[name]?.giver;
+  if (giver === undefined || election.role !== 'coordinator') return null;
+  return mayNewOwnerHaveStartedPackage(election, record.document!, name) ? null : giver.node;
+}
+
+/**
+ * Proposes a change to the cluster state and returns its version, or null if nothing may be changed now. A package that
+ * is not yet free to move (rules C6, C7) keeps its placement, and that part of the change is counted as dropped.
+ */
+export function proposeStateChange(
+  world: NodeContext,
+  state: MembershipState,
+  now: Ms,
+  change: ClusterStateChange,
   cause: Cause,
   out: Action[],
-): Version | null {
+): StateVersion | null {
   const context = { world, state, now, out };
   const version = proposeChange(context, change, cause);
-  // This stage has had its turn in this step; the proposal goes out with the next.
+  // This stage has already run in this step, so the proposal is sent in the next one.
   if (version !== null) state.dueAt = now;
   return version;
 }
 
-/** The next document, whole: for the cluster file, which the change stage steers. Only where `changeable` has one. */
-export function proposeDocument(
-  world: World,
+/**
+ * Proposes a complete next cluster state, which the reconfig stage uses to switch the configuration. Call it only if
+ * `changeableClusterState` returns a state.
+ */
+export function proposeClusterState(
+  world: NodeContext,
   state: MembershipState,
   now: Ms,
-  next: Document,
+  next: ClusterState,
   cause: Cause,
   out: Action[],
 ): void {
-  if (state.post.role !== 'coordinator') return;
-  putForward({ world, state, now, out }, state.post, next, cause);
+  if (state.election.role !== 'coordinator') return;
+  appendClusterState({ world, state, now, out }, state.election, next, cause);
   state.dueAt = now;
 }
 
-/** That node has just taken this node's cluster file, and has dropped what was sent to it before: a coordinator sends that again. */
-export function sendAgain(state: MembershipState, now: Ms, node: string): void {
-  const { post } = state;
-  if (post.role !== 'coordinator') return;
-  delete post.pieced[node];
-  post.roundWanted = true;
+/**
+ * Makes the coordinator resend the cluster state to a node that has just switched to the same configuration file. That
+ * node dropped the earlier messages while the files differed.
+ */
+export function resendClusterStateToNode(state: MembershipState, now: Ms, node: string): void {
+  const { election } = state;
+  if (election.role !== 'coordinator') return;
+  delete election.pieced[node];
+  election.roundWanted = true;
   state.dueAt = now;
 }
 
-/** This node wants to stop: says so with every beat until the end. */
-export function leave(_world: World, state: MembershipState): void {
+/** Marks this node as about to stop. Every heartbeat reports that from now on. */
+export function markThisNodeAsStopping(_world: NodeContext, state: MembershipState): void {
   state.leaving = true;
 }
 
-/** P3: a document of a higher term with the voters that are reachable now; `dryRun`: only whether. A text says why not. */
-export function force(world: World, state: MembershipState, now: Ms, dryRun: boolean, out: Action[]): string | null {
+/**
+ * Rule P3: forces a cluster state with a higher term and the voters that are reachable now. `dryRun` only checks
+ * whether that is possible. Returns the reason for a refusal, or null.
+ */
+export function forceStartCluster(
+  world: NodeContext,
+  state: MembershipState,
+  now: Ms,
+  dryRun: boolean,
+  out: Action[],
+): string | null {
   const context = { world, state, now, out };
-  const refusal = dryRun ? forceRefusal(context) : forceDocument(context);
-  plan(context, false);
+  const refusal = dryRun ? whyForceStartIsRefused(context) : forceClusterState(context);
+  scheduleNextStep(context, false);
   return refusal;
 }

@@ -1,81 +1,90 @@
-/** What the stages after this one may know of the other nodes. */
-import type { Package } from '../config/cluster.js';
-import { WELL } from '../frame/ailments.js';
-import type { StandingJob } from '../frame/standing.js';
+/** Provides the later stages with the membership stage's view of each node. */
+import type { Package } from '../../config/cluster.js';
+import { NO_HEALTH_FLAGS } from '../wire/health-flags.js';
+import type { ReportedPackageState } from '../wire/heartbeat-header.js';
 import type { HealthState } from '../health/state.js';
 import type { Ms } from '../input.js';
 import type { PeerHealth, PeerStatus } from '../status.js';
-import type { World } from '../world.js';
-import { awaitedText, exclusivePackages, vouchText } from './exclusive.js';
-import { isFenced, mayGrant, waitsForFence } from './fence.js';
-import { agentName, agentsOf } from './fence-agent.js';
-import { ailmentsOf } from './fitness.js';
-import { mayOutlastLease } from './maintenance.js';
-import { hasCommitted, isFree, silentAt } from './proposal.js';
-import { others, type MembershipState } from './state.js';
+import type { NodeContext } from '../world.js';
+import { describeWaitForStorageRelease, exclusivePackages, manualFenceHint } from './exclusive.js';
+import { isFenced, fencingAllowsLeaseGrant, waitsForFence } from './fence.js';
+import { fenceAgentName, fenceAgentsForNode } from './fence-agent.js';
+import { localHealthFlags } from './node-fitness.js';
+import { mayServeAfterLeaseExpires } from './maintenance.js';
+import { hasStoredCommittedState, isPackageFreeToMove, nodeLostAt } from './proposal.js';
+import { otherNodeNames, type MembershipState } from './state.js';
 
-/** What the coordinator knows of a node, itself included. */
-export interface NodeView {
+/** The coordinator's view of a node, which may be the coordinator itself. */
+export interface CoordinatorViewOfNode {
   health: PeerHealth | 'unheard';
-  /** Of the run of its daemon that was heard last; empty: none was. */
+  /** The ID of the node's most recently seen daemon run. It is empty if none has been seen. */
   incarnation: string;
-  /** It says that it is about to stop: it wants to be rid of its packages. */
+  /** Whether the node reports that it is about to stop and wants its packages moved away. */
   leaving: boolean;
-  /** Its daemon restarts on purpose, and what it serves stays there meanwhile (U2). */
+  /** Whether the node's daemon is in an announced restart, during which its packages stay there (rule U2). */
   isRestarting?: true;
-  /** A fence agent is at work on it, or was just now: it gets no lease (C4). */
+  /** Whether a fence agent is running for the node or has just finished, so that it gets no lease (rule C4). */
   isBeingShut: boolean;
-  /** Its disk takes documents, as far as it says. */
+  /** Whether the node reports that it can write the cluster state to disk. */
   stores: boolean;
-  /** It does not lose its lease again and again, as far as it says. */
+  /** Whether the node reports that it is not repeatedly losing its lease. */
   keepsLease: boolean;
-  /** Only the coordinator can tell: one that is heard, but answers no more, gets no lease. */
+  /**
+   * Whether the node still replies to the coordinator, which only the coordinator can know. A node that sends
+   * heartbeats but does not reply gets no lease.
+   */
   answers: boolean;
-  /** Nor does anybody else know whether it has stored what is committed. */
+  /** Whether the node has stored the committed cluster state. Only the coordinator can know this. */
   hasStored: boolean;
-  /** Package → what it says of it. */
-  jobs: Record<string, StandingJob>;
+  /** The state that the node reports for each package. */
+  jobs: Record<string, ReportedPackageState>;
 }
 
-export function view(world: World, state: MembershipState, _health: HealthState, now: Ms, node: string): NodeView {
+export function buildCoordinatorViewOfNode(
+  world: NodeContext,
+  state: MembershipState,
+  _health: HealthState,
+  now: Ms,
+  node: string,
+): CoordinatorViewOfNode {
   const restart = state.record.document?.restarts?.[node] !== undefined && { isRestarting: true as const };
   if (node === world.self.name) {
     const { incarnation, jobs } = world;
-    const { cannotStore, losesLease } = ailmentsOf(world, state);
+    const { cannotStore, losesLease } = localHealthFlags(world, state);
     const own = { stores: !cannotStore, keepsLease: !losesLease, answers: true, hasStored: true };
     return { health: 'alive', incarnation, leaving: state.leaving, isBeingShut: false, ...own, ...restart, jobs };
   }
-  const { health, standing, ailments, incarnation } = state.peers[node] ?? {
+  const { health, standing, healthFlags, incarnation } = state.peers[node] ?? {
     health: 'unheard',
     standing: null,
-    ailments: WELL,
+    healthFlags: NO_HEALTH_FLAGS,
     incarnation: '',
   };
-  const { post } = state;
-  // Nobody waits for what is surely off.
+  const { election } = state;
+  // A fenced node counts as lost immediately, because there is no need to wait for it.
   const context = { world, state, now };
-  const isOff = health !== 'left' && post.role === 'coordinator' && isFenced(context, post, node);
+  const isOff = health !== 'left' && election.role === 'coordinator' && isFenced(context, election, node);
   const { leaving = false, jobs = {} } = standing ?? {};
-  const isBeingShut = post.role === 'coordinator' && !mayGrant(context, node);
-  const said = { stores: !ailments.cannotStore, keepsLease: !ailments.losesLease };
+  const isBeingShut = election.role === 'coordinator' && !fencingAllowsLeaseGrant(context, node);
+  const reported = { stores: !healthFlags.cannotStore, keepsLease: !healthFlags.losesLease };
   const known =
-    post.role === 'coordinator'
-      ? { answers: now < silentAt(world, state, post, node), hasStored: hasCommitted(post, node) }
+    election.role === 'coordinator'
+      ? { answers: now < nodeLostAt(world, state, election, node), hasStored: hasStoredCommittedState(election, node) }
       : { answers: true, hasStored: true };
   return {
     health: isOff ? 'lost' : health,
     incarnation,
     leaving,
     isBeingShut,
-    ...said,
+    ...reported,
     ...known,
     ...(!isOff && restart),
     jobs,
   };
 }
 
-/** What `status` says of another node beside its health. */
-export function peerFacts(
+/** Returns a peer's baton version and whether it is restarting, for the status output. */
+export function peerVersionStatus(
   { peers, record }: MembershipState,
   node: string,
 ): Pick<PeerStatus, 'version' | 'isRestarting'> {
@@ -86,35 +95,35 @@ export function peerFacts(
   };
 }
 
-/** The nodes that were heard with a version of baton that knows neither locks nor maintenance. */
-export function olderNodes(world: World, { peers }: MembershipState): string[] {
-  return others(world).filter((node) => peers[node]?.standing && !peers[node].abilities.obeysLocks);
+/** Returns the peers that run a version of baton without support for locks and maintenance mode. */
+export function nodesWithoutLockSupport(world: NodeContext, { peers }: MembershipState): string[] {
+  return otherNodeNames(world).filter((node) => peers[node]?.standing && !peers[node].abilities.obeysLocks);
 }
 
-/** For which node that is not shut yet that package waits, in words; null: for none. */
-export function fenceAwaited(world: World, state: MembershipState, now: Ms, name: string): string | null {
+/** Describes the fencing that the package's failover is waiting for. Returns null if it is not waiting for any. */
+export function describeFenceWait(world: NodeContext, state: MembershipState, now: Ms, name: string): string | null {
   const placement = state.record.document?.placements[name];
   const node = placement?.node ?? null;
   const context = { world, state, now };
-  if (node === null || node === world.self.name || isFree(context, name)) return null;
+  if (node === null || node === world.self.name || isPackageFreeToMove(context, name)) return null;
   const health = state.peers[node]?.health;
   if (health === 'alive' || placement!.isLetGo) return null;
-  if (mayOutlastLease(state, node))
-    return `${node} may serve it without a lease since the maintenance; ${vouchText(node)}`;
-  if (exclusivePackages(world.cluster).has(name)) return awaitedText(world, placement!, node);
+  if (mayServeAfterLeaseExpires(state, node))
+    return `${node} may still be serving the package, because maintenance mode lets it serve without a lease. ${manualFenceHint(node)}`;
+  if (exclusivePackages(world.cluster).has(name)) return describeWaitForStorageRelease(world, placement!, node);
   if (!waitsForFence(world, state, name, node)) return null;
   if (health === 'unheard' && state.kind === 'solo')
-    return `${node} was not heard since this node started; if it is surely off: baton node fenced ${node}`;
-  return `it waits until ${node} is shut by ${agentsOf(world.cluster, node).map(agentName).join(' or ')}`;
+    return `${node} has not been seen since this node started. ${manualFenceHint(node)}`;
+  return `failover waits until ${node} is fenced by ${fenceAgentsForNode(world.cluster, node).map(fenceAgentName).join(' or ')}`;
 }
 
 /**
- * May another node serve that package, too, as far as is known here? Only where each node is its own quorum: one
- * that is not heard may, and one that says so does.
+ * Returns whether another node may also be serving the package, as far as this node knows. That is possible only with
+ * `quorum: none`, if the peer is unreachable or reports that it holds the package.
  */
-export function mayBeShared(world: World, state: MembershipState, { name, nodes }: Package): boolean {
+export function mayBeServedElsewhere(world: NodeContext, state: MembershipState, { name, nodes }: Package): boolean {
   if (state.kind !== 'solo') return false;
-  return others(world).some((node) => {
+  return otherNodeNames(world).some((node) => {
     const { health, standing } = state.peers[node] ?? { health: 'unheard', standing: null };
     if (!nodes.includes(node) || health === 'left') return false;
     return health === 'lost' || standing === null || standing.jobs[name]?.held === true;

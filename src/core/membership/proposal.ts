@@ -1,198 +1,265 @@
-/** What the coordinator may change, and when a package is free to go elsewhere (rules C3, C6, C7). */
+/** Determines what the coordinator may change, and when a package is free to move to another node (rules C3, C6, C7). */
 import type { Cause } from '../cause.js';
 import type { Ms } from '../input.js';
-import type { World } from '../world.js';
-import { isOfOwnFile } from './cluster-file.js';
-import { hasStored, leaseBound, majorityLeaseEnd } from './post.js';
-import { putForward } from './commit.js';
-import { compareVersions, type Document, type Orders, type Placement, type Reason, type Version } from './document.js';
-import { isSynced } from './durable.js';
-import { exclusivePackages, isCutOff, otherUser, resetAt, watchdogOf } from './exclusive.js';
-import { isFenced, waitsForFence, withMarks } from './fence.js';
-import { giveUp, mayHaveStarted, takenBack } from './handover.js';
-import { mayOutlastLease } from './maintenance.js';
-import { withReasons } from './reasons.js';
-import { restartOverAt } from './restart.js';
+import type { NodeContext } from '../world.js';
+import { matchesLocalConfig } from './lease-config.js';
+import { hasStoredVersion, latestPossibleLeaseExpiry, majorityLeaseEnd } from './role.js';
+import { appendClusterState } from './commit.js';
 import {
-  drop,
-  FAR,
+  compareVersions,
+  type ClusterState,
+  type OperatorOverrides,
+  type Placement,
+  type PlacementReason,
+  type StateVersion,
+} from './cluster-state.js';
+import { isRecordOnDisk } from './durable.js';
+import {
+  exclusivePackages,
+  isCutOffFromStorage,
+  describeNodeStillUsingStorage,
+  watchdogResetAt,
+  watchdogTimeoutForPlacement,
+} from './exclusive.js';
+import { isFenced, waitsForFence, withFenceRecords } from './fence.js';
+import { abandonHandover, mayNewOwnerHaveStartedPackage, placementRevertedToSourceNode } from './handover.js';
+import { mayServeAfterLeaseExpires } from './maintenance.js';
+import { withPlacementReasons } from './reasons.js';
+import { restartGraceEndsAt } from './restart.js';
+import {
+  countDroppedInput,
+  FAR_FUTURE,
   NEVER,
   packageNames,
-  soonest,
-  type Coordinatorship,
+  earliestFutureTime,
+  type CoordinatorState,
   type MembershipState,
-  type Context,
-  type Moment,
+  type MembershipContext,
+  type MembershipContextWithoutActions,
 } from './state.js';
 
-/** With a `giver` the move is prepared (C7): that node serves it until the new one is ready. */
-export type Wanted = Pick<Placement, 'node' | 'state'> & { giver?: { node: string } };
+/**
+ * A requested placement. With `giver`, the move is prepared (rule C7): that source node keeps serving until the new
+ * node is ready.
+ */
+export type DesiredPlacement = Pick<Placement, 'node' | 'state'> & { giver?: { node: string } };
 
-export interface DocumentChange {
-  placements?: Record<string, Wanted>;
-  /** Of those placements. */
-  reasons?: Record<string, Reason>;
-  orders?: Orders;
+export interface ClusterStateChange {
+  placements?: Record<string, DesiredPlacement>;
+  /** The reasons for the entries in `placements`, by package. */
+  reasons?: Record<string, PlacementReason>;
+  orders?: OperatorOverrides;
 }
 
-/** C3, E9: nothing is under way, a document of the own term is committed, and the majority lease runs. */
-export function changeableDocument({ world, state, now }: Moment): Document | null {
-  const { post, record } = state;
-  if (post.role !== 'coordinator' || record.document === null || !isSynced(state)) return null;
-  if (!isOfOwnFile(world, record.document)) return null;
-  if (compareVersions(post.committed, record.document.version) !== 0) return null;
-  return now < majorityLeaseEnd(world, state, post) ? record.document : null;
+/**
+ * Rules C3 and E9: returns the cluster state if the coordinator may change it now, and null otherwise. No proposal may
+ * be in progress, a state of its own term must be committed, and its majority lease must be valid.
+ */
+export function clusterStateIfChangeable({ world, state, now }: MembershipContextWithoutActions): ClusterState | null {
+  const { election, record } = state;
+  if (election.role !== 'coordinator' || record.document === null || !isRecordOnDisk(state)) return null;
+  if (!matchesLocalConfig(world, record.document)) return null;
+  if (compareVersions(election.committed, record.document.version) !== 0) return null;
+  return now < majorityLeaseEnd(world, state, election) ? record.document : null;
 }
 
-/** C6: may that package be placed on another node than its present one? */
-export function isFree(context: Moment, name: string): boolean {
-  const { post, record } = context.state;
-  if (post.role !== 'coordinator' || record.document === null) return false;
+/** Rule C6: returns whether the package may be placed on a node other than its current one. */
+export function isPackageFreeToMove(context: MembershipContextWithoutActions, name: string): boolean {
+  const { election, record } = context.state;
+  if (election.role !== 'coordinator' || record.document === null) return false;
   const placement = record.document.placements[name];
-  if (otherUser(context.world, context.state, name) !== null) return false;
+  if (describeNodeStillUsingStorage(context.world, context.state, name) !== null) return false;
   if (!placement || placement.node === null || placement.isLetGo) return true;
   const { node, state: ordered, giver } = placement;
-  if (giver !== undefined && !isFreeAt(context, post, name, giver.node, 'halt')) return false;
-  return !mayHaveStarted(post, record.document, name) || isFreeAt(context, post, name, node, ordered);
+  if (giver !== undefined && !isPackageReleasedByNode(context, election, name, giver.node, 'halt')) return false;
+  return (
+    !mayNewOwnerHaveStartedPackage(election, record.document, name) ||
+    isPackageReleasedByNode(context, election, name, node, ordered)
+  );
 }
 
-/** C6, for one node that has it, or may have it. */
-export function isFreeAt(
-  context: Moment,
-  post: Coordinatorship,
+/**
+ * Returns whether a node that has, or may have, the package no longer serves it: it has confirmed the release, is lost
+ * and its leases have expired, or has been fenced (rule C6).
+ */
+export function isPackageReleasedByNode(
+  context: MembershipContextWithoutActions,
+  election: CoordinatorState,
   name: string,
   node: string,
   ordered: Placement['state'],
 ): boolean {
   const { world, state } = context;
-  if (ordered === 'halt' && hasLetGo(context, post, node, name)) return true;
-  if (node === world.self.name || mayUseStorage(context, post, node, name)) return false;
-  if (isFenced(context, post, node)) return true;
-  if (mayOutlastLease(state, node)) return false;
-  return !waitsForFence(world, state, name, node) && isOver(context, post, node);
+  if (ordered === 'halt' && hasConfirmedRelease(context, election, node, name)) return true;
+  if (node === world.self.name || mayUseStorage(context, election, node, name)) return false;
+  if (isFenced(context, election, node)) return true;
+  if (mayServeAfterLeaseExpires(state, node)) return false;
+  return !waitsForFence(world, state, name, node) && isLostWithLeasesExpired(context, election, node);
 }
 
-/** C6a: its newest answer shows the committed order on its disk, and all of the package gone. */
-function hasLetGo({ world, state }: Moment, post: Coordinatorship, node: string, name: string): boolean {
-  if (node === world.self.name) return isSynced(state) && world.jobs[name]?.held === false;
-  return hasCommitted(post, node) && !post.answered[node]!.held.includes(name);
+/**
+ * Rule C6a: returns whether the node's latest reply shows that it has stored the committed order and released the whole
+ * package.
+ */
+function hasConfirmedRelease(
+  { world, state }: MembershipContextWithoutActions,
+  election: CoordinatorState,
+  node: string,
+  name: string,
+): boolean {
+  if (node === world.self.name) return isRecordOnDisk(state) && world.jobs[name]?.held === false;
+  return hasStoredCommittedState(election, node) && !election.answered[node]!.held.includes(name);
 }
 
-/** X1: of a node that has not let go. */
-function mayUseStorage({ world, state, now }: Moment, post: Coordinatorship, node: string, name: string): boolean {
-  if (!exclusivePackages(world.cluster).has(name) || isCutOff(state, node)) return false;
-  // A daemon that stops in maintenance disarms its watchdog.
-  if (mayOutlastLease(state, node)) return true;
-  return now < resetAt(world, state.record.document!.placements[name]!, leaseBound(post, node));
+/** Rule X1: returns whether a node that has not confirmed the release may still be using the package's storage. */
+function mayUseStorage(
+  { world, state, now }: MembershipContextWithoutActions,
+  election: CoordinatorState,
+  node: string,
+  name: string,
+): boolean {
+  if (!exclusivePackages(world.cluster).has(name) || isCutOffFromStorage(state, node)) return false;
+  // The watchdog gives no guarantee here, because a daemon that stops during maintenance disarms it.
+  if (mayServeAfterLeaseExpires(state, node)) return true;
+  return (
+    now < watchdogResetAt(world, state.record.document!.placements[name]!, latestPossibleLeaseExpiry(election, node))
+  );
 }
 
-/** X3: writes into the document which exclusive packages were let go, for that node may be off when they are wanted again. */
-export function noteLetGo(context: Context, post: Coordinatorship): void {
+/**
+ * Rule X3: records in the cluster state which exclusive packages have been released, because their node may be off when
+ * they are next started.
+ */
+export function recordReleasedPackages(context: MembershipContext, election: CoordinatorState): void {
   const exclusive = exclusivePackages(context.world.cluster);
-  const document = exclusive.size === 0 ? null : changeableDocument(context);
+  const document = exclusive.size === 0 ? null : clusterStateIfChangeable(context);
   if (document === null) return;
   const gone = Object.entries(document.placements).filter(
     ([name, { node, state, isLetGo }]) =>
-      exclusive.has(name) && node !== null && state === 'halt' && !isLetGo && hasLetGo(context, post, node, name),
+      exclusive.has(name) &&
+      node !== null &&
+      state === 'halt' &&
+      !isLetGo &&
+      hasConfirmedRelease(context, election, node, name),
   );
   if (gone.length === 0) return;
   const placements = { ...document.placements };
   for (const [name, placement] of gone) placements[name] = { ...placement, isLetGo: true };
-  putForward(context, post, { ...document, placements }, 'halt');
+  appendClusterState(context, election, { ...document, placements }, 'halt');
 }
 
-/** Has that node said that what is committed is on its disk? */
-export function hasCommitted(post: Coordinatorship, node: string): boolean {
-  return hasStored(post, node, post.committed);
+/** Returns whether the node has confirmed that the committed cluster state is on its disk. */
+export function hasStoredCommittedState(election: CoordinatorState, node: string): boolean {
+  return hasStoredVersion(election, node, election.committed);
 }
 
-/** C6b: it is lost, and every lease that anybody granted to it is over. */
-function isOver({ world, state, now }: Moment, post: Coordinatorship, node: string): boolean {
-  return now >= Math.max(leaseBound(post, node), silentAt(world, state, post, node));
+/** Rule C6b: returns whether the node is lost and every lease that any coordinator granted to it has expired. */
+function isLostWithLeasesExpired(
+  { world, state, now }: MembershipContextWithoutActions,
+  election: CoordinatorState,
+  node: string,
+): boolean {
+  return now >= Math.max(latestPossibleLeaseExpiry(election, node), nodeLostAt(world, state, election, node));
 }
 
-/** When a node counts as lost if it answers no more. */
-export function silentAt(world: World, state: MembershipState, post: Coordinatorship, node: string): Ms {
+/** Returns the time at which the node counts as lost if it sends no further reply. */
+export function nodeLostAt(world: NodeContext, state: MembershipState, election: CoordinatorState, node: string): Ms {
   const { nodeTimeoutMs, heartbeatMs } = world.cluster.timing;
   const { health, aliveAt } = state.peers[node] ?? { health: 'unheard', aliveAt: NEVER };
-  const restartedAt = restartOverAt(state, post, node);
-  if (health === 'left') return Math.max(post.since, restartedAt);
-  const status = post.answered[node];
-  // What it said before it was away is no measure of how soon it answers now.
-  const since = Math.max(status?.at ?? post.since, health === 'alive' ? aliveAt : NEVER);
+  const restartedAt = restartGraceEndsAt(state, election, node);
+  if (health === 'left') return Math.max(election.since, restartedAt);
+  const status = election.answered[node];
+  // Measure from the node's return, because a reply from before its absence says nothing about how soon it answers now.
+  const since = Math.max(status?.at ?? election.since, health === 'alive' ? aliveAt : NEVER);
   return Math.max(restartedAt, since + (status !== undefined || health === 'alive' ? nodeTimeoutMs : heartbeatMs / 2));
 }
 
-/** The next moment at which C6b may free a package by time alone. */
-export function freeAt({ world, state, now }: Moment): Ms {
-  const { post, record } = state;
-  if (post.role !== 'coordinator' || record.document === null) return FAR;
-  const moments = Object.values(record.document.placements)
+/**
+ * Returns the next time at which a lost node's package may become free to move merely because time has passed (rule
+ * C6b).
+ */
+export function nextPackageReleaseAt({ world, state, now }: MembershipContextWithoutActions): Ms {
+  const { election, record } = state;
+  if (election.role !== 'coordinator' || record.document === null) return FAR_FUTURE;
+  const deadlines = Object.values(record.document.placements)
     .flatMap(({ node, giver }) => [node, giver?.node ?? null])
     .filter((node) => node !== null && node !== world.self.name)
-    .map((node) => Math.max(leaseBound(post, node!), silentAt(world, state, post, node!)));
+    .map((node) => Math.max(latestPossibleLeaseExpiry(election, node!), nodeLostAt(world, state, election, node!)));
   for (const name of exclusivePackages(world.cluster).keys()) {
     const placement = record.document.placements[name];
-    if (placement?.node != null) moments.push(resetAt(world, placement, leaseBound(post, placement.node)));
+    if (placement?.node != null)
+      deadlines.push(watchdogResetAt(world, placement, latestPossibleLeaseExpiry(election, placement.node)));
   }
-  return soonest(now, moments);
+  return earliestFutureTime(now, deadlines);
 }
 
-/** A placement that C6 or C7 forbids stays as it is, and is counted. Null: nothing may be changed now, or nothing is left to change. */
+/**
+ * Proposes a change to the cluster state and returns the new version. A package that is not yet free to move (rules C6,
+ * C7) keeps its placement, and that part of the change is counted as dropped. Returns null if nothing may be changed
+ * now, or if nothing is left to change.
+ */
 export function proposeChange(
-  context: Context,
-  { placements = {}, reasons = {}, orders }: DocumentChange,
+  context: MembershipContext,
+  { placements = {}, reasons = {}, orders }: ClusterStateChange,
   cause: Cause,
-): Version | null {
+): StateVersion | null {
   const { world, state } = context;
-  const document = changeableDocument(context);
-  if (document === null || state.post.role !== 'coordinator') {
-    drop(state, 'proposal-untimely');
+  const document = clusterStateIfChangeable(context);
+  if (document === null || state.election.role !== 'coordinator') {
+    countDroppedInput(state, 'proposal-untimely');
     return null;
   }
   const epoch = { term: document.version.term, revision: document.version.revision + 1 };
-  const next: Document['placements'] = { ...document.placements };
+  const next: ClusterState['placements'] = { ...document.placements };
   for (const [name, wanted] of Object.entries(placements)) {
-    const placed = replaced(context, state.post, document, name, wanted, epoch);
-    if (placed === null) drop(state, 'placement-not-free');
+    const placed = resolvePlacement(context, state.election, document, name, wanted, epoch);
+    if (placed === null) countDroppedInput(state, 'placement-not-free');
     else {
-      giveUp(state.post, document, name, placed, epoch);
+      abandonHandover(state.election, document, name, placed, epoch);
       next[name] = placed;
     }
   }
   const changed = { ...document, placements: next, orders: orders ?? document.orders };
-  const content = withMarks(context, withReasons(world.cluster, document, changed, reasons));
+  const content = withFenceRecords(context, withPlacementReasons(world.cluster, document, changed, reasons));
   if (JSON.stringify(content) === JSON.stringify(document)) return null;
-  return putForward(context, state.post, content, cause);
+  return appendClusterState(context, state.election, content, cause);
 }
 
-/** What may still run from the placement before has the watchdog of that one, or none. */
-function watchdogFor(context: Moment, name: string, present: Placement | undefined): Pick<Placement, 'watchdogMs'> {
-  if (isFree(context, name)) return watchdogOf(context.world.cluster, name);
+/**
+ * Returns the watchdog for a new placement. If the package may still be running from the previous placement, that
+ * placement's watchdog, or lack of one, is kept.
+ */
+function watchdogFor(
+  context: MembershipContextWithoutActions,
+  name: string,
+  present: Placement | undefined,
+): Pick<Placement, 'watchdogMs'> {
+  if (isPackageFreeToMove(context, name)) return watchdogTimeoutForPlacement(context.world.cluster, name);
   return present?.watchdogMs === undefined ? {} : { watchdogMs: present.watchdogMs };
 }
 
-/** Null: not allowed. */
-function replaced(
-  context: Moment,
-  post: Coordinatorship,
-  document: Document,
+/** Returns the placement that results from the request, or null if the request is not allowed. */
+function resolvePlacement(
+  context: MembershipContextWithoutActions,
+  election: CoordinatorState,
+  document: ClusterState,
   name: string,
-  { node, state: ordered, giver }: Wanted,
-  epoch: Version,
+  { node, state: ordered, giver }: DesiredPlacement,
+  epoch: StateVersion,
 ): Placement | null {
   const { world } = context;
   const present = document.placements[name];
   if (!packageNames(world).includes(name)) return null;
   if (node !== null && !world.cluster.nodes.some((it) => it.name === node)) return null;
   if (present?.node === node && present.state === ordered) return present;
-  // C7: the halt keeps the epoch, so that the holder knows what it is to let go of.
+  // Rule C7: a stop keeps the epoch, so that the owner knows which placement it must release.
   if (present !== undefined && present.node === node && ordered === 'halt') return { ...present, state: 'halt' };
-  // The receiver of a prepared move is not its holder yet: a new placement there would forget the giver.
-  if ((present?.node === node && present.giver === undefined) || isFree(context, name))
+  // The receiver of a prepared move is not the owner yet, and a new placement on it would lose track of the source
+  // node.
+  if ((present?.node === node && present.giver === undefined) || isPackageFreeToMove(context, name))
     return { node, epoch, state: ordered, ...watchdogFor(context, name, present) };
   if (present?.node == null || ordered === 'halt') return null;
   if (giver?.node === present.node && present.state === 'run' && present.giver === undefined)
     return { node, epoch, state: ordered, giver: { node: present.node, epoch: present.epoch } };
-  return present.giver?.node === node ? takenBack(post, document, name, epoch) : null;
+  return present.giver?.node === node ? placementRevertedToSourceNode(election, document, name, epoch) : null;
 }

@@ -1,29 +1,32 @@
 /**
- * Why each package is where it is, kept in the document: committed with the placement, so that every node can tell, after a
- * restart too, and when whoever decided is dead. Packages that were placed for one reason share it, for a lost node may have run
- * hundreds. An older daemon reads the document without.
+ * Stores the reason for each package's placement in the cluster state. Reasons are committed with the placement, so
+ * that every node can report them even after a restart or the loss of the deciding coordinator. Packages placed for the
+ * same reason share one entry, because a lost node may have run hundreds. Older daemons ignore the reasons.
  */
-import type { Cluster } from '../config/cluster.js';
-import { computedOnce } from '../computed-once.js';
-import type { Document, Placement, Reason } from './document.js';
-import { documentBytesMax } from './document-size.js';
+import type { Cluster } from '../../config/cluster.js';
+import { memoizeByObject } from '../computed-once.js';
+import type { ClusterState, Placement, PlacementReason } from './cluster-state.js';
+import { clusterStateBytesMax } from './cluster-state-size.js';
 
 const TEXT_MAX = 200;
 
-const roomFor = computedOnce((cluster: Cluster) => documentBytesMax(cluster));
+const roomFor = memoizeByObject((cluster: Cluster) => clusterStateBytesMax(cluster));
 
-/** The newest first; the last of them is why it came to its node. Empty: an older daemon placed it, or there was no room. */
-export function reasonsOf({ placements, reasons = {} }: Document, name: string): Reason[] {
+/**
+ * Returns the reasons for a package's placement, newest first. The last one explains why it moved to its node. The list
+ * is empty if an older daemon placed the package or there was no room.
+ */
+export function placementReasons({ placements, reasons = {} }: ClusterState, name: string): PlacementReason[] {
   return (placements[name]?.why ?? []).flatMap((key) => reasons[key] ?? []);
 }
 
-/** `next` with the reasons for what changed since `before`, as far as there is room. */
-export function withReasons(
+/** Returns `next` with reasons added for the placements that changed since `before`, as far as the size limit allows. */
+export function withPlacementReasons(
   cluster: Cluster,
-  before: Document,
-  next: Document,
-  given: Readonly<Record<string, Reason>>,
-): Document {
+  before: ClusterState,
+  next: ClusterState,
+  given: Readonly<Record<string, PlacementReason>>,
+): ClusterState {
   const changed = Object.keys(next.placements).filter((name) => next.placements[name] !== before.placements[name]);
   if (changed.length === 0) return next;
   const known = { ...before.reasons };
@@ -34,25 +37,32 @@ export function withReasons(
     const { node } = placement;
     const former = before.placements[name];
     const reason = given[name];
-    const came = former?.node === node ? (former.why ?? []).slice(-1) : [];
-    const why = reason === undefined ? came : [...new Set([keyOf(known, told(reason, former, placement)), ...came])];
+    const arrivalReason = former?.node === node ? (former.why ?? []).slice(-1) : [];
+    const why =
+      reason === undefined
+        ? arrivalReason
+        : [...new Set([keyOf(known, toStoredReason(reason, former, placement)), ...arrivalReason])];
     placements[name] = why.length === 0 ? placement : { ...placement, why };
   }
-  const whole = used({ ...next, placements, reasons: known });
+  const whole = pruneUnusedReasons({ ...next, placements, reasons: known });
   if (fits(cluster, whole)) return whole;
-  // What was decided just now is asked for most.
-  const newest = used({ ...whole, placements: without(placements, (name) => !changed.includes(name)) });
-  return fits(cluster, newest) ? newest : used({ ...whole, placements: without(placements, () => true) });
+  // If not all reasons fit, keep the newest, because operators ask about them most.
+  const newest = pruneUnusedReasons({ ...whole, placements: without(placements, (name) => !changed.includes(name)) });
+  return fits(cluster, newest) ? newest : pruneUnusedReasons({ ...whole, placements: without(placements, () => true) });
 }
 
-function told({ cause, text }: Reason, former: Placement | undefined, { node }: Placement): Reason {
+function toStoredReason(
+  { cause, text }: PlacementReason,
+  former: Placement | undefined,
+  { node }: Placement,
+): PlacementReason {
   const from = former?.node ?? null;
   const short = text.length > TEXT_MAX ? `${text.slice(0, TEXT_MAX - 3)}...` : text;
   return { cause, text: short, ...(from !== null && from !== node && { from }) };
 }
 
-/** Of one that is known already, or the lowest number that is free. */
-function keyOf(known: Record<string, Reason>, reason: Reason): string {
+/** Returns the key of an identical stored reason, or else stores the reason under the lowest free number. */
+function keyOf(known: Record<string, PlacementReason>, reason: PlacementReason): string {
   const text = JSON.stringify(reason);
   const found = Object.keys(known).find((key) => JSON.stringify(known[key]) === text);
   if (found !== undefined) return found;
@@ -62,14 +72,17 @@ function keyOf(known: Record<string, Reason>, reason: Reason): string {
   return String(free);
 }
 
-/** Without reasons that no placement names any more. */
-function used({ reasons = {}, ...document }: Document): Document {
+/** Returns the cluster state without the reasons that no placement refers to. */
+function pruneUnusedReasons({ reasons = {}, ...document }: ClusterState): ClusterState {
   const named = new Set(Object.values(document.placements).flatMap(({ why = [] }) => why));
   const kept = Object.entries(reasons).filter(([key]) => named.has(key));
   return kept.length === 0 ? document : { ...document, reasons: Object.fromEntries(kept) };
 }
 
-function without(placements: Document['placements'], isLeftOut: (name: string) => boolean): Document['placements'] {
+function without(
+  placements: ClusterState['placements'],
+  isLeftOut: (name: string) => boolean,
+): ClusterState['placements'] {
   return Object.fromEntries(
     Object.entries(placements).map(([name, { why, ...placement }]) => [
       name,
@@ -78,8 +91,11 @@ function without(placements: Document['placements'], isLeftOut: (name: string) =
   );
 }
 
-/** What stores a document in a fixed place was made for so much, with a reserve in which locks have their room. */
-function fits(cluster: Cluster, document: Document): boolean {
+/**
+ * Returns whether the cluster state fits the size that fixed storage areas were created for. Locks are not counted,
+ * because they have a separate reserve.
+ */
+function fits(cluster: Cluster, document: ClusterState): boolean {
   const orders = { ...document.orders, locks: undefined };
   return JSON.stringify({ ...document, orders }).length <= roomFor(cluster);
 }

@@ -1,96 +1,123 @@
 /**
- * A daemon that restarts on purpose is given time (rules U1 to U3): its gate stays open, and nobody takes its packages.
+ * Gives a daemon that restarts on purpose a grace period (rules U1 to U3), during which its gate stays open and no
+ * other node takes its packages.
  *
- *   asks ──the document names this run──▶ committed: its lease is 15 s longer ──▶ gate, farewell, exit
- *        ──the next run has a gate that goes by an ordinary lease, or the time is over──▶ out of the document
+ *   request ──the cluster state names this run──▶ committed: lease extended by 15 s ──▶ gate, final heartbeat, exit
+ *           ──the next run's gate follows a normal lease, or the time is up──▶ removed from the cluster state
  */
-import { CLOCK_ERROR } from '../frame/clock.js';
+import { MAX_CLOCK_RATE_ERROR } from '../wire/clock.js';
 import type { Ms } from '../input.js';
-import type { World } from '../world.js';
-import { compareVersions, type Document } from './document.js';
-import { outlastsLease } from './maintenance.js';
-import { hasStored, leaseBound } from './post.js';
-import { NEVER, others, type Coordinatorship, type MembershipState, type Moment } from './state.js';
+import type { NodeContext } from '../world.js';
+import { compareVersions, type ClusterState } from './cluster-state.js';
+import { mayOwnGateStayOpenPastLease } from './maintenance.js';
+import { hasStoredVersion, latestPossibleLeaseExpiry } from './role.js';
+import {
+  NEVER,
+  otherNodeNames,
+  type CoordinatorState,
+  type MembershipState,
+  type MembershipContextWithoutActions,
+} from './state.js';
 
-/** A start takes 0.3 s on an idle machine, and 8 s were seen on a busy one. Floating addresses have 20 s of lifetime left at least. */
-export const RESTART_MS: Ms = 15_000;
-/** That time, on the clock of whoever waits. */
-const WAITED_MS: Ms = (RESTART_MS * (1 + CLOCK_ERROR)) / (1 - CLOCK_ERROR);
+/**
+ * The grace period for a restart. A start takes 0.3 s on an idle machine, and 8 s has been measured on a busy one.
+ * Floating addresses have at least 20 s of lifetime left.
+ */
+export const DAEMON_RESTART_GRACE_MS: Ms = 15_000;
+/** The grace period as another node must wait for it, allowing for clock error. */
+const OBSERVER_WAIT_MS: Ms = (DAEMON_RESTART_GRACE_MS * (1 + MAX_CLOCK_RATE_ERROR)) / (1 - MAX_CLOCK_RATE_ERROR);
 
-/** U1: only the gate can be told to stay open for so long. Any node may coordinate meanwhile, so each has to know of restarts. */
-export function mayGetTime(world: World, state: MembershipState): boolean {
+/**
+ * Rule U1: returns whether a restarting daemon may get a grace period in which it keeps its packages. That needs
+ * `fence: gate`, because only those nftables rules can be told to pass traffic for that long. Every node must also
+ * support restarts, because any of them may become coordinator meanwhile.
+ */
+export function mayGrantRestartGrace(world: NodeContext, state: MembershipState): boolean {
   const { document } = state.record;
   if (world.cluster.fence !== 'gate' || document?.digest !== world.cluster.digest) return false;
   if (document.orders.kept !== undefined || document.file?.barred !== undefined) return false;
-  return others(world).every(
+  return otherNodeNames(world).every(
     (node) => state.peers[node]?.abilities.awaitsRestarts === true || document.orders.removedNodes.includes(node),
   );
 }
 
-/** U2: when the gate of a node is surely closed that was given time; NEVER: it was given none. */
-export function restartOverAt({ record }: MembershipState, post: Coordinatorship, node: string): Ms {
-  return record.document?.restarts?.[node] === undefined ? NEVER : leaseBound(post, node) + WAITED_MS;
+/**
+ * Rule U2: returns the time by which a restarting node's firewall gate has certainly blocked its virtual IPs, or
+ * `NEVER` if the node has no grace period.
+ */
+export function restartGraceEndsAt({ record }: MembershipState, election: CoordinatorState, node: string): Ms {
+  return record.document?.restarts?.[node] === undefined
+    ? NEVER
+    : latestPossibleLeaseExpiry(election, node) + OBSERVER_WAIT_MS;
 }
 
-/** The restarts of the next document; null: they stay. */
-export function nextRestarts(
-  context: Moment,
-  post: Coordinatorship,
-  document: Document,
+/** Returns the announced restarts for the next cluster state, or null if they are unchanged. */
+export function updatedPendingDaemonRestarts(
+  context: MembershipContextWithoutActions,
+  election: CoordinatorState,
+  document: ClusterState,
 ): Record<string, string> | null {
   const { world, state } = context;
   const listed = Object.entries(document.restarts ?? {});
-  const going = listed.filter(([node, run]) => !isOver(context, post, document, node, run));
+  const going = listed.filter(([node, run]) => !isOver(context, election, document, node, run));
   const asking = askingNodes(context).filter(([node, run]) => document.restarts?.[node] !== run);
-  const given = asking.length > 0 && mayGetTime(world, state) ? asking : [];
+  const given = asking.length > 0 && mayGrantRestartGrace(world, state) ? asking : [];
   return going.length === listed.length && given.length === 0 ? null : Object.fromEntries([...going, ...given]);
 }
 
-/** Is there anything for `nextRestarts` to look at? Mostly not. */
-export function hasRestarts({ state }: Moment): boolean {
+/** Returns whether any restart is requested or in progress. Usually none is, and `updatedPendingDaemonRestarts` can be skipped. */
+export function hasPendingDaemonRestarts({ state }: MembershipContextWithoutActions): boolean {
   if (state.restart !== undefined || state.record.document?.restarts !== undefined) return true;
-  for (const node in state.peers) if (state.peers[node]!.ailments.asksForTime) return true;
+  for (const node in state.peers) if (state.peers[node]!.healthFlags.asksForTime) return true;
   return false;
 }
 
-/** Each with the run of its daemon. */
-function askingNodes({ world, state }: Moment): [string, string][] {
-  const peers = Object.entries(state.peers).filter(([, it]) => it.health === 'alive' && it.ailments.asksForTime);
+/** Returns the nodes that request a restart grace period, each with its daemon's incarnation. */
+function askingNodes({ world, state }: MembershipContextWithoutActions): [string, string][] {
+  const peers = Object.entries(state.peers).filter(([, it]) => it.health === 'alive' && it.healthFlags.asksForTime);
   const asking = peers.map(([node, { incarnation }]): [string, string] => [node, incarnation]);
   return state.restart === undefined ? asking : [...asking, [world.self.name, world.incarnation]];
 }
 
-/** U3: the run that was given time may use it at any moment, so only a later one can say that it is not needed any more. */
+/**
+ * Rule U3: returns whether a node's announced restart is over. The daemon run that got the grace period may use it at
+ * any moment, so only a later run can end it early.
+ */
 function isOver(
-  { world, state, now }: Moment,
-  post: Coordinatorship,
-  document: Document,
+  { world, state, now }: MembershipContextWithoutActions,
+  election: CoordinatorState,
+  document: ClusterState,
   node: string,
   run: string,
 ): boolean {
-  if (node === world.self.name) return run !== world.incarnation && !outlastsLease(world, state);
-  if (now >= restartOverAt(state, post, node)) return true;
+  if (node === world.self.name) return run !== world.incarnation && !mayOwnGateStayOpenPastLease(world, state);
+  if (now >= restartGraceEndsAt(state, election, node)) return true;
   const peer = state.peers[node];
   if (!peer?.standing || peer.incarnation === run) return false;
-  return compareVersions(peer.standing.version, document.version) >= 0 && !peer.ailments.outlastsLease;
+  return compareVersions(peer.standing.version, document.version) >= 0 && !peer.healthFlags.outlastsLease;
 }
 
-export function withRestarts(document: Document, restarts: Record<string, string>): Document {
-  const next: Document = { ...document, restarts };
+export function withPendingDaemonRestarts(document: ClusterState, restarts: Record<string, string>): ClusterState {
+  const next: ClusterState = { ...document, restarts };
   if (Object.keys(restarts).length === 0) delete next.restarts;
   return next;
 }
 
 /**
- * U1: the lease is prolonged once, when every later coordinator is sure to know of it. `isCommitted`: the newest document is, as far
- * as this node knows. With `quorum: none` that says nothing of the other node, which has to have stored it.
+ * Rule U1: extends the lease once, as soon as every later coordinator is certain to know of the restart. `isCommitted`
+ * is whether the newest cluster state is known to be committed. With `quorum: none` a commit says nothing about the
+ * other node, so that node must have stored the state too.
  */
-export function takeTime({ world, state, now }: Moment, isCommitted: boolean): void {
-  const { restart, post, lease } = state;
+export function extendLeaseForRestart(
+  { world, state, now }: MembershipContextWithoutActions,
+  isCommitted: boolean,
+): void {
+  const { restart, election, lease } = state;
   const { document } = state.record;
   if (restart?.until !== null || document?.restarts?.[world.self.name] !== world.incarnation) return;
   if (!isCommitted || lease.end <= now) return;
-  const decidesAlone = state.kind === 'solo' && post.role === 'coordinator';
-  if (decidesAlone && !others(world).every((node) => hasStored(post, node, document.version))) return;
-  restart.until = lease.end + RESTART_MS;
+  const decidesAlone = state.kind === 'solo' && election.role === 'coordinator';
+  if (decidesAlone && !otherNodeNames(world).every((node) => hasStoredVersion(election, node, document.version)))
+    return;
+  restart.until = lease.end + DAEMON_RESTART_GRACE_MS;
 }

@@ -1,37 +1,38 @@
 /**
- * What this node is in the present term.
+ * Manages this node's role in the current term.
  *
- *   follower ──electAt──▶ pre-candidate ──a quorum says it may──▶ candidate ──a quorum of votes──▶ coordinator
+ *   follower ──electAt──▶ pre-candidate ──a quorum of pre-votes──▶ candidate ──a quorum of votes──▶ coordinator
  *      ▲                        │                                    │                                 │
- *      └────────────────────────┴── a higher term, a coordinator ────┴───────── no majority's lease ───┘
+ *      └────────────────────────┴── a higher term, a coordinator ────┴────── majority lease expired ───┘
  */
 import type { Ms } from '../input.js';
-import type { World } from '../world.js';
-import { mayLease } from './cluster-file.js';
-import { compareVersions, type Version } from './document.js';
-import { takeTerm } from './durable.js';
-import { committedFor } from './handover.js';
+import type { NodeContext } from '../world.js';
+import { mayGrantLeases } from './lease-config.js';
+import { compareVersions, type StateVersion } from './cluster-state.js';
+import { adoptTerm } from './durable.js';
+import { commitVersionToReportToNode } from './handover.js';
 import { quorumTime } from './quorum.js';
-import { leaseMs } from './span.js';
+import { leaseMs } from './lease-duration.js';
 import {
-  between,
+  randomBetween,
   NEVER,
-  promiseMs,
-  type Coordinatorship,
+  minElectionTimeoutMs,
+  type CoordinatorState,
   type MembershipState,
-  type Context,
-  type Moment,
+  type MembershipContext,
+  type MembershipContextWithoutActions,
 } from './state.js';
 
-export function becomeFollower(context: Moment): void {
+export function becomeFollower(context: MembershipContextWithoutActions): void {
   const { state } = context;
-  if (state.post.role === 'coordinator') {
-    // C9: what it holds it keeps until its lease ends; with quorum none that is here and now.
-    if (state.kind === 'voting') keepLease(context, state.post);
+  if (state.election.role === 'coordinator') {
+    // Rule C9: a coordinator that steps down keeps its packages until its lease ends. With `quorum: none`, the lease
+    // ends immediately.
+    if (state.kind === 'voting') updateCoordinatorLease(context, state.election);
     else dropLease(state);
   }
-  state.post = { role: 'follower' };
-  putOff(context);
+  state.election = { role: 'follower' };
+  resetElectionTimer(context);
 }
 
 function dropLease(state: MembershipState): void {
@@ -40,44 +41,50 @@ function dropLease(state: MembershipState): void {
   state.yields = true;
 }
 
-/** E3: from the last word of a coordinator, or of somebody who stands. */
-export function putOff({ world, state, now }: Moment): void {
-  state.electAt = now + between(world, 1, 1.5) * promiseMs(world);
+/** Rule E3: restarts the randomized election timeout, after a message from a coordinator or a candidate. */
+export function resetElectionTimer({ world, state, now }: MembershipContextWithoutActions): void {
+  state.electAt = now + randomBetween(world, 1, 1.5) * minElectionTimeoutMs(world);
 }
 
-/** E1: whoever hears of a higher term takes it and follows. */
-export function followTerm(context: Context, term: number): void {
+/** Rule E1: a node that sees a higher term adopts it and becomes a follower. */
+export function followHigherTerm(context: MembershipContext, term: number): void {
   const { state } = context;
   if (term <= state.record.term) return;
   becomeFollower(context);
-  takeTerm(context, term);
+  adoptTerm(context, term);
 }
 
-/** Q2: the end of the coordinator's own lease; long past without a quorum. */
-export function majorityLeaseEnd(world: World, state: MembershipState, post: Coordinatorship): Ms {
+/** Rule Q2: returns the end of the coordinator's own lease. Without a quorum, the result is far in the past. */
+export function majorityLeaseEnd(world: NodeContext, state: MembershipState, election: CoordinatorState): Ms {
   const { document } = state.record;
   if (document === null) return 0;
-  return quorumTime(document.voters, (voter) => post.acked[voter]?.sentAt) + leaseMs(world.cluster.timing);
+  return quorumTime(document.voters, (voter) => election.acked[voter]?.sentAt) + leaseMs(world.cluster.timing);
 }
 
-/** C8: the coordinator serves under its majority lease, once a document of its term is committed. */
-export function keepLease({ world, state, now }: Moment, post: Coordinatorship): void {
+/**
+ * Rule C8: lets the coordinator serve its own packages for as long as a majority's acknowledgments keep it in office,
+ * once a cluster state of its term is committed.
+ */
+export function updateCoordinatorLease(
+  { world, state, now }: MembershipContextWithoutActions,
+  election: CoordinatorState,
+): void {
   const { term } = state.record;
-  if (!mayLease(world, post, state.record.document)) return;
-  const end = majorityLeaseEnd(world, state, post);
+  if (!mayGrantLeases(world, election, state.record.document)) return;
+  const end = majorityLeaseEnd(world, state, election);
   const { lease } = state;
-  const committed = committedFor({ world, state, now }, post, world.self.name);
+  const committed = commitVersionToReportToNode({ world, state, now }, election, world.self.name);
   if (lease.end === end && lease.term === term && lease.committed === committed) return;
   const older = lease.term === term ? end : lease.end;
   state.lease = { end: Math.max(end, older), term, committed };
 }
 
-export function leaseBound(post: Coordinatorship, node: string): Ms {
-  return post.leaseBounds[node] ?? post.oldLeasesEnd;
+export function latestPossibleLeaseExpiry(election: CoordinatorState, node: string): Ms {
+  return election.leaseBounds[node] ?? election.oldLeasesEnd;
 }
 
-/** Has that node said that this version of the document, or a later one, is on its disk? */
-export function hasStored({ answered }: Coordinatorship, node: string, version: Version): boolean {
+/** Returns whether the node has confirmed that this version of the cluster state, or a later one, is on its disk. */
+export function hasStoredVersion({ answered }: CoordinatorState, node: string, version: StateVersion): boolean {
   const status = answered[node];
   return status !== undefined && compareVersions(status.version, version) >= 0;
 }

@@ -1,135 +1,173 @@
 /**
- * `quorum: none`: of two nodes each is a quorum of itself.
+ * Implements `quorum: none`, in which each of two nodes forms a quorum by itself.
  *
- * A document has one voter, the coordinator that wrote it, so that commit, lease and grants are those of every cluster.
- * What is different is who becomes coordinator: while the two hear each other, the one with the newer document; a node
- * that hears its peer no more, and reaches a target, by itself. Terms of the first node of the file are even, those of
- * the second odd, so that two coordinators never share one, and no epoch is ever made twice.
+ * The cluster state has one voter, the coordinator that wrote it, so commits, leases and grants work as in any cluster.
+ * Only the choice of coordinator differs. While the nodes are in contact, the one with the newer cluster state leads. A
+ * node that has lost its peer leads by itself if it reaches a ping target. The first configured node uses even terms
+ * and the second odd terms, so two coordinators never share a term and no epoch is created twice.
  */
-import { isSecond, livesUnheard, reachesTarget, seesNoTarget } from '../health/monitor.js';
+import { isLaterClone, isAliveWithoutHeartbeats, reachesPingTarget, peerReachesNoTarget } from '../health/monitor.js';
 import type { HealthState } from '../health/state.js';
 import type { Ms } from '../input.js';
-import { clearAlarm, raiseAlarm } from './alarm.js';
-import { grantedOverMs } from './cluster-file.js';
-import { takePost } from './coordinator.js';
-import { compareVersions, type Document } from './document.js';
-import { change, isSynced } from './durable.js';
-import { turnMs } from './fence.js';
-import { firstDocument } from './formation.js';
-import { becomeFollower, followTerm } from './post.js';
+import { clearMembershipAlarm, raiseMembershipAlarm } from './alarm.js';
+import { maxLeaseExpiryMs } from './lease-config.js';
+import { becomeCoordinator } from './coordinator.js';
+import { compareVersions, type ClusterState } from './cluster-state.js';
+import { updateDurableRecord, isRecordOnDisk } from './durable.js';
+import { fenceRaceDelayMs } from './fence.js';
+import { initialClusterState } from './formation.js';
+import { becomeFollower, followHigherTerm } from './role.js';
 import {
-  between,
+  randomBetween,
   NEVER,
-  others,
-  promiseMs,
+  otherNodeNames,
+  minElectionTimeoutMs,
   selfVoter,
-  versionOf,
+  clusterStateVersionInRecord,
   type MembershipState,
-  type Context,
-  type Moment,
+  type MembershipContext,
+  type MembershipContextWithoutActions,
 } from './state.js';
 
-/** What the clock and the peer's words ask for. Peers' silence is judged only if `judges`. */
-export function goSolo(context: Context, health: HealthState, judges: boolean): void {
+/**
+ * Decides whether this node leads, based on the time and the peer's heartbeats. The peer's silence is acted on only if
+ * `mayJudgeSilence` is set.
+ */
+export function electCoordinatorWithoutQuorum(
+  context: MembershipContext,
+  health: HealthState,
+  mayJudgeSilence: boolean,
+): void {
   const { world, state, now, out } = context;
   const peer = peerOf(context);
-  const hears = peer?.health === 'alive' && peer.standing !== null;
-  const rival = hears && peer.standing?.role === 'coordinator' ? peer.standing : null;
-  if (state.post.role === 'coordinator') {
-    if (rival !== null) {
-      raiseAlarm(state, 'dual', 'both nodes were coordinator at once: each may have served', now, out);
-      // The lower term yields; the other's next append, or its answer to ours, says the same.
-      if (rival.term > state.record.term) followTerm(context, rival.term);
-      // One that goes on all the same hears nothing of this node.
+  const isPeerOnline = peer?.health === 'alive' && peer.standing !== null;
+  const otherCoordinator = isPeerOnline && peer.standing?.role === 'coordinator' ? peer.standing : null;
+  if (state.election.role === 'coordinator') {
+    if (otherCoordinator !== null) {
+      raiseMembershipAlarm(
+        state,
+        'dual',
+        'split brain occurred: both nodes acted as coordinator at the same time',
+        now,
+        out,
+      );
+      // Both nodes are coordinators, so the one with the lower term steps down. The next message that the two exchange
+      // would have the same effect.
+      if (otherCoordinator.term > state.record.term) followHigherTerm(context, otherCoordinator.term);
+      // A peer that stays coordinator despite its lower term evidently does not receive this node's messages, so this
+      // node steps down instead.
       else if (now - state.alarms['dual']!.since >= world.cluster.timing.nodeTimeoutMs) becomeFollower(context);
-    } else if (!hears && (reachesTarget(world, health) === false || givesWay(context, health))) becomeFollower(context);
-    else clearAlarm(state, 'dual', now, out);
+    } else if (!isPeerOnline && (reachesPingTarget(world, health) === false || shouldYieldToPeer(context, health)))
+      becomeFollower(context);
+    else clearMembershipAlarm(state, 'dual', now, out);
     return;
   }
-  if (state.coordinator !== null || !hears) clearAlarm(state, 'dual', now, out);
-  if (!judges || !isSynced(state) || rival !== null || isSecond(health)) return;
-  if (hears ? standsBeside(context) : standsAlone(context, health)) rule(context);
+  if (state.coordinator !== null || !isPeerOnline) clearMembershipAlarm(state, 'dual', now, out);
+  if (!mayJudgeSilence || !isRecordOnDisk(state) || otherCoordinator !== null || isLaterClone(health)) return;
+  if (isPeerOnline ? shouldLeadWithPeer(context) : shouldLeadAlone(context, health)) takeOverAsCoordinator(context);
 }
 
-function peerOf({ world, state }: Moment): MembershipState['peers'][string] | undefined {
-  return state.peers[others(world)[0] ?? ''];
+function peerOf({ world, state }: MembershipContextWithoutActions): MembershipState['peers'][string] | undefined {
+  return state.peers[otherNodeNames(world)[0] ?? ''];
 }
 
-/** The peer is there, and neither coordinates: the newer document, then the lower name, goes first. */
-function standsBeside(context: Moment): boolean {
+/**
+ * Returns whether this node should become coordinator while the peer is online and neither leads. The node with the
+ * newer cluster state goes first, and on a tie the one with the lower name.
+ */
+function shouldLeadWithPeer(context: MembershipContextWithoutActions): boolean {
   const { world, state, now } = context;
   if (now < state.electAt) return false;
   const standing = peerOf(context)!.standing!;
-  const order = compareVersions(versionOf(state.record), standing.version);
-  const isFirst = order > 0 || (order === 0 && world.self.name < others(world)[0]!);
-  const waited = now - state.heardAt >= 5 * promiseMs(world);
-  state.electAt = now + between(world, 0.6, 1.5) * promiseMs(world);
+  const order = compareVersions(clusterStateVersionInRecord(state.record), standing.version);
+  const isFirst = order > 0 || (order === 0 && world.self.name < otherNodeNames(world)[0]!);
+  const waited = now - state.heardAt >= 5 * minElectionTimeoutMs(world);
+  state.electAt = now + randomBetween(world, 0.6, 1.5) * minElectionTimeoutMs(world);
   return isFirst || waited;
 }
 
-/** When the peer has been silent, under whatever cluster file, for so long that every lease it had or gave is over. */
-export function aloneAt(context: Moment): Ms {
+/**
+ * Returns the time by which the peer has been silent, under any configuration, for so long that every lease that it
+ * held or granted has expired.
+ */
+export function earliestTimeToLeadWithoutPeer(context: MembershipContextWithoutActions): Ms {
   const { world, state } = context;
   const { nodeTimeoutMs } = world.cluster.timing;
   const peer = peerOf(context);
   const { otherFileAt = NEVER, health } = peer ?? {};
-  // One that has nothing to say of itself has nothing on its disk: it leads nobody, however long it is heard.
+  // A peer that sends no heartbeat header has nothing on its disk and cannot lead, so its heartbeats do not extend the
+  // wait.
   const heardAt = (health === 'alive' && peer?.standing === null ? peer.aliveAt : peer?.heardAt) ?? NEVER;
-  // One that is heard under another cluster file counts for nothing, but it may serve.
-  const strangeUntil = otherFileAt + nodeTimeoutMs;
-  if (health === 'left') return Math.max(state.startedAt, strangeUntil);
+  // A peer with a different configuration is otherwise ignored, but it may be serving.
+  const otherConfigUntil = otherFileAt + nodeTimeoutMs;
+  if (health === 'left') return Math.max(state.startedAt, otherConfigUntil);
   const silentAt = Math.max(heardAt, state.startedAt) + nodeTimeoutMs;
-  const overAt = Math.max(silentAt, strangeUntil, state.answeredAt + grantedOverMs(world, state.record.document));
-  return overAt + turnMs(world, state, others(world)[0] ?? '');
-}
-
-/** A node that reaches no target does not know whether it or its peer is alone. */
-function standsAlone(context: Moment, health: HealthState): boolean {
-  const { world, now } = context;
-  return now >= aloneAt(context) && reachesTarget(world, health, now) !== false && !givesWay(context, health);
+  const overAt = Math.max(
+    silentAt,
+    otherConfigUntil,
+    state.answeredAt + maxLeaseExpiryMs(world, state.record.document),
+  );
+  return overAt + fenceRaceDelayMs(world, state, otherNodeNames(world)[0] ?? '');
 }
 
 /**
- * The peer is not heard, and yet it is there: its polling frames come, so something keeps heartbeats out, and alone two would
- * serve. Whoever leads goes on, as far as both know who does; else the first node of the file. Not for a peer that could not
- * serve all that this node can.
+ * Returns whether this node should become coordinator without its peer. It must reach a ping target, because otherwise
+ * it cannot tell which of the two is isolated.
  */
-function givesWay(context: Moment, health: HealthState): boolean {
+function shouldLeadAlone(context: MembershipContextWithoutActions, health: HealthState): boolean {
+  const { world, now } = context;
+  return (
+    now >= earliestTimeToLeadWithoutPeer(context) &&
+    reachesPingTarget(world, health, now) !== false &&
+    !shouldYieldToPeer(context, health)
+  );
+}
+
+/**
+ * Returns whether this node should leave the lead to a peer whose poll frames arrive although its heartbeats are
+ * blocked. Otherwise both would serve. The current coordinator continues if both nodes know which one that is, and
+ * otherwise the first configured node leads. This node does not yield to a peer that cannot serve all of its packages.
+ */
+function shouldYieldToPeer(context: MembershipContextWithoutActions, health: HealthState): boolean {
   const { world, state, now } = context;
-  const [name = ''] = others(world);
-  if (!livesUnheard(world, health, name, now) || seesNoTarget(health, name)) return false;
+  const [name = ''] = otherNodeNames(world);
+  if (!isAliveWithoutHeartbeats(world, health, name, now) || peerReachesNoTarget(health, name)) return false;
   const { packages, nodes } = world.cluster;
   const only = (one: string, other: string): boolean =>
     packages.some((it) => it.nodes.includes(one) && !it.nodes.includes(other));
   const [mine, its] = [only(world.self.name, name), only(name, world.self.name)];
   if (mine !== its) return its;
-  // Where each has a package of its own, one of these stays dark: better than another that is served twice.
+  // If each node has a package that only it can run, one of those stays down, which is better than serving a shared
+  // package twice. Without shared packages, both nodes may serve.
   if (mine && !packages.some((it) => it.nodes.length > 1)) return false;
-  const { post } = state;
+  const { election } = state;
   const peer = peerOf(context);
-  // What was known of an earlier run of its daemon tells nothing of this one. Of this run the last word counts, for both: whoever
-  // made itself coordinator since, as all was silent, does not know whether the other still is.
+  // Leave the lead to the peer if the last heartbeat from its current daemon run said that it is coordinator. Both
+  // nodes judge only by that last message, because a node that made itself coordinator during the silence does not know
+  // whether its peer still is one.
   if (peer?.standing?.role === 'coordinator') return true;
-  if (post.role === 'coordinator' && peer && post.answered[name]?.incarnation === peer.incarnation) return false;
+  if (election.role === 'coordinator' && peer && election.answered[name]?.incarnation === peer.incarnation)
+    return false;
   return nodes[0]?.name === name;
 }
 
-/** Takes the next own term and everything. */
-function rule(context: Context): void {
+/** Makes this node the coordinator and sole voter, in the next term that it is allowed to use. */
+function takeOverAsCoordinator(context: MembershipContext): void {
   const { world, state } = context;
   const index = Math.max(
     0,
     world.cluster.nodes.findIndex(({ name }) => name === world.self.name),
   );
-  const seen = Math.max(state.record.term, peerOf(context)?.standing?.term ?? 0);
-  const term = seen + 1 + ((seen + 1 + index) % 2);
+  const highestTerm = Math.max(state.record.term, peerOf(context)?.standing?.term ?? 0);
+  const term = highestTerm + 1 + ((highestTerm + 1 + index) % 2);
   const self = selfVoter(context);
-  const document: Document = state.record.document ?? firstDocument(world, { term: 0, revision: 0 }, [self]);
-  change(context, { term, votedFor: self });
-  // A coordinator that was heard at r had sent that beat before: its own lease is over when T(L) has passed since.
+  const document: ClusterState = state.record.document ?? initialClusterState(world, { term: 0, revision: 0 }, [self]);
+  updateDurableRecord(context, { term, votedFor: self });
+  // Count the expiry of the peer's lease from the arrival of its last heartbeat. That is safe, because the peer sent
+  // the heartbeat before this node received it.
   const { heardAt, otherFileAt } = peerOf(context) ?? { heardAt: NEVER, otherFileAt: NEVER };
   const newest = Math.max(state.answeredAt, heardAt, otherFileAt);
-  takePost(context, newest + grantedOverMs(world, document), {
+  becomeCoordinator(context, newest + maxLeaseExpiryMs(world, document), {
     ...document,
     voters: { next: [self] },
     alone: true,

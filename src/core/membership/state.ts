@@ -1,313 +1,362 @@
-/** What the membership stage remembers, as plain data. Records and documents are replaced, never changed in place. */
-import type { Cause, MembershipDrop } from '../cause.js';
+/**
+ * Defines the state of the membership stage, as plain data. Durable records and cluster states are replaced, never
+ * mutated.
+ */
+import type { Cause, MembershipInputDropReason } from '../cause.js';
 import type { Action } from '../action.js';
-import type { Abilities } from '../frame/abilities.js';
-import type { Ailments } from '../frame/ailments.js';
-import type { Echo, Message } from '../frame/dialogue.js';
-import type { Standing } from '../frame/standing.js';
-import type { Cluster, ClusterNode } from '../config/cluster.js';
-import type { Facts } from '../equality.js';
-import type { Reach } from '../health/reach.js';
-import { computedOnce } from '../computed-once.js';
+import type { NodeCapabilities } from '../wire/capabilities.js';
+import type { NodeHealthFlags } from '../wire/health-flags.js';
+import type { AnsweredMessageId, MembershipMessage } from '../wire/membership-message.js';
+import type { HeartbeatHeader } from '../wire/heartbeat-header.js';
+import type { Cluster, ClusterNode } from '../../config/cluster.js';
+import type { DecisionInputs } from '../equality.js';
+import type { ClientReachability } from '../health/reach.js';
+import { memoizeByObject } from '../computed-once.js';
 import type { Ms } from '../input.js';
 import type { Revision } from '../revision.js';
-import type { Alarm, Decision, PeerHealth } from '../status.js';
-import type { World } from '../world.js';
-import type { ArbiterMemory } from './arbiter-memory.js';
-import type { ArbiterRecord, ArbiterRequest, ArbiterStamp, ArbiterTrouble, DiskBlock } from './arbiter-record.js';
-import type { Fencing } from './fence-state.js';
-import { BLANK, type Document, type Version, type Voter } from './document.js';
+import type { Alarm, DecisionExplanation, PeerHealth } from '../status.js';
+import type { NodeContext } from '../world.js';
+import type { LastSeenArbiterState } from './arbiter-memory.js';
+import type {
+  ArbiterRecord,
+  ArbiterRequest,
+  ArbiterCompareAndSwapToken,
+  ArbiterFailureReason,
+  ArbiterDiskBlock,
+} from './arbiter-record.js';
+import type { FencingState } from './fence-state.js';
+import { BLANK_VERSION, type ClusterState, type StateVersion, type Voter } from './cluster-state.js';
 
-/** Long before everything: state must survive JSON, which knows no -Infinity. */
+/** A time far in the past, for events that never happened. The state must survive JSON, which has no -Infinity. */
 export const NEVER: Ms = -1e15;
-/** Long after everything. */
-export const FAR: Ms = 1e15;
+/** A time far in the future, for deadlines that are never reached. */
+export const FAR_FUTURE: Ms = 1e15;
 
-/** The durable record: one file, whole. */
+/** The persistent state of a voter, which is always written as one whole file. */
 export interface DurableRecord {
   storageId: string;
-  /** Highest term seen. */
+  /** The highest term that this voter has seen. */
   term: number;
-  /** Whom this voter voted for in it. */
+  /** The candidate that this voter voted for in that term, if any. */
   votedFor: Voter | null;
-  /** The newest stored, committed or not; null: blank. */
-  document: Document | null;
+  /** The newest stored cluster state, whether or not it is committed. It is null on a node without state. */
+  document: ClusterState | null;
 }
 
-/** A record on its way to the disk. */
-export interface Storing {
+/** A durable record that is being written to disk. */
+export interface PendingDurableRecordWrite {
   id: number;
-  /** When it was handed to the disk. */
+  /** The time at which the write was requested. */
   at: Ms;
   record: DurableRecord;
 }
 
-/** `name/storageId`. */
+/** Identifies a voter as `name/storageId`. */
 export type VoterKey = string;
 
-/** What the coordinator knows of a voter. */
-export interface Acked {
-  /** Sending time of the newest append of this term that it answered. */
+/** The coordinator's record of a voter's acknowledgments. */
+export interface VoterAck {
+  /** The send time of the newest append (the coordinator's periodic message) of this term that the voter has answered. */
   sentAt: Ms;
-  /** Newest document of which it said that it has stored it. */
-  version: Version;
+  /** The newest cluster state version that the voter has confirmed storing. */
+  version: StateVersion;
 }
 
-/** The newest answer of a node. */
-export interface Answered extends Echo {
+/** The latest reply that the coordinator has received from a node. */
+export interface LatestAppendReply extends AnsweredMessageId {
   at: Ms;
-  /** Sequence of the append that it answered. */
+  /** The sequence number of the append that the reply answers. */
   round: number;
   storageId: string;
-  version: Version;
+  version: StateVersion;
   held: string[];
 }
 
-export interface Coordinatorship {
+export interface CoordinatorState {
   role: 'coordinator';
   since: Ms;
-  /** Every lease that an older coordinator granted is surely over then (E8). */
+  /** The time by which every lease granted by an earlier coordinator has certainly expired (rule E8). */
   oldLeasesEnd: Ms;
-  committed: Version;
-  acked: Record<VoterKey, Acked>;
-  /** By node: every lease granted to it is surely over then (C5). Absent: `oldLeasesEnd`. */
+  committed: StateVersion;
+  acked: Record<VoterKey, VoterAck>;
+  /**
+   * For each node, the time by which every lease granted to it has certainly expired (rule C5). It defaults to
+   * `oldLeasesEnd`.
+   */
   leaseBounds: Record<string, Ms>;
-  answered: Record<string, Answered>;
+  answered: Record<string, LatestAppendReply>;
   roundAt: Ms;
-  /** Sequence of the newest round's appends. */
+  /** The sequence number of the appends in the latest round. */
   round: number;
-  /** Whoever has not answered by then is asked again. */
+  /** The time at which the append is retransmitted to the nodes that have not replied. */
   repeatAt: Ms;
-  /** A round is due at once. */
+  /** Whether a new round must be sent immediately. */
   roundWanted: boolean;
-  /** Of the proposal under way. */
+  /** The cause of the current proposal. */
   cause: Cause;
-  /** The document before it. */
-  before: Document | null;
-  /** The voters that there should be (V1), and since when they have been the same. */
+  /** The cluster state before the current proposal. */
+  before: ClusterState | null;
+  /** The desired set of voters (rule V1), and the time since which it has been unchanged. */
   wanted: string;
   wantedSince: Ms;
-  /** Name → why its vote came or went with the last change. */
+  /** The reason why each voter was added or removed in the last change, by name. */
   why: Record<string, string>;
-  /** Prepared moves (C7): the new node has stored them, so the old one is told; the old one has let go, so the new one is told. */
+  /**
+   * The progress of the moves in which the old node serves until the new one is ready (rule C7). A move is in
+   * `prepared` once the new node has stored it, and the old node is then told to release the package. It is in `given`
+   * once the package is released, and the new node is then told to start it.
+   */
   prepared: string[];
   given: string[];
-  /** Moves that were given up before the new node was told, until that has stored a document of then. */
-  withheld: { node: string; epoch: Version; until: Version }[];
-  /** By node: the last document that went to it in pieces, and when. */
-  pieced: Record<string, { version: Version; at: Ms }>;
+  /**
+   * The package moves that were abandoned before the destination node was told to start. Each is kept until that node
+   * has stored the cluster state version `until`, so that it never acts on the abandoned move.
+   */
+  withheld: { node: string; epoch: StateVersion; until: StateVersion }[];
+  /** For each node, the last cluster state version that was sent to it in chunks, and when. */
+  pieced: Record<string, { version: StateVersion; at: Ms }>;
 }
 
-export type Post =
+export type ElectionRole =
   | { role: 'follower' }
   | { role: 'pre-candidate'; round: number; since: Ms; yes: Record<VoterKey, true> }
-  /** Voter → its arrival minus its age (E8). */
+  /**
+   * A candidate. For each voter, `votes` holds the time at which that voter last answered a coordinator, computed from
+   * the vote's arrival time and the age reported in it (rule E8).
+   */
   | { role: 'candidate'; since: Ms; votes: Record<VoterKey, Ms>; askedArbiter: boolean }
-  | Coordinatorship;
+  | CoordinatorState;
 
 export interface Lease {
   end: Ms;
-  /** Of the coordinator that granted it. */
+  /** The term of the coordinator that granted the lease. */
   term: number;
-  /** What was committed, as it said with the grant. */
-  committed: Version;
+  /** The committed cluster state version that the coordinator reported with the grant. */
+  committed: StateVersion;
 }
 
-/** A grant that waits for a document (N2). */
-export interface WaitingGrant extends Lease {
-  need: Version;
+/** A lease grant that waits until the cluster state version `need` is on disk (rule N2). */
+export interface LeaseGrantAwaitingDiskWrite extends Lease {
+  need: StateVersion;
 }
 
-/** An append whose answer is owed, or that may be answered anew. */
-export interface Append extends Echo {
+/** An append from the coordinator that still needs a reply, or whose reply may be repeated. */
+export interface ReceivedAppend extends AnsweredMessageId {
   node: string;
   term: number;
 }
 
-export interface Peer {
+export interface MembershipPeer {
   health: PeerHealth | 'unheard';
-  /** Null: it has said nothing since this daemon's start, or not since its own. */
-  standing: Standing | null;
-  /** Said beside it. */
-  ailments: Ailments;
-  abilities: Abilities;
+  /** The peer's latest heartbeat header. It is null if none has arrived since this daemon or the peer's daemon started. */
+  standing: HeartbeatHeader | null;
+  /** The health flags and capabilities that the peer sent with its heartbeat header. */
+  healthFlags: NodeHealthFlags;
+  abilities: NodeCapabilities;
   incarnation: string;
-  /** NEVER before the first beat. */
+  /** The time of the peer's last heartbeat, or `NEVER` before the first. */
   heardAt: Ms;
-  /** When it was last heard under another cluster file: it is there, though it counts for nothing. */
+  /**
+   * The time of the peer's last heartbeat with a different configuration. Such a peer is running, but is otherwise
+   * ignored.
+   */
   otherFileAt: Ms;
-  /** Since when it is heard again, or its daemon is another one. */
+  /** The time at which the peer last came back online or started a new daemon. */
   aliveAt: Ms;
 }
 
-/** Pieces of one document from one node. */
-export interface Pieces {
+/** The chunks of one cluster state that have been received from one node. */
+export interface StateChunkBuffer {
   founds: boolean;
   term: number;
-  version: Version;
+  version: StateVersion;
   count: number;
   texts: Record<string, string>;
 }
 
-export interface ArbiterQuestion {
+export interface PendingArbiterRequest {
   id: number;
   at: Ms;
   request: ArbiterRequest;
-  /** What it is good for if it succeeds. */
+  /** The purpose that the request serves if it succeeds. */
   purpose: { for: 'look' } | { for: 'formation' } | { for: 'vote'; term: number; seenAt: Ms } | { for: 'ack' };
 }
 
-/** What is known of shared disks as arbiter (A7). */
-export interface DiskMemory {
-  /** Of which `blocks` and the counters are. */
+/** This node's knowledge of the shared disks that serve as the arbiter (rule A7). */
+export interface DiskArbiterLocalState {
+  /** The storage ID of the disk that `blocks` and the counters refer to. */
   storageId: string;
-  /** As the newest view showed them. */
-  blocks: Record<string, DiskBlock | null>;
-  /** Highest counts of the own block, written or tried. */
+  /** The blocks as they appeared in the latest read. */
+  blocks: Record<string, ArbiterDiskBlock | null>;
+  /** The highest counter values that this node has written, or tried to write, to its own block. */
   beat: number;
   writes: number;
-  /** Terms of the newest vote that this run of the daemon asked for, and that it counted. */
+  /**
+   * The latest term in which this run of the daemon requested the disk's vote, and the latest in which it won that
+   * vote.
+   */
   stoodIn: number;
   wonIn: number;
-  /** When a write was last seen to be there. */
+  /** The last time at which a write was confirmed by reading it back. */
   wroteAt: Ms;
 }
 
 export interface ArbiterState {
-  /** Null: it is a register. */
-  disk: DiskMemory | null;
-  /** Of the newest question that came to nothing. */
-  trouble: { why: ArbiterTrouble | null; text: string } | null;
-  question: ArbiterQuestion | null;
+  /** The state of a disk arbiter. It is null for an etcd arbiter. */
+  disk: DiskArbiterLocalState | null;
+  /** The error of the latest failed request. */
+  trouble: { why: ArbiterFailureReason | null; text: string } | null;
+  question: PendingArbiterRequest | null;
   askedAt: Ms;
   answeredAt: Ms;
-  /** Since when it is seen to be another voter than the document has; while it is not: the last step. */
+  /**
+   * The time since which the arbiter's storage ID has differed from the one in the cluster state. While they match, it
+   * is the time of the last step.
+   */
   lostSince: Ms;
-  /** Questions in a row without an answer. */
+  /** The number of consecutive requests that got no valid answer. */
   missed: number;
-  /** When a write was last asked for. */
+  /** The time at which a write was last requested. */
   triedAt: Ms;
-  /** Writes in a row of which nothing came, and why not of the newest. */
+  /** The number of consecutive failed writes, and the error message of the latest. */
   lostWrites: number;
   failure: string;
-  /** Nothing is asked again before, but for votes. */
+  /** The time before which no further request is sent, except for a vote. */
   pauseUntil: Ms;
-  /** Of the newest answer; null: none yet, or not known any more. */
+  /**
+   * The arbiter's content in the latest answer. It is null before the first answer, and whenever the content is no
+   * longer known.
+   */
   seen: {
-    stamp: ArbiterStamp;
+    stamp: ArbiterCompareAndSwapToken;
     record: ArbiterRecord;
-    /** Arrival of the first answer that showed this stamp (A4). */ since: Ms;
+    /** The time at which this node first saw the arbiter's current content, from which it measures how long the arbiter has been idle (rule A4). */ since: Ms;
   } | null;
-  /** The newest answer said that there is no key. */
+  /** Whether the latest answer reported that the arbiter's key does not exist. */
   missing: boolean;
-  /** Of the newest record that was read; null: none yet. */
+  /** The storage ID in the latest record that was read. It is null before the first. */
   storageId: string | null;
-  /** The newest that a register has shown; null: nothing yet. */
-  memory: ArbiterMemory | null;
-  /** How well clients are reached from here, or from a node that follows, as of this step (A8). */
-  reach: Reach;
+  /** The newest state that the etcd arbiter has ever shown. It is null before the first answer. */
+  memory: LastSeenArbiterState | null;
+  /**
+   * How well this node or its followers reach clients, as of this step. A node that reaches none lets another node win
+   * the arbiter's vote (rule A8).
+   */
+  reach: ClientReachability;
   sequence: number;
 }
 
-export interface Waiting {
-  /** Id of the store before which it must not leave. */
+export interface OutboxEntry {
+  /** The ID of the disk write that must complete before the message is sent. */
   after: number;
   to: string;
-  message: Message;
-  /** It was said before, and perhaps lost. */
+  message: MembershipMessage;
+  /** Whether the message is a retransmission. */
   again: boolean;
 }
 
-/** Plain data. */
+/** The complete state of the membership stage, as plain data. */
 export interface MembershipState {
-  /** `off`: no packages. `solo`: quorum none. */
+  /** The mode of operation. It is `off` if no packages are configured, and `solo` with `quorum: none`. */
   kind: 'off' | 'voting' | 'solo';
   started: boolean;
   startedAt: Ms;
   dropped: Record<string, number>;
   alarms: Record<string, Alarm>;
-  decisions: Decision[];
+  decisions: DecisionExplanation[];
   record: DurableRecord;
-  /** The newest that is surely on the disk; null: none yet. */
+  /** The newest record that is certainly on disk. It is null until there is one. */
   durable: DurableRecord | null;
-  storing: Storing[];
+  storing: PendingDurableRecordWrite[];
   storeId: number;
-  /** The newest that succeeded. */
+  /** The ID of the latest successful disk write. */
   storedId: number;
-  /** A store failed: tried again then. */
+  /** The time at which a failed disk write is retried. */
   retryAt: Ms;
-  /** The disk held no good record when the daemon started. */
+  /** Whether the disk had no valid record when the daemon started. */
   wasBlank: boolean;
-  post: Post;
-  /** Last word from a coordinator; at start: the start. */
+  election: ElectionRole;
+  /** The time of the last message from a coordinator. Initially it is the daemon's start time. */
   heardAt: Ms;
-  /** Last time this voter answered a coordinator, itself included; at start: the start. */
+  /**
+   * The last time at which this voter replied to a coordinator, including itself. Initially it is the daemon's start
+   * time.
+   */
   answeredAt: Ms;
   electAt: Ms;
-  /** How often it stood since it last heard a coordinator. */
+  /** The number of election attempts since the last message from a coordinator. */
   tries: number;
-  /** The first document goes out again then. */
+  /** The time at which the first cluster state is next sent to voters without state. */
   spreadAt: Ms;
-  /** E10: until then it does not stand if it needs the arbiter for it. */
+  /** Rule E10: until this time, the node does not campaign if it would need the arbiter's vote. */
   patientUntil: Ms;
-  /** Appends, answers and rounds. */
+  /** The last sequence number used for appends, replies and voting rounds. */
   sequence: number;
-  /** When they were sent: the newest come last, and what was sent a lease ago is not kept. */
+  /** The send times of recent appends and replies, newest last. Entries older than one lease duration are discarded. */
   sent: { sequence: number; at: Ms }[];
   lease: Lease;
-  grants: WaitingGrant[];
-  /** From the newest answer to its grant; null: there was none yet. */
+  grants: LeaseGrantAwaitingDiskWrite[];
+  /**
+   * The time from this node's latest reply to the coordinator until the resulting lease grant arrived. It is null
+   * before the first grant.
+   */
   grantTookMs: Ms | null;
-  /** When the lease ended lately, the newest last. */
+  /** The times at which the lease recently expired, newest last. */
   lapses: Ms[];
-  /** Whom it follows, or itself. */
+  /** The coordinator that this node follows, which may be this node itself. */
   coordinator: string | null;
   coordinatorHeardAt: Ms;
-  /** The newest of the present coordinator. */
-  append: Append | null;
+  /** The newest append from the current coordinator. */
+  append: ReceivedAppend | null;
   answerOwed: boolean;
-  /** When the answer left to which no grant has come yet; null: one has, or none is owed. */
+  /** The send time of the reply that is still waiting for a grant. It is null if no grant is outstanding. */
   ungrantedSince: Ms | null;
-  /** Quorum none: it was coordinator until another one was met, or no target, and has not let go of all yet. */
+  /**
+   * With `quorum: none`, whether this node has stepped down as coordinator, after meeting another coordinator or losing
+   * its ping targets, and has not yet released everything.
+   */
   yields: boolean;
-  /** Packages that the last answer called held. */
+  /** The packages that the last reply reported as held. */
   saidHeld: string[];
-  /** Packages that were held at the last step. */
+  /** The packages that this node held in the last step. */
   held: string[];
-  outbox: Waiting[];
-  pieces: Record<string, Pieces>;
-  peers: Record<string, Peer>;
+  outbox: OutboxEntry[];
+  pieces: Record<string, StateChunkBuffer>;
+  peers: Record<string, MembershipPeer>;
   arbiter: ArbiterState | null;
-  fencing: Fencing;
+  fencing: FencingState;
   leaving: boolean;
-  /** This daemon is about to restart. `until`: its gate may stay open so long (U1); null: it waits to be given that time. */
+  /**
+   * Set when this daemon is about to restart. `until` is the time until which its virtual IPs may keep answering (rule
+   * U1), or null while that grace period has not been granted yet.
+   */
   restart?: { until: Ms | null };
-  /** A committed revision of the cluster file that this node cannot get. */
+  /** A committed configuration revision that this node has been unable to fetch. */
   forgone?: Revision;
-  /** What the standing words were made of that were last given. */
-  words: Facts;
-  /** As the journal last said. */
-  told: { role: string; coordinator: string | null; lease: boolean; voters: Document['voters'] | null };
-  /** Since when there is no quorum; while there is one: the last step. */
+  /** The values from which the current heartbeat header was built, kept to detect changes. */
+  words: DecisionInputs;
+  /** The role, coordinator, lease state and voters that were last written to the event log. */
+  told: { role: string; coordinator: string | null; lease: boolean; voters: ClusterState['voters'] | null };
+  /** The time since which there has been no quorum. While there is one, it is the time of the last step. */
   quorumMissedAt: Ms;
-  /** Time of the last step. */
+  /** The time of the last step. */
   now: Ms;
   dueAt: Ms;
 }
 
-/** This stage at one moment, for whoever only looks. */
-export interface Moment {
-  readonly world: World;
+/** The membership stage's context at one moment, for functions that emit no actions. */
+export interface MembershipContextWithoutActions {
+  readonly world: NodeContext;
   readonly state: MembershipState;
   readonly now: Ms;
 }
 
-/** One step of this stage: what it asks for is put into `out`. */
-export interface Context extends Moment {
+/** The context for one step of the membership stage. Requested actions are appended to `out`. */
+export interface MembershipContext extends MembershipContextWithoutActions {
   readonly out: Action[];
 }
 
-export function drop(state: MembershipState, reason: MembershipDrop): void {
+export function countDroppedInput(state: MembershipState, reason: MembershipInputDropReason): void {
   state.dropped[reason] = (state.dropped[reason] ?? 0) + 1;
 }
 
@@ -315,58 +364,60 @@ export function voterKey({ name, storageId }: Voter): VoterKey {
   return `${name}/${storageId}`;
 }
 
-export function selfVoter({ world, state }: Moment): Voter {
+export function selfVoter({ world, state }: MembershipContextWithoutActions): Voter {
   return { name: world.self.name, storageId: state.record.storageId };
 }
 
-const selfKeyOf = computedOnce(({ storageId }: DurableRecord, name: string) => voterKey({ name, storageId }));
+const selfKeyOf = memoizeByObject(({ storageId }: DurableRecord, name: string) => voterKey({ name, storageId }));
 
-export function selfKey({ world, state }: Moment): VoterKey {
+export function selfVoterKey({ world, state }: MembershipContextWithoutActions): VoterKey {
   return selfKeyOf(state.record, world.self.name);
 }
 
-/** The first of them that is still to come; FAR: none is. */
-export function soonest(now: Ms, moments: readonly Ms[]): Ms {
-  let at = FAR;
-  for (const moment of moments) if (moment > now && moment < at) at = moment;
+/** Returns the earliest of the times that is later than `now`, or `FAR_FUTURE` if there is none. */
+export function earliestFutureTime(now: Ms, times: readonly Ms[]): Ms {
+  let at = FAR_FUTURE;
+  for (const time of times) if (time > now && time < at) at = time;
   return at;
 }
 
-export function versionOf(record: DurableRecord | null): Version {
-  return record?.document?.version ?? BLANK;
+export function clusterStateVersionInRecord(record: DurableRecord | null): StateVersion {
+  return record?.document?.version ?? BLANK_VERSION;
 }
 
-const packageNamesOf = computedOnce((cluster: Cluster): readonly string[] => cluster.packages.map(({ name }) => name));
+const packageNamesOf = memoizeByObject((cluster: Cluster): readonly string[] =>
+  cluster.packages.map(({ name }) => name),
+);
 
-export function packageNames({ cluster }: World): readonly string[] {
+export function packageNames({ cluster }: NodeContext): readonly string[] {
   return packageNamesOf(cluster);
 }
 
-const othersOf = computedOnce((self: ClusterNode, { nodes }: Cluster): readonly string[] =>
+const othersOf = memoizeByObject((self: ClusterNode, { nodes }: Cluster): readonly string[] =>
   nodes.map(({ name }) => name).filter((name) => name !== self.name),
 );
 
-/** All nodes of the cluster file but this one. */
-export function others({ cluster, self }: World): readonly string[] {
+/** Returns the names of all configured nodes except this one. */
+export function otherNodeNames({ cluster, self }: NodeContext): readonly string[] {
   return othersOf(self, cluster);
 }
 
-/** How long a follower waits for its coordinator before it stands (E3). */
-export function promiseMs(world: World): Ms {
+/** Returns the minimum time for which a follower waits for its coordinator before it campaigns (rule E3). */
+export function minElectionTimeoutMs(world: NodeContext): Ms {
   return 2 * world.cluster.timing.heartbeatMs;
 }
 
-/** Who was asked and has not answered by then may be gone. */
-export function patienceMs(world: World): Ms {
+/** Returns the time after which a node that has not replied may be gone. */
+export function replyTimeoutMs(world: NodeContext): Ms {
   return 1.5 * world.cluster.timing.heartbeatMs;
 }
 
-export function between(world: World, low: number, high: number): number {
+export function randomBetween(world: NodeContext, low: number, high: number): number {
   return low + (high - low) * world.random();
 }
 
-/** So many times 8 hex digits. */
-export function drawWords(world: World, count: number): string {
+/** Returns `count` random groups of 8 hex digits. */
+export function randomHexWords(world: NodeContext, count: number): string {
   const word = (): string =>
     Math.floor(world.random() * 2 ** 32)
       .toString(16)
@@ -374,7 +425,10 @@ export function drawWords(world: World, count: number): string {
   return Array.from({ length: count }, word).join('');
 }
 
-/** 32 hex digits; two daemons never draw the same, for their incarnation is in it. */
-export function drawStorageId(world: World): string {
-  return world.incarnation.padStart(16, '0').slice(0, 16) + drawWords(world, 2);
+/**
+ * Generates a storage ID of 32 hex digits. It contains the daemon's incarnation, so two daemons never generate the same
+ * one.
+ */
+export function generateStorageId(world: NodeContext): string {
+  return world.incarnation.padStart(16, '0').slice(0, 16) + randomHexWords(world, 2);
 }

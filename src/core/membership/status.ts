@@ -1,109 +1,125 @@
-/** What status and journal say of the membership. */
+/** Produces the membership stage's status, event log entries and alarms. */
 import type { Ms } from '../input.js';
 import type { MembershipStatus } from '../status.js';
-import type { World } from '../world.js';
-import { clearAlarm, raiseAlarm } from './alarm.js';
-import { ARBITER, showVersion, type Document } from './document.js';
-import { isPatient } from './election.js';
-import { fencesOf } from './fence.js';
-import { noteLapse, reviewFitness } from './fitness.js';
-import { missingFounders } from './formation.js';
-import { formerCluster, type FormerCluster } from './former.js';
-import { leaseEndOf } from './lease.js';
-import { majorityLeaseEnd } from './post.js';
-import { isQuorum, isVoter, namesOf } from './quorum.js';
+import type { NodeContext } from '../world.js';
+import { clearMembershipAlarm, raiseMembershipAlarm } from './alarm.js';
+import { ARBITER_VOTER_NAME, formatStateVersion, type ClusterState } from './cluster-state.js';
+import { isWaitingForPeersAfterBoot } from './election.js';
+import { fenceStatuses } from './fence.js';
+import { recordLeaseLoss, updateSlowNodeAlarm } from './node-fitness.js';
+import { nodesBlockingFormation } from './formation.js';
+import { findOldClusterOnArbiter, type FormerCluster } from './former-cluster.js';
+import { currentLeaseEnd } from './lease.js';
+import { majorityLeaseEnd } from './role.js';
+import { isQuorum, isVoter, voterNames } from './quorum.js';
 import {
   NEVER,
-  others,
+  otherNodeNames,
   selfVoter,
-  versionOf,
+  clusterStateVersionInRecord,
   type ArbiterState,
   type MembershipState,
   type VoterKey,
-  type Context,
-  type Moment,
+  type MembershipContext,
+  type MembershipContextWithoutActions,
 } from './state.js';
 
-const ALONE =
-  'waits for an operator: it decided alone under quorum: none; on the node that served last: baton cluster run --force';
+const RAN_ALONE_TEXT =
+  'waiting for an operator, because this node last ran alone with "quorum: none". On the node that served last, run: baton cluster run --force';
 
-/** Whom this node takes for coordinator; null: none is heard. */
-export function presentCoordinator({ world, state, now }: Moment): string | null {
-  if (state.post.role === 'coordinator') return world.self.name;
+/**
+ * Returns the node that this node currently regards as coordinator, or null if no coordinator has been in contact
+ * recently.
+ */
+export function currentCoordinator({ world, state, now }: MembershipContextWithoutActions): string | null {
+  if (state.election.role === 'coordinator') return world.self.name;
   const { coordinator, coordinatorHeardAt } = state;
   return now - coordinatorHeardAt < world.cluster.timing.nodeTimeoutMs ? coordinator : null;
 }
 
-/** Is there a coordinator with a majority, as far as this node knows? */
-export function hasQuorum(context: Moment): boolean {
+/** Returns whether there is a coordinator with a majority, as far as this node knows. */
+export function hasQuorum(context: MembershipContextWithoutActions): boolean {
   const { world, state, now } = context;
-  const { post } = state;
-  if (post.role === 'coordinator') return now < majorityLeaseEnd(world, state, post);
-  return presentCoordinator(context) !== null && (state.append !== null || state.kind === 'solo');
+  const { election } = state;
+  if (election.role === 'coordinator') return now < majorityLeaseEnd(world, state, election);
+  return currentCoordinator(context) !== null && (state.append !== null || state.kind === 'solo');
 }
 
-/** What it waits for, in words; undefined: for nothing. */
-export function waitingFor(context: Moment): string | undefined {
+/** Describes what this node is waiting for to reach a quorum. Returns undefined if it is not waiting. */
+export function describeQuorumWait(context: MembershipContextWithoutActions): string | undefined {
   const { world, state, now } = context;
   if (state.kind === 'off' || hasQuorum(context)) return undefined;
   const { document } = state.record;
-  if (state.alarms['state-not-stored'] !== undefined) return 'waits for room in the state directory';
+  if (state.alarms['state-not-stored'] !== undefined) return 'waiting for the state directory to become writable';
   if (state.kind === 'solo')
-    return `waits until ${others(world).join(', ')} is heard, or surely silent, and a target answers`;
+    return `waiting until a ping target answers and ${otherNodeNames(world).join(', ')} either comes online or is known to be offline`;
   if (document === null) return waitingToForm(context);
-  if (document.alone === true) return ALONE;
+  if (document.alone === true) return RAN_ALONE_TEXT;
   const missing = absentVoters(world, state, document);
-  const names = missing.map(voterName).join(', ');
-  if (isPatient(context, document)) {
+  const nodes = missing.filter((name) => name !== ARBITER_VOTER_NAME).join(', ');
+  const names =
+    nodes !== '' && missing.includes(ARBITER_VOTER_NAME)
+      ? `${nodes} and ${voterDisplayName(ARBITER_VOTER_NAME)}`
+      : missing.map(voterDisplayName).join(', ');
+  if (isWaitingForPeersAfterBoot(context, document)) {
     const seconds = Math.ceil((state.patientUntil - now) / 1000);
-    return `waits ${seconds} s for ${missing.filter((name) => name !== ARBITER).join(', ')} to appear`;
+    return `waiting up to ${seconds} s for ${nodes} to come online`;
   }
-  if (isQuorum(document.voters, allBut(missing))) return 'waits for the election';
+  if (isQuorum(document.voters, allBut(missing))) return 'waiting for the election of a coordinator';
   const areBack = missing.every((name) => name === world.self.name || state.peers[name]?.health === 'alive');
   if (areBack)
-    return `waits for ${names}, back without the former state (if that is lost for good: baton cluster run --force)`;
-  // Who is not among the voters cannot tell what they have decided since.
-  if (isVoter(document.voters, selfVoter(context))) return `waits for ${names}`;
-  return `waits for ${names}: only ${names} ${missing.length > 1 ? 'have' : 'has'} the newest document`;
+    return `waiting for ${names}, which came back with an empty state directory. If the old state cannot be restored, run: baton cluster run --force`;
+  // A voter just names the nodes that it waits for. A node that is not a voter also says why it waits: it cannot know
+  // what the voters have decided since it lost its vote.
+  if (isVoter(document.voters, selfVoter(context))) return `waiting for ${names}`;
+  return `waiting for ${names}, because only ${names} ${missing.length > 1 ? 'have' : 'has'} the latest cluster state`;
 }
 
 function allBut(names: readonly string[]): (voter: VoterKey) => boolean {
   return (voter) => !names.includes(voter.slice(0, voter.lastIndexOf('/')));
 }
 
-/** Is that node one too many to lose now, as far as is known here? Not where the cluster file has no third voter anyway. */
-export function isIndispensable(world: World, state: MembershipState, node: string): boolean {
+/**
+ * Returns whether losing that node now would cost the quorum, as far as this node knows. It is always false if the
+ * configuration has fewer than three voters.
+ */
+export function isNeededForQuorum(world: NodeContext, state: MembershipState, node: string): boolean {
   const { document } = state.record;
   const { nodes } = world.cluster;
   if (state.kind !== 'voting' || document === null || nodes.length + (state.arbiter === null ? 0 : 1) < 3) return false;
   return !isQuorum(document.voters, allBut([...absentVoters(world, state, document), node]));
 }
 
-/** As people call it. */
-export function voterName(name: string): string {
-  return name === ARBITER ? 'the arbiter' : name;
+/** Returns the voter's name for use in messages. */
+export function voterDisplayName(name: string): string {
+  return name === ARBITER_VOTER_NAME ? 'the arbiter' : name;
 }
 
-function waitingToForm(context: Moment): string {
+function waitingToForm(context: MembershipContextWithoutActions): string {
   const { world, state } = context;
   const { arbiter } = state;
-  const absent = others(world).filter((name) => {
+  const absent = otherNodeNames(world).filter((name) => {
     const { health, standing } = state.peers[name] ?? {};
     return health !== 'alive' || !standing;
   });
-  if (absent.length > 0) return `waits for ${absent.join(', ')}`;
-  if (missingFounders(context).length > 0) return 'waits for a coordinator';
-  if (arbiter !== null && !arbiter.missing && arbiter.seen === null) return 'waits for the arbiter';
-  const former = formerCluster(context);
-  if (former !== null) return `waits until the arbiter is cleared of a former cluster (${former.command})`;
-  return 'waits for the cluster to be formed';
+  if (absent.length > 0) return `waiting for ${absent.join(', ')}`;
+  if (nodesBlockingFormation(context).length > 0) return 'waiting for a coordinator';
+  if (arbiter !== null && !arbiter.missing && arbiter.seen === null) return 'waiting for the arbiter';
+  const former = findOldClusterOnArbiter(context);
+  if (former !== null)
+    return `waiting until the data of an earlier cluster is removed from the arbiter. Run: ${former.command}`;
+  return 'waiting for the cluster to be formed';
 }
 
-/** Voters that are not heard, or are others than the document has; of a joint document both the new and the former ones. */
-function absentVoters(world: World, state: MembershipState, { voters }: Document): string[] {
+/**
+ * Returns the voters that are unreachable or whose storage ID differs from the one in the cluster state. During a voter
+ * change, both the old and the new voters are considered.
+ */
+function absentVoters(world: NodeContext, state: MembershipState, { voters }: ClusterState): string[] {
   const absent = [...voters.next, ...(voters.previous ?? [])]
     .filter(({ name, storageId }) => {
-      if (name === ARBITER) return state.arbiter?.seen?.record.storageId !== storageId || !isArbiterReached(state);
+      if (name === ARBITER_VOTER_NAME)
+        return state.arbiter?.seen?.record.storageId !== storageId || !isArbiterReached(state);
       if (name === world.self.name) return storageId !== state.record.storageId;
       const { health, standing } = state.peers[name] ?? {};
       return health !== 'alive' || standing?.storageId !== storageId;
@@ -112,23 +128,26 @@ function absentVoters(world: World, state: MembershipState, { voters }: Document
   return [...new Set(absent)];
 }
 
-/** Its last question was answered, or is not overdue yet. */
+/** Returns whether the last request to the arbiter was answered or is not overdue yet. */
 function isArbiterReached({ arbiter }: MembershipState): boolean {
   return arbiter !== null && arbiter.missed === 0 && arbiter.answeredAt !== NEVER;
 }
 
-/** Journal lines of what has changed since the last step, and alarms that follow from the state. */
-export function report(context: Context): void {
+/** Logs the changes of role, coordinator, lease and voters since the last step, and updates the alarms. */
+export function logMembershipChanges(context: MembershipContext): void {
   const { state, now, out } = context;
   const { told } = state;
-  const { role } = state.post;
+  const { role } = state.election;
   if (role !== told.role) {
-    const evidence = { term: state.record.term, version: showVersion(versionOf(state.record)) };
+    const evidence = {
+      term: state.record.term,
+      version: formatStateVersion(clusterStateVersionInRecord(state.record)),
+    };
     const cause = role === 'coordinator' ? 'elected' : role === 'follower' ? 'follows' : 'no-coordinator';
     out.push({ kind: 'journal', entry: { at: now, event: 'role', from: told.role, to: role, cause, evidence } });
     told.role = role;
   }
-  const coordinator = presentCoordinator(context);
+  const coordinator = currentCoordinator(context);
   if (coordinator !== told.coordinator) {
     const ends = {
       ...(told.coordinator !== null && { from: told.coordinator }),
@@ -139,25 +158,25 @@ export function report(context: Context): void {
     out.push({ kind: 'journal', entry: { at: now, event: 'coordinator', ...ends, cause, evidence } });
     told.coordinator = coordinator;
   }
-  const hasLease = leaseEndOf(context) !== null;
+  const hasLease = currentLeaseEnd(context) !== null;
   if (hasLease !== told.lease) {
     const [from, to] = hasLease ? ['over', 'valid'] : ['valid', 'over'];
     const cause = hasLease ? 'granted' : 'not-renewed';
     const evidence = { end: state.lease.end, term: state.lease.term };
     out.push({ kind: 'journal', entry: { at: now, event: 'lease', from, to, cause, evidence } });
     told.lease = hasLease;
-    if (!hasLease) noteLapse(context);
+    if (!hasLease) recordLeaseLoss(context);
   }
   reportVoters(context);
-  reviewFitness(context);
+  updateSlowNodeAlarm(context);
   reviewAlarms(context);
 }
 
-/** A change of voters, as this node learns of it; the coordinator knows why. */
-function reportVoters({ state, now, out }: Context): void {
+/** Logs a change of voters when this node learns of it. Only the coordinator can add the reason. */
+function reportVoters({ state, now, out }: MembershipContext): void {
   const {
     record: { document },
-    post,
+    election,
     told,
   } = state;
   if (document === null || document.voters === told.voters) return;
@@ -166,8 +185,8 @@ function reportVoters({ state, now, out }: Context): void {
   told.voters = document.voters;
   if (from === null || from === to) return;
   const cause = document.voters.previous === undefined ? 'final' : 'joint';
-  const why = post.role === 'coordinator' && cause === 'joint' ? { why: whyText(post.why) } : {};
-  const evidence = { version: showVersion(document.version), ...why };
+  const why = election.role === 'coordinator' && cause === 'joint' ? { why: whyText(election.why) } : {};
+  const evidence = { version: formatStateVersion(document.version), ...why };
   out.push({
     kind: 'journal',
     entry: { at: now, event: 'voters', from, to, cause, evidence },
@@ -175,104 +194,118 @@ function reportVoters({ state, now, out }: Context): void {
 }
 
 function whyText(why: Record<string, string>): string[] {
-  return Object.entries(why).map(([name, cause]) => `${voterName(name)} ${cause}`);
+  return Object.entries(why).map(([name, cause]) => `${voterDisplayName(name)} ${cause}`);
 }
 
-function votersText({ next, previous }: Document['voters']): string {
-  const names = namesOf(next).map(voterName).join(', ');
-  return previous === undefined ? names : `${names} with ${namesOf(previous).map(voterName).join(', ')}`;
+function votersText({ next, previous }: ClusterState['voters']): string {
+  const names = voterNames(next).map(voterDisplayName).join(', ');
+  return previous === undefined ? names : `${names} with ${voterNames(previous).map(voterDisplayName).join(', ')}`;
 }
 
-function reviewAlarms(context: Context): void {
+function reviewAlarms(context: MembershipContext): void {
   const { world, state, now, out } = context;
   const { arbiter, record } = state;
-  const waiting = waitingFor(context);
-  if (waiting === undefined) clearAlarm(state, 'no-quorum', now, out);
+  const waiting = describeQuorumWait(context);
+  if (waiting === undefined) clearMembershipAlarm(state, 'no-quorum', now, out);
   else if (now >= state.quorumMissedAt + world.cluster.timing.nodeTimeoutMs)
-    raiseAlarm(state, 'no-quorum', `no coordinator with a majority: ${waiting}`, now, out);
+    raiseMembershipAlarm(state, 'no-quorum', `the cluster has no quorum: this node is ${waiting}`, now, out);
   if (waiting === undefined) state.quorumMissedAt = now;
   if (arbiter !== null) {
-    alarmOfSilence(context, arbiter);
-    const listed = record.document?.voters.next.find(({ name }) => name === ARBITER);
+    reviewArbiterAlarms(context, arbiter);
+    const listed = record.document?.voters.next.find(({ name }) => name === ARBITER_VOTER_NAME);
     const seen = arbiter.seen?.record.storageId;
     const isLost = listed !== undefined && (arbiter.missing || (seen !== undefined && seen !== listed.storageId));
     if (!isLost) arbiter.lostSince = now;
-    // Seen twice: what was read before the cluster was formed is out of date.
+    // Report that the arbiter has lost its data only after two readings show it, because a reading from before the
+    // cluster was formed is out of date.
     if (isLost && now - arbiter.lostSince >= world.cluster.timing.nodeTimeoutMs)
-      raiseAlarm(
+      raiseMembershipAlarm(
         state,
         'arbiter-lost',
-        'the arbiter lost its data: it has no vote until the coordinator has taken it in anew',
+        'the arbiter has lost its data, and cannot vote until the coordinator has added it again',
         now,
         out,
       );
-    else if (!isLost && seen !== undefined) clearAlarm(state, 'arbiter-lost', now, out);
+    else if (!isLost && seen !== undefined) clearMembershipAlarm(state, 'arbiter-lost', now, out);
   }
   const self = record.document?.voters.next.find(({ name }) => name === world.self.name);
   if (self !== undefined && self.storageId !== record.storageId) {
     const text =
-      'the state of this node was lost: it serves, but has no vote until the coordinator has taken it in anew';
-    raiseAlarm(state, 'state-lost', text, now, out);
-  } else clearAlarm(state, 'state-lost', now, out);
+      'this node has lost its saved state. It can run packages, but cannot vote until the coordinator has added it again';
+    raiseMembershipAlarm(state, 'state-lost', text, now, out);
+  } else clearMembershipAlarm(state, 'state-lost', now, out);
 }
 
-/** Questions came to nothing: the disk is another's, or nobody knows why. */
-function alarmOfSilence(context: Context, arbiter: ArbiterState): void {
+/**
+ * Updates the alarms about failed arbiter requests: the arbiter was restored from a backup, belongs to another cluster,
+ * or is unreachable.
+ */
+function reviewArbiterAlarms(context: MembershipContext, arbiter: ArbiterState): void {
   const { world, state, now, out } = context;
   const { missed, trouble } = arbiter;
   const isBack = missed > 0 && trouble?.why === 'stale' && arbiter.disk === null;
   const key = `/baton/${world.cluster.name}/voter`;
-  const text = `the arbiter was restored from an older backup, ${trouble?.text ?? ''}: it has no vote; do: etcdctl del ${key}`;
-  if (isBack) return raiseAlarm(state, 'arbiter-restored', text, now, out);
-  clearAlarm(state, 'arbiter-restored', now, out);
+  const text = `the arbiter was restored from an older backup and cannot vote (${trouble?.text ?? ''}). Run: etcdctl del ${key}`;
+  if (isBack) return raiseMembershipAlarm(state, 'arbiter-restored', text, now, out);
+  clearMembershipAlarm(state, 'arbiter-restored', now, out);
   const isForeign = trouble?.why === 'foreign' || trouble?.why === 'unprepared';
-  const former = formerCluster(context);
-  if (missed > 0 && isForeign) raiseAlarm(state, 'arbiter-foreign', `no arbiter there: ${trouble.text}`, now, out);
-  else if (former !== null) raiseAlarm(state, 'arbiter-foreign', formerText(former), now, out);
-  else clearAlarm(state, 'arbiter-foreign', now, out);
-  const silence = isForeign ? null : silenceOf(arbiter);
-  if (silence !== null) raiseAlarm(state, 'arbiter-unreachable', silence, now, out);
-  else if (missed === 0 || isForeign) clearAlarm(state, 'arbiter-unreachable', now, out);
+  const former = findOldClusterOnArbiter(context);
+  if (missed > 0 && isForeign)
+    raiseMembershipAlarm(
+      state,
+      'arbiter-foreign',
+      `the configured arbiter cannot be used by this cluster: ${trouble.text}`,
+      now,
+      out,
+    );
+  else if (former !== null) raiseMembershipAlarm(state, 'arbiter-foreign', formerText(former), now, out);
+  else clearMembershipAlarm(state, 'arbiter-foreign', now, out);
+  const silence = isForeign ? null : arbiterFailureText(arbiter);
+  if (silence !== null) raiseMembershipAlarm(state, 'arbiter-unreachable', silence, now, out);
+  else if (missed === 0 || isForeign) clearMembershipAlarm(state, 'arbiter-unreachable', now, out);
 }
 
 function formerText({ nodes, command }: FormerCluster): string {
-  return `the arbiter still has a former cluster of this name (${nodes.join(', ')}); if that is gone for good: ${command}`;
+  return `the arbiter still holds the data of an earlier cluster with the same name (nodes ${nodes.join(', ')}). If that cluster no longer exists, run: ${command}`;
 }
 
 /**
- * Why nothing of it counts: three questions came to nothing, or two writes where reads succeed. Null: it does. While nobody
- * knows why it takes twice as many: the log has the first words alone, and they are to name the cause.
+ * Returns the reason why the arbiter cannot vote, or null if it can. A reason is returned after three failed requests,
+ * or two failed writes while reads succeed. If the cause is unknown it takes six failed requests, because only the
+ * alarm's first text is logged and it should name the cause.
  */
-function silenceOf({ missed, trouble, lostWrites, failure }: ArbiterState): string | null {
-  if (missed >= 3 && trouble !== null) return `no word of the arbiter: ${trouble.text}`;
+function arbiterFailureText({ missed, trouble, lostWrites, failure }: ArbiterState): string | null {
+  if (missed >= 3 && trouble !== null) return `the arbiter is unreachable: ${trouble.text}`;
   if (missed >= 6) return 'the arbiter does not answer';
-  return lostWrites >= 2 ? `the arbiter takes no vote: ${failure}` : null;
+  return lostWrites >= 2 ? `the arbiter can be read but not written, so it cannot vote: ${failure}` : null;
 }
 
-/** When something of this changes by time alone. */
-export function reportMoments({ world, state }: Moment): Ms[] {
+/** Returns the times at which the reported state can change without any input. */
+export function membershipStatusChangeTimes({ world, state }: MembershipContextWithoutActions): Ms[] {
   const { nodeTimeoutMs } = world.cluster.timing;
   return [state.coordinatorHeardAt + nodeTimeoutMs, state.lease.end, state.quorumMissedAt + nodeTimeoutMs];
 }
 
-export function account(context: Moment): MembershipStatus | null {
+export function buildMembershipStatus(context: MembershipContextWithoutActions): MembershipStatus | null {
   const { state, now } = context;
   if (state.kind === 'off') return null;
-  const { post, record, arbiter } = state;
-  const end = leaseEndOf(context);
-  const waiting = waitingFor(context);
+  const { election, record, arbiter } = state;
+  const end = currentLeaseEnd(context);
+  const waiting = describeQuorumWait(context);
   return {
-    coordinator: presentCoordinator(context),
-    role: post.role,
+    coordinator: currentCoordinator(context),
+    role: election.role,
     term: record.term,
     quorum: hasQuorum(context),
     ...(waiting !== undefined && { waiting }),
-    version: showVersion(versionOf(record)),
+    version: formatStateVersion(clusterStateVersionInRecord(record)),
     committed: committedText(state),
-    voters: namesOf(record.document?.voters.next ?? []),
-    ...(record.document?.voters.previous !== undefined && { previousVoters: namesOf(record.document.voters.previous) }),
+    voters: voterNames(record.document?.voters.next ?? []),
+    ...(record.document?.voters.previous !== undefined && {
+      previousVoters: voterNames(record.document.voters.previous),
+    }),
     hasVote: state.kind === 'solo' || (record.document !== null && isVoter(record.document.voters, selfVoter(context))),
-    fences: fencesOf(context),
+    fences: fenceStatuses(context),
     leaseLeftMs: end === null ? null : end - now,
     ...(arbiter !== null && {
       arbiter: {
@@ -285,7 +318,7 @@ export function account(context: Moment): MembershipStatus | null {
   };
 }
 
-function committedText({ post, lease }: MembershipState): string | null {
-  const version = post.role === 'coordinator' ? post.committed : lease.committed;
-  return version.term < 0 ? null : showVersion(version);
+function committedText({ election, lease }: MembershipState): string | null {
+  const version = election.role === 'coordinator' ? election.committed : lease.committed;
+  return version.term < 0 ? null : formatStateVersion(version);
 }

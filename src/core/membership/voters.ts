@@ -1,93 +1,112 @@
 /**
- * Who votes (rules V1 to V4). Only the coordinator changes the voters, in one step of joint consensus:
+ * Determines the set of voters (rules V1 to V4). Only the coordinator changes it, in one step of joint consensus:
  *
  *   {a b c d} ──d is lost, 0.8 s──▶ next {a b c}, previous {a b c d} ──committed by both──▶ {a b c}
  *
- * A lost disk, or an arbiter that was made anew, is another voter of the same name (V4): the old one goes, the new one comes.
+ * A node that has lost its disk, or an arbiter that was recreated, is a different voter with the same name (rule V4).
+ * The old voter is removed and the new one is added.
  */
-import { record } from '../journal.js';
-import { computedOnce } from '../computed-once.js';
+import { recordDecision } from '../journal.js';
+import { memoizeByObject } from '../computed-once.js';
 import type { Ms } from '../input.js';
-import type { World } from '../world.js';
-import { putForward } from './commit.js';
-import { ARBITER, compareVersions, type Document, type Voter } from './document.js';
-import { changeableDocument } from './proposal.js';
-import { isQuorum, namesOf } from './quorum.js';
-import { selfVoter, voterKey, type Coordinatorship, type MembershipState, type Context, type Moment } from './state.js';
+import type { NodeContext } from '../world.js';
+import { appendClusterState } from './commit.js';
+import { ARBITER_VOTER_NAME, compareVersions, type ClusterState, type Voter } from './cluster-state.js';
+import { clusterStateIfChangeable } from './proposal.js';
+import { isQuorum, voterNames } from './quorum.js';
+import {
+  selfVoter,
+  voterKey,
+  type CoordinatorState,
+  type MembershipState,
+  type MembershipContext,
+  type MembershipContextWithoutActions,
+} from './state.js';
 
-/** V2: so long the wanted voters must have been the same. */
+/** Rule V2: the desired voters must have been stable for this long before they are applied. */
 const SETTLED_MS = 800;
-/** V2: a coordinator is to have heard everybody: so much older than nodeTimeout it is before it changes the voters. */
+/**
+ * Rule V2: a coordinator changes the voters only after it has been in office for `nodeTimeout` plus this time, so that
+ * every live node has replied.
+ */
 const BEYOND_TIMEOUT_MS = 300;
-/** Without an arbiter fewer are no gain: of two voters both are needed. */
-const LEAST = 3;
+/** The minimum number of voters without an arbiter. Fewer bring no benefit, because with two voters both are needed. */
+const MIN_VOTERS = 3;
 
-/** The arbiter last. */
+/** Orders voters by name, with the arbiter last. */
 function byName(a: Voter, b: Voter): number {
-  if (a.name === ARBITER || b.name === ARBITER) return a.name === ARBITER ? 1 : -1;
+  if (a.name === ARBITER_VOTER_NAME || b.name === ARBITER_VOTER_NAME) return a.name === ARBITER_VOTER_NAME ? 1 : -1;
   return a.name < b.name ? -1 : 1;
 }
 
-/** Nodes that may vote: of the cluster file, and not removed by an operator. */
-function entitled({ cluster }: World, { orders }: Pick<Document, 'orders'>): string[] {
+/** Returns the nodes that may vote, which are the configured nodes that no operator has removed. */
+function eligibleNodeNames({ cluster }: NodeContext, { orders }: Pick<ClusterState, 'orders'>): string[] {
   return cluster.nodes.map(({ name }) => name).filter((name) => !orders.removedNodes.includes(name));
 }
 
-/** Nodes that answer this coordinator, with the storage ids that they report. */
-function answering(context: Moment, post: Coordinatorship): Voter[] {
+/** Returns the nodes that reply to this coordinator, with the storage IDs that they report. */
+function answering(context: MembershipContextWithoutActions, election: CoordinatorState): Voter[] {
   const { world, state, now } = context;
   const { nodeTimeoutMs } = world.cluster.timing;
   const voters = [selfVoter(context)];
-  for (const name in post.answered) {
-    const { at, storageId } = post.answered[name]!;
+  for (const name in election.answered) {
+    const { at, storageId } = election.answered[name]!;
     if (now - at < nodeTimeoutMs && state.peers[name]?.health !== 'left') voters.push({ name, storageId });
   }
   return voters;
 }
 
-/** The arbiter as a voter: as this coordinator has seen it, else as the document has it, else as it was last seen; null: never. */
+/**
+ * Returns the arbiter's identity as a voter, or null if it is unknown. It is taken from this coordinator's own reading,
+ * or else from the cluster state, or else from the last reading before its election.
+ */
 function knownArbiter(
   { arbiter }: MembershipState,
-  { since }: Coordinatorship,
+  { since }: CoordinatorState,
   present: readonly Voter[],
 ): Voter | null {
-  const listed = present.find(({ name }) => name === ARBITER) ?? null;
+  const listed = present.find(({ name }) => name === ARBITER_VOTER_NAME) ?? null;
   if (arbiter === null || arbiter.storageId === null) return listed;
-  const seen = { name: ARBITER, storageId: arbiter.storageId };
+  const seen = { name: ARBITER_VOTER_NAME, storageId: arbiter.storageId };
   return arbiter.answeredAt >= since ? seen : (listed ?? seen);
 }
 
-/** V1: who should vote, by who answers now. Null: the voters stay as they are. */
-export function wantedVoters(context: Moment, post: Coordinatorship): Voter[] | null {
+/**
+ * Rule V1: returns the voters that the cluster should have, based on which nodes reply now. Returns null if the voters
+ * should stay as they are.
+ */
+export function desiredVoters(context: MembershipContextWithoutActions, election: CoordinatorState): Voter[] | null {
   const { world, state } = context;
   const { document } = state.record;
   const { quorum } = world.cluster;
   if (document === null) return null;
   const present = document.voters.next;
-  const names = entitled(world, document);
-  const wanted = answering(context, post).filter(({ name }) => names.includes(name));
-  // One at most, and always the same, so that the wanted voters do not change while nothing else does.
-  const lost = present.filter(({ name }) => names.includes(name) && !namesOf(wanted).includes(name)).sort(byName);
+  const names = eligibleNodeNames(world, document);
+  const wanted = answering(context, election).filter(({ name }) => names.includes(name));
+  // At most one lost voter is kept, and sorting makes it always the same one, so that the desired voters are stable
+  // while nothing else changes.
+  const lost = present.filter(({ name }) => names.includes(name) && !voterNames(wanted).includes(name)).sort(byName);
   if (wanted.length === 0) return null;
-  // One whose vote has to go takes it along, however few are left: kept, it would be missed as soon as that node stops.
-  const few = present.every(({ name }) => name === ARBITER || names.includes(name)) ? null : [...wanted];
+  // A node that was removed from the cluster loses its vote however few voters remain, because that vote would be
+  // missing as soon as the node stops.
+  const few = present.every(({ name }) => name === ARBITER_VOTER_NAME || names.includes(name)) ? null : [...wanted];
   const isEven = (): boolean => wanted.length % 2 === 0;
   if (typeof quorum === 'object' && quorum.arbiter !== undefined) {
     if (!isEven() && quorum.onArbiterLoss === 'surrender') wanted.push(...lost.slice(0, 1));
     if (!isEven()) return wanted;
-    const arbiter = knownArbiter(state, post, present);
+    const arbiter = knownArbiter(state, election, present);
     return arbiter === null ? few : [...wanted, arbiter];
   }
   if (isEven() && wanted.length < names.length) wanted.push(...lost.slice(0, 1));
-  return wanted.length < Math.min(LEAST, names.length) ? few : wanted;
+  return wanted.length < Math.min(MIN_VOTERS, names.length) ? few : wanted;
 }
 
 function keysOf(voters: readonly Voter[]): string {
   return voters.map(voterKey).sort().join(' ');
 }
 
-/** Those of a document are mostly the wanted ones, too. */
-const keysOfListed = computedOnce(keysOf);
+/** Caches the key of a cluster state's voters, which are usually also the desired ones. */
+const keysOfListed = memoizeByObject(keysOf);
 
 function areSame(some: readonly Voter[], others: readonly Voter[]): boolean {
   const isAmongOthers = ({ name, storageId }: Voter): boolean =>
@@ -95,100 +114,122 @@ function areSame(some: readonly Voter[], others: readonly Voter[]): boolean {
   return some.length === others.length && some.every(isAmongOthers);
 }
 
-/** V2: once a heartbeat. */
-export function reviewVoters(context: Context, post: Coordinatorship): void {
+/** Rule V2: starts a voter change if one is due. It is called once per heartbeat interval. */
+export function startVoterChangeIfDue(context: MembershipContext, election: CoordinatorState): void {
   const { world, state, now } = context;
   const { document } = state.record;
   if (state.kind !== 'voting' || document === null || document.voters.previous !== undefined) return;
   const { next } = document.voters;
-  if (mayYield(context, post, next)) return;
-  const wanted = wantedVoters(context, post) ?? next;
+  if (shouldKeepVoters(context, election, next)) return;
+  const wanted = desiredVoters(context, election) ?? next;
   const key = areSame(wanted, next) ? keysOfListed(next) : keysOf(wanted);
-  if (key !== post.wanted) {
-    post.wanted = key;
-    post.wantedSince = now;
+  if (key !== election.wanted) {
+    election.wanted = key;
+    election.wantedSince = now;
   }
   const isDue =
-    key !== keysOfListed(next) && now >= changeAt(world, post) && !wanted.some(({ name }) => isSuspect(state, name));
-  if (!isDue || changeableDocument(context) === null || !haveDocument(world, post, next, wanted)) return;
+    key !== keysOfListed(next) &&
+    now >= changeAt(world, election) &&
+    !wanted.some(({ name }) => isSuspect(state, name));
+  if (!isDue || clusterStateIfChangeable(context) === null || !haveStoredCommittedState(world, election, next, wanted))
+    return;
   const voters = { next: [...wanted].sort(byName), previous: next };
-  post.why = reasons(context, post, document, wanted);
-  decide(context, post.why, voters);
-  putForward(context, post, { ...document, voters }, 'voters-differ');
+  election.why = voterChangeReasons(context, election, document, wanted);
+  recordVoterDecisions(context, election.why, voters);
+  appendClusterState(context, election, { ...document, voters }, 'voters-differ');
 }
 
 /**
- * A8: who can serve nobody, and has its majority by the arbiter alone, takes the vote from nobody: the lost ones may be well, and
- * one of them is to be elected.
+ * Rule A8: a coordinator that cannot reach clients and needs the arbiter for its quorum must not remove voters. They
+ * may be healthy, and one of them should be elected instead.
  */
-function mayYield(context: Moment, post: Coordinatorship, next: readonly Voter[]): boolean {
+function shouldKeepVoters(
+  context: MembershipContextWithoutActions,
+  election: CoordinatorState,
+  next: readonly Voter[],
+): boolean {
   const { state } = context;
   if (state.arbiter?.reach !== 'none') return false;
-  const there = answering(context, post).map(voterKey);
+  const there = answering(context, election).map(voterKey);
   return !isQuorum({ next: [...next] }, (voter) => there.includes(voter));
 }
 
-/** One that may be dying is no ground to stand on: within nodeTimeout it is heard again, or wanted no more. */
+/**
+ * Returns whether the node is suspected of having failed. A change of voters must not rely on such a node, which within
+ * `nodeTimeout` either recovers or is declared lost.
+ */
 function isSuspect({ peers }: MembershipState, name: string): boolean {
   return peers[name]?.health === 'suspect';
 }
 
-function changeAt(world: World, { since, wantedSince }: Coordinatorship): Ms {
+function changeAt(world: NodeContext, { since, wantedSince }: CoordinatorState): Ms {
   return Math.max(wantedSince + SETTLED_MS, since + world.cluster.timing.nodeTimeoutMs + BEYOND_TIMEOUT_MS);
 }
 
-/** Has every node that is to become a voter stored what is committed? One that cannot store would only hold up the others. */
-function haveDocument(
-  world: World,
-  { answered, committed }: Coordinatorship,
+/**
+ * Returns whether every node that is to become a voter has stored the committed cluster state. A node that cannot store
+ * would only hold up the others.
+ */
+function haveStoredCommittedState(
+  world: NodeContext,
+  { answered, committed }: CoordinatorState,
   present: readonly Voter[],
   wanted: readonly Voter[],
 ): boolean {
   const known = present.map(voterKey);
   return wanted.every((voter) => {
-    if (voter.name === ARBITER || voter.name === world.self.name || known.includes(voterKey(voter))) return true;
+    if (voter.name === ARBITER_VOTER_NAME || voter.name === world.self.name || known.includes(voterKey(voter)))
+      return true;
     const answer = answered[voter.name];
     return answer !== undefined && compareVersions(answer.version, committed) >= 0;
   });
 }
 
-/** V3: both majorities have the joint document, so the new voters go on alone; no matter who put it forward. */
-export function finishVoters(context: Context, post: Coordinatorship): void {
+/**
+ * Rule V3: ends a voter change once both majorities have stored the joint cluster state, whichever coordinator began
+ * it.
+ */
+export function finishVoterChange(context: MembershipContext, election: CoordinatorState): void {
   const { state } = context;
   const { document } = state.record;
-  if (document?.voters.previous === undefined || changeableDocument(context) === null) return;
-  putForward(context, post, { ...document, voters: { next: document.voters.next } }, 'voters-joint');
+  if (document?.voters.previous === undefined || clusterStateIfChangeable(context) === null) return;
+  appendClusterState(context, election, { ...document, voters: { next: document.voters.next } }, 'voters-joint');
 }
 
-/** Name → why its vote comes or goes. */
-function reasons(
-  { world, state }: Moment,
-  { answered }: Coordinatorship,
-  { voters: { next }, orders }: Document,
+/** Returns the reason why each voter is added or removed, by name. */
+function voterChangeReasons(
+  { world, state }: MembershipContextWithoutActions,
+  { answered }: CoordinatorState,
+  { voters: { next }, orders }: ClusterState,
   wanted: readonly Voter[],
 ): Record<string, string> {
   const why: Record<string, string> = {};
   for (const voter of wanted) {
     if (next.some((it) => voterKey(it) === voterKey(voter))) continue;
-    if (namesOf(next).includes(voter.name)) why[voter.name] = 'has other storage than before';
-    else why[voter.name] = voter.name === ARBITER ? 'makes the number odd' : 'answers';
+    if (voterNames(next).includes(voter.name)) why[voter.name] = 'has lost its saved state';
+    else why[voter.name] = voter.name === ARBITER_VOTER_NAME ? 'is needed as a tie-breaker' : 'is online';
   }
   for (const { name } of next) {
-    if (namesOf(wanted).includes(name)) continue;
-    if (name === ARBITER) why[name] = 'the number is odd without it';
+    if (voterNames(wanted).includes(name)) continue;
+    if (name === ARBITER_VOTER_NAME)
+      why[name] = 'is not needed as a tie-breaker, because the number of voting nodes is odd';
     else if (orders.removedNodes.includes(name)) why[name] = 'was removed';
-    else if (!entitled(world, { orders }).includes(name)) why[name] = 'is not in the cluster file';
-    else if (state.peers[name]?.health === 'left') why[name] = 'has left';
-    else why[name] = answered[name] === undefined ? 'was not heard' : 'is silent';
+    else if (!eligibleNodeNames(world, { orders }).includes(name)) why[name] = 'is not in the configuration file';
+    else if (state.peers[name]?.health === 'left') why[name] = 'was stopped';
+    else why[name] = answered[name] === undefined ? 'has not been seen' : 'is offline';
   }
   return why;
 }
 
-/** For `why`. */
-function decide(context: Context, why: Record<string, string>, { next, previous }: Required<Document['voters']>): void {
+/** Records the voter changes for `baton why`. */
+function recordVoterDecisions(
+  context: MembershipContext,
+  why: Record<string, string>,
+  { next, previous }: Required<ClusterState['voters']>,
+): void {
   for (const [name, cause] of Object.entries(why)) {
-    const text = namesOf(next).includes(name) ? 'gets a vote' : 'has no vote any more';
-    const evidence = { voters: namesOf(next), before: namesOf(previous) };
-    record(context, name === ARBITER ? 'arbiter' : name, text, cause, evidence);
+    const text = voterNames(next).includes(name) ? 'becomes a voter' : 'is no longer a voter';
+    const evidence = { voters: voterNames(next), before: voterNames(previous) };
+    recordDecision(context, name === ARBITER_VOTER_NAME ? 'arbiter' : name, text, `it ${cause}`, evidence);
   }
 }

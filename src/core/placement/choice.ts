@@ -1,39 +1,40 @@
-/** The best node for a package, by its policy and by what is tied to it. */
-import type { Package } from '../config/cluster.js';
-import type { Orders } from '../membership/document.js';
-import { hindrance, placedOn, type Placements } from './candidate.js';
-import { companions, groupHindrance, groupOf } from './group.js';
-import type { Picture } from './state.js';
+/** Chooses the best node for a package, according to its failover policy and its dependencies. */
+import type { Package } from '../../config/cluster.js';
+import type { OperatorOverrides } from '../membership/cluster-state.js';
+import { whyPackageCannotRunOnNode, packageNamesPlacedOn, type Placements } from './eligibility.js';
+import { countGroupMembersOn, whyGroupCannotRunOnNode, dependencyGroup } from './group.js';
+import type { NodeSnapshot, ClusterSnapshot } from './state.js';
 
-/** The best of these nodes, and why the others are not it. */
-export function choose(
-  picture: Picture,
-  orders: Orders,
+/** Returns the best of these nodes, and the reasons why the ineligible ones were rejected. */
+export function chooseBestNode(
+  snapshot: ClusterSnapshot,
+  orders: OperatorOverrides,
   placements: Placements,
   candidate: Package,
   nodes: readonly string[],
   byOperator = false,
 ): { node: string | null; why: string[] } {
   const why: string[] = [];
-  const fit: string[] = [];
+  const eligible: string[] = [];
   for (const node of nodes) {
-    const hindered = hindrance(picture, orders, placements, candidate, node, byOperator);
-    if (hindered === null) fit.push(node);
-    else why.push(hindered);
+    const blocker = whyPackageCannotRunOnNode(snapshot, orders, placements, candidate, node, byOperator);
+    if (blocker === null) eligible.push(node);
+    else why.push(blocker);
   }
   const orderings: ((node: string) => number)[] = [];
-  // What depends on others has no choice: it is where they are.
-  if (candidate.dependsOn.length === 0 && groupOf(picture.packages, candidate).length > 1)
+  // Prefer a node on which the packages that depend on this one can run too. This applies only to a package without
+  // dependencies of its own, because any other must run where its dependencies do.
+  if (candidate.dependsOn.length === 0 && dependencyGroup(snapshot.packages, candidate).length > 1)
     orderings.push(
-      (node) => (groupHindrance(picture, orders, placements, candidate, node) === null ? 0 : 1),
-      (node) => -companions(picture, placements, candidate, node),
+      (node) => (whyGroupCannotRunOnNode(snapshot, orders, placements, candidate, node) === null ? 0 : 1),
+      (node) => -countGroupMembersOn(snapshot, placements, candidate, node),
     );
   if (candidate.failover === 'min-package-node')
-    orderings.push((node) => placedOn(placements, node).filter((name) => name !== candidate.name).length);
-  return { node: best(fit, orderings), why };
+    orderings.push((node) => packageNamesPlacedOn(placements, node).filter((name) => name !== candidate.name).length);
+  return { node: best(eligible, orderings), why };
 }
 
-/** The first ordering counts most; of equals it is the first in the package's list. */
+/** Returns the best node. Earlier orderings take precedence, and a tie goes to the first node in the package's list. */
 function best(nodes: readonly string[], orderings: readonly ((node: string) => number)[]): string | null {
   const ranked = nodes.map((node) => ({ node, ranks: orderings.map((rank) => rank(node)) }));
   const compare = (a: number[], b: number[]): number => {
@@ -41,4 +42,56 @@ function best(nodes: readonly string[], orderings: readonly ((node: string) => n
     return at === -1 ? 0 : a[at]! - b[at]!;
   };
   return ranked.sort((a, b) => compare(a.ranks, b.ranks))[0]?.node ?? null;
+}
+
+/**
+ * Yields the cluster snapshot as it is, and then with the requirements for a node relaxed step by step. A package goes
+ * to the best node of the first snapshot that has an eligible one.
+ */
+export function* progressivelyRelaxedSnapshots(snapshot: ClusterSnapshot): Generator<ClusterSnapshot> {
+  yield snapshot;
+  yield snapshotIgnoringNodeBans(snapshot);
+  yield snapshotWithRelaxedEligibility(snapshot);
+}
+
+/**
+ * Works like `chooseBestNode`, but accepts a node that is unhealthy, or on which the package failed before, if the
+ * package would otherwise stay down.
+ */
+export function chooseAnyUsableNode(
+  snapshot: ClusterSnapshot,
+  orders: OperatorOverrides,
+  placements: Placements,
+  candidate: Package,
+  nodes: readonly string[],
+): ReturnType<typeof chooseBestNode> {
+  let choice: ReturnType<typeof chooseBestNode> = { node: null, why: [] };
+  for (const view of progressivelyRelaxedSnapshots(snapshot)) {
+    choice = chooseBestNode(view, orders, placements, candidate, nodes);
+    if (choice.node !== null) break;
+  }
+  return choice;
+}
+
+/**
+ * Returns the snapshot as if no package had ever failed on any node. Avoiding a node after a failure there (a ban) is
+ * only a preference, and never keeps a package down.
+ */
+export function snapshotIgnoringNodeBans(
+  snapshot: ClusterSnapshot,
+  assumed: Partial<NodeSnapshot> = {},
+): ClusterSnapshot {
+  const nodes = Object.entries(snapshot.nodes).map(([name, node]): [string, NodeSnapshot] => [
+    name,
+    { ...node, isPardoned: true, ...assumed },
+  ]);
+  return { ...snapshot, nodes: Object.fromEntries(nodes), memory: { ...snapshot.memory, failed: {} } };
+}
+
+/**
+ * Returns the cluster snapshot as if no package had ever failed on any node, and every node kept its lease and passed
+ * the optional health checks.
+ */
+export function snapshotWithRelaxedEligibility(snapshot: ClusterSnapshot): ClusterSnapshot {
+  return snapshotIgnoringNodeBans(snapshot, { keepsLease: true, isBehind: false, isLastResort: true });
 }

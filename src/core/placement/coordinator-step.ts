@@ -1,37 +1,49 @@
-/** The coordinator's step: what should be, compared with the document, and at most one change proposed. */
-import { journal, record } from '../journal.js';
+/**
+ * Implements the coordinator's placement step, which compares the desired placements with the cluster state and
+ * proposes at most one change.
+ */
+import { logEvent, recordDecision } from '../journal.js';
 import * as health from '../health/monitor.js';
-import { showVersion, type Orders } from '../membership/document.js';
+import { formatStateVersion, type OperatorOverrides } from '../membership/cluster-state.js';
 import * as membership from '../membership/member.js';
-import type { Placements } from './candidate.js';
-import { withFailedDisabled } from './failed-programs.js';
-import { withLocksAged } from './locks.js';
-import { gather, type Holding } from './picture.js';
-import { withoutStale } from './order.js';
-import { decide, type Decided } from './placement.js';
-import type { Picture, Context } from './state.js';
-import { followTasks, planTasks, postpone } from './task.js';
-import { countsAsMove, type Verdict } from './verdict.js';
-import { holdBack } from './warning.js';
+import type { Placements } from './eligibility.js';
+import { withUpdatedFailoverCounts } from './damping.js';
+import { withFailedPackagesDisabled } from './failed-programs.js';
+import { withLockTimeRemainingUpdated } from './locks.js';
+import { buildClusterSnapshot, type ConditionDurationTracker } from './snapshot.js';
+import { withoutStalePackageNodePins } from './request-planning.js';
+import { decidePlacements, type PlacementDecision } from './placement.js';
+import type { ClusterSnapshot, PlacementStageContext } from './state.js';
+import { answerFinishedOperatorTasks, planNewOperatorTasks, resetTasksForReplanning } from './task.js';
+import { countsTowardPackageMoveLimit, type PlacementVerdict } from './verdict.js';
+import { holdMovesForListeners } from './warning.js';
+import { explainPlacementCause } from './wording.js';
 
-/** Null: the document cannot be changed now. */
-export function steer(context: Context, holding: Holding): { picture: Picture; decided: Decided } | null {
-  const document = membership.changeable(context.world, context.membership, context.now);
+/** Runs the coordinator's placement step. Returns null if the cluster state cannot be changed now. */
+export function coordinatePlacements(
+  context: PlacementStageContext,
+  timers: ConditionDurationTracker,
+): { picture: ClusterSnapshot; decided: PlacementDecision } | null {
+  const document = membership.changeableClusterState(context.world, context.membership, context.now);
   if (document === null) return null;
-  const picture = gather(context, document, holding);
-  forgetFailures(context, picture);
-  followTasks(context, picture);
-  const beginning = planTasks(context, picture);
-  const wished = decide(picture, beginning.orders);
-  const held = holdBack(context, picture, wished, holding);
-  const decided = held.size === 0 ? wished : decide(picture, beginning.orders, held);
-  const placed = { ...unwished(context, picture), ...decided.change };
-  const wanted = withoutStale(withFailedDisabled(picture, withLocksAged(picture, beginning.orders)), placed);
+  const snapshot = buildClusterSnapshot(context, document, timers);
+  forgetFailures(context, snapshot);
+  answerFinishedOperatorTasks(context, snapshot);
+  const beginning = planNewOperatorTasks(context, snapshot);
+  const desired = decidePlacements(snapshot, beginning.orders);
+  const held = holdMovesForListeners(context, snapshot, desired, timers);
+  const decided = held.size === 0 ? desired : decidePlacements(snapshot, beginning.orders, held);
+  const placed = { ...placementsWithoutRequest(context, snapshot), ...decided.change };
+  const counted = withUpdatedFailoverCounts(snapshot, beginning.orders, decided.verdicts, decided.change);
+  const wanted = withoutStalePackageNodePins(
+    withFailedPackagesDisabled(snapshot, withLockTimeRemainingUpdated(snapshot, counted)),
+    placed,
+  );
   const orders = sameOrders(wanted, document.orders) ? null : wanted;
   if (orders === null && Object.keys(decided.change).length === 0) {
     for (const task of beginning.tasks) task.begun = true;
-    if (beginning.tasks.length > 0) followTasks(context, picture);
-    return { picture, decided };
+    if (beginning.tasks.length > 0) answerFinishedOperatorTasks(context, snapshot);
+    return { picture: snapshot, decided };
   }
   const causes = Object.keys(decided.change).map((name) => decided.verdicts[name]!.cause);
   const cause = causes[0] ?? 'operator';
@@ -42,43 +54,61 @@ export function steer(context: Context, holding: Holding): { picture: Picture; d
     }),
   );
   const change = { ...(orders === null ? {} : { orders }), placements: decided.change, reasons };
-  const version = membership.propose(context.world, context.membership, context.now, change, cause, context.out);
-  if (version === null) postpone(context, beginning);
+  const version = membership.proposeStateChange(
+    context.world,
+    context.membership,
+    context.now,
+    change,
+    cause,
+    context.out,
+  );
+  if (version === null) resetTasksForReplanning(context, beginning);
   else {
     for (const task of beginning.tasks) task.begun = true;
-    book(context, picture, decided, showVersion(version));
+    recordProposal(context, snapshot, decided, formatStateVersion(version));
   }
-  return { picture, decided };
+  return { picture: snapshot, decided };
 }
 
-/** A move that waits for listeners may be given up before any placement has changed. Its target must not outlive it. */
-function unwished({ state }: Context, { document }: Picture): Placements {
+/**
+ * Returns the placements of the packages that no operator has asked to move. A move that waits for subscribed programs
+ * to get ready may be abandoned before any placement has changed, and its target must not stay recorded.
+ */
+function placementsWithoutRequest({ state }: PlacementStageContext, { document }: ClusterSnapshot): Placements {
   if (state.listeners === undefined) return {};
-  return Object.fromEntries(Object.entries(document.placements).filter(([name]) => !(name in state.wishes)));
+  return Object.fromEntries(Object.entries(document.placements).filter(([name]) => !(name in state.requestedNodes)));
 }
 
-/** A node that comes back may start what it did not start before, and what runs there did start. */
-function forgetFailures({ state }: Context, { nodes }: Picture): void {
-  for (const place of Object.keys(state.failed)) {
-    const [name = '', node = ''] = place.split('@');
+/**
+ * Discards the record that a package failed to start on a node if that node has gone, because the start may succeed
+ * when it returns, or if the package now runs there.
+ */
+function forgetFailures({ state }: PlacementStageContext, { nodes }: ClusterSnapshot): void {
+  for (const key of Object.keys(state.failed)) {
+    const [name = '', node = ''] = key.split('@');
     const { health, jobs } = nodes[node] ?? {};
-    if (health === 'left' || health === 'lost' || jobs?.[name]?.state === 'running') delete state.failed[place];
+    if (health === 'left' || health === 'lost' || jobs?.[name]?.state === 'running') delete state.failed[key];
   }
 }
 
-function sameOrders(a: Orders, b: Orders): boolean {
+function sameOrders(a: OperatorOverrides, b: OperatorOverrides): boolean {
   return a === b || JSON.stringify(a) === JSON.stringify(b);
 }
 
-/** Journal, reasons and counts of what was proposed. */
-function book(context: Context, picture: Picture, { verdicts, change }: Decided, version: string): void {
+/** Logs the proposed changes, records their reasons and updates the move counts. */
+function recordProposal(
+  context: PlacementStageContext,
+  snapshot: ClusterSnapshot,
+  { verdicts, change }: PlacementDecision,
+  version: string,
+): void {
   for (const [name, next] of Object.entries(change)) {
     const verdict = verdicts[name]!;
-    const before = picture.document.placements[name] ?? null;
-    if (next.state === 'run') bookRun(context, name, before?.node ?? null, next, verdict, version);
+    const before = snapshot.document.placements[name] ?? null;
+    if (next.state === 'run') recordStart(context, name, before?.node ?? null, next, verdict, version);
     else {
       const evidence = { version, why: verdict.why };
-      journal(context, {
+      logEvent(context, {
         event: 'placed',
         package: name,
         from: `${next.node ?? 'nowhere'}`,
@@ -86,51 +116,52 @@ function book(context: Context, picture: Picture, { verdicts, change }: Decided,
         cause: verdict.cause,
         evidence,
       });
-      record(context, name, haltText(name, next.node, verdict), verdict.cause, evidence);
+      recordDecision(context, name, haltText(name, next.node, verdict), verdict.cause, evidence);
     }
     if (verdict.cause === 'not-started' && before?.node != null) {
-      const { movesWindowMs } = picture.packages.find((one) => one.name === name)!;
+      const { movesWindowMs } = snapshot.packages.find((one) => one.name === name)!;
       context.state.failed[`${name}@${before.node}`] = context.now + movesWindowMs;
     }
   }
 }
 
-function haltText(name: string, node: string | null, verdict: Verdict): string {
-  const next = verdict.to === 'node' ? `, to go on to ${verdict.node}` : '';
-  return `${name} is halted on ${node ?? 'no node'}${next}: ${verdict.why.join('; ')}`;
+function haltText(name: string, node: string | null, verdict: PlacementVerdict): string {
+  const next = verdict.to === 'node' ? ` in order to move to ${verdict.node}` : '';
+  return `${name} is being stopped${node === null ? '' : ` on ${node}`}${next}: ${verdict.why.join('; ')}`;
 }
 
-function bookRun(
-  context: Context,
+function recordStart(
+  context: PlacementStageContext,
   name: string,
   from: string | null,
   next: Placements[string],
-  verdict: Verdict,
+  verdict: PlacementVerdict,
   version: string,
 ): void {
   const { state, now } = context;
   const to = next.node!;
-  const evidence = { version, why: verdict.why, nodes: nodesSeen(context) };
+  const evidence = { version, why: verdict.why, nodes: peerHealthByNode(context) };
   const origin = from === null ? {} : { from };
-  journal(context, { event: 'placed', package: name, ...origin, to, cause: verdict.cause, evidence });
-  const way = from === null || from === to ? `on ${to}` : `on ${to}, before on ${from}`;
-  record(
+  logEvent(context, { event: 'placed', package: name, ...origin, to, cause: verdict.cause, evidence });
+  const description = from === null || from === to ? `is assigned to ${to}` : `moves from ${from} to ${to}`;
+  recordDecision(
     context,
     name,
-    `${name} is placed ${way}: ${verdict.why.join('; ') || verdict.cause}`,
+    `${name} ${description}: ${verdict.why.join('; ') || explainPlacementCause(verdict.cause)}`,
     verdict.cause,
     evidence,
   );
-  // Who puts it somewhere has seen to it that it may stay.
+  // Reset the move count when an operator places the package, because the operator has presumably made sure that it can
+  // stay.
   if (verdict.cause === 'operator') delete state.moves[name];
-  if (from !== to && countsAsMove(verdict.cause)) {
+  if (from !== to && countsTowardPackageMoveLimit(verdict.cause)) {
     const { movesWindowMs } = context.world.cluster.packages.find((one) => one.name === name)!;
     const before = (state.moves[name] ?? []).filter((at) => now - at < movesWindowMs);
     state.moves[name] = [...before, now];
   }
 }
 
-function nodesSeen({ world, health: seen }: Context): Record<string, string> {
+function peerHealthByNode({ world, health: healthState }: PlacementStageContext): Record<string, string> {
   const others = world.cluster.nodes.filter(({ name }) => name !== world.self.name);
-  return Object.fromEntries(others.map(({ name }) => [name, health.peer(seen, name).health]));
+  return Object.fromEntries(others.map(({ name }) => [name, health.peerInfo(healthState, name).health]));
 }

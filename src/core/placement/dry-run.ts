@@ -1,61 +1,80 @@
-/** The steps of a request, in their order. The coordinator says which packages go where; the node that was asked spells that out. */
-import type { Cluster, Package } from '../config/cluster.js';
-import type { Orders } from '../membership/document.js';
+/**
+ * Lists the steps of a request in order. The coordinator determines which packages go where, and the node that received
+ * the request expands that into steps.
+ */
+import type { Cluster, Package } from '../../config/cluster.js';
+import type { OperatorOverrides } from '../membership/cluster-state.js';
 import type { OperatorAnswer } from '../request.js';
-import { isWarmOn } from './candidate.js';
-import { inOrder } from './group.js';
-import { decide } from './placement.js';
+import { shouldRunWarmStandbyOnNode } from './eligibility.js';
+import { inDependencyOrder } from './group.js';
+import { decidePlacements } from './placement.js';
 import { isProgram } from './programs.js';
-import type { Picture, Plan } from './state.js';
+import type { ClusterSnapshot, RequestPlan } from './state.js';
 
-/** Package → on which nodes it is halted and started, and on which its warm programs are. */
-type Ways = Record<string, Record<PlannedStep['does'], { moving: string[]; warm: string[] }>>;
+/**
+ * For each package, the nodes on which it is stopped and started, and the same for its warm programs, which also run on
+ * standby nodes.
+ */
+type PlannedMoves = Record<string, Record<PlannedStep['does'], { moving: string[]; warm: string[] }>>;
 
 export interface PlannedStep {
   node: string;
   package: string;
   does: 'start' | 'halt';
-  /** A floating address, or the name of a program. */
+  /** The floating address, or the name of the program, that the step acts on. */
   resource: string;
 }
 
-/** Absent: no package with programs is among them, and the plan's text says all. */
-export function waysOf(picture: Picture, { orders, targets }: Plan): { ways?: Ways } {
-  const { verdicts } = decide(picture, orders);
+/**
+ * Returns the nodes on which a plan stops and starts each package. The result's `ways` is absent if no affected package
+ * has programs, because the plan's text is then sufficient.
+ */
+export function packageStopsAndStartsInPlan(
+  snapshot: ClusterSnapshot,
+  { orders, targets }: RequestPlan,
+): { ways?: PlannedMoves } {
+  const { verdicts } = decidePlacements(snapshot, orders);
   const ends: Record<string, string | null> = {};
-  const ways: Ways = {};
-  for (const one of inOrder(picture.packages)) {
+  const ways: PlannedMoves = {};
+  for (const one of inDependencyOrder(snapshot.packages)) {
     const { name, dependsOn, nodes } = one;
-    const placement = picture.document.placements[name];
+    const placement = snapshot.document.placements[name];
     const from = placement?.state === 'run' ? placement.node : null;
     const verdict = verdicts[name]!;
-    // It rests until what it depends on has arrived, and follows then.
+    // A dependent package stays stopped until its dependencies have moved, and then follows them.
     const follows =
       verdict.cause === 'depends-on' ? nodes.find((node) => dependsOn.every((it) => ends[it] === node)) : null;
     const decided = verdict.to === 'node' ? verdict.node : verdict.to === 'rest' ? (follows ?? null) : from;
     const to = (ends[name] = targets[name]?.to ?? decided);
     const moving = (node: string | null): string[] => (to === from || node === null ? [] : [node]);
-    const warm = (under: Orders, notUnder: Orders): string[] =>
-      warmOrder(one).length === 0 ? [] : nodes.filter((it) => isWarmOn(under, one, it) && !isWarmOn(notUnder, one, it));
-    const halt = { moving: moving(from), warm: warm(picture.document.orders, orders) };
-    const start = { moving: moving(to), warm: warm(orders, picture.document.orders) };
+    const warm = (under: OperatorOverrides, notUnder: OperatorOverrides): string[] =>
+      warmOrder(one).length === 0
+        ? []
+        : nodes.filter(
+            (it) => shouldRunWarmStandbyOnNode(under, one, it) && !shouldRunWarmStandbyOnNode(notUnder, one, it),
+          );
+    const halt = { moving: moving(from), warm: warm(snapshot.document.orders, orders) };
+    const start = { moving: moving(to), warm: warm(orders, snapshot.document.orders) };
     if (to !== from || halt.warm.length + start.warm.length > 0) ways[name] = { halt, start };
   }
-  return picture.packages.some(({ name, resources }) => name in ways && resources.some(isProgram)) ? { ways } : {};
+  return snapshot.packages.some(({ name, resources }) => name in ways && resources.some(isProgram)) ? { ways } : {};
 }
 
-export function withSteps({ packages }: Cluster, answer: OperatorAnswer): OperatorAnswer {
-  const { ways, ...data } = ((answer.ok && answer.data) || {}) as { ways?: Ways };
+export function addDryRunStepsToAnswer({ packages }: Cluster, answer: OperatorAnswer): OperatorAnswer {
+  const { ways, ...data } = ((answer.ok && answer.data) || {}) as { ways?: PlannedMoves };
   if (!ways) return answer;
   const each = (does: PlannedStep['does']): PlannedStep[] =>
-    inOrder(packages).flatMap((one) => {
+    inDependencyOrder(packages).flatMap((one) => {
       const { warm = [], moving = [] } = ways[one.name]?.[does] ?? {};
       const on = (nodes: string[], resources: string[]): PlannedStep[] =>
         nodes.flatMap((node) => resources.map((resource) => ({ node, package: one.name, does, resource })));
       return [...on(warm, warmOrder(one)), ...on(moving, startOrder(one))];
     });
   const steps = [...each('halt').reverse(), ...each('start')];
-  const lines = steps.map((step, i) => `  ${i + 1}. on ${step.node}: ${step.does} ${step.resource} of ${step.package}`);
+  const lines = steps.map(
+    ({ node, does, resource, package: name }, i) =>
+      `  ${i + 1}. on ${node}: ${does === 'halt' ? 'stop' : 'start'} ${resource} of ${name}`,
+  );
   return { ok: true, text: [answer.text, ...lines].join('\n'), data: { ...data, steps } };
 }
 

@@ -1,63 +1,77 @@
-/** What follows for the cluster when a node says that the programs of a package have failed there (rule R6). */
-import { compareVersions, showVersion, type Orders } from '../membership/document.js';
-import { uncleanText } from '../membership/exclusive.js';
-import type { Job } from '../world.js';
-import type { Picture } from './state.js';
+/** Determines what the cluster does when a node reports that a package's programs have failed there (rule R6). */
+import { compareVersions, formatStateVersion, type OperatorOverrides } from '../membership/cluster-state.js';
+import { incompletePackageStopText } from '../membership/exclusive.js';
+import type { LocalPackageState } from '../world.js';
+import type { ClusterSnapshot } from './state.js';
 
-type Known = Pick<Picture, 'document' | 'nodes'>;
+type Known = Pick<ClusterSnapshot, 'document' | 'nodes'>;
 
-/** What the node says of the present placement. A failure of an earlier one does not count: the package was put there anew. */
-export function failureWherePlaced({ document, nodes }: Known, name: string): Job['failure'] {
+/**
+ * Returns the failure that the package's node reports for the current placement. A failure in an earlier epoch does not
+ * count, because the package has been placed again since.
+ */
+export function failureInCurrentPlacement({ document, nodes }: Known, name: string): LocalPackageState['failure'] {
   const placement = document.placements[name];
   const job = nodes[placement?.node ?? '']?.jobs[name];
   if (job?.failure === undefined || job.epoch === null) return undefined;
   return compareVersions(job.epoch, placement!.epoch) === 0 ? job.failure : undefined;
 }
 
-/** Did a program end with exit code 1, and the package is not yet both disabled and halted for that? */
-export function mustBeDisabled(picture: Known, name: string): boolean {
-  if (failureWherePlaced(picture, name) !== 'everywhere') return false;
-  const { placements, orders } = picture.document;
+/** Returns whether a program exited with code 1 and the package has not yet been both disabled and stopped for that. */
+export function mustDisableFailedPackage(snapshot: Known, name: string): boolean {
+  if (failureInCurrentPlacement(snapshot, name) !== 'everywhere') return false;
+  const { placements, orders } = snapshot.document;
   const { state, epoch } = placements[name]!;
-  return state === 'run' || orders.packages[name]?.failedIn !== showVersion(epoch);
+  return state === 'run' || orders.packages[name]?.failedIn !== formatStateVersion(epoch);
 }
 
-/** The epoch is noted, so that an operator can enable the package while its node still tells of the failure. */
-export function withFailedDisabled(picture: Picture, orders: Orders): Orders {
-  const failed = picture.packages.filter(({ name }) => mustBeDisabled(picture, name));
+/**
+ * Returns the operator overrides with the failed packages disabled. The version of the failed placement is recorded, so
+ * that an operator can enable a package while its node still reports that failure.
+ */
+export function withFailedPackagesDisabled(snapshot: ClusterSnapshot, orders: OperatorOverrides): OperatorOverrides {
+  const failed = snapshot.packages.filter(({ name }) => mustDisableFailedPackage(snapshot, name));
   if (failed.length === 0) return orders;
   const packages = { ...orders.packages };
   for (const { name } of failed) {
-    const failedIn = showVersion(picture.document.placements[name]!.epoch);
+    const failedIn = formatStateVersion(snapshot.document.placements[name]!.epoch);
     packages[name] = { ...packages[name], enabled: false, failedIn };
   }
   return { ...orders, packages };
 }
 
-export function isBarred({ nodes }: Pick<Picture, 'nodes'>, name: string, node: string): boolean {
+export function isBannedOnNode({ nodes }: Pick<ClusterSnapshot, 'nodes'>, name: string, node: string): boolean {
   return nodes[node]?.jobs[name]?.failure === 'here';
 }
 
-export function barredText(name: string, node: string): string {
+export function bannedNodeText(name: string, node: string): string {
   return `a program of ${name} has failed on ${node}`;
 }
 
-export function disabledText({ document }: Known, name: string): string {
-  return `a program of ${name} ended with exit code 1 on ${document.placements[name]!.node!}, so it is disabled; when that is mended: baton package enable ${name}`;
+export function disabledPackageText({ document }: Known, name: string): string {
+  return `a program of ${name} exited with code 1 on ${document.placements[name]!.node!}, so baton disabled the package. Fix the program, then run: baton package enable ${name}`;
 }
 
-/** By the document, which outlives the daemon that told of the failure. */
+/**
+ * Returns whether the package was disabled because a program failed. It uses the cluster state, which outlives the
+ * daemon that reported the failure.
+ */
 export function isDisabledByFailure(
   { document: { orders, placements } }: Pick<Known, 'document'>,
   name: string,
 ): boolean {
   const { enabled, failedIn } = orders.packages[name] ?? {};
-  return enabled === false && placements[name] !== undefined && failedIn === showVersion(placements[name].epoch);
+  return enabled === false && placements[name] !== undefined && failedIn === formatStateVersion(placements[name].epoch);
 }
 
-/** In words; null: its node is not heard, or does not say so. */
-export function uncleanWherePlaced({ document, nodes }: Known, name: string): string | null {
+/**
+ * Describes a package that did not stop completely on its node. Returns null if that node is unreachable or reports no
+ * such problem.
+ */
+export function describeIncompletePackageStop({ document, nodes }: Known, name: string): string | null {
   const node = document.placements[name]?.node ?? '';
   const { health, jobs } = nodes[node] ?? {};
-  return (health === 'alive' || health === 'suspect') && jobs![name]?.isUnclean ? uncleanText(name, node) : null;
+  return (health === 'alive' || health === 'suspect') && jobs![name]?.isUnclean
+    ? incompletePackageStopText(name, node)
+    : null;
 }

@@ -1,152 +1,192 @@
 /**
- * Programs that want to be warned before a package moves (`whenMoved` of the client). Each node tells the others whether it has such
- * listeners, hands the coordinator's warnings to them, and answers when they are ready. `warning.ts` is the coordinator's side.
+ * Serves the programs that want to be warned before a package moves (`whenMoved` in the client). Each node tells the
+ * others whether it has such listeners, passes the coordinator's warnings to them, and replies when they are ready. The
+ * coordinator's side is in `warning.ts`.
  *
- * Any of these words may be lost. So each is repeated while it holds, and forgotten when it stops coming.
+ * Any of these messages may be lost, so each is repeated while it applies and expires when it stops arriving.
  */
-import { PART } from '../frame/part.js';
-import { decodeWarning, encodeWarning, type WarningWord } from '../frame/warning.js';
-import { speak } from '../health/monitor.js';
+import { PART_KIND } from '../wire/part.js';
+import { decodeMoveWarning, encodeMoveWarning, type MoveWarningMessage } from '../wire/move-warning.js';
+import { sendToPeer } from '../health/monitor.js';
 import { NEVER } from '../health/state.js';
 import type { Input, Ms } from '../input.js';
-import { drop, type Context, type Listeners, type Listening, type Warned } from './state.js';
+import {
+  countDroppedInput,
+  type PlacementStageContext,
+  type MoveListenersState,
+  type NodeMoveListeners,
+  type ReceivedMoveWarning,
+} from './state.js';
 
-const SAY_EACH_MS: Ms = 1000;
-/** `listening` counts until so many repeats of it are missing. */
-const SAYINGS_MISSED = 3;
-/** A warning outlasts an election, after which the next coordinator gives it anew. */
+const REPEAT_INTERVAL_MS: Ms = 1000;
+/** A node's `listening` message stays valid until this many repeats of it have been missed. */
+const MISSED_REPEATS_MAX = 3;
+/**
+ * How long a warning stays valid, in multiples of `nodeTimeout`. It outlasts an election, after which the next
+ * coordinator repeats it.
+ */
 const WARNED_TIMEOUTS = 2;
 
-export function takeListeners(context: Context, input: Input): void {
+export function handleMoveListenerInput(context: PlacementStageContext, input: Input): void {
   const { world, state, now } = context;
   for (const { node, incarnation, parts } of world.heard) {
-    for (const { kind, bytes } of parts) if (kind === PART.warning) takePart(context, node, bytes);
+    for (const { kind, bytes } of parts) if (kind === PART_KIND.warning) handlePart(context, node, bytes);
     if (state.listeners === undefined || state.listeners.runs[node] === incarnation) continue;
-    // A daemon that has just started may coordinate in a moment, and knows of no listener.
+    // Tell a newly started peer daemon immediately which local programs want a warning before a move, because it knows
+    // of none and may become coordinator at any moment.
     state.listeners.runs[node] = incarnation;
-    say(context, node, listeningWords(context));
+    sendMoveWarningMessages(context, node, listeningMessages(context));
   }
   if (input.kind === 'listeners-changed') {
     listenersOf(context).own = input.packages;
-    sayListening(context);
+    announceListeners(context);
   } else if (input.kind === 'listeners-ready') {
-    takeReady(context, input.warning, input.lateMs);
+    handleListenersReady(context, input.warning, input.lateMs);
   } else if (input.kind === 'woke' && state.listeners !== undefined) {
-    if (now >= state.listeners.sayAt) sayListening(context);
+    if (now >= state.listeners.sayAt) announceListeners(context);
     forgetWarnings(context);
   }
 }
 
-/** Node → its listeners of that package. */
-export function listeningTo({ state, now }: Context, name: string): [string, Listening][] {
+/**
+ * Returns the nodes that have listeners (programs that want a warning before a move) for the package, each with the
+ * state of those listeners.
+ */
+export function nodesWithMoveListeners(
+  { state, now }: PlacementStageContext,
+  name: string,
+): [string, NodeMoveListeners][] {
   return Object.entries(state.listeners?.of[name] ?? {}).filter(([, { until }]) => now < until);
 }
 
-/** The longest time for which any listener may hold a move back; 0: there is none. */
-export function longestWaitMs(context: Context): Ms {
-  const all = context.world.cluster.packages.flatMap(({ name }) => listeningTo(context, name));
+/**
+ * Returns the longest time for which any program that wants a warning before a move may delay that move, or 0 if there
+ * is no such program.
+ */
+export function maxMoveDelayByListenersMs(context: PlacementStageContext): Ms {
+  const all = context.world.cluster.packages.flatMap(({ name }) => nodesWithMoveListeners(context, name));
   return Math.max(0, ...all.map(([, { withinMs }]) => withinMs));
 }
 
-/** To any node, also to this one. */
-export function say(context: Context, node: string, words: readonly WarningWord[]): void {
+/** Sends the messages to a node, which may be this node itself. */
+export function sendMoveWarningMessages(
+  context: PlacementStageContext,
+  node: string,
+  messages: readonly MoveWarningMessage[],
+): void {
   const { world, health, now, out } = context;
-  if (node === world.self.name) for (const word of words) hear(context, node, word);
-  else if (words.length > 0) speak(world, health, now, node, words.map(encodeWarning), out);
+  if (node === world.self.name) for (const message of messages) handleMessage(context, node, message);
+  else if (messages.length > 0) sendToPeer(world, health, now, node, messages.map(encodeMoveWarning), out);
 }
 
-function listenersOf({ state, now }: Context): Listeners {
+function listenersOf({ state, now }: PlacementStageContext): MoveListenersState {
   return (state.listeners ??= { own: {}, sayAt: now, runs: {}, of: {}, warned: {}, warnings: 0 });
 }
 
-function listeningWords(context: Context): WarningWord[] {
+function listeningMessages(context: PlacementStageContext): MoveWarningMessage[] {
   const { own } = listenersOf(context);
   return context.world.cluster.packages
     .filter(({ name }) => Object.hasOwn(own, name))
     .map(({ name }) => ({ is: 'listening', package: name, withinMs: own[name]! }));
 }
 
-function sayListening(context: Context): void {
-  listenersOf(context).sayAt = context.now + SAY_EACH_MS;
-  const words = listeningWords(context);
-  for (const { name } of context.world.cluster.nodes) say(context, name, words);
+function announceListeners(context: PlacementStageContext): void {
+  listenersOf(context).sayAt = context.now + REPEAT_INTERVAL_MS;
+  const messages = listeningMessages(context);
+  for (const { name } of context.world.cluster.nodes) sendMoveWarningMessages(context, name, messages);
 }
 
-function takePart(context: Context, node: string, bytes: Uint8Array): void {
+function handlePart(context: PlacementStageContext, node: string, bytes: Uint8Array): void {
   const { world } = context;
-  const word = decodeWarning(bytes);
-  if (word !== null && world.cluster.packages.some(({ name }) => name === word.package)) hear(context, node, word);
-  else drop(context, 'warning-damaged');
+  const message = decodeMoveWarning(bytes);
+  if (message !== null && world.cluster.packages.some(({ name }) => name === message.package))
+    handleMessage(context, node, message);
+  else countDroppedInput(context, 'warning-damaged');
 }
 
-function hear(context: Context, node: string, word: WarningWord): void {
+function handleMessage(context: PlacementStageContext, node: string, message: MoveWarningMessage): void {
   const { world, state, now } = context;
   const { of, warned } = listenersOf(context);
-  const nodes = (of[word.package] ??= {});
-  switch (word.is) {
+  const nodes = (of[message.package] ??= {});
+  switch (message.is) {
     case 'listening': {
-      const until = now + SAYINGS_MISSED * (SAY_EACH_MS + world.cluster.timing.heartbeatMs);
-      nodes[node] = { ...nodes[node], withinMs: word.withinMs, until };
+      const until = now + MISSED_REPEATS_MAX * (REPEAT_INTERVAL_MS + world.cluster.timing.heartbeatMs);
+      nodes[node] = { ...nodes[node], withinMs: message.withinMs, until };
       return;
     }
     case 'warning':
-      return hearWarning(context, node, word);
+      return handleWarning(context, node, message);
     case 'ready':
-      if (nodes[node] !== undefined) nodes[node].ready = { id: word.id, lateMs: word.lateMs };
-      // The move is looked at anew.
+      if (nodes[node] !== undefined) nodes[node].ready = { id: message.id, lateMs: message.lateMs };
+      // Force a new evaluation, so that the waiting move can proceed.
       state.rest = null;
       state.lookedAt = NEVER;
       return;
     case 'over': {
-      const known = warned[word.package];
-      if (known?.id === word.id) end(context, word.package, known, word.done, word.to);
+      const known = warned[message.package];
+      if (known?.id === message.id) endWarning(context, message.package, known, message.done, message.to);
       return;
     }
   }
 }
 
-function hearWarning(context: Context, by: string, word: WarningWord & { is: 'warning' }): void {
+function handleWarning(
+  context: PlacementStageContext,
+  by: string,
+  message: MoveWarningMessage & { is: 'warning' },
+): void {
   const { now, out } = context;
-  const { package: name, id, order, from, to } = word;
+  const { package: name, id, order, from, to } = message;
   const listeners = listenersOf(context);
   const known = listeners.warned[name];
-  const way = `${order} ${from} ${to}`;
-  // The next coordinator warns of the same move again. The listeners get their time only once.
-  if (known !== undefined && (known.id === id || (known.way === way && !known.isOver))) {
+  const moveKey = `${order} ${from} ${to}`;
+  // Recognize a repeated warning. A new coordinator warns of the same move again, but the warned programs get their
+  // time to prepare only once.
+  if (known !== undefined && (known.id === id || (known.way === moveKey && !known.isOver))) {
     Object.assign(known, { by, id, heardAt: now });
-    return answer(context, name, known);
+    return sendReady(context, name, known);
   }
   const warning = ++listeners.warnings;
-  listeners.warned[name] = { by, id, way, warning, heardAt: now, ready: null, isOver: false };
+  listeners.warned[name] = { by, id, way: moveKey, warning, heardAt: now, ready: null, isOver: false };
   out.push({ kind: 'tell-listeners', package: name, news: { is: 'warning', warning, order, from, to } });
-  // After the new one, so that no listener takes the move to be over in between.
-  if (known !== undefined) end(context, name, known, false, null);
+  // End the old move warning after announcing the new one, so that no subscribed program considers the move finished in
+  // between.
+  if (known !== undefined) endWarning(context, name, known, false, null);
 }
 
-function takeReady(context: Context, warning: number, lateMs: Ms | null): void {
+function handleListenersReady(context: PlacementStageContext, warning: number, lateMs: Ms | null): void {
   for (const [name, warned] of Object.entries(listenersOf(context).warned)) {
     if (warned.warning !== warning) continue;
     warned.ready = { lateMs };
-    answer(context, name, warned);
+    sendReady(context, name, warned);
   }
 }
 
-function answer(context: Context, name: string, { by, id, ready, isOver }: Warned): void {
-  if (ready !== null && !isOver) say(context, by, [{ is: 'ready', package: name, id, ...ready }]);
+function sendReady(context: PlacementStageContext, name: string, { by, id, ready, isOver }: ReceivedMoveWarning): void {
+  if (ready !== null && !isOver) sendMoveWarningMessages(context, by, [{ is: 'ready', package: name, id, ...ready }]);
 }
 
-function end({ out }: Context, name: string, warned: Warned, done: boolean, to: string | null): void {
+function endWarning(
+  { out }: PlacementStageContext,
+  name: string,
+  warned: ReceivedMoveWarning,
+  done: boolean,
+  to: string | null,
+): void {
   if (warned.isOver) return;
   warned.isOver = true;
   out.push({ kind: 'tell-listeners', package: name, news: { is: 'over', warning: warned.warning, done, to } });
 }
 
-/** One that is over is kept as long, so that a copy of it from a slower path is not taken for a new one. */
-function forgetWarnings(context: Context): void {
+/**
+ * Discards expired warnings. A finished warning is kept just as long, so that a duplicate from a slower path is not
+ * mistaken for a new one.
+ */
+function forgetWarnings(context: PlacementStageContext): void {
   const { warned } = listenersOf(context);
   for (const [name, one] of Object.entries(warned)) {
     if (context.now - one.heardAt < WARNED_TIMEOUTS * context.world.cluster.timing.nodeTimeoutMs) continue;
-    end(context, name, one, false, null);
+    endWarning(context, name, one, false, null);
     delete warned[name];
   }
 }

@@ -1,54 +1,67 @@
 /**
- * Who should run what: placement by the coordinator, operators' requests, departure. The only file of this stage that
- * others call.
+ * The entry point of the placement stage, which decides which node runs which package. It covers placement by the
+ * coordinator, operator requests and a node's orderly stop.
  *
- *   operator-asked ─▶ asked ──errand──▶ task ─▶ order ─┐
- *                                                      ▼
- *   health, membership ─▶ picture ─▶ candidate ─▶ placement ─▶ steering ──one change──▶ membership
- *                                        └▶ report (status, alarms)  └▶ warning ◀──▶ listeners, on every node
+ *   operator-asked ─▶ pending request ──forward──▶ task ─▶ plan ────┐
+ *                                                                   ▼
+ *   health, membership ─▶ snapshot ─▶ eligibility ─▶ placement ─▶ coordinator ──one change──▶ membership
+ *                                            └▶ report (status, alarms)  └▶ warning ◀──▶ listeners, on every node
  */
 import type { Action } from '../action.js';
-import { keepOnly } from '../gone.js';
+import { retainEntries } from '../removed-names.js';
 import type { HealthState } from '../health/state.js';
-import { FAR, NEVER } from '../health/state.js';
-import { tellsOfNics, type Input, type Ms } from '../input.js';
+import { FAR_FUTURE, NEVER } from '../health/state.js';
+import { isNicTrafficInput, type Input, type Ms } from '../input.js';
 import * as membership from '../membership/member.js';
 import type { MembershipState } from '../membership/member.js';
-import type { Alarm, Decision, NodeStatus, PackageStatus } from '../status.js';
-import type { World } from '../world.js';
-import { ask, askedDeadline, clusterRequestOf, isCoordinator, pursue, takeErrands } from './asked.js';
-import { depart, leave } from './departure.js';
-import { takeEquipment } from './equipment.js';
-import { takeListeners } from './listeners.js';
-import { locksStatus, withLocksAged } from './locks.js';
-import { gather, type Holding } from './picture.js';
-import { decide } from './placement.js';
-import { observe, packageStatus, reviewAlarms, rolesOf } from './report.js';
-import type { PackagesState, Context } from './state.js';
-import { isAsLooked, isIdle, restFrom, rests } from './rest.js';
-import { steer } from './steering.js';
-import { dropTasks, expireTasks } from './task.js';
-import { followWarnings } from './warning.js';
+import type { Alarm, DecisionExplanation, NodeStatus, PackageStatus } from '../status.js';
+import type { NodeContext } from '../world.js';
+import {
+  acceptClusterRequest,
+  pendingRequestsDeadline,
+  asClusterRequest,
+  isCoordinator,
+  advancePendingRequests,
+  handleForwardedRequests,
+} from './request-forwarding.js';
+import { trackFailoverCounts } from './damping.js';
+import { finishNodeStopAfterHandovers, beginGracefulNodeStop } from './departure.js';
+import { exchangePackagePrerequisites } from './prerequisites.js';
+import { handleMoveListenerInput } from './listeners.js';
+import { lockStatuses, withLockTimeRemainingUpdated } from './locks.js';
+import { buildClusterSnapshot, type ConditionDurationTracker } from './snapshot.js';
+import { decidePlacements } from './placement.js';
+import { trackPackageChanges, buildPackageStatuses, updatePackageAlarms, nodeRoles } from './report.js';
+import type { PackagesState, PlacementStageContext } from './state.js';
+import {
+  arePlacementInputsUnchanged,
+  hasNoPendingWork,
+  capturePlacementInputs,
+  mayCoordinatorSkipPlacement,
+} from './skip-evaluation.js';
+import { coordinatePlacements } from './coordinator-step.js';
+import { dropUnansweredTasks, expireTasks } from './task.js';
+import { repeatOrEndMoveWarnings } from './warning.js';
 
 export type { PackagesState } from './state.js';
 
-export interface PackagesReport {
+export interface PackageStageStatus {
   packages: PackageStatus[];
   roles: NodeStatus['roles'];
   halted: string[];
   ordered?: Pick<NodeStatus, 'locks' | 'maintenance'>;
   alarms: Alarm[];
-  decisions: Decision[];
+  decisions: DecisionExplanation[];
   dropped: Record<string, number>;
 }
 
-export function start(_world: World, now: Ms): PackagesState {
+export function initialState(_world: NodeContext, now: Ms): PackagesState {
   return {
     startedAt: now,
     dropped: {},
     asked: [],
     tasks: {},
-    wishes: {},
+    requestedNodes: {},
     moves: {},
     failed: {},
     since: {},
@@ -58,116 +71,132 @@ export function start(_world: World, now: Ms): PackagesState {
     decisions: [],
     lookedAt: NEVER,
     rest: null,
-    dueAt: FAR,
+    dueAt: FAR_FUTURE,
   };
 }
 
-/** `world` has another cluster file. Requests that are under way were judged by the one before, and are judged anew. */
-export function followFile(world: World, state: PackagesState): void {
+/**
+ * Switches this stage to the new configuration in `world`. Unfinished requests were planned under the old one, so they
+ * are planned again.
+ */
+export function applyConfig(world: NodeContext, state: PackagesState): void {
   const packages = world.cluster.packages.map(({ name }) => name);
   const nodes = world.cluster.nodes.map(({ name }) => name);
-  const ofEquipment = state.equipment?.of ?? {};
+  const prerequisiteReports = state.prerequisites?.of ?? {};
   const ofListeners = [state.listeners?.of ?? {}, state.warnings ?? {}];
-  for (const byPackage of [state.wishes, state.moves, state.seen, ofEquipment, ...ofListeners])
-    keepOnly<unknown>(byPackage, (name) => packages.includes(name));
-  keepOnly(state.wishes, (_, node) => nodes.includes(node));
-  keepOnly(state.failed, (key) => packages.includes(key.split('@')[0]!) && nodes.includes(key.split('@')[1]!));
-  keepOnly(state.tasks, (_, { answer }) => answer !== null);
+  for (const byPackage of [
+    state.requestedNodes,
+    state.moves,
+    state.failovers ?? {},
+    state.seen,
+    prerequisiteReports,
+    ...ofListeners,
+  ])
+    retainEntries<unknown>(byPackage, (name) => packages.includes(name));
+  retainEntries(state.requestedNodes, (_, node) => nodes.includes(node));
+  retainEntries(state.failed, (key) => packages.includes(key.split('@')[0]!) && nodes.includes(key.split('@')[1]!));
+  retainEntries(state.tasks, (_, { answer }) => answer !== null);
   if (state.leaving) state.leaving.packages = state.leaving.packages.filter((name) => packages.includes(name));
   state.rest = null;
   state.lookedAt = NEVER;
 }
 
-/** `looked`: did the membership look at that input? */
-export function take(
-  world: World,
+/** Handles one input. `membershipEvaluated` is whether the membership stage processed this input. */
+export function handleInput(
+  world: NodeContext,
   state: PackagesState,
   now: Ms,
   health: HealthState,
-  met: MembershipState,
+  membershipState: MembershipState,
   input: Input,
   out: Action[],
-  looked: boolean,
+  membershipEvaluated: boolean,
 ): void {
-  // These tell of NICs; what follows from them for packages is told by the next beat.
-  if (tellsOfNics(input)) return;
-  const context: Context = { world, state, now, health, membership: met, out };
+  // Skip inputs that only report traffic on a NIC, because their effect on packages is picked up with the next
+  // heartbeat.
+  if (isNicTrafficInput(input)) return;
+  const context: PlacementStageContext = { world, state, now, health, membership: membershipState, out };
   if (input.kind === 'operator-asked') {
-    const request = clusterRequestOf(input.request);
-    if (request !== null) ask(context, input.id, request);
+    const request = asClusterRequest(input.request);
+    if (request !== null) acceptClusterRequest(context, input.id, request);
   } else if (input.kind === 'stop-asked') {
-    if (input.how === 'stop') leave(context);
+    if (input.how === 'stop') beginGracefulNodeStop(context);
   }
-  takeListeners(context, input);
+  handleMoveListenerInput(context, input);
   if (world.cluster.packages.length === 0) return;
-  takeEquipment(context, input);
-  if (rests(context, looked)) return;
-  takeErrands(context);
-  if (mayRest(context, input)) return;
+  exchangePackagePrerequisites(context, input);
+  if (mayCoordinatorSkipPlacement(context, membershipEvaluated)) return;
+  handleForwardedRequests(context);
+  if (maySkipAsFollower(context, input)) return;
   state.lookedAt = now;
-  const document = membership.document(met);
-  const holding: Holding = { since: {}, dueAt: FAR };
-  const wasIdle = isIdle(state);
-  look(context, holding);
+  const document = membership.clusterState(membershipState);
+  const timers: ConditionDurationTracker = { since: {}, dueAt: FAR_FUTURE };
+  const wasIdle = hasNoPendingWork(state);
+  evaluate(context, timers);
   expireTasks(context);
-  pursue(context);
-  depart(context);
+  advancePendingRequests(context);
+  finishNodeStopAfterHandovers(context);
   const { heartbeatMs } = world.cluster.timing;
   const isWarning = Object.keys(state.warnings ?? {}).length > 0;
   const isBusy =
     isWarning || state.leaving?.mayGo === false || Object.values(state.tasks).some(({ answer }) => answer === null);
-  state.dueAt = Math.min(askedDeadline(context), holding.dueAt, isBusy ? now + heartbeatMs : FAR);
-  // What was just proposed is to be looked at as well, and so is what a request leaves that was just answered.
-  state.rest = wasIdle && membership.document(met) === document ? restFrom(context) : null;
+  state.dueAt = Math.min(pendingRequestsDeadline(context), timers.dueAt, isBusy ? now + heartbeatMs : FAR_FUTURE);
+  // Remember this evaluation's inputs, so that later evaluations can be skipped while they are unchanged. Do not do so
+  // after a proposal or an operator request, because both need another evaluation.
+  state.rest =
+    wasIdle && membership.clusterState(membershipState) === document ? capturePlacementInputs(context) : null;
 }
 
-function mayRest(context: Context, input: Input): boolean {
+function maySkipAsFollower(context: PlacementStageContext, input: Input): boolean {
   const { world, state, now } = context;
-  if (isCoordinator(context) || !isIdle(state) || now >= state.dueAt) return false;
-  // One that was coordinator forgets in time what it has answered.
+  if (isCoordinator(context) || !hasNoPendingWork(state) || now >= state.dueAt) return false;
+  // A former coordinator must keep evaluating until its stored answers to operator requests have expired.
   for (const _ in state.tasks) return false;
   const isRoutine = input.kind === 'woke' || input.kind === 'datagram-received' || input.kind === 'gate-written';
-  return (isRoutine && now - state.lookedAt < world.cluster.timing.heartbeatMs) || isAsLooked(context);
+  return (isRoutine && now - state.lookedAt < world.cluster.timing.heartbeatMs) || arePlacementInputsUnchanged(context);
 }
 
-/** Decides, if this node is coordinator and may; else only looks, so that every node has the alarms. */
-function look(context: Context, holding: Holding): void {
+/** Evaluates the placements. The coordinator acts on the result if it may, and every other node only updates its alarms. */
+function evaluate(context: PlacementStageContext, timers: ConditionDurationTracker): void {
   const { state } = context;
   if (!isCoordinator(context)) {
-    dropTasks(context);
+    dropUnansweredTasks(context);
     if (state.warnings !== undefined) delete state.warnings;
   }
-  const steered = isCoordinator(context) ? steer(context, holding) : null;
-  const document = membership.document(context.membership);
-  // Without a coordinator nothing can start either, however long: it counts anew from the next one on.
-  if (steered === null && (document === null || membership.coordinator(context.membership) === null))
+  trackFailoverCounts(context, membership.clusterState(context.membership)?.orders.packages ?? {});
+  const coordinated = isCoordinator(context) ? coordinatePlacements(context, timers) : null;
+  const document = membership.clusterState(context.membership);
+  // No package can start without a coordinator, so reset the timers that measure how long a problem has lasted. They
+  // start again once there is a coordinator.
+  if (coordinated === null && (document === null || membership.knownCoordinator(context.membership) === null))
     return void (state.since = {});
-  // Under another cluster file nothing can start yet, so nothing is late.
+  // No package can start while the cluster state belongs to another configuration file, so reset the timers that would
+  // report a start as overdue.
   if (document?.digest !== context.world.cluster.digest) return void (state.since = {});
-  const picture = steered?.picture ?? gather(context, document, holding);
-  observe(context, picture);
-  followWarnings(context, picture);
-  // Every node counts the time of locks, for its status and for the day that it coordinates.
-  if (steered === null) withLocksAged(picture, document.orders);
-  reviewAlarms(context, picture, steered?.decided ?? decide(picture, picture.document.orders));
-  state.since = holding.since;
+  const snapshot = coordinated?.picture ?? buildClusterSnapshot(context, document, timers);
+  trackPackageChanges(context, snapshot);
+  repeatOrEndMoveWarnings(context, snapshot);
+  // Every node counts down the locks, for its status output and in case it becomes coordinator.
+  if (coordinated === null) withLockTimeRemainingUpdated(snapshot, document.orders);
+  updatePackageAlarms(context, snapshot, coordinated?.decided ?? decidePlacements(snapshot, snapshot.document.orders));
+  state.since = timers.since;
 }
 
-export function deadline(_world: World, state: PackagesState): Ms {
-  return state.dueAt >= FAR ? Infinity : state.dueAt;
+export function deadline(_world: NodeContext, state: PackagesState): Ms {
+  return state.dueAt >= FAR_FUTURE ? Infinity : state.dueAt;
 }
 
 export function status(
-  world: World,
+  world: NodeContext,
   state: PackagesState,
   now: Ms,
   health: HealthState,
-  met: MembershipState,
-): PackagesReport {
-  const context: Context = { world, state, now, health, membership: met, out: [] };
+  membershipState: MembershipState,
+): PackageStageStatus {
+  const context: PlacementStageContext = { world, state, now, health, membership: membershipState, out: [] };
   const { dropped, decisions } = state;
   const alarms = Object.values(state.alarms);
-  const document = membership.document(met);
+  const document = membership.clusterState(membershipState);
   if (world.cluster.packages.length === 0) {
     const roles = Object.fromEntries(world.cluster.nodes.map(({ name }) => [name, 'idle' as const]));
     return { packages: [], roles, halted: [], alarms, decisions, dropped };
@@ -179,19 +208,19 @@ export function status(
     orders: { clusterHalted: false, haltedNodes: [], removedNodes: [], packages: {} },
     digest: '',
   };
-  const picture = gather(context, document ?? blank, { since: {}, dueAt: FAR });
-  const { orders } = picture.document;
+  const snapshot = buildClusterSnapshot(context, document ?? blank, { since: {}, dueAt: FAR_FUTURE });
+  const { orders } = snapshot.document;
   const names = world.cluster.nodes.map(({ name }) => name);
   const halted = names.filter(
     (name) => orders.clusterHalted || orders.haltedNodes.includes(name) || orders.removedNodes.includes(name),
   );
   const ordered = {
-    ...(orders.locks && { locks: locksStatus(context, orders) }),
+    ...(orders.locks && { locks: lockStatuses(context, orders) }),
     ...(orders.kept && { maintenance: true }),
   };
   return {
-    packages: packageStatus(context, picture),
-    roles: rolesOf(picture),
+    packages: buildPackageStatuses(context, snapshot),
+    roles: nodeRoles(snapshot),
     halted,
     ordered,
     alarms,
@@ -200,7 +229,10 @@ export function status(
   };
 }
 
-/** After `stop-asked`: nothing is held here any more, or nobody can receive it, or it took too long. True where there are no packages. */
-export function mayGo(_world: World, state: PackagesState, _now: Ms): boolean {
+/**
+ * Returns whether the daemon may exit after `stop-asked`: it holds nothing, no node can receive its packages, or the
+ * wait has timed out. It is always true without packages.
+ */
+export function mayDaemonExit(_world: NodeContext, state: PackagesState, _now: Ms): boolean {
   return state.leaving?.mayGo ?? true;
 }

@@ -1,79 +1,83 @@
 /**
- * Where each package should be, decided afresh from what is known at one moment: nothing here remembers a plan, so a
- * target that dies on the way, or another coordinator, changes the outcome and nothing else.
+ * Decides where each package should be, from scratch on each snapshot. No plan is remembered, so a target that dies
+ * during a move, or a new coordinator, merely changes the outcome.
  *
- *   verdict (node | rest | as-is) ──compared with the document──▶ change
+ *   verdict (node | rest | as-is) ──compared with the cluster state──▶ change
  *
- * A move has two changes: `halt` where it is, and, once it is released there, the new node (rules C6, C7). Where it can be prepared it
- * has one, in which the old node is the giver.
+ * A move takes two changes: `halt` on the current node and, once the package is released there, the placement on the
+ * new node (rules C6, C7). A prepared move takes one change, which names the old node as the source.
  */
-import type { PlacementAlarm } from '../cause.js';
-import type { Package } from '../config/cluster.js';
-import type { Orders } from '../membership/document.js';
-import { isFrozen } from '../membership/maintenance.js';
+import type { Package } from '../../config/cluster.js';
+import type { OperatorOverrides } from '../membership/cluster-state.js';
+import { isPlacementFrozen } from '../membership/maintenance.js';
 import {
-  hindrance,
-  inability,
-  isHalted,
-  netsOf,
-  netsWithout,
-  obstruction,
-  occupies,
-  storageHindrance,
+  whyPackageCannotRunOnNode,
+  whyNodeIsUnavailable,
+  isNodeOutOfService,
+  packageNetsDownOrUnknown,
+  conflictWithOtherPackages,
+  packageOccupiesNode,
+  whyStorageBlocksPackageStart,
   type Placements,
-} from './candidate.js';
-import { checkFailure, passesSince } from './checked.js';
-import { choose } from './choice.js';
+} from './eligibility.js';
+import { describeCheckFailure, unmetRequiredCheck } from './check-results.js';
+import { chooseAnyUsableNode } from './choice.js';
 import {
-  barredText,
-  disabledText,
-  failureWherePlaced,
+  bannedNodeText,
+  disabledPackageText,
+  failureInCurrentPlacement,
   isDisabledByFailure,
-  mustBeDisabled,
-  uncleanWherePlaced,
+  mustDisableFailedPackage,
+  describeIncompletePackageStop,
 } from './failed-programs.js';
 import * as group from './group.js';
-import { goHome, goTogether, wayOut } from './better-place.js';
-import { lockText } from './locks.js';
-import { programsMs } from './programs.js';
-import type { Picture } from './state.js';
+import { failBackIfDue, moveIfDependentLacksNetwork, moveIfBlockingOtherPackage } from './voluntary-moves.js';
+import { decidePackageMoveOffNode } from './leaving.js';
+import { describeLock } from './locks.js';
+import { maxMoveDelayFromProgramsMs } from './programs.js';
+import type { ClusterSnapshot } from './state.js';
 import {
-  countsAsMove,
-  goesByItself,
-  isAsked,
-  isSteady,
-  movedTooOften,
-  tooOften,
-  type Case,
-  type Cause,
-  type Verdict,
+  canMoveAutomatically,
+  isOperatorCause,
+  isPackageEnabled,
+  type PackagePlacementInputs,
+  type PlacementVerdictCause,
+  type PlacementVerdict,
 } from './verdict.js';
+import { nodeHealthText } from './wording.js';
 
-export interface Decided {
-  verdicts: Record<string, Verdict>;
-  /** What the next document should say otherwise; empty: nothing. */
+export interface PlacementDecision {
+  verdicts: Record<string, PlacementVerdict>;
+  /** The placements that the next cluster state should change. It is empty if there are none. */
   change: Placements;
 }
 
-/** `orders`: as they are about to be. `held`: packages whose placements must not change yet, whatever their verdicts. */
-export function decide(picture: Picture, orders: Orders, held?: ReadonlySet<string>): Decided {
-  const placements: Placements = { ...picture.document.placements };
-  const verdicts: Record<string, Verdict> = {};
+/**
+ * Decides the placement of every package. `orders` holds the operator commands, including those about to be committed.
+ * The packages in `held` keep their placements for the moment, wherever they ought to be.
+ */
+export function decidePlacements(
+  snapshot: ClusterSnapshot,
+  orders: OperatorOverrides,
+  held?: ReadonlySet<string>,
+): PlacementDecision {
+  const placements: Placements = { ...snapshot.document.placements };
+  const verdicts: Record<string, PlacementVerdict> = {};
   const change: Placements = {};
-  const yields = group.yields(picture, orders);
-  for (const candidate of group.inOrder(picture.packages)) {
+  const yields = group.requiredEvictions(snapshot, orders);
+  for (const candidate of group.inDependencyOrder(snapshot.packages)) {
     const { name } = candidate;
-    const verdict = judge({ picture, orders, placements, candidate, yields }, verdicts);
+    const verdict = decideForPackage({ picture: snapshot, orders, placements, candidate, yields }, verdicts);
     verdicts[name] = verdict;
-    const next = held?.has(name) ? null : nextOf(picture, placements, candidate, verdict);
+    const next = held?.has(name) ? null : nextPlacement(snapshot, placements, candidate, verdict);
     if (next !== null) change[name] = next;
     const now = next ?? placements[name];
     if (now === undefined) continue;
-    const to = isOnItsWay(picture, now, verdict) ? verdict.node : placements[name]?.next;
+    const to = isOnItsWay(snapshot, now, verdict) ? verdict.node : placements[name]?.next;
     placements[name] = to === undefined ? now : { ...now, next: to };
     if (to === undefined) continue;
-    // Room is kept for what depends on it as well, for that follows.
-    for (const { name: other, dependsOn } of picture.packages) {
+    // Also reserve room for the package's dependents, because they will follow it.
+    for (const { name: other, dependsOn } of snapshot.packages) {
       const its = placements[other];
       if (dependsOn.includes(name) && its?.node === now.node) placements[other] = { ...its, next: to };
     }
@@ -81,46 +85,59 @@ export function decide(picture: Picture, orders: Orders, held?: ReadonlySet<stri
   return { verdicts, change };
 }
 
-/** From a node that does not answer the way may be long: nothing is kept free at the other end. */
+/**
+ * Returns whether the package is moving off a live node. A move from an unresponsive node may take long, so no room is
+ * reserved for it.
+ */
 function isOnItsWay(
-  picture: Picture,
+  snapshot: ClusterSnapshot,
   { node }: Placements[string],
-  verdict: Verdict,
-): verdict is Extract<Verdict, { to: 'node' }> {
-  return verdict.to === 'node' && verdict.node !== node && node !== null && picture.nodes[node]?.health === 'alive';
+  verdict: PlacementVerdict,
+): verdict is Extract<PlacementVerdict, { to: 'node' }> {
+  return verdict.to === 'node' && verdict.node !== node && node !== null && snapshot.nodes[node]?.health === 'alive';
 }
 
-function judge(asked: Omit<Case, 'allowed'>, verdicts: Record<string, Verdict>): Verdict {
-  const { picture, orders, placements, candidate } = asked;
+function decideForPackage(
+  input: Omit<PackagePlacementInputs, 'allowed'>,
+  verdicts: Record<string, PlacementVerdict>,
+): PlacementVerdict {
+  const { picture, orders, placements, candidate } = input;
   const { name } = candidate;
-  if (isFrozen(orders)) return { to: 'as-is', cause: 'kept', why: ['the cluster is in maintenance'] };
-  if (orders.clusterHalted) return { to: 'rest', cause: 'cluster-halted', why: ['the cluster is halted'] };
+  if (isPlacementFrozen(orders)) return { to: 'as-is', cause: 'kept', why: ['the cluster is in maintenance mode'] };
+  if (orders.clusterHalted) return { to: 'rest', cause: 'cluster-halted', why: ['an operator stopped the cluster'] };
   if (orders.packages[name]?.halted === true)
-    return { to: 'rest', cause: 'package-halted', why: ['an operator halted it'] };
+    return { to: 'rest', cause: 'package-halted', why: ['an operator stopped the package'] };
   const key = `package ${name}` as const;
-  if (orders.locks?.[key]?.isDown) return { to: 'rest', cause: 'locked', why: [lockText(orders, key)!] };
-  const unclean = uncleanWherePlaced(picture, name);
+  if (orders.locks?.[key]?.isDown) return { to: 'rest', cause: 'locked', why: [describeLock(orders, key)!] };
+  const unclean = describeIncompletePackageStop(picture, name);
   if (unclean !== null) return { to: 'rest', cause: 'unclean', why: [unclean] };
-  if (mustBeDisabled(picture, name)) return { to: 'rest', cause: 'program-failed', why: [disabledText(picture, name)] };
+  if (mustDisableFailedPackage(picture, name))
+    return { to: 'rest', cause: 'program-failed', why: [disabledPackageText(picture, name)] };
   const bound = boundTo(picture, placements, verdicts, candidate);
   if (bound !== null && bound.node === null) return { to: 'rest', cause: 'depends-on', why: [bound.why] };
   const allowed = bound === null ? candidate.nodes : candidate.nodes.filter((node) => node === bound.node);
-  const one: Case = { ...asked, allowed };
-  const wish = picture.memory.wishes[name];
-  if (wish !== undefined && allowed.includes(wish)) {
-    const isThere = placements[name]?.node === wish && !isHalted(orders, wish) && failure(picture, name, wish) === null;
-    if (isThere || hindrance(picture, orders, placements, candidate, wish, true) === null)
-      return { to: 'node', node: wish, cause: 'operator', why: ['an operator wants it there'] };
+  const one: PackagePlacementInputs = { ...input, allowed };
+  const requestedNode = picture.memory.requestedNodes[name];
+  if (requestedNode !== undefined && allowed.includes(requestedNode)) {
+    const isThere =
+      placements[name]?.node === requestedNode &&
+      !isNodeOutOfService(orders, requestedNode) &&
+      whyPackageWillNotRun(picture, name, requestedNode) === null;
+    if (isThere || whyPackageCannotRunOnNode(picture, orders, placements, candidate, requestedNode, true) === null)
+      return { to: 'node', node: requestedNode, cause: 'operator', why: ['an operator requested this node'] };
   }
   const node = placements[name]?.node ?? null;
-  return node === null ? judgeNew(one) : judgePlaced(one, node);
+  return node === null ? decideUnplaced(one) : decidePlaced(one, node);
 }
 
-/** Where what it depends on runs; null: it depends on nothing. */
+/**
+ * Returns the node on which the package's dependencies run, or the reason why there is no such node. Returns null if it
+ * has no dependencies.
+ */
 function boundTo(
-  picture: Picture,
+  snapshot: ClusterSnapshot,
   placements: Placements,
-  verdicts: Record<string, Verdict>,
+  verdicts: Record<string, PlacementVerdict>,
   candidate: Package,
 ): { node: string; why: '' } | { node: null; why: string } | null {
   let node: string | null = null;
@@ -129,126 +146,183 @@ function boundTo(
     const verdict = verdicts[name];
     const goesAway = verdict?.to === 'node' && verdict.node !== placement?.node;
     if (placement?.node == null || placement.state === 'halt' || goesAway || verdict?.to === 'rest')
-      return { node: null, why: `it depends on ${name}, which does not run` };
+      return { node: null, why: `it depends on ${name}, which is not running` };
     if (node !== null && placement.node !== node)
       return { node: null, why: `it depends on ${candidate.dependsOn.join(', ')}, which run on different nodes` };
     node = placement.node;
-    const isHere = occupies(picture, placements, candidate.name, node);
-    if (!isHere && picture.nodes[node]?.jobs[name]?.state !== 'running')
+    const isHere = packageOccupiesNode(snapshot, placements, candidate.name, node);
+    if (!isHere && snapshot.nodes[node]?.jobs[name]?.state !== 'running')
       return { node: null, why: `it depends on ${name}, which has not started on ${node} yet` };
   }
   return node === null ? null : { node, why: '' };
 }
 
-function isEnabled({ orders, candidate }: Case): boolean {
-  return orders.packages[candidate.name]?.enabled ?? candidate.enabled;
-}
-
-function judgeNew(one: Case): Verdict {
+function decideUnplaced(one: PackagePlacementInputs): PlacementVerdict {
   const { picture, orders, placements, candidate, allowed } = one;
-  if (!isEnabled(one)) return { to: 'as-is', cause: 'disabled', why: ['it is disabled'] };
-  const nodes = goesByItself(one) ? allowed : allowed.filter((node) => node === candidate.nodes[0]);
-  const fit = choose(picture, orders, placements, candidate, nodes);
-  const { node, why } = fit.node === null ? choose(undemanding(picture), orders, placements, candidate, nodes) : fit;
+  if (!isPackageEnabled(one)) return { to: 'as-is', cause: 'disabled', why: ['the package is disabled'] };
+  const nodes = canMoveAutomatically(one) ? allowed : allowed.filter((node) => node === candidate.nodes[0]);
+  const { node, why } = chooseAnyUsableNode(picture, orders, placements, candidate, nodes);
   if (node === null) return { to: 'as-is', cause: 'never-placed', why: why.length > 0 ? why : [whyNowhere(one)] };
-  // At power-up the nodes come one after another: the better one has a moment to appear.
+  // At power-up the nodes appear one after another, so wait briefly for a more preferred node.
   const better = nodes.slice(0, nodes.indexOf(node)).filter((it) => isUnknown(picture, candidate, it));
   if (better.length > 0 && !picture.lasts(`unknown ${candidate.name}`, 2 * picture.nodeTimeoutMs))
-    return { to: 'as-is', cause: 'never-placed', why: [`${better.join(', ')} may still appear`] };
+    return {
+      to: 'as-is',
+      cause: 'never-placed',
+      why: [`baton is waiting briefly for a preferred node (${better.join(', ')}) to come online`],
+    };
   return { to: 'node', node, cause: 'first-placement', why };
 }
 
-/** There is no node to be asked. */
-function whyNowhere({ placements, candidate, allowed }: Case): string {
+/** Explains why no node is even a candidate for the package. */
+function whyNowhere({ placements, candidate, allowed }: PackagePlacementInputs): string {
   const { dependsOn, failover, name, nodes } = candidate;
   const [other] = dependsOn;
   const bound = other === undefined ? '' : `${dependsOn.join(', ')} runs on ${placements[other]?.node ?? 'no node'}`;
-  if (allowed.length === 0) return `${bound}, where ${name} may not run`;
-  const only = `its failover is ${failover}: it starts on ${nodes[0]!} by itself, and on no other node`;
+  if (allowed.length === 0) return `${bound}, where ${name} is not allowed to run`;
+  const only = `the package is configured with "failover: ${failover}", so it starts automatically only on ${nodes[0]!}`;
   return other === undefined ? only : `${bound}; ${only}`;
 }
 
-function isUnknown(picture: Picture, candidate: Package, node: string): boolean {
-  return picture.nodes[node]?.health === 'unheard' || netsWithout(picture, candidate, node, null).length > 0;
+function isUnknown(snapshot: ClusterSnapshot, candidate: Package, node: string): boolean {
+  return (
+    snapshot.nodes[node]?.health === 'unheard' || packageNetsDownOrUnknown(snapshot, candidate, node, null).length > 0
+  );
 }
 
-function judgePlaced(one: Case, node: string): Verdict {
+function decidePlaced(one: PackagePlacementInputs, node: string): PlacementVerdict {
   const { picture, orders, placements, candidate, allowed } = one;
   const { name } = candidate;
-  const holder = picture.nodes[node];
-  const stay: Verdict = { to: 'node', node, cause: placements[name]!.state === 'run' ? 'settled' : 'resumed', why: [] };
-  if (holder === undefined || !candidate.nodes.includes(node))
-    return leave(one, node, 'node-removed', [`${node} is not a node of ${name} any more`]);
-  if (orders.removedNodes.includes(node)) return leave(one, node, 'node-removed', [`${node} is removed`]);
-  if (orders.haltedNodes.includes(node)) return leave(one, node, 'node-halted', [`${node} is halted`]);
-  if (!allowed.includes(node)) return leave(one, node, 'follows', [`${candidate.dependsOn.join(', ')} runs elsewhere`]);
-  if (holder.isRestarting && placements[name]!.state === 'run') return { ...stay, why: [`${node} restarts`] };
-  if (holder.leaving) return leave(one, node, 'node-leaving', [`${node} is about to stop`]);
-  if (holder.health === 'left') return leave(one, node, 'node-left', [`${node} has left`]);
-  if (holder.health === 'lost') return leave(one, node, 'node-lost', [`${node} is lost`]);
-  if (holder.health === 'unheard') return leave(one, node, 'node-lost', [`${node} was not heard yet`]);
-  const unable = inability(picture, node);
-  if (unable !== null) return leave(one, node, holder.stores ? 'no-answer' : 'cannot-store', [unable]);
+  const owner = picture.nodes[node];
+  const stay: PlacementVerdict = {
+    to: 'node',
+    node,
+    cause: placements[name]!.state === 'run' ? 'settled' : 'resumed',
+    why: [],
+  };
+  if (owner === undefined || !candidate.nodes.includes(node))
+    return decidePackageMoveOffNode(one, node, 'node-removed', [`${node} is no longer in the node list of ${name}`]);
+  if (orders.removedNodes.includes(node))
+    return decidePackageMoveOffNode(one, node, 'node-removed', [`${node} was removed from the cluster`]);
+  if (orders.haltedNodes.includes(node))
+    return decidePackageMoveOffNode(one, node, 'node-halted', [`an operator took ${node} out of service`]);
+  if (!allowed.includes(node))
+    return decidePackageMoveOffNode(one, node, 'follows', [
+      `it depends on ${candidate.dependsOn.join(', ')}, which runs on another node`,
+    ]);
+  if (owner.isRestarting && placements[name]!.state === 'run')
+    return { ...stay, why: [`batond on ${node} is restarting`] };
+  if (owner.leaving) return leaveOrStop(one, node, 'node-leaving', [`batond on ${node} is stopping`]);
+  if (owner.health === 'left') return decidePackageMoveOffNode(one, node, 'node-left', [nodeHealthText(node, 'left')]);
+  if (owner.health === 'lost') return decidePackageMoveOffNode(one, node, 'node-lost', [nodeHealthText(node, 'lost')]);
+  if (owner.health === 'unheard')
+    return decidePackageMoveOffNode(one, node, 'node-lost', [nodeHealthText(node, 'unheard')]);
+  const unable = whyNodeIsUnavailable(picture, node);
+  if (unable !== null) return leaveOrStop(one, node, owner.stores ? 'no-answer' : 'cannot-store', [unable]);
   const unprepared = unpreparedText(picture, name, node);
-  if (unprepared !== null) return leave(one, node, 'no-answer', [unprepared]);
-  if (failureWherePlaced(picture, name) === 'here') return leave(one, node, 'program-failed', [barredText(name, node)]);
-  if (!isEnabled(one) && isDisabledByFailure(picture, name))
-    return { to: 'rest', cause: 'disabled', why: [disabledText(picture, name)] };
-  if (didNotStart(picture, name, node)) return leave(one, node, 'not-started', [`it did not start on ${node}`]);
-  const down = netsWithout(picture, candidate, node, false);
+  if (unprepared !== null) return decidePackageMoveOffNode(one, node, 'no-answer', [unprepared]);
+  if (failureInCurrentPlacement(picture, name) === 'here')
+    return decidePackageMoveOffNode(one, node, 'program-failed', [bannedNodeText(name, node)]);
+  if (!isPackageEnabled(one) && isDisabledByFailure(picture, name))
+    return { to: 'rest', cause: 'disabled', why: [disabledPackageText(picture, name)] };
+  // A node starts a package only once it passes the required checks, so a package that waits for them has not failed to start.
+  const unmet = unmetRequiredCheck(picture, candidate, node);
+  if (unmet !== null && (placements[name]!.state === 'halt' || didNotStart(picture, name, node)))
+    return leaveFailing(one, node, unmet);
+  if (didNotStart(picture, name, node))
+    return decidePackageMoveOffNode(one, node, 'not-started', [`the package did not start on ${node}`]);
+  const down = packageNetsDownOrUnknown(picture, candidate, node, false);
   if (down.length > 0) {
     if (!picture.lasts(`net-down ${name}@${node}`, picture.netDownMs)) return stay;
-    return leave(one, node, 'net-down', [`${node} has its net ${down.join(', ')} down`]);
+    return leaveOrStop(one, node, 'net-down', [`network ${down.join(', ')} is down on ${node}`]);
   }
-  const locked = placements[name]!.state === 'run' ? lockAround(one, node) : null;
+  const locked = placements[name]!.state === 'run' ? applicableLock(one, node) : null;
   if (locked !== null) return { ...stay, cause: 'locked', why: [locked] };
-  const failing = checkFailure(picture, candidate, node);
+  const failing = describeCheckFailure(picture, candidate, node);
   if (failing !== null) return leaveFailing(one, node, failing);
-  const together = goTogether(one, node) ?? leaveFragments(one, node);
+  const together = moveIfDependentLacksNetwork(one, node) ?? leaveUnstableLease(one, node);
   if (together !== null) return together;
-  if (placements[name]!.state === 'run') return wayOut(one, node) ?? goHome(one, node) ?? stay;
-  if (!isEnabled(one)) return { to: 'rest', cause: 'disabled', why: ['it is disabled'] };
-  const closed = lockText(orders, `node ${node}`);
-  if (closed !== null) return leave(one, node, 'locked', [closed]);
-  const taken = obstruction(picture, placements, candidate, node) ?? storageHindrance(picture, candidate, node);
-  if (taken !== null) return leave(one, node, 'gives-way', [taken]);
-  return wayOut(one, node) ?? goHome(one, node) ?? stay;
+  if (placements[name]!.state === 'run')
+    return moveIfBlockingOtherPackage(one, node) ?? failBackIfDue(one, node) ?? stay;
+  if (!isPackageEnabled(one)) return { to: 'rest', cause: 'disabled', why: ['the package is disabled'] };
+  const closed = describeLock(orders, `node ${node}`);
+  if (closed !== null) return decidePackageMoveOffNode(one, node, 'locked', [closed]);
+  const taken =
+    conflictWithOtherPackages(picture, placements, candidate, node) ??
+    whyStorageBlocksPackageStart(picture, candidate, node);
+  if (taken !== null) return decidePackageMoveOffNode(one, node, 'gives-way', [taken]);
+  return moveIfBlockingOtherPackage(one, node) ?? failBackIfDue(one, node) ?? stay;
 }
 
-/** A lock of its node, of itself, or of a package that has to go along with it. */
-function lockAround({ picture, orders, candidate }: Case, node: string): string | null {
+/**
+ * Works like `decidePackageMoveOffNode`, for a node that clients may still reach. If the package has nowhere to go, a failing
+ * required check stops it.
+ */
+function leaveOrStop(
+  one: PackagePlacementInputs,
+  node: string,
+  cause: PlacementVerdictCause,
+  why: string[],
+): PlacementVerdict {
+  const { picture, candidate } = one;
+  const verdict = decidePackageMoveOffNode(one, node, cause, why);
+  const stays = verdict.to === 'as-is' || (verdict.to === 'node' && verdict.node === node);
+  if (!stays || describeCheckFailure(picture, candidate, node) === null || applicableLock(one, node) !== null)
+    return verdict;
+  const unmet = unmetRequiredCheck(picture, candidate, node);
+  return unmet === null ? verdict : leaveFailing(one, node, unmet);
+}
+
+/**
+ * Describes the lock on the package, on a package that would have to move with it, or on its node. Returns null if
+ * there is none.
+ */
+function applicableLock({ picture, orders, candidate }: PackagePlacementInputs, node: string): string | null {
   if (orders.locks === undefined) return null;
   const ofGroup = group
-    .groupOf(picture.packages, candidate)
-    .flatMap(({ name }) => lockText(orders, `package ${name}`) ?? []);
-  return ofGroup[0] ?? lockText(orders, `node ${node}`);
+    .dependencyGroup(picture.packages, candidate)
+    .flatMap(({ name }) => describeLock(orders, `package ${name}`) ?? []);
+  return ofGroup[0] ?? describeLock(orders, `node ${node}`);
 }
 
-/** How long a node may take to start a package of addresses. */
-export function startLatestMs({ nodeTimeoutMs }: Picture): number {
+/** Returns how long a node may take to start a package that has only addresses. */
+export function packageStartTimeoutMs({ nodeTimeoutMs }: ClusterSnapshot): number {
   return 1000 + 2 * nodeTimeoutMs;
 }
 
-/** Why a package that is placed there will not run there; null: it does, or may yet start. */
-export function failure(picture: Picture, name: string, node: string): string | null {
-  const unable = inability(picture, node) ?? unpreparedText(picture, name, node);
+/** Returns why a package that is placed on the node will not run there. Returns null if it runs or may still start. */
+export function whyPackageWillNotRun(snapshot: ClusterSnapshot, name: string, node: string): string | null {
+  const unable = whyNodeIsUnavailable(snapshot, node) ?? unpreparedText(snapshot, name, node);
   if (unable !== null) return unable;
-  // What is started again where it did not start before has its time again.
-  const isPut = picture.document.placements[name]?.state === 'run';
-  if (isPut && failureWherePlaced(picture, name) !== undefined) return barredText(name, node);
-  return isPut && didNotStart(picture, name, node) ? `it did not start on ${node}` : null;
+  // Count a program failure only while the package is ordered to run. A package that is started again on a node where
+  // it failed gets the full start timeout again.
+  const isPut = snapshot.document.placements[name]?.state === 'run';
+  if (isPut && failureInCurrentPlacement(snapshot, name) !== undefined) return bannedNodeText(name, node);
+  const unmet = unmetRequiredCheck(
+    snapshot,
+    snapshot.packages.find((one) => one.name === name)!,
+    node,
+  );
+  if (unmet !== null) return unmet;
+  return isPut && didNotStart(snapshot, name, node) ? `the package did not start on ${node}` : null;
 }
 
-/** It is on a prepared move to that node, which does not store the order: it runs on where it was. */
-function unpreparedText(picture: Picture, name: string, node: string): string | null {
-  const isMoving = picture.document.placements[name]?.giver !== undefined;
-  return isMoving && picture.nodes[node]!.isBehind ? `${node} has not stored the last order yet` : null;
+/**
+ * Returns a message if the package is moving to a node that has not stored the new placement. The package then keeps
+ * running on its old node.
+ */
+function unpreparedText(snapshot: ClusterSnapshot, name: string, node: string): string | null {
+  const isMoving = snapshot.document.placements[name]?.giver !== undefined;
+  return isMoving && snapshot.nodes[node]!.isBehind ? `${node} has not saved the latest cluster state yet` : null;
 }
 
-/** The others look again first: until they had time for it there is no alarm. */
-function leaveFailing(one: Case, node: string, failing: string): Verdict {
+/**
+ * Moves a package away from a node that fails a check. No alarm is raised until the other nodes have had time to rerun
+ * their checks.
+ */
+function leaveFailing(one: PackagePlacementInputs, node: string, failing: string): PlacementVerdict {
   const { picture, candidate } = one;
-  const verdict = leave(one, node, 'check-failed', [failing]);
+  const verdict = decidePackageMoveOffNode(one, node, 'check-failed', [failing]);
   const patienceMs = Math.max(...candidate.checks!.map(({ everyMs, timeoutMs }) => everyMs + timeoutMs));
   const isAlarming = picture.lasts(`check-failed ${candidate.name}@${node}`, patienceMs + picture.netDownMs);
   if (verdict.alarm !== 'check-failed-nowhere-to-go' || isAlarming) return verdict;
@@ -256,107 +330,48 @@ function leaveFailing(one: Case, node: string, failing: string): Verdict {
   return verdict;
 }
 
-/** Its node keeps no lease for long: it goes to one that does. What ends leases everywhere does not do so at one moment. */
-function leaveFragments(one: Case, node: string): Verdict | null {
+/**
+ * Moves a package from a node that keeps losing its lease to one that does not. The condition must persist, because a
+ * cluster-wide problem does not end all leases at the same moment.
+ */
+function leaveUnstableLease(one: PackagePlacementInputs, node: string): PlacementVerdict | null {
   const { picture, candidate } = one;
   if (picture.nodes[node]!.keepsLease || !picture.lasts(`loses-lease ${candidate.name}@${node}`, picture.netDownMs))
     return null;
-  const verdict = leave(one, node, 'loses-lease', [`${node} loses its lease again and again`]);
+  const verdict = decidePackageMoveOffNode(one, node, 'loses-lease', [`${node} keeps losing its lease`]);
   return verdict.alarm !== undefined || (verdict.to === 'node' && verdict.node !== node) ? verdict : null;
 }
 
-function didNotStart(picture: Picture, name: string, node: string): boolean {
-  const placement = picture.document.placements[name];
-  if (placement?.node !== node || picture.nodes[node]?.jobs[name]?.state === 'running') return false;
-  // Put there again since, it has its time again.
-  if (placement.state === 'halt') return (picture.memory.failed[`${name}@${node}`] ?? 0) > picture.now;
-  const giver = picture.givers[name];
-  // It waits for the end of that giver's lease (C6b), which is long after a restart that was given time.
-  if (giver && picture.nodes[giver]?.stores === false) return false;
-  // While a program starts or halts it has its own time-out.
-  if (picture.nodes[node]?.jobs[name]?.isBusy) {
-    const candidate = picture.packages.find((one) => one.name === name)!;
-    return picture.lasts(`busy ${name}@${node}`, startLatestMs(picture) + programsMs(candidate));
+function didNotStart(snapshot: ClusterSnapshot, name: string, node: string): boolean {
+  const placement = snapshot.document.placements[name];
+  if (placement?.node !== node || snapshot.nodes[node]?.jobs[name]?.state === 'running') return false;
+  // For a stopped package, rely on the recorded start failure. Once the package is placed on this node again, it gets
+  // the full start timeout again.
+  if (placement.state === 'halt') return (snapshot.memory.failed[`${name}@${node}`] ?? 0) > snapshot.now;
+  const giver = snapshot.sourceNodes[name];
+  // The start is not overdue if the package's old node cannot store the move. The package then waits for that node's
+  // lease to end (rule C6b), which takes long after a restart with a grace period.
+  if (giver && snapshot.nodes[giver]?.stores === false) return false;
+  // Allow more time while a program is starting or stopping, because it has its own timeout.
+  if (snapshot.nodes[node]?.jobs[name]?.isBusy) {
+    const candidate = snapshot.packages.find((one) => one.name === name)!;
+    return snapshot.lasts(
+      `busy ${name}@${node}`,
+      packageStartTimeoutMs(snapshot) + maxMoveDelayFromProgramsMs(candidate),
+    );
   }
-  return picture.lasts(`not-running ${name}@${node}`, startLatestMs(picture));
+  return snapshot.lasts(`not-running ${name}@${node}`, packageStartTimeoutMs(snapshot));
 }
 
-const CANNOT_STAY: readonly Cause[] = [
-  'node-halted',
-  'node-removed',
-  'follows',
-  'gives-way',
-  'program-failed',
-  'locked',
-];
-const NO_BETTER_HERE: readonly Cause[] = ['not-started', 'loses-lease', 'check-failed', 'program-failed'];
-
-/** It should not stay where it is: to another node if one can receive it and it may go by itself. */
-function leave(one: Case, node: string, cause: Cause, why: string[]): Verdict {
-  const { picture, orders, placements, candidate, allowed } = one;
-  // X3: storage is given back while its node can still say so.
-  const must = CANNOT_STAY.includes(cause) || (cause === 'node-leaving' && candidate.exclusive === true);
-  const stayOr = (more: string[], alarm?: PlacementAlarm): Verdict => ({
-    ...(must ? { to: 'rest' } : back(one, node, cause)),
-    cause,
-    why: [...why, ...more],
-    ...(alarm === undefined ? {} : { alarm }),
-  });
-  if (!isEnabled(one)) return stayOr(['it is disabled']);
-  if (!goesByItself(one)) return stayOr([`its failover is ${candidate.failover}`]);
-  if (countsAsMove(cause) && movedTooOften(picture, candidate)) return stayOr([tooOften(candidate)], 'too-many-moves');
-  const others = allowed.filter((it) => it !== node);
-  const steady = others.filter((it) => isSteadyFor(one, cause, node, it));
-  const fit = choose(picture, orders, placements, candidate, steady);
-  // Where it did not start before, or is served in fragments, is better than nowhere, unless it is no better here.
-  const isChoosy = NO_BETTER_HERE.includes(cause);
-  const anew = fit.node === null && !isChoosy ? undemanding(picture) : null;
-  const chosen = anew === null ? fit : choose(anew, orders, placements, candidate, steady);
-  if (chosen.node !== null) return { to: 'node', node: chosen.node, cause, why: [...why, ...chosen.why] };
-  const unsteady = others.filter((it) => !steady.includes(it)).map((it) => unsteadyText(one, cause, it));
-  const nobody = others.length === 0 ? ['no other node may run it'] : [...chosen.why, ...unsteady];
-  return stayOr(nobody, cause === 'net-down' || cause === 'check-failed' ? `${cause}-nowhere-to-go` : undefined);
-}
-
-/** What fails or comes back for all does not do so at one moment: nobody leaves for one that only seems better. */
-function isSteadyFor({ picture, candidate }: Case, cause: Cause, from: string, to: string): boolean {
-  if (cause === 'net-down') return isSteady(picture, candidate, to);
-  return cause !== 'check-failed' || passesSince(picture, candidate, to, from);
-}
-
-/** As if every node had started it before, passed its checks, and kept its lease and pace. */
-function undemanding(picture: Picture): Picture {
-  const able = { keepsLease: true, isBehind: false, checks: {}, isPardoned: true };
-  const nodes = Object.entries(picture.nodes).map(([name, node]) => [name, { ...node, ...able }]);
-  return {
-    ...picture,
-    nodes: Object.fromEntries(nodes) as Picture['nodes'],
-    memory: { ...picture.memory, failed: {} },
-  };
-}
-
-function unsteadyText({ picture, candidate }: Case, cause: Cause, node: string): string {
-  const down = netsWithout(picture, candidate, node, false);
-  const health = picture.nodes[node]?.health ?? 'unheard';
-  if (health !== 'alive') return `${node} is ${health}`;
-  if (cause === 'check-failed')
-    return checkFailure(picture, candidate, node) ?? `${node} has not passed its checks since`;
-  const nets = (down.length > 0 ? down : netsOf(candidate)).join(', ');
-  return down.length > 0 ? `${node} has its net ${nets} down` : `${node} has its net ${nets} up for a moment only`;
-}
-
-/** A halt that began on its way elsewhere is taken back where that is of use. */
-function back({ picture }: Case, node: string, cause: Cause): { to: 'node'; node: string } | { to: 'as-is' } {
-  const isThere = picture.nodes[node]?.health === 'alive' && cause !== 'node-leaving';
-  return isThere ? { to: 'node', node } : { to: 'as-is' };
-}
-
-/** The next placement on the way to the verdict; null: the document says so already, or something must come first. */
-function nextOf(
-  picture: Picture,
+/**
+ * Returns the next placement that brings the package closer to where it should be (`verdict`). Returns null if the
+ * cluster state already matches, or if something else must happen first.
+ */
+function nextPlacement(
+  snapshot: ClusterSnapshot,
   placements: Placements,
   candidate: Package,
-  verdict: Verdict,
+  verdict: PlacementVerdict,
 ): Placements[string] | null {
   if (verdict.to === 'as-is') return null;
   const { name } = candidate;
@@ -364,58 +379,83 @@ function nextOf(
   const goes = verdict.to === 'node' ? verdict.node : null;
   if (node === null) return goes === null ? null : { node: goes, state: 'run' };
   if (goes === node) {
-    const mayBeWithGiver = giver !== undefined && picture.released[name] !== true;
-    if (state === 'run' || mayBeWithGiver || storageHindrance(picture, candidate, node) !== null) return null;
+    const mayRunOnMoveSource = giver !== undefined && snapshot.released[name] !== true;
+    if (state === 'run' || mayRunOnMoveSource || whyStorageBlocksPackageStart(snapshot, candidate, node) !== null)
+      return null;
     return { node, state: 'run' };
   }
-  // From a move that has not come to its node yet, the way elsewhere is the way back.
-  const back = picture.givers[name];
-  if (back && picture.nodes[back]?.health === 'alive' && picture.nodes[back].stores)
-    return { node: back, state: 'run' };
-  if (dependents(picture, placements, candidate, node)) return null;
-  // Where it was it can run again: it is not given to one that may have died meanwhile.
-  const waits = goes !== null && takesOrders(picture, node) && owesWord(picture, goes);
-  if (goes !== null && picture.released[name] === true) return waits ? null : { node: goes, state: 'run' };
-  if (state !== 'run' || (isSilent(picture, node) && !isAsked(verdict.cause))) return null;
-  if (goes !== null && isPreparable(picture, placements, candidate, node, goes))
+  // If a prepared move has not reached its target yet, the package must first return to its source node before it can
+  // go elsewhere.
+  const sourceNode = snapshot.sourceNodes[name];
+  if (sourceNode && snapshot.nodes[sourceNode]?.health === 'alive' && snapshot.nodes[sourceNode].stores)
+    return { node: sourceNode, state: 'run' };
+  if (hasDependentsOnNode(snapshot, placements, candidate, node)) return null;
+  // Wait for the target to confirm the order. The package can still run on its old node, so it is not given to a node
+  // that may have died in the meantime.
+  const waits = goes !== null && canFollowOrders(snapshot, node) && isStoreConfirmationPending(snapshot, goes);
+  if (goes !== null && snapshot.released[name] === true) return waits ? null : { node: goes, state: 'run' };
+  if (state !== 'run' || (isSuspect(snapshot, node) && !isOperatorCause(verdict.cause))) return null;
+  if (goes !== null && isPreparable(snapshot, placements, candidate, node, goes))
     return waits ? null : { node: goes, state: 'run', giver: { node } };
-  return takesOrders(picture, node) || goes === null ? { node, state: 'halt' } : null;
+  return canFollowOrders(snapshot, node) || goes === null ? { node, state: 'halt' } : null;
 }
 
-/** Can the new node have the order before the old one lets go (C7)? What hangs together goes one after the other. */
+/**
+ * Returns whether the new node can store the order before the old one releases the package (rule C7). Packages with
+ * dependencies or dependents move one after another instead.
+ */
 function isPreparable(
-  picture: Picture,
+  snapshot: ClusterSnapshot,
   placements: Placements,
   { name, dependsOn }: Package,
   from: string,
   to: string,
 ): boolean {
-  if (picture.nodes[from]?.health !== 'alive' || !takesOrders(picture, from) || !picture.mayPrepare(name)) return false;
-  if (dependsOn.length > 0 || picture.packages.some((other) => other.dependsOn.includes(name))) return false;
-  // Who gives a package is told late, and could not receive another one meanwhile.
+  if (snapshot.nodes[from]?.health !== 'alive' || !canFollowOrders(snapshot, from) || !snapshot.mayPrepare(name))
+    return false;
+  if (dependsOn.length > 0 || snapshot.packages.some((other) => other.dependsOn.includes(name))) return false;
+  // A node must not give up one package and receive another by prepared moves at the same time, because the coordinator
+  // delays its commit notices to a node that is giving one up.
   return !Object.values(placements).some(({ node, giver }) => giver && (giver.node === to || node === from));
 }
 
-/** What is known of it is old. It may be back in a moment, as after a restart, and have what it was to be halted for. */
-function isSilent({ nodes }: Picture, node: string): boolean {
+/**
+ * Returns whether the node is suspect, so that its reports are stale. It may be back in a moment, as after a restart,
+ * and the reason for stopping the package may be gone.
+ */
+function isSuspect({ nodes }: ClusterSnapshot, node: string): boolean {
   return nodes[node]?.health === 'suspect';
 }
 
-/** Is it about to say that it has stored the order to halt? In a moment that is known, or that it is behind. */
-function owesWord({ nodes }: Picture, node: string): boolean {
+/**
+ * Returns whether the node's confirmation that it has stored the stop order is still expected. In a moment the node
+ * will either have confirmed or count as unresponsive.
+ */
+function isStoreConfirmationPending({ nodes }: ClusterSnapshot, node: string): boolean {
   return !nodes[node]!.hasStored && !nodes[node]!.isBehind;
 }
 
-/** Whoever cannot store an order, or is silent, is not told to halt: its lease ends, and by then it may be well again. */
-function takesOrders({ nodes }: Picture, node: string): boolean {
+/**
+ * Returns whether the node can act on an order. A node that is silent or cannot store is not told to stop a package:
+ * its lease will end, and by then it may have recovered.
+ */
+function canFollowOrders({ nodes }: ClusterSnapshot, node: string): boolean {
   const there = nodes[node];
   return (there?.health === 'alive' || there?.health === 'suspect') && there.stores && there.answers;
 }
 
-/** What depends on it is halted first; on a node that is gone there is nothing to halt. */
-function dependents(picture: Picture, placements: Placements, { name }: Package, node: string): boolean {
-  if (!takesOrders(picture, node)) return false;
-  return picture.packages.some(
-    (other) => other.dependsOn.includes(name) && occupies(picture, placements, other.name, node),
+/**
+ * Returns whether a dependent package is still on the node and must be stopped first. On an unreachable node there is
+ * nothing to stop.
+ */
+function hasDependentsOnNode(
+  snapshot: ClusterSnapshot,
+  placements: Placements,
+  { name }: Package,
+  node: string,
+): boolean {
+  if (!canFollowOrders(snapshot, node)) return false;
+  return snapshot.packages.some(
+    (other) => other.dependsOn.includes(name) && packageOccupiesNode(snapshot, placements, other.name, node),
   );
 }

@@ -1,34 +1,69 @@
-/** The programs of packages as the cluster file has them, and how long they may take. */
-import { computedOnce } from '../computed-once.js';
-import type { Cluster, Package, Program, Resource } from '../config/cluster.js';
-import type { Ms } from '../input.js';
+/** Lists the configured programs of packages, and computes how long they may take. */
+import { memoizeByObject } from '../computed-once.js';
+import type { Cluster, Package, PackageProgram, PackageResource } from '../../config/cluster.js';
+import type { Ms, ProgramRun } from '../input.js';
 
-/** A start that is under way, the halt, the end of what the halt left, and the start on the next node: each has the time-out. */
-const STEPS_OF_A_MOVE = 4;
-/** And a look after the halt; with `forceHalt` the end of its users, a second halt, and a second look. */
-const STEPS_IF_EXCLUSIVE = 8;
+type ProgramAction = ProgramRun['does'];
+export type ProgramTimeouts = Pick<
+  PackageProgram,
+  'timeoutMs' | 'startTimeoutMs' | 'stopTimeoutMs' | 'monitorTimeoutMs'
+>;
 
-export function isProgram(resource: Resource): resource is Program {
+const TIMEOUT_KEYS = {
+  start: 'startTimeoutMs',
+  halt: 'stopTimeoutMs',
+  kill: 'stopTimeoutMs',
+  force: 'stopTimeoutMs',
+  monitor: 'monitorTimeoutMs',
+  look: 'monitorTimeoutMs',
+} as const;
+
+/**
+ * The steps that a move waits for: a start in progress, the stop, the end of the processes that the stop left, and the
+ * start on the next node.
+ */
+const STEPS_OF_A_MOVE: readonly ProgramAction[] = ['start', 'halt', 'kill', 'start'];
+/**
+ * The steps that a move waits for if the package is exclusive. The program is also probed after its stop, and
+ * `forceHalt` adds killing the processes that use it, a second stop and a second probe.
+ */
+const STEPS_IF_EXCLUSIVE: readonly ProgramAction[] = [...STEPS_OF_A_MOVE, 'look', 'force', 'halt', 'look'];
+
+/** Returns how long that command of a program may run. The stop timeout is also the time from SIGTERM to SIGKILL. */
+export function programTimeoutMs(program: ProgramTimeouts, action: ProgramAction): Ms {
+  return program[TIMEOUT_KEYS[action]] ?? program.timeoutMs;
+}
+
+export function isProgram(resource: PackageResource): resource is PackageProgram {
   return 'commands' in resource;
 }
 
-/** In the order in which they start: as in the file, the deferred ones last. */
-export const programsOf = computedOnce(({ resources }: Package): readonly Program[] => {
+/**
+ * Returns the package's programs in start order. That is the configuration order, except that programs marked
+ * `deferred` come last.
+ */
+export const programsInStartOrder = memoizeByObject(({ resources }: Package): readonly PackageProgram[] => {
   const all = resources.filter(isProgram);
   return [...all.filter(({ deferred }) => !deferred), ...all.filter(({ deferred }) => deferred)];
 });
 
-export const packagesWithPrograms = computedOnce(({ packages }: Cluster): readonly Package[] =>
-  packages.filter((one) => programsOf(one).length > 0),
+export const packagesWithPrograms = memoizeByObject(({ packages }: Cluster): readonly Package[] =>
+  packages.filter((one) => programsInStartOrder(one).length > 0),
 );
 
-/** What its programs add to a move at most. */
-export function programsMs(one: Package): Ms {
+/** Returns the maximum time that the package's programs add to a move. */
+export function maxMoveDelayFromProgramsMs(one: Package): Ms {
   const steps = one.exclusive ? STEPS_IF_EXCLUSIVE : STEPS_OF_A_MOVE;
-  return programsOf(one).reduce((sum, { timeoutMs }) => sum + steps * timeoutMs, 0);
+  return programsInStartOrder(one).reduce(
+    (sum, program) => steps.reduce((ms, step) => ms + programTimeoutMs(program, step), sum),
+    0,
+  );
 }
 
-/** The same for all packages, which go one after the other where they depend on each other. */
-export const allProgramsMs = computedOnce(({ packages }: Cluster): Ms =>
-  packages.reduce((sum, one) => sum + programsMs(one), 0),
+/**
+ * Returns the maximum time that all packages' programs add to a move. The times add up, because dependent packages move
+ * one after another.
+ */
+export const totalMoveDelayFromProgramsMs = memoizeByObject(({ packages }: Cluster): Ms =>
+  packages.reduce((sum, one) => sum + maxMoveDelayFromProgramsMs(one), 0),
 );

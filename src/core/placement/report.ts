@@ -1,69 +1,90 @@
-/** What is known of each package, for status and alarms. */
+/** Derives each package's state for the status output and the alarms. */
 import type { AlarmName } from '../cause.js';
-import { clear, raise, record } from '../journal.js';
-import { showVersion } from '../membership/document.js';
+import { clearAlarm, raiseAlarm, recordDecision } from '../journal.js';
+import { formatStateVersion } from '../membership/cluster-state.js';
+import { needsManualFencing } from '../membership/exclusive.js';
 import * as membership from '../membership/member.js';
 import type { NodeStatus, PackageStatus } from '../status.js';
-import type { Job } from '../world.js';
-import { placedOn } from './candidate.js';
-import { checksStatus } from './checked.js';
-import { unreadiness } from './equipment.js';
-import { failureWherePlaced, isBarred, isDisabledByFailure, uncleanWherePlaced } from './failed-programs.js';
-import { lockText } from './locks.js';
-import { packagesWithPrograms, programsMs } from './programs.js';
-import { secondPlaces } from './second-place.js';
-import type { Decided } from './placement.js';
-import type { Picture, Seen, Context } from './state.js';
+import type { LocalPackageState } from '../world.js';
+import { packageNetsDownOrUnknown, packageNamesPlacedOn } from './eligibility.js';
+import { packageChecksStatus } from './check-results.js';
+import { prerequisiteProblems } from './prerequisites.js';
+import {
+  failureInCurrentPlacement,
+  isBannedOnNode,
+  isDisabledByFailure,
+  describeIncompletePackageStop,
+} from './failed-programs.js';
+import { describeLock } from './locks.js';
+import { packagesWithPrograms, maxMoveDelayFromProgramsMs } from './programs.js';
+import { predictFailoverReadiness } from './failover-readiness.js';
+import type { PlacementDecision } from './placement.js';
+import type { ClusterSnapshot, ObservedPackage, PlacementStageContext } from './state.js';
+import { explainPlacementCause, packageLabel } from './wording.js';
 
-function stateOf(job: Job['state']): PackageStatus['state'] {
+function stateOf(job: LocalPackageState['state']): PackageStatus['state'] {
   return job === 'suspended' ? 'halted' : job;
 }
 
-/** As the node says that has it, else as the document places it. */
-export function seenOf({ nodes, document }: Picture, name: string): Omit<Seen, 'since'> {
+/** Returns the package's state as its owner reports it or, without a report, as its placement implies. */
+export function observedPackageState(
+  { nodes, document }: ClusterSnapshot,
+  name: string,
+): Omit<ObservedPackage, 'since'> {
   const placement = document.placements[name];
   const node = placement?.node ?? null;
-  const epoch = placement === undefined ? null : showVersion(placement.epoch);
+  const epoch = placement === undefined ? null : formatStateVersion(placement.epoch);
   const giver = placement?.giver;
-  // Until a prepared move comes to its end the old node serves it.
+  // The source node serves the package until a prepared move completes.
   if (
     giver !== undefined &&
     nodes[giver.node]?.health === 'alive' &&
     nodes[giver.node]!.jobs[name]?.state === 'running'
   )
-    return { state: 'running', node: giver.node, epoch: showVersion(giver.epoch) };
-  if (uncleanWherePlaced({ nodes, document }, name) !== null) return { state: 'unclean', node, epoch };
+    return { state: 'running', node: giver.node, epoch: formatStateVersion(giver.epoch) };
+  if (describeIncompletePackageStop({ nodes, document }, name) !== null) return { state: 'unclean', node, epoch };
   if (isDisabledByFailure({ document }, name)) return { state: 'failed', node, epoch };
   const there = node === null ? undefined : nodes[node];
   const answers = there?.health === 'alive' || there?.health === 'suspect';
   if (node === null || !answers) return { state: 'halted', node, epoch };
   const job = there.jobs[name];
-  if (job?.held === false && failureWherePlaced({ nodes, document }, name)) return { state: 'failed', node, epoch };
+  if (job?.held === false && failureInCurrentPlacement({ nodes, document }, name))
+    return { state: 'failed', node, epoch };
   if (placement!.state === 'halt') return { state: job?.held === true ? 'halting' : 'halted', node, epoch };
   if (job === undefined || job.state === 'halted') return { state: 'starting', node, epoch };
   return { state: stateOf(job.state), node, epoch };
 }
 
-/** Notes what changed since the last look, for `since` and for `why`. */
-export function observe(context: Context, picture: Picture): void {
+/** Records the changes since the last evaluation, for the `since` field and for `baton why`. */
+export function trackPackageChanges(context: PlacementStageContext, snapshot: ClusterSnapshot): void {
   const { state, now } = context;
-  for (const { name } of picture.packages) {
-    const seen = seenOf(picture, name);
+  for (const { name } of snapshot.packages) {
+    const observed = observedPackageState(snapshot, name);
     const before = state.seen[name];
-    if (before !== undefined && before.state === seen.state && before.node === seen.node) {
-      before.epoch = seen.epoch;
+    if (before !== undefined && before.state === observed.state && before.node === observed.node) {
+      before.epoch = observed.epoch;
       continue;
     }
-    state.seen[name] = { ...seen, since: now };
-    if (before?.node === seen.node || seen.node === null) continue;
-    const coordinator = membership.coordinator(context.membership);
+    state.seen[name] = { ...observed, since: now };
+    if (before?.node === observed.node || observed.node === null) continue;
+    const coordinator = membership.knownCoordinator(context.membership);
     if (coordinator === context.world.self.name) continue;
-    const [reason] = membership.reasonsOf(picture.document, name);
-    // Found so by a daemon that has just started: when that was decided it cannot tell, and why stands in the document.
+    const [reason] = membership.placementReasons(snapshot.document, name);
+    // Record no decision for a placement that already existed when this daemon started. The daemon cannot know when it
+    // was made, and its reason is in the cluster state.
     if (before === undefined && reason !== undefined) continue;
-    const evidence = { epoch: seen.epoch, coordinator, before: before?.node ?? null };
-    const why = reason === undefined ? `${coordinator ?? 'nobody'} coordinates` : reason.text || reason.cause;
-    record(context, name, `${name} is placed on ${seen.node}: ${why}`, reason?.cause ?? 'document', evidence);
+    const evidence = { epoch: observed.epoch, coordinator, before: before?.node ?? null };
+    const why =
+      reason === undefined
+        ? `the coordinator${coordinator === null ? '' : ` ${coordinator}`} recorded no reason`
+        : reason.text || explainPlacementCause(reason.cause);
+    recordDecision(
+      context,
+      name,
+      `${name} is assigned to ${observed.node}: ${why}`,
+      reason?.cause ?? 'document',
+      evidence,
+    );
   }
 }
 
@@ -73,22 +94,29 @@ interface DueAlarm {
   text: string;
 }
 
-/** Raises those that are new, clears those that are over. */
-export function reviewAlarms(context: Context, picture: Picture, decided: Decided): void {
+/** Raises the package alarms that have become due, and clears the ones that no longer apply. */
+export function updatePackageAlarms(
+  context: PlacementStageContext,
+  snapshot: ClusterSnapshot,
+  decided: PlacementDecision,
+): void {
   const keys = new Set<string>();
-  for (const { what, package: name, text } of [...dueAlarms(picture, decided), ...unreadyAlarms(context, picture)]) {
+  for (const { what, package: name, text } of [
+    ...dueAlarms(snapshot, decided),
+    ...prerequisiteAlarms(context, snapshot),
+  ]) {
     const key = `${what} ${name}`;
     keys.add(key);
-    raise(context, key, what, text, { package: name });
+    raiseAlarm(context, key, what, text, { package: name });
   }
   for (const [key, { what }] of Object.entries(context.state.alarms))
-    if (!keys.has(key)) clear(context, key, { package: key.slice(what.length + 1) });
+    if (!keys.has(key)) clearAlarm(context, key, { package: key.slice(what.length + 1) });
 }
 
-/** Alarms that hold now. A planned move is none. */
-function dueAlarms(picture: Picture, { verdicts }: Decided): DueAlarm[] {
-  const { orders } = picture.document;
-  return picture.packages.flatMap((one): DueAlarm[] => {
+/** Returns the placement alarms that apply now. A planned move raises none. */
+function dueAlarms(snapshot: ClusterSnapshot, { verdicts }: PlacementDecision): DueAlarm[] {
+  const { orders } = snapshot.document;
+  return snapshot.packages.flatMap((one): DueAlarm[] => {
     const { name, enabled } = one;
     const verdict = verdicts[name];
     if (
@@ -99,56 +127,68 @@ function dueAlarms(picture: Picture, { verdicts }: Decided): DueAlarm[] {
     )
       return [];
     const due: DueAlarm[] = [];
-    const { why, alarm } = verdict;
-    const node = picture.document.placements[name]?.node ?? null;
-    if (alarm !== undefined)
-      due.push({ what: alarm, package: name, text: `${name} stays on ${node}: ${why.join(', ')}` });
+    const { alarm, delay } = verdict;
+    const why = delay === undefined ? verdict.why : [...verdict.why, delay];
+    const node = snapshot.document.placements[name]?.node ?? null;
+    const situation = verdict.to === 'node' ? `stays on ${node}` : 'is down';
+    // The `package-down` alarm already says why a package is down, so the `too-many-moves` alarm then describes only
+    // the delay before the next start.
+    const isOnlyDelay = alarm === 'too-many-moves' && verdict.to !== 'node' && delay !== undefined;
+    const problem = isOnlyDelay ? `is waiting for its next start: ${delay}` : `${situation}: ${why.join('; ')}`;
+    if (alarm !== undefined) due.push({ what: alarm, package: name, text: `${packageLabel(one)} ${problem}` });
     const isEnabled = orders.packages[name]?.enabled ?? enabled;
-    const { state } = seenOf(picture, name);
-    const isBusy = state !== 'halted' && state !== 'unclean' && picture.nodes[node ?? '']?.jobs[name]?.isBusy === true;
-    const isDown = state !== 'running' && (!isBusy || picture.lasts(`busy ${name}`, programsMs(one)));
-    if ((isEnabled || state === 'failed') && isDown && picture.lasts(`down ${name}`, 2 * picture.nodeTimeoutMs)) {
-      const awaited = picture.awaited?.[name] ?? null;
+    const { state } = observedPackageState(snapshot, name);
+    const isBusy = state !== 'halted' && state !== 'unclean' && snapshot.nodes[node ?? '']?.jobs[name]?.isBusy === true;
+    const isDown = state !== 'running' && (!isBusy || snapshot.lasts(`busy ${name}`, maxMoveDelayFromProgramsMs(one)));
+    if ((isEnabled || state === 'failed') && isDown && snapshot.lasts(`down ${name}`, 2 * snapshot.nodeTimeoutMs)) {
+      const awaited = snapshot.awaited?.[name] ?? null;
       const reasons = awaited === null ? why : [...why, awaited];
-      const reason = reasons.length > 0 ? reasons.join(', ') : `it does not run on ${node ?? 'any node'} yet`;
-      due.push({ what: 'package-down', package: name, text: `${name} is down: ${reason}` });
+      const reason = reasons.length > 0 ? reasons.join('; ') : `it is not running on ${node ?? 'any node'} yet`;
+      due.push({ what: 'package-down', package: name, text: `${packageLabel(one)} is down: ${reason}` });
     }
     return due;
   });
 }
 
-function unreadyAlarms(context: Context, picture: Picture): DueAlarm[] {
+function prerequisiteAlarms(context: PlacementStageContext, snapshot: ClusterSnapshot): DueAlarm[] {
   return packagesWithPrograms(context.world.cluster).flatMap((one): DueAlarm[] => {
-    const lacks = Object.values(unreadiness(context, picture, one) ?? {}).flatMap((texts) => texts ?? []);
-    const text = `not every node is ready for ${one.name}: ${lacks.join('; ')}`;
+    const lacks = Object.values(prerequisiteProblems(context, snapshot, one) ?? {}).flatMap((texts) => texts ?? []);
+    const text = `not every node is ready for ${packageLabel(one)}: ${lacks.join('; ')}`;
     return lacks.length === 0 ? [] : [{ what: 'adoptive-not-ready', package: one.name, text }];
   });
 }
 
-/** Classic roles: what a node runs of its own, and of others'. */
-export function rolesOf(picture: Picture): NodeStatus['roles'] {
+/**
+ * Returns each node's role, according to whether it runs its own packages (`primary`), other nodes' packages
+ * (`takeover`), both (`dual`) or none (`idle`).
+ */
+export function nodeRoles(snapshot: ClusterSnapshot): NodeStatus['roles'] {
   const role = (node: string): NodeStatus['roles'][string] => {
-    const names = placedOn(picture.document.placements, node);
-    const own = picture.packages.filter((one) => names.includes(one.name) && one.nodes[0] === node).length;
+    const names = packageNamesPlacedOn(snapshot.document.placements, node);
+    const own = snapshot.packages.filter((one) => names.includes(one.name) && one.nodes[0] === node).length;
     if (names.length === 0) return 'idle';
     if (own === names.length) return 'primary';
     return own === 0 ? 'takeover' : 'dual';
   };
-  return Object.fromEntries(Object.keys(picture.nodes).map((node) => [node, role(node)]));
+  return Object.fromEntries(Object.keys(snapshot.nodes).map((node) => [node, role(node)]));
 }
 
-export function packageStatus(context: Context, picture: Picture): PackageStatus[] {
-  const { orders } = picture.document;
-  const elsewhere = secondPlaces(picture, (node) =>
-    membership.isIndispensable(context.world, context.membership, node),
+export function buildPackageStatuses(context: PlacementStageContext, snapshot: ClusterSnapshot): PackageStatus[] {
+  const { orders } = snapshot.document;
+  const elsewhere = predictFailoverReadiness(
+    snapshot,
+    (node) => membership.isNeededForQuorum(context.world, context.membership, node),
+    (name, node) => needsManualFencing(context.world.cluster, name, node),
   );
-  return picture.packages.map((one) => {
+  return snapshot.packages.map((one) => {
     const { name, enabled, resources } = one;
-    const checks = checksStatus(picture, one);
-    const { state, node, epoch } = seenOf(picture, name);
-    const lacks = unreadiness(context, picture, one);
-    const barred = one.nodes.filter((other) => isBarred(picture, name, other));
+    const checks = packageChecksStatus(snapshot, one);
+    const { state, node, epoch } = observedPackageState(snapshot, name);
+    const lacks = prerequisiteProblems(context, snapshot, one);
+    const barred = one.nodes.filter((other) => isBannedOnNode(snapshot, name, other));
+    const failovers = orders.packages[name]?.failovers;
     const addresses = resources.flatMap((it) => (it.kind === 'address' ? [it.address.address] : []));
+    const netsDown = state === 'running' ? packageNetsDownOrUnknown(snapshot, one, node!, false) : [];
     return {
       name,
       state,
@@ -156,13 +196,16 @@ export function packageStatus(context: Context, picture: Picture): PackageStatus
       node,
       epoch,
       enabled: orders.packages[name]?.enabled ?? enabled,
-      locked: lockText(orders, `package ${name}`) !== null,
+      locked: describeLock(orders, `package ${name}`) !== null,
       addresses,
+      ...((orders.clusterHalted || orders.packages[name]?.halted === true) && { isStopped: true as const }),
+      ...(netsDown.length > 0 && { netsDown }),
       ...(elsewhere[name] !== undefined && { ready: elsewhere[name] }),
       ...(checks !== undefined && { checks }),
       ...(barred.length > 0 && { barred }),
+      ...(failovers && { failovers: failovers.count }),
       ...(lacks && { lacks }),
-      reasons: membership.reasonsOf(picture.document, name),
+      reasons: membership.placementReasons(snapshot.document, name),
     };
   });
 }

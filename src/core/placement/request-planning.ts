@@ -1,19 +1,32 @@
-/** What an operator's request says to the cluster: orders that stay, and wishes that are carried out once. */
-import type { Package } from '../config/cluster.js';
-import { compareVersions, type Orders, type PackageOrder } from '../membership/document.js';
-import { placedOn, type Placements } from './candidate.js';
-import { choose } from './choice.js';
-import { goesByItself, inOrder, loss, wayFor } from './group.js';
-import { keep, lock, stillnessRefusal, unlock } from './holding-still.js';
-import { decide } from './placement.js';
-import type { Picture, Planned, Task } from './state.js';
+/** Translates an operator's request into orders that persist in the cluster state, and moves that are carried out once. */
+import type { Package } from '../../config/cluster.js';
+import { compareVersions, type OperatorOverrides } from '../membership/cluster-state.js';
+import { packageNamesPlacedOn, withPackageOverride, type Placements } from './eligibility.js';
+import { chooseBestNode } from './choice.js';
+import { isDisabledByFailure } from './failed-programs.js';
+import {
+  mayMoveAutomatically,
+  inDependencyOrder,
+  whyRunningGroupCannotMoveToNode,
+  evictionsToMakeRoomForPackage,
+} from './group.js';
+import { planMaintenance, planLock, lockOrMaintenanceRefusal, planUnlock } from './lock-requests.js';
+import { decidePlacements } from './placement.js';
+import type { ClusterSnapshot, PlanningResult, OperatorRequestTask } from './state.js';
+import { nodeHealthText } from './wording.js';
 
-/** What comes of the request now. */
-export function planOf(picture: Picture, task: Pick<Task, 'node' | 'request' | 'at'>): Planned {
+/**
+ * Plans the request against the current cluster snapshot. The result is a plan, a refusal, or a message that there is
+ * nothing to do.
+ */
+export function planRequest(
+  snapshot: ClusterSnapshot,
+  task: Pick<OperatorRequestTask, 'node' | 'request' | 'at'>,
+): PlanningResult {
   const { request } = task;
-  const { orders } = picture.document;
+  const { orders } = snapshot.document;
   const none = { orders, targets: {} };
-  const refused = stillnessRefusal(picture, task);
+  const refused = lockOrMaintenanceRefusal(snapshot, task);
   if (refused !== null) return { refused };
   switch (request.ask) {
     case 'cluster-run':
@@ -25,62 +38,67 @@ export function planOf(picture: Picture, task: Pick<Task, 'node' | 'request' | '
             clusterHalted: false,
             ...(orders.kept && { kept: { ...orders.kept, phase: 'ending' } }),
           },
-          awaits: picture.packages.map(({ name }) => name),
-          text: 'the cluster runs',
+          awaits: snapshot.packages.map(({ name }) => name),
+          text: 'the cluster is running',
         },
       };
     case 'cluster-halt':
       return {
-        plan: { ...none, orders: { ...orders, clusterHalted: true }, text: `halted: ${halting(picture)}` },
+        plan: {
+          ...none,
+          orders: { ...orders, clusterHalted: true },
+          text: `the cluster is stopped (${describeStoppedPackages(snapshot)})`,
+        },
       };
     case 'cluster-keep':
-      return keep(picture);
+      return planMaintenance(snapshot);
     case 'package-lock':
-      return lock(picture, `package ${request.package}`, request);
+      return planLock(snapshot, `package ${request.package}`, request);
     case 'node-lock':
-      return lock(picture, `node ${request.node}`, request);
+      return planLock(snapshot, `node ${request.node}`, request);
     case 'package-unlock':
-      return unlock(picture, `package ${request.package}`);
+      return planUnlock(snapshot, `package ${request.package}`);
     case 'node-unlock':
-      return unlock(picture, `node ${request.node}`);
+      return planUnlock(snapshot, `node ${request.node}`);
     case 'node-run':
-      return runNode(picture, request.node);
+      return runNode(snapshot, request.node);
     case 'node-halt':
-      return haltNode(picture, request.node);
+      return haltNode(snapshot, request.node);
     case 'node-remove':
-      return removeNode(picture, request.node);
+      return removeNode(snapshot, request.node);
     case 'node-fenced':
-      return vouchFor(picture, request.node);
+      return planConfirmFenced(snapshot, request.node);
     case 'node-unfence':
-      return openNode(picture, request.node);
+      return planUnfence(snapshot, request.node);
     case 'package-enable':
     case 'package-disable':
-      return enable(picture, request.package, request.ask === 'package-enable');
+      return enable(snapshot, request.package, request.ask === 'package-enable');
+    case 'package-reset-failed':
+      return resetFailed(snapshot, request.package);
     case 'package-halt':
       return {
         plan: {
           ...none,
-          orders: ordered(orders, request.package, { halted: true }),
-          text: `${request.package} is halted`,
+          orders: withPackageOverride(orders, request.package, { halted: true }),
+          text: `${request.package} is stopped`,
         },
       };
     case 'package-start':
-      return start(picture, request.package, request.to);
+      return start(snapshot, request.package, request.to);
     case 'package-move':
-      return move(picture, task, request.package, request.to);
+      return move(snapshot, task, request.package, request.to);
     case 'takeover':
-      return takeover(picture, request.node, task.node);
+      return takeover(snapshot, request.node, task.node);
     case 'surrender':
-      return surrender(picture, task.node, request.to);
+      return surrender(snapshot, task.node, request.to);
   }
 }
 
-function ordered(orders: Orders, name: string, order: PackageOrder): Orders {
-  return { ...orders, packages: { ...orders.packages, [name]: { ...orders.packages[name], ...order } } };
-}
-
-/** Where an operator put a package counts while it runs there (`PackageOrder`). */
-export function withoutStale(orders: Orders, change: Placements): Orders {
+/**
+ * Removes an operator's choice of node (`PackageOrder.at`) when the package starts elsewhere, because it applies only
+ * while the package runs there.
+ */
+export function withoutStalePackageNodePins(orders: OperatorOverrides, change: Placements): OperatorOverrides {
   const stale = Object.entries(change).filter(([name, { node, state }]) => {
     const { at } = orders.packages[name] ?? {};
     return state === 'run' && at !== undefined && at !== node;
@@ -90,156 +108,185 @@ export function withoutStale(orders: Orders, change: Placements): Orders {
   return stale.length === 0 ? orders : { ...orders, packages };
 }
 
-function halting({ document: { placements } }: Picture): string {
+function describeStoppedPackages({ document: { placements } }: ClusterSnapshot): string {
   const names = Object.keys(placements).filter((name) => placements[name]!.state === 'run');
-  return names.length === 0 ? 'nothing runs' : names.join(', ');
+  return names.length === 0 ? 'no package was running' : `stopped packages: ${names.join(', ')}`;
 }
 
 const without = (names: readonly string[], name: string): string[] => names.filter((it) => it !== name);
 
-function runNode(picture: Picture, node: string): Planned {
-  const { orders } = picture.document;
+function runNode(snapshot: ClusterSnapshot, node: string): PlanningResult {
+  const { orders } = snapshot.document;
   const haltedNodes = without(orders.haltedNodes, node);
   const removedNodes = without(orders.removedNodes, node);
   const next = { ...orders, haltedNodes, removedNodes };
-  const { verdicts } = decide(picture, next);
+  const { verdicts } = decidePlacements(snapshot, next);
   const awaits = Object.keys(verdicts).filter((name) => {
     const verdict = verdicts[name]!;
     return verdict.to === 'node' && verdict.node === node;
   });
-  return { plan: { orders: next, targets: {}, awaits, text: `${node} may run packages` } };
+  return { plan: { orders: next, targets: {}, awaits, text: `${node} is in service and can run packages` } };
 }
 
-function haltNode(picture: Picture, node: string): Planned {
-  const { orders } = picture.document;
+function haltNode(snapshot: ClusterSnapshot, node: string): PlanningResult {
+  const { orders } = snapshot.document;
   const next = { ...orders, haltedNodes: [...without(orders.haltedNodes, node), node] };
-  const awaits = placedOn(picture.document.placements, node);
-  return { plan: { orders: next, targets: {}, awaits, text: `${node} is halted: ${fate(picture, next, node)}` } };
+  const awaits = packageNamesPlacedOn(snapshot.document.placements, node);
+  return {
+    plan: {
+      orders: next,
+      targets: {},
+      awaits,
+      text: `${node} is out of service: ${describePackageOutcomes(snapshot, next, node)}`,
+    },
+  };
 }
 
-function removeNode(picture: Picture, node: string): Planned {
-  const { orders } = picture.document;
-  const lives = isThere(picture, node);
-  const refused = lives ? stillNeeded(picture, node) : null;
+function removeNode(snapshot: ClusterSnapshot, node: string): PlanningResult {
+  const { orders } = snapshot.document;
+  const lives = isNodePresent(snapshot, node);
+  const refused = lives ? whyNodeCannotBeRemoved(snapshot, node) : null;
   if (refused !== null) return { refused };
   const next = { ...orders, removedNodes: [...without(orders.removedNodes, node), node] };
-  const awaits = placedOn(picture.document.placements, node);
-  const then = lives ? '; now batond can be stopped there' : '';
-  const text = `${node} is removed: ${fate(picture, next, node)}${then}`;
+  const awaits = packageNamesPlacedOn(snapshot.document.placements, node);
+  const then = lives ? `. You can now stop batond on ${node}` : '';
+  const text = `${node} is removed from the cluster: ${describePackageOutcomes(snapshot, next, node)}${then}`;
   return { plan: { orders: next, targets: {}, awaits, text } };
 }
 
 /**
- * Why a living node cannot be given up yet; null: it can. It goes without its packages, and gives its vote back while it is
- * there: of two voters that are left each is needed, and who stops one of them first has no quorum to remove it with.
+ * Returns why a live node cannot be removed yet, or null if it can. It must first be stopped, so that its packages
+ * move, and it must give up its vote while it is still running. With two voters left both are needed, so stopping one
+ * first would leave no quorum to remove it.
  */
-function stillNeeded({ nodes, document: { orders } }: Picture, node: string): string | null {
+function whyNodeCannotBeRemoved({ nodes, document: { orders } }: ClusterSnapshot, node: string): string | null {
   const { health } = nodes[node]!;
   const halt = `baton node halt ${node}`;
   if (!orders.haltedNodes.includes(node) && !orders.removedNodes.includes(node))
     return (
-      `${node} is ${health}: first say ${halt}, then remove it, and stop batond there last; ` +
-      `if it is stopped before, the others may be left without quorum`
+      `${nodeHealthText(node, health)} and has not been taken out of service. First run "${halt}", then remove the node, and stop batond on it last. ` +
+      `If you stop batond earlier, the other nodes may lose their quorum`
     );
   const others = Object.keys(nodes).filter((name) => name !== node && !orders.removedNodes.includes(name));
   if (others.some((name) => nodes[name]!.health === 'alive')) return null;
-  return `${node} is ${health}, and no other node that is alive could go on without it; to stop all packages: baton cluster halt`;
+  return `${node} cannot be removed, because no other node is online. To stop all packages, run: baton cluster halt`;
 }
 
-function vouchFor(picture: Picture, node: string): Planned {
-  const { orders, fences } = picture.document;
-  const { health } = picture.nodes[node]!;
-  if (isThere(picture, node)) return { refused: `${node} is ${health}: it is not off` };
-  // Closed ports are not enough for storage, and neither is what a former coordinator was told.
-  const mayMatter = orders.kept !== undefined || picture.packages.some(({ exclusive }) => exclusive);
-  if (fences?.[node]?.state === 'done' && !mayMatter) return { done: `${node} is shut already` };
-  const awaits = placedOn(picture.document.placements, node);
-  const text = `${node} is off: its packages need not wait for it (${awaits.join(', ') || 'none'})`;
+function planConfirmFenced(snapshot: ClusterSnapshot, node: string): PlanningResult {
+  const { orders, fences } = snapshot.document;
+  const { health } = snapshot.nodes[node]!;
+  if (isNodePresent(snapshot, node))
+    return {
+      refused: `${node} is not powered off: ${health === 'alive' ? 'it is online' : 'it sent a heartbeat a moment ago'}`,
+    };
+  // Even if the node is already fenced, record the operator's confirmation that it is off when exclusive storage or
+  // maintenance mode is involved. Fencing that only closed switch ports is not enough for storage, and neither is a
+  // confirmation given to an earlier coordinator.
+  const mayMatter = orders.kept !== undefined || snapshot.packages.some(({ exclusive }) => exclusive);
+  if (fences?.[node]?.state === 'done' && !mayMatter) return { done: `${node} is already fenced` };
+  const awaits = packageNamesPlacedOn(snapshot.document.placements, node);
+  const text = `${node} is marked as powered off, so its packages (${awaits.join(', ') || 'none'}) can start on other nodes`;
   return { plan: { orders, targets: {}, awaits, text, fence: { does: 'vouch', node } } };
 }
 
-function openNode(picture: Picture, node: string): Planned {
-  const { orders, placements } = picture.document;
-  const { health } = picture.nodes[node]!;
-  const placed = placedOn(placements, node);
+function planUnfence(snapshot: ClusterSnapshot, node: string): PlanningResult {
+  const { orders, placements } = snapshot.document;
+  const { health } = snapshot.nodes[node]!;
+  const placed = packageNamesPlacedOn(placements, node);
   if (health !== 'alive' && placed.length > 0)
     return {
-      refused: `${node} is ${health}, and may still run ${placed.join(', ')}: it stays shut; if it need not: baton node halt ${node}`,
+      refused: `${node} stays fenced, because it is not online and may still be running ${placed.join(', ')}. To take its packages away from it first, run: baton node halt ${node}`,
     };
-  return { plan: { orders, targets: {}, text: `${node} is opened again`, fence: { does: 'open', node } } };
+  return { plan: { orders, targets: {}, text: `${node} is unfenced`, fence: { does: 'open', node } } };
 }
 
-/** What becomes of the packages of a node under these orders. */
-function fate(picture: Picture, orders: Orders, node: string): string {
-  const names = placedOn(picture.document.placements, node);
-  if (names.length === 0) return 'it runs nothing';
-  const { verdicts } = decide(picture, orders);
+/** Describes what happens to a node's packages once these operator commands are in effect. */
+function describePackageOutcomes(snapshot: ClusterSnapshot, orders: OperatorOverrides, node: string): string {
+  const names = packageNamesPlacedOn(snapshot.document.placements, node);
+  if (names.length === 0) return 'it has no packages to move';
+  const { verdicts } = decidePlacements(snapshot, orders);
   const lines = names.map((name) => {
     const verdict = verdicts[name];
-    if (verdict?.to === 'node') return verdict.node === node ? `${name} stays` : `${name} goes to ${verdict.node}`;
+    if (verdict?.to === 'node')
+      return verdict.node === node ? `${name} stays on ${node}` : `${name} moves to ${verdict.node}`;
     return `${name} is down (${verdict?.why.join('; ') ?? 'unknown'})`;
   });
   return lines.join(', ');
 }
 
-function enable(picture: Picture, name: string, enabled: boolean): Planned {
-  const { orders } = picture.document;
+function enable(snapshot: ClusterSnapshot, name: string, enabled: boolean): PlanningResult {
+  const { orders } = snapshot.document;
   return {
     plan: {
-      orders: ordered(orders, name, { enabled }),
+      orders: withPackageOverride(orders, name, { enabled }),
       targets: {},
       awaits: enabled ? [name] : [],
-      text: `${name} is ${enabled ? 'enabled' : 'disabled: it is neither started nor moved by itself'}`,
+      text: `${name} is ${enabled ? 'enabled' : 'disabled: baton will not start or move it automatically'}`,
     },
   };
 }
 
-function packageOf(picture: Picture, name: string): Package {
-  return picture.packages.find((one) => one.name === name)!;
+function resetFailed(snapshot: ClusterSnapshot, name: string): PlanningResult {
+  const { orders } = snapshot.document;
+  const cleared = {
+    failovers: undefined,
+    resets: (orders.packages[name]?.resets ?? 0) + 1,
+    ...(isDisabledByFailure(snapshot, name) && { enabled: true }),
+  };
+  const text = `the failures, bans and back-off of ${name} are cleared`;
+  return { plan: { orders: withPackageOverride(orders, name, cleared), targets: {}, text } };
 }
 
-/** An order of the operator's that stands in the way; null: none. */
-function forbidden({ document: { orders } }: Picture, candidate: Package, to: string | undefined): string | null {
+function packageOf(snapshot: ClusterSnapshot, name: string): Package {
+  return snapshot.packages.find((one) => one.name === name)!;
+}
+
+/** Returns why a stopped cluster or `failover: never` forbids running the package there, or null if neither does. */
+function whyForbidden(
+  { document: { orders } }: ClusterSnapshot,
+  candidate: Package,
+  to: string | undefined,
+): string | null {
   const { name, failover, nodes } = candidate;
-  if (orders.clusterHalted) return 'the cluster is halted; do: baton cluster run';
+  if (orders.clusterHalted) return 'the cluster is stopped. To start it, run: baton cluster run';
   if (failover === 'never' && to !== undefined && to !== nodes[0])
-    return `the failover of ${name} is never: it runs on ${nodes[0]!} only`;
+    return `${name} is configured with "failover: never", so it can run only on ${nodes[0]!}`;
   return null;
 }
 
-function start(picture: Picture, name: string, to: string | undefined): Planned {
-  const candidate = packageOf(picture, name);
-  const { orders, placements } = picture.document;
-  const not = forbidden(picture, candidate, to);
-  if (not !== null) return { refused: not };
+function start(snapshot: ClusterSnapshot, name: string, to: string | undefined): PlanningResult {
+  const candidate = packageOf(snapshot, name);
+  const { orders, placements } = snapshot.document;
+  const refusal = whyForbidden(snapshot, candidate, to);
+  if (refusal !== null) return { refused: refusal };
   const placement = placements[name];
   const here = placement?.node ?? null;
-  const job = here === null || !isThere(picture, here) ? undefined : picture.nodes[here]?.jobs[name];
+  const job = here === null || !isNodePresent(snapshot, here) ? undefined : snapshot.nodes[here]?.jobs[name];
   const runs = placement?.state === 'run' && job?.state === 'running';
   if (runs && orders.packages[name]?.halted !== true) {
-    if (to === undefined || to === here) return { done: `${name} runs on ${here} already` };
-    return { refused: `${name} runs on ${here}; do: baton package move ${name} --to ${to}` };
+    if (to === undefined || to === here) return { done: `${name} is already running on ${here}` };
+    return { refused: `${name} is already running on ${here}. To move it, run: baton package move ${name} --to ${to}` };
   }
-  const next = ordered(orders, name, { halted: false, ...(to === undefined ? {} : { at: to }) });
+  const next = withPackageOverride(orders, name, { halted: false, ...(to === undefined ? {} : { at: to }) });
   const asked =
     to !== undefined
       ? [to]
       : candidate.failover === 'never'
         ? candidate.nodes.slice(0, 1)
         : startOrder(candidate, here);
-  const bound = bondOf(placements, candidate);
-  if (bound?.node === null && to === undefined && goesByItself(candidate, next))
-    return { plan: { orders: next, targets: {}, text: `${name} starts once it can: ${bound.why}` } };
+  const bound = dependencyNode(placements, candidate);
+  if (bound?.node === null && to === undefined && mayMoveAutomatically(candidate, next))
+    return { plan: { orders: next, targets: {}, text: `${name} will start as soon as possible: ${bound.why}` } };
   const nodes = bound === null ? asked : asked.filter((node) => node === bound.node);
   if (bound !== null && nodes.length === 0) return { refused: `no node can start ${name}: ${bound.why}` };
-  const chosen = choose(picture, next, placements, candidate, nodes, true);
+  const chosen = chooseBestNode(snapshot, next, placements, candidate, nodes, true);
   if (chosen.node === null) {
-    const way = to === undefined ? wayFor(picture, next, candidate) : null;
-    if (way === null) return { refused: `no node can start ${name}: ${chosen.why.join(', ')}` };
-    const gone = Object.entries(way).map(([other, one]) =>
-      one.to === null ? `${other} is halted` : `${other} has gone from ${one.from} to ${one.to}`,
+    const evictions = to === undefined ? evictionsToMakeRoomForPackage(snapshot, next, candidate) : null;
+    if (evictions === null) return { refused: `no node can start ${name}: ${chosen.why.join('; ')}` };
+    const gone = Object.entries(evictions).map(([other, one]) =>
+      one.to === null ? `${other} has stopped` : `${other} has moved from ${one.from} to ${one.to}`,
     );
-    return { plan: { orders: next, targets: {}, text: `${name} starts once ${gone.join(', ')}` } };
+    return { plan: { orders: next, targets: {}, text: `${name} will start when ${gone.join(' and ')}` } };
   }
   return {
     plan: {
@@ -250,8 +297,14 @@ function start(picture: Picture, name: string, to: string | undefined): Planned 
   };
 }
 
-/** Where what it depends on runs, or is to; null: it depends on nothing. Of several the first says it. */
-function bondOf(placements: Placements, { name, dependsOn }: Package): { node: string | null; why: string } | null {
+/**
+ * Returns the node on which the package's dependencies run or are meant to, with an explanation. Returns null if it has
+ * no dependencies. The first dependency determines the node.
+ */
+function dependencyNode(
+  placements: Placements,
+  { name, dependsOn }: Package,
+): { node: string | null; why: string } | null {
   const nodes = dependsOn.map((other) => (placements[other]?.state === 'run' ? placements[other].node : null));
   if (nodes.length === 0) return null;
   const at = nodes.findIndex((node) => node === null || node !== nodes[0]);
@@ -259,115 +312,139 @@ function bondOf(placements: Placements, { name, dependsOn }: Package): { node: s
     return { node: nodes[0]!, why: `${name} depends on ${dependsOn.join(', ')}, which runs on ${nodes[0]!}` };
   const why =
     nodes[at] === null
-      ? `${dependsOn[at]!}, which does not run`
+      ? `${dependsOn[at]!}, which is not running`
       : `${dependsOn.join(', ')}, which run on different nodes`;
   return { node: null, why: `${name} depends on ${why}` };
 }
 
-/** Where it was last, if that is known, then as in its list. */
+/**
+ * Returns the nodes to try for a start: the package's last node if it is known, and then the others in configuration
+ * order.
+ */
 function startOrder({ nodes }: Package, here: string | null): string[] {
   return here === null ? nodes : [...nodes.filter((node) => node === here), ...without(nodes, here)];
 }
 
-function move(picture: Picture, task: Pick<Task, 'at'>, name: string, to: string | undefined): Planned {
-  const { placements } = picture.document;
+function move(
+  snapshot: ClusterSnapshot,
+  task: Pick<OperatorRequestTask, 'at'>,
+  name: string,
+  to: string | undefined,
+): PlanningResult {
+  const { placements } = snapshot.document;
   const here = placements[name]?.node ?? null;
-  const candidate = packageOf(picture, name);
-  // Asked again of another coordinator: the first may have done it, or begun it.
+  const candidate = packageOf(snapshot, name);
+  // The request may have been resent to a new coordinator after the previous one already began or completed the move.
   const before = task.at[name];
   if (here !== null && (to === here || (to === undefined && before !== undefined && before !== here))) {
-    if (isUp(picture, name, here)) return { done: `${name} runs on ${here} ${to === here ? 'already' : 'now'}` };
+    if (isRunningOnNode(snapshot, name, here))
+      return { done: `${name} is ${to === here ? 'already' : 'now'} running on ${here}` };
     const targets = { [name]: { to: here, from: before ?? here } };
-    if (placements[name]!.state === 'run' && isThere(picture, here))
-      return { plan: { orders: picture.document.orders, targets, text: movesText(targets) } };
+    if (placements[name]!.state === 'run' && isNodePresent(snapshot, here))
+      return { plan: { orders: snapshot.document.orders, targets, text: describeMoves(targets) } };
   }
-  const along = here === null ? [] : packagesOn(picture, here).filter((one) => dependsOn(picture, one, candidate));
-  return goAway(picture, [candidate, ...along], to === undefined ? null : [to], `no other node can receive`);
+  const along = here === null ? [] : packagesOn(snapshot, here).filter((one) => dependsOn(snapshot, one, candidate));
+  return planMoves(snapshot, [candidate, ...along], to === undefined ? null : [to], `no other node can take over`);
 }
 
-/** What a node that is lost said last of its packages is old. */
-export function isThere({ nodes }: Picture, node: string): boolean {
+/** Returns whether the node is alive or only suspect. What a lost node last reported about its packages is stale. */
+export function isNodePresent({ nodes }: ClusterSnapshot, node: string): boolean {
   const health = nodes[node]?.health;
   return health === 'alive' || health === 'suspect';
 }
 
-/** It runs there, by the present placement. */
-export function isUp(picture: Picture, name: string, node: string): boolean {
-  const placement = picture.document.placements[name];
-  const job = isThere(picture, node) ? picture.nodes[node]?.jobs[name] : undefined;
+/** Returns whether the package is running on that node under its current placement. */
+export function isRunningOnNode(snapshot: ClusterSnapshot, name: string, node: string): boolean {
+  const placement = snapshot.document.placements[name];
+  const job = isNodePresent(snapshot, node) ? snapshot.nodes[node]?.jobs[name] : undefined;
   if (placement?.node !== node || placement.state !== 'run' || job?.state !== 'running') return false;
   return job.epoch === null || compareVersions(job.epoch, placement.epoch) === 0;
 }
 
-/** All of them to one of `nodes`, or to any other of their own: all or none. */
-function goAway(picture: Picture, moved: readonly Package[], nodes: string[] | null, nobody: string): Planned {
-  let { orders } = picture.document;
-  const placements: Placements = { ...picture.document.placements };
-  const targets: Task['targets'] = {};
+/**
+ * Plans to move all of these packages to one of `nodes`, or to any of their other nodes if that is null. Either all of
+ * them move or none does.
+ */
+function planMoves(
+  snapshot: ClusterSnapshot,
+  moved: readonly Package[],
+  nodes: string[] | null,
+  refusalPrefix: string,
+): PlanningResult {
+  let { orders } = snapshot.document;
+  const placements: Placements = { ...snapshot.document.placements };
+  const targets: OperatorRequestTask['targets'] = {};
   const refused: string[] = [];
   const staying = new Set<string>();
-  for (const candidate of inOrder(picture.packages).filter((one) => moved.includes(one))) {
+  for (const candidate of inDependencyOrder(snapshot.packages).filter((one) => moved.includes(one))) {
     const { name } = candidate;
-    // Where it stays with something that it depends on, that says why.
+    // Skip a package whose dependency cannot move, because the dependency's refusal already gives the reason.
     const isBound = candidate.dependsOn.some((other) => staying.has(other));
     staying.add(name);
     if (isBound) continue;
     const here = placements[name]?.node ?? null;
-    const not = orders.packages[name]?.halted === true ? `${name} is halted; do: baton package start ${name}` : null;
+    const refusal =
+      orders.packages[name]?.halted === true
+        ? `${name} is stopped. To start it, run: baton package start ${name}`
+        : null;
     const forbids =
-      not ?? forbidden(picture, candidate, candidate.failover === 'never' ? (nodes?.[0] ?? '') : undefined);
+      refusal ?? whyForbidden(snapshot, candidate, candidate.failover === 'never' ? (nodes?.[0] ?? '') : undefined);
     if (forbids !== null) {
       refused.push(forbids);
       continue;
     }
-    const bound = bondOf(placements, candidate);
+    const bound = dependencyNode(placements, candidate);
     const others = (nodes ?? candidate.nodes).filter((node) => node !== here);
     const allowed = bound === null ? others : others.filter((node) => node === bound.node);
-    const chosen = choose(picture, orders, placements, candidate, allowed, true);
-    const lost = chosen.node === null ? null : loss(picture, orders, placements, candidate, chosen.node, true);
+    const chosen = chooseBestNode(snapshot, orders, placements, candidate, allowed, true);
+    const lost =
+      chosen.node === null
+        ? null
+        : whyRunningGroupCannotMoveToNode(snapshot, orders, placements, candidate, chosen.node, true);
     if (chosen.node === null || lost !== null) {
-      const nowhere = bound === null ? 'no other node may run it' : bound.why;
-      refused.push(`${nobody} ${name}: ${lost ?? (chosen.why.length > 0 ? chosen.why.join(', ') : nowhere)}`);
+      const nowhere = bound === null ? 'no other node is allowed to run the package' : bound.why;
+      refused.push(`${refusalPrefix} ${name}: ${lost ?? (chosen.why.length > 0 ? chosen.why.join('; ') : nowhere)}`);
       continue;
     }
     staying.delete(name);
     placements[name] = { node: chosen.node, state: 'run' };
-    orders = ordered(orders, name, { at: chosen.node });
+    orders = withPackageOverride(orders, name, { at: chosen.node });
     targets[name] = { to: chosen.node, from: here };
   }
   if (refused.length > 0) return { refused: refused.join('; ') };
-  return { plan: { orders, targets, text: movesText(targets) } };
+  return { plan: { orders, targets, text: describeMoves(targets) } };
 }
 
-export function movesText(targets: Task['targets']): string {
+export function describeMoves(targets: OperatorRequestTask['targets']): string {
   return Object.entries(targets)
-    .map(([name, { to, from }]) => (from === null ? `${name} starts on ${to}` : `${name} goes from ${from} to ${to}`))
+    .map(([name, { to, from }]) => (from === null ? `${name} starts on ${to}` : `${name} moves from ${from} to ${to}`))
     .join(', ');
 }
 
-/** Those that run there, and those that a coordinator before this one had begun to move away from there. */
-function packagesOn({ document: { orders, placements }, packages }: Picture, node: string): Package[] {
+/** Returns the packages that run on the node, and the ones that an earlier coordinator had begun to move away from it. */
+function packagesOn({ document: { orders, placements }, packages }: ClusterSnapshot, node: string): Package[] {
   return packages.filter(({ name }) => {
     const { at = node, halted } = orders.packages[name] ?? {};
     return placements[name]?.node === node && (placements[name].state === 'run' || (halted !== true && at !== node));
   });
 }
 
-/** Directly, or by way of others. */
-function dependsOn(picture: Picture, one: Package, other: Package): boolean {
-  return one.dependsOn.some((name) => name === other.name || dependsOn(picture, packageOf(picture, name), other));
+/** Returns whether `one` depends on `other`, directly or indirectly. */
+function dependsOn(snapshot: ClusterSnapshot, one: Package, other: Package): boolean {
+  return one.dependsOn.some((name) => name === other.name || dependsOn(snapshot, packageOf(snapshot, name), other));
 }
 
-function takeover(picture: Picture, node: string, here: string): Planned {
-  if (node === here) return { refused: `${node} is this node; to empty it, do: baton surrender` };
-  const moved = packagesOn(picture, node);
-  if (moved.length === 0) return { done: `${node} runs nothing` };
-  return goAway(picture, moved, [here], `${here} cannot receive`);
+function takeover(snapshot: ClusterSnapshot, node: string, here: string): PlanningResult {
+  if (node === here)
+    return { refused: `${node} is this node. To move its packages to other nodes, run: baton surrender` };
+  const moved = packagesOn(snapshot, node);
+  if (moved.length === 0) return { done: `${node} is not running any packages` };
+  return planMoves(snapshot, moved, [here], `${here} cannot take over`);
 }
 
-function surrender(picture: Picture, here: string, to: string | undefined): Planned {
-  if (to === here) return { refused: `${here} is this node; name another with --to` };
-  const moved = packagesOn(picture, here);
-  if (moved.length === 0) return { done: `${here} runs nothing` };
-  return goAway(picture, moved, to === undefined ? null : [to], `no other node can receive`);
+function surrender(snapshot: ClusterSnapshot, here: string, to: string | undefined): PlanningResult {
+  if (to === here) return { refused: `${here} is this node. Name a different node with --to` };
+  const moved = packagesOn(snapshot, here);
+  if (moved.length === 0) return { done: `${here} is not running any packages` };
+  return planMoves(snapshot, moved, to === undefined ? null : [to], `no other node can take over`);
 }

@@ -1,89 +1,99 @@
-/** What operators still wait for. */
-import { isUp } from './order.js';
-import { decide } from './placement.js';
-import type { Picture, Task } from './state.js';
+/** Determines what an operator's request is still waiting for. */
+import { isRunningOnNode } from './request-planning.js';
+import { decidePlacements } from './placement.js';
+import type { ClusterSnapshot, OperatorRequestTask } from './state.js';
 
-/** What is not yet as the request wants it; empty: it is done. */
-export function missing(picture: Picture, task: Pick<Task, 'request' | 'targets' | 'awaits'>): string[] {
+/** Describes each condition of the request that is not met yet. The list is empty once the request is complete. */
+export function unmetRequestConditions(
+  snapshot: ClusterSnapshot,
+  task: Pick<OperatorRequestTask, 'request' | 'targets' | 'awaits'>,
+): string[] {
   const { request, targets, awaits } = task;
-  const { kept } = picture.document.orders;
+  const { kept } = snapshot.document.orders;
   switch (request.ask) {
     case 'cluster-halt':
-      return picture.packages.flatMap(({ name }) => held(picture, name, Object.keys(picture.nodes)));
+      return snapshot.packages.flatMap(({ name }) => stillHeldOn(snapshot, name, Object.keys(snapshot.nodes)));
     case 'cluster-keep':
-      if (kept?.phase !== 'on') return ['the maintenance has not begun'];
-      return kept.nodes.flatMap((node) => (picture.nodes[node]!.hasStored ? [] : `${node} has not stored the order`));
+      if (kept?.phase !== 'on') return ['maintenance mode has not begun'];
+      return kept.nodes.flatMap((node) =>
+        snapshot.nodes[node]!.hasStored ? [] : `${node} has not saved the new cluster state`,
+      );
     case 'cluster-run':
-      return [...(kept?.nodes ?? []).map((node) => `${node} is in maintenance`), ...starting(picture, awaits)];
+      return [
+        ...(kept?.nodes ?? []).map((node) => `${node} is still in maintenance mode`),
+        ...notStartedYet(snapshot, awaits),
+      ];
     case 'node-fenced':
-      // The end of a maintenance goes by the mark.
-      if (kept && picture.document.fences?.[request.node]?.state !== 'done')
-        return [`${request.node} is not marked yet`];
-      return starting(picture, awaits);
+      // In maintenance mode, the request is complete only once the cluster state records the node as fenced, because
+      // ending maintenance depends on that record.
+      if (kept && snapshot.document.fences?.[request.node]?.state !== 'done')
+        return [`${request.node} is not marked as fenced yet`];
+      return notStartedYet(snapshot, awaits);
     case 'node-run':
     case 'package-enable':
-      return starting(picture, awaits);
+      return notStartedYet(snapshot, awaits);
     case 'node-halt':
       return [
-        ...picture.packages.flatMap(({ name }) => held(picture, name, [request.node])),
-        ...starting(picture, awaits),
+        ...snapshot.packages.flatMap(({ name }) => stillHeldOn(snapshot, name, [request.node])),
+        ...notStartedYet(snapshot, awaits),
       ];
     case 'node-remove':
       return [
-        ...(isVoting(picture, request.node) ? [`${request.node} still has its vote`] : []),
-        ...starting(picture, awaits),
+        ...(isVoting(snapshot, request.node) ? [`${request.node} is still a voter`] : []),
+        ...notStartedYet(snapshot, awaits),
       ];
     case 'node-unfence':
-      return picture.document.fences?.[request.node] === undefined ? [] : [`${request.node} is not open again yet`];
+      return snapshot.document.fences?.[request.node] === undefined ? [] : [`${request.node} is not unfenced yet`];
     case 'package-disable':
+    case 'package-reset-failed':
     case 'package-lock':
     case 'package-unlock':
     case 'node-lock':
     case 'node-unlock':
       return [];
     case 'package-halt':
-      return held(picture, request.package, Object.keys(picture.nodes));
+      return stillHeldOn(snapshot, request.package, Object.keys(snapshot.nodes));
     case 'package-start':
     case 'package-move':
     case 'takeover':
     case 'surrender':
-      return Object.entries(targets).flatMap(([name, { to }]) => awaited(picture, name, to));
+      return Object.entries(targets).flatMap(([name, { to }]) => awaited(snapshot, name, to));
   }
 }
 
-function isVoting({ document: { voters } }: Picture, node: string): boolean {
+function isVoting({ document: { voters } }: ClusterSnapshot, node: string): boolean {
   return [...voters.next, ...(voters.previous ?? [])].some(({ name }) => name === node);
 }
 
-function awaited(picture: Picture, name: string, to: string): string[] {
-  const placement = picture.document.placements[name];
+function awaited(snapshot: ClusterSnapshot, name: string, to: string): string[] {
+  const placement = snapshot.document.placements[name];
   if (placement?.node !== to) {
-    const still = placement?.node == null ? '' : `, it is being halted on ${placement.node}`;
-    return [`${name} is not placed on ${to} yet${still}`];
+    const still = placement?.node == null ? '' : ` and is still stopping on ${placement.node}`;
+    return [`${name} is not assigned to ${to} yet${still}`];
   }
-  return isUp(picture, name, to) ? [] : [`${name} has not started on ${to} yet`];
+  return isRunningOnNode(snapshot, name, to) ? [] : [`${name} has not started on ${to} yet`];
 }
 
-/** Those of them that are placed on a living node, but do not run there yet; or may be placed in a moment. */
-function starting(picture: Picture, names: readonly string[]): string[] {
+/** Describes the listed packages that are placed on a live node, or are about to be, but do not run there yet. */
+function notStartedYet(snapshot: ClusterSnapshot, names: readonly string[]): string[] {
   if (names.length === 0) return [];
-  const { verdicts } = decide(picture, picture.document.orders);
+  const { verdicts } = decidePlacements(snapshot, snapshot.document.orders);
   return names.flatMap((name) => {
     const verdict = verdicts[name];
-    if (verdict?.to !== 'node' || picture.nodes[verdict.node]?.health !== 'alive') return [];
-    return awaited(picture, name, verdict.node);
+    if (verdict?.to !== 'node' || snapshot.nodes[verdict.node]?.health !== 'alive') return [];
+    return awaited(snapshot, name, verdict.node);
   });
 }
 
-/** Nodes that still have it; of one that is lost nothing can be known. */
-function held(picture: Picture, name: string, nodes: readonly string[]): string[] {
+/** Describes the nodes that still hold the package. Lost nodes are skipped, because their state cannot be known. */
+function stillHeldOn(snapshot: ClusterSnapshot, name: string, nodes: readonly string[]): string[] {
   return nodes
     .filter((node) => {
-      const there = picture.nodes[node];
+      const there = snapshot.nodes[node];
       if (there?.health !== 'alive' && there?.health !== 'suspect') return false;
-      const placement = picture.document.placements[name];
+      const placement = snapshot.document.placements[name];
       const halts = placement?.node === node && placement.state === 'run';
       return halts || there.jobs[name]?.held === true;
     })
-    .map((node) => `${name} is not halted on ${node} yet`);
+    .map((node) => `${name} has not stopped on ${node} yet`);
 }

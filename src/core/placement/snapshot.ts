@@ -1,30 +1,41 @@
-/** What is known at this moment, gathered for the decisions. */
-import type { Cluster } from '../config/cluster.js';
+/** Builds a snapshot of everything that is known at this moment, as the input to placement decisions. */
+import type { Cluster } from '../../config/cluster.js';
 import * as health from '../health/monitor.js';
-import { computedOnce } from '../computed-once.js';
+import { memoizeByObject } from '../computed-once.js';
 import type { Ms } from '../input.js';
-import type { Document } from '../membership/document.js';
-import { exclusivePackages, otherUser } from '../membership/exclusive.js';
+import type { ClusterState } from '../membership/cluster-state.js';
+import { exclusivePackages, describeNodeStillUsingStorage } from '../membership/exclusive.js';
 import * as membership from '../membership/member.js';
-import { netsOf } from './candidate.js';
-import type { NodePicture, Picture, Context } from './state.js';
+import { packageNets } from './eligibility.js';
+import type { NodeSnapshot, ClusterSnapshot, PlacementStageContext } from './state.js';
 
-/** Conditions that were asked for → since when they hold; those that were not asked for are over. */
-export interface Holding {
+/**
+ * Tracks for how long each named condition has held without interruption. A condition counts as ended if a placement
+ * evaluation does not ask about it.
+ */
+export interface ConditionDurationTracker {
   since: Record<string, Ms>;
-  /** When the first of them will have lasted long enough; Infinity: none is waited for. */
+  /**
+   * The earliest time at which a condition will have lasted long enough. It is far in the future if none is being
+   * waited for.
+   */
   dueAt: Ms;
 }
 
-export function gather(context: Context, document: Document, holding: Holding): Picture {
+export function buildClusterSnapshot(
+  context: PlacementStageContext,
+  document: ClusterState,
+  timers: ConditionDurationTracker,
+): ClusterSnapshot {
   const { world, state, now } = context;
   const { cluster } = world;
   const { packages } = cluster;
   const { nodeTimeoutMs, pollMs, heartbeatMs } = cluster.timing;
   const netDownMs = 1.5 * (pollMs + heartbeatMs);
-  const lasts: Picture['lasts'] = (condition, forMs) => {
-    const dueAt = (holding.since[condition] ??= state.since[condition] ?? now) + forMs;
-    if (now < dueAt) holding.dueAt = Math.min(holding.dueAt, dueAt);
+  const wakeAt = (at: Ms): void => void (timers.dueAt = Math.min(timers.dueAt, at));
+  const lasts: ClusterSnapshot['lasts'] = (condition, forMs) => {
+    const dueAt = (timers.since[condition] ??= state.since[condition] ?? now) + forMs;
+    if (now < dueAt) wakeAt(dueAt);
     return now >= dueAt;
   };
   return {
@@ -32,51 +43,57 @@ export function gather(context: Context, document: Document, holding: Holding): 
     nodeTimeoutMs,
     netDownMs,
     packages,
-    nodes: Object.fromEntries(cluster.nodes.map(({ name }) => [name, nodePicture(context, name, lasts, netDownMs)])),
+    nodes: Object.fromEntries(cluster.nodes.map(({ name }) => [name, nodeSnapshot(context, name, lasts, netDownMs)])),
     capacities: Object.fromEntries(
       cluster.nodes.flatMap(({ name, capacity }) => (capacity === undefined ? [] : [[name, capacity]])),
     ),
     document,
     released: Object.fromEntries(
-      packages.map(({ name }) => [name, membership.isReleased(world, context.membership, now, name)]),
+      packages.map(({ name }) => [name, membership.isPackageReleasedByOwner(world, context.membership, now, name)]),
     ),
-    mayPrepare: (name) => membership.mayPrepareMove(world, context.membership, now, name),
-    givers: Object.fromEntries(packages.map(({ name }) => [name, membership.giverOf(context.membership, name)])),
+    mayPrepare: (name) => membership.mayServeUntilNewNodeIsReady(world, context.membership, now, name),
+    sourceNodes: Object.fromEntries(
+      packages.map(({ name }) => [name, membership.sourceNodeOfRevertibleMove(context.membership, name)]),
+    ),
     awaited: Object.fromEntries(
-      packages.map(({ name }) => [name, membership.fenceAwaited(world, context.membership, now, name)]),
+      packages.map(({ name }) => [name, membership.describeFenceWait(world, context.membership, now, name)]),
     ),
     otherUsers: Object.fromEntries(
-      [...exclusivePackages(cluster).keys()].map((name) => [name, otherUser(world, context.membership, name)]),
+      [...exclusivePackages(cluster).keys()].map((name) => [
+        name,
+        describeNodeStillUsingStorage(world, context.membership, name),
+      ]),
     ),
     memory: state,
     lasts,
+    wakeAt,
   };
 }
 
-/** Nets on which packages have addresses. */
-export const servingNets = computedOnce((cluster: Cluster): readonly string[] => [
-  ...new Set(cluster.packages.flatMap((one) => netsOf(one))),
+/** Returns the networks on which packages have floating addresses. */
+export const packageNetNames = memoizeByObject((cluster: Cluster): readonly string[] => [
+  ...new Set(cluster.packages.flatMap((one) => packageNets(one))),
 ]);
 
-function nodePicture(
-  { world, membership: met, health: seen, now }: Context,
+function nodeSnapshot(
+  { world, membership: membershipState, health: healthState, now }: PlacementStageContext,
   name: string,
-  lasts: Picture['lasts'],
+  lasts: ClusterSnapshot['lasts'],
   steadyMs: Ms,
-): NodePicture {
+): NodeSnapshot {
   const isSelf = name === world.self.name;
-  const view = membership.view(world, met, seen, now, name);
-  const names = servingNets(world.cluster);
-  const nets: NodePicture['nets'] = {};
-  for (const net of names) nets[net] = health.netUp(world, seen, name, net);
-  const checks: NodePicture['checks'] = {};
-  for (const one of health.checkedPackages(world.cluster)) {
-    const verdict = health.checkVerdict(world, seen, name, one.name);
+  const view = membership.buildCoordinatorViewOfNode(world, membershipState, healthState, now, name);
+  const names = packageNetNames(world.cluster);
+  const nets: NodeSnapshot['nets'] = {};
+  for (const net of names) nets[net] = health.isNetUp(world, healthState, name, net);
+  const checks: NodeSnapshot['checks'] = {};
+  for (const one of health.packagesWithChecks(world.cluster)) {
+    const verdict = health.checkResultOnNode(world, healthState, name, one.name);
     if (verdict !== null) checks[one.name] = verdict;
   }
   return {
     ...view,
-    // A node is never lost to itself.
+    // A node always counts itself as alive.
     health: isSelf ? 'alive' : view.health,
     jobs: isSelf ? world.jobs : view.jobs,
     nets,

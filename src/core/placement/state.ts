@@ -1,166 +1,210 @@
-/** What this stage keeps, and what it decides from. All of it is plain data. */
+/** Defines the state of the placement stage, as plain data, and the snapshot on which it bases its decisions. */
 import type { Action } from '../action.js';
-import type { Package } from '../config/cluster.js';
-import type { Facts } from '../equality.js';
-import type { CheckVerdict } from '../health/monitor.js';
-import type { PackageDrop } from '../cause.js';
+import type { Package } from '../../config/cluster.js';
+import type { DecisionInputs } from '../equality.js';
+import type { PackageCheckResult } from '../health/monitor.js';
+import type { PlacementInputDropReason } from '../cause.js';
 import type { HealthState } from '../health/state.js';
-import type { Equipment, Ms } from '../input.js';
-import type { Document, Orders } from '../membership/document.js';
-import type { MembershipState, NodeView } from '../membership/member.js';
-import type { Alarm, Decision, PackageStatus } from '../status.js';
+import type { PackagePrerequisites, Ms } from '../input.js';
+import type { ClusterState, OperatorOverrides } from '../membership/cluster-state.js';
+import type { MembershipState, CoordinatorViewOfNode } from '../membership/member.js';
+import type { Alarm, DecisionExplanation, PackageStatus } from '../status.js';
 import type { OperatorAnswer, ClusterRequest, MoveOrder } from '../request.js';
-import type { World } from '../world.js';
+import type { NodeContext } from '../world.js';
 
-/** A request that this node was asked and has not answered yet. */
-export interface Asked {
+/** An operator request that this node has received and not yet answered. */
+export interface PendingRequest {
   id: number;
   request: ClusterRequest;
-  /** Package → where this node knew it to be placed when it was asked. */
+  /** The node on which each package was placed at the time of the request, as far as this node knew. */
   at: Record<string, string>;
   since: Ms;
-  /** When it was last sent to the coordinator. */
+  /** The time at which the request was last sent to the coordinator. */
   sentAt: Ms;
-  /** Since when no coordinator is known; null: one is. */
+  /** The time since which no coordinator has been known. It is null while there is one. */
   aloneSince: Ms | null;
-  /** As in `Task`. */
+  /**
+   * The extra time for which programs that asked to be warned of a move may delay the request. See
+   * `OperatorRequestTask.waitMs`.
+   */
   waitMs?: Ms;
 }
 
-/** A request that the coordinator carries out. */
-export interface Task {
-  /** The node that was asked. */
+/** An operator request that the coordinator is carrying out. */
+export interface OperatorRequestTask {
+  /** The node that received the request from the operator. */
   node: string;
   request: ClusterRequest;
   at: Record<string, string>;
   since: Ms;
-  /** Its orders and wishes stand in a document. */
+  /** Whether the changes that the request asks for have been written to a cluster state. */
   begun: boolean;
-  /** What is done, in words. */
+  /** A description of what the request does, for the operator. */
   text: string;
-  /** Package → the node that it is to run on, and the one it comes from. */
+  /** For each package that the request moves or starts, its target node and its previous node. */
   targets: Record<string, { to: string; from: string | null }>;
-  /** Packages that are up again before it is done, wherever. */
+  /** The packages that must be running again, on any node, before the request is complete. */
   awaits: string[];
-  /** How long listeners may hold it back, beyond its own time. Absent: there were none when it was asked. */
+  /**
+   * The extra time, beyond the request's own timeout, for which programs that asked to be warned of a move may delay
+   * it. It is absent if there were no such programs when the request was made.
+   */
   waitMs?: Ms;
-  /** The listeners that were not ready in time, in words. */
+  /** Descriptions of the programs that were warned of the move and were not ready in time. */
   late?: string[];
   answer: OperatorAnswer | null;
   answeredAt: Ms;
 }
 
-/** The programs that want to be warned before a package moves. */
-export interface Listeners {
-  /** Of this node: package → the longest time that one of them may take to get ready; and when that is told again. */
+/** The state of the programs that want to be warned before a package moves. */
+export interface MoveListenersState {
+  /**
+   * For each package, the longest time that a program on this node may take to get ready after a warning that the
+   * package will move. `sayAt` is when these times are next sent to the peers.
+   */
   own: Record<string, Ms>;
   sayAt: Ms;
-  /** Node → the incarnation of its daemon that was told last. */
+  /** For each node, the ID of the daemon run that this node last told which local programs want a warning before a move. */
   runs: Record<string, string>;
-  /** Package → node → what that node has told, this one included. */
-  of: Record<string, Record<string, Listening>>;
-  /** Package → the newest warning that this node's listeners were given; and how many there were. */
-  warned: Record<string, Warned>;
+  /**
+   * For each node, including this one, and each package, that node's report of the programs that want a warning before
+   * the package moves.
+   */
+  of: Record<string, Record<string, NodeMoveListeners>>;
+  /**
+   * For each package, the latest warning of a move that was passed to the subscribed programs on this node, and the
+   * total number of warnings.
+   */
+  warned: Record<string, ReceivedMoveWarning>;
   warnings: number;
 }
 
-export interface Listening {
+export interface NodeMoveListeners {
   withinMs: Ms;
-  /** Forgotten then, unless it is told again. */
+  /** The time at which this entry expires unless the node repeats it. */
   until: Ms;
-  /** Its newest answer to this node as coordinator. */
+  /** The node's latest reply to this coordinator that its programs are ready for the move. */
   ready?: { id: string; lateMs: Ms | null };
 }
 
-export interface Warned {
-  /** The coordinator, and its name for the warning. */
+export interface ReceivedMoveWarning {
+  /** The coordinator that sent the warning, and its ID for it. */
   by: string;
   id: string;
-  /** Its order, and from where to where. */
+  /** A key that identifies the move by its kind, source and target. */
   way: string;
-  /** This node's number for it. */
+  /** The number that identifies the move warning to the subscribed programs on this node. */
   warning: number;
   heardAt: Ms;
   ready: { lateMs: Ms | null } | null;
   isOver: boolean;
 }
 
-/** What the coordinator has warned of, until the package runs again. */
-export interface Warning {
+/** A warning that the coordinator has issued for a planned move. It is kept until the package runs again. */
+export interface IssuedMoveWarning {
   id: string;
   order: MoveOrder;
   from: string;
   to: string | null;
-  /** Of the placement that is to end. */
+  /** The version (epoch) of the package's placement before the move. */
   epoch: string;
-  /** The packages that leave together, and so wait together: a dependent that went first would be out for the whole wait. */
+  /**
+   * The packages that move together and therefore wait together. A dependent that stopped first would be down for the
+   * whole wait.
+   */
   group: string[];
-  /** One of them failed during the wait, so the move may have another cause by now. */
+  /**
+   * Whether one of the packages that move together failed while the move was waiting, so that the move may have a
+   * different cause by now.
+   */
   isOvertaken?: true;
-  /** Nodes that are told; those of them that are not ready yet, and until when they are waited for. */
+  /**
+   * The nodes that are warned, the ones among them that are not ready yet, and the time until which they are waited
+   * for.
+   */
   nodes: string[];
   awaited: string[];
   until: Ms;
   saidAt: Ms;
 }
 
-/** As in `Task`. */
-export interface Plan {
-  orders: Orders;
-  targets: Task['targets'];
-  /** Absent: none. */
-  awaits?: Task['awaits'];
-  /** What is done, for `--dry-run`. */
+/** The effect that a request will have. The fields are the same as in `OperatorRequestTask`. */
+export interface RequestPlan {
+  orders: OperatorOverrides;
+  targets: OperatorRequestTask['targets'];
+  /** The packages that must be running again before the request is complete. It is absent if there are none. */
+  awaits?: OperatorRequestTask['awaits'];
+  /** A description of what the request does, which `--dry-run` shows. */
   text: string;
-  /** What the membership is to do as it begins. */
+  /**
+   * The fencing action that is performed when the request begins. The value `vouch` records that the node is powered
+   * off, and `open` unfences it.
+   */
   fence?: { does: 'vouch' | 'open'; node: string };
 }
 
-export type Planned = { plan: Plan } | { refused: string } | { done: string };
+export type PlanningResult = { plan: RequestPlan } | { refused: string } | { done: string };
 
 export interface PackagesState {
   startedAt: Ms;
   dropped: Record<string, number>;
-  asked: Asked[];
-  /** `node/incarnation/id` → task; answered ones are kept for a while, to answer the same again. */
-  tasks: Record<string, Task>;
-  /** Package → where an operator wants it, until it is there. */
-  wishes: Record<string, string>;
-  /** Package → when it was moved without an operator, within `movesWindow`. */
+  asked: PendingRequest[];
+  /**
+   * The coordinator's tasks, keyed by `node/incarnation/id`. Answered tasks are kept for a while, so that a resent
+   * request gets the same answer.
+   */
+  tasks: Record<string, OperatorRequestTask>;
+  /** The node that an operator has requested for each package, until the package is there. */
+  requestedNodes: Record<string, string>;
+  /** The times at which each package was moved automatically, within its `movesWindow`. */
   moves: Record<string, Ms[]>;
-  /** `package@node` → until when it is not tried there again: it did not start. Kept as long as the node is there. */
+  /** For each package, the failover count and the number of resets in the cluster state, and when this node first saw them. */
+  failovers?: Record<string, { count: number; resets: number; at: Ms }>;
+  /**
+   * For each `package@node` on which a start failed, the time until which it is not tried there again. Entries are kept
+   * as long as the node stays up.
+   */
   failed: Record<string, Ms>;
-  /** Condition → since when it holds without a break. */
+  /** The time since which each timed condition has held without interruption. */
   since: Record<string, Ms>;
-  /** Package → what this node last saw of it. */
-  seen: Record<string, Seen>;
-  /** The orderly stop, with the packages that were here then; `mayGo`: nothing more is to be waited for. */
+  /** The last observed state of each package. */
+  seen: Record<string, ObservedPackage>;
+  /**
+   * The progress of an orderly stop, with the packages that were on this node when it began. `mayGo` means that there
+   * is nothing left to wait for.
+   */
   leaving: { since: Ms; packages: string[]; mayGo: boolean } | null;
-  /** Package → node → what that host has of all that the package needs; and when this node tells its own again. */
-  equipment?: { of: Record<string, Record<string, Equipment>>; sayAt: Ms };
-  /** Absent: no node has told of any. */
-  listeners?: Listeners;
-  /** By package; only a coordinator has any. */
-  warnings?: Record<string, Warning>;
+  /** The prerequisites that each node has for each package, and the time at which this node next reports its own. */
+  prerequisites?: { of: Record<string, Record<string, PackagePrerequisites>>; sayAt: Ms };
+  /** The state of the programs that want a warning before a package moves. It is absent if no node has reported any. */
+  listeners?: MoveListenersState;
+  /** The warnings of upcoming moves that this node has issued, by package. Only a coordinator has any. */
+  warnings?: Record<string, IssuedMoveWarning>;
   alarms: Record<string, Alarm>;
-  decisions: Decision[];
-  /** A node that does not coordinate looks once a heartbeat: for alarms, that is soon enough. */
+  decisions: DecisionExplanation[];
+  /**
+   * The time of the last evaluation. A node that is not the coordinator evaluates once per heartbeat interval, which is
+   * often enough for alarms.
+   */
   lookedAt: Ms;
-  /** A coordinator need not look again before, while of its own node this is so; null: it has to. */
-  rest: Rest | null;
+  /**
+   * The inputs of the last evaluation, which let the next be skipped while they are unchanged. It is null if an
+   * evaluation is required.
+   */
+  rest: LastPlacementInputs | null;
   dueAt: Ms;
 }
 
-export interface Seen {
+export interface ObservedPackage {
   state: PackageStatus['state'];
   since: Ms;
   node: string | null;
   epoch: string | null;
 }
 
-/** One step of this stage. */
-export interface Context {
-  world: World;
+/** The context for one step of the placement stage. */
+export interface PlacementStageContext {
+  world: NodeContext;
   state: PackagesState;
   now: Ms;
   health: HealthState;
@@ -168,54 +212,67 @@ export interface Context {
   out: Action[];
 }
 
-export interface NodePicture extends NodeView {
-  /** For a heartbeat it has owed that it stored what is committed: it is dead, or its disk hangs, and nobody knows yet. */
+export interface NodeSnapshot extends CoordinatorViewOfNode {
+  /**
+   * Whether the node has gone a whole heartbeat interval without confirming that it stored the committed cluster state.
+   * Either the node is dead or its disk hangs.
+   */
   isBehind: boolean;
-  /** Net → has it a NIC that is not down? Null: not known. */
+  /** For each network, whether the node has a NIC that is not down, or null if that is unknown. */
   nets: Record<string, boolean | null>;
-  /** Package → what its checks say there; absent: it has none. */
-  checks: Record<string, CheckVerdict>;
-  /** Nets that are up for so long that one may go there for their sake. */
+  /** The health check result of each package on this node. Packages without checks have no entry. */
+  checks: Record<string, PackageCheckResult>;
+  /** The networks that have been up on the node for long enough that a package may move there because of them. */
   steady: string[];
-  /** Programs that failed there count for nothing, for there is no better node. */
+  /** Whether earlier program failures on this node are ignored, because there is no better node. */
   isPardoned?: true;
+  /** Whether checks that are not required are ignored on this node, because no node passes them. */
+  isLastResort?: true;
 }
 
-/** All that placement is decided from, as the coordinator knows it at one moment. */
-export interface Picture {
+/** A snapshot of everything on which placement is based, as the coordinator knows it at one moment. */
+export interface ClusterSnapshot {
   now: Ms;
   nodeTimeoutMs: Ms;
-  /** How long a net must be down before a package leaves because of it. */
+  /** How long a network must be down on a node before a package leaves because of it. */
   netDownMs: Ms;
   packages: readonly Package[];
-  /** By name, in the order of the file. */
-  nodes: Record<string, NodePicture>;
+  /** The nodes by name, in configuration order. */
+  nodes: Record<string, NodeSnapshot>;
   capacities: Record<string, number>;
-  document: Document;
+  document: ClusterState;
   released: Record<string, boolean>;
-  /** May that package run where it is until its new node is ready (C7)? */
+  /** Returns whether the package may keep running on its current node until its new node is ready (rule C7). */
   mayPrepare: (name: string) => boolean;
-  /** Package → node to which it may go back at once, for its prepared move has not come to the new node yet; null: none. */
-  givers: Record<string, string | null>;
-  /** Package → the node that is to be shut first, in words; null: none. */
+  /**
+   * For each package whose move can still be canceled, because the destination has not been told to start it, the node
+   * to which it may return immediately. It is null for other packages.
+   */
+  sourceNodes: Record<string, string | null>;
+  /** For each package, a description of the fencing that it is waiting for, or null. */
   awaited?: Record<string, string | null>;
-  /** Exclusive package → which node may have it though it is not placed there, in words; null: none. */
+  /**
+   * For each exclusive package, a description of a node that may still have it although it is not placed there, or
+   * null.
+   */
   otherUsers?: Record<string, string | null>;
-  memory: Pick<PackagesState, 'wishes' | 'moves' | 'failed'>;
-  /** Holds the condition, which is so now, for that long without a break? */
+  memory: Pick<PackagesState, 'requestedNodes' | 'moves' | 'failed' | 'failovers'>;
+  /** Records that the condition holds now, and returns whether it has held for `forMs` without interruption. */
   lasts: (condition: string, forMs: Ms) => boolean;
+  /** Requests another evaluation at that time, even if nothing else changes. */
+  wakeAt: (at: Ms) => void;
 }
 
-export interface Rest {
-  /** When this stage forgets something that it decided from. */
+export interface LastPlacementInputs {
+  /** The time at which the last placement decision must be reevaluated, because a record that it depended on expires. */
   until: Ms;
-  /** Until then the membership tells nothing else, if it hears nothing. */
+  /** The time until which the membership stage's view stays unchanged if no message arrives. */
   steadyUntil: Ms;
-  /** What may change without a word of the membership, and all there is. */
-  own: Facts;
-  all: Facts;
+  /** The decision inputs that can change without the membership stage (`own`), and all decision inputs (`all`). */
+  own: DecisionInputs;
+  all: DecisionInputs;
 }
 
-export function drop({ state }: Context, reason: PackageDrop): void {
+export function countDroppedInput({ state }: PlacementStageContext, reason: PlacementInputDropReason): void {
   state.dropped[reason] = (state.dropped[reason] ?? 0) + 1;
 }

@@ -1,23 +1,31 @@
-/** What is decided of one package, and what that is decided from. */
+/** Defines the placement verdict for one package, and the inputs from which it is decided. */
 import type { PlacementAlarm, PlacementCause } from '../cause.js';
-import type { Package } from '../config/cluster.js';
-import type { Orders } from '../membership/document.js';
-import { netsOf, type Placements } from './candidate.js';
+import type { Package } from '../../config/cluster.js';
+import type { OperatorOverrides } from '../membership/cluster-state.js';
+import { packageNets, type Placements } from './eligibility.js';
 import * as group from './group.js';
-import type { Picture } from './state.js';
+import type { ClusterSnapshot } from './state.js';
 
-export type Cause = PlacementCause;
+export type PlacementVerdictCause = PlacementCause;
 
-/** `why`: in words, for people. */
-export type Verdict = { cause: Cause; why: string[]; alarm?: PlacementAlarm } & (
+/**
+ * Where a package should be: on a node, stopped (`rest`), or unchanged. `why` holds explanations for operators, and
+ * `delay` explains why flap damping holds the failover back and until when.
+ */
+export type PlacementVerdict = {
+  cause: PlacementVerdictCause;
+  why: string[];
+  alarm?: PlacementAlarm;
+  delay?: string;
+} & (
   | { to: 'node'; node: string }
   | { to: 'rest' }
-  /** As it stands in the document. */
+  /** The placement stays as it is in the cluster state. */
   | { to: 'as-is' }
 );
 
-/** Causes of which `movesMax` are allowed in `movesWindow`. */
-const BY_ITSELF: readonly Cause[] = [
+/** The causes of automatic moves, which count toward `movesMax`. */
+const AUTOMATIC_MOVE_CAUSES: readonly PlacementVerdictCause[] = [
   'node-lost',
   'node-left',
   'net-down',
@@ -32,12 +40,12 @@ const BY_ITSELF: readonly Cause[] = [
   'rallies',
 ];
 
-export function countsAsMove(cause: Cause): boolean {
-  return BY_ITSELF.includes(cause);
+export function countsTowardPackageMoveLimit(cause: PlacementVerdictCause): boolean {
+  return AUTOMATIC_MOVE_CAUSES.includes(cause);
 }
 
-/** What an operator wants, and not what a node is found to be. */
-const ASKED: readonly Cause[] = [
+/** The causes that come from an operator's command rather than from a node's observed state. */
+const OPERATOR_CAUSES: readonly PlacementVerdictCause[] = [
   'operator',
   'node-halted',
   'node-removed',
@@ -46,38 +54,36 @@ const ASKED: readonly Cause[] = [
   'disabled',
 ];
 
-export function isAsked(cause: Cause): boolean {
-  return ASKED.includes(cause);
+export function isOperatorCause(cause: PlacementVerdictCause): boolean {
+  return OPERATOR_CAUSES.includes(cause);
 }
 
-export interface Case {
-  picture: Picture;
-  orders: Orders;
+export interface PackagePlacementInputs {
+  picture: ClusterSnapshot;
+  orders: OperatorOverrides;
   placements: Placements;
   candidate: Package;
-  yields: Record<string, group.Yield>;
-  /** Where it may be: its nodes, or the one on which what it depends on runs. */
+  yields: Record<string, group.Eviction>;
+  /**
+   * The nodes on which the package may run: its configured nodes or, if it has dependencies, the node on which they
+   * run.
+   */
   allowed: string[];
 }
 
-export function goesByItself({ candidate, orders }: Case): boolean {
-  return group.goesByItself(candidate, orders);
+export function canMoveAutomatically({ candidate, orders }: PackagePlacementInputs): boolean {
+  return group.mayMoveAutomatically(candidate, orders);
 }
 
-/** `spare`: so many moves must be left after this one. */
-export function movedTooOften(
-  { memory, now }: Picture,
-  { name, movesMax, movesWindowMs }: Package,
-  spare = 0,
-): boolean {
-  const lately = (memory.moves[name] ?? []).filter((at) => now - at < movesWindowMs).length;
-  return lately >= Math.max(movesMax - spare, 1);
+export function isPackageEnabled({ orders, candidate }: PackagePlacementInputs): boolean {
+  return orders.packages[candidate.name]?.enabled ?? candidate.enabled;
 }
 
-export function tooOften({ name, movesMax, movesWindowMs }: Package): string {
-  return `it was moved ${movesMax} times within ${Math.round(movesWindowMs / 1000)} s; to move it all the same: baton package move ${name}`;
+/** Returns whether the package has used up its `movesMax`, which stops failbacks. */
+export function movedTooOften({ memory, now }: ClusterSnapshot, { name, movesMax, movesWindowMs }: Package): boolean {
+  return (memory.moves[name] ?? []).filter((at) => now - at < movesWindowMs).length >= movesMax;
 }
 
-export function isSteady(picture: Picture, candidate: Package, node: string): boolean {
-  return netsOf(candidate).every((net) => picture.nodes[node]?.steady.includes(net) === true);
+export function hasStableNets(snapshot: ClusterSnapshot, candidate: Package, node: string): boolean {
+  return packageNets(candidate).every((net) => snapshot.nodes[node]?.steady.includes(net) === true);
 }

@@ -1,33 +1,40 @@
 /**
- * How the cluster file changes while the cluster runs (rules F1 to F7 of docs/membership.md). The only file of this stage that others call.
+ * The entry point of the reconfig stage, which switches the configuration file while the cluster runs (rules F1 to F7 of
+ * docs/reference/internals/membership.md).
  *
- *   operator ─▶ errand ─▶ survey ──check, want, leaf──▶ every node reads the text      (texts)
- *                  └─propose─▶ coordinator: proposal ─▶ document ─▶ trial
- *   any node's word "revision 14 is committed" ─▶ following ─▶ take-file ─▶ file-taken ─▶ each stage's `followFile`
+ *   operator ─▶ request ─▶ validation ──check, want, chunk──▶ every node reads the text
+ *                   └─propose─▶ coordinator: proposal ─▶ cluster state ─▶ probation
+ *   any node reports "revision 14 is committed" ─▶ activation ─▶ take-file ─▶ file-taken ─▶ each stage's `applyConfig`
  *
- * Its letters are taken from every node of the cluster, whatever file that runs. All other words count only under the same file.
+ * This stage accepts its messages from every node of the cluster, whichever configuration that node runs. All other
+ * messages are accepted only from nodes with the same configuration.
  */
-import { decodeLeaf, decodeLetter, type Letter } from '../frame/letter.js';
-import { PART, type Part } from '../frame/part.js';
-import { decodeRevisionWord } from '../frame/revision-word.js';
-import { keepOnly } from '../gone.js';
-import { tellsOfNics, type Input, type Ms } from '../input.js';
+import { decodeConfigChunk, decodeTransferMessage, type ConfigTransferMessage } from '../wire/transfer-message.js';
+import { PART_KIND, type HeartbeatPart } from '../wire/part.js';
+import { decodeRevisionReport } from '../wire/revision-report.js';
+import { retainEntries } from '../removed-names.js';
+import { isNicTrafficInput, type Input, type Ms } from '../input.js';
 import * as membership from '../membership/member.js';
-import { others } from '../membership/state.js';
-import { compareRevisions, numberOf, runs, type RunningFile } from '../revision.js';
-import type { Alarm, Decision, FileStatus } from '../status.js';
-import type { World } from '../world.js';
-import { beginErrand, hearRefusal, pursueErrands } from './errand.js';
-import { follow, hearWord, sayWord, tellTaken } from './following.js';
-import { hearKeep, hearProposal } from './proposal.js';
-import { send, type ChangeState, type Context } from './state.js';
-import { answerChecks, hearCheck, hearVerdict } from './survey.js';
-import { expireTexts, hearLeaf, hearWant, textRead } from './texts.js';
-import { steer, trialMs } from './trial.js';
+import { otherNodeNames } from '../membership/state.js';
+import { compareRevisions, revisionNumber, runsRevision, type RunningConfig } from '../revision.js';
+import type { Alarm, DecisionExplanation, ConfigRevisionStatus } from '../status.js';
+import type { NodeContext } from '../world.js';
+import { beginConfigRequest, handleConfigRequestRefusal, advanceConfigRequests } from './operator-request.js';
+import {
+  activateCommittedRevision,
+  handleRevisionReport,
+  publishRevisionReport,
+  logConfigActivated,
+} from './activation.js';
+import { handleConfirmRevisionMessage, handleProposeMessage } from './proposal.js';
+import { sendTransferMessage, type ReconfigState, type ReconfigContext } from './state.js';
+import { answerValidationRequests, handleValidationRequest, handleValidationResult } from './validation.js';
+import { expireConfigTexts, handleChunk, handleChunkRequest, handleConfigRead } from './config-transfer.js';
+import { coordinateConfigChange, configProbationTimeoutMs } from './probation.js';
 
-export type { ChangeState, Context } from './state.js';
+export type { ReconfigState, ReconfigContext } from './state.js';
 
-export function start(file: RunningFile, now: Ms): ChangeState {
+export function initialState(file: RunningConfig, now: Ms): ReconfigState {
   const revision = file.leftWith ?? file.revision;
   const isOnTrial = file.fallback !== undefined || file.departs === 'went-back';
   return {
@@ -37,7 +44,7 @@ export function start(file: RunningFile, now: Ms): ChangeState {
     words: {},
     texts: {},
     checks: {},
-    errands: [],
+    pendingRequests: [],
     tokens: 0,
     watch: null,
     committedAt: null,
@@ -51,121 +58,142 @@ export function start(file: RunningFile, now: Ms): ChangeState {
   };
 }
 
-/** Has this stage anything to do with that input? In peace it has not. */
-export function isConcerned(
-  world: World,
-  state: ChangeState,
-  met: membership.MembershipState,
+/** Returns whether this stage needs to handle the input. In steady state it does not. */
+export function hasWork(
+  world: NodeContext,
+  state: ReconfigState,
+  membershipState: membership.MembershipState,
   now: Ms,
   input: Input,
 ): boolean {
-  if (tellsOfNics(input)) return false;
+  if (isNicTrafficInput(input)) return false;
   if (state.isBusy || world.mail.length > 0 || now >= (state.dueAt ?? Infinity)) return true;
-  return input.kind === 'operator-asked' || input.kind === 'file-read' || isUnderWay(state, met);
+  return input.kind === 'operator-asked' || input.kind === 'file-read' || isChangeInProgress(state, membershipState);
 }
 
-/** Does the document tell of a change that is not over, or that this node has not heard of? */
-function isUnderWay(state: ChangeState, met: membership.MembershipState): boolean {
-  const applied = membership.document(met)?.file;
-  if (applied === undefined || met.post.role !== 'coordinator') return false;
+/**
+ * Returns whether this node is the coordinator and the cluster state records a change that is unfinished or new to this
+ * node.
+ */
+function isChangeInProgress(state: ReconfigState, membershipState: membership.MembershipState): boolean {
+  const applied = membership.clusterState(membershipState)?.file;
+  if (applied === undefined || membershipState.election.role !== 'coordinator') return false;
   return applied.before !== undefined || compareRevisions(applied, state.known?.revision) > 0;
 }
 
-export function take(context: Context, input: Input): void {
+export function handleInput(context: ReconfigContext, input: Input): void {
   const { world, state, now } = context;
-  if (input.kind === 'file-read') textRead(context, input);
-  else if (input.kind === 'file-taken') taken(context);
+  if (input.kind === 'file-read') handleConfigRead(context, input);
+  else if (input.kind === 'file-taken') handleConfigActivated(context);
   else if (input.kind === 'operator-asked') {
     const { id, request } = input;
     if (request.ask === 'file-plan' || request.ask === 'file-apply' || request.ask === 'file-keep')
-      beginErrand(context, id, request);
+      beginConfigRequest(context, id, request);
   }
-  let isNews = world.mail.length === 0;
-  for (const { node, part } of world.mail) isNews = hear(context, node, part) || isNews;
-  if (isNews || state.isBusy || isUnderWay(state, context.membership) || now >= (state.dueAt ?? Infinity))
-    settle(context);
+  let hasChanged = world.mail.length === 0;
+  for (const { node, part } of world.mail) hasChanged = handlePart(context, node, part) || hasChanged;
+  if (hasChanged || state.isBusy || isChangeInProgress(state, context.membership) || now >= (state.dueAt ?? Infinity))
+    advance(context);
 }
 
-function taken(context: Context): void {
+function handleConfigActivated(context: ReconfigContext): void {
   const { world, state, now } = context;
   state.file = world.file;
   state.isTaking = false;
   state.ledAt = now;
-  // Each was compared with the file before.
-  keepOnly(state.texts, (_, { is }) => is !== 'read');
-  for (const byNode of [state.words, state.checks]) keepOnly<unknown>(byNode, (node) => others(world).includes(node));
-  tellTaken(context);
+  // Discard the cached results for configuration texts that were already read, because each result is a comparison with
+  // the previous configuration.
+  retainEntries(state.texts, (_, { is }) => is !== 'read');
+  for (const byNode of [state.words, state.checks])
+    retainEntries<unknown>(byNode, (node) => otherNodeNames(world).includes(node));
+  logConfigActivated(context);
 }
 
-/** Returns whether it says something new. */
-function hear(context: Context, node: string, part: Part): boolean {
+/** Decodes and handles one heartbeat part for this stage. Returns whether it contained new information. */
+function handlePart(context: ReconfigContext, node: string, part: HeartbeatPart): boolean {
   const { dropped } = context.state;
-  const said =
-    part.kind === PART.revision
-      ? decodeRevisionWord(part)
-      : part.kind === PART.leaf
-        ? decodeLeaf(part)
-        : decodeLetter(part);
-  if (said === null) dropped['letter-malformed'] = (dropped['letter-malformed'] ?? 0) + 1;
-  else if ('revision' in said) return hearWord(context, node, said);
-  else if ('says' in said) hearLetter(context, node, said);
-  else hearLeaf(context, node, said);
+  const message =
+    part.kind === PART_KIND.revision
+      ? decodeRevisionReport(part)
+      : part.kind === PART_KIND.leaf
+        ? decodeConfigChunk(part)
+        : decodeTransferMessage(part);
+  if (message === null) dropped['letter-malformed'] = (dropped['letter-malformed'] ?? 0) + 1;
+  else if ('revision' in message) return handleRevisionReport(context, node, message);
+  else if ('says' in message) handleTransferMessage(context, node, message);
+  else handleChunk(context, node, message);
   return true;
 }
 
-function hearLetter(context: Context, node: string, letter: Letter): void {
-  switch (letter.says) {
+function handleTransferMessage(context: ReconfigContext, node: string, message: ConfigTransferMessage): void {
+  switch (message.says) {
     case 'want':
-      return hearWant(context, node, letter.id, letter.from);
+      return handleChunkRequest(context, node, message.id, message.from);
     case 'check':
-      return hearCheck(context, node, letter);
+      return handleValidationRequest(context, node, message);
     case 'verdict':
-      return hearVerdict(context, node, letter);
+      return handleValidationResult(context, node, message);
     case 'refusal':
-      return hearRefusal(context, letter);
+      return handleConfigRequestRefusal(context, message);
     case 'propose':
     case 'keep': {
-      const text = letter.says === 'keep' ? hearKeep(context, letter) : hearProposal(context, node, letter);
-      if (text !== null) send(context, node, { says: 'refusal', token: letter.token, text });
+      const text =
+        message.says === 'keep'
+          ? handleConfirmRevisionMessage(context, message)
+          : handleProposeMessage(context, node, message);
+      if (text !== null) sendTransferMessage(context, node, { says: 'refusal', token: message.token, text });
     }
   }
 }
 
-/** Does what the state calls for. While anything is under way it looks four times a heartbeat, and needs no further deadlines. */
-function settle(context: Context): void {
+/**
+ * Does all work that the current state calls for. While a change is in progress it runs four times per heartbeat
+ * interval, so no other deadlines are needed.
+ */
+function advance(context: ReconfigContext): void {
   const { world, state, now } = context;
-  const owes = answerChecks(context);
-  pursueErrands(context);
-  // Its own word counts for the coordinator as any other does.
-  sayWord(context);
-  steer(context);
-  const follows = follow(context);
-  const isUnclear = sayWord(context);
-  pursueErrands(context);
-  state.isBusy = owes || follows || isUnclear || state.errands.length > 0 || isUnderWay(state, context.membership);
-  const expiry = expireTexts(context);
+  const hasPendingValidations = answerValidationRequests(context);
+  advanceConfigRequests(context);
+  // Update this node's revision report first, because the coordinator counts its own report like any other.
+  publishRevisionReport(context);
+  coordinateConfigChange(context);
+  const follows = activateCommittedRevision(context);
+  const isUnclear = publishRevisionReport(context);
+  advanceConfigRequests(context);
+  state.isBusy =
+    hasPendingValidations ||
+    follows ||
+    isUnclear ||
+    state.pendingRequests.length > 0 ||
+    isChangeInProgress(state, context.membership);
+  const expiry = expireConfigTexts(context);
   const isWaiting = state.dueAt !== null && state.dueAt > now;
-  const lookAt = now + world.cluster.timing.heartbeatMs / 4;
-  state.dueAt = !state.isBusy ? expiry : isWaiting ? Math.min(state.dueAt!, lookAt) : lookAt;
+  const nextCheckAt = now + world.cluster.timing.heartbeatMs / 4;
+  state.dueAt = !state.isBusy ? expiry : isWaiting ? Math.min(state.dueAt!, nextCheckAt) : nextCheckAt;
 }
 
-export function deadline(state: ChangeState): Ms {
+export function deadline(state: ReconfigState): Ms {
   return state.dueAt ?? Infinity;
 }
 
-export interface ChangeReport {
-  file: FileStatus | null;
+export interface ReconfigStatus {
+  file: ConfigRevisionStatus | null;
   alarms: Alarm[];
-  decisions: Decision[];
+  decisions: DecisionExplanation[];
   dropped: Record<string, number>;
 }
 
-export function status(world: World, state: ChangeState, met: membership.MembershipState): ChangeReport {
+export function status(
+  world: NodeContext,
+  state: ReconfigState,
+  membershipState: membership.MembershipState,
+): ReconfigStatus {
   const { file, known, alarms, decisions, dropped } = state;
   const report = { alarms: Object.values(alarms), decisions, dropped };
   if (known === null) return { ...report, file: null };
-  const told = membership.document(met)?.file;
-  const applied = told !== undefined && runs(file, told) && met.kind !== 'off' ? told : undefined;
+  const recorded = membership.clusterState(membershipState)?.file;
+  const applied =
+    recorded !== undefined && runsRevision(file, recorded) && membershipState.kind !== 'off' ? recorded : undefined;
   const { before, trial } = applied ?? {};
   const isBehind = compareRevisions(known.revision, file.leftWith ?? file.revision) > 0;
   const onTrial = trial?.confirmMs === undefined ? 'trial' : 'unconfirmed';
@@ -173,12 +201,12 @@ export function status(world: World, state: ChangeState, met: membership.Members
   return {
     ...report,
     file: {
-      number: numberOf(file.revision),
+      number: revisionNumber(file.revision),
       id: file.id,
       ...(file.departs && { departs: file.departs }),
       ...file.origin,
       state: isBehind ? 'changing' : isOnTrial ? onTrial : before === undefined ? 'settled' : 'changing',
-      ...(isOnTrial && { backAt: known.at + (trial?.confirmMs ?? trialMs(world)) }),
+      ...(isOnTrial && { backAt: known.at + (trial?.confirmMs ?? configProbationTimeoutMs(world)) }),
     },
   };
 }

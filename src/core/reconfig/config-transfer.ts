@@ -1,23 +1,30 @@
 /**
- * Texts of cluster files. The machine never sees one: the driver reads it, and tells what it means. Who lacks a text fetches its parcel
- * from another node, a few leaves at a time.
+ * Caches configuration texts and transfers them between nodes. The state machine never parses a text: the driver reads
+ * it and reports the result. A node that lacks a text fetches the payload from another node, a few chunks at a time.
  *
- *   wanted ──read-file──▶ read
- *                     └─▶ missing ──want──▶ another node ──leaves──▶ read-file, with the parcel ──▶ read
+ *   requested ──read-file──▶ read
+ *                         └─▶ missing ──want──▶ another node ──chunks──▶ read-file, with the payload ──▶ read
  */
-import { encodeLeaf, type Leaf } from '../frame/letter.js';
-import { keepOnly } from '../gone.js';
-import { speak } from '../health/monitor.js';
+import { encodeConfigChunk, type ConfigChunk } from '../wire/transfer-message.js';
+import { retainEntries } from '../removed-names.js';
+import { sendToPeer } from '../health/monitor.js';
 import type { Input, Ms } from '../input.js';
-import type { FileReading, TextId } from '../revision.js';
-import { repeatMs, send, type Context, type Text } from './state.js';
+import type { ConfigReadResult, ConfigTextId } from '../revision.js';
+import { resendIntervalMs, sendTransferMessage, type ReconfigContext, type CachedConfigText } from './state.js';
 
-const LEAVES_AT_ONCE = 8;
-/** What was read is good for so long after its last use: from `plan` to the commit. */
-const KEPT_MS: Ms = 30_000;
+const CHUNKS_PER_REQUEST = 8;
+/** How long a text stays cached after its last use. This covers the time from `plan` to the commit. */
+const CACHE_TTL_MS: Ms = 30_000;
 
-/** What the driver says of that text; null: not yet. A missing one is fetched from one of `sources`. To be asked again and again. */
-export function obtain(context: Context, id: TextId, sources: readonly string[]): FileReading | null {
+/**
+ * Returns the driver's result for the configuration text, or null if it is not available yet. A missing text is fetched
+ * from one of `sources`. The caller must call this repeatedly until it succeeds.
+ */
+export function loadConfigText(
+  context: ReconfigContext,
+  id: ConfigTextId,
+  sources: readonly string[],
+): ConfigReadResult | null {
   const { state, now, out } = context;
   const text = state.texts[id];
   if (text === undefined) {
@@ -30,63 +37,76 @@ export function obtain(context: Context, id: TextId, sources: readonly string[])
   return text.is === 'read' ? text.reading : null;
 }
 
-function fetch(context: Context, id: TextId, text: Text & { is: 'missing' }, sources: readonly string[]): void {
+function fetch(
+  context: ReconfigContext,
+  id: ConfigTextId,
+  text: CachedConfigText & { is: 'missing' },
+  sources: readonly string[],
+): void {
   const { world, now } = context;
-  if (sources.length === 0 || now - text.askedAt < repeatMs(world)) return;
+  if (sources.length === 0 || now - text.askedAt < resendIntervalMs(world)) return;
   const isSilent = now - text.heardAt >= 2 * world.cluster.timing.nodeTimeoutMs;
   if (text.from === null || isSilent || !sources.includes(text.from)) {
-    // Two nodes may pack one text differently, so leaves of both do not go together.
+    // Two nodes may compress the same file differently, so discard the chunks received so far when switching to another
+    // source.
     const from = sources[(sources.indexOf(text.from ?? '') + 1) % sources.length]!;
     Object.assign(text, { from, leaves: [], heardAt: now });
   }
-  want(context, id, text);
+  requestChunks(context, id, text);
 }
 
-function want(context: Context, id: TextId, text: Text & { is: 'missing' }): void {
+function requestChunks(context: ReconfigContext, id: ConfigTextId, text: CachedConfigText & { is: 'missing' }): void {
   text.askedAt = context.now;
-  text.askedFor = text.leaves.length + LEAVES_AT_ONCE;
-  send(context, text.from!, { says: 'want', id, from: text.leaves.length });
+  text.askedFor = text.leaves.length + CHUNKS_PER_REQUEST;
+  sendTransferMessage(context, text.from!, { says: 'want', id, from: text.leaves.length });
 }
 
-/** The next `obtain` has the driver look at it again. */
-export function forgetText({ state }: Context, id: TextId): void {
+/** Removes a text from the cache, so that the next `loadConfigText` has the driver read it again. */
+export function evictConfigText({ state }: ReconfigContext, id: ConfigTextId): void {
   if (state.texts[id]?.is !== 'being-read') delete state.texts[id];
 }
 
-export function textRead({ world, state, now }: Context, { id, reading }: Input & { kind: 'file-read' }): void {
-  // It was compared with a file that is not in force any more.
+export function handleConfigRead(
+  { world, state, now }: ReconfigContext,
+  { id, reading }: Input & { kind: 'file-read' },
+): void {
+  // Discard a result that was compared with a configuration that is no longer active.
   if (reading?.change && reading.change.from !== world.cluster.digest) delete state.texts[id];
   else if (reading !== null) state.texts[id] = { is: 'read', reading, usedAt: now };
   else state.texts[id] = { is: 'missing', from: null, leaves: [], askedFor: 0, askedAt: 0, heardAt: now, usedAt: now };
 }
 
-export function hearWant(context: Context, node: string, id: TextId, from: number): void {
+export function handleChunkRequest(context: ReconfigContext, node: string, id: ConfigTextId, from: number): void {
   const { world, health, now, out } = context;
-  const reading = obtain(context, id, []);
+  const reading = loadConfigText(context, id, []);
   if (reading === null) return;
   const leaves = Array.from(
-    { length: LEAVES_AT_ONCE },
-    (_, i) => encodeLeaf(id, reading.parcel, from + i) ?? [],
+    { length: CHUNKS_PER_REQUEST },
+    (_, i) => encodeConfigChunk(id, reading.parcel, from + i) ?? [],
   ).flat();
-  if (leaves.length > 0) speak(world, health, now, node, leaves, out, true);
+  if (leaves.length > 0) sendToPeer(world, health, now, node, leaves, out, true);
 }
 
-/** One that is not the next is left out, and comes again. */
-export function hearLeaf(context: Context, node: string, { id, index, count, text: leaf }: Leaf): void {
+/** Handles one chunk of a configuration text. A chunk that arrives out of order is dropped and requested again later. */
+export function handleChunk(
+  context: ReconfigContext,
+  node: string,
+  { id, index, count, text: chunk }: ConfigChunk,
+): void {
   const { state, now, out } = context;
   const text = state.texts[id];
   if (text?.is !== 'missing' || text.from !== node || index !== text.leaves.length) return;
-  text.leaves.push(leaf);
+  text.leaves.push(chunk);
   text.heardAt = now;
   if (text.leaves.length >= count) {
     state.texts[id] = { is: 'being-read', usedAt: now };
     out.push({ kind: 'read-file', id, parcel: text.leaves.join('') });
-  } else if (text.leaves.length === text.askedFor) want(context, id, text);
+  } else if (text.leaves.length === text.askedFor) requestChunks(context, id, text);
 }
 
-/** Returns when the next one is forgotten; null: there is none. */
-export function expireTexts({ state, now }: Context): Ms | null {
-  keepOnly(state.texts, (_, { usedAt }) => now < usedAt + KEPT_MS);
-  const times = Object.values(state.texts).map(({ usedAt }) => usedAt + KEPT_MS);
+/** Removes expired texts from the cache. Returns the time at which the next text expires, or null if the cache is empty. */
+export function expireConfigTexts({ state, now }: ReconfigContext): Ms | null {
+  retainEntries(state.texts, (_, { usedAt }) => now < usedAt + CACHE_TTL_MS);
+  const times = Object.values(state.texts).map(({ usedAt }) => usedAt + CACHE_TTL_MS);
   return times.length === 0 ? null : Math.min(...times);
 }

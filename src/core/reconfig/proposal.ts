@@ -1,131 +1,177 @@
-/** The coordinator puts another cluster file into the document, if the cluster can take it now (rules F1, F6). */
-import type { Letter } from '../frame/letter.js';
-import { nextRevision } from '../membership/cluster-file.js';
-import { ARBITER, type AppliedFile, type Document } from '../membership/document.js';
+/**
+ * Lets the coordinator write a new configuration revision into the cluster state, if the cluster can switch to it now
+ * (rules F1, F6).
+ */
+import type { ConfigTransferMessage } from '../wire/transfer-message.js';
+import { nextConfigRevision } from '../membership/lease-config.js';
+import { ARBITER_VOTER_NAME, type AppliedRevision, type ClusterState } from '../membership/cluster-state.js';
 import * as membership from '../membership/member.js';
 import { isQuorum } from '../membership/quorum.js';
-import { numberOf, type FileChange, type TextId } from '../revision.js';
-import { lives, livingPeers, type Context } from './state.js';
-import { obtain } from './texts.js';
+import { revisionNumber, type ConfigChangeImpact, type ConfigTextId } from '../revision.js';
+import { isNodeReachable, reachablePeers, type ReconfigContext } from './state.js';
+import { loadConfigText } from './config-transfer.js';
 
-/** A text says why not. Null: it is proposed, or the asker has to ask again. */
-export function hearProposal(context: Context, from: string, letter: Letter & { says: 'propose' }): string | null {
-  const { world, state, now, membership: met } = context;
-  const document = membership.changeable(world, met, now);
-  if (document === null || document.file?.id === letter.id || !isAtRest(document)) return null;
-  const number = numberOf(state.known?.revision);
-  if (letter.base !== number) return `revision ${number} came from ${document.file?.by ?? 'another node'} meanwhile`;
-  const reading = obtain(context, letter.id, from === world.self.name ? [] : [from]);
+/**
+ * Handles a request to apply a configuration. Returns the reason for a refusal, or null if the revision was proposed or
+ * the requester has to retry.
+ */
+export function handleProposeMessage(
+  context: ReconfigContext,
+  from: string,
+  message: ConfigTransferMessage & { says: 'propose' },
+): string | null {
+  const { world, state, now, membership: membershipState } = context;
+  const document = membership.changeableClusterState(world, membershipState, now);
+  if (document === null || document.file?.id === message.id || !isClusterStateSettled(document)) return null;
+  const number = revisionNumber(state.known?.revision);
+  if (message.base !== number)
+    return `revision ${number} was applied from ${document.file?.by ?? 'another node'} in the meantime. Review your changes with baton plan, then try again`;
+  const reading = loadConfigText(context, message.id, from === world.self.name ? [] : [from]);
   if (reading === null) return null;
   const { change, problems } = reading;
   if (change === null || problems.length > 0) return `${world.self.name}: ${problems.join('; ')}`;
   const refusal =
-    busyWith(document) ?? obstacle(context, document, change) ?? unfitFor(context, document, change, letter);
+    probationBlocker(document) ??
+    findConfigChangeBlocker(context, document, change) ??
+    availabilityBlocker(context, document, change, message);
   if (refusal !== null) return refusal;
   const trial = {
-    nodes: change.nodes.filter((node) => node === world.self.name || met.peers[node]?.health === 'alive'),
-    packages: change.packages.filter((name) => isRunning(context, document, name)),
-    ...(letter.confirmMs > 0 && { confirmMs: letter.confirmMs }),
+    nodes: change.nodes.filter((node) => node === world.self.name || membershipState.peers[node]?.health === 'alive'),
+    packages: change.packages.filter((name) => isPackageRunningOnOwner(context, document, name)),
+    ...(message.confirmMs > 0 && { confirmMs: message.confirmMs }),
   };
-  propose(context, document, letter.id, change, { by: from, cause: 'applied', trial });
+  proposeRevision(context, document, message.id, change, { by: from, cause: 'applied', trial });
   return null;
 }
 
-/** As `hearProposal`. */
-export function hearKeep(context: Context, { number }: Letter & { says: 'keep' }): string | null {
-  const { world, now, out, membership: met } = context;
-  const document = membership.changeable(world, met, now);
+/**
+ * Handles a request to confirm a revision that is on probation. Like `handleProposeMessage`, it returns null unless it
+ * refuses.
+ */
+export function handleConfirmRevisionMessage(
+  context: ReconfigContext,
+  { number }: ConfigTransferMessage & { says: 'keep' },
+): string | null {
+  const { world, now, out, membership: membershipState } = context;
+  const document = membership.changeableClusterState(world, membershipState, now);
   if (document?.file?.number !== number || document.file.trial?.confirmMs === undefined) return null;
   const { nodes, packages } = document.file.trial;
   const file = { ...document.file, trial: { nodes, packages } };
-  membership.proposeDocument(world, met, now, { ...document, file }, 'file-keep', out);
+  membership.proposeClusterState(world, membershipState, now, { ...document, file }, 'file-keep', out);
   return null;
 }
 
-/** Leases of both files may run under it, so it has the longer T(L). */
-export function propose(
-  context: Context,
-  document: Document,
-  id: TextId,
-  change: FileChange,
-  how: Pick<AppliedFile, 'by' | 'cause' | 'why' | 'trial'>,
+/**
+ * Proposes a cluster state with the new revision. Leases granted under either configuration may be valid during the
+ * change, so the state records the longer of the two lease expiry times.
+ */
+export function proposeRevision(
+  context: ReconfigContext,
+  document: ClusterState,
+  id: ConfigTextId,
+  change: ConfigChangeImpact,
+  how: Pick<AppliedRevision, 'by' | 'cause' | 'why' | 'trial'>,
 ): void {
-  const { world, state, now, out, membership: met } = context;
-  const revision = nextRevision(document, state.known?.revision, id);
+  const { world, state, now, out, membership: membershipState } = context;
+  const revision = nextConfigRevision(document, state.known?.revision, id);
   const before = { digest: document.digest, id: state.file.id };
-  const file: AppliedFile = { ...revision, before, barred: change.barred, ...how };
-  const overMs = Math.max(membership.grantedOverMs(world, document), change.overMs);
-  membership.proposeDocument(world, met, now, { ...document, digest: change.digest, overMs, file }, how.cause, out);
+  const file: AppliedRevision = { ...revision, before, barred: change.barred, ...how };
+  const overMs = Math.max(membership.maxLeaseExpiryMs(world, document), change.overMs);
+  membership.proposeClusterState(
+    world,
+    membershipState,
+    now,
+    { ...document, digest: change.digest, overMs, file },
+    how.cause,
+    out,
+  );
 }
 
-/** Is nothing under way that ends by itself in a moment? */
-export function isAtRest({ voters, placements, file }: Document): boolean {
+/** Returns whether no short-lived transition is in progress, such as a voter change or a package handover. */
+export function isClusterStateSettled({ voters, placements, file }: ClusterState): boolean {
   if (voters.previous !== undefined || Object.values(placements).some(({ giver }) => giver !== undefined)) return false;
   return file?.before === undefined || (file.trial !== undefined && file.barred === undefined);
 }
 
-/** F6: one file at a time. */
-function busyWith({ file }: Document): string | null {
+/** Rule F6: only one configuration change may be in progress at a time. Returns the reason for a refusal, or null. */
+function probationBlocker({ file }: ClusterState): string | null {
   if (file?.trial === undefined) return null;
-  return `revision ${file.number} is on trial${file.trial.confirmMs ? ' until it is confirmed: baton apply --keep' : ''}`;
+  return `revision ${file.number} is still in its probation period${file.trial.confirmMs ? '. To confirm it, run: baton apply --keep' : ''}`;
 }
 
-/** What makes it unsafe to go to that file now, forth or back; null: nothing. */
-export function obstacle(context: Context, document: Document, change: FileChange): string | null {
+/** Returns the reason why it is unsafe to apply or roll back to that configuration now, or null if it is safe. */
+export function findConfigChangeBlocker(
+  context: ReconfigContext,
+  document: ClusterState,
+  change: ConfigChangeImpact,
+): string | null {
   const { orders, restarts, fences, placements } = document;
-  if (orders.kept !== undefined) return 'the cluster is in maintenance; end that first: baton cluster run';
-  if (restarts !== undefined) return `${Object.keys(restarts).join(', ')} restarts; try again in a moment`;
-  const shut = Object.keys({ ...fences, ...context.membership.fencing.nodes }).filter(
-    (node) => change.nodes.includes(node) && (fences?.[node] !== undefined || !lives(context, node)),
+  if (orders.kept !== undefined)
+    return 'the cluster is in maintenance mode. To end maintenance mode, run: baton cluster run';
+  if (restarts !== undefined)
+    return `batond is restarting on ${Object.keys(restarts).join(', ')}. Try again in a moment`;
+  const fenced = Object.keys({ ...fences, ...context.membership.fencing.nodes }).filter(
+    (node) => change.nodes.includes(node) && (fences?.[node] !== undefined || !isNodeReachable(context, node)),
   );
-  if (change.hasOtherAgents && shut.length > 0)
-    return `the fence agents cannot change while they keep ${shut.join(', ')} shut`;
+  if (change.hasOtherAgents && fenced.length > 0)
+    return `the fence agents cannot be changed while a node is fenced (${fenced.join(', ')})`;
   for (const [name, { node, isLetGo }] of Object.entries(placements)) {
     const isExclusive = context.world.cluster.packages.some((one) => one.name === name && one.exclusive);
     if (node === null || isLetGo || !isExclusive) continue;
     if (change.halts.includes(name) || !change.nodes.includes(node))
-      return `${name} is exclusive, and has to be halted for this change: baton package halt ${name}`;
+      return `${name} is an exclusive package and must be stopped for this change. Run: baton package halt ${name}`;
   }
   return null;
 }
 
-/** What would cost clients more than the operator was told; null: nothing. */
-function unfitFor(
-  context: Context,
-  document: Document,
-  change: FileChange,
-  { cold, checked }: Letter & { says: 'propose' },
+/**
+ * Returns the reason why the change would disrupt clients more than the operator was warned of, or null if it would
+ * not.
+ */
+function availabilityBlocker(
+  context: ReconfigContext,
+  document: ClusterState,
+  change: ConfigChangeImpact,
+  { cold, checked }: ConfigTransferMessage & { says: 'propose' },
 ): string | null {
-  const { world, membership: met } = context;
-  if (livingPeers(context).length + 1 > checked)
-    return `${world.self.name} coordinates, and hears a node that has not read the file; try again, or apply it there`;
+  const { world, membership: membershipState } = context;
+  if (reachablePeers(context).length + 1 > checked)
+    return `the coordinator ${world.self.name} reports that an online node has not validated the new configuration. Try again, or run baton apply on ${world.self.name}`;
   if (change.cold.length > 0) {
-    if (!cold) return `all daemons have to restart for ${change.cold.join(', ')}: baton apply --cold`;
-    const away = world.cluster.nodes.filter(({ name }) => change.nodes.includes(name) && !lives(context, name));
-    if (away.length > 0) return `${away.map(({ name }) => name).join(', ')} is away, and could not follow afterwards`;
+    if (!cold)
+      return `changing ${change.cold.join(', ')} requires a restart of batond on all nodes. Run: baton apply --cold`;
+    const away = world.cluster.nodes.filter(
+      ({ name }) => change.nodes.includes(name) && !isNodeReachable(context, name),
+    );
+    if (away.length > 0)
+      return `this change requires all nodes to be online, because a node cannot catch up with it later. Start batond on ${away.map(({ name }) => name).join(', ')} first`;
   }
   for (const [name, { node, state }] of Object.entries(document.placements))
     if (
       node !== null &&
       state === 'run' &&
       !change.nodes.includes(node) &&
-      lives(context, node) &&
+      isNodeReachable(context, node) &&
       change.packages.includes(name)
     )
-      return `${name} runs on ${node}, which leaves the cluster: baton package move ${name}`;
+      return `${name} is running on ${node}, which this change removes from the cluster. First run: baton package move ${name}`;
   const stays = (voter: string): boolean => {
     const name = voter.slice(0, voter.lastIndexOf('/'));
-    if (name === ARBITER) return !change.hasOtherArbiter && met.arbiter?.missed === 0;
-    return change.nodes.includes(name) && lives(context, name);
+    if (name === ARBITER_VOTER_NAME) return !change.hasOtherArbiter && membershipState.arbiter?.missed === 0;
+    return change.nodes.includes(name) && isNodeReachable(context, name);
   };
-  if (met.kind === 'solo' || isQuorum(document.voters, stays)) return null;
-  return 'the voters that live and stay in the file are no majority of the present ones: change one voter at a time';
+  if (membershipState.kind === 'solo' || isQuorum(document.voters, stays)) return null;
+  return 'this change would leave too few of the current voters (nodes and arbiter) online to form a majority. Add or remove one voter at a time';
 }
 
-/** Where the document has placed it, as that node says. */
-export function isRunning({ world, now, health, membership: met }: Context, document: Document, name: string): boolean {
+/** Returns whether the node on which the cluster state places the package reports it as running. */
+export function isPackageRunningOnOwner(
+  { world, now, health, membership: membershipState }: ReconfigContext,
+  document: ClusterState,
+  name: string,
+): boolean {
   const { node = null, state } = document.placements[name] ?? {};
   if (node === null || state !== 'run') return false;
-  const holder = membership.view(world, met, health, now, node);
-  return holder.health === 'alive' && holder.jobs[name]?.state === 'running';
+  const owner = membership.buildCoordinatorViewOfNode(world, membershipState, health, now, node);
+  return owner.health === 'alive' && owner.jobs[name]?.state === 'running';
 }

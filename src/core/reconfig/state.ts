@@ -1,99 +1,132 @@
-/** What the change stage remembers, as plain data. */
+/** Defines the state of the reconfig stage, as plain data. */
 import type { Action } from '../action.js';
-import { encodeLetter, type Letter } from '../frame/letter.js';
-import type { RevisionWord } from '../frame/revision-word.js';
-import { peer, speak } from '../health/monitor.js';
+import type { StateVersion } from '../membership/cluster-state.js';
+import { encodeTransferMessage, type ConfigTransferMessage } from '../wire/transfer-message.js';
+import type { RevisionReport } from '../wire/revision-report.js';
+import { peerInfo, sendToPeer } from '../health/monitor.js';
 import type { HealthState } from '../health/state.js';
 import type { Ms } from '../input.js';
 import type { MembershipState } from '../membership/member.js';
-import { others } from '../membership/state.js';
-import type { FileRequest, OperatorAnswer } from '../request.js';
-import type { FileReading, FileVerdict, Revision, RunningFile, TextId } from '../revision.js';
-import type { Alarm, Decision } from '../status.js';
+import { otherNodeNames } from '../membership/state.js';
+import type { ConfigFileRequest, OperatorAnswer } from '../request.js';
+import type { ConfigReadResult, NodeConfigValidation, Revision, RunningConfig, ConfigTextId } from '../revision.js';
+import type { Alarm, DecisionExplanation } from '../status.js';
 import type { TakeoverState } from '../takeover/takeover.js';
-import type { World } from '../world.js';
+import type { NodeContext } from '../world.js';
 
-/** A text that somebody wants. */
-export type Text = { usedAt: Ms } & (
+/** The local cache entry for a configuration text that has been requested. */
+export type CachedConfigText = { usedAt: Ms } & (
   | { is: 'being-read' }
-  | { is: 'read'; reading: FileReading }
-  /** Not on this node. `leaves`: what has come of it from node `from`, in order. `askedFor`: the first one that was not asked for yet. */
+  | { is: 'read'; reading: ConfigReadResult }
+  /**
+   * The text is not on this node. `leaves` holds the chunks received so far from the node `from`, in order. `askedFor`
+   * is the index of the first chunk that has not been requested yet.
+   */
   | { is: 'missing'; from: string | null; leaves: string[]; askedFor: number; askedAt: Ms; heardAt: Ms }
 );
 
-/** This node asks all others what they say to a text. */
-export interface Survey {
+/** One round in which this node asks all nodes to validate a configuration text. */
+export interface ValidationRound {
   token: string;
-  id: TextId;
+  id: ConfigTextId;
   afresh: boolean;
-  /** Those that lived when it began, this one among them. */
+  /** The nodes that were reachable when the round began, including this node. */
   nodes: string[];
-  verdicts: Record<string, FileVerdict>;
+  verdicts: Record<string, NodeConfigValidation>;
   askedAt: Ms;
   until: Ms;
 }
 
-/** An operator's request that was not answered yet. */
-export interface Errand {
+/** An operator's request that has not been answered yet. */
+export interface PendingConfigRequest {
   operator: number;
-  request: FileRequest;
+  request: ConfigFileRequest;
   token: string;
-  /** Number of the newest revision when it was asked. */
+  /** The number of the newest revision at the time of the request. */
   base: number;
-  /** Null: it is over, or there is none. */
-  survey: Survey | null;
-  /** How many nodes had read the text. */
+  /** The validation round in progress. It is null if validation is finished or not needed. */
+  survey: ValidationRound | null;
+  /** The number of nodes that validated the text. */
   checked: number;
   sentAt: Ms;
   until: Ms;
 }
 
-/** The coordinator watches a change, since `since`. A later coordinator begins anew. */
-export interface Watch {
+/**
+ * The coordinator's record of a revision on probation, which it has watched from the time `since`. A new coordinator
+ * starts the probation again.
+ */
+export interface RevisionProbationState {
   number: number;
   term: number;
   since: Ms;
-  /** Null: something is not well. */
+  /** The time since which the cluster has been healthy. It is null while something is unhealthy. */
   wellSince: Ms | null;
   hasPassed: boolean;
-  /** It has failed; the text of the file before is brought to all nodes. */
-  back: { why: string; survey: Survey | null } | null;
+  /** The packages that were seen running with the new configuration. Absent until the first evaluation. */
+  packages?: Record<string, PackageProbationState>;
+  /**
+   * Set once the probation has failed, while the previous configuration text is distributed to all nodes for the
+   * rollback.
+   */
+  back: { why: string; survey: ValidationRound | null } | null;
 }
 
-export interface ChangeState {
-  /** As `World.file`. */
-  file: RunningFile;
-  /** The newest revision that is known to be committed. `isWanted`: an operator wants it back, in place of a file edited by hand. */
+export interface PackageProbationState {
+  /** The version of the placement under which the package was last seen running. */
+  epoch: StateVersion;
+  /** The time at which the package's current planned move began, or null if it is not moving. */
+  movingSince: Ms | null;
+  /**
+   * The total time that the package's finished planned moves have taken since the cluster last became healthy
+   * (`wellSince`).
+   */
+  movedMs: Ms;
+}
+
+export interface ReconfigState {
+  /** The configuration that this node runs. See `NodeContext.file`. */
+  file: RunningConfig;
+  /**
+   * The newest revision that is known to be committed. `isWanted` means that an operator has asked for it to replace a
+   * manually edited file.
+   */
   known: { revision: Revision; isOnTrial: boolean; at: Ms; isWanted?: true } | null;
-  /** What was last said to the others; null: nothing yet. */
-  word: RevisionWord | null;
-  /** Node → what it said last. */
-  words: Record<string, RevisionWord>;
-  texts: Record<TextId, Text>;
-  /** Node → the text that it last asked about. `isOwed`: it has no verdict yet. */
-  checks: Record<string, { token: string; id: TextId; isOwed: boolean; until: Ms }>;
-  errands: Errand[];
+  /** The revision report that this node last sent. It is null before the first one. */
+  word: RevisionReport | null;
+  /** The latest revision report from each peer. */
+  words: Record<string, RevisionReport>;
+  texts: Record<ConfigTextId, CachedConfigText>;
+  /** The latest validation request from each peer. `isOwed` means that this node has not sent its result yet. */
+  checks: Record<string, { token: string; id: ConfigTextId; isOwed: boolean; until: Ms }>;
+  pendingRequests: PendingConfigRequest[];
   tokens: number;
-  watch: Watch | null;
-  /** A revision that this coordinator has proposed, or found in its document, and since when it is committed. */
+  watch: RevisionProbationState | null;
+  /**
+   * The time at which this coordinator found a revision to be committed, whether it proposed the revision or found it
+   * in the cluster state.
+   */
   committedAt: Ms | null;
-  /** `take-file` was ordered. */
+  /** Whether this node is in the middle of switching to a new configuration file (the `take-file` action). */
   isTaking: boolean;
-  /** When there last was a coordinator with a majority; at first when the file was taken. */
+  /**
+   * The last time at which there was a coordinator with a majority. Initially it is the time at which the configuration
+   * was activated.
+   */
   ledAt: Ms;
   alarms: Record<string, Alarm>;
-  decisions: Decision[];
+  decisions: DecisionExplanation[];
   dropped: Record<string, number>;
-  /** Something is under way, and is looked at with every input. */
+  /** Whether a change is in progress, so that the stage must run on every input. */
   isBusy: boolean;
-  /** Null: nothing is due. */
+  /** The time at which the stage must run next. It is null if nothing is due. */
   dueAt: Ms | null;
 }
 
-/** One step of this stage. */
-export interface Context {
-  readonly world: World;
-  readonly state: ChangeState;
+/** The context for one step of the reconfig stage. */
+export interface ReconfigContext {
+  readonly world: NodeContext;
+  readonly state: ReconfigState;
   readonly now: Ms;
   readonly health: HealthState;
   readonly membership: MembershipState;
@@ -101,37 +134,41 @@ export interface Context {
   readonly out: Action[];
 }
 
-/** After so long without an answer a letter is sent again. */
-export function repeatMs({ cluster }: World): Ms {
+/** Returns the interval after which an unanswered message is sent again. */
+export function resendIntervalMs({ cluster }: NodeContext): Ms {
   return cluster.timing.heartbeatMs / 2;
 }
 
-export function send({ world, health, now, out }: Context, node: string, letter: Letter): void {
-  speak(world, health, now, node, [encodeLetter(letter)], out, true);
+export function sendTransferMessage(
+  { world, health, now, out }: ReconfigContext,
+  node: string,
+  message: ConfigTransferMessage,
+): void {
+  sendToPeer(world, health, now, node, [encodeTransferMessage(message)], out, true);
 }
 
-/** Is it heard, under whatever cluster file? */
-export function lives({ world, health, now }: Context, node: string): boolean {
+/** Returns whether heartbeats arrive from the node, whichever configuration it runs. */
+export function isNodeReachable({ world, health, now }: ReconfigContext, node: string): boolean {
   if (node === world.self.name) return true;
-  const { health: is, otherFileAt } = peer(health, node);
+  const { health: is, otherFileAt } = peerInfo(health, node);
   return is === 'alive' || is === 'suspect' || now - otherFileAt < world.cluster.timing.nodeTimeoutMs;
 }
 
-export function livingPeers(context: Context): string[] {
-  return others(context.world).filter((node) => lives(context, node));
+export function reachablePeers(context: ReconfigContext): string[] {
+  return otherNodeNames(context.world).filter((node) => isNodeReachable(context, node));
 }
 
-/** No other letter of this run of the daemon, nor of another one, has it. */
-export function drawToken({ world, state }: Context): string {
+/** Returns a request token that is unique across all runs of the daemon. */
+export function nextRequestToken({ world, state }: ReconfigContext): string {
   return `${world.incarnation}.${++state.tokens}`;
 }
 
-export function answerOperator({ out }: Context, id: number, answer: OperatorAnswer): void {
+export function answerOperator({ out }: ReconfigContext, id: number, answer: OperatorAnswer): void {
   out.push({ kind: 'answer-operator', id, answer });
 }
 
-/** The driver keeps it for the next start. */
-export function noteFile({ world, state, out }: Context, file: RunningFile): void {
+/** Updates the metadata of the running configuration, and has the driver store it for the next start. */
+export function saveRunningConfig({ world, state, out }: ReconfigContext, file: RunningConfig): void {
   world.file = state.file = file;
   out.push({ kind: 'note-file', file });
 }

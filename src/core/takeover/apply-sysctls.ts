@@ -1,34 +1,34 @@
 /**
- * Kernel settings that each NIC needs. They are set once, when the NIC is first seen, and put back at a clean stop. If somebody
- * changes them later, `baton doctor` says so.
+ * Applies the sysctl settings that each NIC needs. They are set once, when the NIC is first observed, and restored at a
+ * clean stop. If something changes them later, `baton doctor` reports it.
  */
-import { nicNames } from '../health/place.js';
+import { configuredNicNames } from '../health/nic-index.js';
 import type { NicObservation } from '../input.js';
-import { journal } from './account.js';
-import { announce } from './announce/announce.js';
-import type { Context } from './context.js';
-import { withoutNic } from './ledger.js';
-import { nicsOf } from './own-nets.js';
-import { askKernel } from './pending-changes.js';
-import { runRecord } from './run-record.js';
-import { type SettingRecord, settingsOfOtherRole, settingStep, wantedSettings } from './settings.js';
+import { logEvent } from './alarms.js';
+import { startAnnouncementBurst } from './announce/announce.js';
+import type { TakeoverContext } from './context.js';
+import { withoutNicResources } from './owned-resources.js';
+import { primaryAndStandbyNics } from './own-nets.js';
+import { requestKernelChange } from './pending-changes.js';
+import { buildRunDirectoryRecord } from './run-record.js';
+import { type SysctlChange, sysctlsToUndoForRole, sysctlStep, requiredSysctlChanges } from './settings.js';
 
-/** Looks at NICs just seen: a new one, also a new card under an old name, gets its settings. */
-export function setUp(context: Context, nics: readonly NicObservation[]): void {
+/** Applies the sysctls to the newly observed NICs, including a new device under an old name. */
+export function applyNicSysctls(context: TakeoverContext, nics: readonly NicObservation[]): void {
   const { world, state } = context;
-  const mine = nicNames(world.self);
-  const changes: SettingRecord[][] = [];
-  for (const seen of nics.filter(({ nic }) => mine.includes(nic))) {
-    const key = `${seen.nic} ${seen.ifindex}`;
+  const mine = configuredNicNames(world.self);
+  const changes: SysctlChange[][] = [];
+  for (const observed of nics.filter(({ nic }) => mine.includes(nic))) {
+    const key = `${observed.nic} ${observed.ifindex}`;
     if (state.settingsDone.includes(key)) continue;
-    state.settingsDone = [...state.settingsDone.filter((x) => !x.startsWith(`${seen.nic} `)), key];
-    if (state.ledger.settings.some((x) => x.nic === seen.nic && x.ifindex !== seen.ifindex)) {
-      const settings = state.ledger.settings.filter((x) => x.nic !== seen.nic);
-      state.ledger = { ...withoutNic(state.ledger, seen.nic), settings };
+    state.settingsDone = [...state.settingsDone.filter((x) => !x.startsWith(`${observed.nic} `)), key];
+    if (state.ledger.settings.some((x) => x.nic === observed.nic && x.ifindex !== observed.ifindex)) {
+      const settings = state.ledger.settings.filter((x) => x.nic !== observed.nic);
+      state.ledger = { ...withoutNicResources(state.ledger, observed.nic), settings };
     }
-    const role = world.self.nets.some((own) => own.standby.includes(seen.nic)) ? 'standby' : 'primary';
-    const wanted = wantedSettings(seen, role);
-    const undone = settingsOfOtherRole(seen, role, state.ledger.settings);
+    const role = world.self.nets.some((own) => own.standby.includes(observed.nic)) ? 'standby' : 'primary';
+    const wanted = requiredSysctlChanges(observed, role);
+    const undone = sysctlsToUndoForRole(observed, role, state.ledger.settings);
     state.ledger = {
       ...state.ledger,
       settings: [...without(state.ledger.settings, [...wanted, ...undone]), ...wanted],
@@ -36,60 +36,67 @@ export function setUp(context: Context, nics: readonly NicObservation[]): void {
     if (wanted.length + undone.length > 0) changes.push([...wanted, ...undone]);
   }
   if (changes.length === 0) return;
-  // One record before the first change covers them all, for hundreds of NICs make it long.
-  const record = runRecord(context);
+  // Save the original values to the run directory only once, with the first change, because that file is large with
+  // hundreds of NICs.
+  const record = buildRunDirectoryRecord(context);
   changes.forEach((records, i) => {
-    const steps = records.map((x) => settingStep(x, x.value));
-    const undo = records.map((x) => settingStep(x, x.original));
-    askKernel(context, { for: 'settings', records }, { steps, undo, ...(i === 0 && { record }) });
+    const steps = records.map((x) => sysctlStep(x, x.value));
+    const undo = records.map((x) => sysctlStep(x, x.original));
+    requestKernelChange(context, { for: 'settings', records }, { steps, undo, ...(i === 0 && { record }) });
   });
 }
 
-function without(settings: SettingRecord[], records: SettingRecord[]): SettingRecord[] {
+function without(settings: SysctlChange[], records: SysctlChange[]): SysctlChange[] {
   const names = new Set(records.map((x) => `${x.nic} ${x.name}`));
   return settings.filter((x) => !names.has(`${x.nic} ${x.name}`));
 }
 
-/** The kernel has answered. */
-export function settingsSet(context: Context, records: SettingRecord[], failure: string | null): void {
+/** Handles the kernel's response to a sysctl change. */
+export function handleSysctlResult(context: TakeoverContext, records: SysctlChange[], failure: string | null): void {
   const { state } = context;
   const nic = records[0]?.nic ?? '';
   const evidence = Object.fromEntries(
     records.map((x) => [x.name.replace('{nic}', x.nic), `${x.original} → ${x.value}`]),
   );
   if (failure === null) {
-    journal(context, { event: 'settings', nic, cause: 'needed', evidence });
-    tellWhereCarried(context, nic);
+    logEvent(context, { event: 'settings', nic, cause: 'needed', evidence });
+    reannounceAfterArpIgnore(context, nic);
   } else {
     state.ledger = { ...state.ledger, settings: without(state.ledger.settings, records) };
     const refused = records.map((x) => `${x.nic} ${x.ifindex} ${x.name}`);
     state.settingsRefused = [...new Set([...(state.settingsRefused ?? []), ...refused])];
-    journal(context, { event: 'settings', nic, cause: 'refused', evidence: { ...evidence, failure } });
+    logEvent(context, { event: 'settings', nic, cause: 'refused', evidence: { ...evidence, failure } });
   }
 }
 
 /**
- * Until `arp_ignore` was set a standby answered for the active NIC's addresses too, and who believed it sends there still: what
- * comes in on a NIC without addresses is dropped by `rp_filter`.
+ * Announces the active NIC's addresses again. Until `arp_ignore` was set, a standby also answered ARP for them, and
+ * hosts that learned its MAC still send there, where `rp_filter` drops the packets.
  */
-function tellWhereCarried({ world, state, now }: Context, nic: string): void {
-  for (const own of world.self.nets.filter((x) => nicsOf(x).includes(nic))) {
+function reannounceAfterArpIgnore({ world, state, now }: TakeoverContext, nic: string): void {
+  for (const own of world.self.nets.filter((x) => primaryAndStandbyNics(x).includes(nic))) {
     const net = state.nets[own.net];
     if (!net || net.active === nic) continue;
     const addresses = net.portfolio.addresses.filter((x) => x.family === 4);
     for (const { local } of addresses)
-      announce(state.announcer, now, { net: own.net, nic: net.active, address: local, cause: 'settings' });
+      startAnnouncementBurst(state.announcer, now, {
+        net: own.net,
+        nic: net.active,
+        address: local,
+        cause: 'settings',
+      });
   }
 }
 
 /**
- * Settings of these NICs that nobody else has changed, to be put back. One seen at its original may be set all the same: the
- * hands' answer comes before the next look. To write the original where it is already does no harm.
+ * Returns the sysctls of these NICs that must be restored, which are the ones that nothing else has changed. One that
+ * still shows its original value is included, because the observation may predate baton's change and rewriting the
+ * original is harmless.
  */
-export function settingsToPutBack({ world, state }: Context, nics: readonly string[]): SettingRecord[] {
+export function sysctlsToRestore({ world, state }: TakeoverContext, nics: readonly string[]): SysctlChange[] {
   return state.ledger.settings.filter((x) => {
-    const seen = world.host[x.nic];
-    if (!nics.includes(x.nic) || seen?.ifindex !== x.ifindex) return false;
-    return [x.value, x.original].includes(seen.settings[x.name] ?? '');
+    const observed = world.host[x.nic];
+    if (!nics.includes(x.nic) || observed?.ifindex !== x.ifindex) return false;
+    return [x.value, x.original].includes(observed.settings[x.name] ?? '');
   });
 }

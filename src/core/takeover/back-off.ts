@@ -1,23 +1,26 @@
-/** How long to wait before something that failed, or was undone by somebody else, is done again: twice as long each time. */
+/** Computes the exponential back-off before retrying something that failed or that another program has undone. */
 import type { Ms } from '../input.js';
 
 const TIMES_UNTIL_ALARM = 3;
 const HOLD_FIRST: Ms = 1000;
 const HOLD_LONGEST: Ms = 60_000;
-/** Nothing to mend for so long after the last hold: the rival is gone. */
-export const QUIET: Ms = 60_000;
+/**
+ * The back-off starts over if no repair is needed for this long after its last delay, because the program that kept
+ * undoing baton's changes counts as gone.
+ */
+export const REPAIR_BACK_OFF_RESET_MS: Ms = 60_000;
 
-/** `failures`: how many there were before this one. */
-export function pauseAfter(failures: number, first: Ms, longest: Ms): Ms {
+/** Returns the delay before the next attempt. `failures` is the number of failures before the current one. */
+export function backOffDelayMs(failures: number, first: Ms, longest: Ms): Ms {
   return Math.min(first * 2 ** failures, longest);
 }
 
 /**
- * Something else has undone our work for the `times`th time in a row. The first times it is put right at once; then ever later,
- * and with an alarm.
+ * Returns when to repair a change that another program has undone `times` times in a row. The first repairs are
+ * immediate, and later ones are increasingly delayed and raise an alarm.
  */
-export function holdOff(times: number, now: Ms): { holdUntil: Ms; isAlarming: boolean } {
+export function repairBackOff(times: number, now: Ms): { holdUntil: Ms; isAlarming: boolean } {
   const over = times - TIMES_UNTIL_ALARM;
   if (over < 0) return { holdUntil: now, isAlarming: false };
-  return { holdUntil: now + pauseAfter(over, HOLD_FIRST, HOLD_LONGEST), isAlarming: true };
+  return { holdUntil: now + backOffDelayMs(over, HOLD_FIRST, HOLD_LONGEST), isAlarming: true };
 }

@@ -1,29 +1,32 @@
-/** What a frame says of who has an address: ARP of any form (RFC 826), advertisement or solicitation (RFC 4861). */
-import { decodeArp, isGratuitous } from '../frame/arp.js';
-import { decodeEthernet, ETHERTYPE_ARP, ETHERTYPE_IPV6 } from '../frame/ethernet.js';
-import { UNSPECIFIED_V4, UNSPECIFIED_V6 } from '../frame/ip.js';
-import { decodeNdp } from '../frame/ndp.js';
-import { nicNames } from '../health/place.js';
-import type { World } from '../world.js';
-import type { Context } from './context.js';
+/**
+ * A frame's claim that a MAC has an IP address. It comes from any form of ARP (RFC 826), or from a neighbor
+ * advertisement or solicitation (RFC 4861).
+ */
+import { decodeArp, isGratuitousArp } from '../wire/arp.js';
+import { decodeEthernet, ETHERTYPE_ARP, ETHERTYPE_IPV6 } from '../wire/ethernet.js';
+import { UNSPECIFIED_V4, UNSPECIFIED_V6 } from '../wire/ip.js';
+import { decodeNdp } from '../wire/ndp.js';
+import { configuredNicNames } from '../health/nic-index.js';
+import type { NodeContext } from '../world.js';
+import type { TakeoverContext } from './context.js';
 
-export interface Claim {
+export interface AddressClaim {
   address: string;
   mac: string;
-  /** It answers a question, or might. */
+  /** Whether the frame is, or might be, the reply to a request. */
   answers: boolean;
-  /** It answers nobody: an announcement. */
+  /** Whether the frame is an unsolicited announcement. */
   gratuitous: boolean;
 }
 
-/** Null: none. A probe claims nothing (RFC 5227 section 1.1). */
-export function claimIn(bytes: Uint8Array): Claim | null {
+/** Returns the address claim in a frame, or null if there is none. A probe claims nothing (RFC 5227 section 1.1). */
+export function parseAddressClaim(bytes: Uint8Array): AddressClaim | null {
   const frame = decodeEthernet(bytes);
   if (typeof frame === 'string') return null;
   if (frame.etherType === ETHERTYPE_ARP) {
     const arp = decodeArp(frame.payload);
     if (typeof arp === 'string' || arp.spa === UNSPECIFIED_V4) return null;
-    return { address: arp.spa, mac: arp.sha, answers: arp.op === 'reply', gratuitous: isGratuitous(arp) };
+    return { address: arp.spa, mac: arp.sha, answers: arp.op === 'reply', gratuitous: isGratuitousArp(arp) };
   }
   if (frame.etherType !== ETHERTYPE_IPV6) return null;
   const ndp = decodeNdp(frame.payload);
@@ -36,12 +39,15 @@ export function claimIn(bytes: Uint8Array): Claim | null {
   return { address: ndp.source, mac: ndp.sourceLinkLayer ?? frame.source, answers: false, gratuitous: false };
 }
 
-/** Is it a MAC of this node's? */
-export function isOwnMac({ host }: World, mac: string): boolean {
-  return Object.values(host).some((seen) => seen.mac === mac);
+/** Returns whether the MAC address belongs to this node. */
+export function isOwnMac({ host }: NodeContext, mac: string): boolean {
+  return Object.values(host).some((observed) => observed.mac === mac);
 }
 
-/** MACs of this node's NICs, told to whom it asks and answers: they know a rival of the cluster from a stranger by it. */
-export function ownMacs({ world }: Context): string[] {
-  return nicNames(world.self).flatMap((nic) => world.host[nic]?.mac ?? []);
+/**
+ * Returns the MACs of this node's NICs. They are sent with probe requests and results, so that a peer can tell a
+ * cluster node from a conflicting host.
+ */
+export function ownMacs({ world }: TakeoverContext): string[] {
+  return configuredNicNames(world.self).flatMap((nic) => world.host[nic]?.mac ?? []);
 }

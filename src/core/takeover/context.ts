@@ -1,49 +1,69 @@
-/** What every part of this stage is handed at each call: the state, the time, what other stages say, and where actions go. */
+/**
+ * Defines the context that every part of the takeover stage receives: the state, the time, the other stages' results
+ * and the output for actions.
+ */
 import type { Action } from '../action.js';
-import type { Package } from '../config/cluster.js';
-import type { Part } from '../frame/part.js';
-import type { Verdict } from '../health/nic-state.js';
+import type { Package } from '../../config/cluster.js';
+import type { HeartbeatPart } from '../wire/part.js';
+import type { NicHealthVerdict } from '../health/nic-state.js';
 import type { Ms } from '../input.js';
-import type { Document, Version } from '../membership/document.js';
-import type { World } from '../world.js';
+import type { ClusterState, StateVersion } from '../membership/cluster-state.js';
+import type { NodeContext } from '../world.js';
 import type { TakeoverState } from './state.js';
 
-/** What membership allows, as of this very step. */
-export interface Mandate {
-  /** Rule N3: packages that this node may serve, with their epoch. */
-  may: Readonly<Record<string, Version>>;
-  /** On this node's clock; null: no lease. */
+/**
+ * The packages that this node may serve at the current step, and the lease under which it may, as decided by the
+ * membership stage.
+ */
+export interface PermissionToServePackages {
+  /**
+   * The packages that this node may serve because it has a lease and a committed placement (rule N3), each with the
+   * cluster state version of that placement.
+   */
+  may: Readonly<Record<string, StateVersion>>;
+  /** The end of the lease on this node's clock, or null if there is no lease. */
   leaseEnd: Ms | null;
-  document: Document | null;
-  /** Rule K2: what is here stays without a lease, and `leaseEnd` is far away. */
+  document: ClusterState | null;
+  /**
+   * Whether maintenance mode is on, in which the packages on this node keep running without a lease (rule K2).
+   * `leaseEnd` is then far in the future.
+   */
   isKept?: boolean;
-  /** Rule U1: this daemon asks for time to restart; until when it was given, null: not yet. Absent: it does not ask. */
+  /**
+   * Set if this daemon has asked the coordinator for a grace period in which it can restart without a failover (rule
+   * U1). `until` is the end of that period, or null if it has not been granted yet.
+   */
   restart?: { until: Ms | null } | undefined;
-  /** After `stop-asked`: nobody will take anything from here any more. */
+  /** Returns whether this node is known to pass all required checks of the package. */
+  passesRequiredChecks: (name: string) => boolean;
+  /**
+   * Whether a daemon that was asked to stop may exit now, because no other node will take over any more of its
+   * packages.
+   */
   mayGo: boolean;
 }
 
-/** The other nodes. */
-export interface Peers {
-  /** Alive, and with a NIC of that net that works. */
+/** The takeover stage's access to the other nodes. */
+export interface PeerLookupAndMessaging {
+  /** Returns the peers that are alive and have a working NIC on that network. */
   askable: (net: string) => string[];
-  tell: (node: string, part: Part) => void;
-  /** Whose NIC has that MAC, as far as it was heard polling. */
+  tell: (node: string, part: HeartbeatPart) => void;
+  /** Returns the node whose NIC has sent poll frames from that MAC address, or null. */
   nodeOf: (mac: string) => string | null;
-  /** May one of them serve that package beside this node, as far as is known? */
+  /** Returns whether a peer may be serving the package at the same time as this node, as far as is known. */
   mayShare: (one: Package) => boolean;
 }
 
-/** What the local switch asks of the health stage. */
-type Verdicts = (nic: string) => Verdict;
+/** Returns the health stage's verdict for a NIC, which the interface failover relies on. */
+type NicVerdictLookup = (nic: string) => NicHealthVerdict;
 
-/** One call of the stage. */
-export interface Context {
-  readonly world: World;
+/** The context for one step of the takeover stage. */
+export interface TakeoverContext {
+  readonly world: NodeContext;
   readonly state: TakeoverState;
   readonly now: Ms;
-  readonly verdict: Verdicts;
-  readonly mandate: Mandate;
-  readonly peers: Peers;
+  readonly verdict: NicVerdictLookup;
+  readonly servingPermission: PermissionToServePackages;
+  readonly peers: PeerLookupAndMessaging;
   readonly out: Action[];
 }

@@ -1,43 +1,56 @@
 /**
- * What an earlier run of the daemon left in `switch.json` and `ledger.json`. Anybody may have written to these files: one that
- * does not fit in every part is treated as if it were not there.
+ * The saved state of one network. This file parses what an earlier daemon left in `switch.json` and `ledger.json`.
+ * Anyone may have modified these files, so a file that is not completely valid is treated as missing.
  */
 import type { Address, Ms, Neighbour, Route } from '../input.js';
-import type { Ledger } from './ledger.js';
-import type { Portfolio } from './portfolio.js';
-import { type CardMac, NO_RESIDENTS, type RefusedRoute, type Residents } from './switch/state.js';
+import type { OwnedResources } from './owned-resources.js';
+import type { NicConfig } from './nic-config.js';
+import {
+  type OriginalMac,
+  NO_PREEXISTING_NIC_CONFIG,
+  type RefusedRoute,
+  type PreexistingNicConfigKeys,
+} from './switch/state.js';
 
-export interface RunNet {
-  /** The active NIC; so it has been called in this file from the first version on. */
+export interface SavedNetState {
+  /** The active NIC. The key has had this name in the file since the first version. */
   carrier: string;
-  portfolio: Portfolio;
-  /** The change that was under way. */
+  portfolio: NicConfig;
+  /** The interface failover that was in progress, if any. */
   plan: { from: string; to: string; cause: string } | null;
   manual: boolean;
-  /** Of a standby that has the addresses. */
-  residents?: Residents;
-  /** `mac: follow`: the cards' own MACs. */
-  macs?: Record<string, CardMac>;
-  /** Wanted all the same; tried again by the next run. */
+  /** The addresses, routes and other items that the standby NIC already had before the network's addresses moved to it. */
+  residents?: PreexistingNicConfigKeys;
+  /** Each NIC's original MAC address, if the network moves the primary NIC's MAC in a failover (`mac: follow`). */
+  macs?: Record<string, OriginalMac>;
+  /** The routes that the kernel refused. They are still wanted, and the next daemon retries them. */
   refusedRoutes?: RefusedRoute[];
 }
 
-/** What a run may have put where, for the next one may have another cluster file. */
-export interface FloatingRecord {
-  /** NICs and macvlans; none: nothing is there any more. */
+/**
+ * The floating addresses that a daemon may have added, and where. They are saved because the next daemon may have a
+ * different configuration.
+ */
+export interface SavedFloatingAddresses {
+  /** The NICs and macvlans that may hold these addresses. It is empty once nothing is left on them. */
   places: string[];
-  /** With prefix length. */
+  /** The addresses, with their prefix lengths. */
   addresses: string[];
 }
 
-export interface RunSwitch {
+export interface SavedNicFailoverState {
   version: 1;
   cluster: string;
   node: string;
-  nets: Record<string, RunNet>;
-  /** `leftMs` absent: without end. The clock of the next run is another one. */
+  nets: Record<string, SavedNetState>;
+  /**
+   * The operators' locks, which tell baton to leave a NIC alone. They store the remaining time, because the next daemon
+   * has a different clock. A lock without `leftMs` never expires.
+   */
   locks: Record<string, { owner: string; reason: string; leftMs?: Ms }>;
-  floating?: FloatingRecord;
+  floating?: SavedFloatingAddresses;
+  /** The ifindex of each NIC that has been up. If such a NIC is down when the next daemon starts, it is left down. */
+  linksUp?: Record<string, number>;
 }
 
 type Json = Record<string, unknown>;
@@ -74,15 +87,15 @@ function isFloatingRecord(value: unknown): boolean {
   return isRecord(value) && isTexts(value['places']) && isTexts(value['addresses']);
 }
 
-function isResidents(value: unknown): boolean {
-  return isRecord(value) && Object.keys(NO_RESIDENTS).every((what) => isTexts(value[what]));
+function isPreexisting(value: unknown): boolean {
+  return isRecord(value) && Object.keys(NO_PREEXISTING_NIC_CONFIG).every((what) => isTexts(value[what]));
 }
 
 function isRefusedRoute(value: Json): boolean {
   return ['nic', 'route', 'destination', 'why'].every((name) => isText(value[name])) && isCount(value['times']);
 }
 
-function isCardMac(value: unknown): boolean {
+function isNicMac(value: unknown): boolean {
   return isRecord(value) && isText(value['mac']) && isCount(value['ifindex']);
 }
 
@@ -131,7 +144,7 @@ function isNeighbour(value: Json): value is Json & Neighbour {
   );
 }
 
-function isPortfolio(value: unknown): value is Portfolio {
+function isNicConfig(value: unknown): value is NicConfig {
   if (!isRecord(value)) return false;
   return (
     isListOf(value['addresses'], isAddress) &&
@@ -142,15 +155,15 @@ function isPortfolio(value: unknown): value is Portfolio {
   );
 }
 
-function isRunNet(value: unknown): value is RunNet {
+function isSavedNetState(value: unknown): value is SavedNetState {
   if (!isRecord(value) || !isText(value['carrier']) || typeof value['manual'] !== 'boolean') return false;
   const { plan } = value;
   const planFits =
     plan === null || (isRecord(plan) && isText(plan['from']) && isText(plan['to']) && isText(plan['cause']));
-  const macsFit = optional(value['macs'], (macs) => isRecord(macs) && Object.values(macs).every(isCardMac));
+  const macsFit = optional(value['macs'], (macs) => isRecord(macs) && Object.values(macs).every(isNicMac));
   const refusedFit = optional(value['refusedRoutes'], (routes) => isListOf(routes, isRefusedRoute));
   const restFits = planFits && macsFit && refusedFit;
-  return restFits && optional(value['residents'], isResidents) && isPortfolio(value['portfolio']);
+  return restFits && optional(value['residents'], isPreexisting) && isNicConfig(value['portfolio']);
 }
 
 function isLock(value: unknown): boolean {
@@ -161,19 +174,23 @@ function isSetting(value: Json): boolean {
   return ['nic', 'name', 'original', 'value'].every((name) => isText(value[name])) && isCount(value['ifindex']);
 }
 
-/** Null: not a record of ours. `now`: lifetimes are taken as of now, for nobody knows how long the daemon was away. */
-export function parseRunSwitch(value: unknown, now: Ms): RunSwitch | null {
+/**
+ * Parses `switch.json`, and returns null if it is invalid. Address lifetimes are counted from `now`, because it is
+ * unknown how long no daemon was running.
+ */
+export function parseSavedNicFailoverState(value: unknown, now: Ms): SavedNicFailoverState | null {
   if (!isRecord(value) || value['version'] !== 1) return null;
-  const { cluster, node, nets, locks, floating } = value;
+  const { cluster, node, nets, locks, floating, linksUp } = value;
   if (typeof cluster !== 'string' || typeof node !== 'string' || !isRecord(nets) || !isRecord(locks)) return null;
-  if (!Object.values(nets).every(isRunNet) || !Object.values(locks).every(isLock)) return null;
+  if (!Object.values(nets).every(isSavedNetState) || !Object.values(locks).every(isLock)) return null;
   if (!optional(floating, isFloatingRecord)) return null;
-  const read = value as unknown as RunSwitch;
+  if (!optional(linksUp, (links) => isRecord(links) && Object.values(links).every(isCount))) return null;
+  const read = value as unknown as SavedNicFailoverState;
   for (const net of Object.values(read.nets)) net.portfolio.at = now;
   return read;
 }
 
-export function parseLedger(value: unknown): Ledger | null {
+export function parseOwnedResources(value: unknown): OwnedResources | null {
   if (!isRecord(value)) return null;
   const whole =
     isListOf(value['addresses'], (x) => isText(x['nic']) && isRecord(x['address']) && isAddress(x['address'])) &&
@@ -181,5 +198,5 @@ export function parseLedger(value: unknown): Ledger | null {
     isListOf(value['neighbours'], (x) => isText(x['nic']) && isRecord(x['neighbour']) && isNeighbour(x['neighbour'])) &&
     isListOf(value['groups'], (x) => isText(x['nic']) && isText(x['group'])) &&
     isListOf(value['settings'], isSetting);
-  return whole ? (value as unknown as Ledger) : null;
+  return whole ? (value as unknown as OwnedResources) : null;
 }

@@ -1,22 +1,22 @@
-/** The floating addresses of the cluster file: known on every node, whoever holds them. */
-import { computedOnce } from '../computed-once.js';
-import type { Cluster, Prefix } from '../config/cluster.js';
-import { samePrefix } from '../frame/ip.js';
+/** A configured floating address. Every node knows all of them, whichever node holds them. */
+import { memoizeByObject } from '../computed-once.js';
+import type { Cluster, IpPrefix } from '../../config/cluster.js';
+import { samePrefix } from '../wire/ip.js';
 import type { Address } from '../input.js';
-import { ADDRESS_PROTOCOL, addressKey, NO_PREFIX_ROUTE, NODAD } from './identity.js';
+import { BATON_ADDRESS_PROTOCOL, addressKey, IFA_F_NOPREFIXROUTE, IFA_F_NODAD } from './identity.js';
 
 export interface FloatingAddress {
   package: string;
   net: string;
-  prefix: Prefix;
-  /** May it be chosen as source of new connections? */
+  prefix: IpPrefix;
+  /** Whether the kernel may choose the address as the source of new connections. */
   source: boolean;
-  /** Of its own, that travels with it; absent: that of the NIC on which it lies. */
+  /** The address's own MAC, which moves with it. If absent, it uses the MAC of the NIC that holds it. */
   mac?: string;
 }
 
-/** In the order of the file. */
-const known = computedOnce((cluster: Cluster) => {
+/** Indexes the floating addresses of a configuration, in configuration order. */
+const floatingIndex = memoizeByObject((cluster: Cluster) => {
   const byPackage = new Map(
     cluster.packages.map(({ name, resources }) => [
       name,
@@ -34,39 +34,40 @@ const known = computedOnce((cluster: Cluster) => {
 });
 
 export function floatingAddresses(cluster: Cluster): readonly FloatingAddress[] {
-  return known(cluster).all;
+  return floatingIndex(cluster).all;
 }
 
-/** Nets that have any. */
+/** Returns the networks that have floating addresses. */
 export function floatingNets(cluster: Cluster): readonly string[] {
-  return known(cluster).nets;
+  return floatingIndex(cluster).nets;
 }
 
-/** MACs that travel with floating addresses. */
+/** Returns the MAC addresses that move with floating addresses. */
 export function floatingMacs(cluster: Cluster): ReadonlySet<string> {
-  return known(cluster).macs;
+  return floatingIndex(cluster).macs;
 }
 
-/** Canonical texts without prefix length. */
-export function floatingTexts(cluster: Cluster): string[] {
+/** Returns all floating addresses in canonical form, without prefix lengths. */
+export function floatingAddressStrings(cluster: Cluster): string[] {
   return floatingAddresses(cluster).map(({ prefix }) => prefix.address);
 }
 
-/** `address`: canonical text without prefix length. */
-export function floatingOf(cluster: Cluster, address: string): FloatingAddress | undefined {
-  return known(cluster).byAddress.get(address);
+/** Looks up a floating address. `address` must be in canonical form, without a prefix length. */
+export function findFloatingAddress(cluster: Cluster, address: string): FloatingAddress | undefined {
+  return floatingIndex(cluster).byAddress.get(address);
 }
 
-export function addressesOf(cluster: Cluster, name: string): readonly FloatingAddress[] {
-  return known(cluster).byPackage.get(name) ?? [];
+export function floatingAddressesOfPackage(cluster: Cluster, name: string): readonly FloatingAddress[] {
+  return floatingIndex(cluster).byPackage.get(name) ?? [];
 }
 
 /**
- * As it is added: without duplicate-address detection, which is dark for a second or two, and deprecated at once if it must not be
- * chosen as source (RFC 4862 section 5.5.4). Lifetime in whole seconds, as the kernel counts. `stationary`: what the node has on
- * the net itself. It reaches the subnet of the floating address by that, or else needs the route that comes with the prefix.
+ * Returns a floating address as it is added to the kernel. Duplicate address detection is off, because it would leave
+ * the address unreachable for a second or two. The address is deprecated immediately if it must not be chosen as a
+ * source (RFC 4862 section 5.5.4). The lifetime is in whole seconds. It gets a prefix route only if none of the node's
+ * `stationary` addresses already reaches its subnet.
  */
-export function raisedFloating(
+export function floatingKernelAddress(
   { prefix, source }: FloatingAddress,
   validS: number,
   stationary: readonly Address[],
@@ -78,24 +79,24 @@ export function raisedFloating(
     local: address,
     prefixLength,
     scope: 0,
-    flags: isReached ? NODAD | NO_PREFIX_ROUTE : NODAD,
-    protocol: ADDRESS_PROTOCOL,
+    flags: isReached ? IFA_F_NODAD | IFA_F_NOPREFIXROUTE : IFA_F_NODAD,
+    protocol: BATON_ADDRESS_PROTOCOL,
     validS,
     preferredS: source ? validS : 0,
   };
 }
 
 /**
- * Was one of these put there by a run of baton? Before Linux 5.18 the kernel keeps no tag (IFA_PROTO); but what somebody adds by
- * hand has no end.
+ * Returns whether a baton daemon added the address. Before Linux 5.18 the kernel stores no protocol tag (IFA_PROTO), so
+ * a finite lifetime is used instead, which manually added addresses do not have.
  */
-export function isRaisedByUs({ protocol, validS }: Address): boolean {
-  return protocol === undefined ? validS !== undefined : protocol === ADDRESS_PROTOCOL;
+export function isAddedByBaton({ protocol, validS }: Address): boolean {
+  return protocol === undefined ? validS !== undefined : protocol === BATON_ADDRESS_PROTOCOL;
 }
 
-/** Where one lies: what the kernel tells apart. */
-export function placeKey(nic: string, address: Address): string {
+/** Returns a key for an address on a NIC, which distinguishes addresses exactly as the kernel does. */
+export function nicAddressKey(nic: string, address: Address): string {
   return `${nic} ${addressKey(address)}`;
 }
 
-export const LIFETIME_S = 30;
+export const FLOATING_LIFETIME_S = 30;

@@ -1,30 +1,30 @@
 /**
- * All places where floating addresses may lie on this node: its NICs, and the macvlans on them for addresses that have a MAC of
- * their own. This follows from the cluster file alone.
+ * Lists all interfaces that may hold floating addresses on this node: its NICs, and the macvlans on them for addresses
+ * with their own MAC. The list depends only on the configuration.
  */
-import { computedOnce } from '../computed-once.js';
-import type { Cluster, ClusterNode } from '../config/cluster.js';
-import { macvlanName } from '../frame/macvlan.js';
-import { nicNames } from '../health/place.js';
-import type { World } from '../world.js';
+import { memoizeByObject } from '../computed-once.js';
+import type { Cluster, ClusterNode } from '../../config/cluster.js';
+import { macvlanName } from '../wire/macvlan.js';
+import { configuredNicNames } from '../health/nic-index.js';
+import type { NodeContext } from '../world.js';
 import { floatingAddresses } from './floating-address.js';
-import { nicsOf } from './own-nets.js';
+import { primaryAndStandbyNics } from './own-nets.js';
 
-/** One that this node may need. */
-export interface Macvlan {
+/** A macvlan that this node may need. */
+export interface MacvlanSpec {
   name: string;
   nic: string;
   mac: string;
-  /** Does any of its addresses want IPv6? */
+  /** Whether any of the macvlan's addresses is IPv6. */
   v6: boolean;
 }
 
-const macvlans = computedOnce((self: ClusterNode, cluster: Cluster): readonly Macvlan[] => {
+const macvlans = memoizeByObject((self: ClusterNode, cluster: Cluster): readonly MacvlanSpec[] => {
   const mine = new Set(cluster.packages.filter(({ nodes }) => nodes.includes(self.name)).map(({ name }) => name));
-  const byName = new Map<string, Macvlan>();
+  const byName = new Map<string, MacvlanSpec>();
   for (const { package: owner, net, prefix, mac } of floatingAddresses(cluster)) {
     if (mac === undefined || !mine.has(owner)) continue;
-    for (const nic of self.nets.filter((own) => own.net === net).flatMap(nicsOf)) {
+    for (const nic of self.nets.filter((own) => own.net === net).flatMap(primaryAndStandbyNics)) {
       const name = macvlanName(nic, mac);
       byName.set(name, { name, nic, mac, v6: prefix.family === 6 || (byName.get(name)?.v6 ?? false) });
     }
@@ -32,17 +32,20 @@ const macvlans = computedOnce((self: ClusterNode, cluster: Cluster): readonly Ma
   return [...byName.values()];
 });
 
-/** All that this node may ever need. */
-export function macvlansOf(cluster: Cluster, self: ClusterNode): readonly Macvlan[] {
+/** Returns all macvlans that this node may ever need. */
+export function requiredMacvlans(cluster: Cluster, self: ClusterNode): readonly MacvlanSpec[] {
   return macvlans(self, cluster);
 }
 
-const places = computedOnce((self: ClusterNode, cluster: Cluster): readonly string[] => [
-  ...nicNames(self),
-  ...macvlansOf(cluster, self).map(({ name }) => name),
+const interfaceNames = memoizeByObject((self: ClusterNode, cluster: Cluster): readonly string[] => [
+  ...configuredNicNames(self),
+  ...requiredMacvlans(cluster, self).map(({ name }) => name),
 ]);
 
-/** NICs of the cluster file on this node, and the macvlans on them: all that floating addresses may lie on. */
-export function placesOf({ cluster, self }: Pick<World, 'cluster' | 'self'>): readonly string[] {
-  return places(self, cluster);
+/**
+ * Returns this node's configured NICs and the macvlans on them, which are all interfaces that may hold floating
+ * addresses.
+ */
+export function floatingInterfaceNames({ cluster, self }: Pick<NodeContext, 'cluster' | 'self'>): readonly string[] {
+  return interfaceNames(self, cluster);
 }

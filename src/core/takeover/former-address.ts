@@ -1,34 +1,36 @@
 /**
- * Addresses that were floating ones in a former cluster file. An earlier run left them on this host, and they must not be
- * taken for the node's own.
+ * Recognizes the floating addresses of an earlier configuration. An earlier daemon left them on this host, and they
+ * must not be mistaken for the node's own addresses.
  */
 import type { Address } from '../input.js';
-import type { Context } from './context.js';
-import { floatingOf, isRaisedByUs, LIFETIME_S } from './floating-address.js';
-import { addressKey, NODAD } from './identity.js';
-import type { Portfolio } from './portfolio.js';
+import type { TakeoverContext } from './context.js';
+import { findFloatingAddress, isAddedByBaton, FLOATING_LIFETIME_S } from './floating-address.js';
+import { addressKey, IFA_F_NODAD } from './identity.js';
+import type { NicConfig } from './nic-config.js';
 
 /**
- * Is that a floating address of a former file? Such a one has the short lifetime that baton gives, and its tag. A kernel before
- * Linux 5.18 keeps none. There the flag tells that baton raises it with, or the record, if somebody else had put it there and
- * baton only prolonged it.
+ * Returns whether the address was a floating address in an earlier configuration. Such an address has baton's short
+ * lifetime and its protocol tag. Kernels before Linux 5.18 store no tag, so there the NODAD flag identifies it, or the
+ * saved record if another program added it and baton only extended its lifetime.
  */
-export function isOfFormerFile({ world, state }: Context, address: Address): boolean {
+export function isFormerFloatingAddress({ world, state }: TakeoverContext, address: Address): boolean {
   const { local, prefixLength, flags, validS, protocol } = address;
-  if (validS === undefined || !isRaisedByUs(address)) return false;
+  if (validS === undefined || !isAddedByBaton(address)) return false;
   const isRecorded = state.former.addresses.includes(`${local}/${prefixLength}`);
-  // A maintenance gives a long lifetime.
-  if (validS > LIFETIME_S && !(isRecorded && (flags & NODAD) !== 0)) return false;
-  if (floatingOf(world.cluster, local) !== undefined) return false;
-  // What a local switch moved has the tag, too.
+  // A lifetime longer than baton's usual one is accepted only for an address that the previous daemon saved as
+  // floating, because maintenance mode sets long lifetimes.
+  if (validS > FLOATING_LIFETIME_S && !(isRecorded && (flags & IFA_F_NODAD) !== 0)) return false;
+  if (findFloatingAddress(world.cluster, local) !== undefined) return false;
+  // Exclude the node's own addresses that an interface failover moved, which also have baton's protocol tag.
   if (state.ledger.addresses.some((moved) => addressKey(moved.address) === addressKey(address))) return false;
-  return protocol !== undefined || (flags & NODAD) !== 0 || isRecorded;
+  return protocol !== undefined || (flags & IFA_F_NODAD) !== 0 || isRecorded;
 }
 
-/** The portfolio without what belongs to packages, or did: that does not stay with the node. */
-export function stationary(context: Context, portfolio: Portfolio): Portfolio {
+/** Returns the interface configuration without current or earlier floating addresses, which do not stay with the node. */
+export function withoutFloatingAddresses(context: TakeoverContext, nicConfig: NicConfig): NicConfig {
   const floats = (address: Address): boolean =>
-    floatingOf(context.world.cluster, address.local) !== undefined || isOfFormerFile(context, address);
-  if (!portfolio.addresses.some(floats)) return portfolio;
-  return { ...portfolio, addresses: portfolio.addresses.filter((address) => !floats(address)) };
+    findFloatingAddress(context.world.cluster, address.local) !== undefined ||
+    isFormerFloatingAddress(context, address);
+  if (!nicConfig.addresses.some(floats)) return nicConfig;
+  return { ...nicConfig, addresses: nicConfig.addresses.filter((address) => !floats(address)) };
 }

@@ -1,50 +1,52 @@
 /**
- * When are two addresses, routes or neighbour entries the same thing? Equal things have equal keys, whichever NIC of a net they
- * lie on, and `addressOnNic` and `routeOnNic` say what one looks like on another NIC.
+ * Defines when two addresses, routes or neighbor entries are the same. Equal objects have equal keys on any NIC of a
+ * network, and `addressOnNic` and `routeOnNic` translate an object to another NIC.
  */
 import type { Address, Neighbour, Route } from '../input.js';
 
-/** IFA_F_* (linux/if_addr.h). */
-export const NODAD = 0x02;
-export const DAD_FAILED = 0x08;
-export const TENTATIVE = 0x40;
-export const NO_PREFIX_ROUTE = 0x200;
+/** The IFA_F_* address flags from linux/if_addr.h. */
+export const IFA_F_NODAD = 0x02;
+export const IFA_F_DADFAILED = 0x08;
+export const IFA_F_TENTATIVE = 0x40;
+export const IFA_F_NOPREFIXROUTE = 0x200;
 export const NUD_PERMANENT = 0x80;
 
-/** The kernel tells addresses of a NIC apart by this: IPv4 by prefix length too. */
+/** Returns the key by which the kernel distinguishes a NIC's addresses. For IPv4 it includes the prefix length and peer. */
 export function addressKey(address: Address): string {
   return address.family === 6 ? address.local : `${address.local}/${address.prefixLength}/${address.peer ?? ''}`;
 }
 
-export function relabel(label: string, from: string, to: string): string {
+export function relabelForNic(label: string, from: string, to: string): string {
   return label === from ? to : label.startsWith(`${from}:`) ? `${to}${label.slice(from.length)}` : label;
 }
 
-export function addressOnNic(address: Address, home: string, nic: string): Address {
-  return address.label === undefined ? { ...address } : { ...address, label: relabel(address.label, home, nic) };
+export function addressOnNic(address: Address, primaryNic: string, nic: string): Address {
+  return address.label === undefined
+    ? { ...address }
+    : { ...address, label: relabelForNic(address.label, primaryNic, nic) };
 }
 
-/** The same route over `to` wherever it went over `from`. */
+/** Returns the route with the NIC `from` replaced by `to`, including in its next hops. */
 export function routeOnNic(route: Route, from: string, to: string): Route {
   const moved: Route = { ...route, nic: route.nic === from ? to : route.nic };
   if (route.nextHops) moved.nextHops = route.nextHops.map((hop) => ({ ...hop, nic: hop.nic === from ? to : hop.nic }));
   return moved;
 }
 
-export function isDead(address: Address): boolean {
-  return address.family === 6 && (address.flags & DAD_FAILED) !== 0;
+export function hasFailedDad(address: Address): boolean {
+  return address.family === 6 && (address.flags & IFA_F_DADFAILED) !== 0;
 }
 
 function metricOf(route: Route): number {
   return route.metric ?? (route.family === 4 ? 0 : 1024);
 }
 
-/** What tells a route from another one that the kernel lets stand beside it. */
+/** Returns the key that distinguishes a route from the others that the kernel allows alongside it. */
 export function routeKey(route: Route): string {
   return [route.family, route.table, route.destination, route.tos, metricOf(route), route.source ?? ''].join(' ');
 }
 
-/** JSON with keys in order and without what is undefined. */
+/** Serializes a value as JSON with sorted keys and without undefined properties. */
 export function sortedJson(value: unknown): string {
   return JSON.stringify(value, (_, inner: unknown) =>
     typeof inner === 'object' && inner !== null && !Array.isArray(inner)
@@ -53,26 +55,30 @@ export function sortedJson(value: unknown): string {
   );
 }
 
-/** Everything about a route but the time it has left: equal routes are equal texts. A multipath is the same whichever of its NICs shows it. */
-export function routeText(route: Route): string {
+/**
+ * Returns a canonical string for everything about a route except its remaining lifetime, so that equal routes give
+ * equal strings. A multipath route gives the same string on each of its NICs.
+ */
+export function canonicalRouteText(route: Route): string {
   const text = { ...route, metric: metricOf(route), nic: route.nextHops ? '' : route.nic };
   delete text.expiresS;
   return sortedJson(text);
 }
 
-/** Is it not among these, but another one in its place? */
-export function isSuperseded(route: Route, by: readonly Route[]): boolean {
-  const text = routeText(route);
+/** Returns whether `by` lacks the route but contains a different one with the same key. */
+export function isRouteSuperseded(route: Route, by: readonly Route[]): boolean {
+  const text = canonicalRouteText(route);
   const inPlace = by.filter((other) => routeKey(other) === routeKey(route));
-  return inPlace.length > 0 && inPlace.every((other) => routeText(other) !== text);
+  return inPlace.length > 0 && inPlace.every((other) => canonicalRouteText(other) !== text);
 }
 
-export function neighbourKey(neighbour: Neighbour): string {
+export function neighborKey(neighbour: Neighbour): string {
   return `${neighbour.address} ${neighbour.flags & 0x08}`;
 }
 
 /**
- * The tag of addresses that baton adds to a standby (IFA_PROTO). Moved routes keep the protocol that they have: a route
- * after a switch equals the one before, device aside (S7), and the ledger knows them.
+ * The protocol tag (IFA_PROTO) of the addresses that baton adds to a standby. Moved routes keep their own protocol,
+ * because a route must be the same after a failover except for its device (S7), and they are tracked as owned resources
+ * instead.
  */
-export const ADDRESS_PROTOCOL = 0xb7;
+export const BATON_ADDRESS_PROTOCOL = 0xb7;

@@ -1,35 +1,47 @@
 /**
- * What the active NIC of a net has for it: addresses, routes, neighbour entries, multicast groups. It is written in
- * terms of the primary NIC wherever it lies at present, so that the same portfolio fits every NIC of the net
- * (`onNic`), and two observations of it on different NICs compare equal.
+ * The interface configuration that a network's active NIC holds: addresses, routes, neighbor entries and multicast
+ * groups. It is always expressed in terms of the primary NIC, so that it fits every NIC of the network and observations
+ * on different NICs compare equal.
  *
- *   observation of a NIC ──read──▶ portfolio in terms of the primary ──onNic──▶ what another NIC should have
+ *   observation of a NIC ──read──▶ configuration in terms of the primary ──translate──▶ what another NIC should have
  */
-import { isSame } from '../equality.js';
-import { samePrefix } from '../frame/ip.js';
+import { isDeepEqual } from '../equality.js';
+import { samePrefix } from '../wire/ip.js';
 import type { Address, Ms, Neighbour, NicObservation, Route } from '../input.js';
-import { isAdvertised, isCopy, readAdvertised } from './advertised.js';
-import { NO_PREFIX_ROUTE, NODAD, NUD_PERMANENT, relabel, routeOnNic, routeText, sortedJson } from './identity.js';
+import { isFromRouterAdvertisement, isCopiedRaRoute, readAdvertisedRoutes } from './advertised-routes.js';
+import {
+  IFA_F_NOPREFIXROUTE,
+  IFA_F_NODAD,
+  NUD_PERMANENT,
+  relabelForNic,
+  routeOnNic,
+  canonicalRouteText,
+  sortedJson,
+} from './identity.js';
+import { originalRoute } from './switch/substitute-routes.js';
 
-export interface Portfolio {
+export interface NicConfig {
   addresses: Address[];
   routes: Route[];
   neighbours: Neighbour[];
   groups: string[];
-  /** Moment to which the lifetimes belong. */
+  /** The time from which the remaining lifetimes of these addresses and routes are counted. */
   at: Ms;
 }
 
-/** Those that a user may set: nodad, home address, managed temporaries, noprefixroute, auto-join. The kernel sets the others by itself. */
-const USER_FLAGS = NODAD | 0x10 | 0x100 | NO_PREFIX_ROUTE | 0x400;
+/**
+ * The address flags that a user may set: nodad, home address, managed temporaries, noprefixroute and auto-join. The
+ * kernel sets the others itself.
+ */
+const USER_FLAGS = IFA_F_NODAD | 0x10 | 0x100 | IFA_F_NOPREFIXROUTE | 0x400;
 
 const SCOPE_LINK = 253;
 const PROTOCOL_KERNEL = 2;
-/** NUD_*: stale is used at once and checked by the kernel on its own. */
+/** The NUD_* neighbor states. A stale entry is usable immediately, and the kernel revalidates it on its own. */
 const NUD_STALE = 0x04;
 const NUD_UNUSABLE = 0x01 | 0x20;
 
-/** RTPROT_* of programs that put their routes back by themselves, and of the kernel's router discovery (linux/rtnetlink.h). */
+/** The RTPROT_* numbers of the routing daemons that restore their routes themselves (linux/rtnetlink.h). */
 const DAEMON_PROTOCOLS: Record<number, string> = {
   8: 'gated',
   10: 'mrt',
@@ -50,30 +62,37 @@ const DAEMON_PROTOCOLS: Record<number, string> = {
   192: 'eigrp',
 };
 
-type RouteFate = 'moves' | 'follows' | { stays: string };
+type RouteHandling = 'moves' | 'follows' | { stays: string };
 
-export function emptyPortfolio(at: Ms): Portfolio {
+export function emptyNicConfig(at: Ms): NicConfig {
   return { addresses: [], routes: [], neighbours: [], groups: [], at };
 }
 
-/** Link-local addresses belong to the NIC (fe80::/10; 169.254/16 of scope link), everything else to the net. */
-export function isMovable(address: Address): boolean {
+/**
+ * Returns whether the address belongs to the network and moves with it. Link-local addresses (fe80::/10, and 169.254/16
+ * with link scope) belong to the NIC.
+ */
+export function isMovableAddress(address: Address): boolean {
   if (address.family === 6) return !/^fe[89ab]/i.test(address.local);
   return !(address.local.startsWith('169.254.') && address.scope === SCOPE_LINK);
 }
 
-/** What becomes of a route when its NIC's portfolio moves. `follows`: the kernel makes it with the address, or learns it. */
-export function fateOf(route: Route, addresses: readonly Address[]): RouteFate {
+/**
+ * Returns what happens to a route in an interface failover. `follows` means that the kernel creates it with the
+ * address, or learns it.
+ */
+export function routeHandlingOnFailover(route: Route, addresses: readonly Address[]): RouteHandling {
   if (route.nextHopId !== undefined) return { stays: 'nexthop object' };
-  if (isAdvertised(route) || isCopy(route)) return 'follows';
+  if (isFromRouterAdvertisement(route) || isCopiedRaRoute(route)) return 'follows';
   if (route.protocol === 1) return { stays: 'redirect' };
   const daemon = DAEMON_PROTOCOLS[route.protocol] ?? (route.protocol >= 186 ? `protocol ${route.protocol}` : undefined);
   if (daemon !== undefined) return { stays: `routing daemon (${daemon})` };
   if (route.protocol !== PROTOCOL_KERNEL) return 'moves';
-  // A network manager that asks for noprefixroute puts in a prefix route of its own under the kernel's protocol.
-  if (!addresses.some(({ flags }) => flags & NO_PREFIX_ROUTE)) return 'follows';
-  const covering = addresses.filter((address) => isMovable(address) && covers(route, address));
-  return covering.length > 0 && covering.every((address) => address.flags & NO_PREFIX_ROUTE) ? 'moves' : 'follows';
+  // A network manager that sets noprefixroute adds its own prefix route under the kernel's protocol, and that route has
+  // to be moved.
+  if (!addresses.some(({ flags }) => flags & IFA_F_NOPREFIXROUTE)) return 'follows';
+  const covering = addresses.filter((address) => isMovableAddress(address) && covers(route, address));
+  return covering.length > 0 && covering.every((address) => address.flags & IFA_F_NOPREFIXROUTE) ? 'moves' : 'follows';
 }
 
 function covers(route: Route, address: Address): boolean {
@@ -82,18 +101,23 @@ function covers(route: Route, address: Address): boolean {
   return samePrefix(prefix, address.peer ?? address.local, address.prefixLength);
 }
 
-/** All that moves of what `seen` has, in terms of `home`. Equal things on different NICs of a net give equal portfolios. */
-export function readPortfolio(seen: NicObservation, home: string, at: Ms): Portfolio {
+/**
+ * Returns the movable configuration of an observed NIC, in terms of the primary NIC. The same objects on different NICs
+ * of a network give equal results.
+ */
+export function readNicConfig(observed: NicObservation, primaryNic: string, at: Ms): NicConfig {
   return {
-    addresses: seen.addresses.filter(isMovable).map((address) => plainAddress(address, seen.nic, home)),
+    addresses: observed.addresses
+      .filter(isMovableAddress)
+      .map((address) => plainAddress(address, observed.nic, primaryNic)),
     routes: [
-      ...seen.routes
-        .filter((route) => fateOf(route, seen.addresses) === 'moves')
-        .map((route) => routeOnNic(route, seen.nic, home)),
-      ...readAdvertised(seen, home),
+      ...observed.routes
+        .filter((route) => routeHandlingOnFailover(route, observed.addresses) === 'moves')
+        .map((route) => routeOnNic(originalRoute(route), observed.nic, primaryNic)),
+      ...readAdvertisedRoutes(observed, primaryNic),
     ],
-    neighbours: seen.neighbours.filter(isUsable).map(plainNeighbour),
-    groups: [...seen.groups],
+    neighbours: observed.neighbours.filter(isUsable).map(plainNeighbour),
+    groups: [...observed.groups],
     at,
   };
 }
@@ -106,27 +130,27 @@ function plainNeighbour(neighbour: Neighbour): Neighbour {
   return { ...neighbour, state: neighbour.state & NUD_PERMANENT ? NUD_PERMANENT : NUD_STALE };
 }
 
-function plainAddress(address: Address, nic: string, home: string): Address {
+function plainAddress(address: Address, nic: string, primaryNic: string): Address {
   const plain: Address = { ...address, flags: address.flags & USER_FLAGS };
-  if (address.label !== undefined) plain.label = relabel(address.label, nic, home);
+  if (address.label !== undefined) plain.label = relabelForNic(address.label, nic, primaryNic);
   return plain;
 }
 
-/** Lifetimes counted on to `now`; what has run out meanwhile is gone. */
-export function aged(portfolio: Portfolio, now: Ms): Portfolio {
-  const goneS = Math.max(0, Math.floor((now - portfolio.at) / 1000));
-  if (goneS === 0) return portfolio;
+/** Returns the configuration with its lifetimes counted down to `now`, and without the entries that have expired. */
+export function withAgedLifetimes(nicConfig: NicConfig, now: Ms): NicConfig {
+  const goneS = Math.max(0, Math.floor((now - nicConfig.at) / 1000));
+  if (goneS === 0) return nicConfig;
   return {
-    ...portfolio,
-    at: portfolio.at + goneS * 1000,
-    addresses: portfolio.addresses.flatMap((address) => {
+    ...nicConfig,
+    at: nicConfig.at + goneS * 1000,
+    addresses: nicConfig.addresses.flatMap((address) => {
       if (address.validS === undefined && address.preferredS === undefined) return [address];
       const older: Address = { ...address };
       if (address.validS !== undefined) older.validS = address.validS - goneS;
       if (address.preferredS !== undefined) older.preferredS = Math.max(0, address.preferredS - goneS);
       return older.validS !== undefined && older.validS <= 0 ? [] : [older];
     }),
-    routes: portfolio.routes.flatMap((route) =>
+    routes: nicConfig.routes.flatMap((route) =>
       route.expiresS === undefined
         ? [route]
         : route.expiresS > goneS
@@ -136,17 +160,20 @@ export function aged(portfolio: Portfolio, now: Ms): Portfolio {
   };
 }
 
-/** To the last lifetime, in the same order. */
-export function isSamePortfolio(one: Portfolio, other: Portfolio): boolean {
-  return isSame({ ...one, at: 0 }, { ...other, at: 0 });
+/** Returns whether two interface configurations are identical, including their lifetimes and order. */
+export function isSameNicConfig(one: NicConfig, other: NicConfig): boolean {
+  return isDeepEqual({ ...one, at: 0 }, { ...other, at: 0 });
 }
 
-/** What of a portfolio is worth writing down: lifetimes run on by themselves. */
-export function gist(portfolio: Portfolio): string {
+/**
+ * Returns a string that changes whenever the configuration is worth saving again. Lifetimes are excluded, because they
+ * count down by themselves.
+ */
+export function nicConfigFingerprint(nicConfig: NicConfig): string {
   return sortedJson({
-    addresses: portfolio.addresses.map(({ validS: _, preferredS: __, ...rest }) => rest),
-    routes: portfolio.routes.map(routeText),
-    neighbours: portfolio.neighbours,
-    groups: portfolio.groups,
+    addresses: nicConfig.addresses.map(({ validS: _, preferredS: __, ...rest }) => rest),
+    routes: nicConfig.routes.map(canonicalRouteText),
+    neighbours: nicConfig.neighbours,
+    groups: nicConfig.groups,
   });
 }

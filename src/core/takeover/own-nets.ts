@@ -1,37 +1,72 @@
-/** The nets and NICs of this node, as the cluster file has them. */
-import { computedOnce } from '../computed-once.js';
-import type { ClusterNode, Net, NodeNet } from '../config/cluster.js';
+/**
+ * Looks up this node's configured networks and NICs. It also determines the local NIC on which a network's floating
+ * addresses belong.
+ */
+import { memoizeByObject } from '../computed-once.js';
+import type { ClusterNode, Net, NodeNet } from '../../config/cluster.js';
 import type { Input, NicObservation } from '../input.js';
-import type { World } from '../world.js';
+import type { NodeContext } from '../world.js';
+import type { TakeoverContext } from './context.js';
 
-export const nicsOf = computedOnce((own: NodeNet): readonly string[] => [own.primary, ...own.standby]);
-const netsByNic = computedOnce(({ nets }: ClusterNode) => {
+export const primaryAndStandbyNics = memoizeByObject((own: NodeNet): readonly string[] => [
+  own.primary,
+  ...own.standby,
+]);
+const netsByNic = memoizeByObject(({ nets }: ClusterNode) => {
   const byNic = new Map<string, NodeNet[]>();
-  for (const own of nets) for (const nic of nicsOf(own)) byNic.set(nic, [...(byNic.get(nic) ?? []), own]);
+  for (const own of nets)
+    for (const nic of primaryAndStandbyNics(own)) byNic.set(nic, [...(byNic.get(nic) ?? []), own]);
   return byNic;
 });
 
-/** The nets that a NIC belongs to; two nets may share a standby. */
+/** Returns the networks that a NIC belongs to. Two networks may share a standby. */
 export function netsOfNic(self: ClusterNode, nic: string): readonly NodeNet[] {
   return netsByNic(self).get(nic) ?? [];
 }
 
-/** The nets that an input may concern. Frames and answers are many, and tell of the nets of their NIC only. */
-export function netsConcerned(self: ClusterNode, input: Input): readonly NodeNet[] {
+/**
+ * Returns the networks that an input may affect. Frames and echo replies are frequent, and affect only the networks of
+ * their NIC.
+ */
+export function netsAffectedByInput(self: ClusterNode, input: Input): readonly NodeNet[] {
   return input.kind === 'frame-received' || input.kind === 'echo-answered' ? netsOfNic(self, input.nic) : self.nets;
 }
 
-export function homesOf(self: ClusterNode): string[] {
+export function primaryNicNames(self: ClusterNode): string[] {
   return self.nets.map((own) => own.primary);
 }
 
-export function netOf(world: World, name: string): Net | undefined {
+export function findNetConfig(world: NodeContext, name: string): Net | undefined {
   return world.cluster.nets.find((net) => net.name === name);
 }
 
-/** The NICs of this net that exist, but for `target`. */
-export function othersOf(world: World, own: NodeNet, target: string): NicObservation[] {
-  return nicsOf(own)
+/** Returns the observations of the network's existing NICs, except `target`. */
+export function otherObservedNics(world: NodeContext, own: NodeNet, target: string): NicObservation[] {
+  return primaryAndStandbyNics(own)
     .filter((nic) => nic !== target)
     .flatMap((nic) => world.host[nic] ?? []);
+}
+
+/**
+ * Describes a NIC that is a port of a bridge, bond or team, and so cannot hold usable addresses. Returns null for any
+ * other NIC, including one in a VRF.
+ */
+export function describePortMembership(observed: NicObservation): string | null {
+  if (observed.master === undefined || observed.masterKind === 'vrf') return null;
+  return `is a port of the ${observed.masterKind ?? 'device'} ${observed.master}`;
+}
+
+/**
+ * Returns the local NIC on which the network's floating addresses belong. During an interface failover, it is the
+ * destination NIC.
+ */
+export function activeNicForNet(
+  { world, state }: Pick<TakeoverContext, 'world' | 'state'>,
+  net: string,
+): string | null {
+  const known = state.nets[net];
+  if (known === undefined) return null;
+  const nic = known.change?.kind === 'switch' ? known.change.to : known.active;
+  const observed = world.host[nic];
+  return observed !== undefined && describePortMembership(observed) === null ? nic : null;
 }

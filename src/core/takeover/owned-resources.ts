@@ -1,67 +1,74 @@
 /**
- * The ledger: what baton itself put into the kernel, and where. Only that is ever removed again, and its addresses are defended
- * like those of the cluster file. What belongs on a primary is not in the ledger, whoever put it back there.
+ * The kernel objects that baton itself has added, and where. baton only ever removes these, and defends their addresses
+ * like configured ones. Anything that belongs on a primary NIC is not listed, whoever put it back there.
  */
-import type { Step } from '../action.js';
+import type { KernelNetworkChange } from '../action.js';
 import type { Address, Neighbour, Route } from '../input.js';
-import { addressKey, neighbourKey, routeText } from './identity.js';
-import type { SettingRecord } from './settings.js';
+import { addressKey, neighborKey, canonicalRouteText } from './identity.js';
+import type { SysctlChange } from './settings.js';
 
-export interface Ledger {
+export interface OwnedResources {
   addresses: { nic: string; address: Address }[];
   routes: Route[];
   neighbours: { nic: string; neighbour: Neighbour }[];
   groups: { nic: string; group: string }[];
-  settings: SettingRecord[];
+  settings: SysctlChange[];
 }
 
-export function emptyLedger(): Ledger {
+export function emptyOwnedResources(): OwnedResources {
   return { addresses: [], routes: [], neighbours: [], groups: [], settings: [] };
 }
 
-/** The ledger after these steps. `homes` are the primaries of the nets: what goes there goes home and is not ours any more. */
-export function booked(ledger: Ledger, steps: readonly Step[], homes: readonly string[]): Ledger {
-  const after: Ledger = {
-    addresses: [...ledger.addresses],
-    routes: [...ledger.routes],
-    neighbours: [...ledger.neighbours],
-    groups: [...ledger.groups],
-    settings: ledger.settings,
+/**
+ * Returns the list of addresses, routes and other objects that baton itself has added, as it will be after these steps.
+ * Anything that returns to one of the `primaryNics` leaves the list.
+ */
+export function ownedResourcesAfterSteps(
+  owned: OwnedResources,
+  steps: readonly KernelNetworkChange[],
+  primaryNics: readonly string[],
+): OwnedResources {
+  const after: OwnedResources = {
+    addresses: [...owned.addresses],
+    routes: [...owned.routes],
+    neighbours: [...owned.neighbours],
+    groups: [...owned.groups],
+    settings: owned.settings,
   };
-  for (const step of steps) book(after, step, homes);
+  for (const step of steps) recordStep(after, step, primaryNics);
   return after;
 }
 
-function book(ledger: Ledger, step: Step, homes: readonly string[]): void {
+function recordStep(owned: OwnedResources, step: KernelNetworkChange, primaryNics: readonly string[]): void {
   switch (step.do) {
     case 'add-address':
     case 'delete-address': {
       const { nic, address } = step;
-      ledger.addresses = ledger.addresses.filter((x) => x.nic !== nic || addressKey(x.address) !== addressKey(address));
-      if (step.do === 'add-address' && !homes.includes(nic)) ledger.addresses.push({ nic, address });
+      owned.addresses = owned.addresses.filter((x) => x.nic !== nic || addressKey(x.address) !== addressKey(address));
+      if (step.do === 'add-address' && !primaryNics.includes(nic)) owned.addresses.push({ nic, address });
       return;
     }
     case 'replace-route':
     case 'append-route':
     case 'delete-route': {
-      const text = routeText(step.route);
-      ledger.routes = ledger.routes.filter((x) => routeText(x) !== text);
-      if (step.do !== 'delete-route' && !homes.includes(step.route.nic)) ledger.routes.push(step.route);
+      const text = canonicalRouteText(step.route);
+      owned.routes = owned.routes.filter((x) => canonicalRouteText(x) !== text);
+      if (step.do !== 'delete-route' && !primaryNics.includes(step.route.nic)) owned.routes.push(step.route);
       return;
     }
     case 'set-neighbour':
     case 'delete-neighbour': {
       const { nic, neighbour } = step;
-      const key = neighbourKey(neighbour);
-      ledger.neighbours = ledger.neighbours.filter((x) => x.nic !== nic || neighbourKey(x.neighbour) !== key);
-      if (step.do === 'set-neighbour' && !homes.includes(nic)) ledger.neighbours.push({ nic, neighbour });
+      const key = neighborKey(neighbour);
+      owned.neighbours = owned.neighbours.filter((x) => x.nic !== nic || neighborKey(x.neighbour) !== key);
+      if (step.do === 'set-neighbour' && !primaryNics.includes(nic)) owned.neighbours.push({ nic, neighbour });
       return;
     }
     case 'join-group':
     case 'leave-group': {
       const { nic, group } = step;
-      ledger.groups = ledger.groups.filter((x) => x.nic !== nic || x.group !== group);
-      if (step.do === 'join-group') ledger.groups.push({ nic, group });
+      owned.groups = owned.groups.filter((x) => x.nic !== nic || x.group !== group);
+      if (step.do === 'join-group') owned.groups.push({ nic, group });
       return;
     }
     case 'flush-neighbours':
@@ -75,15 +82,15 @@ function book(ledger: Ledger, step: Step, homes: readonly string[]): void {
 }
 
 /**
- * A NIC that is gone took all that was on it along. Its settings are remembered all the same, with its ifindex: it may only
- * have been renamed, and come back under its name.
+ * Returns the list of kernel objects that baton added, without the ones on a NIC that has disappeared. The NIC's sysctl
+ * changes are kept with its ifindex, because it may only have been renamed and may return under its name.
  */
-export function withoutNic(ledger: Ledger, nic: string): Ledger {
+export function withoutNicResources(owned: OwnedResources, nic: string): OwnedResources {
   return {
-    ...ledger,
-    addresses: ledger.addresses.filter((x) => x.nic !== nic),
-    routes: ledger.routes.filter((route) => route.nic !== nic),
-    neighbours: ledger.neighbours.filter((x) => x.nic !== nic),
-    groups: ledger.groups.filter((x) => x.nic !== nic),
+    ...owned,
+    addresses: owned.addresses.filter((x) => x.nic !== nic),
+    routes: owned.routes.filter((route) => route.nic !== nic),
+    neighbours: owned.neighbours.filter((x) => x.nic !== nic),
+    groups: owned.groups.filter((x) => x.nic !== nic),
   };
 }

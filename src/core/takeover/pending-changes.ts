@@ -1,34 +1,45 @@
 /**
- * What the kernel was asked to change and has not answered yet. Each entry says who waits for the answer, so that `turn.ts` hands
- * it to that one alone.
+ * Tracks the kernel changes that have been requested but not yet answered. Each entry names its requester, so that the
+ * result is delivered to that requester only.
  *
- *   askKernel ──change-host──▶ hands ──host-changed──▶ answered ──▶ who asked
+ *   requestKernelChange ──change-host──▶ netlink worker ──host-changed──▶ popPendingChange ──▶ requester
  */
 import type { Action } from '../action.js';
-import type { Context } from './context.js';
-import type { Asker, TakeoverState } from './state.js';
+import type { TakeoverContext } from './context.js';
+import type { KernelChangeRequester, TakeoverState } from './state.js';
 
 type HostChange = Pick<Action & { kind: 'change-host' }, 'steps' | 'undo' | 'record'>;
 
-/** The hands work in the order of asking. `first`: before the nets that change their NIC in this same turn. */
-export function askKernel({ state, out }: Context, asker: Asker, change: HostChange, first = false): number {
+/**
+ * Requests a kernel change and returns its ID. The netlink worker applies changes in request order, and `first` puts
+ * this one ahead of the interface failovers of the same step.
+ */
+export function requestKernelChange(
+  { state, out }: TakeoverContext,
+  requester: KernelChangeRequester,
+  change: HostChange,
+  first = false,
+): number {
   const id = state.nextId++;
   const next = first
     ? out.findIndex((known) => known.kind === 'change-host' && state.pending[known.id]?.for === 'net')
     : -1;
-  state.pending[id] = asker;
+  state.pending[id] = requester;
   out.splice(next < 0 ? out.length : next, 0, { kind: 'change-host', id, ...change });
   return id;
 }
 
-/** Who asked for that change; undefined: nobody of this run. It waits no longer. */
-export function answered({ pending }: TakeoverState, id: number): Asker | undefined {
-  const asker = pending[id];
+/** Removes a pending change and returns its requester. Returns undefined if this run of the daemon did not request it. */
+export function popPendingChange({ pending }: TakeoverState, id: number): KernelChangeRequester | undefined {
+  const requester = pending[id];
   delete pending[id];
-  return asker;
+  return requester;
 }
 
-/** Does somebody like that still wait for the kernel? */
-export function isAwaited({ pending }: TakeoverState, isMeant: (asker: Asker) => boolean): boolean {
-  return Object.values(pending).some(isMeant);
+/** Returns whether a requester that matches the predicate is still waiting for the kernel. */
+export function hasPendingChange(
+  { pending }: TakeoverState,
+  matches: (requester: KernelChangeRequester) => boolean,
+): boolean {
+  return Object.values(pending).some(matches);
 }

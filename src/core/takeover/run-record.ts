@@ -1,19 +1,22 @@
 /**
- * What of the local switch outlives the daemon: `switch.json` and `ledger.json` of the run directory. They are written
- * with every change of the kernel, before it, so that a daemon killed half-way finds what it was about to do. How they are
- * read back is in `earlier-run.ts`.
+ * Builds the interface failover state that outlives the daemon, in `switch.json` and `ledger.json` of the run
+ * directory. The files are written before every kernel change, so that the next daemon finds what a killed one was
+ * about to do. `earlier-run.ts` reads them back.
  */
-import type { RunRecord } from '../action.js';
-import type { Context } from './context.js';
-import type { FloatingRecord, RunNet, RunSwitch } from './earlier-run.js';
+import type { RunDirectoryRecord } from '../action.js';
+import type { TakeoverContext } from './context.js';
+import type { SavedFloatingAddresses, SavedNetState, SavedNicFailoverState } from './earlier-run.js';
 import { floatingAddresses } from './floating-address.js';
-import { booked, type Ledger } from './ledger.js';
-import { homesOf } from './own-nets.js';
-import { placesOf } from './places.js';
+import { ownedResourcesAfterSteps, type OwnedResources } from './owned-resources.js';
+import { primaryNicNames } from './own-nets.js';
+import { floatingInterfaceNames } from './floating-interfaces.js';
 
-/** The record as of now. What changes under way will add is in its ledger already, what they will take out still is. */
-export function runRecord({ world, state, now }: Context): RunRecord {
-  const nets: Record<string, RunNet> = {};
+/**
+ * Builds the state that is saved for the next daemon. Its list of objects that baton added already includes what
+ * pending kernel changes will add, and still includes what they will remove.
+ */
+export function buildRunDirectoryRecord({ world, state, now }: TakeoverContext): RunDirectoryRecord {
+  const nets: Record<string, SavedNetState> = {};
   for (const each of Object.values(state.nets)) {
     const { net, active, portfolio, change, manual, macs, residents, refusedRoutes } = each;
     const unfinished = each.unfinished ?? (each.linkLost === null ? null : active);
@@ -26,33 +29,37 @@ export function runRecord({ world, state, now }: Context): RunRecord {
       ...(refusedRoutes.length > 0 && { refusedRoutes }),
     };
   }
-  const locks: RunSwitch['locks'] = {};
+  const locks: SavedNicFailoverState['locks'] = {};
   for (const [nic, { owner, reason, until }] of Object.entries(state.locks)) {
     locks[nic] = until === undefined ? { owner, reason } : { owner, reason, leftMs: Math.max(0, until - now) };
   }
-  const floating = floatingRecord(world, state.former);
-  const record: RunSwitch = {
+  const floating = buildSavedFloatingAddresses(world, state.former);
+  const record: SavedNicFailoverState = {
     ...{ version: 1, cluster: world.cluster.name, node: world.self.name, nets, locks },
     ...(floating.addresses.length > 0 && { floating }),
+    ...(state.linksUp && { linksUp: { ...state.linksUp } }),
   };
-  return { switch: record, ledger: ledgerWithChanges(world, state) };
+  return { switch: record, ledger: ownedResourcesIncludingPending(world, state) };
 }
 
-export function ledgerWithChanges(
-  { self }: Pick<Context['world'], 'self'>,
-  { ledger, nets }: Context['state'],
-): Ledger {
+export function ownedResourcesIncludingPending(
+  { self }: Pick<TakeoverContext['world'], 'self'>,
+  { ledger, nets }: TakeoverContext['state'],
+): OwnedResources {
   const steps = Object.values(nets).flatMap(({ change }) => change?.steps.filter(adds) ?? []);
-  return steps.length === 0 ? ledger : booked(ledger, steps, homesOf(self));
+  return steps.length === 0 ? ledger : ownedResourcesAfterSteps(ledger, steps, primaryNicNames(self));
 }
 
-/** With what a former file left, until that is gone. */
-export function floatingRecord(
-  { cluster, self }: Pick<Context['world'], 'cluster' | 'self'>,
-  former: FloatingRecord,
-): FloatingRecord {
+/**
+ * Lists the floating addresses and their interfaces, including the leftovers of an earlier configuration until they are
+ * gone.
+ */
+export function buildSavedFloatingAddresses(
+  { cluster, self }: Pick<TakeoverContext['world'], 'cluster' | 'self'>,
+  former: SavedFloatingAddresses,
+): SavedFloatingAddresses {
   const mine = floatingAddresses(cluster).map(({ prefix }) => `${prefix.address}/${prefix.prefixLength}`);
-  const places = mine.length === 0 ? [] : placesOf({ cluster, self });
+  const places = mine.length === 0 ? [] : floatingInterfaceNames({ cluster, self });
   if (former.places.length === 0) return { places: [...places], addresses: mine };
   return {
     places: [...new Set([...places, ...former.places])],
@@ -60,9 +67,12 @@ export function floatingRecord(
   };
 }
 
-/** Writes it down. Before the first look it would say less than what an earlier run left. */
-export function persist(context: Context): void {
-  if (context.state.ready) context.out.push({ kind: 'persist', record: runRecord(context) });
+/**
+ * Saves the failover state in the run directory. Nothing is saved before the NICs have first been read, because the
+ * files would then contain less than the earlier daemon saved.
+ */
+export function saveRunDirectoryRecord(context: TakeoverContext): void {
+  if (context.state.ready) context.out.push({ kind: 'persist', record: buildRunDirectoryRecord(context) });
 }
 
 function adds(step: { do: string }): boolean {

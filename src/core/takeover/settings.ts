@@ -1,24 +1,25 @@
 /**
- * Kernel settings of a NIC (sysctls) that a local switch stands on. Names are files below /proc/sys/net
- * with `{nic}` for the NIC's name; `NicObservation.settings` is keyed by these names, placeholder and all.
+ * One of the per-NIC sysctls that interface failover depends on. `name` is a path below /proc/sys/net with `{nic}` in
+ * place of the NIC's name, and `NicObservation.settings` is keyed by the same unexpanded names.
  *
- * rp_filter: the kernel takes the greater of `all` and the NIC's own, so the own value 2 (loose) also undoes `all = 1`.
+ * For rp_filter the kernel uses the greater of `all` and the NIC's own value, so setting the NIC to 2 (loose) also
+ * overrides `all = 1`.
  */
-import type { Step } from '../action.js';
+import type { KernelNetworkChange } from '../action.js';
 import type { NicObservation } from '../input.js';
 
 interface Setting {
   name: string;
   value: string;
-  /** On which NICs of the node it is set. */
+  /** Which of the node's NICs get this setting. */
   role: 'both' | 'standby';
 }
 
-/** Keeps a NIC from answering ARP for the addresses of the host's other NICs. */
-export const ARP_IGNORE = 'ipv4/conf/{nic}/arp_ignore';
+/** The sysctl that keeps a NIC from answering ARP for the addresses of the host's other NICs. */
+export const ARP_IGNORE_SYSCTL = 'ipv4/conf/{nic}/arp_ignore';
 
-export const SETTINGS: readonly Setting[] = [
-  { name: ARP_IGNORE, value: '1', role: 'both' },
+export const NIC_SYSCTLS: readonly Setting[] = [
+  { name: ARP_IGNORE_SYSCTL, value: '1', role: 'both' },
   { name: 'ipv4/conf/{nic}/arp_announce', value: '2', role: 'both' },
   { name: 'ipv4/conf/{nic}/rp_filter', value: '2', role: 'both' },
   { name: 'ipv6/conf/{nic}/keep_addr_on_down', value: '1', role: 'both' },
@@ -26,17 +27,27 @@ export const SETTINGS: readonly Setting[] = [
   { name: 'ipv6/conf/{nic}/autoconf', value: '0', role: 'standby' },
 ];
 
-/** Set where a floating address would take the host's own along. */
-export const PROMOTE = 'ipv4/conf/{nic}/promote_secondaries';
+/** The sysctl that is set where removing a floating address would also remove the host's own address. */
+export const PROMOTE_SECONDARIES_SYSCTL = 'ipv4/conf/{nic}/promote_secondaries';
 
-/** Read, and not written at the start: readiness and announcements look at them. */
-const READ_SETTINGS: readonly string[] = ['ipv6/conf/{nic}/disable_ipv6', 'ipv6/conf/{nic}/forwarding', PROMOTE];
+/** The sysctls that are read but not written at startup. Readiness checks and announcements use them. */
+const READ_SETTINGS: readonly string[] = [
+  'ipv6/conf/{nic}/disable_ipv6',
+  'ipv6/conf/{nic}/forwarding',
+  PROMOTE_SECONDARIES_SYSCTL,
+];
 
-/** All that the observer reads of each NIC. A name whose file does not exist (kernel without IPv6) is left out of the observation. */
-export const OBSERVED_SETTINGS: readonly string[] = [...SETTINGS.map((s) => s.name), ...READ_SETTINGS];
+/**
+ * All sysctls that are read for each NIC. One whose file does not exist, as on a kernel without IPv6, is omitted from
+ * the observation.
+ */
+export const OBSERVED_SYSCTLS: readonly string[] = [...NIC_SYSCTLS.map((s) => s.name), ...READ_SETTINGS];
 
-/** What was changed, and what it was before. `ifindex` tells a new card of the same name, whose settings are fresh. */
-export interface SettingRecord {
+/**
+ * A sysctl that baton changed, with its original value. `ifindex` distinguishes a new device of the same name, whose
+ * settings are fresh.
+ */
+export interface SysctlChange {
   nic: string;
   ifindex: number;
   name: string;
@@ -44,29 +55,35 @@ export interface SettingRecord {
   value: string;
 }
 
-/** Settings of this NIC that differ from what they should be. */
-export function wantedSettings(seen: NicObservation, role: 'primary' | 'standby'): SettingRecord[] {
-  return SETTINGS.filter((s) => s.role === 'both' || s.role === role).flatMap((s) => {
-    const original = seen.settings[s.name];
+/** Returns the changes for the NIC's sysctls that differ from their required values. */
+export function requiredSysctlChanges(observed: NicObservation, role: 'primary' | 'standby'): SysctlChange[] {
+  return NIC_SYSCTLS.filter((s) => s.role === 'both' || s.role === role).flatMap((s) => {
+    const original = observed.settings[s.name];
     return original === undefined || original === s.value
       ? []
-      : [{ nic: seen.nic, ifindex: seen.ifindex, name: s.name, original, value: s.value }];
+      : [{ nic: observed.nic, ifindex: observed.ifindex, name: s.name, original, value: s.value }];
   });
 }
 
-/** Those that were set for another role, as long as nobody else has changed them: to be as they were before. */
-export function settingsOfOtherRole(
-  seen: NicObservation,
+/**
+ * Returns the changes that restore the sysctls that were set for the NIC's previous role, unless something else has
+ * changed them since.
+ */
+export function sysctlsToUndoForRole(
+  observed: NicObservation,
   role: 'primary' | 'standby',
-  known: readonly SettingRecord[],
-): SettingRecord[] {
-  const wanted = new Set([PROMOTE, ...SETTINGS.filter((s) => s.role === 'both' || s.role === role).map((s) => s.name)]);
+  known: readonly SysctlChange[],
+): SysctlChange[] {
+  const wanted = new Set([
+    PROMOTE_SECONDARIES_SYSCTL,
+    ...NIC_SYSCTLS.filter((s) => s.role === 'both' || s.role === role).map((s) => s.name),
+  ]);
   return known
-    .filter(({ nic, ifindex, name }) => nic === seen.nic && ifindex === seen.ifindex && !wanted.has(name))
-    .filter(({ name, value }) => seen.settings[name] === value)
+    .filter(({ nic, ifindex, name }) => nic === observed.nic && ifindex === observed.ifindex && !wanted.has(name))
+    .filter(({ name, value }) => observed.settings[name] === value)
     .map((record) => ({ ...record, original: record.value, value: record.original }));
 }
 
-export function settingStep(record: SettingRecord, value: string): Step {
+export function sysctlStep(record: SysctlChange, value: string): KernelNetworkChange {
   return { do: 'set-sysctl', nic: record.nic, name: record.name.replace('{nic}', record.nic), value };
 }

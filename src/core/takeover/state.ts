@@ -1,19 +1,22 @@
-/** The whole state of this stage, plain data. Each room declares the type of its own part; they are put together here. */
-import type { TakeoverDrop } from '../cause.js';
-import type { Step } from '../action.js';
+/**
+ * Defines the complete state of the takeover stage, as plain data. Each module declares the type of its own part, and
+ * they are combined here.
+ */
+import type { TakeoverInputDropReason } from '../cause.js';
+import type { KernelNetworkChange } from '../action.js';
 import type { Ms } from '../input.js';
-import { packagesWithPrograms } from '../package/programs.js';
-import type { Alarm, Decision } from '../status.js';
-import type { World } from '../world.js';
-import { type AnnouncerState, startAnnouncer } from './announce/state.js';
-import type { FloatingRecord, RunSwitch } from './earlier-run.js';
-import { type FloatingState, startFloating } from './floating/state.js';
-import { emptyLedger, type Ledger } from './ledger.js';
-import { courseIn, type Courses, type WatchdogState } from './program/state.js';
-import type { SettingRecord } from './settings.js';
-import { type NetState, startNet } from './switch/state.js';
+import { packagesWithPrograms } from '../placement/programs.js';
+import type { Alarm, DecisionExplanation } from '../status.js';
+import type { NodeContext } from '../world.js';
+import { type AnnouncerState, initialAnnouncerState } from './announce/state.js';
+import type { SavedFloatingAddresses, SavedNicFailoverState } from './earlier-run.js';
+import { type FloatingAddressesState, initialFloatingState } from './floating/state.js';
+import { emptyOwnedResources, type OwnedResources } from './owned-resources.js';
+import { ensureProgramState, type ProgramStatesByPackage, type WatchdogState } from './program/state.js';
+import type { SysctlChange } from './settings.js';
+import { type NetState, initialNetState } from './switch/state.js';
 
-export interface Lock {
+export interface NicLock {
   owner: string;
   reason: string;
   until?: Ms;
@@ -21,83 +24,103 @@ export interface Lock {
 
 export interface TakeoverState {
   startedAt: Ms;
-  /** What an earlier run left, until the first look at all NICs. */
-  run: RunSwitch | null;
-  /** Floating addresses of that run, whatever its cluster file was. */
-  former: FloatingRecord;
-  /** All NICs of the cluster file were looked at once. */
+  /** The state that an earlier daemon saved. It is kept until all NICs have been observed for the first time. */
+  run: SavedNicFailoverState | null;
+  /** The floating addresses of that earlier daemon, whichever configuration it ran. */
+  former: SavedFloatingAddresses;
+  /** Whether all configured NICs have been observed at least once. */
   ready: boolean;
-  /** Until the first look under a file that was taken live: the nets that are new in it. Absent: the daemon began with its file. */
+  /**
+   * The networks that a live configuration change has added, until the first observation under the new file. It is
+   * absent if the daemon started with its current file.
+   */
   newNets?: string[];
-  /** The daemon restarts then, if it is not given time before (rule U1). */
+  /**
+   * The time at which the daemon restarts even if the coordinator has not granted it a grace period without failover
+   * (rule U1).
+   */
   restartBy?: Ms;
-  /** NIC → when it was last looked at. */
+  /** The time at which each NIC was last observed. */
   seenAt: Record<string, Ms>;
   nets: Record<string, NetState>;
-  ledger: Ledger;
-  locks: Record<string, Lock>;
-  /** NIC that failed as target → when, not again before, and how often in a row. */
+  ledger: OwnedResources;
+  locks: Record<string, NicLock>;
+  /**
+   * For each NIC to which a failover has failed: when that was, until when it is not tried again, and how many times in
+   * a row it failed.
+   */
   unfit: Record<string, { since: Ms; until: Ms; times: number }>;
-  /** `change-host` id → who waits for its answer. */
-  pending: Record<number, Asker>;
-  /** `nic ifindex name` that could not be set, as /proc/sys may be read-only: not asked for again by this run. */
+  /** The requester of each pending `change-host` action, by action ID. */
+  pending: Record<number, KernelChangeRequester>;
+  /**
+   * The sysctls that could not be set, as `nic ifindex name`, for example because /proc/sys is read-only. This run of
+   * the daemon does not try them again.
+   */
   settingsRefused?: string[];
-  /** `nic ifindex` whose settings were cared for. */
+  /** The NICs whose sysctls have been applied, as `nic ifindex`. */
   settingsDone: string[];
-  /** NICs whose MAC is being changed, until they were looked at. */
+  /** The ifindex of each NIC that has been seen up or that batond has brought up. */
+  linksUp?: Record<string, number>;
+  /** For each NIC that has never been seen up, the time at which batond will bring it up. */
+  linksDue?: Record<string, Ms>;
+  /** The NICs whose MAC address is being changed, until they have been observed again. */
   remade: string[];
-  stopping: Stopping | null;
-  floating: FloatingState;
-  programs: Courses;
+  stopping: DaemonShutdownProgress | null;
+  floating: FloatingAddressesState;
+  programs: ProgramStatesByPackage;
   watchdog: WatchdogState;
-  /** When this daemon stalled; null: its NICs were all looked at since. */
+  /** The time at which this daemon stalled. It is null once all NICs have been observed since. */
   stalledAt: Ms | null;
-  /** The earliest `lookAt` of all nets; null: none. */
+  /** The earliest time at which any network must be evaluated even without new input, or null if no evaluation is due. */
   lookAt: Ms | null;
-  /** When time alone makes something due, as of the last turn; null: never. */
+  /** The next time at which work is due without any input, as of the last step. It is null if there is none. */
   dueAt: Ms | null;
   alarms: Record<string, Alarm>;
-  decisions: Decision[];
+  decisions: DecisionExplanation[];
   announcer: AnnouncerState;
   nextId: number;
   dropped: Record<string, number>;
 }
 
-export interface Stopping {
+export interface DaemonShutdownProgress {
   since: Ms;
   phase: 'leaving' | 'surrendering' | 'homeward' | 'cleaning' | 'announcing' | 'done';
-  /** Nets that were asked home once. */
+  /** The networks for which a failback to the primary NIC has already been attempted. */
   asked: string[];
   exitAt: Ms;
 }
 
-/** Who waits for the kernel, with what it has to know when the answer comes. */
-export type Asker =
-  /** The addresses of a net go to another NIC, or are mended on theirs. */
+/** Identifies the requester of a kernel change, with the data that it needs when the result arrives. */
+export type KernelChangeRequester =
+  /** A network's addresses are moved to another NIC, or repaired on their current one. */
   | { for: 'net'; net: string }
-  /** `mac: follow`: the MAC of a net goes to a standby, or back. */
+  /**
+   * The change moves the primary NIC's MAC address to a standby or back, on a network whose MAC moves with its
+   * addresses (`mac: follow`).
+   */
   | { for: 'mac'; net: string }
-  | { for: 'settings'; records: SettingRecord[] }
+  | { for: 'settings'; records: SysctlChange[] }
+  | { for: 'link'; nic: string }
   | { for: 'macvlan'; name: string }
-  /** Floating addresses come, go, or are prolonged. */
+  /** Floating addresses are added, removed or renewed. */
   | { for: 'floating' }
-  /** An earlier run had put something where this one has nothing. */
+  /** Objects that an earlier daemon created, and this one does not need, are removed. */
   | { for: 'leftovers'; of: 'former-file' | 'macvlans' | 'unnamed-nics' }
-  /** The last cleaning before a clean stop. */
-  | ({ for: 'stop' } & Cleaning);
+  /** The final cleanup is done before a clean stop. */
+  | ({ for: 'stop' } & DaemonShutdownCleanup);
 
-export interface Cleaning {
-  steps: Step[];
-  /** NICs that have nothing of baton's any more. */
+export interface DaemonShutdownCleanup {
+  steps: KernelNetworkChange[];
+  /** The NICs on which baton no longer needs anything. */
   free: string[];
-  settings: SettingRecord[];
+  settings: SysctlChange[];
 }
 
-export function startState(world: World, now: Ms): TakeoverState {
+export function initialTakeoverState(world: NodeContext, now: Ms): TakeoverState {
   const nets: Record<string, NetState> = {};
-  for (const { net, primary } of world.self.nets) nets[net] = startNet(net, primary, now);
-  const programs: Courses = {};
-  for (const { name } of packagesWithPrograms(world.cluster)) courseIn(programs, name);
+  for (const { net, primary } of world.self.nets) nets[net] = initialNetState(net, primary, now);
+  const programs: ProgramStatesByPackage = {};
+  for (const { name } of packagesWithPrograms(world.cluster)) ensureProgramState(programs, name);
   return {
     startedAt: now,
     run: null,
@@ -105,14 +128,14 @@ export function startState(world: World, now: Ms): TakeoverState {
     ready: false,
     seenAt: {},
     nets,
-    ledger: emptyLedger(),
+    ledger: emptyOwnedResources(),
     locks: {},
     unfit: {},
     pending: {},
     settingsDone: [],
     remade: [],
     stopping: null,
-    floating: startFloating(now),
+    floating: initialFloatingState(now),
     programs,
     watchdog: { isArmed: false, feedAt: now },
     stalledAt: null,
@@ -120,12 +143,12 @@ export function startState(world: World, now: Ms): TakeoverState {
     dueAt: null,
     alarms: {},
     decisions: [],
-    announcer: startAnnouncer(),
+    announcer: initialAnnouncerState(),
     nextId: 1,
     dropped: {},
   };
 }
 
-export function drop(state: TakeoverState, reason: TakeoverDrop): void {
+export function countDroppedInput(state: TakeoverState, reason: TakeoverInputDropReason): void {
   state.dropped[reason] = (state.dropped[reason] ?? 0) + 1;
 }

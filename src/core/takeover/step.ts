@@ -1,104 +1,117 @@
 /**
- * One input through all rooms of this stage: first each takes in what the input says, then every net that it may concern is
- * looked at, then the floating addresses, which follow the NICs of their nets. Announcements leave last.
+ * Passes one input through all modules of the takeover stage. Each first records what the input reports. Then every
+ * affected network is evaluated, and then the floating addresses, which follow their networks' active NICs.
+ * Announcements are sent last.
  */
-import { hasNic, nicNames } from '../health/place.js';
-import { type Input, type Ms, tellsOfNics } from '../input.js';
-import type { World } from '../world.js';
-import { journal } from './account.js';
-import { announceDeadline, takeAnnouncements } from './announce/announce.js';
-import type { Context } from './context.js';
-import { parseLedger, parseRunSwitch } from './earlier-run.js';
-import { floatingOf } from './floating-address.js';
+import { hasConfiguredNic, configuredNicNames } from '../health/nic-index.js';
+import { type Input, type Ms, isNicTrafficInput } from '../input.js';
+import type { NodeContext } from '../world.js';
+import { logEvent } from './alarms.js';
+import { announceDeadline, sendDueAnnouncements } from './announce/announce.js';
+import type { TakeoverContext } from './context.js';
+import { parseOwnedResources, parseSavedNicFailoverState } from './earlier-run.js';
+import { findFloatingAddress } from './floating-address.js';
 import {
-  absorbFloating,
-  adoptFloating,
-  floatingChanged,
-  floatingDeadline,
-  forgetNic,
-  guardLease,
-  lookAtFloating,
+  applyInputToFloatingAddresses,
+  adoptLeftoverFloatingAddresses,
+  handleFloatingChangeResult,
+  nextFloatingAddressWorkAt,
+  forgetFloatingAddressesOnNic,
+  stopServingIfLeaseExpired,
+  advanceFloatingAddresses,
   mayAnnounce,
 } from './floating/floating.js';
-import { clearFormerFile, formerFileCleared } from './floating/former-file.js';
-import { withoutNic } from './ledger.js';
-import { clearMacvlans, macvlanChanged } from './mac/macvlan.js';
-import { rightPlaceOf } from './mac/right-place.js';
-import { absorbMacTests } from './mac/mac-test.js';
-import { netsConcerned, nicsOf } from './own-nets.js';
-import { answered, isAwaited } from './pending-changes.js';
-import { placesOf } from './places.js';
-import { absorbPrograms } from './program/told.js';
-import { persist } from './run-record.js';
-import { settingsSet, setUp } from './setting-up.js';
-import { drop, type TakeoverState } from './state.js';
-import { askStop, cleaned, beginSurrender, goOn, stopDeadline } from './stopping.js';
-import { adopt, clearUnnamedNics } from './switch/adoption.js';
-import { finish } from './switch/change.js';
-import { learnMacs, macMoved } from './switch/mac-follow.js';
-import { isQuiet, lookAtNet } from './switch/net-switch.js';
-import { expireLocks, operate } from './switch/operator.js';
-import { noteLoss } from './switch/set-down.js';
+import { removeFormerFloatingAddresses, handleFormerAddressesRemoved } from './floating/former-config.js';
+import { withoutNicResources } from './owned-resources.js';
+import { nextLinkUpAt, logLinkUpResult, trackLinkStates, setLinksUp } from './link-up.js';
+import { removeStaleMacvlans, handleMacvlanChangeResult } from './mac/macvlan.js';
+import { targetInterfaceFor } from './mac/target-interface.js';
+import { applyInputToMacTests } from './mac/mac-test.js';
+import { netsAffectedByInput, primaryAndStandbyNics } from './own-nets.js';
+import { popPendingChange, hasPendingChange } from './pending-changes.js';
+import { floatingInterfaceNames } from './floating-interfaces.js';
+import { applyInputToPrograms } from './program/inputs.js';
+import { saveRunDirectoryRecord } from './run-record.js';
+import { handleSysctlResult, applyNicSysctls } from './apply-sysctls.js';
+import { countDroppedInput, type TakeoverState } from './state.js';
+import {
+  handleStopRequest,
+  handleStopCleanupResult,
+  endHandoverIfDue,
+  advanceDaemonShutdown,
+  nextShutdownStepAt,
+} from './stopping.js';
+import { adoptNetAtStartup, cleanUpUnconfiguredNics } from './switch/adoption.js';
+import { finishNetChange } from './switch/net-change.js';
+import { learnOriginalMacs, handleMacMoveResult } from './switch/mac-follow.js';
+import { canSkipNetEvaluation, failOverOrRepairNetIfNeeded } from './switch/interface-failover.js';
+import { expireNicLocks, handleNicOperatorRequest } from './switch/operator.js';
+import { recordCarrierLoss } from './switch/link-loss.js';
 
-export function takeTurn(context: Context, input: Input): void {
+export function runTakeoverStep(context: TakeoverContext, input: Input): void {
   const { world, state, now, out } = context;
-  if (hasLeft(context)) return;
-  absorbPrograms(context, input);
-  guardLease(context);
-  absorb(context, input);
-  if (hasLeft(context)) return;
-  absorbMacTests(context, input);
-  absorbFloating(context, input);
-  expireLocks(context);
-  const looked = state.ready && look(context, input);
-  beginSurrender(context);
-  // What tells of NICs is most of what comes: it matters to floating addresses by what the local switch makes of it.
-  if (looked || !tellsOfNics(input) || floatingDeadline(world, state.floating) <= now) lookAtFloating(context, input);
-  goOn(context);
-  takeAnnouncements(
+  if (hasExited(context)) return;
+  applyInputToPrograms(context, input);
+  stopServingIfLeaseExpired(context);
+  applyInput(context, input);
+  if (hasExited(context)) return;
+  applyInputToMacTests(context, input);
+  applyInputToFloatingAddresses(context, input);
+  expireNicLocks(context);
+  setLinksUp(context);
+  const looked = state.ready && evaluateNets(context, input);
+  endHandoverIfDue(context);
+  // Skip the floating addresses for inputs that only report NIC traffic, which most inputs do, unless a network was
+  // just evaluated or other work is due.
+  if (looked || !isNicTrafficInput(input) || nextFloatingAddressWorkAt(world, state.floating) <= now)
+    advanceFloatingAddresses(context, input);
+  advanceDaemonShutdown(context);
+  sendDueAnnouncements(
     world,
     state.announcer,
     now,
     (nic, address) => isOurs(context, nic, address),
     out,
-    (nic, address) => macOf(context, nic, address),
+    (nic, address) => announcedMac(context, nic, address),
   );
 }
 
-/** When this stage has something to do though nothing happens; Infinity: never. */
-export function nextTurnAt(world: World, state: TakeoverState): Ms {
+/** Returns the next time at which this stage has work without any input, or Infinity if there is none. */
+export function nextTakeoverStepAt(world: NodeContext, state: TakeoverState): Ms {
   if (state.stopping?.phase === 'done') return Infinity;
   if (state.stalledAt !== null) return state.stalledAt;
-  const stopAt = Math.min(stopDeadline(world, state.stopping), state.restartBy ?? Infinity);
-  // Nets and floating addresses wait for the first look.
+  const stopAt = Math.min(nextShutdownStepAt(world, state.stopping), state.restartBy ?? Infinity);
+  // Networks and floating addresses have no deadlines before the first observation.
   if (!state.ready) return Math.min(stopAt, announceDeadline(world, state.announcer));
   let unlockAt = Infinity;
   for (const nic in state.locks) unlockAt = Math.min(unlockAt, state.locks[nic]!.until ?? Infinity);
   return Math.min(
     state.lookAt ?? Infinity,
     unlockAt,
+    nextLinkUpAt(state.linksDue),
     stopAt,
     announceDeadline(world, state.announcer),
-    floatingDeadline(world, state.floating),
+    nextFloatingAddressWorkAt(world, state.floating),
   );
 }
 
-function hasLeft({ state }: Context): boolean {
+function hasExited({ state }: TakeoverContext): boolean {
   return state.stopping?.phase === 'done';
 }
 
-/** False: no net had anything to look at. */
-function look(context: Context, input: Input): boolean {
+/** Evaluates the networks that the input may affect. Returns false if none needed an evaluation. */
+function evaluateNets(context: TakeoverContext, input: Input): boolean {
   const { world, state } = context;
-  // What the NICs were like before a stall decides nothing. They are looked at next, one after the other, and `woke` comes after that.
+  // After the daemon was stalled, make no decision based on the NIC states from before. The NICs are read again next,
+  // one after another, and the input `woke` marks the end of that.
   if (input.kind === 'stalled') state.stalledAt = context.now;
   if (input.kind === 'woke') state.stalledAt = null;
   if (state.stalledAt !== null) return false;
   let looked = false;
-  for (const own of netsConcerned(world.self, input)) {
+  for (const own of netsAffectedByInput(world.self, input)) {
     const net = state.nets[own.net];
-    if (!net || isQuiet(context.now, own, net, context.verdict(net.active))) continue;
-    lookAtNet(context, own, net);
+    if (!net || canSkipNetEvaluation(context.now, own, net, context.verdict(net.active))) continue;
+    failOverOrRepairNetIfNeeded(context, own, net);
     looked = true;
   }
   if (!looked) return false;
@@ -109,20 +122,20 @@ function look(context: Context, input: Input): boolean {
   return true;
 }
 
-function absorb(context: Context, input: Input): void {
+function applyInput(context: TakeoverContext, input: Input): void {
   switch (input.kind) {
     case 'started':
-      return remember(context, input.run);
+      return loadSavedState(context, input.run);
     case 'host-observed':
-      return observe(context, input);
+      return handleHostObserved(context, input);
     case 'host-changed':
-      return changed(context, input);
+      return handleHostChanged(context, input);
     case 'operator-asked':
-      return operate(context, input.id, input.request);
+      return handleNicOperatorRequest(context, input.id, input.request);
     case 'stop-asked':
-      return askStop(context, input.how);
+      return handleStopRequest(context, input.how);
     case 'carrier-changed':
-      return noteLoss(context, input);
+      return recordCarrierLoss(context, input);
     case 'counters-read':
     case 'frame-received':
     case 'echo-answered':
@@ -151,21 +164,21 @@ function absorb(context: Context, input: Input): void {
   }
 }
 
-function remember(context: Context, run: (Input & { kind: 'started' })['run']): void {
+function loadSavedState(context: TakeoverContext, run: (Input & { kind: 'started' })['run']): void {
   const { world, state, now } = context;
   if (run === null) return;
-  const left = parseRunSwitch(run.switch, now);
-  const ledger = parseLedger(run.ledger);
+  const left = parseSavedNicFailoverState(run.switch, now);
+  const ledger = parseOwnedResources(run.ledger);
   const damaged = (run.switch != null && left === null) || (run.ledger != null && ledger === null);
   if (damaged)
-    journal(context, {
+    logEvent(context, {
       event: 'adopted',
       cause: 'record-damaged',
       evidence: { switch: left !== null, ledger: ledger !== null },
     });
   if (left?.floating) state.former = left.floating;
   if (left && (left.cluster !== world.cluster.name || left.node !== world.self.name)) {
-    journal(context, {
+    logEvent(context, {
       event: 'adopted',
       cause: 'record-of-other-node',
       evidence: { cluster: left.cluster, node: left.node },
@@ -175,60 +188,70 @@ function remember(context: Context, run: (Input & { kind: 'started' })['run']): 
   if (ledger) state.ledger = ledger;
   if (!left) return;
   state.run = left;
+  if (left.linksUp) state.linksUp = { ...left.linksUp };
   for (const [nic, { owner, reason, leftMs }] of Object.entries(left.locks)) {
-    if (!hasNic(world.self, nic)) continue;
+    if (!hasConfiguredNic(world.self, nic)) continue;
     state.locks[nic] = leftMs === undefined ? { owner, reason } : { owner, reason, until: now + leftMs };
   }
 }
 
-function observe(context: Context, { nics, missing }: Input & { kind: 'host-observed' }): void {
+function handleHostObserved(context: TakeoverContext, { nics, missing }: Input & { kind: 'host-observed' }): void {
   const { world, state, now } = context;
-  const looked = [...nics.map((seen) => seen.nic), ...missing];
+  const looked = [...nics.map((observed) => observed.nic), ...missing];
   for (const nic of looked) state.seenAt[nic] = now;
-  if (state.ready) for (const nic of missing) state.ledger = withoutNic(state.ledger, nic);
+  if (state.ready) for (const nic of missing) state.ledger = withoutNicResources(state.ledger, nic);
   for (const own of world.self.nets) {
     const net = state.nets[own.net];
-    if (!net || !nicsOf(own).some((nic) => looked.includes(nic))) continue;
+    if (!net || !primaryAndStandbyNics(own).some((nic) => looked.includes(nic))) continue;
     net.dirty = true;
     net.unseen = net.unseen.filter((nic) => !looked.includes(nic));
   }
   if (state.ready) {
-    learnMacs(context);
-    markNewCards(context, nics);
-    setUp(context, nics);
-  } else if (nicNames(world.self).every((nic) => nic in state.seenAt)) {
-    // What the file before has ordered must be seen, or an address that is still on its way would stay.
-    if (isAwaited(state, () => true)) return;
-    lookFirst(context);
+    learnOriginalMacs(context);
+    markReplacedNics(context, nics);
+    applyNicSysctls(context, nics);
+    if (trackLinkStates(context, nics)) saveRunDirectoryRecord(context);
+  } else if (configuredNicNames(world.self).every((nic) => nic in state.seenAt)) {
+    // Wait for the previous configuration's pending kernel changes, or an address that is still being added would be
+    // left behind.
+    if (hasPendingChange(state, () => true)) return;
+    handleFirstObservation(context);
   }
 }
 
-/** The first look at all NICs under this cluster file: what an earlier run or file has left is taken over, or removed. */
-function lookFirst(context: Context): void {
+/**
+ * Handles the first observation of all NICs under this configuration. Whatever an earlier daemon or configuration left
+ * behind is adopted or removed.
+ */
+function handleFirstObservation(context: TakeoverContext): void {
   const { world, state } = context;
   const { newNets } = state;
   state.ready = true;
   delete state.newNets;
   for (const own of world.self.nets) {
     const net = state.nets[own.net];
-    if (net && (newNets?.includes(own.net) ?? true)) adopt(context, own, net);
+    if (net && (newNets?.includes(own.net) ?? true)) adoptNetAtStartup(context, own, net);
   }
-  if (newNets === undefined) adoptFloating(context);
-  clearUnnamedNics(context);
-  clearMacvlans(context);
-  learnMacs(context);
-  setUp(context, Object.values(world.host));
-  clearFormerFile(context);
-  persist(context);
+  if (newNets === undefined) adoptLeftoverFloatingAddresses(context);
+  cleanUpUnconfiguredNics(context);
+  removeStaleMacvlans(context);
+  learnOriginalMacs(context);
+  applyNicSysctls(context, Object.values(world.host));
+  trackLinkStates(context, Object.values(world.host));
+  removeFormerFloatingAddresses(context);
+  saveRunDirectoryRecord(context);
 }
 
-/** A new card under the name of an active NIC has nothing of its portfolio, which nobody took off on purpose. */
-function markNewCards(context: Context, nics: (Input & { kind: 'host-observed' })['nics']): void {
+/**
+ * Detects a new device under the name of an active NIC. It has none of the interface configuration, which must be
+ * restored because nobody removed it on purpose.
+ */
+function markReplacedNics(context: TakeoverContext, nics: (Input & { kind: 'host-observed' })['nics']): void {
   const { state } = context;
   for (const { nic, ifindex } of nics) {
     const known = state.settingsDone.find((key) => key.startsWith(`${nic} `));
     if (known === undefined || known === `${nic} ${ifindex}`) continue;
-    forgetNic(context, nic);
+    forgetFloatingAddressesOnNic(context, nic);
     for (const net of Object.values(state.nets)) {
       if (net.active !== nic || net.change) continue;
       net.unfinished = nic;
@@ -237,53 +260,63 @@ function markNewCards(context: Context, nics: (Input & { kind: 'host-observed' }
   }
 }
 
-/** The kernel's answer goes to whoever asked. */
-function changed(context: Context, input: Input & { kind: 'host-changed' }): void {
+/** Passes the result of a kernel change to its requester. */
+function handleHostChanged(context: TakeoverContext, input: Input & { kind: 'host-changed' }): void {
   const { world, state } = context;
   const { id, failed, undone } = input;
-  const asker = answered(state, id);
-  if (asker === undefined) return drop(state, 'host-changed-unknown');
-  // The NICs of this change may have left the cluster file, and then no look follows by itself.
-  if (state.newNets !== undefined) context.out.push({ kind: 'observe', nics: [...placesOf(world)] });
+  const requester = popPendingChange(state, id);
+  if (requester === undefined) return countDroppedInput(state, 'host-changed-unknown');
+  // During a configuration change, ask explicitly for the NICs to be read. The changed NICs may no longer be
+  // configured, in which case no reading would follow automatically.
+  if (state.newNets !== undefined) context.out.push({ kind: 'observe', nics: [...floatingInterfaceNames(world)] });
   const failure = failed ? `${failed.code} ${failed.text}`.trim() : null;
-  switch (asker.for) {
+  switch (requester.for) {
     case 'net':
     case 'mac': {
-      const own = world.self.nets.find(({ net }) => net === asker.net);
-      const net = state.nets[asker.net];
+      const own = world.self.nets.find(({ net }) => net === requester.net);
+      const net = state.nets[requester.net];
       if (!own || !net) return;
-      if (asker.for === 'net') return finish(context, own, net, failed, undone);
-      return macMoved(context, own, net, failure);
+      if (requester.for === 'net') return finishNetChange(context, own, net, failed, undone);
+      return handleMacMoveResult(context, own, net, failure);
     }
     case 'settings':
-      return settingsSet(context, asker.records, failure);
+      return handleSysctlResult(context, requester.records, failure);
+    case 'link':
+      return logLinkUpResult(context, requester.nic, failure);
     case 'macvlan':
-      return macvlanChanged(context, asker.name, failure);
+      return handleMacvlanChangeResult(context, requester.name, failure);
     case 'floating':
-      return floatingChanged(context, input);
+      return handleFloatingChangeResult(context, input);
     case 'leftovers':
-      // Told once: what bears no mark of ours stays.
-      if (failure !== null) journal(context, { event: 'mended', cause: 'refused', evidence: { failure } });
-      return asker.of === 'former-file' ? formerFileCleared(context) : undefined;
+      // If removing an earlier daemon's leftovers failed, log that once and do not retry, because anything that is not
+      // marked as baton's is left alone.
+      if (failure !== null) logEvent(context, { event: 'mended', cause: 'refused', evidence: { failure } });
+      return requester.of === 'former-file' ? handleFormerAddressesRemoved(context) : undefined;
     case 'stop':
-      return cleaned(context, asker, failure);
+      return handleStopCleanupResult(context, requester, failure);
   }
 }
 
-/** A floating address on its macvlan is known under that one's MAC. */
-function macOf(context: Context, nic: string, address: string): string | undefined {
-  const floating = floatingOf(context.world.cluster, address);
-  if (floating?.mac !== undefined && rightPlaceOf(context, floating) !== nic) return floating.mac;
-  // One that a switch has just given it is not seen yet.
+/**
+ * Returns the MAC with which to announce an address, if it is not the NIC's observed one. A floating address on a
+ * macvlan uses that macvlan's MAC.
+ */
+function announcedMac(context: TakeoverContext, nic: string, address: string): string | undefined {
+  const floating = findFloatingAddress(context.world.cluster, address);
+  if (floating?.mac !== undefined && targetInterfaceFor(context, floating) !== nic) return floating.mac;
+  // Use the MAC that an interface failover has just set, because the last reading of the NIC does not show it yet.
   const fresh = Object.values(context.state.nets).find((net) => net.active === nic && net.unseen.includes(nic));
   return fresh?.macSet ?? undefined;
 }
 
-/** Until the NICs were looked at after a change, its outcome is the newest truth there is. */
-function isOurs(context: Context, nic: string, address: string): boolean | Ms {
+/**
+ * Returns whether this node may announce the address on that NIC or, for a floating address, until when. After a
+ * change, its result is trusted until the NICs have been observed again.
+ */
+function isOurs(context: TakeoverContext, nic: string, address: string): boolean | Ms {
   const { world, state } = context;
-  if (floatingOf(world.cluster, address))
-    return mayAnnounce(context, nic, address) && (context.mandate.leaseEnd ?? false);
+  if (findFloatingAddress(world.cluster, address))
+    return mayAnnounce(context, nic, address) && (context.servingPermission.leaseEnd ?? false);
   const net = Object.values(state.nets).find(
     (x) => x.active === nic && x.portfolio.addresses.some(({ local }) => local === address),
   );

@@ -1,14 +1,17 @@
-/** How long an orderly stop of the daemon may take. */
-import type { Cluster } from '../config/cluster.js';
+/** Defines how long an orderly stop of the daemon may take. */
+import type { Cluster } from '../../config/cluster.js';
 import type { Ms } from '../input.js';
-import { allProgramsMs } from '../package/programs.js';
+import { totalMoveDelayFromProgramsMs } from '../placement/programs.js';
 
-/** Longest wait for other nodes to take the packages over. */
-export function leaveLatestMs(cluster: Cluster): Ms {
-  return 6000 + allProgramsMs(cluster);
+/** Returns the longest time to wait for other nodes to take over the packages. */
+export function handoverTimeoutMs(cluster: Cluster): Ms {
+  return 6000 + totalMoveDelayFromProgramsMs(cluster);
 }
 
-/** What nobody took is halted after that. A kernel that does not answer must not keep the daemon. */
-export function stopLatestMs(cluster: Cluster): Ms {
-  return leaveLatestMs(cluster) + allProgramsMs(cluster) + 2000;
+/**
+ * Returns the total time limit of a stop. It includes stopping the packages that no node took, and ensures that an
+ * unresponsive kernel cannot keep the daemon alive.
+ */
+export function stopTimeoutMs(cluster: Cluster): Ms {
+  return handoverTimeoutMs(cluster) + totalMoveDelayFromProgramsMs(cluster) + 2000;
 }

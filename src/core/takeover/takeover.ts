@@ -1,38 +1,47 @@
 /**
- * How addresses move: between the NICs of this node (local switch), and between nodes (takeover and surrender). This is the
- * stage's one entrance, which `node.ts` calls.
+ * The entry point of the takeover stage, which `node.ts` calls. The stage moves addresses between this node's NICs
+ * (interface failover) and between nodes (package failover).
  */
 import * as member from '../membership/member.js';
 import type { Action } from '../action.js';
-import { MAC_LENGTH, readMac } from '../frame/mac.js';
-import { PART } from '../frame/part.js';
-import { netUp, nodeOfMac, peer, speak, verdict } from '../health/monitor.js';
+import { MAC_LENGTH, readMac } from '../wire/mac.js';
+import { PART_KIND } from '../wire/part.js';
+import {
+  packagesWithChecks,
+  checkResultOnNode,
+  passesRequiredChecks,
+  isNetUp,
+  nodeOfMac,
+  peerInfo,
+  sendToPeer,
+  nicVerdict,
+} from '../health/monitor.js';
 import type { HealthState } from '../health/state.js';
-import { type Input, type Ms, tellsOfNics } from '../input.js';
-import { isKept, keptHere, keptUntil } from '../membership/maintenance.js';
-import { mayGo, type PackagesState } from '../package/packages.js';
-import type { World } from '../world.js';
-import { concerns } from './concern.js';
-import type { Mandate, Peers } from './context.js';
-import { startJobs } from './floating/job.js';
-import { isSameMandate, isInForce } from './floating/last-mandate.js';
-import { netsConcerned } from './own-nets.js';
-import { startState, type TakeoverState } from './state.js';
-import { isQuiet } from './switch/net-switch.js';
-import { nextTurnAt, takeTurn } from './turn.js';
+import { type Input, type Ms, isNicTrafficInput } from '../input.js';
+import { isInMaintenance, packagesServedInMaintenance, maintenanceLeaseEnd } from '../membership/maintenance.js';
+import { mayDaemonExit, type PackagesState } from '../placement/packages.js';
+import type { NodeContext } from '../world.js';
+import { isRelevantFrame } from './frame-filter.js';
+import type { PermissionToServePackages, PeerLookupAndMessaging } from './context.js';
+import { initializePackageJobs } from './floating/job.js';
+import { isSamePermissionToServe, isPermissionToServeUnexpired } from './floating/last-permission.js';
+import { netsAffectedByInput } from './own-nets.js';
+import { initialTakeoverState, type TakeoverState } from './state.js';
+import { canSkipNetEvaluation } from './switch/interface-failover.js';
+import { nextTakeoverStepAt, runTakeoverStep } from './step.js';
 
-export { followFile, isClearOfFormerFile } from './next-file.js';
+export { applyConfig, hasReleasedOldConfigResources } from './apply-config.js';
 export { status } from './status.js';
 export type { TakeoverState } from './state.js';
 
-export function start(world: World, now: Ms): TakeoverState {
-  startJobs(world, now);
-  return startState(world, now);
+export function initialState(world: NodeContext, now: Ms): TakeoverState {
+  initializePackageJobs(world, now);
+  return initialTakeoverState(world, now);
 }
 
-/** `looked`: did the membership look at that input? */
-export function take(
-  world: World,
+/** Handles one input. `membershipEvaluated` is whether the membership stage processed this input. */
+export function handleInput(
+  world: NodeContext,
   state: TakeoverState,
   now: Ms,
   health: HealthState,
@@ -40,28 +49,40 @@ export function take(
   packages: PackagesState,
   input: Input,
   out: Action[],
-  looked: boolean,
+  membershipEvaluated: boolean,
 ): void {
   const isIdle = mayBeIgnored(world, state, input) && hasNothingDue(world, state, now, health, input);
-  if (isIdle && !looked && (tellsOfNics(input) || isMandateKnown(world, state, now))) return;
-  const mandate = mandateOf(world, now, membership, packages, state.stopping !== null || input.kind === 'stop-asked');
-  if (isIdle && looked && isMandateKnown(world, state, now, mandate)) return noteLeaseEnd(state, mandate);
-  const peers = peersOf(world, health, membership, now, out);
-  takeTurn({ world, state, now, verdict: (nic) => verdict(health, nic), mandate, peers, out }, input);
-  const dueAt = nextTurnAt(world, state);
+  if (isIdle && !membershipEvaluated && (isNicTrafficInput(input) || isPermissionUnchanged(world, state, now))) return;
+  const servingPermission = currentPermission(
+    world,
+    now,
+    health,
+    membership,
+    packages,
+    state.stopping !== null || input.kind === 'stop-asked',
+  );
+  if (isIdle && membershipEvaluated && isPermissionUnchanged(world, state, now, servingPermission))
+    return noteLeaseEnd(state, servingPermission);
+  const peers = buildPeerAccess(world, health, membership, now, out);
+  runTakeoverStep(
+    { world, state, now, verdict: (nic) => nicVerdict(health, nic), servingPermission, peers, out },
+    input,
+  );
+  const dueAt = nextTakeoverStepAt(world, state);
   state.dueAt = dueAt === Infinity ? null : dueAt;
-  // What it has just done may change what it may do.
-  if (!isMandateKnown(world, state, now, mandateOf(world, now, membership, packages, false)))
-    state.floating.lastMandate = null;
+  // This step's actions may have changed which packages the node may serve. If so, force a new evaluation of the
+  // floating addresses.
+  if (!isPermissionUnchanged(world, state, now, currentPermission(world, now, health, membership, packages, false)))
+    state.floating.lastPermission = null;
 }
 
 /**
- * May that input be none of this stage's business? Counters, echoes, polls and most beats matter to it only by the verdicts on
- * the NICs that have the addresses, and by what the membership makes of them. All else that it decides from changes only by its
- * own doing, and then `deadline` says when. To take every input decides the same, and takes a tenth more CPU (`scenario
- * explore`, 12 seeds).
+ * Returns whether this stage may be able to skip the input. Counters, echo replies, polls and most heartbeats matter
+ * only if they change the health of an active NIC, or which packages the node may serve. Everything else changes only
+ * through the stage's own actions, for which `deadline` gives the time. Handling every input gives the same decisions
+ * but takes a tenth more CPU (measured with `scenario explore` over 12 seeds).
  */
-function mayBeIgnored(world: World, state: TakeoverState, input: Input): boolean {
+function mayBeIgnored(world: NodeContext, state: TakeoverState, input: Input): boolean {
   switch (input.kind) {
     case 'counters-read':
     case 'echo-answered':
@@ -71,109 +92,140 @@ function mayBeIgnored(world: World, state: TakeoverState, input: Input): boolean
       return true;
     case 'datagram-received':
     case 'serial-received':
-      return !tellsOfAddresses(world);
+      return !hasTakeoverParts(world);
     case 'frame-received':
-      return !concerns(world, state, input.nic, input.bytes);
+      return !isRelevantFrame(world, state, input.nic, input.bytes);
     default:
       return false;
   }
 }
 
-/** Is a part for this stage among what was heard? */
-function tellsOfAddresses({ heard }: World): boolean {
-  for (const { parts } of heard) for (const { kind } of parts) if (kind >= PART.inquiry) return true;
+/** Returns whether the received heartbeats contain a part for this stage. */
+function hasTakeoverParts({ heard }: NodeContext): boolean {
+  for (const { parts } of heard) for (const { kind } of parts) if (kind >= PART_KIND.inquiry) return true;
   return false;
 }
 
-/** Is the mandate that of the last look at floating addresses? Absent: it has not changed but by time. */
-function isMandateKnown(world: World, { floating }: TakeoverState, now: Ms, mandate?: Mandate): boolean {
-  const { lastMandate } = floating;
+/**
+ * Returns whether the node may serve the same packages as in the last evaluation of the floating addresses. If
+ * `permission` is absent, it checks only that the lease has not run out.
+ */
+function isPermissionUnchanged(
+  world: NodeContext,
+  { floating }: TakeoverState,
+  now: Ms,
+  servingPermission?: PermissionToServePackages,
+): boolean {
+  const { lastPermission } = floating;
   if (world.cluster.packages.length === 0) return true;
   return (
-    lastMandate !== null &&
-    isInForce(lastMandate, now) &&
-    (mandate === undefined || isSameMandate(lastMandate, mandate))
+    lastPermission !== null &&
+    isPermissionToServeUnexpired(lastPermission, now) &&
+    (servingPermission === undefined || isSamePermissionToServe(lastPermission, servingPermission))
   );
 }
 
-/** All that a lease changes by which nothing is served. */
-function noteLeaseEnd({ floating }: TakeoverState, { leaseEnd }: Mandate): void {
+/** Records a new lease end, which is all that changes when a node that serves nothing renews its lease. */
+function noteLeaseEnd({ floating }: TakeoverState, { leaseEnd }: PermissionToServePackages): void {
   floating.leaseEnd = leaseEnd;
-  if (floating.lastMandate !== null) floating.lastMandate.leaseEnd = leaseEnd;
+  if (floating.lastPermission !== null) floating.lastPermission.leaseEnd = leaseEnd;
 }
 
-/** Nothing is due, and every net that the input may concern is as at its last look. */
-function hasNothingDue(world: World, state: TakeoverState, now: Ms, health: HealthState, input: Input): boolean {
+/** Returns whether nothing is due, and every network that the input may affect is unchanged since its last evaluation. */
+function hasNothingDue(world: NodeContext, state: TakeoverState, now: Ms, health: HealthState, input: Input): boolean {
   if (!state.ready || state.stopping !== null || state.restartBy !== undefined || now >= deadline(world, state))
     return false;
-  for (const own of netsConcerned(world.self, input)) {
+  for (const own of netsAffectedByInput(world.self, input)) {
     const net = state.nets[own.net];
-    if (net && !isQuiet(now, own, net, verdict(health, net.active))) return false;
+    if (net && !canSkipNetEvaluation(now, own, net, nicVerdict(health, net.active))) return false;
   }
   return true;
 }
 
-/** Nothing is served, and nobody waited for: the cluster file has no packages. */
-const NO_MANDATE: Mandate = { may: {}, leaseEnd: null, document: null, mayGo: true };
+/** The serving permission for a configuration without packages: nothing is served, and a stop waits for nothing. */
+const NO_PERMISSION: PermissionToServePackages = {
+  may: {},
+  leaseEnd: null,
+  document: null,
+  mayGo: true,
+  passesRequiredChecks: () => true,
+};
 
-function mandateOf(
-  world: World,
+function currentPermission(
+  world: NodeContext,
   now: Ms,
+  health: HealthState,
   membership: member.MembershipState,
   packages: PackagesState,
   stops: boolean,
-): Mandate {
-  if (world.cluster.packages.length === 0) return NO_MANDATE;
-  return new PresentMandate(world, now, membership, stops && mayGo(world, packages, now));
+): PermissionToServePackages {
+  if (world.cluster.packages.length === 0) return NO_PERMISSION;
+  return new CurrentPermission(world, now, health, membership, stops && mayDaemonExit(world, packages, now));
 }
 
-class PresentMandate implements Mandate {
-  readonly leaseEnd: Mandate['leaseEnd'];
-  readonly document: Mandate['document'];
+class CurrentPermission implements PermissionToServePackages {
+  readonly leaseEnd: PermissionToServePackages['leaseEnd'];
+  readonly document: PermissionToServePackages['document'];
   readonly mayGo: boolean;
   readonly isKept: boolean;
-  readonly restart: Mandate['restart'];
-  readonly #reckon: () => Mandate['may'];
-  #may: Mandate['may'] | null = null;
+  readonly restart: PermissionToServePackages['restart'];
+  readonly passesRequiredChecks: PermissionToServePackages['passesRequiredChecks'];
+  readonly #computeMay: () => PermissionToServePackages['may'];
+  #may: PermissionToServePackages['may'] | null = null;
 
-  constructor(world: World, now: Ms, membership: member.MembershipState, mayGo: boolean) {
-    this.isKept = isKept(world, membership);
-    this.leaseEnd = this.isKept ? keptUntil(now) : member.leaseEnd(world, membership, now);
-    this.document = member.document(membership);
+  constructor(world: NodeContext, now: Ms, health: HealthState, membership: member.MembershipState, mayGo: boolean) {
+    this.isKept = isInMaintenance(world, membership);
+    this.leaseEnd = this.isKept ? maintenanceLeaseEnd(now) : member.leaseEnd(world, membership, now);
+    this.document = member.clusterState(membership);
     this.mayGo = mayGo;
     this.restart = membership.restart;
-    this.#reckon = () => (this.isKept ? keptHere(world, membership) : member.mayServe(world, membership, now));
+    this.passesRequiredChecks = (name) => {
+      const checked = packagesWithChecks(world.cluster).find((one) => one.name === name);
+      return (
+        checked === undefined || passesRequiredChecks(checked, checkResultOnNode(world, health, world.self.name, name))
+      );
+    };
+    this.#computeMay = () =>
+      this.isKept
+        ? packagesServedInMaintenance(world, membership)
+        : member.packagesAllowedToServe(world, membership, now);
   }
 
-  /** Reckoned when asked for: most inputs do not. */
-  get may(): Mandate['may'] {
-    return (this.#may ??= this.#reckon());
+  /** The packages that may be served. They are computed lazily, because most inputs do not need them. */
+  get may(): PermissionToServePackages['may'] {
+    return (this.#may ??= this.#computeMay());
   }
 }
 
-function peersOf(world: World, health: HealthState, membership: member.MembershipState, now: Ms, out: Action[]): Peers {
+function buildPeerAccess(
+  world: NodeContext,
+  health: HealthState,
+  membership: member.MembershipState,
+  now: Ms,
+  out: Action[],
+): PeerLookupAndMessaging {
   return {
     askable: (net) =>
       world.cluster.nodes
         .filter(({ name }) => name !== world.self.name)
-        .filter(({ name, nets }) => nets.some((x) => x.net === net) && peer(health, name).health === 'alive')
-        .filter(({ name }) => netUp(world, health, name, net) === true)
+        .filter(({ name, nets }) => nets.some((x) => x.net === net) && peerInfo(health, name).health === 'alive')
+        .filter(({ name }) => isNetUp(world, health, name, net) === true)
         .map(({ name }) => name),
-    tell: (node, part) => speak(world, health, now, node, [part], out),
+    tell: (node, part) => sendToPeer(world, health, now, node, [part], out),
     nodeOf: (mac) => nodeOfMac(health, mac),
-    mayShare: (one) => member.mayBeShared(world, membership, one),
+    mayShare: (one) => member.mayBeServedElsewhere(world, membership, one),
   };
 }
 
-/** Does that frame wear a MAC which its NIC is losing, as far as is known? */
-export function isFormerMac(
-  world: World,
+/** Returns whether the frame's source is a MAC address that its NIC is in the process of giving up. */
+export function usesOutdatedMac(
+  world: NodeContext,
   state: TakeoverState,
   { nic, bytes }: Action & { kind: 'send-frame' },
 ): boolean {
   return state.remade.includes(nic) && readMac(bytes, MAC_LENGTH) === world.host[nic]?.mac;
 }
 
-export function deadline(_world: World, state: TakeoverState): Ms {
+export function deadline(_world: NodeContext, state: TakeoverState): Ms {
   return state.dueAt ?? Infinity;
 }

@@ -1,52 +1,57 @@
 /**
- * What a holder asks a peer, and what that peer saw of the net (parts `inquiry` and `sighting`):
+ * Encodes the request with which the active node has a peer probe who answers for some addresses, and the peer's result
+ * (heartbeat parts `inquiry` and `probeResult`). Both messages list the MACs of the sender's own NICs.
  *
- *   inquiry   token(4) macs addresses     who answers for these? Both tell the MACs of their own NICs.
- *   sighting  token(4) macs n(1) [address mac(6)]…
+ *   inquiry      token(4) macs addresses
+ *   probeResult  token(4) macs n(1) [address mac(6)]…
  *   macs = n(1) [mac(6)]…   addresses = n(1) [address]…   address = family(1) bytes(4 or 16)
  */
 import { formatIp, ipBytes } from './ip.js';
 import { MAC_LENGTH, readMac, writeMac } from './mac.js';
 import { numberAt, putNumber } from './octet.js';
-import { PART_MAX } from './part.js';
+import { PART_MAX_BYTES } from './part.js';
 
-/** Of either node's own NICs; the others are not told. */
-export const MACS_MAX = 8;
-/** Addresses of one inquiry, so that the sighting of all of them fits into a part. */
-export const INQUIRED_MAX = 32;
+/** The maximum number of its own MAC addresses that a node lists in a message. Any others are omitted. */
+export const MAX_OWN_MACS_PER_PROBE_MESSAGE = 8;
+/** The maximum number of addresses in one probe request, chosen so that the result fits in one heartbeat part. */
+export const PROBE_ADDRESSES_MAX = 32;
 
-export interface Inquiry {
-  /** Of the asker's: below 2^32. */
+export interface AddressProbeRequest {
+  /** The ID that the requester chose for this probe. It is below 2^32. */
   token: number;
   macs: string[];
-  /** Canonical text. */
+  /** The IP addresses to probe, in canonical form. */
   addresses: string[];
 }
 
-export interface Sighting {
+export interface AddressProbeResult {
   token: number;
   macs: string[];
-  /** An address is in it as often as MACs answered for it; not at all: nobody did. */
+  /** The replies to the probe. An address appears once for each MAC that answered for it, and not at all if none did. */
   seen: { address: string; mac: string }[];
 }
 
-/** Throws a RangeError beyond the limits above: that is our own mistake. */
-export function encodeInquiry({ token, macs, addresses }: Inquiry): Uint8Array {
-  if (addresses.length > INQUIRED_MAX) throw new RangeError(`${addresses.length} addresses in one inquiry`);
-  const bytes = new Uint8Array(PART_MAX);
+/**
+ * Encodes a probe request. Throws a RangeError for more than `PROBE_ADDRESSES_MAX` addresses, which indicates a bug in
+ * the caller.
+ */
+export function encodeProbeRequest({ token, macs, addresses }: AddressProbeRequest): Uint8Array {
+  if (addresses.length > PROBE_ADDRESSES_MAX)
+    throw new RangeError(`${addresses.length} addresses are too many for one verification request`);
+  const bytes = new Uint8Array(PART_MAX_BYTES);
   let at = putMacs(bytes, putNumber(bytes, 0, token, 4), macs);
   bytes[at++] = addresses.length;
   for (const address of addresses) at = putAddress(bytes, at, address);
   return bytes.slice(0, at);
 }
 
-/** What is beyond INQUIRED_MAX is left out. */
-export function encodeSighting({ token, macs, seen }: Sighting): Uint8Array {
-  const told = seen.slice(0, INQUIRED_MAX);
-  const bytes = new Uint8Array(PART_MAX);
+/** Encodes a probe result. Entries beyond `PROBE_ADDRESSES_MAX` are omitted. */
+export function encodeProbeResult({ token, macs, seen }: AddressProbeResult): Uint8Array {
+  const included = seen.slice(0, PROBE_ADDRESSES_MAX);
+  const bytes = new Uint8Array(PART_MAX_BYTES);
   let at = putMacs(bytes, putNumber(bytes, 0, token, 4), macs);
-  bytes[at++] = told.length;
-  for (const { address, mac } of told) {
+  bytes[at++] = included.length;
+  for (const { address, mac } of included) {
     at = putAddress(bytes, at, address);
     writeMac(bytes, at, mac);
     at += MAC_LENGTH;
@@ -55,9 +60,9 @@ export function encodeSighting({ token, macs, seen }: Sighting): Uint8Array {
 }
 
 function putMacs(bytes: Uint8Array, at: number, macs: readonly string[]): number {
-  const told = macs.slice(0, MACS_MAX);
-  bytes[at++] = told.length;
-  for (const mac of told) {
+  const included = macs.slice(0, MAX_OWN_MACS_PER_PROBE_MESSAGE);
+  bytes[at++] = included.length;
+  for (const mac of included) {
     writeMac(bytes, at, mac);
     at += MAC_LENGTH;
   }
@@ -71,32 +76,35 @@ function putAddress(bytes: Uint8Array, at: number, address: string): number {
   return at + 1 + octets.length;
 }
 
-/** Null: damaged. */
-export function decodeInquiry(bytes: Uint8Array): Inquiry | null {
+/** Decodes a probe request. Returns null if it is malformed. */
+export function decodeProbeRequest(bytes: Uint8Array): AddressProbeRequest | null {
   const reader = new Reader(bytes);
   const token = reader.number(4);
-  const macs = reader.list(MACS_MAX, () => reader.mac());
-  const addresses = reader.list(INQUIRED_MAX, () => reader.address());
+  const macs = reader.list(MAX_OWN_MACS_PER_PROBE_MESSAGE, () => reader.mac());
+  const addresses = reader.list(PROBE_ADDRESSES_MAX, () => reader.address());
   return reader.isDone() ? { token, macs, addresses } : null;
 }
 
-/** Null: damaged. */
-export function decodeSighting(bytes: Uint8Array): Sighting | null {
+/** Decodes a probe result. Returns null if it is malformed. */
+export function decodeProbeResult(bytes: Uint8Array): AddressProbeResult | null {
   const reader = new Reader(bytes);
   const token = reader.number(4);
-  const macs = reader.list(MACS_MAX, () => reader.mac());
-  const seen = reader.list(INQUIRED_MAX, () => ({ address: reader.address(), mac: reader.mac() }));
+  const macs = reader.list(MAX_OWN_MACS_PER_PROBE_MESSAGE, () => reader.mac());
+  const seen = reader.list(PROBE_ADDRESSES_MAX, () => ({ address: reader.address(), mac: reader.mac() }));
   return reader.isDone() ? { token, macs, seen } : null;
 }
 
-/** After the first thing that does not fit everything it gives is void, and `isDone` false. */
+/**
+ * Reads the fields of a message in order. After the first invalid field, all further values are meaningless and
+ * `isDone` returns false.
+ */
 class Reader {
   #at = 0;
   #fits = true;
 
   constructor(readonly bytes: Uint8Array) {}
 
-  #take(length: number): Uint8Array {
+  #readBytes(length: number): Uint8Array {
     const from = this.#at;
     this.#at += length;
     if (this.#at > this.bytes.length) this.#fits = false;
@@ -104,17 +112,17 @@ class Reader {
   }
 
   number(length: number): number {
-    return numberAt(this.#take(length), 0, length);
+    return numberAt(this.#readBytes(length), 0, length);
   }
 
   mac(): string {
-    return readMac(this.#take(MAC_LENGTH), 0);
+    return readMac(this.#readBytes(MAC_LENGTH), 0);
   }
 
   address(): string {
     const family = this.number(1);
     if (family !== 4 && family !== 6) this.#fits = false;
-    return formatIp(this.#take(family === 4 ? 4 : 16));
+    return formatIp(this.#readBytes(family === 4 ? 4 : 16));
   }
 
   list<T>(most: number, item: () => T): T[] {

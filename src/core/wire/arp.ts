@@ -1,13 +1,13 @@
 /**
- * ARP for IPv4 over Ethernet (RFC 826), with the fields under their names there: `ar$sha` is `sha`.
+ * Encodes and decodes ARP for IPv4 over Ethernet (RFC 826). Fields have their RFC names, so `ar$sha` is `sha`.
  *
- * Announcements are made in two dialects, because hosts differ in what they learn from: the request form of RFC 5227
- * section 2.3, and a reply whose target is the sender itself. (A reply to MAC zero or broadcast is not learnt by Linux
- * within a second of the entry's last update.)
+ * Announcements are sent in two forms, because hosts differ in which they learn from: the request form of RFC 5227
+ * section 2.3, and a reply whose target is the sender itself. (Linux ignores a reply to the zero or broadcast MAC
+ * within one second of the entry's last update.)
  */
 import { encodeEthernet, ETHERNET_HEADER_LENGTH, ETHERTYPE_ARP } from './ethernet.js';
-import { ipBytes, readV4, UNSPECIFIED_V4 } from './ip.js';
-import { BROADCAST, isGroupMac, MAC_ZERO, readMac, writeMac } from './mac.js';
+import { ipBytes, readIpv4, UNSPECIFIED_V4 } from './ip.js';
+import { BROADCAST_MAC, isMulticastMac, MAC_ZERO, readMac, writeMac } from './mac.js';
 
 const HARDWARE_ETHERNET = 1;
 const PROTOCOL_IPV4 = 0x0800;
@@ -15,37 +15,37 @@ const REQUEST = 1;
 const REPLY = 2;
 export const ARP_LENGTH = 28;
 
-export interface Arp {
+export interface ArpPacket {
   op: 'request' | 'reply';
-  /** Hardware and protocol address of sender and target. */
+  /** The hardware and protocol addresses of the sender and the target. */
   sha: string;
   spa: string;
   tha: string;
   tpa: string;
 }
 
-export type ArpDrop = 'arp-short' | 'arp-hardware' | 'arp-protocol' | 'arp-operation' | 'arp-sender-group';
+export type ArpDropReason = 'arp-short' | 'arp-hardware' | 'arp-protocol' | 'arp-operation' | 'arp-sender-group';
 
-/** Payload of an Ethernet frame; bytes after the packet are padding. */
-export function decodeArp(payload: Uint8Array): Arp | ArpDrop {
+/** Decodes the payload of an Ethernet frame as ARP. Any bytes after the packet are padding. */
+export function decodeArp(payload: Uint8Array): ArpPacket | ArpDropReason {
   if (payload.length < ARP_LENGTH) return 'arp-short';
-  const word = (offset: number): number => ((payload[offset] ?? 0) << 8) | (payload[offset + 1] ?? 0);
-  if (word(0) !== HARDWARE_ETHERNET || payload[4] !== 6) return 'arp-hardware';
-  if (word(2) !== PROTOCOL_IPV4 || payload[5] !== 4) return 'arp-protocol';
-  const op = word(6);
+  const uint16At = (offset: number): number => ((payload[offset] ?? 0) << 8) | (payload[offset + 1] ?? 0);
+  if (uint16At(0) !== HARDWARE_ETHERNET || payload[4] !== 6) return 'arp-hardware';
+  if (uint16At(2) !== PROTOCOL_IPV4 || payload[5] !== 4) return 'arp-protocol';
+  const op = uint16At(6);
   if (op !== REQUEST && op !== REPLY) return 'arp-operation';
   const sha = readMac(payload, 8);
-  if (isGroupMac(sha)) return 'arp-sender-group';
+  if (isMulticastMac(sha)) return 'arp-sender-group';
   return {
     op: op === REQUEST ? 'request' : 'reply',
     sha,
-    spa: readV4(payload, 14),
+    spa: readIpv4(payload, 14),
     tha: readMac(payload, 18),
-    tpa: readV4(payload, 24),
+    tpa: readIpv4(payload, 24),
   };
 }
 
-export function encodeArp(arp: Arp): Uint8Array {
+export function encodeArp(arp: ArpPacket): Uint8Array {
   const bytes = new Uint8Array(ARP_LENGTH);
   bytes.set([
     0,
@@ -64,47 +64,53 @@ export function encodeArp(arp: Arp): Uint8Array {
   return bytes;
 }
 
-function frameOf(destination: string, arp: Arp): Uint8Array {
+function buildArpFrame(destination: string, arp: ArpPacket): Uint8Array {
   return encodeEthernet({ destination, source: arp.sha, etherType: ETHERTYPE_ARP, payload: encodeArp(arp) });
 }
 
-/** Whole frame, broadcast: who has `tpa`? */
+/** Builds a broadcast Ethernet frame with an ARP request for `tpa`. */
 export function arpRequest(sha: string, spa: string, tpa: string): Uint8Array {
-  return frameOf(BROADCAST, { op: 'request', sha, spa, tha: MAC_ZERO, tpa });
+  return buildArpFrame(BROADCAST_MAC, { op: 'request', sha, spa, tha: MAC_ZERO, tpa });
 }
 
-/** Whole frame, unicast: `spa` is at `sha`. */
+/** Builds a unicast Ethernet frame with an ARP reply that maps `spa` to `sha`. */
 export function arpReply(sha: string, spa: string, tha: string, tpa: string): Uint8Array {
-  return frameOf(tha, { op: 'reply', sha, spa, tha, tpa });
+  return buildArpFrame(tha, { op: 'reply', sha, spa, tha, tpa });
 }
 
-/** Whole frame: a request whose sender address is all zero, so that it pollutes no cache (RFC 5227 section 1.1, 2.1.1). */
+/**
+ * Builds an Ethernet frame with an ARP probe: a request whose sender address is all zeros, so that it pollutes no cache
+ * (RFC 5227 sections 1.1 and 2.1.1).
+ */
 export function arpProbe(sha: string, tpa: string): Uint8Array {
   return arpRequest(sha, UNSPECIFIED_V4, tpa);
 }
 
-/** Whole frame, broadcast: the announcement in request form (RFC 5227 section 2.3). */
-export function gratuitousRequest(sha: string, address: string): Uint8Array {
-  return frameOf(BROADCAST, { op: 'request', sha, spa: address, tha: MAC_ZERO, tpa: address });
+/** Builds a broadcast Ethernet frame with a gratuitous ARP in request form (RFC 5227 section 2.3). */
+export function gratuitousArpRequest(sha: string, address: string): Uint8Array {
+  return buildArpFrame(BROADCAST_MAC, { op: 'request', sha, spa: address, tha: MAC_ZERO, tpa: address });
 }
 
-/** Whole frame, broadcast: the announcement in reply form, with the own MAC as its target. */
-export function gratuitousReply(sha: string, address: string): Uint8Array {
-  return frameOf(BROADCAST, { op: 'reply', sha, spa: address, tha: sha, tpa: address });
+/** Builds a broadcast Ethernet frame with a gratuitous ARP in reply form, with the sender's own MAC as the target. */
+export function gratuitousArpReply(sha: string, address: string): Uint8Array {
+  return buildArpFrame(BROADCAST_MAC, { op: 'reply', sha, spa: address, tha: sha, tpa: address });
 }
 
-/** Of a whole frame that carries ARP: a question that claims no address (RFC 5227 section 1.1)? Only that is looked at. */
-export function isProbe(frame: Uint8Array): boolean {
+/**
+ * Returns whether an ARP frame is a probe, which has a zero sender address (RFC 5227 section 1.1). Nothing else in the
+ * frame is validated.
+ */
+export function isArpProbeFrame(frame: Uint8Array): boolean {
   const spaAt = ETHERNET_HEADER_LENGTH + 14;
   return !frame[spaAt] && !frame[spaAt + 1] && !frame[spaAt + 2] && !frame[spaAt + 3];
 }
 
-/** Of a whole frame that carries ARP: may it be a reply? Only that is looked at. */
-export function isReply(frame: Uint8Array): boolean {
+/** Returns whether an ARP frame has the reply opcode. Nothing else in the frame is validated. */
+export function isArpReplyFrame(frame: Uint8Array): boolean {
   return frame[ETHERNET_HEADER_LENGTH + 7] === REPLY;
 }
 
-/** Sender and target address are one, and it is no probe: somebody tells the net where an address lives. */
-export function isGratuitous(arp: Arp): boolean {
+/** Returns whether the packet is a gratuitous ARP: its sender and target addresses are equal and it is not a probe. */
+export function isGratuitousArp(arp: ArpPacket): boolean {
   return arp.spa === arp.tpa && arp.spa !== UNSPECIFIED_V4;
 }

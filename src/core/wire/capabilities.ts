@@ -1,44 +1,52 @@
 /**
- * What the speaker knows to do that a daemon of an older version does not, said beside the standing words. Whoever says nothing of the
- * kind is of 0.1.0. A later version may know more flags, and may write more behind these bytes.
+ * Encodes the features that the sender supports and older daemons do not. This part is sent alongside the heartbeat
+ * header, and a node that omits it runs version 0.1.0. Later versions may add flags and append bytes.
  *
- *   flags 1 · its version of baton: major 1, minor 1, patch 1
+ *   flags 1 · baton version: major 1, minor 1, patch 1
  */
-import { PART, type Part } from './part.js';
+import { PART_KIND, type HeartbeatPart } from './part.js';
 
 const HANDS_OVER = 1;
 const OBEYS_LOCKS = 2;
 const AWAITS_RESTARTS = 4;
 
-export interface Abilities {
-  /** It obeys a document that prepares a move (rule C7). */
+export interface NodeCapabilities {
+  /**
+   * Whether the node supports prepared moves, in which the old node serves a package until the new one is ready (rule
+   * C7).
+   */
   handsOver: boolean;
-  /** It obeys locks of packages and nodes, and maintenance (rule K1). */
+  /** Whether the node obeys package locks, node locks and maintenance mode (rule K1). */
   obeysLocks: boolean;
-  /** As coordinator it waits for a node that restarts on purpose (rule U2). */
+  /** Whether the node, as coordinator, waits for a node that has announced a restart (rule U2). */
   awaitsRestarts: boolean;
   version: string;
 }
 
-export const NO_ABILITIES: Abilities = { handsOver: false, obeysLocks: false, awaitsRestarts: false, version: '0.1.0' };
+export const NO_CAPABILITIES: NodeCapabilities = {
+  handsOver: false,
+  obeysLocks: false,
+  awaitsRestarts: false,
+  version: '0.1.0',
+};
 
-/** Those of this code, which is of that version. */
-export function encodeAbilities(version: string): Part {
+/** Encodes the capabilities of this build, together with its version. */
+export function encodeCapabilities(version: string): HeartbeatPart {
   const [major = 0, minor = 0, patch = 0] = version.split('.').map((number) => parseInt(number));
   return {
-    kind: PART.abilities,
+    kind: PART_KIND.abilities,
     bytes: Uint8Array.of(HANDS_OVER | OBEYS_LOCKS | AWAITS_RESTARTS, major, minor, patch),
   };
 }
 
-export function abilitiesIn(parts: readonly Part[]): Abilities {
-  const bytes = parts.find(({ kind }) => kind === PART.abilities)?.bytes;
-  if (bytes === undefined) return NO_ABILITIES;
+export function decodeCapabilities(parts: readonly HeartbeatPart[]): NodeCapabilities {
+  const bytes = parts.find(({ kind }) => kind === PART_KIND.abilities)?.bytes;
+  if (bytes === undefined) return NO_CAPABILITIES;
   const flags = bytes[0] ?? 0;
   return {
     handsOver: (flags & HANDS_OVER) !== 0,
     obeysLocks: (flags & OBEYS_LOCKS) !== 0,
     awaitsRestarts: (flags & AWAITS_RESTARTS) !== 0,
-    version: bytes.length < 4 ? NO_ABILITIES.version : `${bytes[1]}.${bytes[2]}.${bytes[3]}`,
+    version: bytes.length < 4 ? NO_CAPABILITIES.version : `${bytes[1]}.${bytes[2]}.${bytes[3]}`,
   };
 }

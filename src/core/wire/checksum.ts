@@ -1,6 +1,9 @@
-/** The Internet checksum (RFC 1071). */
+/** Implements the Internet checksum (RFC 1071). */
 
-/** One's complement sum of the 16-bit words, not yet complemented; an odd last byte is padded with zero. */
+/**
+ * Adds the 16-bit words of `bytes` to a one's complement sum, without the final complement. An odd last byte is padded
+ * with zero.
+ */
 export function checksumAdd(sum: number, bytes: Uint8Array): number {
   for (let i = 0; i < bytes.length; i += 2) {
     sum += ((bytes[i] ?? 0) << 8) | (bytes[i + 1] ?? 0);
@@ -13,7 +16,10 @@ export function checksum(bytes: Uint8Array): number {
   return 0xffff & ~checksumAdd(0, bytes);
 }
 
-/** Over the IPv6 pseudo-header and an upper-layer packet (RFC 8200 section 8.1); 0 when a checksum that is in the packet is right. */
+/**
+ * Computes the checksum over the IPv6 pseudo-header and an upper-layer packet (RFC 8200 section 8.1). The result is 0
+ * if the packet already contains a correct checksum.
+ */
 export function checksumV6(
   source: Uint8Array,
   destination: Uint8Array,

@@ -1,54 +1,61 @@
-/** An operator's request on its way to the coordinator, and what came of it (parts `request` and `outcome`), as JSON. */
-import type { OperatorAnswer, ClusterRequest, LockWords } from '../request.js';
-import { bytesOf, isRecord, valueOf } from './json-part.js';
+/**
+ * Encodes an operator request that is forwarded to the coordinator, and its response, as JSON (heartbeat parts
+ * `request` and `outcome`).
+ */
+import { FIELD_TYPES, isClusterRequestName, listRequestFields } from '../request-fields.js';
+import type { OperatorAnswer, ClusterRequest } from '../request.js';
+import { encodeJsonPart, isRecord, decodeJsonPart } from './json-part.js';
 
-export interface Errand {
-  /** Of the asking daemon's run: with its node and incarnation it names the request. */
+export interface ForwardedRequest {
+  /**
+   * The request's ID within one run of the forwarding daemon. Together with the node name and the ID of that run (its
+   * incarnation), it identifies the request.
+   */
   id: number;
   request: ClusterRequest;
-  /** Package → node on which the asking node knew it to be placed when it was asked. */
+  /** The node on which each package was placed at the time of the request, as far as the forwarding node knew. */
   at: Record<string, string>;
 }
 
-export interface Outcome {
-  /** Of the errand. */
+export interface ForwardedResponse {
+  /** The ID of the forwarded request that this response answers. */
   id: number;
-  /** Of the daemon that asked. */
+  /** The ID of the daemon run that forwarded the request. */
   incarnation: string;
   answer: OperatorAnswer;
 }
 
-/** Null: too long for one part. */
-export function encodeErrand(errand: Errand): Uint8Array | null {
-  return bytesOf(errand);
+/** Encodes a forwarded request. Returns null if it does not fit in one heartbeat part. */
+export function encodeForwardedRequest(forwarded: ForwardedRequest): Uint8Array | null {
+  return encodeJsonPart(forwarded);
 }
 
-/** An answer that is too long loses its data, then the end of its text. */
-export function encodeOutcome({ id, incarnation, answer }: Outcome): Uint8Array {
+/** Encodes a response. If it is too long, its data is dropped first and then its text is truncated. */
+export function encodeForwardedResponse({ id, incarnation, answer }: ForwardedResponse): Uint8Array {
   const why = !answer.ok && answer.why !== undefined ? { why: answer.why } : {};
   const plain: OperatorAnswer = answer.ok ? { ok: true, text: answer.text } : { ok: false, text: answer.text, ...why };
   for (let length = plain.text.length; ; length = Math.floor(length / 2)) {
     const short = length < plain.text.length ? { ...plain, text: `${plain.text.slice(0, length)}…` } : plain;
     const bytes =
-      (length === plain.text.length ? bytesOf({ id, incarnation, answer }) : null) ??
-      bytesOf({ id, incarnation, answer: short });
+      (length === plain.text.length ? encodeJsonPart({ id, incarnation, answer }) : null) ??
+      encodeJsonPart({ id, incarnation, answer: short });
     if (bytes !== null) return bytes;
   }
 }
 
-/** Null: damaged. */
-export function decodeErrand(bytes: Uint8Array): Errand | null {
-  const value = valueOf(bytes);
+/** Decodes a forwarded request. Returns null if it is malformed. */
+export function decodeForwardedRequest(bytes: Uint8Array): ForwardedRequest | null {
+  const value = decodeJsonPart(bytes);
   if (!isRecord(value) || !isId(value['id']) || !isRecord(value['at'])) return null;
   const { id, at } = value;
-  const request = requestOf(value['request']);
+  const request = parseClusterRequest(value['request']);
   if (request === null || !Object.values(at).every((node) => typeof node === 'string')) return null;
   return { id, request, at: at as Record<string, string> };
 }
 
-/** Null: damaged. */
-export function decodeOutcome(bytes: Uint8Array): Outcome | null {
-  const value = valueOf(bytes);
+/** Decodes the response to a forwarded request. Returns null if it is malformed. */
+export function decodeForwardedResponse(bytes: Uint8Array): ForwardedResponse | null {
+  const value = decodeJsonPart(bytes);
   if (!isRecord(value) || !isId(value['id']) || typeof value['incarnation'] !== 'string') return null;
   const { id, incarnation, answer } = value;
   if (!isRecord(answer) || typeof answer['text'] !== 'string') return null;
@@ -58,51 +65,24 @@ export function decodeOutcome(bytes: Uint8Array): Outcome | null {
   return { id, incarnation, answer: why === undefined ? { ok, text } : { ok, text, why } };
 }
 
-/** A request with exactly the fields that it may have; null: it is none. */
-export function requestOf(value: unknown): ClusterRequest | null {
+/** Validates a value as a cluster request and keeps only the allowed fields. Returns null if it is not a valid request. */
+export function parseClusterRequest(value: unknown): ClusterRequest | null {
   if (!isRecord(value)) return null;
-  const { ask, dryRun } = value;
-  const dry = dryRun === undefined ? {} : typeof dryRun === 'boolean' ? { dryRun } : null;
-  if (dry === null) return null;
-  const to = value['to'] === undefined ? {} : typeof value['to'] === 'string' ? { to: value['to'] } : null;
-  if (to === null) return null;
-  const lock = lockOf(value);
-  switch (ask) {
-    case 'cluster-run':
-    case 'cluster-halt':
-    case 'cluster-keep':
-      return { ask, ...dry };
-    case 'node-run':
-    case 'node-halt':
-    case 'node-remove':
-    case 'node-fenced':
-    case 'node-unfence':
-    case 'node-unlock':
-    case 'takeover':
-      return typeof value['node'] === 'string' ? { ask, node: value['node'], ...dry } : null;
-    case 'package-halt':
-    case 'package-enable':
-    case 'package-disable':
-    case 'package-unlock':
-      return typeof value['package'] === 'string' ? { ask, package: value['package'], ...dry } : null;
-    case 'package-start':
-    case 'package-move':
-      return typeof value['package'] === 'string' ? { ask, package: value['package'], ...to, ...dry } : null;
-    case 'package-lock':
-      return lock && typeof value['package'] === 'string' ? { ask, package: value['package'], ...lock, ...dry } : null;
-    case 'node-lock':
-      return lock && typeof value['node'] === 'string' ? { ask, node: value['node'], ...lock, ...dry } : null;
-    case 'surrender':
-      return { ask, ...to, ...dry };
-    default:
-      return null;
+  const { ask, to } = value;
+  if (!isClusterRequestName(ask)) return null;
+  // Reject a request whose `to` is not a string, even if this kind of request does not use `to`.
+  if (to !== undefined && typeof to !== 'string') return null;
+  const request: Record<string, unknown> = { ask };
+  for (const { name, type, isOptional } of listRequestFields(ask)) {
+    const field = value[name];
+    // Skip `force`, because the node that received the operator's command has already acted on it. Absent optional
+    // fields are skipped too.
+    if (name === 'force' || (isOptional && field === undefined)) continue;
+    // Unlike the control socket, the wire protocol accepts an infinite duration.
+    if (!FIELD_TYPES[type].fits(field) && !(type === 'duration' && field === Infinity)) return null;
+    request[name] = field;
   }
-}
-
-function lockOf({ owner, reason, forMs }: Record<string, unknown>): LockWords | null {
-  if (typeof owner !== 'string' || typeof reason !== 'string') return null;
-  if (forMs === undefined) return { owner, reason };
-  return typeof forMs === 'number' && forMs > 0 ? { owner, reason, forMs } : null;
+  return request as ClusterRequest;
 }
 
 function isId(value: unknown): value is number {

@@ -1,40 +1,52 @@
 /**
- * What ails a node, so that it is no good place for packages: flags 1, of which a later version may know more, and may write
- * more behind them. Said beside the standing words while something does; words without it say that nothing does.
+ * Encodes the conditions that make a node a poor place for packages, as one byte of flags. Later versions may add flags
+ * and append bytes. The part is sent alongside the heartbeat header while any flag is set, and a header without it
+ * means that none is set.
  */
-import { PART, type Part } from './part.js';
+import { PART_KIND, type HeartbeatPart } from './part.js';
 
 const CANNOT_STORE = 1;
 const LOSES_LEASE = 2;
 const OUTLASTS_LEASE = 4;
 const ASKS_FOR_TIME = 8;
 
-export interface Ailments {
-  /** Its disk takes no document: it can follow no order, and its lease ends with the next change. */
+export interface NodeHealthFlags {
+  /**
+   * Whether the node cannot write the cluster state to disk. It then cannot follow the coordinator's decisions, and
+   * loses its lease when the cluster state next changes.
+   */
   cannotStore: boolean;
-  /** Its lease ended again and again lately. */
+  /** Whether the node has repeatedly lost its lease recently. */
   losesLease: boolean;
-  /** Since a maintenance or a restart its gate may stay open when its lease ends. */
+  /**
+   * Whether the node's nftables rules may keep allowing its virtual IPs after its lease ends, as a result of
+   * maintenance mode or a restart.
+   */
   outlastsLease?: true;
-  /** Its daemon is about to restart (rule U1). */
+  /** Whether the node's daemon is about to restart (rule U1). */
   asksForTime?: true;
 }
 
-export const WELL: Ailments = { cannotStore: false, losesLease: false };
+export const NO_HEALTH_FLAGS: NodeHealthFlags = { cannotStore: false, losesLease: false };
 
-/** None where nothing ails it. */
-export function encodeAilments({ cannotStore, losesLease, outlastsLease, asksForTime }: Ailments): Part[] {
+/** Encodes the health flags. Returns no part if no flag is set. */
+export function encodeHealthFlags({
+  cannotStore,
+  losesLease,
+  outlastsLease,
+  asksForTime,
+}: NodeHealthFlags): HeartbeatPart[] {
   const flags =
     (cannotStore ? CANNOT_STORE : 0) |
     (losesLease ? LOSES_LEASE : 0) |
     (outlastsLease ? OUTLASTS_LEASE : 0) |
     (asksForTime ? ASKS_FOR_TIME : 0);
-  return flags === 0 ? [] : [{ kind: PART.ailments, bytes: Uint8Array.of(flags) }];
+  return flags === 0 ? [] : [{ kind: PART_KIND.healthFlags, bytes: Uint8Array.of(flags) }];
 }
 
-export function ailmentsIn(parts: readonly Part[]): Ailments {
-  const flags = parts.find(({ kind }) => kind === PART.ailments)?.bytes[0] ?? 0;
-  if (flags === 0) return WELL;
+export function decodeHealthFlags(parts: readonly HeartbeatPart[]): NodeHealthFlags {
+  const flags = parts.find(({ kind }) => kind === PART_KIND.healthFlags)?.bytes[0] ?? 0;
+  if (flags === 0) return NO_HEALTH_FLAGS;
   return {
     cannotStore: (flags & CANNOT_STORE) !== 0,
     losesLease: (flags & LOSES_LEASE) !== 0,

@@ -1,15 +1,16 @@
 /**
- * The standing words of every heartbeat: who speaks, as what, and how its packages are.
+ * Encodes the heartbeat header: the part in every heartbeat that gives the sender's storage ID, its election role and
+ * the state of its packages.
  *
  *   storageId 16 · term 6 · role 1 · version: term + 1 (6), revision (6) · 1 if it is leaving
  *   packages: count 2, each state and flags in one byte · epochs: count 2, each package's index 2, term 6, revision 6
  *
- * Epochs that do not fit are left out. The flags beside HELD are for packages with programs: a version that does not know them
- * refuses such a cluster file, and reads no beat that was sent under another file than its own.
+ * Epochs that do not fit are omitted. The flags other than `HELD` apply only to packages with programs. Older versions
+ * never see them, because they reject such a configuration and ignore heartbeats from nodes with a different one.
  */
 import { hexAt, numberAt, putHex, putNumber } from './octet.js';
-import { PART, PART_MAX, type Part } from './part.js';
-import type { WireVersion } from './dialogue.js';
+import { PART_KIND, PART_MAX_BYTES, type HeartbeatPart } from './part.js';
+import type { WireStateVersion } from './membership-message.js';
 
 const ROLES = ['follower', 'pre-candidate', 'candidate', 'coordinator'] as const;
 const STATES = ['halted', 'starting', 'running', 'halting', 'suspended'] as const;
@@ -21,44 +22,47 @@ const STATE = 0x07;
 const FIXED_LENGTH = 38;
 const EPOCH_LENGTH = 14;
 
-/** As in `dialogue.ts`. */
-const draft = new Uint8Array(PART_MAX);
+/** A shared buffer in which one part at a time is encoded and then copied out, to spare the garbage collector. */
+const scratchBuffer = new Uint8Array(PART_MAX_BYTES);
 
-export interface StandingJob {
+export interface ReportedPackageState {
   state: (typeof STATES)[number];
-  epoch: WireVersion | null;
+  epoch: WireStateVersion | null;
   held: boolean;
   isBusy?: true;
   isUnclean?: true;
   failure?: keyof typeof FAILURES;
 }
 
-export interface Standing {
+export interface HeartbeatHeader {
   storageId: string;
   term: number;
   role: (typeof ROLES)[number];
-  /** Of the document on the disk. */
-  version: WireVersion;
-  /** It is about to stop and wants to be rid of its packages. */
+  /** The version of the cluster state that the sender has on disk. */
+  version: WireStateVersion;
+  /** Whether the sender is about to stop and wants its packages moved away. */
   leaving: boolean;
-  /** By package. */
-  jobs: Record<string, StandingJob>;
+  /** The state of each package on the sender, by package name. */
+  jobs: Record<string, ReportedPackageState>;
 }
 
-/** `packages`: all of the cluster file, in its order; there is room for 860. One without a job is said to be halted and held. */
-export function encodeStanding(standing: Standing, packages: readonly string[]): Part {
-  const bytes = draft;
-  let at = putHex(bytes, 0, standing.storageId, 16);
-  at = putNumber(bytes, at, standing.term, 6);
-  at = putNumber(bytes, at, ROLES.indexOf(standing.role), 1);
-  at = putNumber(bytes, at, standing.version.term + 1, 6);
-  at = putNumber(bytes, at, standing.version.revision, 6);
-  at = putNumber(bytes, at, standing.leaving ? 1 : 0, 1);
-  const count = Math.min(packages.length, PART_MAX - FIXED_LENGTH - 2);
+/**
+ * Encodes the heartbeat header. `packages` lists all packages in configuration order, and up to 860 fit. A package
+ * without local state is reported as stopped but possibly still present on this node (`held`).
+ */
+export function encodeHeartbeatHeader(header: HeartbeatHeader, packages: readonly string[]): HeartbeatPart {
+  const bytes = scratchBuffer;
+  let at = putHex(bytes, 0, header.storageId, 16);
+  at = putNumber(bytes, at, header.term, 6);
+  at = putNumber(bytes, at, ROLES.indexOf(header.role), 1);
+  at = putNumber(bytes, at, header.version.term + 1, 6);
+  at = putNumber(bytes, at, header.version.revision, 6);
+  at = putNumber(bytes, at, header.leaving ? 1 : 0, 1);
+  const count = Math.min(packages.length, PART_MAX_BYTES - FIXED_LENGTH - 2);
   at = putNumber(bytes, at, count, 2);
-  const epochs: [number, WireVersion][] = [];
+  const epochs: [number, WireStateVersion][] = [];
   for (let i = 0; i < count; i++) {
-    const job = standing.jobs[packages[i]!];
+    const job = header.jobs[packages[i]!];
     const state = STATES.indexOf(job?.state ?? 'halted');
     const flags =
       ((job?.held ?? true) ? HELD : 0) |
@@ -68,19 +72,22 @@ export function encodeStanding(standing: Standing, packages: readonly string[]):
     at = putNumber(bytes, at, state | flags, 1);
     if (job?.epoch && (job.state !== 'halted' || job.failure)) epochs.push([i, job.epoch]);
   }
-  const said = epochs.slice(0, Math.floor((PART_MAX - at - 2) / EPOCH_LENGTH));
-  at = putNumber(bytes, at, said.length, 2);
-  for (const [index, epoch] of said) {
+  const included = epochs.slice(0, Math.floor((PART_MAX_BYTES - at - 2) / EPOCH_LENGTH));
+  at = putNumber(bytes, at, included.length, 2);
+  for (const [index, epoch] of included) {
     at = putNumber(bytes, at, index, 2);
     at = putNumber(bytes, at, epoch.term, 6);
     at = putNumber(bytes, at, epoch.revision, 6);
   }
-  return { kind: PART.standing, bytes: bytes.slice(0, at) };
+  return { kind: PART_KIND.standing, bytes: bytes.slice(0, at) };
 }
 
-/** Null: damaged. */
-export function decodeStanding({ kind, bytes }: Part, packages: readonly string[]): Standing | null {
-  if (kind !== PART.standing || bytes.length < FIXED_LENGTH + 2) return null;
+/** Decodes the heartbeat header. Returns null if it is malformed. */
+export function decodeHeartbeatHeader(
+  { kind, bytes }: HeartbeatPart,
+  packages: readonly string[],
+): HeartbeatHeader | null {
+  if (kind !== PART_KIND.standing || bytes.length < FIXED_LENGTH + 2) return null;
   const role = ROLES[numberAt(bytes, 22, 1)];
   const leaving = numberAt(bytes, 35, 1);
   const count = numberAt(bytes, 36, 2);
@@ -96,15 +103,15 @@ export function decodeStanding({ kind, bytes }: Part, packages: readonly string[
   };
 }
 
-function jobsAt(bytes: Uint8Array, count: number, packages: readonly string[]): Standing['jobs'] | null {
+function jobsAt(bytes: Uint8Array, count: number, packages: readonly string[]): HeartbeatHeader['jobs'] | null {
   let at = FIXED_LENGTH + count;
   if (count > packages.length || bytes.length < at + 2) return null;
-  const jobs: Standing['jobs'] = {};
+  const jobs: HeartbeatHeader['jobs'] = {};
   for (let i = 0; i < count; i++) {
     const byte = bytes[FIXED_LENGTH + i]!;
     const state = STATES[byte & STATE];
     if (state === undefined) return null;
-    const job: StandingJob = { state, epoch: null, held: (byte & HELD) !== 0 };
+    const job: ReportedPackageState = { state, epoch: null, held: (byte & HELD) !== 0 };
     if (byte & BUSY) job.isBusy = true;
     if (byte & UNCLEAN) job.isUnclean = true;
     if (byte & FAILURES.here) job.failure = 'here';

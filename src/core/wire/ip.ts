@@ -1,33 +1,42 @@
-/** IPv4 and IPv6 addresses: four or sixteen bytes on the wire, canonical text everywhere else (RFC 5952 for IPv6). */
+/**
+ * Converts IP addresses between their 4 or 16 bytes on the wire and the canonical text that is used everywhere else
+ * (RFC 5952 for IPv6).
+ */
 
 export const UNSPECIFIED_V4 = '0.0.0.0';
 export const UNSPECIFIED_V6 = '::';
-/** All nodes on the link (RFC 4291 section 2.7.1). */
-export const ALL_NODES = 'ff02::1';
+/** The IPv6 link-local all-nodes multicast address (RFC 4291 section 2.7.1). */
+export const ALL_NODES_MULTICAST = 'ff02::1';
 
 const DOT = 0x2e;
 const DIGIT_0 = 0x30;
 const GROUP = /^[0-9a-f]{1,4}$/i;
 
-/** Four bytes for IPv4, sixteen for IPv6, null for any other text. No zone, no prefix length. */
+/**
+ * Parses an IP address without zone or prefix length. Returns 4 bytes for IPv4, 16 bytes for IPv6, and null for any
+ * other text.
+ */
 export function parseIp(text: string): Uint8Array | null {
   return text.includes(':') ? parseV6(text) : parseV4(text);
 }
 
-/** Bytes of an address that is known to be one. Throws an Error for any other text: that is our own mistake, not the world's. */
+/**
+ * Returns the bytes of an IP address that is known to be valid. Throws an Error for any other text, because that
+ * indicates a bug rather than bad input.
+ */
 export function ipBytes(text: string): Uint8Array {
   const bytes = parseIp(text);
   if (bytes === null) throw new Error(`"${text}" is not an IP address`);
   return bytes;
 }
 
-/** Canonical text of four or sixteen bytes. */
+/** Formats 4 or 16 bytes as a canonical IP address. */
 export function formatIp(bytes: Uint8Array): string {
-  return bytes.length === 4 ? readV4(bytes, 0) : formatV6(bytes);
+  return bytes.length === 4 ? readIpv4(bytes, 0) : formatV6(bytes);
 }
 
-/** The four bytes at `offset`, which must be there. */
-export function readV4(from: Uint8Array, offset: number): string {
+/** Formats the IPv4 address at `offset`. All four bytes must be within the array. */
+export function readIpv4(from: Uint8Array, offset: number): string {
   return `${from[offset]!}.${from[offset + 1]!}.${from[offset + 2]!}.${from[offset + 3]!}`;
 }
 
@@ -35,15 +44,18 @@ export function ipFamily(text: string): 4 | 6 {
   return text.includes(':') ? 6 : 4;
 }
 
-/** The multicast group in which the owner of `address` listens for solicitations (RFC 4291 section 2.7.1). */
-export function solicitedNode(address: string): string {
+/**
+ * Returns the solicited-node multicast group in which the owner of `address` listens for solicitations (RFC 4291
+ * section 2.7.1).
+ */
+export function solicitedNodeAddress(address: string): string {
   const group = ipBytes('ff02::1:ff00:0');
   group.set(ipBytes(address).subarray(13), 13);
   return formatIp(group);
 }
 
-/** The group MAC of an IP multicast group (RFC 1112 section 6.4, RFC 2464 section 7). */
-export function groupMac(group: string): string {
+/** Returns the Ethernet MAC address of an IP multicast group (RFC 1112 section 6.4, RFC 2464 section 7). */
+export function multicastMacAddress(group: string): string {
   const bytes = ipBytes(group);
   const mac =
     bytes.length === 4
@@ -52,7 +64,10 @@ export function groupMac(group: string): string {
   return mac.map((octet) => octet.toString(16).padStart(2, '0')).join(':');
 }
 
-/** Do the first `prefixLength` bits agree? Addresses of two families never do. */
+/**
+ * Returns whether the first `prefixLength` bits of two addresses are equal. Addresses of different families never
+ * match.
+ */
 export function samePrefix(one: string, other: string, prefixLength: number): boolean {
   const a = ipBytes(one);
   const b = ipBytes(other);
@@ -64,7 +79,10 @@ export function samePrefix(one: string, other: string, prefixLength: number): bo
   return true;
 }
 
-/** Digit by digit: every frame and route of the simulator asks. An octet has no leading zero. */
+/**
+ * Parses an IPv4 address, rejecting octets with a leading zero. It works digit by digit for speed, because the
+ * simulator calls it for every frame and route.
+ */
 function parseV4(text: string): Uint8Array | null {
   const bytes = new Uint8Array(4);
   let octet = 0;
@@ -93,7 +111,7 @@ function parseV6(text: string): Uint8Array | null {
   const tail = halves.length === 2 ? parseGroups(halves[1] ?? '', true) : [];
   if (head === null || tail === null) return null;
   const known = head.length + tail.length;
-  // RFC 5952 section 4.2.2: "::" stands for at least one group, and one without it is whole.
+  // RFC 5952 section 4.2.2: "::" replaces at least one group, and an address without it must have all eight groups.
   if (halves.length === 1 ? known !== 16 : known > 14) return null;
   const bytes = new Uint8Array(16);
   bytes.set(head);
@@ -101,7 +119,10 @@ function parseV6(text: string): Uint8Array | null {
   return bytes;
 }
 
-/** Bytes of `fd77:0:1`; the last group may be dotted IPv4 (RFC 4291 section 2.2) where the text ends there. */
+/**
+ * Parses colon-separated groups such as `fd77:0:1` into bytes. At the end of an address, the last group may be a dotted
+ * IPv4 address (RFC 4291 section 2.2).
+ */
 function parseGroups(text: string, atEnd: boolean): number[] | null {
   if (text === '') return [];
   const groups = text.split(':');
@@ -122,7 +143,7 @@ function parseGroups(text: string, atEnd: boolean): number[] | null {
 function formatV6(bytes: Uint8Array): string {
   const groups = Array.from({ length: 8 }, (_, i) => ((bytes[2 * i] ?? 0) << 8) | (bytes[2 * i + 1] ?? 0));
   const zeros = longestZeros(groups);
-  // RFC 5952 section 5: the prefixes that are known to carry IPv4 show it.
+  // RFC 5952 section 5: an IPv4-mapped address shows its IPv4 part in dotted form.
   const mapped = groups.slice(0, 5).every((group) => group === 0) && groups[5] === 0xffff;
   if (mapped) return `::ffff:${bytes.subarray(12).join('.')}`;
   const text = groups.map((group) => group.toString(16));
@@ -130,7 +151,7 @@ function formatV6(bytes: Uint8Array): string {
   return `${text.slice(0, zeros.start).join(':')}::${text.slice(zeros.start + zeros.length).join(':')}`;
 }
 
-/** The longest run of zero groups, the first of equally long ones (RFC 5952 section 4.2.3). */
+/** Returns the longest run of zero groups, or the first if several are equally long (RFC 5952 section 4.2.3). */
 function longestZeros(groups: number[]): { start: number; length: number } {
   let best = { start: 0, length: 0 };
   let start = 0;

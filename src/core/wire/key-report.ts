@@ -1,45 +1,45 @@
 /**
- * What nodes tell each other of cluster keys: by their ids, never themselves. The first byte of the id of the key that
- * sealed a message travels in clear, so that no other key need be tried; it proves nothing.
+ * Encodes which cluster keys a node has. Only key IDs are sent, never the keys. The first byte of the ID of the key
+ * that protects a message is sent in cleartext, so that the receiver need not try other keys; this hint proves nothing.
  *
- * KEYS, a part of heartbeats, only while the sender knows more than one:
+ * The heartbeat part is sent only while the sender has more than one key:
  *   0  flags                                   1
- *   1  ids, the newest last, each              4
+ *   1  key IDs, newest last, each              4
  */
-import type { KeyId } from './seal.js';
-import { digitOf, hexAt, putHex } from './octet.js';
-import type { Part } from './part.js';
+import type { KeyId } from './crypto.js';
+import { hexDigitValue, hexAt, putHex } from './octet.js';
+import type { HeartbeatPart } from './part.js';
 
-export const KEYS = 4;
+export const KEY_REPORT_PART_KIND = 4;
 
 export const KEY_ID_LENGTH = 4;
 
 const FLAG_SETTLED = 1;
 
-/** What the sender of a message says of its keys. */
-export interface KeyWord {
-  /** Of this very message. */
+/** The information that a message carries about its sender's cluster keys. */
+export interface KeyReport {
+  /** The key that authenticated this message. */
   sealedWith: KeyId;
-  /** All that it takes, that one among them. */
+  /** All keys that the sender accepts, including `sealedWith`. */
   known: KeyId[];
-  /** It knows that every node of the cluster file takes its newest. */
+  /** Whether the sender knows that every configured node accepts its newest key. */
   settled: boolean;
 }
 
-export function hintOf(key: KeyId): number {
-  return (digitOf(key.charCodeAt(0)) << 4) | digitOf(key.charCodeAt(1));
+export function keyHintByte(key: KeyId): number {
+  return (hexDigitValue(key.charCodeAt(0)) << 4) | hexDigitValue(key.charCodeAt(1));
 }
 
-export function encodeKeys({ known, settled }: Pick<KeyWord, 'known' | 'settled'>): Part {
+export function encodeKeyReport({ known, settled }: Pick<KeyReport, 'known' | 'settled'>): HeartbeatPart {
   const bytes = new Uint8Array(1 + KEY_ID_LENGTH * known.length);
   bytes[0] = settled ? FLAG_SETTLED : 0;
   known.forEach((key, i) => putHex(bytes, 1 + KEY_ID_LENGTH * i, key, KEY_ID_LENGTH));
-  return { kind: KEYS, bytes };
+  return { kind: KEY_REPORT_PART_KIND, bytes };
 }
 
-/** Without such a part it knows none but the key that sealed it, and needs to know no more. */
-export function keyWordIn(parts: readonly Part[], sealedWith: KeyId): KeyWord {
-  const bytes = parts.find(({ kind }) => kind === KEYS)?.bytes;
+/** Decodes the key report of a heartbeat. Without that part, the sender has only the key that authenticated the message. */
+export function decodeKeyReport(parts: readonly HeartbeatPart[], sealedWith: KeyId): KeyReport {
+  const bytes = parts.find(({ kind }) => kind === KEY_REPORT_PART_KIND)?.bytes;
   if (bytes === undefined || (bytes.length - 1) % KEY_ID_LENGTH !== 0)
     return { sealedWith, known: [sealedWith], settled: false };
   const known: KeyId[] = [];

@@ -1,34 +1,40 @@
 /**
- * Does the net carry frames under a MAC that is no NIC's? The holder sends one and asks peers (part `test`), who tell
- * which of the MACs they heard (part `heard`; none: they listened in vain):
+ * Encodes the messages that test whether the network forwards frames from a MAC address that belongs to no NIC. The
+ * active node sends such a frame and queries its peers (part `macTest`). They reply with the MACs that they saw (part
+ * `heard`), or with an empty list if they saw none:
  *
  *   token(4) n(1) [mac(6)]…
  */
 import { MAC_LENGTH, readMac, writeMac } from './mac.js';
 import { numberAt, putNumber } from './octet.js';
 
-export interface MacTest {
-  /** Of the asker's: below 2^32. */
+export interface MacTestMessage {
+  /** The ID that the requester chose for this test. It is below 2^32. */
   token: number;
   macs: string[];
 }
 
-export const TESTED_MACS_MAX = 8;
-const HEAD = 5;
+export const MAX_MACS_PER_TEST_MESSAGE = 8;
+const HEADER_LENGTH = 5;
 
-/** Throws a RangeError beyond TRIAL_MACS_MAX: that is our own mistake. */
-export function encodeMacTest({ token, macs }: MacTest): Uint8Array {
-  if (macs.length > TESTED_MACS_MAX) throw new RangeError(`${macs.length} MACs in one test`);
-  const bytes = new Uint8Array(HEAD + macs.length * MAC_LENGTH);
+/**
+ * Encodes a MAC test message. Throws a RangeError for more than `MAX_MACS_PER_TEST_MESSAGE` addresses, which indicates a bug in
+ * the caller.
+ */
+export function encodeMacTest({ token, macs }: MacTestMessage): Uint8Array {
+  if (macs.length > MAX_MACS_PER_TEST_MESSAGE)
+    throw new RangeError(`${macs.length} MAC addresses are too many for one test`);
+  const bytes = new Uint8Array(HEADER_LENGTH + macs.length * MAC_LENGTH);
   bytes[putNumber(bytes, 0, token, 4)] = macs.length;
-  macs.forEach((mac, i) => writeMac(bytes, HEAD + i * MAC_LENGTH, mac));
+  macs.forEach((mac, i) => writeMac(bytes, HEADER_LENGTH + i * MAC_LENGTH, mac));
   return bytes;
 }
 
-/** Null: damaged. */
-export function decodeMacTest(bytes: Uint8Array): MacTest | null {
-  const count = bytes[HEAD - 1];
-  if (count === undefined || count > TESTED_MACS_MAX || bytes.length !== HEAD + count * MAC_LENGTH) return null;
-  const macs = Array.from({ length: count }, (_, i) => readMac(bytes, HEAD + i * MAC_LENGTH));
+/** Decodes a MAC test message. Returns null if it is malformed. */
+export function decodeMacTest(bytes: Uint8Array): MacTestMessage | null {
+  const count = bytes[HEADER_LENGTH - 1];
+  if (count === undefined || count > MAX_MACS_PER_TEST_MESSAGE || bytes.length !== HEADER_LENGTH + count * MAC_LENGTH)
+    return null;
+  const macs = Array.from({ length: count }, (_, i) => readMac(bytes, HEADER_LENGTH + i * MAC_LENGTH));
   return { token: numberAt(bytes, 0, 4), macs };
 }

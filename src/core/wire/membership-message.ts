@@ -1,6 +1,6 @@
 /**
- * What the membership stages of two nodes say to each other, each as one part of a heartbeat. All numbers
- * are big-endian.
+ * Encodes the messages between the membership stages of two nodes, each as one part of a heartbeat. Lengths are in
+ * bytes, and all numbers are big-endian.
  *
  *   version    term + 1 (6) · revision (6)
  *   storageId  16
@@ -11,115 +11,125 @@
  *   grant      term 6 · echo: incarnation 8, sequence 6 · duration 6 · need 12 · committed 12 · enclosure
  *   ask        1 for a pre-vote · term 6 · version 12 · storageId · round 6
  *   reply      1 for a pre-vote · 1 for yes · term 6 · storageId · round 6 · age 6
- *   piece      1 if it founds · term 6 · version 12 · index 2 · count 2 · bytes
- *   enclosure  0: none · 1: the document follows · 2: it goes in pieces
+ *   piece      1 if it founds the cluster · term 6 · version 12 · index 2 · count 2 · bytes
+ *   enclosure  0: none · 1: the cluster state follows · 2: it is sent in chunks
  *
- * A document is JSON, all characters above 0x7e escaped, so that a byte is a character.
+ * The cluster state is JSON with all characters above 0x7e escaped, so that each byte is one character.
  */
 import { hexAt, numberAt, putHex, putNumber } from './octet.js';
-import { PART, PART_MAX, type Part } from './part.js';
+import { PART_KIND, PART_MAX_BYTES, type HeartbeatPart } from './part.js';
 
-/** Ordered by term, then revision. */
-export interface WireVersion {
-  /** −1: of the blank document. */
+/** The version of a cluster state as it is sent. Versions are ordered by term, then by revision. */
+export interface WireStateVersion {
+  /** The election term. It is −1 for the initial, blank cluster state. */
   term: number;
   revision: number;
 }
 
-/** A message that is answered: whose, which. */
-export interface Echo {
-  /** 16 hex digits. */
+/** Identifies the message that is being answered, by its sender's daemon run and its sequence number. */
+export interface AnsweredMessageId {
+  /** The ID of the sender's daemon run, as 16 hex digits. */
   incarnation: string;
   sequence: number;
 }
 
-/** Text of the document enclosed; `pieces`: it goes in parts of its own. */
-export type Enclosure = { how: 'none' } | { how: 'whole'; text: string } | { how: 'pieces' };
+/**
+ * The cluster state that accompanies a message: absent (`none`), included (`whole`), or sent separately in chunks
+ * (`pieces`).
+ */
+export type ClusterStateAttachment = { how: 'none' } | { how: 'whole'; text: string } | { how: 'pieces' };
 
 export interface AppendMessage {
   kind: 'append';
   term: number;
   sequence: number;
-  committed: WireVersion;
-  document: Enclosure;
+  committed: WireStateVersion;
+  document: ClusterStateAttachment;
 }
 
-export interface AnswerMessage {
+export interface AppendReplyMessage {
   kind: 'answer';
   term: number;
-  /** Of the append. */
-  echo: Echo;
-  /** The lease request. */
+  /** Identifies the append message that this message answers. */
+  echo: AnsweredMessageId;
+  /** This reply also requests a lease, and this is the sequence number of that request. */
   sequence: number;
   storageId: string;
-  /** Of the document on the disk. */
-  version: WireVersion;
-  /** Packages of which a floating address is, or may be, in the kernel. */
+  /** The version of the cluster state that the sender has on disk. */
+  version: WireStateVersion;
+  /** The packages that have, or may have, a floating address in the sender's kernel. */
   held: string[];
 }
 
-export interface GrantMessage {
+export interface LeaseGrantMessage {
   kind: 'grant';
   term: number;
-  /** Of the answer. */
-  echo: Echo;
+  /** Identifies the append reply that requested this lease. */
+  echo: AnsweredMessageId;
   durationMs: number;
-  /** It is of use only under this document or a newer one. */
-  need: WireVersion;
-  committed: WireVersion;
-  document: Enclosure;
+  /** The oldest version of the cluster state under which the lease may be used. */
+  need: WireStateVersion;
+  committed: WireStateVersion;
+  document: ClusterStateAttachment;
 }
 
-export interface AskMessage {
+export interface VoteRequestMessage {
   kind: 'ask';
   pre: boolean;
   term: number;
-  /** Of the candidate's document. */
-  version: WireVersion;
+  /** The version of the candidate's cluster state. */
+  version: WireStateVersion;
   storageId: string;
-  /** The reply names it. */
+  /** The number of the voting round, which the reply repeats. */
   round: number;
 }
 
-export interface ReplyMessage {
+export interface VoteReplyMessage {
   kind: 'reply';
   pre: boolean;
   yes: boolean;
-  /** The voter's. */
+  /** The voter's current term. */
   term: number;
   storageId: string;
-  /** 0: of no ask. */
+  /** The voting round that this message answers, or 0 if it answers no vote request. */
   round: number;
-  /** How long ago it last answered a coordinator. */
+  /** How long ago the voter last answered a coordinator. */
   ageMs: number;
 }
 
-export interface PieceMessage {
+export interface StateChunkMessage {
   kind: 'piece';
-  /** It comes from no coordinator: the cluster is formed, or run by force. */
+  /**
+   * Whether the cluster state comes from a node that is forming or force-starting the cluster, rather than from a
+   * coordinator.
+   */
   founds: boolean;
   term: number;
-  version: WireVersion;
+  version: WireStateVersion;
   index: number;
   count: number;
   text: string;
 }
 
-export type Message = AppendMessage | AnswerMessage | GrantMessage | AskMessage | ReplyMessage | PieceMessage;
+export type MembershipMessage =
+  AppendMessage | AppendReplyMessage | LeaseGrantMessage | VoteRequestMessage | VoteReplyMessage | StateChunkMessage;
 
-/** What a document may take of an append or grant; one that is longer goes in pieces. */
-export const ENCLOSED_MAX = PART_MAX - 80;
-const PIECE_HEAD = 23;
-const PIECE_MAX = PART_MAX - PIECE_HEAD;
-/** A document of more than this is not put together: 900 pieces. */
-const PIECES_MAX = 900;
+/** The maximum size of a cluster state inside an append or grant message. A larger one is sent in chunks. */
+export const INLINE_CLUSTER_STATE_MAX_BYTES = PART_MAX_BYTES - 80;
+const CHUNK_HEADER_BYTES = 23;
+const CHUNK_MAX_BYTES = PART_MAX_BYTES - CHUNK_HEADER_BYTES;
+/** The maximum number of chunks from which a cluster state is reassembled. */
+const MAX_CHUNKS = 900;
 const TIME_MAX = 2 ** 48 - 1;
 
-/** One part is written at a time, and copied out; a buffer for each is work for the garbage collector. */
-const draft = new Uint8Array(PART_MAX);
+/**
+ * A shared buffer in which one part at a time is encoded and then copied out. A new buffer per part would burden the
+ * garbage collector.
+ */
+const scratchBuffer = new Uint8Array(PART_MAX_BYTES);
 
 class Writer {
-  readonly bytes = draft;
+  readonly bytes = scratchBuffer;
   at = 0;
 
   number(value: number, length: number): this {
@@ -127,7 +137,7 @@ class Writer {
     return this;
   }
 
-  version({ term, revision }: WireVersion): this {
+  version({ term, revision }: WireStateVersion): this {
     return this.number(term + 1, 6).number(revision, 6);
   }
 
@@ -136,11 +146,14 @@ class Writer {
     return this;
   }
 
-  echo({ incarnation, sequence }: Echo): this {
+  echo({ incarnation, sequence }: AnsweredMessageId): this {
     return this.hex(incarnation, 8).number(sequence, 6);
   }
 
-  /** Rounded down: a shorter lease and a smaller age are the safe ones. */
+  /**
+   * Writes a duration in microseconds. It is rounded down, because understating a lease's length or a message's age is
+   * the safe error.
+   */
   time(ms: number): this {
     return this.number(Math.min(TIME_MAX, Math.max(0, Math.floor(ms * 1000))), 6);
   }
@@ -150,12 +163,12 @@ class Writer {
     return this;
   }
 
-  enclosure(document: Enclosure): this {
+  enclosure(document: ClusterStateAttachment): this {
     if (document.how !== 'whole') return this.number(document.how === 'none' ? 0 : 2, 1);
     return this.number(1, 1).text(document.text);
   }
 
-  /** Of each name a bit, whether it is chosen: the first in the highest bit of the first byte. */
+  /** Writes one bit per name, set if the name is in `chosen`. The first name is the highest bit of the first byte. */
   flags(names: readonly string[], chosen: readonly string[]): this {
     for (let first = 0; first < names.length; first += 8) {
       let bits = 0;
@@ -166,12 +179,12 @@ class Writer {
     return this;
   }
 
-  part(kind: number): Part {
+  part(kind: number): HeartbeatPart {
     return { kind, bytes: this.bytes.slice(0, this.at) };
   }
 }
 
-/** Reads to the end; what is beyond it makes it `broken`. */
+/** Reads the fields of a message in order. Reading past the end sets `broken`. */
 class Reader {
   at = 0;
   broken = false;
@@ -193,7 +206,7 @@ class Reader {
     return numberAt(this.bytes, this.step(length), length);
   }
 
-  version(): WireVersion {
+  version(): WireStateVersion {
     return { term: this.number(6) - 1, revision: this.number(6) };
   }
 
@@ -201,7 +214,7 @@ class Reader {
     return hexAt(this.bytes, this.step(length), length);
   }
 
-  echo(): Echo {
+  echo(): AnsweredMessageId {
     return { incarnation: this.hex(8), sequence: this.number(6) };
   }
 
@@ -215,7 +228,7 @@ class Reader {
     return value === 1;
   }
 
-  /** What `flags` chose. */
+  /** Reads a bit set written by `flags`, and returns the chosen names. */
   flagged(names: readonly string[]): string[] {
     const chosen: string[] = [];
     let bits = 0;
@@ -236,7 +249,7 @@ class Reader {
     return text;
   }
 
-  enclosure(): Enclosure {
+  enclosure(): ClusterStateAttachment {
     const how = this.number(1);
     if (how === 1) return { how: 'whole', text: this.text() };
     if (how !== 0 && how !== 2) this.broken = true;
@@ -244,79 +257,82 @@ class Reader {
   }
 }
 
-/** `packages`: all of the cluster file, in its order; a node that has another one is not heard. */
-export function encodeMessage(message: Message, packages: readonly string[]): Part {
+/**
+ * Encodes a membership message as a heartbeat part. `packages` lists all packages in configuration order. Both sides
+ * have the same list, because messages from a node with a different configuration are ignored.
+ */
+export function encodeMembershipMessage(message: MembershipMessage, packages: readonly string[]): HeartbeatPart {
   const writer = new Writer();
   switch (message.kind) {
     case 'append':
       writer.number(message.term, 6).number(message.sequence, 6).version(message.committed);
-      return writer.enclosure(message.document).part(PART.append);
+      return writer.enclosure(message.document).part(PART_KIND.append);
     case 'answer':
       writer.number(message.term, 6).echo(message.echo).number(message.sequence, 6).hex(message.storageId, 16);
       writer.version(message.version).number(packages.length, 2);
-      return writer.flags(packages, message.held).part(PART.answer);
+      return writer.flags(packages, message.held).part(PART_KIND.answer);
     case 'grant':
       writer.number(message.term, 6).echo(message.echo).time(message.durationMs);
       writer.version(message.need).version(message.committed);
-      return writer.enclosure(message.document).part(PART.grant);
+      return writer.enclosure(message.document).part(PART_KIND.grant);
     case 'ask':
       writer
         .number(message.pre ? 1 : 0, 1)
         .number(message.term, 6)
         .version(message.version);
-      return writer.hex(message.storageId, 16).number(message.round, 6).part(PART.ask);
+      return writer.hex(message.storageId, 16).number(message.round, 6).part(PART_KIND.ask);
     case 'reply':
       writer
         .number(message.pre ? 1 : 0, 1)
         .number(message.yes ? 1 : 0, 1)
         .number(message.term, 6);
-      return writer.hex(message.storageId, 16).number(message.round, 6).time(message.ageMs).part(PART.reply);
+      return writer.hex(message.storageId, 16).number(message.round, 6).time(message.ageMs).part(PART_KIND.reply);
     case 'piece':
       writer
         .number(message.founds ? 1 : 0, 1)
         .number(message.term, 6)
         .version(message.version);
-      return writer.number(message.index, 2).number(message.count, 2).text(message.text).part(PART.piece);
+      return writer.number(message.index, 2).number(message.count, 2).text(message.text).part(PART_KIND.piece);
   }
 }
 
-/** Null: damaged, or no part of the membership stage. */
-export function decodeMessage(part: Part, packages: readonly string[]): Message | null {
+/** Decodes a membership message. Returns null if the part is malformed or does not belong to the membership stage. */
+export function decodeMembershipMessage(part: HeartbeatPart, packages: readonly string[]): MembershipMessage | null {
   const reader = new Reader(part.bytes);
   const message = readMessage(part.kind, reader, packages);
   return message === null || reader.broken || reader.left !== 0 ? null : message;
 }
 
-function readMessage(kind: number, reader: Reader, packages: readonly string[]): Message | null {
+function readMessage(kind: number, reader: Reader, packages: readonly string[]): MembershipMessage | null {
   switch (kind) {
-    case PART.append: {
+    case PART_KIND.append: {
       const [term, sequence, committed] = [reader.number(6), reader.number(6), reader.version()];
       return { kind: 'append', term, sequence, committed, document: reader.enclosure() };
     }
-    case PART.answer: {
+    case PART_KIND.answer: {
       const [term, echo, sequence] = [reader.number(6), reader.echo(), reader.number(6)];
       const [storageId, version] = [reader.hex(16), reader.version()];
       if (reader.number(2) !== packages.length) return null;
       return { kind: 'answer', term, echo, sequence, storageId, version, held: reader.flagged(packages) };
     }
-    case PART.grant: {
+    case PART_KIND.grant: {
       const [term, echo, durationMs] = [reader.number(6), reader.echo(), reader.time()];
       const [need, committed] = [reader.version(), reader.version()];
       return { kind: 'grant', term, echo, durationMs, need, committed, document: reader.enclosure() };
     }
-    case PART.ask: {
+    case PART_KIND.ask: {
       const [pre, term, version] = [reader.flag(), reader.number(6), reader.version()];
       return { kind: 'ask', pre, term, version, storageId: reader.hex(16), round: reader.number(6) };
     }
-    case PART.reply: {
+    case PART_KIND.reply: {
       const [pre, yes, term] = [reader.flag(), reader.flag(), reader.number(6)];
       const [storageId, round] = [reader.hex(16), reader.number(6)];
       return { kind: 'reply', pre, yes, term, storageId, round, ageMs: reader.time() };
     }
-    case PART.piece: {
+    case PART_KIND.piece: {
       const [founds, term, version] = [reader.flag(), reader.number(6), reader.version()];
       const [index, count] = [reader.number(2), reader.number(2)];
-      if (count === 0 || count > PIECES_MAX || index >= count) return null;
+      if (count === 0 || count > MAX_CHUNKS || index >= count) return null;
       return { kind: 'piece', founds, term, version, index, count, text: reader.text() };
     }
     default:
@@ -324,20 +340,23 @@ function readMessage(kind: number, reader: Reader, packages: readonly string[]):
   }
 }
 
-/** JSON of printable ASCII. */
-export function documentText(document: unknown): string {
+/** Serializes the cluster state as JSON that contains only printable ASCII. */
+export function serializeClusterState(document: unknown): string {
   const escape = (character: string): string => `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`;
   return JSON.stringify(document).replace(/[\u007f-\uffff]/g, escape);
 }
 
-/** The document's text, cut so that each piece fits in a part. */
-export function piecesOf(text: string, head: Pick<PieceMessage, 'founds' | 'term' | 'version'>): PieceMessage[] {
-  const count = Math.max(1, Math.ceil(text.length / PIECE_MAX));
+/** Splits the serialized cluster state into chunks that each fit in one heartbeat part. */
+export function splitIntoStateChunks(
+  text: string,
+  head: Pick<StateChunkMessage, 'founds' | 'term' | 'version'>,
+): StateChunkMessage[] {
+  const count = Math.max(1, Math.ceil(text.length / CHUNK_MAX_BYTES));
   return Array.from({ length: count }, (_, index) => ({
     kind: 'piece',
     ...head,
     index,
     count,
-    text: text.slice(index * PIECE_MAX, (index + 1) * PIECE_MAX),
+    text: text.slice(index * CHUNK_MAX_BYTES, (index + 1) * CHUNK_MAX_BYTES),
   }));
 }

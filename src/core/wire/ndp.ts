@@ -1,10 +1,18 @@
 /**
- * Neighbour Discovery over Ethernet (RFC 4861): solicitation and advertisement in their IPv6 header, and nothing else.
- * Decoding does all the checks of sections 7.1.1 and 7.1.2, so what comes out was sent on this link.
+ * Encodes and decodes IPv6 Neighbor Discovery over Ethernet (RFC 4861). Only neighbor solicitations and advertisements
+ * are supported, with their IPv6 header. Decoding performs all checks of sections 7.1.1 and 7.1.2, so a decoded message
+ * is known to come from this link.
  */
 import { checksumV6 } from './checksum.js';
 import { encodeEthernet, ETHERTYPE_IPV6 } from './ethernet.js';
-import { ALL_NODES, formatIp, groupMac, ipBytes, solicitedNode, UNSPECIFIED_V6 } from './ip.js';
+import {
+  ALL_NODES_MULTICAST,
+  formatIp,
+  multicastMacAddress,
+  ipBytes,
+  solicitedNodeAddress,
+  UNSPECIFIED_V6,
+} from './ip.js';
 import { MAC_LENGTH, readMac, writeMac } from './mac.js';
 
 const IPV6_HEADER_LENGTH = 40;
@@ -12,11 +20,14 @@ const ICMPV6 = 58;
 const HOP_LIMIT = 255;
 const SOLICITATION = 135;
 const ADVERTISEMENT = 136;
-/** Type, code, checksum, flags or reserved, target. */
+/** The length of the fixed fields: type, code, checksum, flags or reserved bits, and target. */
 const MESSAGE_LENGTH = 24;
 const OPTION_SOURCE_LINK_LAYER = 1;
 const OPTION_TARGET_LINK_LAYER = 2;
-/** RFC 3971 section 5.3.2, RFC 7527: a random number by which a node knows its own looped-back probe. */
+/**
+ * The option that carries a random number by which a node recognizes its own looped-back probe (RFC 3971 section 5.3.2,
+ * RFC 7527).
+ */
 const OPTION_NONCE = 14;
 const ROUTER = 0x80;
 const SOLICITED = 0x40;
@@ -24,20 +35,20 @@ const OVERRIDE = 0x20;
 const SOLICITED_NODE = /^ff02::1:ff[0-9a-f]{2}:[0-9a-f]{1,4}$/;
 
 interface Message {
-  /** IPv6 source and destination. */
+  /** The IPv6 source and destination addresses. */
   source: string;
   destination: string;
   target: string;
 }
 
-export interface NeighbourSolicitation extends Message {
+export interface NeighborSolicitation extends Message {
   type: 'neighbour-solicitation';
   sourceLinkLayer?: string;
-  /** Hex. */
+  /** The value of the nonce option, in hex. */
   nonce?: string;
 }
 
-export interface NeighbourAdvertisement extends Message {
+export interface NeighborAdvertisement extends Message {
   type: 'neighbour-advertisement';
   router: boolean;
   solicited: boolean;
@@ -45,14 +56,17 @@ export interface NeighbourAdvertisement extends Message {
   targetLinkLayer?: string;
 }
 
-export type Ndp = NeighbourSolicitation | NeighbourAdvertisement;
+export type NdpMessage = NeighborSolicitation | NeighborAdvertisement;
 
-export type NdpDrop =
+export type NdpDropReason =
   | 'ndp-short'
   | 'ndp-version'
-  /** Another protocol, or an extension header stands before it (RFC 6980: fragments are never taken). */
+  /**
+   * The packet has another protocol, or an extension header precedes ICMPv6. Fragments are therefore never accepted
+   * (RFC 6980).
+   */
   | 'ndp-not-icmpv6'
-  /** A router brought it from elsewhere. */
+  /** The hop limit is not 255, so a router forwarded the packet from another link. */
   | 'ndp-hop-limit'
   | 'ndp-source-group'
   | 'ndp-checksum'
@@ -64,9 +78,9 @@ export type NdpDrop =
   | 'ndp-probe-link-layer'
   | 'ndp-solicited-group';
 
-/** Payload of an Ethernet frame of type IPv6; bytes after the IPv6 payload length are padding. */
-export function decodeNdp(payload: Uint8Array): Ndp | NdpDrop {
-  const packet = openIpv6(payload);
+/** Decodes the payload of an IPv6 Ethernet frame as NDP. Any bytes beyond the IPv6 payload length are padding. */
+export function decodeNdp(payload: Uint8Array): NdpMessage | NdpDropReason {
+  const packet = parseIpv6Header(payload);
   if (typeof packet === 'string') return packet;
   const { source, destination, message } = packet;
   const type = message[0];
@@ -85,9 +99,9 @@ export function decodeNdp(payload: Uint8Array): Ndp | NdpDrop {
   return type === SOLICITATION ? solicitation(ends, options) : advertisement(ends, options, message[4] ?? 0);
 }
 
-function solicitation(ends: Message, options: Options): NeighbourSolicitation | NdpDrop {
+function solicitation(ends: Message, options: Options): NeighborSolicitation | NdpDropReason {
   if (ends.source === UNSPECIFIED_V6) {
-    // Section 7.1.1: from :: only to the solicited-node group, and without a link-layer address.
+    // Section 7.1.1: a solicitation from :: must go to the solicited-node group and must not have a link-layer address.
     if (!SOLICITED_NODE.test(ends.destination)) return 'ndp-probe-destination';
     if (options.sourceLinkLayer !== undefined) return 'ndp-probe-link-layer';
   }
@@ -100,9 +114,9 @@ function solicitation(ends: Message, options: Options): NeighbourSolicitation | 
   };
 }
 
-function advertisement(ends: Message, options: Options, flags: number): NeighbourAdvertisement | NdpDrop {
+function advertisement(ends: Message, options: Options, flags: number): NeighborAdvertisement | NdpDropReason {
   const solicited = (flags & SOLICITED) !== 0;
-  // Section 7.1.2: an answer goes to the one who asked.
+  // Section 7.1.2: a solicited advertisement must not be sent to a multicast address.
   if (solicited && ends.destination.startsWith('ff')) return 'ndp-solicited-group';
   const { targetLinkLayer } = options;
   return {
@@ -121,8 +135,8 @@ interface Ipv6Packet {
   message: Uint8Array;
 }
 
-/** RFC 8200 section 3. */
-function openIpv6(payload: Uint8Array): Ipv6Packet | NdpDrop {
+/** Parses and validates the IPv6 header (RFC 8200 section 3). */
+function parseIpv6Header(payload: Uint8Array): Ipv6Packet | NdpDropReason {
   if (payload.length < IPV6_HEADER_LENGTH) return 'ndp-short';
   if ((payload[0] ?? 0) >> 4 !== 6) return 'ndp-version';
   if (payload[6] !== ICMPV6) return 'ndp-not-icmpv6';
@@ -144,11 +158,14 @@ interface Options {
   nonce?: string;
 }
 
-/** Section 4.6; unknown options are passed over, null for one of length zero or beyond the end. */
+/**
+ * Parses the NDP options (section 4.6) and skips unknown ones. Returns null if an option has length zero or runs past
+ * the end.
+ */
 function readOptions(message: Uint8Array): Options | null {
   const options: Options = {};
   for (let at = MESSAGE_LENGTH; at < message.length;) {
-    // In units of eight bytes, type and length included.
+    // The option length is in units of eight bytes and includes the type and length fields.
     const end = at + 8 * (message[at + 1] ?? 0);
     if (end === at || end > message.length) return null;
     const type = message[at];
@@ -164,8 +181,8 @@ function formatHex(bytes: Uint8Array): string {
   return Array.from(bytes, (octet) => octet.toString(16).padStart(2, '0')).join('');
 }
 
-/** IPv6 packet: header and message. Nonces must be 6 bytes plus a multiple of 8. */
-export function encodeNdp(ndp: Ndp): Uint8Array {
+/** Encodes an NDP message with its IPv6 header. The length of a nonce must be 6 bytes plus a multiple of 8. */
+export function encodeNdp(ndp: NdpMessage): Uint8Array {
   const bytes = new Uint8Array(ndpLength(ndp));
   const source = ipBytes(ndp.source);
   const destination = ipBytes(ndp.destination);
@@ -191,7 +208,7 @@ export function encodeNdp(ndp: Ndp): Uint8Array {
   return bytes;
 }
 
-export function ndpLength(ndp: Ndp): number {
+export function ndpLength(ndp: NdpMessage): number {
   const linkLayer = ndp.type === 'neighbour-solicitation' ? ndp.sourceLinkLayer : ndp.targetLinkLayer;
   const nonce = ndp.type === 'neighbour-solicitation' ? ndp.nonce : undefined;
   const options = (linkLayer === undefined ? 0 : 8) + (nonce === undefined ? 0 : 2 + nonce.length / 2);
@@ -210,7 +227,7 @@ function writeNonce(message: Uint8Array, at: number, nonce: string): void {
   for (let i = 2; i < length; i++) message[at + i] = parseInt(nonce.slice(2 * i - 4, 2 * i - 2), 16);
 }
 
-function frameOf(sourceMac: string, destinationMac: string, ndp: Ndp): Uint8Array {
+function buildNdpFrame(sourceMac: string, destinationMac: string, ndp: NdpMessage): Uint8Array {
   return encodeEthernet({
     destination: destinationMac,
     source: sourceMac,
@@ -219,10 +236,13 @@ function frameOf(sourceMac: string, destinationMac: string, ndp: Ndp): Uint8Arra
   });
 }
 
-/** Whole frame, to the solicited-node group: who has `target`? `source` is an address of the NIC. */
-export function neighbourSolicitation(sourceMac: string, source: string, target: string): Uint8Array {
-  const destination = solicitedNode(target);
-  return frameOf(sourceMac, groupMac(destination), {
+/**
+ * Builds an Ethernet frame with a solicitation for `target`, sent to its solicited-node group. `source` is an address
+ * of the sending NIC.
+ */
+export function neighborSolicitationFrame(sourceMac: string, source: string, target: string): Uint8Array {
+  const destination = solicitedNodeAddress(target);
+  return buildNdpFrame(sourceMac, multicastMacAddress(destination), {
     type: 'neighbour-solicitation',
     source,
     destination,
@@ -231,10 +251,13 @@ export function neighbourSolicitation(sourceMac: string, source: string, target:
   });
 }
 
-/** Whole frame from ::, as duplicate address detection asks (RFC 4862 section 5.4.2): the owner answers to all nodes. */
-export function neighbourProbe(sourceMac: string, target: string): Uint8Array {
-  const destination = solicitedNode(target);
-  return frameOf(sourceMac, groupMac(destination), {
+/**
+ * Builds an Ethernet frame with a solicitation from ::, as in duplicate address detection (RFC 4862 section 5.4.2). The
+ * owner of the address replies to all nodes.
+ */
+export function neighborProbeFrame(sourceMac: string, target: string): Uint8Array {
+  const destination = solicitedNodeAddress(target);
+  return buildNdpFrame(sourceMac, multicastMacAddress(destination), {
     type: 'neighbour-solicitation',
     source: UNSPECIFIED_V6,
     destination,
@@ -242,32 +265,39 @@ export function neighbourProbe(sourceMac: string, target: string): Uint8Array {
   });
 }
 
-/** Whole frame that answers a solicitation; one from :: is answered to all nodes, unsolicited (RFC 4861 section 7.2.4). */
-export function neighbourAnswer(
+/**
+ * Builds an Ethernet frame that answers a solicitation. A solicitation from :: is answered to all nodes, without the
+ * solicited flag (RFC 4861 section 7.2.4).
+ */
+export function neighborAdvertisementReply(
   sourceMac: string,
-  asked: NeighbourSolicitation,
+  asked: NeighborSolicitation,
   askerMac: string,
   router: boolean,
 ): Uint8Array {
   const probe = asked.source === UNSPECIFIED_V6;
-  return frameOf(sourceMac, probe ? groupMac(ALL_NODES) : (asked.sourceLinkLayer ?? askerMac), {
-    type: 'neighbour-advertisement',
-    source: asked.target,
-    destination: probe ? ALL_NODES : asked.source,
-    target: asked.target,
-    router,
-    solicited: !probe,
-    override: true,
-    targetLinkLayer: sourceMac,
-  });
+  return buildNdpFrame(
+    sourceMac,
+    probe ? multicastMacAddress(ALL_NODES_MULTICAST) : (asked.sourceLinkLayer ?? askerMac),
+    {
+      type: 'neighbour-advertisement',
+      source: asked.target,
+      destination: probe ? ALL_NODES_MULTICAST : asked.source,
+      target: asked.target,
+      router,
+      solicited: !probe,
+      override: true,
+      targetLinkLayer: sourceMac,
+    },
+  );
 }
 
-/** Whole frame, to all nodes: the announcement that `address` is at `sourceMac` now (RFC 4861 section 7.2.6). */
+/** Builds an Ethernet frame that announces to all nodes that `address` is now at `sourceMac` (RFC 4861 section 7.2.6). */
 export function unsolicitedAdvertisement(sourceMac: string, address: string, router: boolean): Uint8Array {
-  return frameOf(sourceMac, groupMac(ALL_NODES), {
+  return buildNdpFrame(sourceMac, multicastMacAddress(ALL_NODES_MULTICAST), {
     type: 'neighbour-advertisement',
     source: address,
-    destination: ALL_NODES,
+    destination: ALL_NODES_MULTICAST,
     target: address,
     router,
     solicited: false,

@@ -1,21 +1,22 @@
 /**
- * What a heartbeat says of the sender's NICs: a part of the health stage's own. One byte each, in the order of the
- * cluster file, which both ends have, or the beat counts for nothing.
+ * Encodes the health of the sender's NICs as a heartbeat part that belongs to the health stage. Each NIC takes one
+ * byte, in configuration order. Both sides have the same order, because a heartbeat from a node with a different
+ * configuration is ignored.
  *
- *   0  index of the first NIC that it tells of                         2
+ *   0  index of the first NIC in this report                           2
  *   2  per NIC: health in bits 0 and 1, reason in bits 2 to 6
  */
 import type { HealthReason, NicHealth } from '../status.js';
 import { numberAt, putNumber } from './octet.js';
-import type { Part } from './part.js';
+import type { HeartbeatPart } from './part.js';
 
-/** Kind of the part. */
-export const NIC_REPORT = 1;
-/** More have their turn in the next beats. */
-export const NICS_A_REPORT = 100;
+/** The heartbeat part kind of a NIC report. */
+export const NIC_REPORT_PART_KIND = 1;
+/** The maximum number of NICs in one report. Further NICs are reported in the following heartbeats. */
+export const MAX_NICS_PER_REPORT = 100;
 
 const HEALTHS: readonly NicHealth[] = ['up', 'suspect', 'down'];
-/** The places are on the wire: new ones come last. */
+/** The indexes in this list are part of the wire format, so new reasons must be appended. */
 const REASONS: readonly HealthReason[] = [
   'missing',
   'admin',
@@ -35,30 +36,30 @@ const REASONS: readonly HealthReason[] = [
 
 export interface NicReport {
   first: number;
-  /** As `packNic` made them. */
+  /** The health of each NIC, as packed by `packNicHealth`. */
   nics: number[];
 }
 
-export function packNic(health: NicHealth, reason: HealthReason | undefined): number {
+export function packNicHealth(health: NicHealth, reason: HealthReason | undefined): number {
   return HEALTHS.indexOf(health) | ((reason === undefined ? 0 : REASONS.indexOf(reason) + 1) << 2);
 }
 
-export function healthIn(packed: number): NicHealth {
+export function unpackNicHealth(packed: number): NicHealth {
   return HEALTHS[packed & 3] ?? 'down';
 }
 
-export function reasonIn(packed: number): HealthReason | undefined {
+export function unpackNicHealthReason(packed: number): HealthReason | undefined {
   return REASONS[((packed >> 2) & 31) - 1];
 }
 
-export function encodeNicReport({ first, nics }: NicReport): Part {
+export function encodeNicReport({ first, nics }: NicReport): HeartbeatPart {
   const bytes = new Uint8Array(2 + nics.length);
   putNumber(bytes, 0, first, 2);
   bytes.set(nics, 2);
-  return { kind: NIC_REPORT, bytes };
+  return { kind: NIC_REPORT_PART_KIND, bytes };
 }
 
-/** Null: damaged. */
+/** Decodes a NIC report. Returns null if it is malformed. */
 export function decodeNicReport(bytes: Uint8Array): NicReport | null {
   if (bytes.length < 2) return null;
   const nics: number[] = [];

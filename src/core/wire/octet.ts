@@ -1,26 +1,30 @@
-/** Numbers, hex digits and short texts in bytes, big-endian. Writers return the place after what they wrote. */
+/**
+ * Reads and writes big-endian numbers, hex digits and short strings in byte arrays. Each writer returns the offset
+ * after the last byte that it wrote.
+ */
 
-/** Long enough that little of it is left over by the datagram that does not fit any more. */
+/** The size of one allocation slab. It is large enough that little space is wasted when a datagram no longer fits. */
 const SLAB_LENGTH = 0x10000;
 
 let slab = new ArrayBuffer(SLAB_LENGTH);
-let taken = 0;
+let slabUsed = 0;
 
 /**
- * Zeros, for a frame or datagram: there are so many that memory of its own would cost each more than all that is written
- * into it. Its `buffer` is shared with others, so it is not for `postMessage`, which copies the whole of that.
+ * Allocates zeroed bytes for a frame or datagram from a shared slab, because a separate allocation would cost more than
+ * filling it. The result shares its `buffer` with others, so do not pass it to `postMessage`, which would copy the
+ * whole slab.
  */
-export function cutBytes(length: number): Uint8Array {
-  if (taken + length > SLAB_LENGTH) {
+export function allocateFromSlab(length: number): Uint8Array {
+  if (slabUsed + length > SLAB_LENGTH) {
     slab = new ArrayBuffer(SLAB_LENGTH);
-    taken = 0;
+    slabUsed = 0;
   }
-  const bytes = new Uint8Array(slab, taken, length);
-  taken += length;
+  const bytes = new Uint8Array(slab, slabUsed, length);
+  slabUsed += length;
   return bytes;
 }
 
-/** Numbers up to it can be shifted. */
+/** The largest number on which bit shifts are safe. */
 const INTEGER_MAX = 0x7fffffff;
 
 export function putNumber(bytes: Uint8Array, at: number, value: number, length: number): number {
@@ -30,7 +34,7 @@ export function putNumber(bytes: Uint8Array, at: number, value: number, length: 
     bytes[i] = left % 256;
     left = Math.floor(left / 256);
   }
-  // Most numbers are small, and a shift costs less than a division.
+  // Most numbers are small enough for shifts, which are cheaper than division.
   for (; i >= at; i--) {
     bytes[i] = left;
     left >>= 8;
@@ -38,23 +42,25 @@ export function putNumber(bytes: Uint8Array, at: number, value: number, length: 
   return at + length;
 }
 
-/** The first `length` pairs of digits; zeros where there are fewer. */
+/** Writes the first `length` pairs of hex digits as bytes, and pads with zeros if there are fewer. */
 export function putHex(bytes: Uint8Array, at: number, digits: string, length: number): number {
   for (let i = 0; i < length; i++) {
     const has = 2 * i + 1 < digits.length;
-    bytes[at + i] = has ? (digitOf(digits.charCodeAt(2 * i)) << 4) | digitOf(digits.charCodeAt(2 * i + 1)) : 0;
+    bytes[at + i] = has
+      ? (hexDigitValue(digits.charCodeAt(2 * i)) << 4) | hexDigitValue(digits.charCodeAt(2 * i + 1))
+      : 0;
   }
   return at + length;
 }
 
-/** Its length in one byte, then Latin-1. */
+/** Writes a string as one length byte followed by Latin-1. */
 export function putText(bytes: Uint8Array, at: number, text: string): number {
   bytes[at++] = text.length;
   for (let i = 0; i < text.length; i++) bytes[at++] = text.charCodeAt(i);
   return at;
 }
 
-/** 0 beyond the end. */
+/** Reads a big-endian number. Bytes beyond the end of the array count as 0. */
 export function numberAt(bytes: Uint8Array, at: number, length: number): number {
   let value = 0;
   for (let i = 0; i < length; i++) value = value * 256 + (bytes[at + i] ?? 0);
@@ -69,15 +75,18 @@ export function hexAt(bytes: Uint8Array, at: number, length: number): string {
   return digits;
 }
 
-/** Is that what `hexAt` gives? */
+/** Returns whether `hexAt` would return `digits`, without building a string. */
 export function isHexAt(bytes: Uint8Array, at: number, digits: string, length: number): boolean {
   if (digits.length !== 2 * length) return false;
   for (let i = 0; i < length; i++)
-    if (bytes[at + i] !== ((digitOf(digits.charCodeAt(2 * i)) << 4) | digitOf(digits.charCodeAt(2 * i + 1))))
+    if (
+      bytes[at + i] !==
+      ((hexDigitValue(digits.charCodeAt(2 * i)) << 4) | hexDigitValue(digits.charCodeAt(2 * i + 1)))
+    )
       return false;
   return true;
 }
 
-export function digitOf(code: number): number {
+export function hexDigitValue(code: number): number {
   return code < 0x3a ? code - 0x30 : (code | 0x20) - 0x57;
 }

@@ -1,67 +1,80 @@
 /**
- * A heartbeat carries parts: each has a kind and bytes that one stage writes and reads. On the wire: kind 1 · length 2 · bytes.
+ * One typed section of a heartbeat, whose bytes are written and read by a single stage. The wire format is: kind 1 ·
+ * length 2 · bytes.
  */
 import { numberAt, putNumber } from './octet.js';
 
-export interface Part {
+export interface HeartbeatPart {
   kind: PartKind;
-  /** At most PART_MAX bytes. */
+  /** The content of the part, which is at most `PART_MAX_BYTES` long. */
   bytes: Uint8Array;
 }
 
-/** The numbers are on the wire: none is used twice, none is used again. Below 16: the health stage's own. */
-export const PART = {
-  /** Membership: standing words of every beat. */
+/**
+ * The kinds of heartbeat parts. The numbers are part of the wire format, so they must be unique and are never reused.
+ * Numbers below 16 belong to the health stage.
+ */
+export const PART_KIND = {
+  /** The membership stage's heartbeat header, which is sent with every heartbeat, followed by its Raft-style messages. */
   standing: 16,
   append: 17,
   answer: 18,
   grant: 19,
   ask: 20,
   reply: 21,
-  /** One piece of a document that does not fit into a part. */
+  /** One chunk of a cluster state that does not fit in a single part. */
   piece: 22,
-  /** Membership: what ails the speaker, beside its standing words. */
-  ailments: 23,
-  /** Membership: what the speaker knows to do, beside its standing words. */
+  /** The sender's health flags, which the membership stage sends alongside the heartbeat header. */
+  healthFlags: 23,
+  /** The sender's capabilities, which the membership stage sends alongside the heartbeat header. */
   abilities: 24,
-  /** Change: the newest revision of the cluster file that the speaker knows of; a letter about a file; a piece of its text. */
+  /**
+   * The messages that distribute a new configuration: the newest revision that the sender knows of, a transfer control
+   * message, and a chunk of configuration text.
+   */
   revision: 26,
   letter: 27,
   leaf: 28,
-  /** Package: an operator's request on its way to the coordinator, and what came of it. */
+  /** An operator's request that is forwarded to the coordinator, and its response. */
   request: 32,
   outcome: 33,
-  /** Package: what the speaker's host has of all that one package needs. */
-  equipment: 34,
-  /** Package: programs that listen for moves, the warning before a planned one, and their answer. */
+  /** A report of which of a package's prerequisites are present on the sender's host. */
+  prerequisites: 34,
+  /**
+   * The messages for programs that want a warning before a planned move: that such a program exists, the warning
+   * itself, and the program's reply.
+   */
   warning: 35,
-  /** Takeover: who has that address? and what the net said. */
+  /** The takeover stage's request to probe who answers for an address, and the result of that probe. */
   inquiry: 40,
-  sighting: 41,
-  /** Takeover: did you hear a frame under this MAC? and which were heard. */
+  probeResult: 41,
+  /** The takeover stage's query whether a peer saw frames from a test MAC, and the list of MACs that it saw. */
   macTest: 42,
   heard: 43,
 } as const;
 
 export type PartKind = number;
 
-/** Is it taken from a node that runs another cluster file, too? Nothing in it goes by the order of a file. */
-export function isMail({ kind }: Part): boolean {
-  return kind >= PART.revision && kind <= PART.leaf;
+/**
+ * Returns whether the heartbeat part is about distributing a configuration. Such parts are accepted even from a node
+ * with a different configuration, because they do not depend on the order of anything in the file.
+ */
+export function isConfigTransferPart({ kind }: HeartbeatPart): boolean {
+  return kind >= PART_KIND.revision && kind <= PART_KIND.leaf;
 }
 
-/** A beat of at most 1200 bytes holds one such beside the rest. */
-export const PART_MAX = 900;
+/** The maximum size of a part's content. One such part fits in a 1200-byte heartbeat together with the other fields. */
+export const PART_MAX_BYTES = 900;
 
 const HEADER_LENGTH = 3;
 
-/** Bytes that it takes in a beat, its header included. */
-export function lengthOf({ bytes }: Part): number {
+/** Returns the number of bytes that the part takes in a heartbeat, including its header. */
+export function encodedPartLength({ bytes }: HeartbeatPart): number {
   return HEADER_LENGTH + bytes.length;
 }
 
-/** Where the next byte goes. */
-export function putParts(plain: Uint8Array, from: number, parts: readonly Part[]): number {
+/** Writes the parts at the offset `from`, and returns the offset after them. */
+export function writeHeartbeatParts(plain: Uint8Array, from: number, parts: readonly HeartbeatPart[]): number {
   let at = from;
   for (const { kind, bytes } of parts) {
     plain[at++] = kind;
@@ -72,9 +85,9 @@ export function putParts(plain: Uint8Array, from: number, parts: readonly Part[]
   return at;
 }
 
-/** All from there to the end. Null: the last one is cut short. */
-export function readParts(plain: Uint8Array, from: number): Part[] | null {
-  const parts: Part[] = [];
+/** Reads all parts from the offset `from` to the end. Returns null if the last part is truncated. */
+export function readHeartbeatParts(plain: Uint8Array, from: number): HeartbeatPart[] | null {
+  const parts: HeartbeatPart[] = [];
   for (let at = from; at < plain.length;) {
     if (at + HEADER_LENGTH > plain.length) return null;
     const kind = plain[at]!;

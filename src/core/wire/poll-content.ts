@@ -1,45 +1,60 @@
-/** What a poll frame says; how it lies on the wire is in `poll.ts`. */
-import type { KeyWord } from './key-word.js';
+/** Defines the content of a poll frame. The wire format is in `poll.ts`. */
+import type { KeyReport } from './key-report.js';
 
-/** In the order of their numbers on the wire. */
-export const KINDS = ['poll', 'answer', 'full'] as const;
-export const TARGETS = ['not-asked', 'answers', 'silent'] as const;
+/** The kinds of poll frame, in the order of their numbers on the wire. */
+export const POLL_KINDS = ['poll', 'answer', 'full'] as const;
+export const PING_TARGET_STATES = ['not-asked', 'answers', 'silent'] as const;
 
-export type PollKind = (typeof KINDS)[number];
+export type PollKind = (typeof POLL_KINDS)[number];
 
-/** Does a configured target answer through that NIC? */
-export type TargetTestimony = (typeof TARGETS)[number];
+/** Whether a configured ping target answers through a NIC. */
+export type PingTargetState = (typeof PING_TARGET_STATES)[number];
 
-export interface Session {
+export interface PollSession {
   node: string;
-  /** 16 hex digits. */
+  /** The ID of that node's daemon run, as 16 hex digits. */
   incarnation: string;
-  /** The highest sequence in any frame of that incarnation that the sender's node heard; 0: none. */
+  /**
+   * The highest sequence number that the sender's node has received from that run of the peer's daemon, or 0 if it has
+   * received none.
+   */
   heard: number;
 }
 
-export interface HearingEntry {
+export interface ConnectivityEntry {
   node: string;
   nic: string;
-  /** Whole milliseconds since a frame of that NIC was heard; NOT_HEARD: not for longer, or never. */
+  /**
+   * The whole milliseconds since a frame from that NIC was received. It is `AGE_NO_FRAME_RECEIVED` if that was too long ago or
+   * never happened.
+   */
   agoMs: number;
 }
 
-/** What one NIC of the sender's node on this net says: whom it heard and whom it did not. Whom no entry names, it says nothing about. */
-export interface HearingRow {
+/**
+ * One row of the connectivity matrix: the NICs from which one of the sender's NICs on this network did or did not
+ * receive frames. The row implies nothing about NICs that it does not list.
+ */
+export interface ConnectivityRow {
   nic: string;
-  target: TargetTestimony;
-  /** Worst random loss that it sees from any one sender. */
+  target: PingTargetState;
+  /** The worst random loss that this NIC sees from any single sender, in parts per thousand. */
   lossPermille: number;
-  heard: HearingEntry[];
+  heard: ConnectivityEntry[];
 }
 
-export interface Poll {
-  /** `poll`: light polling. `answer`: to the local poller, unicast. `full`: full polling. */
+export interface PollFrame {
+  /**
+   * The kind of frame. `poll` is the routine frame, which a single NIC of each node sends, and `answer` is the unicast
+   * reply of that node's other NICs. `full` is sent by every NIC while a failure is suspected.
+   */
   kind: PollKind;
-  /** The sender's node is in doubt and wants full polling of everybody. */
+  /** Whether the sender's node suspects a failure and asks all nodes to poll from every NIC (full polling). */
   asks: boolean;
-  /** The sending NIC is its node's poller, so its next frame can be counted on. */
+  /**
+   * Whether the sending NIC is the one that sends its node's routine poll frames, so that receivers can expect its next
+   * frame.
+   */
   poller: boolean;
   node: string;
   nic: string;
@@ -47,8 +62,8 @@ export interface Poll {
   incarnation: string;
   sequence: number;
   round: number;
-  keys: KeyWord;
-  sessions: Session[];
-  /** The sending NIC's own row first. */
-  rows: HearingRow[];
+  keys: KeyReport;
+  sessions: PollSession[];
+  /** The rows of the connectivity matrix, starting with the sending NIC's own row. */
+  rows: ConnectivityRow[];
 }

@@ -1,20 +1,27 @@
 /**
- * Large nets: a poll frame names no more nodes than it has room for, with all that its own row says of them. The others
- * have their turn in the next frames, so that each is named as often as any.
+ * Rotates the nodes listed in poll frames on large networks. A frame lists only as many nodes as fit together with
+ * their entries in the sender's own row. The other nodes follow in the next frames, so that all are listed equally
+ * often.
  */
-import type { Poll, HearingRow, Session } from './poll-content.js';
+import type { PollFrame, ConnectivityRow, PollSession } from './poll-content.js';
 
-/** Beside its texts: of a session its length, the incarnation and a sequence, of an entry index, length and agoMs. */
+/**
+ * The encoded sizes in a poll frame, without the strings' characters. A session (one listed peer) has a length byte, a
+ * daemon run ID and a sequence number. An entry (one of its NICs) has an index, a length byte and `agoMs`.
+ */
 const SESSION_LENGTH = 15;
 const ENTRY_LENGTH = 4;
 const ROW_LENGTH = 5;
-/** Counts of sessions and rows. */
+/** The bytes that a poll frame uses for its count of listed peers and its count of connectivity rows. */
 const COUNTS_LENGTH = 2;
-/** An index is one byte, and 0 is the sender's own node. */
+/** The maximum number of peers that a poll frame lists. A node index is one byte, and 0 means the sender's own node. */
 const SESSIONS_MAX = 254;
 
-/** Mostly all fits, and by far: then nothing need be reckoned node by node. */
-function fitsWhole(own: HearingRow | undefined, sessions: readonly Session[], room: number): boolean {
+/**
+ * Returns whether all peers can be listed in one poll frame. They usually fit by a wide margin, which saves computing
+ * the size for each peer.
+ */
+function fitsWhole(own: ConnectivityRow | undefined, sessions: readonly PollSession[], room: number): boolean {
   let length = COUNTS_LENGTH;
   for (const { node } of sessions) length += SESSION_LENGTH + node.length;
   if (own !== undefined) {
@@ -24,8 +31,14 @@ function fitsWhole(own: HearingRow | undefined, sessions: readonly Session[], ro
   return length <= room && sessions.length <= SESSIONS_MAX;
 }
 
-/** Sessions of this frame; they begin where those of the frame before ended. `room`: bytes for them and the rows. */
-export function sessionsInTurn({ node: self, sessions, rows, sequence }: Poll, room: number): Session[] {
+/**
+ * Selects the peers to list in this poll frame, continuing where the previous frame ended. `room` is the number of
+ * bytes available for the peers and the connectivity rows.
+ */
+export function selectSessionsForFrame(
+  { node: self, sessions, rows, sequence }: PollFrame,
+  room: number,
+): PollSession[] {
   if (fitsWhole(rows[0], sessions, room)) return sessions.map((_, i) => sessions[(i + sequence) % sessions.length]!);
   const own = rows[0];
   const lengths: Record<string, number> = {};

@@ -1,47 +1,57 @@
 /**
- * The poll frame: what the NICs of a bridged net say to each other. All numbers are big-endian.
+ * Encodes and decodes the poll frame, which the NICs on a layer 2 network exchange to test connectivity. The columns
+ * are offset, field and length in bytes. All numbers are big-endian.
  *
- *    0  destination, source, EtherType 0x88B5                        14 bytes
- *   14  version 1 · kind 1 · flags 1 · key: first byte of its id       4
- *   18  length of everything from 14 to the end of the seal           2
+ *    0  destination, source, EtherType 0x88B5                        14
+ *   14  version 1 · kind 1 · flags 1 · first byte of the key ID       4
+ *   18  length of everything from offset 14 to the end of the HMAC    2
  *   20  cluster tag (FNV-1a of the cluster's name)                    4
  *   24  incarnation of the sender's daemon                            8
  *   32  sequence of the sending NIC, higher in every frame            6
- *   38  round of the sending NIC, one up with every group frame       4
- *   42  sender: node, NIC, net                                        3 texts
- *    .  keys, if there are more than that one: count 1, each id 4
- *    .  sessions: count 1, each node text · incarnation 8 · highest sequence heard of it 6
- *    .  rows: count 1, each NIC text · target 1 · loss 2 · count 1, each node index 1 · NIC text · agoMs 2
- *    .  seal over everything before it                               16
+ *   38  round of the sending NIC, incremented per multicast frame     4
+ *   42  sender: node, NIC, network                                    3 strings
+ *    .  keys, if the sender has several: count 1, each ID 4
+ *    .  sessions: count 1, each node string · incarnation 8 · highest sequence received from it 6
+ *    .  rows: count 1, each NIC string · target 1 · loss 2 · count 1, each node index 1 · NIC string · agoMs 2
+ *    .  HMAC over everything before it                               16
  *
- * A text is its length in one byte and that many bytes of Latin-1. Node index 0 is the sender's own node, i its i-th
- * session. The padding of a frame follows the seal and is not looked at: that of Ethernet, or of a frame that tries whether long
- * ones pass (longer than POLL_LENGTH_MAX, which older daemons drop).
+ * A string is a length byte followed by that many bytes of Latin-1. Node index 0 is the sender's own node, and index i
+ * is its i-th session. Padding follows the HMAC and carries no data. It is either Ethernet padding or belongs to a
+ * frame that tests whether large frames get through. Such a frame exceeds `POLL_LENGTH_MAX`, so older daemons drop it.
  */
-import type { KeyId, Seal } from './seal.js';
+import type { KeyId, HmacFunction } from './crypto.js';
 import { ETHERNET_HEADER_LENGTH, ETHERTYPE_POLL } from './ethernet.js';
-import { hintOf, KEY_ID_LENGTH } from './key-word.js';
-import { cutBytes, digitOf, putNumber } from './octet.js';
-import { KINDS, TARGETS, type HearingRow, type Poll, type Session } from './poll-content.js';
-import { sessionsInTurn } from './poll-turn.js';
+import { keyHintByte, KEY_ID_LENGTH } from './key-report.js';
+import { allocateFromSlab, hexDigitValue, putNumber } from './octet.js';
+import {
+  POLL_KINDS,
+  PING_TARGET_STATES,
+  type ConnectivityRow,
+  type PollFrame,
+  type PollSession,
+} from './poll-content.js';
+import { selectSessionsForFrame } from './poll-rotation.js';
 
-/** Locally administered group address (IEEE 802 section 8.4): "baton" in its bytes; bridges forward it. */
-export const POLL_GROUP = '03:62:61:74:6f:6e';
+/**
+ * The destination of poll frames: a locally administered multicast address (IEEE 802 section 8.4) whose last five bytes
+ * are "baton" in ASCII. Bridges forward it.
+ */
+export const POLL_MULTICAST_MAC = '03:62:61:74:6f:6e';
 export const POLL_VERSION = 1;
 export const POLL_LENGTH_MAX = 1400;
-export const SEAL_LENGTH = 16;
+export const POLL_HMAC_LENGTH = 16;
 
-/** `agoMs` of a NIC that was not heard for longer than the field can say, or never. */
-export const NOT_HEARD = 0xffff;
+/** The `agoMs` value for a NIC from which no frame was ever received, or none within the range of the field. */
+export const AGE_NO_FRAME_RECEIVED = 0xffff;
 
 const FIXED_LENGTH = 42;
-/** Three empty texts, three counts and the seal. */
-const LENGTH_MIN = FIXED_LENGTH + 3 + 3 + SEAL_LENGTH;
+/** The length of the shortest valid frame, which has three empty strings, three counts and the HMAC. */
+const LENGTH_MIN = FIXED_LENGTH + 3 + 3 + POLL_HMAC_LENGTH;
 const FLAG_ASKS = 1;
 const FLAG_POLLER = 2;
 const FLAG_SETTLED = 4;
 
-export type PollDrop =
+export type PollDropReason =
   | 'poll-short'
   | 'poll-type'
   | 'poll-version'
@@ -51,23 +61,29 @@ export type PollDrop =
   | 'poll-seal'
   | 'poll-malformed';
 
-/** FNV-1a, 32 bits: frames of other clusters are told apart before the seal is computed. */
-export function clusterTag(cluster: string): number {
+/**
+ * Returns the 32-bit FNV-1a hash of the cluster's name. It lets a receiver drop other clusters' frames before computing
+ * the HMAC.
+ */
+export function clusterNameHash(cluster: string): number {
   let hash = 0x811c9dc5;
   for (let i = 0; i < cluster.length; i++) hash = Math.imul(hash ^ (cluster.charCodeAt(i) & 0xff), 0x01000193);
   return hash >>> 0;
 }
 
-/** One frame is written at a time, and copied out; a buffer for each is work for the garbage collector. */
-const draft = new Uint8Array(POLL_LENGTH_MAX);
+/**
+ * A shared buffer in which one frame at a time is encoded and then copied out. A new buffer per frame would burden the
+ * garbage collector.
+ */
+const scratchBuffer = new Uint8Array(POLL_LENGTH_MAX);
 
-/** Appends to a buffer of POLL_LENGTH_MAX bytes; `room` counts down to the place that the seal needs. */
+/** Appends fields to a buffer of `POLL_LENGTH_MAX` bytes. `room` is the space that remains after reserving the HMAC. */
 class Writer {
-  readonly bytes = draft;
+  readonly bytes = scratchBuffer;
   at = 0;
 
   get room(): number {
-    return POLL_LENGTH_MAX - SEAL_LENGTH - this.at;
+    return POLL_LENGTH_MAX - POLL_HMAC_LENGTH - this.at;
   }
 
   number(value: number, length: number): void {
@@ -80,11 +96,11 @@ class Writer {
     for (let i = 0; i < length; i++) this.bytes[this.at++] = value.charCodeAt(i);
   }
 
-  /** Digits in pairs, each pair `step` characters after the one before. */
+  /** Writes pairs of hex digits as bytes. Each pair starts `step` characters after the previous one. */
   hex(digits: string, length: number, step: number): void {
     for (let i = 0; i < length; i++) {
       const at = i * step;
-      this.bytes[this.at++] = (digitOf(digits.charCodeAt(at)) << 4) | digitOf(digits.charCodeAt(at + 1));
+      this.bytes[this.at++] = (hexDigitValue(digits.charCodeAt(at)) << 4) | hexDigitValue(digits.charCodeAt(at + 1));
     }
   }
 
@@ -94,16 +110,16 @@ class Writer {
 }
 
 /**
- * Whole frame. What does not fit is left out: last entries of the last row first, so that the sending NIC's own row
- * loses last. Where sessions and own row are too much by themselves, nodes take turns with their sessions and entries.
- * `poll.keys` is the word of `key`.
+ * Encodes a complete poll frame, including its Ethernet header. Connectivity entries that do not fit are dropped from
+ * the end of the last row, so the sending NIC's own row is truncated last. If the list of peers and that row alone are
+ * too large, successive frames list different peers. `poll.keys` must be the key report for `key`.
  */
 export function encodePoll(
-  poll: Poll,
+  poll: PollFrame,
   cluster: string,
   destination: string,
   source: string,
-  seal: Seal,
+  seal: HmacFunction,
   key: KeyId,
 ): Uint8Array {
   const writer = new Writer();
@@ -111,13 +127,13 @@ export function encodePoll(
   writer.hex(source, 6, 3);
   writer.number(ETHERTYPE_POLL, 2);
   writer.number(POLL_VERSION, 1);
-  writer.number(KINDS.indexOf(poll.kind), 1);
+  writer.number(POLL_KINDS.indexOf(poll.kind), 1);
   const { keys } = poll;
   const flags = (poll.asks ? FLAG_ASKS : 0) | (poll.poller ? FLAG_POLLER : 0) | (keys.settled ? FLAG_SETTLED : 0);
   writer.number(flags, 1);
-  writer.number(hintOf(key), 1);
+  writer.number(keyHintByte(key), 1);
   writer.number(0, 2);
-  writer.number(clusterTag(cluster), 4);
+  writer.number(clusterNameHash(cluster), 4);
   writer.incarnation(poll.incarnation);
   writer.number(poll.sequence, 6);
   writer.number(poll.round, 4);
@@ -127,7 +143,7 @@ export function encodePoll(
   const known = keys.known.length > 1 ? keys.known : [];
   writer.number(known.length, 1);
   for (const key of known) writer.hex(key, KEY_ID_LENGTH, 2);
-  const sessions = sessionsInTurn(poll, writer.room);
+  const sessions = selectSessionsForFrame(poll, writer.room);
   writer.number(sessions.length, 1);
   for (const session of sessions) {
     writer.text(session.node);
@@ -135,28 +151,28 @@ export function encodePoll(
     writer.number(session.heard, 6);
   }
   writeRows(writer, poll, sessions);
-  const length = writer.at + SEAL_LENGTH - ETHERNET_HEADER_LENGTH;
+  const length = writer.at + POLL_HMAC_LENGTH - ETHERNET_HEADER_LENGTH;
   writer.bytes[18] = length >> 8;
   writer.bytes[19] = length & 0xff;
   writer.bytes.set(seal(writer.bytes.subarray(0, writer.at), key), writer.at);
-  const bytes = cutBytes(writer.at + SEAL_LENGTH);
+  const bytes = allocateFromSlab(writer.at + POLL_HMAC_LENGTH);
   bytes.set(writer.bytes.subarray(0, bytes.length));
   return bytes;
 }
 
-function writeRows(writer: Writer, poll: Poll, sessions: Session[]): void {
+function writeRows(writer: Writer, poll: PollFrame, sessions: PollSession[]): void {
   const countAt = writer.at++;
   let rows = 0;
   for (const row of poll.rows) {
     if (writer.room < row.nic.length + 5 || rows === 255) break;
     rows++;
     writer.text(row.nic);
-    writer.number(TARGETS.indexOf(row.target), 1);
+    writer.number(PING_TARGET_STATES.indexOf(row.target), 1);
     writer.number(row.lossPermille, 2);
     const entriesAt = writer.at++;
     let entries = 0;
     for (const entry of row.heard) {
-      const node = entry.node === poll.node ? 0 : placeOf(sessions, entry.node) + 1;
+      const node = entry.node === poll.node ? 0 : sessionIndex(sessions, entry.node) + 1;
       if (node === 0 && entry.node !== poll.node) continue;
       if (writer.room < entry.nic.length + 4 || entries === 255) break;
       entries++;
@@ -169,13 +185,19 @@ function writeRows(writer: Writer, poll: Poll, sessions: Session[]): void {
   writer.bytes[countAt] = rows;
 }
 
-/** -1: none. A frame has room for few sessions, so that an index of them would cost more than to look. */
-function placeOf(sessions: readonly Session[], node: string): number {
+/**
+ * Returns the node's index in the frame's list of peers, or -1. The list is short, so a linear search is cheaper than
+ * building an index.
+ */
+function sessionIndex(sessions: readonly PollSession[], node: string): number {
   for (let i = 0; i < sessions.length; i++) if (sessions[i]!.node === node) return i;
   return -1;
 }
 
-/** Reads up to `end`; once anything does not fit, `broken` stays true and everything reads as empty. */
+/**
+ * Reads fields up to `end`. After the first read past the end, `broken` stays true and all further reads return empty
+ * values.
+ */
 class Reader {
   broken = false;
 
@@ -185,7 +207,7 @@ class Reader {
     private readonly end: number,
   ) {}
 
-  private take(length: number): boolean {
+  private canRead(length: number): boolean {
     if (this.broken || this.at + length > this.end) {
       this.broken = true;
       return false;
@@ -194,7 +216,7 @@ class Reader {
   }
 
   number(length: number): number {
-    if (!this.take(length)) return 0;
+    if (!this.canRead(length)) return 0;
     let value = 0;
     for (let i = 0; i < length; i++) value = value * 256 + this.bytes[this.at + i]!;
     this.at += length;
@@ -203,7 +225,7 @@ class Reader {
 
   text(): string {
     const length = this.number(1);
-    if (!this.take(length)) return '';
+    if (!this.canRead(length)) return '';
     let value = '';
     for (let i = 0; i < length; i++) value += String.fromCharCode(this.bytes[this.at + i]!);
     this.at += length;
@@ -229,49 +251,63 @@ class Reader {
   }
 }
 
-/** A frame that one of these keys of the cluster sealed, or why it is none; the cheap checks come before the seal. */
-export function decodePoll(bytes: Uint8Array, tag: number, seal: Seal, keys: readonly KeyId[]): Poll | PollDrop {
+/**
+ * Decodes a poll frame that is authenticated by one of `keys`, or returns the reason to drop it. The cheap checks run
+ * before the HMAC.
+ */
+export function decodePoll(
+  bytes: Uint8Array,
+  tag: number,
+  seal: HmacFunction,
+  keys: readonly KeyId[],
+): PollFrame | PollDropReason {
   if (bytes.length < LENGTH_MIN) return 'poll-short';
   const word = (at: number): number => (bytes[at]! << 8) | bytes[at + 1]!;
   if (word(12) !== ETHERTYPE_POLL) return 'poll-type';
   if (bytes[14] !== POLL_VERSION) return 'poll-version';
-  const end = ETHERNET_HEADER_LENGTH + word(18) - SEAL_LENGTH;
-  if (end + SEAL_LENGTH > Math.min(bytes.length, POLL_LENGTH_MAX) || end + SEAL_LENGTH < LENGTH_MIN)
+  const end = ETHERNET_HEADER_LENGTH + word(18) - POLL_HMAC_LENGTH;
+  if (end + POLL_HMAC_LENGTH > Math.min(bytes.length, POLL_LENGTH_MAX) || end + POLL_HMAC_LENGTH < LENGTH_MIN)
     return 'poll-length';
   if (((word(20) << 16) | word(22)) >>> 0 !== tag) return 'poll-cluster';
-  if (bytes.length > POLL_LENGTH_MAX && !isBlank(bytes, end + SEAL_LENGTH)) return 'poll-malformed';
-  const named = keys.filter((key) => hintOf(key) === bytes[17]);
+  if (bytes.length > POLL_LENGTH_MAX && !isAllZero(bytes, end + POLL_HMAC_LENGTH)) return 'poll-malformed';
+  const named = keys.filter((key) => keyHintByte(key) === bytes[17]);
   if (named.length === 0) return 'poll-key';
   const sealed = bytes.subarray(0, end);
-  const key = named.find((key) => sameBytes(seal(sealed, key), bytes.subarray(end, end + SEAL_LENGTH)));
+  const key = named.find((key) => constantTimeEqual(seal(sealed, key), bytes.subarray(end, end + POLL_HMAC_LENGTH)));
   return key === undefined ? 'poll-seal' : readPoll(new Reader(bytes, 15, end), end, key);
 }
 
-/** No seal covers the padding: of a frame that tries whether long ones pass it must come as it was sent, all zero. */
-function isBlank(bytes: Uint8Array, from: number): boolean {
+/**
+ * Returns whether all bytes from `from` on are zero. The HMAC does not cover the padding, so this verifies that a large
+ * test frame arrived intact.
+ */
+function isAllZero(bytes: Uint8Array, from: number): boolean {
   for (let i = from; i < bytes.length; i++) if (bytes[i] !== 0) return false;
   return true;
 }
 
-/** The whole frame again, with padding up to that length. */
+/** Returns a copy of the frame that is padded with zeros to `length`. */
 export function padPoll(bytes: Uint8Array, length: number): Uint8Array {
   const padded = new Uint8Array(Math.max(length, bytes.length));
   padded.set(bytes);
   return padded;
 }
 
-/** The NIC that the frame claims to be from if it claims to be from that node; nothing is checked. */
-export function senderIn(bytes: Uint8Array, node: string): string | null {
+/**
+ * Returns the NIC that the frame names as its sender, or null if it names a different node. The frame is not
+ * authenticated.
+ */
+export function readClaimedSenderNic(bytes: Uint8Array, node: string): string | null {
   if (bytes[FIXED_LENGTH] !== node.length) return null;
   for (let i = 0; i < node.length; i++) if (bytes[FIXED_LENGTH + 1 + i] !== node.charCodeAt(i)) return null;
   return new Reader(bytes, FIXED_LENGTH + 1 + node.length, bytes.length).text();
 }
 
-function readPoll(reader: Reader, end: number, key: KeyId): Poll | PollDrop {
-  const kind = reader.word(KINDS);
+function readPoll(reader: Reader, end: number, key: KeyId): PollFrame | PollDropReason {
+  const kind = reader.word(POLL_KINDS);
   const flags = reader.number(1);
   reader.at = 24;
-  const poll: Poll = {
+  const poll: PollFrame = {
     kind,
     asks: (flags & FLAG_ASKS) !== 0,
     poller: (flags & FLAG_POLLER) !== 0,
@@ -293,10 +329,10 @@ function readPoll(reader: Reader, end: number, key: KeyId): Poll | PollDrop {
   return reader.broken || reader.at !== end ? 'poll-malformed' : poll;
 }
 
-function readRow(reader: Reader, poll: Poll): HearingRow {
-  const row: HearingRow = {
+function readRow(reader: Reader, poll: PollFrame): ConnectivityRow {
+  const row: ConnectivityRow = {
     nic: reader.text(),
-    target: reader.word(TARGETS),
+    target: reader.word(PING_TARGET_STATES),
     lossPermille: reader.number(2),
     heard: [],
   };
@@ -309,8 +345,8 @@ function readRow(reader: Reader, poll: Poll): HearingRow {
   return row;
 }
 
-/** Takes the same time wherever they differ. */
-function sameBytes(a: Uint8Array, b: Uint8Array): boolean {
+/** Compares two byte arrays in constant time. */
+function constantTimeEqual(a: Uint8Array, b: Uint8Array): boolean {
   let difference = a.length ^ b.length;
   for (let i = 0; i < b.length; i++) difference |= (a[i] ?? 0) ^ b[i]!;
   return difference === 0;

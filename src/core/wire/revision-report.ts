@@ -1,39 +1,49 @@
 /**
- * What a node says with every beat once a cluster file was applied: the newest revision that it knows to be committed.
+ * Encodes the newest configuration revision that a node knows to be committed. Once any revision has been applied,
+ * every heartbeat carries this part.
  *
- *   number 4 · since: term + 1 (6), revision (6) · id of the text 16 · flags 1
+ *   number 4 · since: term + 1 (6), revision (6) · text ID 16 · flags 1
  */
 import type { Revision } from '../revision.js';
 import { hexAt, numberAt, putHex, putNumber } from './octet.js';
-import { PART, type Part } from './part.js';
+import { PART_KIND, type HeartbeatPart } from './part.js';
 
 const LENGTH = 33;
 const RUNS = 1;
 const IS_CLEAR = 2;
 const IS_ON_TRIAL = 4;
 
-export interface RevisionWord {
+export interface RevisionReport {
   revision: Revision;
-  /** The speaker runs it. */
+  /** Whether the sender runs this revision. */
   runs: boolean;
-  /** And nothing answers there any more that only a former file gave it (rule F5). */
+  /**
+   * Whether the sender, besides running this revision, no longer serves anything that only an earlier configuration
+   * assigned to it (rule F5).
+   */
   isClear: boolean;
-  /** As far as the speaker knows. */
+  /**
+   * Whether the revision is still on probation (it is rolled back if it breaks the cluster), as far as the sender
+   * knows.
+   */
   isOnTrial: boolean;
 }
 
-export function encodeRevisionWord({ revision, runs, isClear, isOnTrial }: RevisionWord): Part {
+export function encodeRevisionReport({ revision, runs, isClear, isOnTrial }: RevisionReport): HeartbeatPart {
   const bytes = new Uint8Array(LENGTH);
   let at = putNumber(bytes, 0, revision.number, 4);
   at = putNumber(bytes, at, revision.since.term + 1, 6);
   at = putNumber(bytes, at, revision.since.revision, 6);
   at = putHex(bytes, at, revision.id, 16);
   bytes[at] = (runs ? RUNS : 0) | (isClear ? IS_CLEAR : 0) | (isOnTrial ? IS_ON_TRIAL : 0);
-  return { kind: PART.revision, bytes };
+  return { kind: PART_KIND.revision, bytes };
 }
 
-/** Null: damaged. A later version may write more behind it. */
-export function decodeRevisionWord({ bytes }: Part): RevisionWord | null {
+/**
+ * Decodes a revision report. Returns null if it is malformed. Trailing bytes are ignored, because later versions may
+ * append fields.
+ */
+export function decodeRevisionReport({ bytes }: HeartbeatPart): RevisionReport | null {
   if (bytes.length < LENGTH) return null;
   const since = { term: numberAt(bytes, 4, 6) - 1, revision: numberAt(bytes, 10, 6) };
   const flags = bytes[32]!;

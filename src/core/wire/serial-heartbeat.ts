@@ -1,27 +1,27 @@
 /**
- * The heartbeat's short form, for a serial line between two nodes. The line itself says who speaks to whom.
- * All numbers are big-endian.
+ * Encodes the compact form of the heartbeat for a serial line between two nodes. It has no node names, because the line
+ * itself identifies both ends. The columns are offset, field and length in bytes. All numbers are big-endian.
  *
  *    0  0x73 · version 1                                               2   ┐
- *    2  incarnation of the sender's daemon                             8   │ clear, covered by the seal
- *   10  sequence: one up with every beat to that receiver              6   ┘
- *    .  sealed:
- *         0  first quarter of the cluster file's digest                8
- *         8  flags: asks 1, left 2, rerouted 4, what follows 8, 16, 32 1
- *         .  the receiver's incarnation that counts here               8 if flag 8
- *         .  the one that it claims besides                            8 if flag 16
- *         .  last sequence heard over the line 6, milliseconds since 2   if flag 32
+ *    2  incarnation of the sender's daemon                             8   │ cleartext, authenticated
+ *   10  sequence, incremented for each heartbeat to that receiver      6   ┘
+ *    .  encrypted:
+ *         0  first quarter of the configuration file's digest          8
+ *         8  flags: asks 1, left 2, rerouted 4, fields 8, 16, 32       1
+ *         .  the receiver's incarnation that is accepted               8 if flag 8
+ *         .  another incarnation that the receiver claims              8 if flag 16
+ *         .  last sequence received on the line 6, its age in ms 2       if flag 32
  *         .  parts to the end: each kind 1 · length 2 · bytes
- *         .  tag of AES-256-GCM                                       16
+ *         .  AES-256-GCM tag                                          16
  *
- * The sequence is that of the same beat on all other paths; the key is the line's own.
+ * The sequence number is the same as in the copies of this heartbeat on the other paths, but the line has its own key.
  */
-import type { Cipher, KeyId } from './seal.js';
-import { AGO_MAX_MS, type Beat, type Channel } from './heartbeat.js';
+import type { Cipher, KeyId } from './crypto.js';
+import { HEARTBEAT_ECHO_AGE_MAX_MS, type Heartbeat, type HeartbeatChannel } from './heartbeat.js';
 import { hexAt, numberAt, putHex, putNumber } from './octet.js';
-import { lengthOf, putParts, readParts } from './part.js';
+import { encodedPartLength, writeHeartbeatParts, readHeartbeatParts } from './part.js';
 
-export const SHORT_BEAT_VERSION = 1;
+export const SERIAL_HEARTBEAT_VERSION = 1;
 
 const MAGIC = 0x73;
 const TAG_LENGTH = 16;
@@ -37,96 +37,117 @@ const FLAG_ACCEPTED = 8;
 const FLAG_CLAIMED = 16;
 const FLAG_ECHO = 32;
 
-export type ShortBeatDrop = 'serial-short' | 'serial-magic' | 'serial-version';
+export type SerialHeartbeatDropReason = 'serial-short' | 'serial-magic' | 'serial-version';
 
-/** The text under which the cipher derives the line's key (RFC 5869 info). */
-export function lineText({ cluster, source, destination, incarnation }: Omit<Channel, 'net'>): string {
-  return `serial/${SHORT_BEAT_VERSION}/${cluster}/${source}/${destination}/${incarnation}`;
+/** Returns the string from which the cipher derives the serial line's key (the `info` of RFC 5869). */
+export function serialKeyDerivationInfo({
+  cluster,
+  source,
+  destination,
+  incarnation,
+}: Omit<HeartbeatChannel, 'net'>): string {
+  return `serial/${SERIAL_HEARTBEAT_VERSION}/${cluster}/${source}/${destination}/${incarnation}`;
 }
 
-/** Bytes of the whole, as `sealShortBeat` makes it. */
-export function shortBeatLength(beat: Beat): number {
-  const optional = (beat.accepted ? 8 : 0) + (beat.claimed ? 8 : 0) + (beat.echo.sequence > 0 ? 8 : 0);
-  return beat.parts.reduce((sum, part) => sum + lengthOf(part), HEADER_LENGTH + FIXED_LENGTH + optional + TAG_LENGTH);
+/** Returns the length of the message that `encryptSerialHeartbeat` produces. */
+export function serialHeartbeatLength(heartbeat: Heartbeat): number {
+  const optional = (heartbeat.accepted ? 8 : 0) + (heartbeat.claimed ? 8 : 0) + (heartbeat.echo.sequence > 0 ? 8 : 0);
+  return heartbeat.parts.reduce(
+    (sum, part) => sum + encodedPartLength(part),
+    HEADER_LENGTH + FIXED_LENGTH + optional + TAG_LENGTH,
+  );
 }
 
-/** Of `beat.digest` half is said. `text`: the channel's, as `lineText` makes it. */
-export function sealShortBeat(
+/**
+ * Encodes and encrypts a heartbeat for the serial line. Only half of its `digest` is sent. `text` is the result of
+ * `serialKeyDerivationInfo`.
+ */
+export function encryptSerialHeartbeat(
   incarnation: string,
   text: string,
   sequence: number,
-  beat: Beat,
+  heartbeat: Heartbeat,
   cipher: Cipher,
   key: KeyId,
 ): Uint8Array {
   const header = new Uint8Array(HEADER_LENGTH);
-  let at = putNumber(header, 0, MAGIC * 256 + SHORT_BEAT_VERSION, 2);
+  let at = putNumber(header, 0, MAGIC * 256 + SERIAL_HEARTBEAT_VERSION, 2);
   at = putHex(header, at, incarnation, 8);
   putNumber(header, at, sequence, 6);
-  const sealed = cipher.seal(text, sequence, encode(beat), header, key);
+  const sealed = cipher.seal(text, sequence, encode(heartbeat), header, key);
   const bytes = new Uint8Array(HEADER_LENGTH + sealed.length);
   bytes.set(header);
   bytes.set(sealed, HEADER_LENGTH);
   return bytes;
 }
 
-function encode(beat: Beat): Uint8Array {
-  const plain = new Uint8Array(shortBeatLength(beat) - HEADER_LENGTH - TAG_LENGTH);
-  putHex(plain, 0, beat.digest, DIGEST_LENGTH);
+function encode(heartbeat: Heartbeat): Uint8Array {
+  const plain = new Uint8Array(serialHeartbeatLength(heartbeat) - HEADER_LENGTH - TAG_LENGTH);
+  putHex(plain, 0, heartbeat.digest, DIGEST_LENGTH);
   plain[FLAGS_AT] =
-    (beat.asks ? FLAG_ASKS : 0) |
-    (beat.left ? FLAG_LEFT : 0) |
-    (beat.rerouted ? FLAG_REROUTED : 0) |
-    (beat.accepted ? FLAG_ACCEPTED : 0) |
-    (beat.claimed ? FLAG_CLAIMED : 0) |
-    (beat.echo.sequence > 0 ? FLAG_ECHO : 0);
+    (heartbeat.asks ? FLAG_ASKS : 0) |
+    (heartbeat.left ? FLAG_LEFT : 0) |
+    (heartbeat.rerouted ? FLAG_REROUTED : 0) |
+    (heartbeat.accepted ? FLAG_ACCEPTED : 0) |
+    (heartbeat.claimed ? FLAG_CLAIMED : 0) |
+    (heartbeat.echo.sequence > 0 ? FLAG_ECHO : 0);
   let at = FIXED_LENGTH;
-  if (beat.accepted) at = putHex(plain, at, beat.accepted, 8);
-  if (beat.claimed) at = putHex(plain, at, beat.claimed, 8);
-  if (beat.echo.sequence > 0) {
-    at = putNumber(plain, at, beat.echo.sequence, 6);
-    at = putNumber(plain, at, Math.max(0, Math.min(AGO_MAX_MS, Math.round(beat.echo.agoMs))), 2);
+  if (heartbeat.accepted) at = putHex(plain, at, heartbeat.accepted, 8);
+  if (heartbeat.claimed) at = putHex(plain, at, heartbeat.claimed, 8);
+  if (heartbeat.echo.sequence > 0) {
+    at = putNumber(plain, at, heartbeat.echo.sequence, 6);
+    at = putNumber(plain, at, Math.max(0, Math.min(HEARTBEAT_ECHO_AGE_MAX_MS, Math.round(heartbeat.echo.agoMs))), 2);
   }
-  putParts(plain, at, beat.parts);
+  writeHeartbeatParts(plain, at, heartbeat.parts);
   return plain;
 }
 
-/** The checks that need no key. */
-export function checkShortBeat(bytes: Uint8Array): ShortBeatDrop | null {
+/** Runs the checks that need no key. Returns the reason to drop the message, or null. */
+export function validateSerialHeartbeat(bytes: Uint8Array): SerialHeartbeatDropReason | null {
   if (bytes.length < HEADER_LENGTH + FIXED_LENGTH + TAG_LENGTH) return 'serial-short';
   if (bytes[0] !== MAGIC) return 'serial-magic';
-  return bytes[1] === SHORT_BEAT_VERSION ? null : 'serial-version';
+  return bytes[1] === SERIAL_HEARTBEAT_VERSION ? null : 'serial-version';
 }
 
-/** As the header claims it; nothing is checked. */
-export function shortBeatIncarnation(bytes: Uint8Array): string {
+/** Reads the ID of the sender's daemon run from the header without verifying it. */
+export function readSerialIncarnation(bytes: Uint8Array): string {
   return hexAt(bytes, 2, 8);
 }
 
-/** As the header claims it; nothing is checked. */
-export function shortBeatSequence(bytes: Uint8Array): number {
+/** Reads the sequence number from the header without verifying it. */
+export function readSerialSequence(bytes: Uint8Array): number {
   return numberAt(bytes, 10, 6);
 }
 
-/** Of what `checkShortBeat` let pass. Null: not sealed by this channel's key. */
-export function openShortBeat(bytes: Uint8Array, text: string, cipher: Cipher, key: KeyId): Uint8Array | null {
+/**
+ * Decrypts a message that passed `validateSerialHeartbeat`. Returns null if it was not encrypted with this channel's
+ * key.
+ */
+export function decryptSerialHeartbeat(bytes: Uint8Array, text: string, cipher: Cipher, key: KeyId): Uint8Array | null {
   const header = bytes.subarray(0, HEADER_LENGTH);
-  return cipher.open(text, shortBeatSequence(bytes), bytes.subarray(HEADER_LENGTH), header, key);
+  return cipher.open(text, readSerialSequence(bytes), bytes.subarray(HEADER_LENGTH), header, key);
 }
 
-/** Null: sealed with the right key, and yet not as it must be. Its digest is the first quarter alone. */
-export function decodeShortBeat(plain: Uint8Array): Beat | null {
+/**
+ * Decodes a decrypted serial heartbeat, whose `digest` is only the first quarter of the file's digest. Returns null if
+ * it is malformed.
+ */
+export function decodeSerialHeartbeat(plain: Uint8Array): Heartbeat | null {
   if (plain.length < FIXED_LENGTH) return null;
   const flags = plain[FLAGS_AT]!;
   let at = FIXED_LENGTH;
-  const take = (flag: number): number => {
+  const nextFieldOffset = (flag: number): number => {
     const start = at;
     if ((flags & flag) !== 0) at += 8;
     return start;
   };
-  const [acceptedAt, claimedAt, echoAt] = [take(FLAG_ACCEPTED), take(FLAG_CLAIMED), take(FLAG_ECHO)];
+  const [acceptedAt, claimedAt, echoAt] = [
+    nextFieldOffset(FLAG_ACCEPTED),
+    nextFieldOffset(FLAG_CLAIMED),
+    nextFieldOffset(FLAG_ECHO),
+  ];
   if (at > plain.length || flags >= 2 * FLAG_ECHO) return null;
-  const parts = readParts(plain, at);
+  const parts = readHeartbeatParts(plain, at);
   if (parts === null) return null;
   const hasEcho = (flags & FLAG_ECHO) !== 0;
   return {

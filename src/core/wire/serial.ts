@@ -1,19 +1,19 @@
 /**
- * Frames on a serial line, where bytes may be lost, damaged or made up at any place:
+ * Frames messages for a serial line, on which bytes may be lost, corrupted or inserted anywhere:
  *
- *   0 · COBS(payload · CRC-32 of it, big-endian) · 0
+ *   0 · COBS(payload · big-endian CRC-32 of the payload) · 0
  *
- * Consistent overhead byte stuffing (Cheshire, Baker 1999) leaves no zero within a frame, so a reader is in step again
- * after the next zero, whatever it has missed. The zero before a frame ends what noise has left on the line. CRC-32 is
- * that of IEEE 802.3.
+ * Consistent overhead byte stuffing (Cheshire and Baker, 1999) removes all zeros from a frame, so a reader
+ * resynchronizes at the next zero, whatever it has missed. The leading zero terminates any noise on the line. The
+ * CRC-32 is the one from IEEE 802.3.
  */
 import { numberAt, putNumber } from './octet.js';
 
-/** Longest payload. */
+/** The maximum payload length of a serial frame, in bytes. */
 export const SERIAL_PAYLOAD_MAX = 1200;
 
 const CRC_LENGTH = 4;
-/** Longest run of other bytes that one code byte of COBS stands for. */
+/** The longest run of nonzero bytes that a single COBS code byte can describe. */
 const RUN_MAX = 254;
 const DELIMITERS = 2;
 
@@ -29,7 +29,7 @@ export function crc32(bytes: Uint8Array): number {
   return ~crc >>> 0;
 }
 
-/** The most bytes that a payload takes on the line. */
+/** Returns the maximum number of bytes on the line for a payload of that length. */
 export function serialFrameLength(payload: number): number {
   return DELIMITERS + stuffedLength(payload + CRC_LENGTH);
 }
@@ -38,15 +38,15 @@ function stuffedLength(length: number): number {
   return length + Math.floor(length / RUN_MAX) + 1;
 }
 
-/** `payload`: at most SERIAL_PAYLOAD_MAX bytes. */
+/** Encodes a frame for the serial line. `payload` must not exceed `SERIAL_PAYLOAD_MAX` bytes. */
 export function encodeSerialFrame(payload: Uint8Array): Uint8Array {
   const checked = new Uint8Array(payload.length + CRC_LENGTH);
   checked.set(payload);
   putNumber(checked, payload.length, crc32(payload), CRC_LENGTH);
-  return stuff(checked);
+  return cobsEncode(checked);
 }
 
-function stuff(bytes: Uint8Array): Uint8Array {
+function cobsEncode(bytes: Uint8Array): Uint8Array {
   const frame = new Uint8Array(DELIMITERS + stuffedLength(bytes.length));
   let codeAt = 1;
   let at = 2;
@@ -61,8 +61,8 @@ function stuff(bytes: Uint8Array): Uint8Array {
   return frame.subarray(0, at + 1);
 }
 
-/** Null: no COBS. */
-function unstuff(bytes: Uint8Array): Uint8Array | null {
+/** Reverses the byte stuffing. Returns null if the bytes are not valid COBS. */
+function cobsDecode(bytes: Uint8Array): Uint8Array | null {
   const plain = new Uint8Array(bytes.length);
   let length = 0;
   for (let at = 0; at < bytes.length;) {
@@ -77,15 +77,18 @@ function unstuff(bytes: Uint8Array): Uint8Array | null {
   return plain.subarray(0, length);
 }
 
-/** Puts together what comes off the line. One is for one opening of the line. */
+/** Reassembles frames from the bytes of a serial line. Use a new reader each time the line is opened. */
 export class SerialReader {
   readonly #bytes = new Uint8Array(stuffedLength(SERIAL_PAYLOAD_MAX + CRC_LENGTH));
   #length = 0;
   #tooLong = false;
-  /** What stood between two delimiters and was no frame. */
+  /** The number of byte sequences between two delimiters that were not valid frames. */
   damaged = 0;
 
-  /** Payloads of the frames that end within these bytes; only those whose checksum is right. */
+  /**
+   * Consumes bytes from the line, and returns the payloads of the frames that they complete. Frames with a bad checksum
+   * are dropped.
+   */
   read(bytes: Uint8Array): Uint8Array[] {
     const payloads: Uint8Array[] = [];
     for (const byte of bytes) {
@@ -105,7 +108,7 @@ export class SerialReader {
 
   #end(): Uint8Array | null {
     const isEmpty = this.#length === 0;
-    const checked = this.#tooLong ? null : unstuff(this.#bytes.subarray(0, this.#length));
+    const checked = this.#tooLong ? null : cobsDecode(this.#bytes.subarray(0, this.#length));
     this.#length = 0;
     this.#tooLong = false;
     if (isEmpty) return null;

@@ -1,77 +1,52 @@
 /**
- * Checks the requests of clients of the control socket field by field; nothing else reaches the machine. Written without a
- * library, which would take more memory than everything else in this thread.
+ * Validates control socket requests field by field, so that only valid ones reach the state machine. It uses no
+ * library, because one would need more memory than everything else in this thread.
  */
-import { DUTIES } from '../cause.js';
-import type { ControlRequest } from '../client/protocol.js';
-import { READY_WITHIN_MAX_MS, REPORTED_STATES, type FileRequest, type OperatorRequest } from '../request.js';
+import { COMPANION_SERVICES } from '../../core/cause.js';
+import type { ControlRequest } from '../../client/protocol.js';
+import { FIELD_TYPES, OPERATOR_REQUEST_FIELDS, type FieldType } from '../../core/request-fields.js';
+import { LISTENER_TIMEOUT_MAX_MS } from '../../core/request.js';
 
-type Kind = 'text' | 'switch' | 'duration' | 'bound' | 'count' | 'state' | 'deed' | 'duty' | 'evidence' | 'object';
-/** Field → its kind; one that ends with `?` may be left out. */
+type Kind = FieldType | 'bound' | 'count' | 'deed' | 'duty' | 'evidence' | 'object';
+/** Maps each field name to its type. A name that ends in `?` is optional. */
 type Shape = Readonly<Record<string, Kind>>;
 
-const DEEDS = ['plan', 'apply', 'keep', 'rewrite'];
+const FILE_ACTIONS = ['plan', 'apply', 'keep', 'rewrite'];
 
-/** Characters of JSON. The journal keeps thousands of lines in memory. */
+/**
+ * The maximum JSON length of an event's details (`evidence`). It is limited because the event log keeps thousands of
+ * entries in memory.
+ */
 const EVIDENCE_MAX = 8192;
 
-const IS: Readonly<Record<Kind, { what: string; fits: (value: unknown) => boolean }>> = {
-  text: { what: 'a text', fits: (value) => typeof value === 'string' },
-  switch: { what: 'true or false', fits: (value) => typeof value === 'boolean' },
-  duration: { what: 'a number above 0', fits: (value) => typeof value === 'number' && value > 0 && value < Infinity },
+const VALIDATORS: Readonly<Record<Kind, { what: string; fits: (value: unknown) => boolean }>> = {
+  ...FIELD_TYPES,
   bound: {
-    what: `a number above 0 and up to ${READY_WITHIN_MAX_MS}`,
-    fits: (value) => typeof value === 'number' && value > 0 && value <= READY_WITHIN_MAX_MS,
+    what: `a number above 0 and up to ${LISTENER_TIMEOUT_MAX_MS}`,
+    fits: (value) => typeof value === 'number' && value > 0 && value <= LISTENER_TIMEOUT_MAX_MS,
   },
-  state: { what: REPORTED_STATES.join(' or '), fits: (value) => REPORTED_STATES.some((one) => one === value) },
-  deed: { what: DEEDS.join(', '), fits: (value) => DEEDS.some((one) => one === value) },
-  duty: { what: DUTIES.join(', '), fits: (value) => DUTIES.some((one) => one === value) },
+  deed: { what: `one of ${FILE_ACTIONS.join(', ')}`, fits: (value) => FILE_ACTIONS.some((one) => one === value) },
+  duty: {
+    what: `one of ${COMPANION_SERVICES.join(', ')}`,
+    fits: (value) => COMPANION_SERVICES.some((one) => one === value),
+  },
   object: { what: 'an object', fits: isObject },
   evidence: {
     what: `an object of at most ${EVIDENCE_MAX} characters`,
     fits: (value) => isObject(value) && JSON.stringify(value).length <= EVIDENCE_MAX,
   },
-  count: { what: 'a whole number from 0', fits: (value) => Number.isSafeInteger(value) && (value as number) >= 0 },
+  count: { what: 'a non-negative integer', fits: (value) => Number.isSafeInteger(value) && (value as number) >= 0 },
 };
 
-const NODE: Shape = { node: 'text' };
-const LOCK: Shape = { owner: 'text', reason: 'text', 'forMs?': 'duration' };
-const PACKAGE: Shape = { package: 'text' };
+const OPERATOR_REQUEST_SHAPES: Readonly<Record<string, Shape>> = Object.fromEntries(
+  Object.entries(OPERATOR_REQUEST_FIELDS).map(([ask, { fields }]) => [ask, fields]),
+);
 
-/** Each may be a dry run, too; `poll-now` changes nothing. */
-const ORDERS: Readonly<Record<Exclude<OperatorRequest, FileRequest>['ask'], Shape>> = {
-  'link-switch': { net: 'text', 'to?': 'text' },
-  'link-lock': { nic: 'text', ...LOCK },
-  'link-unlock': { nic: 'text' },
-  'poll-now': { 'net?': 'text' },
-  'cluster-run': { 'force?': 'switch' },
-  'cluster-halt': {},
-  'cluster-keep': {},
-  'node-lock': { ...NODE, ...LOCK },
-  'node-unlock': NODE,
-  'node-run': NODE,
-  'node-halt': NODE,
-  'node-remove': NODE,
-  'node-fenced': NODE,
-  'node-unfence': NODE,
-  takeover: NODE,
-  surrender: { 'to?': 'text' },
-  'package-start': { ...PACKAGE, 'to?': 'text' },
-  'package-move': { ...PACKAGE, 'to?': 'text' },
-  'package-halt': PACKAGE,
-  'package-enable': PACKAGE,
-  'package-disable': PACKAGE,
-  'package-lock': { ...PACKAGE, ...LOCK },
-  'package-unlock': PACKAGE,
-  'package-clear': { ...PACKAGE, 'force?': 'switch' },
-  'agent-report': { ...PACKAGE, state: 'state', 'program?': 'text', 'text?': 'text' },
-};
-
-const QUESTIONS: Readonly<Record<ControlRequest['ask'], Shape>> = {
+const CONTROL_REQUEST_SHAPES: Readonly<Record<ControlRequest['ask'], Shape>> = {
   status: {},
   'cluster-file': {},
   events: { follow: 'switch', 'last?': 'count', 'after?': 'object' },
-  moves: { ...PACKAGE, readyWithinMs: 'bound' },
+  moves: { package: 'text', readyWithinMs: 'bound' },
   ready: { warning: 'count' },
   operator: {},
   note: { note: 'object' },
@@ -88,45 +63,44 @@ const NOTE: Shape = {
   'evidence?': 'evidence',
 };
 
-/** The request, or what is wrong with it. */
-export function readRequest(line: unknown): ControlRequest | string {
-  if (!isObject(line)) return 'a request is an object';
-  if (typeof line['id'] !== 'number') return 'id: a number is wanted';
+/** Returns the validated request, or an error message. */
+export function parseControlRequest(line: unknown): ControlRequest | string {
+  if (!isObject(line)) return 'a request must be a JSON object';
+  if (typeof line['id'] !== 'number') return 'id must be a number';
   const { request, ...asked } = line;
   delete asked['id'];
-  const isOrder = asked['ask'] === 'operator';
-  const wrong = faultIn(isOrder || request === undefined ? asked : { ...asked, request }, QUESTIONS);
+  const isOperatorRequest = asked['ask'] === 'operator';
+  const wrong = validateRequest(
+    isOperatorRequest || request === undefined ? asked : { ...asked, request },
+    CONTROL_REQUEST_SHAPES,
+  );
   if (wrong !== null) return wrong;
   const needsText = asked['ask'] === 'file' && (asked['does'] === 'plan' || asked['does'] === 'apply');
-  if (needsText && asked['text'] === undefined) return 'text: a text is wanted';
-  const inNote = isObject(asked['note']) ? faultInFields('a note', asked['note'], NOTE) : null;
+  if (needsText && asked['text'] === undefined) return 'text must be a string';
+  const inNote = isObject(asked['note']) ? validateFields('a note', asked['note'], NOTE) : null;
   if (inNote !== null) return `note: ${inNote}`;
-  if (!isOrder) return line as unknown as ControlRequest;
-  if (!isObject(request)) return 'request: an object is wanted';
-  const fault = faultIn(request, ORDERS, request['ask'] === 'poll-now' ? {} : { 'dryRun?': 'switch' });
+  if (!isOperatorRequest) return line as unknown as ControlRequest;
+  if (!isObject(request)) return 'request must be an object';
+  const fault = validateRequest(request, OPERATOR_REQUEST_SHAPES);
   return fault === null ? (line as unknown as ControlRequest) : `request: ${fault}`;
 }
 
-function faultIn(
-  given: Record<string, unknown>,
-  known: Readonly<Record<string, Shape>>,
-  more: Shape = {},
-): string | null {
+function validateRequest(given: Record<string, unknown>, known: Readonly<Record<string, Shape>>): string | null {
   const { ask, ...fields } = given;
   if (typeof ask !== 'string' || !Object.hasOwn(known, ask))
-    return `ask: one of ${Object.keys(known).join(', ')} is wanted`;
-  return faultInFields(ask, fields, { ...known[ask], ...more });
+    return `ask must be one of ${Object.keys(known).join(', ')}`;
+  return validateFields(ask, fields, known[ask]!);
 }
 
-function faultInFields(whose: string, fields: Record<string, unknown>, shape: Shape): string | null {
+function validateFields(whose: string, fields: Record<string, unknown>, shape: Shape): string | null {
   const left = new Set(Object.keys(fields));
   for (const [written, kind] of Object.entries(shape)) {
     const name = written.replace('?', '');
     left.delete(name);
     if (fields[name] === undefined && written !== name) continue;
-    if (!IS[kind].fits(fields[name])) return `${name}: ${IS[kind].what} is wanted`;
+    if (!VALIDATORS[kind].fits(fields[name])) return `${name} must be ${VALIDATORS[kind].what}`;
   }
-  return left.size === 0 ? null : `${whose} knows no ${[...left].join(', ')}`;
+  return left.size === 0 ? null : `${whose} does not accept these fields: ${[...left].join(', ')}`;
 }
 
 function isObject(value: unknown): value is Record<string, unknown> {

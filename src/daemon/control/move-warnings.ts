@@ -1,80 +1,97 @@
 /**
- * The clients of the control socket that want to be warned before a package moves. The engine knows them as one listener a package
- * (`package/listeners.ts`); here each gets its own warning, and its own time to get ready.
+ * Manages the control socket clients that want a warning before a package moves. The engine sees one listener per
+ * package (`placement/listeners.ts`), whereas here each client gets its own warning and its own time to get ready.
  */
-import type { MoveNews } from '../client/protocol.js';
-import type { ListenersInput, Ms } from '../input.js';
-import type { WarningNews } from '../request.js';
+import type { MoveNotification } from '../../client/protocol.js';
+import type { MoveListenerInput, Ms } from '../../core/input.js';
+import type { PlannedMoveNotice } from '../../core/request.js';
 
 interface Listener {
   package: string;
   readyWithinMs: Ms;
-  tell: (news: MoveNews) => void;
+  tell: (event: MoveNotification) => void;
 }
 
-/** One warning to one listener. `release` ends the wait for it; a second call does nothing. */
-interface Told {
-  /** The engine's number of the warning. */
+/**
+ * A warning of a planned move that was sent to one subscribed client. `release` ends the wait for that client, and
+ * further calls do nothing.
+ */
+interface PendingWarning {
+  /** The ID that the engine thread gave this warning of a planned move. */
   of: number;
   listener: Listener;
   release: () => void;
 }
 
-export class MoveWarnings {
-  readonly #take: (input: ListenersInput) => void;
+export class PackageMoveWarningDispatcher {
+  readonly #sendToEngine: (input: MoveListenerInput) => void;
   readonly #listeners = new Set<Listener>();
-  /** By the number that the listener was told, until the move is over. */
-  readonly #told = new Map<number, Told>();
+  /** The warnings of moves in progress, keyed by the number that was sent to the subscribed client. */
+  readonly #pending = new Map<number, PendingWarning>();
   #nextNumber = 1;
 
-  /** `take` hands an input to the engine. */
-  constructor(take: (input: ListenersInput) => void) {
-    this.#take = take;
+  /** `sendToEngine` delivers an input to the engine. */
+  constructor(sendToEngine: (input: MoveListenerInput) => void) {
+    this.#sendToEngine = sendToEngine;
   }
 
-  /** Returns what ends it. A listener that has gone is not waited for. */
+  /**
+   * Subscribes a client to warnings before the package moves, and returns a function that unsubscribes it. A move does
+   * not wait for a client that has unsubscribed.
+   */
   listen(name: string, readyWithinMs: Ms, tell: Listener['tell']): () => void {
     const listener = { package: name, readyWithinMs, tell };
     this.#listeners.add(listener);
-    this.#tellEngine();
+    this.#updateEngine();
     tell({ is: 'listening' });
     return () => {
       this.#listeners.delete(listener);
-      this.#tellEngine();
-      for (const told of this.#told.values()) if (told.listener === listener) told.release();
+      this.#updateEngine();
+      for (const pending of this.#pending.values()) if (pending.listener === listener) pending.release();
     };
   }
 
   ready(warning: number): void {
-    this.#told.get(warning)?.release();
+    this.#pending.get(warning)?.release();
   }
 
-  /** What the engine has for the listeners of that package. */
-  hear(name: string, news: WarningNews): void {
-    if (news.is === 'warning') return void this.#warn(name, news);
-    for (const [warning, { of, listener, release }] of this.#told) {
-      if (of !== news.warning) continue;
-      this.#told.delete(warning);
+  /**
+   * Passes the warning of a planned move, or the move's outcome, from the engine thread to the clients that subscribed
+   * to the package.
+   */
+  handleEngineEvent(name: string, event: PlannedMoveNotice): void {
+    if (event.is === 'warning') return void this.#warn(name, event);
+    for (const [warning, { of, listener, release }] of this.#pending) {
+      if (of !== event.warning) continue;
+      this.#pending.delete(warning);
       release();
-      listener.tell({ ...news, warning });
+      listener.tell({ ...event, warning });
     }
   }
 
-  #tellEngine(): void {
-    // The longest time of each package comes last, and so stays.
+  #updateEngine(): void {
+    // Sort the subscribed clients by timeout, so that each package's longest timeout comes last and overwrites the
+    // others.
     const all = [...this.#listeners].sort((a, b) => a.readyWithinMs - b.readyWithinMs);
     const packages = Object.fromEntries(all.map((listener) => [listener.package, listener.readyWithinMs]));
-    this.#take({ kind: 'listeners-changed', packages });
+    this.#sendToEngine({ kind: 'listeners-changed', packages });
   }
 
-  async #warn(name: string, news: WarningNews): Promise<void> {
+  async #warn(name: string, event: PlannedMoveNotice): Promise<void> {
     const concerned = [...this.#listeners].filter((listener) => listener.package === name);
-    const late = (await Promise.all(concerned.map((listener) => this.#warnOne(listener, news)))).flat();
-    this.#take({ kind: 'listeners-ready', warning: news.warning, lateMs: late.length > 0 ? Math.max(...late) : null });
+    const late = (await Promise.all(concerned.map((listener) => this.#warnOne(listener, event)))).flat();
+    this.#sendToEngine({
+      kind: 'listeners-ready',
+      warning: event.warning,
+      lateMs: late.length > 0 ? Math.max(...late) : null,
+    });
   }
 
-  /** Resolves with its time if it has let that pass, else with nothing. */
-  #warnOne(listener: Listener, news: WarningNews): Promise<Ms[]> {
+  /**
+   * Warns one subscribed client of a planned move. Resolves to a list with its timeout if it did not get ready in time,
+   * and otherwise to an empty list.
+   */
+  #warnOne(listener: Listener, event: PlannedMoveNotice): Promise<Ms[]> {
     const warning = this.#nextNumber++;
     return new Promise((resolve) => {
       const timer = setTimeout(() => resolve([listener.readyWithinMs]), listener.readyWithinMs);
@@ -82,8 +99,8 @@ export class MoveWarnings {
         clearTimeout(timer);
         resolve([]);
       };
-      this.#told.set(warning, { of: news.warning, listener, release });
-      listener.tell({ ...news, warning });
+      this.#pending.set(warning, { of: event.warning, listener, release });
+      listener.tell({ ...event, warning });
     });
   }
 }

@@ -1,81 +1,98 @@
 /**
- * The threads that work for the engine where a call may block. The hands run already, and are told what to watch. Gate and serial line are
- * started here, if the cluster file asks for them.
+ * Sets up the threads that make blocking calls for the engine. The netlink worker is already running and only receives
+ * its configuration. The threads for nftables (the gate) and for the serial line are started here if the configuration
+ * needs them.
  */
 import { MessageChannel, type MessagePort } from 'node:worker_threads';
-import type { GateData, GatePort } from '../../drivers/linux/gate-port.js';
-import { FormerGate } from '../../drivers/linux/gate/former.js';
-import { Gate } from '../../drivers/linux/gate/gate.js';
-import type { HandsData, HandsPort } from '../../drivers/linux/hands-port.js';
-import type { SerialData, SerialThreadPort } from '../../drivers/linux/serial-port.js';
-import { WorkerPort } from '../../drivers/linux/thread-port.js';
-import type { Cluster, ClusterNode } from '../config/cluster.js';
-import { floatingTexts } from '../takeover/floating-address.js';
-import { hasGate } from '../takeover/floating/gate-order.js';
-import { placesOf } from '../takeover/places.js';
-import { OBSERVED_SETTINGS } from '../takeover/settings.js';
-import { startThread } from './bundled.js';
+import type { GateConfig, FirewallGateChannel } from '../../../drivers/linux/gate-port.js';
+import { LeftoverGateRemover } from '../../../drivers/linux/gate/leftover-gate.js';
+import { Gate } from '../../../drivers/linux/gate/gate.js';
+import type { NetlinkWorkerConfig, NetlinkWorkerPort } from '../../../drivers/linux/netlink-worker-port.js';
+import type { SerialLineConfig, SerialThreadPort } from '../../../drivers/linux/serial-port.js';
+import { WorkerPort } from '../../../drivers/linux/thread-port.js';
+import type { Cluster, ClusterNode } from '../../config/cluster.js';
+import { floatingAddressStrings } from '../../core/takeover/floating-address.js';
+import { usesGate } from '../../core/takeover/floating/gate-request.js';
+import { floatingInterfaceNames } from '../../core/takeover/floating-interfaces.js';
+import { OBSERVED_SYSCTLS } from '../../core/takeover/settings.js';
+import { startBundledThread } from '../bundled.js';
 import type { EngineSettings } from './engine-port.js';
-import { heapLimits, nicsOf } from './heap.js';
 
 export interface DriverThreads {
-  hands: HandsPort;
-  gate?: GatePort;
+  hands: NetlinkWorkerPort;
+  gate?: FirewallGateChannel;
   serial?: SerialThreadPort;
 }
 
-/** `note`: a line for the log. `fail`: the thread of the serial line has died, and the daemon has to end. */
-export function startThreads(
+/**
+ * `log` writes a line to the daemon's log. `fail` is called if the serial line's thread dies, after which the daemon
+ * must exit.
+ */
+export function startDriverThreads(
   settings: EngineSettings,
   self: ClusterNode,
   hands: MessagePort,
-  note: (text: string) => void,
+  log: (text: string) => void,
   fail: (text: string) => void,
 ): DriverThreads {
   const { cluster } = settings;
-  const line = hasGate(cluster) && !settings.shadow ? new MessageChannel() : null;
-  const handsAre = handsData(settings, self);
-  if (line) handsAre.realServer = { floating: floatingTexts(cluster), gate: line.port1 };
-  hands.postMessage(handsAre, line ? [line.port1] : []);
+  const line = usesGate(cluster) && !settings.shadow ? new MessageChannel() : null;
+  const workerConfig = netlinkWorkerConfig(settings, self);
+  if (line) workerConfig.realServer = { floating: floatingAddressStrings(cluster), gate: line.port1 };
+  hands.postMessage(workerConfig, line ? [line.port1] : []);
   const threads: DriverThreads = { hands: new WorkerPort(hands) };
-  if (!hasGate(cluster) && !settings.shadow) threads.gate = new FormerGate();
+  if (!usesGate(cluster) && !settings.shadow) threads.gate = new LeftoverGateRemover();
   if (line) {
-    const gate = (threads.gate = new Gate(gateData(cluster, self)));
-    line.port2.on('message', (addresses: string[]) => gate.serveFor(addresses));
+    const gate = (threads.gate = new Gate(gateConfig(cluster, self)));
+    line.port2.on('message', (addresses: string[]) => gate.setRealServerAddresses(addresses));
   }
-  // A shadow leaves the line to whom it belongs.
+  // In shadow mode (observing only) the serial line is not opened, because it belongs to the node's real daemon.
   if (self.serial !== undefined && !settings.shadow) {
-    const workerData: SerialData = self.serial;
-    const resourceLimits = heapLimits('driver', nicsOf(cluster, self.name));
-    const worker = startThread('serial', { workerData, resourceLimits });
-    worker.on('error', (error: Error) => fail(`the thread serial failed: ${error.stack ?? error.message}`));
+    const workerData: SerialLineConfig = self.serial;
+    const worker = startBundledThread('serial', { workerData });
+    worker.on('error', (error: Error) => fail(`the serial line thread failed: ${error.stack ?? error.message}`));
     threads.serial = new WorkerPort(worker);
   }
-  for (const thread of Object.values(threads) as DriverThreads[keyof DriverThreads][]) thread?.onNote?.(note);
+  for (const thread of Object.values(threads) as DriverThreads[keyof DriverThreads][]) thread?.onNote?.(log);
   return threads;
 }
 
-function gateData(cluster: Cluster, self: ClusterNode): GateData {
+function gateConfig(cluster: Cluster, self: ClusterNode): GateConfig {
   const { renewLateMaxMs } = cluster.timing;
-  return { addresses: floatingTexts(cluster), nics: placesOf({ cluster, self }), renewLateMaxMs };
+  return {
+    addresses: floatingAddressStrings(cluster),
+    nics: floatingInterfaceNames({ cluster, self }),
+    renewLateMaxMs,
+  };
 }
 
-/** A cluster file, and this node in it. */
-export interface Place {
+/** A cluster configuration together with this node's entry in it. */
+export interface NodeConfigView {
   cluster: Cluster;
   self: ClusterNode;
 }
 
 /**
- * Makes the threads ready for another cluster file, and calls `then`, in which the machine has to take it. The gate learns the new
- * addresses before any can be raised. It may forget the old ones only by a write that the machine orders under the new file.
+ * Prepares the threads for a new configuration and then calls `then`, which must pass it to the state machine. The
+ * nftables rules must cover the new floating addresses before any of them can be added. They may drop the old ones only
+ * in a write that the state machine requests under the new configuration.
  */
-export function followThreads({ hands, gate }: DriverThreads, before: Place, next: Place, then: () => void): void {
-  const [old, data] = [gateData(before.cluster, before.self), gateData(next.cluster, next.self)];
+export function applyConfigToThreads(
+  { hands, gate }: DriverThreads,
+  before: NodeConfigView,
+  next: NodeConfigView,
+  then: () => void,
+): void {
+  const [old, data] = [gateConfig(before.cluster, before.self), gateConfig(next.cluster, next.self)];
   const finish = (): void => {
     const { cluster, self } = next;
     gate?.post({ kind: 'mind-file', ...data });
-    hands.post({ kind: 'watch-file', nics: [...data.nics], peers: peersOf(cluster, self), floating: data.addresses });
+    hands.post({
+      kind: 'watch-file',
+      nics: [...data.nics],
+      peers: peerAddresses(cluster, self),
+      floating: data.addresses,
+    });
     then();
   };
   if (gate === undefined) return finish();
@@ -88,19 +105,19 @@ export function followThreads({ hands, gate }: DriverThreads, before: Place, nex
   gate.settle(finish);
 }
 
-function handsData(settings: EngineSettings, self: ClusterNode): HandsData {
+function netlinkWorkerConfig(settings: EngineSettings, self: ClusterNode): NetlinkWorkerConfig {
   const { cluster, runDir, stateDir } = settings;
   return {
-    nics: [...placesOf({ cluster, self })],
-    peers: peersOf(cluster, self),
-    settings: [...OBSERVED_SETTINGS],
+    nics: [...floatingInterfaceNames({ cluster, self })],
+    peers: peerAddresses(cluster, self),
+    settings: [...OBSERVED_SYSCTLS],
     runDir,
     ...(cluster.packages.length > 0 && { stateDir }),
   };
 }
 
-/** Addresses of the other nodes, whose neighbour entries a switch copies. */
-function peersOf(cluster: Cluster, self: ClusterNode): string[] {
+/** Returns the other nodes' addresses, whose neighbor entries an interface failover copies. */
+function peerAddresses(cluster: Cluster, self: ClusterNode): string[] {
   const others = cluster.nodes.filter((other) => other.name !== self.name);
   return others.flatMap((other) => other.nets.flatMap((net) => net.addresses.map((prefix) => prefix.address)));
 }

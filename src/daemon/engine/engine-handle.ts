@@ -1,16 +1,16 @@
-/** The main thread's side of the engine thread: numbered questions out, answers and news in. */
+/** The main thread's interface to the engine thread. It sends numbered requests, and receives replies and notifications. */
 import type bunyan from 'bunyan';
 import type { Worker } from 'node:worker_threads';
-import type { AgentAction } from '../../drivers/agent/agent-port.js';
-import type { ArbiterAction } from '../../drivers/arbiter/arbiter-port.js';
-import { monotonicMs } from '../../drivers/linux/wake.js';
-import type { FileAction } from '../action.js';
-import type { DaemonStatus } from '../client/document.js';
-import type { OperatorAnswer, OperatorRequest, WarningNews } from '../request.js';
-import type { JournalEntry } from '../status.js';
-import type { EngineSettings, FromEngine, ToEngine } from './engine-port.js';
-import { tellService } from './service.js';
-import type { Threads } from './threads.js';
+import type { AgentAction } from '../../../drivers/agent/agent-port.js';
+import type { ArbiterAction } from '../../../drivers/arbiter/arbiter-port.js';
+import { monotonicMs } from '../../../drivers/linux/wake-timer.js';
+import type { ConfigFileAction } from '../../core/action.js';
+import type { DaemonStatus } from '../../client/document.js';
+import type { OperatorAnswer, OperatorRequest, PlannedMoveNotice } from '../../core/request.js';
+import type { JournalEntry } from '../../core/status.js';
+import type { EngineSettings, MessageFromEngine, MessageToEngine } from './engine-port.js';
+import { notifySystemd } from '../startup/systemd-notify.js';
+import type { DaemonThreads } from './threads.js';
 
 export class EngineHandle {
   readonly exited: Promise<number>;
@@ -21,23 +21,28 @@ export class EngineHandle {
   onRecorded: (lines: string) => void = () => {};
   onAgent: (action: AgentAction) => void = () => {};
   onArbiter: (action: ArbiterAction) => void = () => {};
-  onFile: (action: FileAction) => void = () => {};
-  onListeners: (name: string, news: WarningNews) => void = () => {};
+  onFile: (action: ConfigFileAction) => void = () => {};
+  onListeners: (name: string, news: PlannedMoveNotice) => void = () => {};
   onPortTaken: (addresses: string[]) => void = () => {};
   readonly #worker: Worker;
   readonly #settings: EngineSettings;
-  readonly #waiting = new Map<number, (message: FromEngine) => void>();
+  readonly #waiting = new Map<number, (message: MessageFromEngine) => void>();
   readonly #startedAt = monotonicMs();
   #nextId = 1;
   #end: (code: number) => void = () => {};
 
-  constructor(threads: Threads, settings: EngineSettings, tell: (entry: JournalEntry) => void, log: () => bunyan) {
+  constructor(
+    threads: DaemonThreads,
+    settings: EngineSettings,
+    logEvent: (entry: JournalEntry) => void,
+    log: () => bunyan,
+  ) {
     this.#settings = settings;
     this.#worker = threads.engine;
     this.#worker.postMessage(settings);
     this.exited = new Promise((resolve) => (this.#end = resolve));
-    this.#worker.on('message', (message: FromEngine) => this.#hear(message, tell, log()));
-    // The whole daemon ends: the next start adopts what is there.
+    this.#worker.on('message', (message: MessageFromEngine) => this.#handleMessage(message, logEvent, log()));
+    // If any thread fails, the whole daemon exits. The next daemon adopts whatever is left on the host.
     void threads.failure.then(({ thread, error }) => {
       log().fatal({ err: error }, `the ${thread} failed`);
       this.#end(1);
@@ -45,7 +50,7 @@ export class EngineHandle {
     this.#worker.on('exit', (code) => this.#end(code));
   }
 
-  send(message: ToEngine): void {
+  send(message: MessageToEngine): void {
     this.#worker.postMessage(message);
   }
 
@@ -54,8 +59,8 @@ export class EngineHandle {
   }
 
   async status(shadow: boolean): Promise<DaemonStatus> {
-    const answer = await this.#question((id) => ({ ask: 'status', id }));
-    if (answer.say !== 'status') throw new Error('the engine is ending');
+    const answer = await this.#request((id) => ({ ask: 'status', id }));
+    if (answer.say !== 'status') throw new Error('batond is shutting down');
     return {
       version: this.#settings.version,
       pid: process.pid,
@@ -68,11 +73,11 @@ export class EngineHandle {
   }
 
   async ask(request: OperatorRequest): Promise<OperatorAnswer> {
-    const answer = await this.#question((id) => ({ ask: 'operator', id, request }));
-    return answer.say === 'operator' ? answer.answer : { ok: false, text: 'the daemon is ending' };
+    const answer = await this.#request((id) => ({ ask: 'operator', id, request }));
+    return answer.say === 'operator' ? answer.answer : { ok: false, text: 'batond is shutting down' };
   }
 
-  #question(make: (id: number) => ToEngine): Promise<FromEngine> {
+  #request(make: (id: number) => MessageToEngine): Promise<MessageFromEngine> {
     const id = this.#nextId++;
     return new Promise((resolve) => {
       this.#waiting.set(id, resolve);
@@ -80,10 +85,10 @@ export class EngineHandle {
     });
   }
 
-  #hear(message: FromEngine, tell: (entry: JournalEntry) => void, log: bunyan): void {
+  #handleMessage(message: MessageFromEngine, logEvent: (entry: JournalEntry) => void, log: bunyan): void {
     switch (message.say) {
       case 'journal':
-        for (const entry of message.entries) tell(entry);
+        for (const entry of message.entries) logEvent(entry);
         break;
       case 'status':
       case 'operator':
@@ -106,7 +111,7 @@ export class EngineHandle {
       case 'ready':
         log.info('ready');
         this.wasReady = true;
-        tellService('READY=1');
+        notifySystemd('READY=1');
         this.onReady();
         break;
       case 'agent':

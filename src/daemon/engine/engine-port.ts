@@ -1,65 +1,77 @@
-/** What main and engine thread say to each other. Bytes and plain data only. */
-import type { AgentAction, AgentNews } from '../../drivers/agent/agent-port.js';
-import type { ArbiterAction, ArbiterInput } from '../../drivers/arbiter/arbiter-port.js';
-import type { FileAction } from '../action.js';
-import type { Cluster } from '../config/cluster.js';
-import type { Lateness } from '../client/document.js';
-import type { KeyId } from '../frame/seal.js';
-import type { Input, ListenersInput, ProgramRun } from '../input.js';
-import type { JournalEntry, NodeStatus } from '../status.js';
-import type { OperatorAnswer, OperatorRequest, WarningNews } from '../request.js';
-import type { RunningFile } from '../revision.js';
+/** The messages between the main thread and the engine thread. They contain only bytes and plain data. */
+import type { AgentAction, AgentChannelInput } from '../../../drivers/agent/agent-port.js';
+import type { ArbiterAction, ArbiterInput } from '../../../drivers/arbiter/arbiter-port.js';
+import type { ConfigFileAction } from '../../core/action.js';
+import type { Cluster } from '../../config/cluster.js';
+import type { WakeUpLatency } from '../../client/document.js';
+import type { KeyId } from '../../core/wire/crypto.js';
+import type { Input, MoveListenerInput, ProgramRun } from '../../core/input.js';
+import type { JournalEntry, NodeStatus } from '../../core/status.js';
+import type { OperatorAnswer, OperatorRequest, PlannedMoveNotice } from '../../core/request.js';
+import type { RunningConfig } from '../../core/revision.js';
 
-/** The keys in the key file by their ids, the newest last. */
-export type NamedKeys = ReadonlyMap<KeyId, Uint8Array>;
+/** The keys of the key file by ID, with the newest last. */
+export type ClusterKeysById = ReadonlyMap<KeyId, Uint8Array>;
 
-/** The first message to the engine. */
+/** The first message to the engine thread, which configures it. */
 export interface EngineSettings {
   cluster: Cluster;
-  file: RunningFile;
+  file: RunningConfig;
   node: string;
-  keys: NamedKeys;
+  keys: ClusterKeysById;
   incarnation: string;
   seed: number;
   runDir: string;
   stateDir: string;
-  /** Watch, and say what it would do; change and send nothing. */
+  /**
+   * Whether to run in shadow mode, which only observes and reports what it would do, without changing or sending
+   * anything.
+   */
   shadow: boolean;
-  /** What the keeper has of earlier runs of the daemon. */
+  /**
+   * The commands that earlier daemon processes ran for the packages' programs, as recorded by the process supervisor
+   * (keeper), which outlives them.
+   */
   runs: ProgramRun[];
   version: string;
-  /** The id of the kernel's boot, for recordings. */
+  /** The kernel's boot ID, which is stored in recordings. */
   boot?: string;
 }
 
-export type ToEngine =
+export type MessageToEngine =
   | { ask: 'status'; id: number }
   | { ask: 'operator'; id: number; request: OperatorRequest }
   /** The key file has changed. */
-  | { ask: 'keys'; keys: NamedKeys; trouble?: string }
+  | { ask: 'keys'; keys: ClusterKeysById; trouble?: string }
   | { ask: 'stop'; how: 'stop' | 'restart'; asksForTime?: true }
-  /** What came of `read-file` and `take-file`. */
+  /**
+   * Delivers the result of the main thread's work on a configuration file, which the state machine requested with a
+   * `read-file` or `take-file` action.
+   */
   | { ask: 'file'; input: Input & { kind: 'file-read' | 'file-taken' } }
-  | { ask: 'listeners'; input: ListenersInput }
-  | { ask: 'take'; input: AgentNews }
+  | { ask: 'listeners'; input: MoveListenerInput }
+  | { ask: 'take'; input: AgentChannelInput }
   | { ask: 'take-answer'; input: ArbiterInput }
-  /** A recording goes on in a new file. */
+  /** Requests a state snapshot, so that the recording can continue in a new file. */
   | { ask: 'snapshot' };
 
-export type FromEngine =
+export type MessageFromEngine =
   | { say: 'ready' }
-  | { say: 'status'; id: number; status: NodeStatus; lateness: Lateness; inputs: number }
+  | { say: 'status'; id: number; status: NodeStatus; lateness: WakeUpLatency; inputs: number }
   | { say: 'operator'; id: number; answer: OperatorAnswer }
-  | { say: 'listeners'; package: string; news: WarningNews }
+  | { say: 'listeners'; package: string; news: PlannedMoveNotice }
   | { say: 'agent'; action: AgentAction }
   | { say: 'arbiter'; action: ArbiterAction }
-  | { say: 'file'; action: FileAction }
+  | { say: 'file'; action: ConfigFileAction }
   | { say: 'journal'; entries: JournalEntry[] }
-  /** First line of a recording file. */
+  /** Delivers the first line of a new recording file. */
   | { say: 'recording'; start: string }
   | { say: 'recorded'; lines: string }
-  /** Another program has the heartbeat's port of these addresses; none any more: it is in use. */
+  /**
+   * Lists the addresses on which another program uses the heartbeat port. An empty list means that baton has the port
+   * again.
+   */
   | { say: 'port-taken'; addresses: string[] }
-  /** Something that the operator should read in the log, once. */
+  /** Delivers a one-time message for the daemon's log. */
   | { say: 'note'; text: string }
   | { say: 'exit'; code: number };

@@ -1,61 +1,65 @@
 /**
- * The engine thread: the only loop that decides. It takes inputs from the driver, steps the machine, hands the actions back,
- * and sets one wake-up. Nothing here may block: calls that can are left to the driver threads or to main.
+ * The engine thread, which is the only event loop that makes decisions. It takes inputs from the driver, steps the
+ * state machine, passes the actions back, and schedules one wake-up. Nothing here may block, so blocking calls are left
+ * to the driver threads or the main thread.
  */
 import { parentPort, workerData, type MessagePort } from 'node:worker_threads';
-import type { AgentNews } from '../../drivers/agent/agent-port.js';
-import type { ArbiterInput } from '../../drivers/arbiter/arbiter-port.js';
-import { heartbeatAddresses } from '../../drivers/linux/datagrams.js';
-import { LinuxDriver, type LocalAction, type OfFile } from '../../drivers/linux/driver.js';
-import { setThreadName } from '../../drivers/linux/socket.js';
-import { cipherWith } from '../../drivers/cipher.js';
-import { Keyring } from '../../drivers/keyring.js';
-import { sealWith } from '../../drivers/seal.js';
-import type { Action } from '../action.js';
-import type { Cluster } from '../config/cluster.js';
-import type { Input, Ms } from '../input.js';
-import { Node, selfIn } from '../node.js';
-import { ServiceWatch } from '../report/watch.js';
-import type { JournalEntry } from '../status.js';
-import { heardArp } from '../takeover/concern.js';
-import type { KeyId } from '../frame/seal.js';
-import type { EngineSettings, FromEngine, NamedKeys, ToEngine } from './engine-port.js';
-import { followThreads, startThreads, type DriverThreads, type Place } from './driver-threads.js';
-import { KeyedCalls, RECORDING_FORMAT, writeRecorded } from './recording.js';
-import { withoutSecrets } from './secrets.js';
-import { feedWatchdog } from './service.js';
-import { shadowed, type ShadowAnswer } from './shadow.js';
+import type { AgentChannelInput } from '../../../drivers/agent/agent-port.js';
+import type { ArbiterInput } from '../../../drivers/arbiter/arbiter-port.js';
+import { heartbeatAddresses } from '../../../drivers/linux/heartbeat-sockets.js';
+import { LinuxDriver, type DaemonHandledAction, type LinuxDriverConfig } from '../../../drivers/linux/driver.js';
+import { setThreadName } from '../../../drivers/linux/socket.js';
+import { createCipher } from '../../../drivers/cipher.js';
+import { Keyring } from '../../../drivers/keyring.js';
+import { createFrameHmac } from '../../../drivers/frame-hmac.js';
+import type { Action } from '../../core/action.js';
+import type { Cluster } from '../../config/cluster.js';
+import type { Input, Ms } from '../../core/input.js';
+import { Node, requireClusterNode } from '../../core/node.js';
+import { PackageAvailabilityLogger } from '../../uptime/watch.js';
+import type { JournalEntry } from '../../core/status.js';
+import { requiredArpFilterLevel } from '../../core/takeover/frame-filter.js';
+import type { KeyId } from '../../core/wire/crypto.js';
+import type { EngineSettings, MessageFromEngine, ClusterKeysById, MessageToEngine } from './engine-port.js';
+import { applyConfigToThreads, startDriverThreads, type DriverThreads, type NodeConfigView } from './driver-threads.js';
+import { CryptoCallRecorder, RECORDING_FORMAT, formatRecordingLine } from '../../core/recording.js';
+import { withoutSecrets } from '../../config/redaction/secrets.js';
+import { startSystemdWatchdog } from '../startup/systemd-notify.js';
+import { suppressActionsInShadowMode, type ReplyToSuppressedAction } from './shadow.js';
 
 class Engine {
   readonly #settings: EngineSettings;
-  readonly #say: (message: FromEngine) => void;
+  readonly #sendToMain: (message: MessageFromEngine) => void;
   readonly #driver: LinuxDriver;
   readonly #node: Node;
-  /** Null in a shadow, which serves nothing. */
-  readonly #watch: ServiceWatch | null;
+  /** Records whether each package is being served. It is null in shadow mode, in which baton only observes. */
+  readonly #watch: PackageAvailabilityLogger | null;
   #journal: JournalEntry[] = [];
-  #agentExited: (input: AgentNews) => void = () => undefined;
+  #agentExited: (input: AgentChannelInput) => void = () => undefined;
   #arbiterAnswered: (input: ArbiterInput) => void = () => undefined;
   readonly #keyring = new Keyring();
-  readonly #calls = new KeyedCalls();
+  readonly #calls = new CryptoCallRecorder();
   #inputs = 0;
   readonly #threads: DriverThreads;
-  #place: Place;
+  #configView: NodeConfigView;
   #recording: boolean;
   readonly #startedAt: Ms;
 
-  constructor(settings: EngineSettings, hands: MessagePort, say: (message: FromEngine) => void) {
+  constructor(settings: EngineSettings, netlinkWorkerPort: MessagePort, say: (message: MessageFromEngine) => void) {
     this.#settings = settings;
-    this.#say = say;
+    this.#sendToMain = say;
     const { cluster, file, version, node, incarnation, seed } = settings;
     this.#recording = cluster.record;
-    this.#place = this.#placeIn(cluster);
+    this.#configView = this.#viewFor(cluster);
     const note = (text: string): void => say({ say: 'note', text });
-    this.#threads = startThreads(settings, this.#place.self, hands, note, (text) => this.#fail(text));
+    this.#threads = startDriverThreads(settings, this.#configView.self, netlinkWorkerPort, note, (text) =>
+      this.#fail(text),
+    );
     this.#driver = new LinuxDriver({
-      ...this.#ofFile(),
+      ...this.#driverConfig(),
       ...this.#threads,
-      // A shadow leaves the record to the daemon whose node it is.
+      // In shadow mode (observing only) the node's persistent cluster state is not written, because it belongs to the
+      // node's real daemon.
       ...(!settings.shadow && cluster.packages.length > 0 && { stateDir: settings.stateDir }),
       agents: {
         post: (action) => say({ say: 'agent', action }),
@@ -65,41 +69,48 @@ class Engine {
         post: (action) => say({ say: 'arbiter', action }),
         onInput: (take) => (this.#arbiterAnswered = take),
       },
-      local: (action) => this.#local(action),
+      local: (action) => this.#performLocal(action),
       portTaken: (addresses) => say({ say: 'port-taken', addresses }),
     });
     this.#startedAt = this.#driver.now();
-    const keys = this.#hold(settings.keys);
+    const keys = this.#addKeys(settings.keys);
     const { seal, cipher } = this.#calls.whileRecording(this.#keyring, () => this.#recording);
     this.#node = new Node({ cluster, file, version, node, incarnation, seed, seal, cipher, keys }, this.#startedAt);
-    this.#watch = settings.shadow ? null : new ServiceWatch(this.#node);
+    this.#watch = settings.shadow ? null : new PackageAvailabilityLogger(this.#node);
   }
 
-  #placeIn(cluster: Cluster): Place {
-    return { cluster, self: selfIn(cluster, this.#settings.node) };
+  #viewFor(cluster: Cluster): NodeConfigView {
+    return { cluster, self: requireClusterNode(cluster, this.#settings.node) };
   }
 
-  #ofFile(): OfFile {
-    const { cluster, self } = this.#place;
+  #driverConfig(): LinuxDriverConfig {
+    const { cluster, self } = this.#configView;
     const heartbeat = { port: cluster.port, addresses: heartbeatAddresses(cluster, self) };
-    // A shadow takes no datagram from the daemon whose node it is.
-    return { self, timing: cluster.timing, arp: heardArp(cluster), ...(!this.#settings.shadow && { heartbeat }) };
+    // In shadow mode (observing only) no heartbeat socket is opened, because it would take datagrams from the node's
+    // real daemon.
+    return {
+      self,
+      timing: cluster.timing,
+      arp: requiredArpFilterLevel(cluster),
+      ...(!this.#settings.shadow && { heartbeat }),
+    };
   }
 
-  #follow(taken: Input & { kind: 'file-taken' }): void {
-    const next = this.#placeIn(taken.cluster);
-    followThreads(this.#threads, this.#place, next, () => {
-      this.#place = next;
-      this.#driver.follow(this.#ofFile(), taken);
+  #applyConfig(taken: Input & { kind: 'file-taken' }): void {
+    const next = this.#viewFor(taken.cluster);
+    applyConfigToThreads(this.#threads, this.#configView, next, () => {
+      this.#configView = next;
+      this.#driver.applyConfig(this.#driverConfig(), taken);
       const begins = !this.#recording && next.cluster.record;
       this.#recording = next.cluster.record;
       if (begins) this.#startRecording(true);
     });
   }
 
-  /** Returns their ids. */
-  #hold(keys: NamedKeys): KeyId[] {
-    for (const [id, key] of keys) this.#keyring.hold(id, () => ({ seal: sealWith(key), cipher: cipherWith(key) }));
+  /** Adds the keys to the keyring and returns their IDs. */
+  #addKeys(keys: ClusterKeysById): KeyId[] {
+    for (const [id, key] of keys)
+      this.#keyring.add(id, () => ({ seal: createFrameHmac(key), cipher: createCipher(key) }));
     return [...keys.keys()];
   }
 
@@ -107,19 +118,19 @@ class Engine {
     if (this.#recording) this.#startRecording(false);
     const { runs } = this.#settings;
     await this.#driver.open((input) =>
-      this.#take(input.kind === 'started' && runs.length > 0 ? { ...input, runs } : input),
+      this.#handleInput(input.kind === 'started' && runs.length > 0 ? { ...input, runs } : input),
     );
-    this.#say({ say: 'ready' });
-    // Here, where the decisions are made: the main thread may stall and no harm is done.
-    feedWatchdog();
+    this.#sendToMain({ say: 'ready' });
+    // The systemd watchdog is fed from this thread because it makes the decisions. A stalled main thread does no harm.
+    startSystemdWatchdog();
   }
 
-  hear(message: ToEngine): void {
+  handleMessage(message: MessageToEngine): void {
     switch (message.ask) {
       case 'status': {
         const status = this.#node.status(this.#driver.now());
         const dropped = { ...status.dropped, ...this.#driver.dropped() };
-        this.#say({
+        this.#sendToMain({
           say: 'status',
           id: message.id,
           status: { ...status, dropped },
@@ -129,24 +140,24 @@ class Engine {
         break;
       }
       case 'operator':
-        this.#take({ kind: 'operator-asked', id: message.id, request: message.request });
+        this.#handleInput({ kind: 'operator-asked', id: message.id, request: message.request });
         break;
       case 'keys': {
         const { keys, trouble } = message;
-        const told = trouble === undefined ? {} : { trouble };
-        this.#take({ kind: 'keys-read', keys: this.#hold(keys), ...told });
+        const problem = trouble === undefined ? {} : { trouble };
+        this.#handleInput({ kind: 'keys-read', keys: this.#addKeys(keys), ...problem });
         this.#keyring.keepOnly(this.#node.keys);
         break;
       }
       case 'stop':
-        this.#take({ kind: 'stop-asked', how: message.how, ...(message.asksForTime && { asksForTime: true }) });
+        this.#handleInput({ kind: 'stop-asked', how: message.how, ...(message.asksForTime && { asksForTime: true }) });
         break;
       case 'file':
-        if (message.input.kind === 'file-taken') this.#follow(message.input);
-        else this.#take(message.input);
+        if (message.input.kind === 'file-taken') this.#applyConfig(message.input);
+        else this.#handleInput(message.input);
         break;
       case 'listeners':
-        this.#take(message.input);
+        this.#handleInput(message.input);
         break;
       case 'take':
         this.#agentExited(message.input);
@@ -160,7 +171,7 @@ class Engine {
     }
   }
 
-  #take(input: Input): void {
+  #handleInput(input: Input): void {
     this.#inputs++;
     const now = this.#driver.now();
     this.#perform(now, input, this.#node.step(now, input));
@@ -168,52 +179,52 @@ class Engine {
   }
 
   #perform(now: Ms, input: Input, actions: Action[]): void {
-    const answers: ShadowAnswer[] = [];
-    const allowed = this.#settings.shadow ? shadowed(now, actions, answers) : actions;
+    const answers: ReplyToSuppressedAction[] = [];
+    const allowed = this.#settings.shadow ? suppressActionsInShadowMode(now, actions, answers) : actions;
     this.#driver.perform(allowed);
     if (this.#recording) {
       const journal = actions.flatMap((action) => (action.kind === 'journal' ? [action.entry] : []));
-      this.#say({
+      this.#sendToMain({
         say: 'recorded',
-        lines: writeRecorded({
+        lines: formatRecordingLine({
           at: now,
           input: input.kind === 'file-taken' ? { ...input, cluster: withoutSecrets(input.cluster) } : input,
-          ...this.#calls.take(),
+          ...this.#calls.takeRecorded(),
           ...(journal.length > 0 ? { journal } : {}),
         }),
       });
     }
-    if (this.#watch) this.#journal.push(...this.#watch.look(now, input, actions));
-    if (this.#journal.length > 0) this.#say({ say: 'journal', entries: this.#journal.splice(0) });
-    for (const { input: answer, afterMs } of answers) setTimeout(() => this.#take(answer), afterMs);
+    if (this.#watch) this.#journal.push(...this.#watch.observeStep(now, input, actions));
+    if (this.#journal.length > 0) this.#sendToMain({ say: 'journal', entries: this.#journal.splice(0) });
+    for (const { input: answer, afterMs } of answers) setTimeout(() => this.#handleInput(answer), afterMs);
   }
 
-  #local(action: LocalAction): void {
+  #performLocal(action: DaemonHandledAction): void {
     switch (action.kind) {
       case 'journal':
         this.#journal.push(action.entry);
         break;
       case 'answer-operator':
-        // After the journal's entries of this step.
-        queueMicrotask(() => this.#say({ say: 'operator', id: action.id, answer: action.answer }));
+        // Defer the reply to the operator, so that it is sent after this step's event log entries.
+        queueMicrotask(() => this.#sendToMain({ say: 'operator', id: action.id, answer: action.answer }));
         break;
       case 'tell-listeners':
-        this.#say({ say: 'listeners', package: action.package, news: action.news });
+        this.#sendToMain({ say: 'listeners', package: action.package, news: action.news });
         break;
       case 'read-file':
       case 'take-file':
       case 'note-file':
-        this.#say({ say: 'file', action });
+        this.#sendToMain({ say: 'file', action });
         break;
       case 'exit':
-        void this.#driver.close().then(() => this.#say({ say: 'exit', code: action.code }));
+        void this.#driver.close().then(() => this.#sendToMain({ say: 'exit', code: action.code }));
         break;
     }
   }
 
   #fail(text: string): void {
-    this.#say({ say: 'note', text });
-    this.#say({ say: 'exit', code: 1 });
+    this.#sendToMain({ say: 'note', text });
+    this.#sendToMain({ say: 'exit', code: 1 });
   }
 
   #startRecording(snapshot: boolean): void {
@@ -221,9 +232,9 @@ class Engine {
     const cluster = withoutSecrets(this.#node.cluster);
     const keys = [...this.#settings.keys.keys()];
     const from = snapshot ? { at: this.#driver.now(), state: this.#node.state } : { at: this.#startedAt, state: null };
-    this.#say({
+    this.#sendToMain({
       say: 'recording',
-      start: writeRecorded({
+      start: formatRecordingLine({
         recording: RECORDING_FORMAT,
         version,
         ...(boot !== undefined && { boot }),
@@ -244,7 +255,8 @@ if (parentPort) {
   setThreadName('baton-engine');
   port.once('message', (settings: EngineSettings) => {
     const engine = new Engine(settings, workerData as MessagePort, (message) => port.postMessage(message));
-    // Main's messages wait until the node has started: whoever has a status from it finds `node-started` in the journal.
-    void engine.run().then(() => port.on('message', (message: ToEngine) => engine.hear(message)));
+    // The main thread's messages wait until the node has started, so that a client that gets a status also finds
+    // `node-started` in the event log.
+    void engine.run().then(() => port.on('message', (message: MessageToEngine) => engine.handleMessage(message)));
   });
 }

@@ -1,33 +1,40 @@
 /**
- * What baton would have done where another program has failed over. A shadow hears no other node: it sees a floating address arrive,
- * and cannot know why. So the simulator is asked for both usual reasons, by `baton what-if` in a process of its own.
+ * Predicts what baton would have done when another program performs a failover. In shadow mode baton receives no
+ * heartbeats, so it sees a floating address arrive without knowing why. It therefore simulates both usual causes with
+ * `baton what-if` in a separate process.
  */
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
-import { monotonicMs } from '../../drivers/linux/wake.js';
-import type { Cluster } from '../config/cluster.js';
-import type { Prediction } from '../drill/foresight/prediction.js';
-import type { Ms } from '../input.js';
-import type { JournalEntry } from '../status.js';
-import { batonProgram } from '../version.js';
+import { monotonicMs } from '../../../drivers/linux/wake-timer.js';
+import type { Cluster } from '../../config/cluster.js';
+import type { FaultImpactPrediction } from '../../simulation/what-if/prediction.js';
+import type { Ms } from '../../core/input.js';
+import type { JournalEntry } from '../../core/status.js';
+import { batonExecutablePath } from '../../config/version.js';
 
-/** All addresses of a package arrive together, and are found again for as long as they stay. */
+/**
+ * Events for one package within this time count as one failover, because its addresses arrive together and are reported
+ * again for as long as they stay.
+ */
 const SAME_FAILOVER_MS: Ms = 60_000;
 const WITHIN_MS: Ms = 60_000;
 const OUTPUT_MAX = 1 << 28;
 
 export interface ForecastOptions {
-  /** Path of the cluster file. */
+  /** The path of the configuration file. */
   config: string;
   cluster: Cluster;
   node: string;
   tell: (entry: JournalEntry) => void;
-  /** It ends the simulator. */
+  /** Aborting this signal stops the simulator. */
   signal: AbortSignal;
 }
 
-/** Returns what is to be given each line of the journal. */
-export function forecaster(options: ForecastOptions): (entry: JournalEntry) => void {
+/**
+ * Returns a callback that detects another program's failovers and predicts what baton would have done. It must be given
+ * every event log entry.
+ */
+export function createFailoverForecaster(options: ForecastOptions): (entry: JournalEntry) => void {
   const seenAt = new Map<string, Ms>();
   return ({ at, cause, net, package: name }) => {
     if (cause !== 'put-by-other' || name === undefined) return;
@@ -44,18 +51,20 @@ async function forecast(options: ForecastOptions, name: string, net: string | un
   if (home === undefined || home.name === node) return;
   const primary = home.nets.find((one) => one.net === net)?.primary;
   for (const fault of [`power-off ${home.name}`, ...(primary ? [`cut ${home.name}.${primary}`] : [])]) {
-    const baton = await outcomeOf(options, name, fault).catch((error: Error) => `unknown: ${error.message}`);
+    const baton = await simulateOutcome(options, name, fault).catch((error: Error) => `unknown: ${error.message}`);
     if (signal.aborted) return;
     tell({ at: monotonicMs(), event: 'shadow', package: name, cause: 'rehearsed', evidence: { after: fault, baton } });
   }
 }
 
-async function outcomeOf({ config, signal }: ForecastOptions, name: string, fault: string): Promise<string> {
-  const words = [batonProgram(), 'what-if', fault, '--config', config, '--rehearsals', '1', '--json'];
+async function simulateOutcome({ config, signal }: ForecastOptions, name: string, fault: string): Promise<string> {
+  const args = [batonExecutablePath(), 'what-if', fault, '--config', config, '--rehearsals', '1', '--json'];
   const limits = { signal, timeout: WITHIN_MS, maxBuffer: OUTPUT_MAX };
-  const { stdout } = await promisify(execFile)(process.execPath, words, limits);
-  const { before, after, outage } = (JSON.parse(stdout) as Prediction).packages.find((it) => it.package === name)!;
-  const [holder = null] = after;
-  if (holder === null) return 'serves it nowhere';
-  return `${holder === before ? 'keeps it on' : 'moves it to'} ${holder}, dark for ${outage.ms} ms`;
+  const { stdout } = await promisify(execFile)(process.execPath, args, limits);
+  const { before, after, outage } = (JSON.parse(stdout) as FaultImpactPrediction).packages.find(
+    (it) => it.package === name,
+  )!;
+  const [owner = null] = after;
+  if (owner === null) return 'would not run the package on any node';
+  return `${owner === before ? 'would keep the package on' : 'would move the package to'} ${owner}, with ${outage.ms} ms of downtime`;
 }

@@ -1,24 +1,31 @@
-/** `baton daemon --shadow`: decisions of the machine are reported, and not carried out. */
-import type { Action, Step } from '../action.js';
-import type { Input, Ms } from '../input.js';
-import type { JournalEntry } from '../status.js';
+/** Implements `baton daemon --shadow`, in which the state machine's decisions are reported but not carried out. */
+import type { Action, KernelNetworkChange } from '../../core/action.js';
+import type { Input, Ms } from '../../core/input.js';
+import type { JournalEntry } from '../../core/status.js';
 
-/** What the machine is told of an action that is held back. */
-export interface ShadowAnswer {
+/** The input that the state machine receives, after a delay, in reply to a suppressed action. */
+export interface ReplyToSuppressedAction {
   input: Input;
   afterMs: Ms;
 }
 
-/** A machine that tries again at once must not spin. */
+/**
+ * The failure replies to suppressed actions are delayed by this much, so that a state machine that retries immediately
+ * does not busy-loop.
+ */
 const REFUSED_AFTER_MS: Ms = 1000;
 
 /**
- * Returns the actions that neither change nor send anything, and holds back the others. A change of the host, or a fence
- * agent, that is held back becomes a line of the journal. If an action that is held back expects an answer, `answers` gets one
- * that says: not done. Because nothing is ever stored, a node in shadow gives no vote, is no candidate and serves nothing (rule
- * P1).
+ * Returns the actions that neither change nor send anything, and suppresses the others. A suppressed host change or
+ * fence agent run becomes an event log entry. If a suppressed action expects a reply, a failure reply is added to
+ * `answers`. Because nothing is ever stored, a node in shadow mode does not vote, does not become a candidate and
+ * serves nothing (rule P1).
  */
-export function shadowed(now: Ms, actions: readonly Action[], answers: ShadowAnswer[]): Action[] {
+export function suppressActionsInShadowMode(
+  now: Ms,
+  actions: readonly Action[],
+  answers: ReplyToSuppressedAction[],
+): Action[] {
   const refuse = (input: Input, afterMs: Ms = REFUSED_AFTER_MS): Action[] => {
     answers.push({ input, afterMs });
     return [];
@@ -26,7 +33,7 @@ export function shadowed(now: Ms, actions: readonly Action[], answers: ShadowAns
   return actions.flatMap((action): Action[] => {
     switch (action.kind) {
       case 'journal':
-        return isEcho(action.entry) ? [] : [action];
+        return isShadowRefusalEvent(action.entry) ? [] : [action];
       case 'observe':
       case 'answer-operator':
       case 'tell-listeners':
@@ -80,7 +87,8 @@ export function shadowed(now: Ms, actions: readonly Action[], answers: ShadowAns
           },
           0,
         );
-        // The machine tries each second to take keepalived's floating address away, and has told of that address already.
+        // Do not log a suppressed address deletion, because the state machine tries every second to remove keepalived's
+        // floating address, and has already reported that address.
         if (action.steps.every((step) => step.do === 'delete-address')) return [];
         return [
           {
@@ -97,12 +105,15 @@ export function shadowed(now: Ms, actions: readonly Action[], answers: ShadowAns
   });
 }
 
-/** The machine reports each of the refusals above as a failure, again and again. That would bury what it has decided. */
-function isEcho({ evidence = {} }: JournalEntry): boolean {
+/**
+ * Returns whether an event only reports the failure of an action that shadow mode suppressed. The state machine logs
+ * such events repeatedly, which would bury its decisions.
+ */
+function isShadowRefusalEvent({ evidence = {} }: JournalEntry): boolean {
   return Object.values(evidence).some((it) => typeof it === 'string' && /\bshadow: no(?:thing|body) is /.test(it));
 }
 
-function describeStep(step: Step): string {
+function describeStep(step: KernelNetworkChange): string {
   switch (step.do) {
     case 'add-address':
     case 'delete-address':

@@ -1,41 +1,28 @@
 /**
- * The threads of engine and hands. Node needs longer to start one than batond needs for all else, so they start at once and side by side,
- * while the cluster file is still being read. Each then waits for its first message: the engine for its settings, the hands for the engine.
+ * The engine and netlink worker threads. Starting a thread takes longer than the rest of batond's startup, so both
+ * start immediately and in parallel, while the configuration is still being read. Each then waits for its first
+ * message: the engine for its settings, and the netlink worker for the engine.
  */
-import { MessageChannel, type ResourceLimits, type Worker } from 'node:worker_threads';
-import type { Cluster } from '../config/cluster.js';
-import { isSame } from '../equality.js';
-import { startThread } from './bundled.js';
-import { heapLimits, nicsOf } from './heap.js';
+import { MessageChannel, type Worker } from 'node:worker_threads';
+import { startBundledThread } from '../bundled.js';
 
-export class Threads {
+export class DaemonThreads {
   readonly engine: Worker;
   readonly hands: Worker;
-  /** Settles when one of them fails, with which one it is. */
+  /** Resolves when either thread fails, with that thread's name and error. */
   readonly failure: Promise<{ thread: string; error: Error }>;
-  readonly #limits: ResourceLimits;
 
-  constructor(nics = 0) {
+  constructor() {
     const { port1, port2 } = new MessageChannel();
-    this.#limits = heapLimits('engine', nics);
-    this.engine = startThread('engine', { workerData: port1, transferList: [port1], resourceLimits: this.#limits });
-    const resourceLimits = heapLimits('driver', nics);
-    this.hands = startThread('hands', { workerData: port2, transferList: [port2], resourceLimits });
+    this.engine = startBundledThread('engine', { workerData: port1, transferList: [port1] });
+    this.hands = startBundledThread('hands', { workerData: port2, transferList: [port2] });
     this.failure = new Promise((resolve) => {
       for (const thread of ['engine', 'hands'] as const)
         this[thread].on('error', (error) => resolve({ thread, error }));
     });
   }
 
-  /** These, unless the node has so many NICs that it needs larger heaps: V8 cannot change the limits of a thread that runs. */
-  fitting(cluster: Cluster, node: string): Threads {
-    const nics = nicsOf(cluster, node);
-    if (isSame(heapLimits('engine', nics), this.#limits)) return this;
-    this.dismiss();
-    return new Threads(nics);
-  }
-
-  dismiss(): void {
+  terminate(): void {
     void this.engine.terminate();
     void this.hands.terminate();
   }

@@ -1,12 +1,15 @@
-/** The journal as the daemon keeps it: the newest entries in memory, all of them in a bounded file of the state directory. */
+/**
+ * The daemon's event log. It keeps the newest entries in memory, and writes all entries to a size-limited file in the
+ * state directory.
+ */
 import { EventEmitter } from 'node:events';
 import { closeSync, fstatSync, openSync, readSync } from 'node:fs';
 import { join } from 'node:path';
-import { monotonicMs } from '../../drivers/linux/wake.js';
-import type { JournalLine } from '../client/document.js';
-import type { Ms } from '../input.js';
-import type { JournalEntry } from '../status.js';
-import { LastingFile } from './lasting-file.js';
+import { monotonicMs } from '../../../drivers/linux/wake-timer.js';
+import type { JournalLine } from '../../client/document.js';
+import type { Ms } from '../../core/input.js';
+import type { JournalEntry } from '../../core/status.js';
+import { ResilientLogFile } from './resilient-log-file.js';
 import { UptimeLog } from './uptime-log.js';
 
 const KEPT_IN_MEMORY = 5000;
@@ -14,71 +17,75 @@ const FILE_NAME = 'journal.jsonl';
 const FILE_SIZE = '5M';
 const FILES_KEPT = 4;
 /**
- * Entries come while an address is dark, and to write them takes a processor from the threads that move it. So they are held back until
- * none has come for `QUIET_MS`, or the first has waited for `HELD_MAX_MS`.
+ * Log entries are buffered until none has arrived for `QUIET_MS`, or the first has waited `HELD_MAX_MS`. Entries
+ * typically arrive during a failover, and writing them would take CPU time from the threads that move the address.
  */
 const QUIET_MS: Ms = 15;
 const HELD_MAX_MS: Ms = 60;
 
 export class Journal {
   readonly #lines: JournalLine[] = [];
-  readonly #held: JournalLine[] = [];
-  #heldSince: Ms = 0;
-  #release: NodeJS.Timeout | undefined;
-  /** Null: it was read, or there is none. */
-  #past: Past | null;
-  readonly #news = new EventEmitter().setMaxListeners(0);
+  readonly #buffered: JournalLine[] = [];
+  #bufferedSince: Ms = 0;
+  #flushTimer: NodeJS.Timeout | undefined;
+  /** The log file of earlier runs, or null if it has been read or does not exist. */
+  #past: PreviousLog | null;
+  readonly #emitter = new EventEmitter().setMaxListeners(0);
   readonly #node: string;
-  readonly #file: LastingFile;
+  readonly #file: ResilientLogFile;
   readonly #uptime: UptimeLog;
 
-  /** `onTrouble`: as that of `LastingFile`. Entries go on being kept in memory. */
-  constructor(stateDir: string, node: string, onTrouble: (error: Error | null) => void) {
+  /** `onWriteError` works as in `ResilientLogFile`. After a write error, entries are still kept in memory. */
+  constructor(stateDir: string, node: string, onWriteError: (error: Error | null) => void) {
     this.#node = node;
     this.#past = openPast(join(stateDir, FILE_NAME));
-    this.#file = new LastingFile(FILE_NAME, { path: stateDir, size: FILE_SIZE, maxFiles: FILES_KEPT }, onTrouble);
+    this.#file = new ResilientLogFile(
+      FILE_NAME,
+      { path: stateDir, size: FILE_SIZE, maxFiles: FILES_KEPT },
+      onWriteError,
+    );
     this.#uptime = new UptimeLog(stateDir);
   }
 
   add(entry: JournalEntry): void {
     const now = monotonicMs();
-    if (this.#held.length === 0) this.#heldSince = now;
-    this.#held.push({ time: new Date().toISOString(), node: this.#node, ...entry });
-    clearTimeout(this.#release);
-    const leftMs = this.#heldSince + HELD_MAX_MS - now;
-    if (leftMs > 0) this.#release = setTimeout(() => this.flush(), Math.min(QUIET_MS, leftMs));
+    if (this.#buffered.length === 0) this.#bufferedSince = now;
+    this.#buffered.push({ time: new Date().toISOString(), node: this.#node, ...entry });
+    clearTimeout(this.#flushTimer);
+    const leftMs = this.#bufferedSince + HELD_MAX_MS - now;
+    if (leftMs > 0) this.#flushTimer = setTimeout(() => this.flush(), Math.min(QUIET_MS, leftMs));
     else this.flush();
   }
 
-  /** What is held back goes to file and followers now. */
+  /** Writes the buffered entries to the file and delivers them to subscribers now. */
   flush(): void {
-    clearTimeout(this.#release);
-    const lines = this.#held.splice(0);
+    clearTimeout(this.#flushTimer);
+    const lines = this.#buffered.splice(0);
     if (lines.length === 0) return;
     this.#file.write(lines.map((line) => `${JSON.stringify(line)}\n`).join(''));
     for (const line of lines) {
       this.#lines.push(line);
       this.#uptime.add(line);
-      this.#news.emit('line', line);
+      this.#emitter.emit('line', line);
     }
     this.#forgetOldest();
   }
 
-  /** The newest `count` entries, oldest of them first. */
+  /** Returns the newest `count` entries in chronological order. */
   last(count = Infinity): readonly JournalLine[] {
     this.flush();
     if (this.#past !== null && count > this.#lines.length) {
-      this.#lines.unshift(...linesOf(this.#past));
+      this.#lines.unshift(...parsePreviousLog(this.#past));
       this.#closePast();
       this.#forgetOldest();
     }
     return this.#lines.slice(Math.max(0, this.#lines.length - count));
   }
 
-  /** Calls back for each new entry until the returned function is called. */
+  /** Calls `onLine` for each new entry until the returned function is called. */
   follow(onLine: (line: JournalLine) => void): () => void {
-    this.#news.on('line', onLine);
-    return () => this.#news.off('line', onLine);
+    this.#emitter.on('line', onLine);
+    return () => this.#emitter.off('line', onLine);
   }
 
   async close(): Promise<void> {
@@ -99,14 +106,20 @@ export class Journal {
   }
 }
 
-/** What earlier runs wrote. It is read when somebody asks, since a restart has to be quick; the descriptor outlasts a rotation. */
-interface Past {
+/**
+ * The open log file of earlier runs. It is read only on demand, because a restart must be fast. The descriptor stays
+ * valid after a rotation.
+ */
+interface PreviousLog {
   file: number;
   bytes: number;
 }
 
-/** An unreadable journal does not keep the daemon from serving. If it cannot be written either, the first line raises an alarm. */
-function openPast(path: string): Past | null {
+/**
+ * Opens the existing log, or returns null, because an unreadable log must not stop the daemon. If it is not writable
+ * either, the first entry raises an alarm.
+ */
+function openPast(path: string): PreviousLog | null {
   try {
     const file = openSync(path, 'r');
     return { file, bytes: fstatSync(file).size };
@@ -115,10 +128,10 @@ function openPast(path: string): Past | null {
   }
 }
 
-/** Lines that do not parse (a daemon died while it wrote) are passed over. */
-function linesOf(past: Past): JournalLine[] {
+/** Parses the earlier entries, and skips invalid lines that a daemon left when it died during a write. */
+function parsePreviousLog(past: PreviousLog): JournalLine[] {
   const lines: JournalLine[] = [];
-  for (const text of textOf(past).split('\n').slice(-KEPT_IN_MEMORY)) {
+  for (const text of readPreviousLog(past).split('\n').slice(-KEPT_IN_MEMORY)) {
     try {
       if (text !== '') lines.push(JSON.parse(text) as JournalLine);
     } catch {
@@ -128,7 +141,7 @@ function linesOf(past: Past): JournalLine[] {
   return lines;
 }
 
-function textOf({ file, bytes }: Past): string {
+function readPreviousLog({ file, bytes }: PreviousLog): string {
   try {
     const buffer = Buffer.allocUnsafe(bytes);
     return buffer.toString('utf8', 0, readSync(file, buffer, 0, bytes, 0));

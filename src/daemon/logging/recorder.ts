@@ -1,39 +1,39 @@
 /**
- * Writes the flight recording into the state directory. Past a certain size it goes on in a new file, which begins with a
- * snapshot.
+ * Writes the flight recording to the state directory. When a file reaches its size limit, the recording continues in a
+ * new file that begins with a snapshot.
  */
 import { createWriteStream, openSync, readdirSync, rmSync, type WriteStream } from 'node:fs';
 import { join } from 'node:path';
 
 const FILE_BYTES_MAX = 64 * 1024 * 1024;
 const FILES_KEPT = 4;
-/** While a disk hangs, no more than this waits in memory. */
+/** The maximum number of bytes buffered in memory while the disk hangs. */
 const WAITING_BYTES_MAX = FILE_BYTES_MAX / 4;
-/** So long after an error a new file is begun: the old one lacks lines, and could not be replayed beyond them. */
-const AGAIN_MS = 30_000;
+/** A new file is started this long after a write error, because the old one has a gap and cannot be replayed past it. */
+const RETRY_DELAY_MS = 30_000;
 const FILE_NAME = /^recording-\d{6}\.jsonl$/;
 
-export class Recorder {
+export class FlightRecorder {
   readonly #stateDir: string;
   readonly #onFull: () => void;
-  readonly #onTrouble: (error: Error | null) => void;
+  readonly #onWriteError: (error: Error | null) => void;
   #file: WriteStream | undefined;
   #bytes = 0;
-  #again: NodeJS.Timeout | undefined;
+  #retryTimer: NodeJS.Timeout | undefined;
 
   /**
-   * `onFull`: a snapshot is wanted, which `begin` then takes. `onTrouble` is told each try that fails, and null when one goes
-   * well.
+   * `onFull` requests a snapshot, which must then be passed to `begin`. `onWriteError` receives each failed attempt's
+   * error, and null after a success.
    */
-  constructor(stateDir: string, onFull: () => void, onTrouble: (error: Error | null) => void) {
+  constructor(stateDir: string, onFull: () => void, onWriteError: (error: Error | null) => void) {
     this.#stateDir = stateDir;
     this.#onFull = onFull;
-    this.#onTrouble = onTrouble;
+    this.#onWriteError = onWriteError;
   }
 
   /**
-   * Opens the next file with this first line, and removes the oldest ones. Returns its path; null where there is none to be
-   * had.
+   * Opens the next file with this first line, and removes the oldest files. Returns the new file's path, or null if it
+   * cannot be created.
    */
   begin(start: string): string | null {
     this.#file?.end();
@@ -43,16 +43,17 @@ export class Recorder {
       const path = this.#nextPath();
       this.#file = createWriteStream(path, { fd: openSync(path, 'wx', 0o600) });
       const file = this.#file;
-      let isWhole = false;
+      let hasFirstLine = false;
       file.on('error', (error) => {
         this.#giveUp(error, file);
-        // Without its start nothing replays from it, and it would push an old one out.
-        if (!isWhole) rmSync(path, { force: true });
+        // Delete a recording file whose first line could not be written, because it cannot be replayed and would
+        // displace an older, useful one.
+        if (!hasFirstLine) rmSync(path, { force: true });
       });
       this.#bytes = start.length;
       file.write(start, (error) => {
-        isWhole = !error;
-        if (isWhole) this.#onTrouble(null);
+        hasFirstLine = !error;
+        if (hasFirstLine) this.#onWriteError(null);
       });
       return path;
     } catch (error) {
@@ -62,13 +63,13 @@ export class Recorder {
   }
 
   #giveUp(error: Error, file = this.#file): void {
-    this.#onTrouble(error);
+    this.#onWriteError(error);
     file?.destroy();
     if (file === this.#file) this.#file = undefined;
-    this.#again ??= setTimeout(() => {
-      this.#again = undefined;
+    this.#retryTimer ??= setTimeout(() => {
+      this.#retryTimer = undefined;
       this.#onFull();
-    }, AGAIN_MS).unref();
+    }, RETRY_DELAY_MS).unref();
   }
 
   #nextPath(): string {
@@ -83,13 +84,14 @@ export class Recorder {
   add(lines: string): void {
     const before = this.#bytes;
     this.#bytes += lines.length;
-    if ((this.#file?.writableLength ?? 0) > WAITING_BYTES_MAX) this.#giveUp(new Error('the disk takes no more'));
+    if ((this.#file?.writableLength ?? 0) > WAITING_BYTES_MAX)
+      this.#giveUp(new Error('the disk is not accepting writes fast enough'));
     this.#file?.write(lines);
     if (before < FILE_BYTES_MAX && this.#bytes >= FILE_BYTES_MAX) this.#onFull();
   }
 
   async close(): Promise<void> {
-    clearTimeout(this.#again);
+    clearTimeout(this.#retryTimer);
     await new Promise<void>((resolve) => (this.#file ? this.#file.end(() => resolve()) : resolve()));
   }
 }

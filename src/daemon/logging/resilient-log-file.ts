@@ -1,6 +1,6 @@
 /**
- * A rotated file of lines that survives a full disk: lines that do not fit wait in memory until there is room. The stream that
- * it is built on does not: it ends at its first error, and counts a line that was written by half as written. Only owner and
+ * A rotating log file that survives a full disk, by keeping lines in memory until there is space again. The underlying
+ * stream cannot do that: it ends at its first error, and counts a partly written line as written. Only the owner and
  * group may read the file.
  */
 import { chmodSync, constants, lstatSync } from 'node:fs';
@@ -8,41 +8,47 @@ import { open } from 'node:fs/promises';
 import { join } from 'node:path';
 import { finished, Writable } from 'node:stream';
 import { createStream, type Options, type RotatingFileStream } from 'rotating-file-stream';
-import type { Ms } from '../input.js';
+import type { Ms } from '../../core/input.js';
 
 const RETRY_AFTER_MS: Ms = 5000;
-/** When more than this waits to be written, the oldest lines are lost. */
+/** If more than this many characters are waiting to be written, the oldest lines are dropped. */
 const WAITING_CHARS_MAX = 4 * 1024 * 1024;
 const NEWLINE = 10;
 
-export class LastingFile extends Writable {
+export class ResilientLogFile extends Writable {
   readonly #name: string;
   readonly #options: Options & { path: string };
-  readonly #onTrouble: (error: Error | null) => void;
+  readonly #onWriteError: (error: Error | null) => void;
   readonly #retryAfterMs: Ms;
   #file: RotatingFileStream | null = null;
   #error: Error | null = null;
-  /** Does the file end within a line? A daemon that was killed may have left it so. */
-  #isCut: boolean | null = null;
-  #isIll = false;
+  /** Whether the file ends in the middle of a line, as it may after a daemon was killed. */
+  #endsMidLine: boolean | null = null;
+  #isFailing = false;
   #isClosing = false;
   #retry: { timer: NodeJS.Timeout; go: () => void } | undefined;
 
-  /** `onTrouble` is told once when nothing can be written, and with null when all is. Each text is whole lines. */
+  /**
+   * `onWriteError` is called once when writing starts to fail, and with null when it works again. Each write must
+   * consist of whole lines.
+   */
   constructor(
     name: string,
     options: Options & { path: string },
-    onTrouble: (error: Error | null) => void,
+    onWriteError: (error: Error | null) => void,
     retryAfterMs = RETRY_AFTER_MS,
   ) {
     super({ decodeStrings: false });
     this.#name = name;
     this.#options = options;
-    this.#onTrouble = onTrouble;
+    this.#onWriteError = onWriteError;
     this.#retryAfterMs = retryAfterMs;
   }
 
-  /** Tries once more to write waiting lines; what cannot be written then is lost. */
+  /**
+   * Makes one last attempt to write the waiting lines, and closes the file. Lines that still cannot be written are
+   * lost.
+   */
   async close(): Promise<void> {
     clearTimeout(this.#retry?.timer);
     this.#retry?.go();
@@ -51,15 +57,15 @@ export class LastingFile extends Writable {
   }
 
   override _write(text: string, encoding: BufferEncoding, done: () => void): void {
-    if (this.#isIll && (this.#isClosing || this.writableLength > WAITING_CHARS_MAX)) return done();
+    if (this.#isFailing && (this.#isClosing || this.writableLength > WAITING_CHARS_MAX)) return done();
     void this.#append(text).then((error) => {
       if (error === null) {
-        if (this.#isIll) this.#onTrouble(null);
-        this.#isIll = false;
+        if (this.#isFailing) this.#onWriteError(null);
+        this.#isFailing = false;
         return done();
       }
-      if (!this.#isIll) this.#onTrouble(error);
-      this.#isIll = true;
+      if (!this.#isFailing) this.#onWriteError(error);
+      this.#isFailing = true;
       if (this.#isClosing) return done();
       const go = (): void => {
         this.#retry = undefined;
@@ -75,25 +81,25 @@ export class LastingFile extends Writable {
     this.#file.end();
   }
 
-  /** Null: the whole text is in the file. */
+  /** Appends the text. Returns null if all of it was written, and otherwise the error. */
   async #append(text: string): Promise<Error | null> {
     const path = join(this.#options.path, this.#name);
-    this.#isCut ??= await endsWithinLine(path);
-    const error = await this.#write(this.#isCut ? `\n${text}` : text);
-    this.#isCut = await endsWithinLine(path);
-    return error ?? (this.#isCut ? new Error('ENOSPC: no space left on device, write') : null);
+    this.#endsMidLine ??= await endsWithinLine(path);
+    const error = await this.#write(this.#endsMidLine ? `\n${text}` : text);
+    this.#endsMidLine = await endsWithinLine(path);
+    return error ?? (this.#endsMidLine ? new Error('ENOSPC: no space left on device, write') : null);
   }
 
   #write(text: string): Promise<Error | null> {
     const file = (this.#file ??= this.#open());
     return new Promise((resolve) => {
-      // The stream's own error says more than what a write that it ends is told, and comes after it.
+      // The stream's error event is more informative than the write callback's error, but arrives after it.
       file.write(text, (error) => setImmediate(() => resolve(error ? (this.#error ?? error) : null)));
     });
   }
 
   #open(): RotatingFileStream {
-    closeToOthers(join(this.#options.path, this.#name));
+    removeWorldAccess(join(this.#options.path, this.#name));
     const file = createStream(this.#name, { ...this.#options, mode: 0o640 });
     this.#error = null;
     file.on('error', (error: Error) => {
@@ -104,7 +110,10 @@ export class LastingFile extends Writable {
   }
 }
 
-/** False where there is no such file, or none that can be read: what is wrong with it is told by writing. */
+/**
+ * Returns whether the file ends in the middle of a line. A missing or unreadable file yields false, and the next write
+ * reports its problem.
+ */
 async function endsWithinLine(path: string): Promise<boolean> {
   try {
     const file = await open(path, 'r');
@@ -121,8 +130,11 @@ async function endsWithinLine(path: string): Promise<boolean> {
   }
 }
 
-/** What is there keeps its mode otherwise. A device, such as /dev/null, is everybody's. */
-function closeToOthers(path: string): void {
+/**
+ * Removes other users' permissions from an existing regular file, which would otherwise keep its mode. Devices such as
+ * /dev/null are left unchanged.
+ */
+function removeWorldAccess(path: string): void {
   try {
     const { mode } = lstatSync(path);
     if ((mode & constants.S_IFMT) === constants.S_IFREG && (mode & 0o007) !== 0) chmodSync(path, mode & 0o770);

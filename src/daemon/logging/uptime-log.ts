@@ -1,30 +1,43 @@
 /**
- * The few lines of the journal from which `baton report` is reckoned, in a file of their own: programs' output can push all else out
- * of the journal's files within hours, and these have to last for years.
+ * Copies the few event log entries that `baton report` needs to a separate file. They must be kept for years, whereas
+ * program output can push everything out of the event log's files within hours.
  */
-import { monotonicMs } from '../../drivers/linux/wake.js';
-import type { JournalLine } from '../client/document.js';
-import { FILE_NAME, FILES_KEPT, FORMAT, isKept } from '../report/uptime-file.js';
-import { LastingFile } from './lasting-file.js';
+import { monotonicMs } from '../../../drivers/linux/wake-timer.js';
+import type { JournalLine } from '../../client/document.js';
+import {
+  UPTIME_FILE_NAME,
+  UPTIME_FILES_KEPT,
+  UPTIME_LOG_FORMAT,
+  belongsInUptimeLog,
+} from '../../uptime/uptime-file.js';
+import { ResilientLogFile } from './resilient-log-file.js';
 
 const FILE_SIZE = '5M';
-/** A daemon that is killed leaves no last line. The report counts all time after the newest one as unknown. */
+/**
+ * The interval between `alive` entries, which record that the daemon is still running. They are needed because a killed
+ * daemon writes no final entry, and the report counts all time after the newest entry as unknown.
+ */
 const ALIVE_EACH_MS = 15 * 60_000;
 
 export class UptimeLog {
-  readonly #file: LastingFile;
+  readonly #file: ResilientLogFile;
   readonly #timer = setInterval(() => this.#markAlive(), ALIVE_EACH_MS).unref();
-  /** The newest line, and when it came by this thread's clock. */
+  /** The newest entry, and its arrival time on this thread's clock. */
   #newest: { line: JournalLine; seenAt: number } | null = null;
 
   constructor(stateDir: string) {
-    // The journal lies in the same folder, and raises the alarm when nothing can be written there.
-    this.#file = new LastingFile(FILE_NAME, { path: stateDir, size: FILE_SIZE, rotate: FILES_KEPT }, () => undefined);
+    // Write errors are ignored here, because the event log is in the same directory and already raises an alarm for
+    // them.
+    this.#file = new ResilientLogFile(
+      UPTIME_FILE_NAME,
+      { path: stateDir, size: FILE_SIZE, rotate: UPTIME_FILES_KEPT },
+      () => undefined,
+    );
   }
 
-  /** Takes every line of the journal, and keeps those that it needs. */
+  /** Receives every event log entry, and writes the ones that the report needs. */
   add(line: JournalLine): void {
-    if (!isKept(line)) return;
+    if (!belongsInUptimeLog(line)) return;
     this.#newest = { line, seenAt: monotonicMs() };
     this.#write(line);
   }
@@ -43,6 +56,6 @@ export class UptimeLog {
   }
 
   #write(line: object): void {
-    this.#file.write(JSON.stringify({ format: FORMAT, ...line }) + '\n');
+    this.#file.write(JSON.stringify({ format: UPTIME_LOG_FORMAT, ...line }) + '\n');
   }
 }

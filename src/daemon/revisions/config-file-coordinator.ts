@@ -1,125 +1,142 @@
-/** The main thread's part in a change of the cluster file: it has the texts, has them read, and keeps the disk in step with what runs. */
+/**
+ * The main thread's part in a configuration change. It stores the configuration texts, has them validated, and keeps
+ * the file on disk in sync with the running configuration.
+ */
 import { readFile, stat } from 'node:fs/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
 import {
-  belongsOnDisk,
-  diskState,
-  idOf,
-  startingFile,
-  withKeyOf,
-  withRunning,
-  type FileRecord,
-} from './file-record.js';
-import { Shelf } from './shelf.js';
-import type { FileAction } from '../action.js';
-import type { DiskFile } from '../client/document.js';
-import { replaceFile } from '../config/replace-file.js';
-import { textOf } from '../config/text-file.js';
-import { PARCEL_MAX } from '../frame/letter.js';
-import type { Input } from '../input.js';
-import type { FileReading, RunningFile, TextId } from '../revision.js';
-import { keepReading } from './last-reading.js';
-import type { Ready } from './preflight.js';
-import { askReader, type Reading } from './reader.js';
+  shouldOverwriteConfigFile,
+  classifyConfigFileOnDisk,
+  configTextId,
+  selectStartupConfig,
+  withLocalClusterKeySetting,
+  withRunningConfig,
+  type RevisionRecord,
+} from '../../core/revision-record.js';
+import { RevisionStore } from './revision-store.js';
+import type { ConfigFileAction } from '../../core/action.js';
+import type { DiskConfigStatus } from '../../client/document.js';
+import { replaceFile } from '../../config/replace-file.js';
+import { decodeTextFile } from '../../config/reading/text-file.js';
+import { CONFIG_PAYLOAD_MAX_BYTES } from '../../core/wire/transfer-message.js';
+import type { Input } from '../../core/input.js';
+import type { ConfigReadResult, RunningConfig, ConfigTextId } from '../../core/revision.js';
+import { cacheParsedConfig } from '../startup/config-cache.js';
+import type { PreflightResult } from '../startup/preflight.js';
+import { runConfigReaderProcess, type ParsedConfigFile } from '../startup/reader.js';
 
-/** So many texts stay in memory: that of a plan, of a trial, of going back, and of a second operator. */
-const HELD_MAX = 6;
-const LOOK_WITHIN_MS = 500;
+/**
+ * The number of configuration texts kept in memory. It is enough for a planned change, a revision on probation (applied
+ * but not yet final), the text to roll back to, and a change by a second operator.
+ */
+const CACHED_TEXTS_MAX = 6;
+const DISK_READ_TIMEOUT_MS = 500;
 
-export interface FileKeeperOptions {
+export interface ConfigFileCoordinatorOptions {
   config: string;
   runDir: string;
   stateDir: string;
-  ready: Ready;
+  ready: PreflightResult;
   keys: () => readonly Uint8Array[];
   take: (input: Input & { kind: 'file-read' | 'file-taken' }) => void;
-  /** The main thread's own parts follow that file. */
-  follow: (reading: Reading) => void;
-  /** The daemon begins anew. */
+  /** Applies the new configuration to the main thread's own components. */
+  follow: (reading: ParsedConfigFile) => void;
+  /** Restarts the daemon. */
   restart: () => void;
-  /** Null: all is written again. */
+  /** Receives a write error, or null once everything has been written again. */
   trouble: (error: Error | null) => void;
 }
 
-export class FileKeeper {
-  /** What runs. */
-  reading: Reading;
-  readonly #options: FileKeeperOptions;
-  readonly #shelf: Shelf;
-  #record: FileRecord;
-  /** The newest last. A full disk must not keep a node from taking what is committed. */
-  readonly #held = new Map<TextId, Pick<Reading, 'text'> & Partial<Reading>>();
-  /** One write after the other. */
+export class ConfigFileCoordinator {
+  /** The running configuration. */
+  reading: ParsedConfigFile;
+  readonly #options: ConfigFileCoordinatorOptions;
+  readonly #revisionStore: RevisionStore;
+  #record: RevisionRecord;
+  /**
+   * The configuration texts in memory, with the newest last. They are cached so that a full disk cannot keep a node
+   * from applying a committed revision.
+   */
+  readonly #cachedTexts = new Map<ConfigTextId, Pick<ParsedConfigFile, 'text'> & Partial<ParsedConfigFile>>();
+  /** The queue that serializes writes. */
   #writing: Promise<unknown> = Promise.resolve();
 
-  constructor(options: FileKeeperOptions) {
+  constructor(options: ConfigFileCoordinatorOptions) {
     const { cluster, text, shown, record } = options.ready;
     this.#options = options;
-    this.#shelf = new Shelf(options.stateDir);
+    this.#revisionStore = new RevisionStore(options.stateDir);
     this.#record = record;
     this.reading = { cluster, text, shown };
-    // The daemon before may have ended before it had written it.
-    if (record.running.revision !== null && belongsOnDisk(record.running)) void this.#write();
+    // The previous daemon may have exited before it wrote the running revision to disk.
+    if (record.running.revision !== null && shouldOverwriteConfigFile(record.running)) void this.#write();
   }
 
-  /** An operator hands it to this node. */
-  hold(text: string, read?: Omit<Reading, 'text'>): TextId {
-    const id = idOf(text);
-    const known = this.#held.get(id);
-    this.#held.delete(id);
-    this.#held.set(id, { ...known, text, ...read });
-    if (this.#held.size > HELD_MAX) this.#held.delete(this.#held.keys().next().value!);
+  /** Caches a configuration text, such as one that an operator submitted to this node, and returns its ID. */
+  cacheText(text: string, read?: Omit<ParsedConfigFile, 'text'>): ConfigTextId {
+    const id = configTextId(text);
+    const known = this.#cachedTexts.get(id);
+    this.#cachedTexts.delete(id);
+    this.#cachedTexts.set(id, { ...known, text, ...read });
+    if (this.#cachedTexts.size > CACHED_TEXTS_MAX) this.#cachedTexts.delete(this.#cachedTexts.keys().next().value!);
     return id;
   }
 
-  perform(action: FileAction): void {
+  perform(action: ConfigFileAction): void {
     if (action.kind === 'read-file') {
       const { id, parcel } = action;
       void this.#read(id, parcel).then((reading) => this.#options.take({ kind: 'file-read', id, reading }));
-    } else if (action.kind === 'take-file') void this.#take(action.file, action.restarts);
-    else void this.#note(action.file);
+    } else if (action.kind === 'take-file') void this.#activate(action.file, action.restarts);
+    else void this.#recordRunning(action.file);
   }
 
-  /** How the file on the disk stands to what runs. Null: it cannot be read, or its disk hangs. */
-  async onDisk(): Promise<DiskFile | null> {
-    const text = await Promise.race([this.#diskText(), sleep(LOOK_WITHIN_MS, null, { ref: false })]);
+  /**
+   * Compares the file on disk with the running configuration. Returns null if the file cannot be read or its disk
+   * hangs.
+   */
+  async onDisk(): Promise<DiskConfigStatus | null> {
+    const text = await Promise.race([this.#diskText(), sleep(DISK_READ_TIMEOUT_MS, null, { ref: false })]);
     if (text === null) return null;
     const record = this.#record;
-    const state = diskState(record, idOf(text));
-    const isNext = startingFile(record, idOf(text)).id !== record.running.id;
+    const state = classifyConfigFileOnDisk(record, configTextId(text));
+    const isNext = selectStartupConfig(record, configTextId(text)).id !== record.running.id;
     return {
       state,
       ...(state === 'edited' && { isOfOlder: record.onDisk !== record.running.id, runsAtRestart: isNext }),
     };
   }
 
-  /** Tries again what could not be written. */
-  async rewrite(): Promise<void> {
-    if (this.#record.running.revision !== null) await this.#write();
+  /** Retries any failed writes. Returns the reason why the file on disk is still out of sync, or null if it is in sync. */
+  async rewrite(): Promise<string | null> {
+    const { config } = this.#options;
+    const { revision } = this.#record.running;
+    const error = revision === null ? null : await this.#write();
+    if (error !== null)
+      return `revision ${revision?.number} is active, but could not be saved to ${config} or the state directory: ${error.message}`;
+    return (await this.#diskText()) === null ? `the configuration file ${config} is missing or cannot be read` : null;
   }
 
-  /** Resolves when all is on the disk that can be. */
+  /** Resolves once all pending writes have finished. */
   async close(): Promise<void> {
     await this.#writing;
   }
 
   async #diskText(): Promise<string | null> {
     const { config } = this.#options;
-    // A pipe can be read only once.
-    const read = stat(config).then((found) => (found.isFile() ? readFile(config).then(textOf) : null));
+    // Only a regular file is read, because a pipe can be read only once.
+    const read = stat(config).then((found) => (found.isFile() ? readFile(config).then(decodeTextFile) : null));
     return read.catch(() => null);
   }
 
-  async #textOf(id: TextId): Promise<string | null> {
+  async #textById(id: ConfigTextId): Promise<string | null> {
     if (id === this.#record.running.id) return this.reading.text;
-    return this.#held.get(id)?.text ?? this.#shelf.text(id);
+    return this.#cachedTexts.get(id)?.text ?? this.#revisionStore.text(id);
   }
 
-  async #read(id: TextId, brought: string | undefined): Promise<FileReading | null> {
-    const { pack, unpack } = await import('./parcel.js');
+  async #read(id: ConfigTextId, received: string | undefined): Promise<ConfigReadResult | null> {
+    const { encryptConfigText: pack, decryptConfigText: unpack } = await import('../../../drivers/config-payload.js');
     const keys = this.#options.keys();
-    const text = brought === undefined ? await this.#textOf(id) : unpack(brought, keys);
-    if (text === null || idOf(text) !== id) return null;
+    const text = received === undefined ? await this.#textById(id) : unpack(received, keys);
+    if (text === null || configTextId(text) !== id) return null;
     const parcel = pack(text, keys);
     const question = {
       ask: 'check',
@@ -129,78 +146,94 @@ export class FileKeeper {
       looksAtHost: true,
     } as const;
     const failed = (error: Error): { problems: string[]; warnings: string[]; read: null } => ({
-      problems: [`the file could not be checked: ${error.message.split('\n')[0]}`],
+      problems: [`the configuration file could not be checked: ${error.message.split('\n')[0]}`],
       warnings: [],
       read: null,
     });
-    const { problems, warnings, read } = await askReader(question).catch(failed);
-    this.hold(text, read ?? undefined);
-    if (parcel.length > PARCEL_MAX)
-      problems.push(`the file takes ${parcel.length} bytes when it is packed, and ${PARCEL_MAX} can be sent`);
-    // The text that runs is the one to go back to.
+    const { problems, warnings, read } = await runConfigReaderProcess(question).catch(failed);
+    this.cacheText(text, read ?? undefined);
+    if (parcel.length > CONFIG_PAYLOAD_MAX_BYTES)
+      problems.push(
+        `the configuration file is too large to send to other nodes: ${parcel.length} bytes compressed, and the limit is ${CONFIG_PAYLOAD_MAX_BYTES}`,
+      );
+    // The text of the running configuration is stored too, because a rollback needs it.
     if (read !== null)
-      await this.#inTurn(() => this.#putAll([text, this.reading.text])).catch((error: Error) =>
-        problems.push(`the state directory takes nothing: ${error.message}`),
+      await this.#enqueueWrite(() => this.#putAll([text, this.reading.text])).catch((error: Error) =>
+        problems.push(`cannot write to the state directory: ${error.message}`),
       );
     return { parcel, problems, warnings, change: read?.change ?? null };
   }
 
   async #putAll(texts: readonly string[]): Promise<void> {
-    for (const text of texts) await this.#shelf.put(text);
+    for (const text of texts) await this.#revisionStore.writeText(text);
   }
 
-  /** The engine does not wait for the disk: a daemon that starts with the file before has no lease, and takes this one anew. */
-  async #take(file: RunningFile, restarts: boolean): Promise<void> {
+  /**
+   * Activates a configuration. The engine does not wait until the file is on disk. That is safe, because a daemon that
+   * restarts with the previous file gets no lease (permission to serve) and applies the new configuration again.
+   */
+  async #activate(file: RunningConfig, restarts: boolean): Promise<void> {
     const { take, follow, restart } = this.#options;
-    const { text, cluster, shown } = this.#held.get(file.id) ?? {};
+    const { text, cluster, shown } = this.#cachedTexts.get(file.id) ?? {};
     const reading = text !== undefined && cluster && shown !== undefined ? { text, cluster, shown } : null;
     if (reading !== null) {
-      this.hold(this.reading.text);
+      this.cacheText(this.reading.text);
       this.reading = reading;
     }
     if (reading === null || restarts) {
-      if (reading !== null) await this.#note(file);
+      if (reading !== null) await this.#recordRunning(file);
       return restart();
     }
     follow(reading);
     take({ kind: 'file-taken', cluster: reading.cluster, file });
-    await this.#note(file);
+    await this.#recordRunning(file);
   }
 
-  #note(file: RunningFile): Promise<void> {
-    this.#record = withRunning(this.#record, file, new Date().toISOString());
-    return this.#write();
+  async #recordRunning(file: RunningConfig): Promise<void> {
+    this.#record = withRunningConfig(this.#record, file, new Date().toISOString());
+    await this.#write();
   }
 
-  #write(): Promise<void> {
-    const { trouble } = this.#options;
-    return this.#inTurn(() => this.#writeAll()).then(() => trouble(null), trouble);
+  /** Writes the running configuration to disk, and returns the error if that fails. */
+  async #write(): Promise<Error | null> {
+    const error = await this.#enqueueWrite(() => this.#writeAll()).then(
+      () => null,
+      (failure: Error) => failure,
+    );
+    this.#options.trouble(error);
+    return error;
   }
 
-  /** The record first: with it a restart runs the right text, whatever becomes of the file. */
+  /**
+   * The revision record, which names the active configuration, is written before the configuration file. A restarted
+   * daemon then runs the right configuration whatever happens to the file.
+   */
   async #writeAll(): Promise<void> {
     const { reading } = this;
     const { running } = this.#record;
-    await this.#shelf.put(reading.text);
-    await this.#shelf.keep(this.#record);
+    await this.#revisionStore.writeText(reading.text);
+    await this.#revisionStore.writeRecord(this.#record);
     const found = await this.#diskText();
-    if (found === null || !belongsOnDisk(running) || this.#record.onDisk === running.id) return;
-    const state = diskState({ ...this.#record, running }, idOf(found));
+    if (found === null || !shouldOverwriteConfigFile(running) || this.#record.onDisk === running.id) return;
+    const state = classifyConfigFileOnDisk({ ...this.#record, running }, configTextId(found));
     if (state === 'edited') return;
-    if (state === 'old') await replaceFile(this.#options.config, withKeyOf(found, reading.text));
+    if (state === 'old') await replaceFile(this.#options.config, withLocalClusterKeySetting(found, reading.text));
     this.#record = { ...this.#record, onDisk: running.id };
-    await this.#shelf.keep(this.#record);
+    await this.#revisionStore.writeRecord(this.#record);
     await this.#readAhead();
   }
 
-  /** For the next start, which may have only the lease. If this fails, that start reads the file itself. */
+  /**
+   * Caches the parsed configuration to speed up the next daemon start, which may have to finish before the node's lease
+   * expires. If caching fails, the next start parses the file itself.
+   */
   async #readAhead(): Promise<void> {
     const { config, runDir } = this.#options;
-    const reading = await askReader({ ask: 'file', path: config }).catch(() => null);
-    if (reading !== null) keepReading(runDir, reading);
+    const reading = await runConfigReaderProcess({ ask: 'file', path: config }).catch(() => null);
+    if (reading !== null) cacheParsedConfig(runDir, reading);
   }
 
-  #inTurn<T>(write: () => Promise<T>): Promise<T> {
+  #enqueueWrite<T>(write: () => Promise<T>): Promise<T> {
     const done = this.#writing.then(write);
     this.#writing = done.catch(() => undefined);
     return done;

@@ -1,7 +1,10 @@
-/** Tells whether a file is still the same, without reading it. */
+/** Detects whether a file has changed, without reading it. */
 import type { BigIntStats } from 'node:fs';
 
-/** Changes when the file does: a file that was renamed over it has another inode. */
-export function stampOf({ ino, mtimeNs, ctimeNs, size }: BigIntStats): string {
+/**
+ * Returns a string that changes whenever the file does. It includes the inode, to detect a file that was renamed over
+ * the old one.
+ */
+export function fileChangeStamp({ ino, mtimeNs, ctimeNs, size }: BigIntStats): string {
   return [ino, mtimeNs, ctimeNs, size].join();
 }

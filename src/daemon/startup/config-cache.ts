@@ -1,50 +1,51 @@
 /**
- * Keeps in the run directory what was made of the cluster file. A restart has to be over within the lease, and reading the file is a
- * quarter of it. The same build of baton makes the same of the same text, so only then is it used.
+ * Caches the parsed configuration in the run directory. A daemon restart must finish before the node's lease expires,
+ * and parsing takes a quarter of that time. The cache is used only for the same text and the same build of baton, which
+ * guarantees the same result.
  */
 import { lstatSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { readTextFile } from '../config/text-file.js';
-import { bundlePath } from './bundled.js';
-import { stampOf } from './file-stamp.js';
-import type { Reading } from './reader.js';
+import { readTextFile } from '../../config/reading/text-file.js';
+import { bundlePath } from '../bundled.js';
+import { fileChangeStamp } from '../revisions/file-stamp.js';
+import type { ParsedConfigFile } from './reader.js';
 
 const FILE = 'reading.json';
 
-interface Kept extends Reading {
-  /** Which code has read it. */
+interface CachedReading extends ParsedConfigFile {
+  /** Identifies the build of baton that parsed the file. */
   reader: string;
 }
 
-/** Changes with each installation and each build. */
+/** Returns a stamp that changes with each installation and each build. */
 function readerStamp(): string {
-  return stampOf(statSync(bundlePath('reader'), { bigint: true }));
+  return fileChangeStamp(statSync(bundlePath('reader'), { bigint: true }));
 }
 
-/** Null: the file has to be read. */
-export function lastReading(runDir: string, clusterFile: string): Reading | null {
+/** Returns the cached configuration, or null if the file must be parsed again. */
+export function readCachedConfig(runDir: string, clusterFile: string): ParsedConfigFile | null {
   try {
     const path = join(runDir, FILE);
-    // It names programs that run as root, so nobody else may have written it.
+    // The cache names programs that run as root, so it is used only if no other user could have written it.
     const { uid, mode } = lstatSync(path);
-    // A pipe can be read only once.
+    // The configuration must be a regular file, because a pipe can be read only once.
     if (uid !== process.geteuid?.() || (mode & 0o077) !== 0 || !statSync(clusterFile).isFile()) return null;
-    const { reader, ...reading } = JSON.parse(readFileSync(path, 'utf8')) as Kept;
+    const { reader, ...reading } = JSON.parse(readFileSync(path, 'utf8')) as CachedReading;
     return reader === readerStamp() && reading.text === readTextFile(clusterFile) ? reading : null;
   } catch {
     return null;
   }
 }
 
-export function keepReading(runDir: string, reading: Reading): void {
+export function cacheParsedConfig(runDir: string, reading: ParsedConfigFile): void {
   const path = join(runDir, FILE);
   try {
     rmSync(path, { force: true });
-    writeFileSync(path, JSON.stringify({ reader: readerStamp(), ...reading } satisfies Kept), {
+    writeFileSync(path, JSON.stringify({ reader: readerStamp(), ...reading } satisfies CachedReading), {
       mode: 0o600,
       flag: 'wx',
     });
   } catch {
-    // A full run directory: the next start reads the file again.
+    // The run directory may be full. The next start then parses the file again.
   }
 }

@@ -1,44 +1,53 @@
-/** `baton daemon --gate-only`: sets up the closed gate before the host gets its first address, and ends. No daemon is started. */
-import { Gatekeeper } from '../../drivers/linux/gate/gatekeeper.js';
-import type { Cluster, ClusterNode } from '../config/cluster.js';
-import { readClusterFile } from '../config/parse.js';
-import { ClusterFileError } from '../config/problem.js';
-import { floatingTexts } from '../takeover/floating-address.js';
-import { placesOf } from '../takeover/places.js';
-import { selfOf } from './own-node.js';
-import { Unready } from './unready.js';
+/**
+ * Implements `baton daemon --gate-only`. It installs the gate (the nftables rules that block virtual IPs) in its closed
+ * state before the host gets its first address, and then exits without starting a daemon.
+ */
+import { GateTableWriter } from '../../../drivers/linux/gate/gatekeeper.js';
+import type { Cluster, ClusterNode } from '../../config/cluster.js';
+import { readClusterFile } from '../../config/parse.js';
+import { ClusterFileError } from '../../config/problem.js';
+import { floatingAddressStrings } from '../../core/takeover/floating-address.js';
+import { floatingInterfaceNames } from '../../core/takeover/floating-interfaces.js';
+import { findOwnNode } from '../../host/own-node.js';
+import { StartupError } from '../../host/startup-error.js';
 
-/** A line for the operator. A gate that is there already stays as it is, be it open. Throws Unready. */
-export async function makeGate(config: string, node?: string): Promise<string> {
+/**
+ * Creates the gate (the nftables rules that block virtual IPs) and returns a message for the operator. An existing gate
+ * is left unchanged, even if it is open. Throws `StartupError`.
+ */
+export async function createClosedGate(config: string, node?: string): Promise<string> {
   const cluster = readFile(config);
   const { fence } = cluster;
-  if (fence !== 'gate') return `fence: ${fence} has no gate; nothing done`;
-  const addresses = floatingTexts(cluster);
-  if (addresses.length === 0) return 'no package has a floating address; nothing done';
-  const nics = selvesOf(cluster, node).flatMap((self) => placesOf({ cluster, self }));
-  const count = `${addresses.length} floating address${addresses.length === 1 ? '' : 'es'}`;
+  if (fence !== 'gate') return `No gate was created, because the configuration has "fence: ${fence}".`;
+  const addresses = floatingAddressStrings(cluster);
+  if (addresses.length === 0) return 'No gate was created, because no package has a virtual IP.';
+  const nics = candidateNodes(cluster, node).flatMap((self) => floatingInterfaceNames({ cluster, self }));
+  const count = `${addresses.length} virtual IP${addresses.length === 1 ? '' : 's'}`;
   try {
-    const keeper = new Gatekeeper({ addresses, nics, renewLateMaxMs: cluster.timing.renewLateMaxMs });
+    const keeper = new GateTableWriter({ addresses, nics, renewLateMaxMs: cluster.timing.renewLateMaxMs });
     try {
-      if ((await keeper.check()) === null) return `the gate of ${count} is there already`;
+      if ((await keeper.check()) === null) return `The gate for ${count} already exists.`;
       await keeper.establish();
-      return `the gate of ${count} is there, closed`;
+      return `The gate for ${count} (a set of nftables rules) was created, and blocks traffic until this node holds a lease.`;
     } finally {
       keeper.close();
     }
   } catch (error) {
     const text = error instanceof Error ? error.message : String(error);
-    throw new Unready(
-      `the gate cannot be made: ${text}\nit needs root, nf_tables in the kernel, and no batond of another cluster file`,
+    throw new StartupError(
+      `the gate (baton's nftables table) cannot be created: ${text}\nRun the command as root, check that the kernel has nf_tables, and stop any batond that uses another configuration file.`,
       1,
     );
   }
 }
 
-/** Nodes that this host may be: all, where it does not have its name yet. The daemon leaves the NICs of its own. */
-function selvesOf(cluster: Cluster, node: string | undefined): readonly ClusterNode[] {
+/**
+ * Returns the nodes that this host might be, which is all of them if its host name is not set yet. The daemon later
+ * removes the other nodes' NICs from its nftables rules.
+ */
+function candidateNodes(cluster: Cluster, node: string | undefined): readonly ClusterNode[] {
   try {
-    return [selfOf(cluster, node)];
+    return [findOwnNode(cluster, node)];
   } catch (error) {
     if (node !== undefined) throw error;
     return cluster.nodes;
@@ -49,7 +58,7 @@ function readFile(config: string): Cluster {
   try {
     return readClusterFile(config).cluster;
   } catch (error) {
-    if (error instanceof ClusterFileError) throw new Unready(error.message, 2);
+    if (error instanceof ClusterFileError) throw new StartupError(error.message, 2);
     throw error;
   }
 }

@@ -1,23 +1,24 @@
 /**
- * Sets the pace of V8's optimizing compiler. Left alone, that of Node 20 works through an idle daemon for ten minutes and more, costs
- * more than it gains meanwhile, and takes processors from takeovers. Here it does that work at once when there is peace. At other times it
- * takes on only what is hot, as with many NICs. Later versions of Node have a cheaper compiler, and lack these flags.
+ * Controls when V8's optimizing compiler runs. By default, Node 20 keeps optimizing an idle daemon for ten minutes or
+ * more, which costs more than it gains and takes CPU time from failovers. This class has that work done in one burst
+ * while the cluster is idle. At other times only hot code is optimized, as with many NICs. Later Node versions have a
+ * cheaper compiler and lack these flags.
  */
 import { setFlagsFromString } from 'node:v8';
-import type { Ms } from '../input.js';
+import type { Ms } from '../../core/input.js';
 
 /**
- * V8 counts a tick whenever a function has run through so many bytes of bytecode, and optimizes it after so many ticks. Its defaults are
- * 67,584 bytes and 3 ticks; small functions need one.
+ * V8 counts a tick each time a function has executed `interrupt-budget` bytes of bytecode, and optimizes it after
+ * `ticks-before-optimization` ticks. The defaults are 67,584 bytes and 3 ticks, or one tick for small functions.
  */
 const TICK = '--interrupt-budget=5000 --max-bytecode-size-for-early-opt=0';
-const RESERVED = `${TICK} --ticks-before-optimization=800`;
+const CONSERVATIVE = `${TICK} --ticks-before-optimization=800`;
 const EAGER = `${TICK} --ticks-before-optimization=1`;
 
-const PEACE_AFTER_MS: Ms = 10_000;
+const IDLE_AFTER_MS: Ms = 10_000;
 const EAGER_FOR_MS: Ms = 30_000;
 
-export class OptimizerPace {
+export class V8OptimizerScheduler {
   readonly #set: (flags: string) => void;
   #flags: string | null = null;
   #timer: NodeJS.Timeout | undefined;
@@ -26,17 +27,20 @@ export class OptimizerPace {
     this.#set = set;
   }
 
-  /** When all threads have started: under other flags V8 refuses the code that was compiled beforehand. */
+  /**
+   * Starts the schedule. Call this only after all threads have started, because V8 rejects the precompiled code cache
+   * once the flags have changed.
+   */
   begin(): void {
-    this.#use(RESERVED);
-    this.#after(PEACE_AFTER_MS, () => {
+    this.#use(CONSERVATIVE);
+    this.#after(IDLE_AFTER_MS, () => {
       this.#use(EAGER);
-      this.#after(EAGER_FOR_MS, () => this.#use(RESERVED));
+      this.#after(EAGER_FOR_MS, () => this.#use(CONSERVATIVE));
     });
   }
 
-  /** Something has happened: peace counts from now. */
-  disturb(): void {
+  /** Restarts the timer that waits for the cluster to be idle before code is optimized. It is called after an event. */
+  noteActivity(): void {
     if (this.#flags !== null) this.begin();
   }
 

@@ -1,119 +1,133 @@
 /**
- * What must be right before batond starts: privileges, cluster file, key, directories, no other daemon, NICs that it
- * can work with. A card that is missing or a standby in bad shape is no reason to stay down: status shows that.
+ * The checks that must pass before batond starts: privileges, configuration file, key, directories, no other running
+ * daemon, and usable NICs. A missing NIC or an unhealthy standby does not prevent startup, and is shown in the status
+ * instead. A starting daemon runs the configuration file on disk, or the active revision if that was never written
+ * there.
  */
 import { accessSync, constants, statSync } from 'node:fs';
 import { connect } from 'node:net';
 import { dirname, join } from 'node:path';
-import { firstRecord, idOf, type FileRecord } from './file-record.js';
-import { SOCKET_NAME } from '../client/protocol.js';
-import type { Cluster, ClusterNode } from '../config/cluster.js';
-import { KeyError, readKeys } from '../config/key.js';
-import { arbiterFindings } from './arbiter-readiness.js';
-import { inForce } from './first-reading.js';
-import { makeFolder } from './folder.js';
-import { observeHost, type HostNic } from './host.js';
-import { hostFindings } from './host-findings.js';
-import { keepReading, lastReading } from './last-reading.js';
-import type { NicFinding } from './nic-finding.js';
-import { selfOf } from './own-node.js';
-import { privilegeFindings } from './privileges.js';
-import { askReader, type Reading } from './reader.js';
-import { openSecrets } from './secrets.js';
-import { anotherBatond, Unready, unusable } from './unready.js';
+import {
+  initialRevisionRecord,
+  configTextId,
+  type RevisionRecord,
+  selectStartupConfig,
+} from '../../core/revision-record.js';
+import { SOCKET_NAME } from '../../client/protocol.js';
+import type { Cluster, ClusterNode } from '../../config/cluster.js';
+import { KeyError, readClusterKeys } from '../../config/key.js';
+import { checkArbiterCertificates } from '../../host/quorum/arbiter-readiness.js';
+import { makeFolder } from '../../host/folder.js';
+import { listHostNics, type HostNic } from '../../host/host.js';
+import { checkHostInterfaces } from '../../host/host-findings.js';
+import type { NicFinding } from '../../host/network/nic-finding.js';
+import { findOwnNode } from '../../host/own-node.js';
+import { checkProcessPrivileges } from '../../host/privileges.js';
+import { checkWorldReadableSecrets } from '../../config/redaction/secrets.js';
+import { anotherBatondError, StartupError, unusableDirectoryError } from '../../host/startup-error.js';
+import { RevisionStore } from '../revisions/revision-store.js';
+import { cacheParsedConfig, readCachedConfig } from './config-cache.js';
+import { runConfigReaderProcess, type ParsedConfigFile } from './reader.js';
 
 export interface DaemonOptions {
   config: string;
   runDir: string;
   stateDir: string;
-  /** Default: the host's name. */
+  /** This node's name. The default is the host name. */
   node?: string;
   shadow: boolean;
 }
 
-export interface Ready extends Reading {
-  /** Its `running` is what was read. */
-  record: FileRecord;
+export interface PreflightResult extends ParsedConfigFile {
+  /** The revision record, whose `running` field describes the configuration that was read. */
+  record: RevisionRecord;
   node: string;
-  /** The newest last. */
+  /** The cluster keys, with the newest last. */
   keys: Uint8Array[];
-  /** For the log: the daemon starts all the same. */
+  /** Warnings for the log, which do not prevent startup. */
   warnings: string[];
 }
 
-/** Throws Unready. */
-export async function preflight(options: DaemonOptions): Promise<Ready> {
-  const known = lastReading(options.runDir, options.config);
+/** Runs all startup checks and returns the configuration to run. Throws `StartupError`. */
+export async function preflight(options: DaemonOptions): Promise<PreflightResult> {
+  const known = readCachedConfig(options.runDir, options.config);
   const [onDisk, host] = await Promise.all([
-    known ?? askReader({ ask: 'file', path: options.config }),
-    observeHost().catch((error: Error) => error),
+    known ?? runConfigReaderProcess({ ask: 'file', path: options.config }),
+    listHostNics().catch((error: Error) => error),
   ]);
-  const keys = keysOf(onDisk.cluster);
-  const listed = selfOf(onDisk.cluster, options.node);
+  const keys = loadClusterKeys(onDisk.cluster);
+  const listed = findOwnNode(onDisk.cluster, options.node);
   const privileges = checkPrivileges(listed);
   prepareDirectory('run', options.runDir, '--run-dir');
   prepareDirectory('state', options.stateDir, '--state-dir');
-  // A shadow tries the file that it is given.
+  // Shadow mode, in which the daemon only observes, always uses the given configuration file rather than the stored
+  // active revision.
   const { reading, record } = options.shadow
-    ? { reading: onDisk, record: firstRecord(idOf(onDisk.text)) }
-    : await inForce(options.stateDir, listed.name, onDisk);
+    ? { reading: onDisk, record: initialRevisionRecord(configTextId(onDisk.text)) }
+    : await loadActiveConfig(options.stateDir, listed.name, onDisk);
   const { cluster } = reading;
-  const self = selfOf(cluster, listed.name);
-  await checkNoOther(options.runDir);
-  const arbiter = arbiterFindings(cluster).map(({ text, fix }) => `${text}; ${fix}`);
-  const open = openSecrets(options.config, cluster).map(({ text, fix }) => `${text}; ${fix}`);
+  const self = findOwnNode(cluster, listed.name);
+  await assertNoOtherDaemon(options.runDir);
+  const arbiter = checkArbiterCertificates(cluster).map(({ text, fix }) => `${text}; ${fix}`);
+  const open = checkWorldReadableSecrets(options.config, cluster).map(({ text, fix }) => `${text}; ${fix}`);
   const warnings = [...privileges, ...open, ...arbiter, ...checkNics(cluster, self, host)];
-  if (known === null) keepReading(options.runDir, onDisk);
+  if (known === null) cacheParsedConfig(options.runDir, onDisk);
   return { ...reading, record, node: self.name, keys, warnings };
 }
 
-function keysOf({ key }: Cluster): Uint8Array[] {
+function loadClusterKeys({ key }: Cluster): Uint8Array[] {
   try {
-    return readKeys(key);
+    return readClusterKeys(key);
   } catch (error) {
-    throw error instanceof KeyError ? new Unready(error.message, 2) : error;
+    throw error instanceof KeyError ? new StartupError(error.message, 2) : error;
   }
 }
 
-/** Returns warnings. */
+/** Throws if a required privilege is missing, and returns warnings for the optional ones. */
 function checkPrivileges(self: ClusterNode): string[] {
-  const found = privilegeFindings(self);
+  const found = checkProcessPrivileges(self);
   const fatal = found.filter(({ severity }) => severity === 'error');
-  if (fatal.length > 0) throw new Unready(fatal.map(({ text, fix }) => `${text}\n${fix}`).join('\n'), 1);
+  if (fatal.length > 0) throw new StartupError(fatal.map(({ text, fix }) => `${text}\n${fix}`).join('\n'), 1);
   return found.map(({ text, fix }) => `${text}; ${fix}`);
 }
 
 function prepareDirectory(what: 'run' | 'state', path: string, flag: string): void {
   try {
     makeFolder(dirname(path), 0o755);
-    // The journal, recordings and what agents said are for root.
+    // The state directory is private to root, because it holds the event log, recordings and agents' output.
     makeFolder(path, what === 'state' ? 0o700 : 0o755);
     accessSync(path, constants.R_OK | constants.W_OK | constants.X_OK);
   } catch (error) {
-    throw unusable(what, path, flag, error);
+    throw unusableDirectoryError(what, path, flag, error);
   }
   const { mode, uid } = statSync(path);
   if (uid !== 0 && uid !== process.geteuid?.()) {
-    throw new Unready(`the ${what} directory ${path} belongs to user ${uid}; do: chown root: ${path}`, 1);
+    throw new StartupError(
+      `the ${what} directory ${path} is owned by user ${uid} instead of root; run: chown root: ${path}`,
+      1,
+    );
   }
   if ((mode & 0o002) !== 0)
-    throw new Unready(`the ${what} directory ${path} may be written by everybody; do: chmod 0755 ${path}`, 1);
+    throw new StartupError(`the ${what} directory ${path} is writable by all users; run: chmod 0755 ${path}`, 1);
 }
 
-/** A socket file without a listener is what a dead daemon left: it is replaced. */
-async function checkNoOther(runDir: string): Promise<void> {
+/**
+ * Throws if a daemon answers on the control socket. A socket file without a listener was left by a dead daemon, and is
+ * replaced later.
+ */
+async function assertNoOtherDaemon(runDir: string): Promise<void> {
   const path = join(runDir, SOCKET_NAME);
   const answers = await new Promise<boolean>((resolve) => {
     const socket = connect(path);
     socket.once('connect', () => (socket.destroy(), resolve(true)));
     socket.once('error', () => resolve(false));
   });
-  if (answers) throw anotherBatond(`answers on ${path}`);
+  if (answers) throw anotherBatondError(`answers on ${path}`);
 }
 
 /**
- * With one of these a switch would go wrong, or cut the host off, so the daemon does not start. Other findings are warnings
- * only.
+ * These findings prevent startup, because an interface failover would fail or cut the host off. All other findings are
+ * only warnings.
  */
 const FATAL: readonly NicFinding['what'][] = [
   'wrong-node',
@@ -125,15 +139,50 @@ const FATAL: readonly NicFinding['what'][] = [
 ];
 
 function checkNics(cluster: Cluster, self: ClusterNode, host: HostNic[] | Error): string[] {
-  if (host instanceof Error) return [`NICs not checked: ${host.message}`];
-  const found = hostFindings(cluster, self, host);
-  // A primary under an altname would count as missing: its addresses would go to a standby, and yet stay on it, too.
+  if (host instanceof Error) return [`the network interfaces could not be checked: ${host.message}`];
+  const found = checkHostInterfaces(cluster, self, host);
+  // Primary NICs are singled out here because one that is configured by its altname would count as missing. Its
+  // addresses would then be added to a standby NIC while also staying on the primary.
   const isPrimary = (name: string): boolean => self.nets.some(({ primary }) => primary === name);
   const fatal = found.filter(({ what, nic }) => FATAL.includes(what) || (what === 'other-name' && isPrimary(nic)));
-  if (fatal.length > 0) throw new Unready(fatal.map(({ text, fix }) => `${text}; ${fix}`).join('\n'), 2, true);
+  if (fatal.length > 0) throw new StartupError(fatal.map(({ text, fix }) => `${text}; ${fix}`).join('\n'), 2, true);
   const names = self.nets.flatMap(({ primary, standby }) => [primary, ...standby]);
   const missing = found.filter(({ what }) => what === 'missing');
   if (missing.length === names.length)
-    throw new Unready(`no NIC of node ${self.name} exists: ${missing[0]!.text}; ${missing[0]!.fix}`, 2, true);
+    throw new StartupError(
+      `none of the interfaces configured for node ${self.name} exist: ${missing[0]!.text}; ${missing[0]!.fix}`,
+      2,
+      true,
+    );
   return found.map(({ text, fix }) => `${text}; ${fix}`);
+}
+
+/**
+ * Loads the configuration to run. It returns the parsed file as `reading`, and the record of revisions as `record`,
+ * whose `running` field describes that file.
+ */
+async function loadActiveConfig(
+  stateDir: string,
+  node: string,
+  onDisk: ParsedConfigFile,
+): Promise<{ reading: ParsedConfigFile; record: RevisionRecord }> {
+  const store = new RevisionStore(stateDir);
+  const diskId = configTextId(onDisk.text);
+  const record = store.record() ?? initialRevisionRecord(diskId);
+  const running = selectStartupConfig(record, diskId);
+  const edited = { reading: onDisk, record: { ...record, running } };
+  if (record.running.id === diskId) return edited;
+  const text = await store.text(record.running.id);
+  const { read } =
+    text === null
+      ? { read: null }
+      : await runConfigReaderProcess({ ask: 'check', text, running: onDisk.cluster, node, looksAtHost: false });
+  // If the revision's text is unavailable, the node starts as if it had no revision, and fetches it from the other
+  // nodes.
+  if (text === null || read === null)
+    return running.id === diskId ? edited : { reading: onDisk, record: initialRevisionRecord(diskId) };
+  // Use the file on disk only if its settings differ from the revision's. The digests are equal if only comments were
+  // edited.
+  if (running.id === diskId && read.cluster.digest !== onDisk.cluster.digest) return edited;
+  return { reading: { cluster: read.cluster, text, shown: read.shown }, record };
 }

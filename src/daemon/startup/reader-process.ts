@@ -1,27 +1,29 @@
 /**
- * The process that reads the cluster file for batond, checks one that is to be applied, or asks fence agents for their metadata. It
- * answers one question and ends, so that the libraries for YAML, schemas and XML do not stay in the daemon's memory.
+ * A short-lived process that reads the configuration file for batond, validates one that is to be applied, or reads
+ * fence agents' metadata. It handles one request and exits, so that the YAML, schema and XML libraries do not stay in
+ * the daemon's memory.
  */
-import { readClusterFile } from '../config/parse.js';
-import { ClusterFileError } from '../config/problem.js';
-import type { Answers, Question, Reply } from './reader.js';
-import { textWithoutSecrets } from './shown-file.js';
+import { readClusterFile } from '../../config/parse.js';
+import { ClusterFileError } from '../../config/problem.js';
+import type { ConfigReaderResults, ConfigReaderRequest, ConfigReaderReply } from './reader.js';
+import { textWithoutSecrets } from '../../config/redaction/redacted-config.js';
 
-async function answerTo(question: Question): Promise<Answers[Question['ask']]> {
-  if (question.ask === 'agents') return (await import('./fence-readiness.js')).fenceReadiness(question.cluster);
-  if (question.ask === 'check') return (await import('./text-check.js')).checkText(question);
-  const { cluster, text } = readClusterFile(question.path);
+async function handleRequest(request: ConfigReaderRequest): Promise<ConfigReaderResults[ConfigReaderRequest['ask']]> {
+  if (request.ask === 'agents')
+    return (await import('../../host/quorum/fence-readiness.js')).checkFenceAgents(request.cluster);
+  if (request.ask === 'check') return (await import('./config-text-check.js')).checkConfigText(request);
+  const { cluster, text } = readClusterFile(request.path);
   return { cluster, text, shown: textWithoutSecrets(text) };
 }
 
-function replyTo(error: unknown): Reply {
+function errorReply(error: unknown): ConfigReaderReply {
   return error instanceof ClusterFileError
     ? { refused: error.message }
     : { failed: (error as Error).stack ?? String(error) };
 }
 
-process.once('message', (question: Question) => {
-  void answerTo(question)
-    .then((answer): Reply => ({ answer }), replyTo)
+process.once('message', (request: ConfigReaderRequest) => {
+  void handleRequest(request)
+    .then((answer): ConfigReaderReply => ({ answer }), errorReply)
     .then((reply) => process.send!(reply, undefined, undefined, () => process.exit()));
 });

@@ -1,45 +1,64 @@
-/** batond's side of the process that reads for it (reader-process.ts). */
+/** batond's client for the short-lived process that parses files for it (reader-process.ts). */
 import { fork } from 'node:child_process';
-import type { Cluster } from '../config/cluster.js';
-import type { FileChange, FileVerdict } from '../revision.js';
-import { LOADER } from './bundled.js';
-import type { FenceReadiness } from './fence-readiness.js';
-import { Unready } from './unready.js';
+import type { Cluster } from '../../config/cluster.js';
+import type { ConfigChangeImpact, NodeConfigValidation } from '../../core/revision.js';
+import { BUNDLE_LOADER_PATH } from '../bundled.js';
+import type { FenceAgentCheckResult } from '../../host/quorum/fence-readiness.js';
+import { StartupError } from '../../host/startup-error.js';
 
-export interface Reading {
+export interface ParsedConfigFile {
   cluster: Cluster;
-  /** The cluster file as it was read, and without its secrets. */
+  /** `text` is the configuration file as it was read, and `shown` is the same without its secrets. */
   text: string;
   shown: string;
 }
 
-/** `looksAtHost` false: it was applied already, and has only to be read. */
-export type CheckQuestion = { ask: 'check'; text: string; running: Cluster; node: string; looksAtHost: boolean };
+/**
+ * A request to validate a configuration text. `looksAtHost` is false if the text was already applied and only needs to
+ * be parsed.
+ */
+export type ConfigCheckRequest = { ask: 'check'; text: string; running: Cluster; node: string; looksAtHost: boolean };
 
-/** `read` null: it is no cluster file. */
-export type CheckedText = FileVerdict & { read: { cluster: Cluster; shown: string; change: FileChange } | null };
+/** The result of validating a configuration text. `read` is null if the text is not a valid configuration. */
+export type ConfigCheckResult = NodeConfigValidation & {
+  read: { cluster: Cluster; shown: string; change: ConfigChangeImpact } | null;
+};
 
-export type Question = { ask: 'file'; path: string } | { ask: 'agents'; cluster: Cluster } | CheckQuestion;
+export type ConfigReaderRequest =
+  { ask: 'file'; path: string } | { ask: 'agents'; cluster: Cluster } | ConfigCheckRequest;
 
-export interface Answers {
-  file: Reading;
-  agents: FenceReadiness;
-  check: CheckedText;
+export interface ConfigReaderResults {
+  file: ParsedConfigFile;
+  agents: FenceAgentCheckResult;
+  check: ConfigCheckResult;
 }
 
-/** `refused`: what is wrong with the cluster file. `failed`: an error of baton. */
-export type Reply = { answer: Answers[Question['ask']] } | { refused: string } | { failed: string };
+/**
+ * The reader process's reply. `refused` describes a problem with the configuration file, and `failed` describes an
+ * internal error.
+ */
+export type ConfigReaderReply =
+  { answer: ConfigReaderResults[ConfigReaderRequest['ask']] } | { refused: string } | { failed: string };
 
-/** Throws Unready. */
-export function askReader<Q extends Question>(question: Q): Promise<Answers[Q['ask']]> {
+/** Starts the reader process, sends it one request, and returns the result. Throws `StartupError`. */
+export function runConfigReaderProcess<Q extends ConfigReaderRequest>(
+  request: Q,
+): Promise<ConfigReaderResults[Q['ask']]> {
   return new Promise((resolve, reject) => {
-    const child = fork(LOADER, ['reader']);
-    child.on('message', (reply: Reply) => {
-      if ('answer' in reply) resolve(reply.answer as Answers[Q['ask']]);
-      else reject('refused' in reply ? new Unready(reply.refused, 2) : new Error(reply.failed));
+    const child = fork(BUNDLE_LOADER_PATH, ['reader']);
+    child.on('message', (reply: ConfigReaderReply) => {
+      if ('answer' in reply) resolve(reply.answer as ConfigReaderResults[Q['ask']]);
+      else reject('refused' in reply ? new StartupError(reply.refused, 2) : new Error(reply.failed));
     });
     child.on('error', reject);
-    child.on('close', (code, signal) => reject(new Unready(`the reader of files ended with ${signal ?? code}`, 1)));
-    child.send(question);
+    child.on('close', (code, signal) =>
+      reject(
+        new StartupError(
+          `the process that reads the configuration file exited unexpectedly (${signal ?? `exit code ${code}`})`,
+          1,
+        ),
+      ),
+    );
+    child.send(request);
   });
 }

@@ -1,18 +1,20 @@
 /** Makes sure that only one daemon uses a state directory. */
 import { openSync } from 'node:fs';
 import { join } from 'node:path';
-import { lockRange } from '../../drivers/linux/socket.js';
-import { anotherBatond, unusable } from './unready.js';
+import { lockFileByteRange } from '../../../drivers/linux/socket.js';
+import { anotherBatondError, unusableDirectoryError } from '../../host/startup-error.js';
 
 /**
- * Two daemons of one state directory are one voter with two memories, which may vote twice in a term (rule E5). The file
- * stays open, and the lock with it, until the process is gone, however it ends. Throws Unready.
+ * Locks the state directory, or throws `StartupError`. Two daemons that shared the directory would have the same voter
+ * identity and could each vote, although rule E5 allows one vote per term. The lock file stays open, so the lock lasts
+ * until the process exits for any reason.
  */
-export function lockState(stateDir: string): void {
+export function lockStateDirectory(stateDir: string): void {
   try {
-    lockRange(openSync(join(stateDir, 'batond.lock'), 'a', 0o600), 0, 1);
+    lockFileByteRange(openSync(join(stateDir, 'batond.lock'), 'a', 0o600), 0, 1);
   } catch (error) {
-    if ((error as NodeJS.ErrnoException).code === 'EAGAIN') throw anotherBatond(`has the state directory ${stateDir}`);
-    throw unusable('state', stateDir, '--state-dir', error);
+    if ((error as NodeJS.ErrnoException).code === 'EAGAIN')
+      throw anotherBatondError(`is using the state directory ${stateDir}`);
+    throw unusableDirectoryError('state', stateDir, '--state-dir', error);
   }
 }

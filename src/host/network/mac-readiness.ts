@@ -1,15 +1,16 @@
 /**
- * Can the cards of a net with `mac: follow` take another MAC? Tried without harm: a card in service is left alone, for a new
- * MAC makes the kernel forget its neighbours; a standby is given the MAC that it has, which tells a driver that takes none;
- * one that is set down is given its spare one, and its own again, which tells also what a hypervisor or firmware refuses.
+ * Tests harmlessly whether NICs can change their MAC address, which they must on a network with `mac: follow` (the MAC
+ * moves with the addresses in an interface failover). A NIC in service is skipped, because a MAC change flushes its
+ * neighbor entries. A standby is assigned its current MAC, which reveals a driver without support. A NIC that is down
+ * gets its spare MAC and then its own again, which also reveals restrictions by a hypervisor or firmware.
  */
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
-import type { Cluster, ClusterNode } from '../config/cluster.js';
-import { spareMac } from '../frame/mac.js';
-import type { HostNic } from './host.js';
+import type { Cluster, ClusterNode } from '../../config/cluster.js';
+import { derivePlaceholderMac } from '../../core/wire/mac.js';
+import type { HostNic } from '../host.js';
 
-export interface MacFinding {
+export interface MacChangeSupportFinding {
   nic: string;
   net: string;
   what: 'mac-fixed' | 'mac-untried';
@@ -18,26 +19,29 @@ export interface MacFinding {
   fix: string;
 }
 
-/** Runs `ip` with these words. Throws an Error, with what the kernel said at the end of its message. */
-export type RunIp = (words: readonly string[]) => Promise<unknown>;
+/** Runs `ip` with these arguments. On failure it throws an Error whose message ends with the kernel's error. */
+export type IpCommandRunner = (args: readonly string[]) => Promise<unknown>;
 
-const runIp: RunIp = (words) => promisify(execFile)('ip', [...words]);
+const runIp: IpCommandRunner = (args) => promisify(execFile)('ip', [...args]);
 
-/** Tries the NICs of all nets with `mac: follow`. A missing NIC is reported elsewhere. */
-export async function macFindings(
+/**
+ * Tests whether NICs can change their MAC, on all networks with `mac: follow` (the MAC moves with the addresses in an
+ * interface failover). A missing NIC is reported elsewhere.
+ */
+export async function checkMacChangeSupport(
   cluster: Cluster,
   self: ClusterNode,
   host: readonly HostNic[],
-  ip: RunIp = runIp,
-): Promise<MacFinding[]> {
-  const found: MacFinding[] = [];
+  ip: IpCommandRunner = runIp,
+): Promise<MacChangeSupportFinding[]> {
+  const found: MacChangeSupportFinding[] = [];
   for (const { net, primary, standby } of self.nets) {
     if (cluster.nets.find(({ name }) => name === net)?.mac !== 'follow') continue;
     for (const name of [primary, ...standby]) {
       const nic = host.find((it) => it.nic === name);
       if (nic === undefined || isInService(nic)) continue;
-      const said = await refusal(nic, ip);
-      if (said !== null) found.push(findingOf(name, net, said));
+      const kernelError = await tryMacChange(nic, ip);
+      if (kernelError !== null) found.push(toFinding(name, net, kernelError));
     }
   }
   return found;
@@ -47,33 +51,34 @@ function isInService({ admin, addresses }: HostNic): boolean {
   return admin && addresses.some(({ linkLocal }) => !linkLocal);
 }
 
-/** What the kernel said; null: nothing against it. */
-async function refusal({ nic, mac, admin }: HostNic, ip: RunIp): Promise<string | null> {
+/** Tries to set the NIC's MAC address. Returns the kernel's error, or null if the NIC supports the change. */
+async function tryMacChange({ nic, mac, admin }: HostNic, ip: IpCommandRunner): Promise<string | null> {
   const set = (address: string): Promise<unknown> => ip(['link', 'set', 'dev', nic, 'address', address]);
   try {
     if (admin) await set(mac);
     else {
-      await set(spareMac(mac));
+      await set(derivePlaceholderMac(mac));
       await set(mac);
     }
     return null;
   } catch (error) {
-    const said = (error as Error).message.trim().split('\n').at(-1) ?? '';
-    // "Busy" means that the card takes a new MAC only while it is down, and a local switch sets it down for that.
-    return /busy/i.test(said) ? null : said.replace(/^RTNETLINK answers: /, '');
+    const kernelError = (error as Error).message.trim().split('\n').at(-1) ?? '';
+    // A "busy" error is not a problem. It means that the NIC accepts a new MAC only while it is down, and an interface
+    // failover sets the NIC down for the change.
+    return /busy/i.test(kernelError) ? null : kernelError.replace(/^RTNETLINK answers: /, '');
   }
 }
 
-function findingOf(nic: string, net: string, said: string): MacFinding {
-  if (/not permitted|permission/i.test(said))
+function toFinding(nic: string, net: string, kernelError: string): MacChangeSupportFinding {
+  if (/not permitted|permission/i.test(kernelError))
     return {
       ...{ nic, net, what: 'mac-untried', severity: 'warning' },
-      text: `whether ${nic} takes the MAC of net ${net} could not be tried: ${said}`,
-      fix: 'run this as root',
+      text: `baton could not test whether ${nic} can change its MAC address, which network ${net} requires: ${kernelError}`,
+      fix: 'run the command as root',
     };
   return {
     ...{ nic, net, what: 'mac-fixed', severity: 'error' },
-    text: `net ${net} says mac: follow, and ${nic} takes no other MAC: ${said}`,
-    fix: `leave mac: follow out of net ${net}, or name another card`,
+    text: `network ${net} has the setting mac: follow, but ${nic} cannot change its MAC address: ${kernelError}`,
+    fix: `remove mac: follow from network ${net}, or use another interface`,
   };
 }

@@ -1,19 +1,22 @@
-/** Checks that DNS leads from the names of floating addresses to these addresses: clients ask DNS, not the cluster file. */
+/**
+ * Checks that the DNS names of floating addresses resolve to those addresses, because clients rely on DNS and not on
+ * the configuration file.
+ */
 import { lookup } from 'node:dns/promises';
-import type { Cluster } from '../config/cluster.js';
+import type { Cluster } from '../../config/cluster.js';
 
-export interface NameFinding {
+export interface DnsNameFinding {
   severity: 'warning';
   text: string;
   fix: string;
 }
 
-/** All addresses of a name, as this host finds them: its hosts file counts, too. Rejects with an ErrnoException. */
-export type LookUp = (name: string) => Promise<readonly string[]>;
+/** Returns all addresses of a name as this host resolves it, including its hosts file. Rejects with an `ErrnoException`. */
+export type DnsLookup = (name: string) => Promise<readonly string[]>;
 
-const lookUp: LookUp = async (name) => (await lookup(name, { all: true })).map(({ address }) => address);
+const lookUp: DnsLookup = async (name) => (await lookup(name, { all: true })).map(({ address }) => address);
 
-export async function nameFindings({ packages }: Cluster, find = lookUp): Promise<NameFinding[]> {
+export async function checkDnsNames({ packages }: Cluster, find = lookUp): Promise<DnsNameFinding[]> {
   const named = packages.flatMap((one) =>
     one.resources.flatMap((resource) =>
       resource.kind === 'address' && resource.name !== undefined
@@ -22,21 +25,21 @@ export async function nameFindings({ packages }: Cluster, find = lookUp): Promis
     ),
   );
   const found = await Promise.all(
-    named.map(async ({ name, address, package: owner }): Promise<NameFinding[]> => {
-      const wanted = `${address} of package ${owner}`;
+    named.map(async ({ name, address, package: owner }): Promise<DnsNameFinding[]> => {
+      const wanted = `the virtual IP ${address} of package ${owner}`;
       try {
         const addresses = await find(name);
         if (addresses.includes(address)) return [];
-        return [warning(`${name} leads to ${addresses.join(', ')}, not to ${wanted}`)];
+        return [warning(`${name} resolves to ${addresses.join(', ')} instead of ${wanted}`)];
       } catch (error) {
         const { code, message } = error as NodeJS.ErrnoException;
-        return [warning(`${name} cannot be looked up (${code ?? message}); it is to lead to ${wanted}`)];
+        return [warning(`${name} should resolve to ${wanted}, but the lookup failed (${code ?? message})`)];
       }
     }),
   );
   return found.flat();
 }
 
-function warning(text: string): NameFinding {
-  return { severity: 'warning', text, fix: 'mend it in DNS, or the name in the cluster file' };
+function warning(text: string): DnsNameFinding {
+  return { severity: 'warning', text, fix: 'correct the DNS record, or the name in the configuration file' };
 }

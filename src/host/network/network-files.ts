@@ -1,9 +1,12 @@
-/** Floating addresses in this host's network configuration: at the next boot, or when a card comes back, they are put there for good. */
+/**
+ * Finds floating addresses in this host's own network configuration, which would assign them permanently at the next
+ * boot or when a NIC comes back.
+ */
 import { join } from 'node:path';
-import type { Cluster } from '../config/cluster.js';
-import { floatingAddresses } from '../takeover/floating-address.js';
-import type { HostNic } from './host.js';
-import { namesIn, readIfAny } from './host-files.js';
+import type { Cluster } from '../../config/cluster.js';
+import { floatingAddresses } from '../../core/takeover/floating-address.js';
+import type { HostNic } from '../host.js';
+import { listDirectoryOrEmpty, readFileOrNull } from '../host-files.js';
 
 export interface NetworkFileFinding {
   severity: 'warning';
@@ -11,39 +14,54 @@ export interface NetworkFileFinding {
   fix: string;
 }
 
-/** ifupdown, netplan, systemd-networkd, NetworkManager. */
+/** These files and directories cover ifupdown, netplan, systemd-networkd and NetworkManager. */
 const FILES = ['network/interfaces'];
 const FOLDERS = ['network/interfaces.d', 'netplan', 'systemd/network', 'NetworkManager/system-connections'];
 
-/** Words of lines that name an address without giving it to this host. */
-const ELSEWHERE = /\b(?:route|via|gateway|destination|dns|nameservers?)\b/i;
+/** Matches the lines that mention an address without assigning it to this host. */
+const NON_ASSIGNING_KEYWORDS = /\b(?:route|via|gateway|destination|dns|nameservers?)\b/i;
 
-/** `etc`: the folder that has them. Files that this user may not read are passed over. */
-export function networkFileFindings(cluster: Cluster, host: readonly HostNic[], etc = '/etc'): NetworkFileFinding[] {
-  // A real server of a load balancer has it on `lo`.
+/** Searches the network configuration files under `etc` for floating addresses. Unreadable files are skipped. */
+export function checkNetworkConfigFiles(
+  cluster: Cluster,
+  host: readonly HostNic[],
+  etc = '/etc',
+): NetworkFileFinding[] {
+  // An address on `lo` or a similar interface is exempt, because a load balancer's real server has it there.
   const isReal = (address: string): boolean =>
     host.some(({ silent, addresses }) => silent === true && addresses.some((it) => it.address === address));
   const floating = floatingAddresses(cluster).filter(({ prefix }) => !isReal(prefix.address));
-  const inFolders = FOLDERS.flatMap((folder) => namesIn(join(etc, folder)).map((file) => join(folder, file)));
+  const inFolders = FOLDERS.flatMap((folder) =>
+    listDirectoryOrEmpty(join(etc, folder)).map((file) => join(folder, file)),
+  );
   return [...FILES, ...inFolders].flatMap((file) => {
     const path = join(etc, file);
-    const lines = (readIfAny(path) ?? '').split('\n');
+    const lines = (readFileOrNull(path) ?? '').split('\n');
     return floating.flatMap(({ package: name, prefix: { address } }) => {
-      const at = lines.findIndex((line) => gives(line, address));
+      const at = lines.findIndex((line) => assignsAddress(line, address));
       if (at < 0) return [];
-      const text = `${path}, line ${at + 1}, gives this host ${address}, the address of package ${name}, which baton alone puts there`;
-      return [{ severity: 'warning', text, fix: 'take it out there; what is on the NIC now may stay' }];
+      const text = `${path}, line ${at + 1}, assigns ${address} to this host, but that is the virtual IP of package ${name}, which only baton should assign`;
+      return [
+        {
+          severity: 'warning',
+          text,
+          fix: 'remove the address from that file (you do not need to remove it from the interface now)',
+        },
+      ];
     });
   });
 }
 
-/** With its prefix length, or after the word `address`: so all four write what a host is to have. */
-function gives(line: string, address: string): boolean {
-  const said = line.replace(/#.*/, '');
-  if (ELSEWHERE.test(said)) return false;
-  const words = said.split(/[\s,;=[\]'"]+/);
-  return words.some(
-    (word, i) =>
-      word.toLowerCase().startsWith(`${address}/`) || (word.toLowerCase() === address && words[i - 1] === 'address'),
+/**
+ * Returns whether a line assigns the address. All four formats write an assigned address with a prefix length or after
+ * the keyword `address`.
+ */
+function assignsAddress(line: string, address: string): boolean {
+  const content = line.replace(/#.*/, '');
+  if (NON_ASSIGNING_KEYWORDS.test(content)) return false;
+  const tokens = content.split(/[\s,;=[\]'"]+/);
+  return tokens.some(
+    (token, i) =>
+      token.toLowerCase().startsWith(`${address}/`) || (token.toLowerCase() === address && tokens[i - 1] === 'address'),
   );
 }

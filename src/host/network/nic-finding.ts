@@ -1,4 +1,4 @@
-/** What is wrong with one NIC of the cluster file on this host, and how to mend it. */
+/** A problem with one configured NIC on this host, and how to fix it. */
 export interface NicFinding {
   nic: string;
   net: string;
@@ -24,10 +24,12 @@ export interface NicFinding {
     | 'same-card'
     | 'elsewhere'
     | 'service-address'
-    | 'only-address';
-  /** `error`: baton cannot work with this NIC. `warning`: it works, but not as well as one hopes. */
+    | 'only-address'
+    | 'no-ipv6'
+    | 'no-subnet';
+  /** `error` means that baton cannot use this NIC. `warning` means that it works, but with limitations. */
   severity: 'error' | 'warning';
   text: string;
-  /** What to do about it. */
+  /** The suggested fix. */
   fix: string;
 }

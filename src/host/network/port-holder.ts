@@ -1,18 +1,18 @@
-/** Finds out from /proc which other program holds the UDP port of heartbeats. */
+/** Uses /proc to find any other program that has bound the heartbeat's UDP port. */
 import { readdirSync, readlinkSync } from 'node:fs';
-import { heartbeatAddresses } from '../../drivers/linux/datagrams.js';
-import type { Cluster, ClusterNode } from '../config/cluster.js';
-import { formatIp } from '../frame/ip.js';
-import { readIfAny } from './host-files.js';
+import { heartbeatAddresses } from '../../../drivers/linux/heartbeat-sockets.js';
+import type { Cluster, ClusterNode } from '../../config/cluster.js';
+import { formatIp } from '../../core/wire/ip.js';
+import { readFileOrNull } from '../host-files.js';
 
-export interface PortFinding {
+export interface UdpPortConflictFinding {
   severity: 'error';
   text: string;
   fix: string;
 }
 
 interface UdpSocket {
-  /** Canonical text. */
+  /** The local address, in canonical text form. */
   address: string;
   uid: number;
   inode: number;
@@ -20,8 +20,11 @@ interface UdpSocket {
 
 const EVERY_ADDRESS = ['0.0.0.0', '::'];
 
-/** Sockets of that port in /proc/net/udp or udp6. The kernel writes addresses as words in the order of the host. */
-export function readUdpSockets(table: string, port: number): UdpSocket[] {
+/**
+ * Returns the sockets with this port from the text of /proc/net/udp or udp6. The kernel prints addresses as 32-bit
+ * integers in host byte order.
+ */
+export function parseUdpSockets(table: string, port: number): UdpSocket[] {
   return table.split('\n').flatMap((line) => {
     const fields = line.trim().split(/\s+/);
     const [address, itsPort] = (fields[1] ?? '').split(':');
@@ -31,48 +34,55 @@ export function readUdpSockets(table: string, port: number): UdpSocket[] {
   });
 }
 
-/** Other programs that hold the port on these addresses; `own` says whether a process is batond itself. */
-export function portFindings(port: number, addresses: readonly string[], own: (pid: number) => boolean): PortFinding[] {
-  const sockets = ['udp', 'udp6'].flatMap((name) => readUdpSockets(readIfAny(`/proc/net/${name}`) ?? '', port));
+/** Reports other programs that use the port on these addresses. `own` returns whether a process is batond itself. */
+export function checkUdpPort(
+  port: number,
+  addresses: readonly string[],
+  own: (pid: number) => boolean,
+): UdpPortConflictFinding[] {
+  const sockets = ['udp', 'udp6'].flatMap((name) => parseUdpSockets(readFileOrNull(`/proc/net/${name}`) ?? '', port));
   const inTheWay = sockets.filter(({ address }) => EVERY_ADDRESS.includes(address) || addresses.includes(address));
-  const holders = inTheWay.map((socket) => ({ ...socket, pid: pidOf(socket.inode) }));
+  const holders = inTheWay.map((socket) => ({ ...socket, pid: findSocketOwner(socket.inode) }));
   const foreign = holders.filter(({ pid }) => pid === undefined || !own(pid));
-  const names = [...new Set(foreign.map(({ pid, uid }) => nameOf(pid, uid)))];
+  const names = [...new Set(foreign.map(({ pid, uid }) => describeProcess(pid, uid)))];
   if (names.length === 0) return [];
   return [
     {
       severity: 'error',
-      text: `UDP port ${port} is taken by ${names.join(' and ')}: no heartbeat goes or comes there`,
-      fix: 'end that program, or give the cluster another one with port: in the cluster file of every node',
+      text: `UDP port ${port} is in use by ${names.join(' and ')}, so baton cannot send or receive heartbeats on it`,
+      fix: 'stop that program, or change the port key in the configuration file on every node',
     },
   ];
 }
 
-/** For commands, whether a batond runs or not. */
-export function heartbeatPortFindings(cluster: Cluster, self: ClusterNode): PortFinding[] {
+/** Checks the heartbeat port for a CLI command, ignoring any running batond. */
+export function checkHeartbeatPort(cluster: Cluster, self: ClusterNode): UdpPortConflictFinding[] {
   const addresses = heartbeatAddresses(cluster, self).map(({ address }) => address);
-  return addresses.length === 0 ? [] : portFindings(cluster.port, addresses, isBatond);
+  return addresses.length === 0 ? [] : checkUdpPort(cluster.port, addresses, isBatond);
 }
 
 function isBatond(pid: number): boolean {
-  const words = readIfAny(`/proc/${pid}/cmdline`)?.split('\0') ?? [];
+  const words = readFileOrNull(`/proc/${pid}/cmdline`)?.split('\0') ?? [];
   return words.includes('daemon') && words.some((word) => /(^|\/)baton(\.js)?$/.test(word));
 }
 
-/** Undefined where the process is not to be seen: another user's, for a daemon without all of root's capabilities. */
-function pidOf(inode: number): number | undefined {
+/**
+ * Returns the PID that owns a socket, or undefined if it is not visible, such as another user's process for a daemon
+ * without all of root's capabilities.
+ */
+function findSocketOwner(inode: number): number | undefined {
   const link = `socket:[${inode}]`;
   const pids = readdirSync('/proc').map(Number).filter(Number.isInteger);
   return pids.find((pid) => {
     try {
-      return readdirSync(`/proc/${pid}/fd`).some((fd) => linkOf(`/proc/${pid}/fd/${fd}`) === link);
+      return readdirSync(`/proc/${pid}/fd`).some((fd) => readLinkOrEmpty(`/proc/${pid}/fd/${fd}`) === link);
     } catch {
       return false;
     }
   });
 }
 
-function linkOf(path: string): string {
+function readLinkOrEmpty(path: string): string {
   try {
     return readlinkSync(path);
   } catch {
@@ -80,7 +90,7 @@ function linkOf(path: string): string {
   }
 }
 
-function nameOf(pid: number | undefined, uid: number): string {
-  if (pid === undefined) return `a program of user ${uid} (ss -lunp names it)`;
-  return `${readIfAny(`/proc/${pid}/comm`)?.trim() ?? ''} (process ${pid})`;
+function describeProcess(pid: number | undefined, uid: number): string {
+  if (pid === undefined) return `a program of user ${uid} (ss -lunp shows which)`;
+  return `${readFileOrNull(`/proc/${pid}/comm`)?.trim() ?? ''} (process ${pid})`;
 }

@@ -1,12 +1,15 @@
-/** Checks an OCF resource against its agent: the parameters by the agent's metadata, then by its own `validate-all`. */
-import { parseMetadata, type AgentMetadata } from '../../drivers/agent/metadata.js';
-import { runOnce } from '../../drivers/agent/run-once.js';
-import type { Package, Program } from '../config/cluster.js';
-import { unknownWord } from '../config/problem.js';
-import { lastLine, outcomeText } from '../journal.js';
-import { ocfEnvironment } from '../package/ocf.js';
-import { programsOf } from '../package/programs.js';
-import { secretValues } from '../secret.js';
+/** Checks an OCF resource: whether its agent suits baton, its parameters and timeouts against the metadata, and `validate-all`. */
+import { parseMetadata, type AgentMetadata } from '../../../drivers/agent/metadata.js';
+import { runConfiguredCommand } from '../../../drivers/agent/run-once.js';
+import type { Package, PackageProgram } from '../../config/cluster.js';
+import { formatConfigDuration } from '../../config/values/duration.js';
+import { unknownNameMessage } from '../../config/problem.js';
+import { lastOutputLineAsErrorSuffix, describeAgentOutcome } from '../../core/journal.js';
+import { ocfEnvironment } from '../../core/placement/ocf.js';
+import { programsInStartOrder, programTimeoutMs } from '../../core/placement/programs.js';
+import { secretValues } from '../../core/secret.js';
+import { readFileOrNull } from '../host-files.js';
+import { checkOcfAgentCompatibility } from './ocf-compatibility.js';
 import type { ProgramFinding } from './program-finding.js';
 
 const FORMS: Readonly<Record<string, { pattern: RegExp; what: string }>> = {
@@ -14,36 +17,108 @@ const FORMS: Readonly<Record<string, { pattern: RegExp; what: string }>> = {
   boolean: { pattern: /^(?:true|false|yes|no|on|off|[01])$/i, what: 'true or false' },
 };
 
-export async function ocfFindings(one: Package, program: Program): Promise<ProgramFinding[]> {
+/** At level 0, `validate-all` may check only the parameters; at level 10 it also checks the host (OCF 1.1, "Check Levels"). */
+const CHECK_THE_HOST = { OCF_CHECK_LEVEL: '10' };
+
+/**
+ * Parameter defaults that are passed only to the agent's `validate-all` action. Without them the nginx agent derives a
+ * status URL that it then rejects, although start and monitor do not need one.
+ */
+const VALIDATION_DEFAULTS: Readonly<Record<string, Record<string, string>>> = {
+  nginx: { status10url: 'http://localhost/nginx_status' },
+};
+
+const TIMED_ACTIONS = [
+  ['start', 'start'],
+  ['stop', 'halt'],
+  ['monitor', 'monitor'],
+] as const;
+
+export async function checkOcfResource(one: Package, program: PackageProgram): Promise<ProgramFinding[]> {
+  const found = await collectFindings(one, program);
+  return found.map((finding) => ({
+    ...finding,
+    text: `resource ${program.name} of package ${one.name}: ${finding.text}`,
+  }));
+}
+
+async function collectFindings(one: Package, program: PackageProgram): Promise<ProgramFinding[]> {
   const path = program.commands.start[0]!;
-  const { parameters } = program.ocf!;
-  const run = (action: string, given: Record<string, string>): ReturnType<typeof runOnce> => {
+  const { type, parameters } = program.ocf!;
+  const run = (action: string, given: Record<string, string>, more = {}): ReturnType<typeof runConfiguredCommand> => {
     const environment = ocfEnvironment(one.name, { ...program, ocf: { ...program.ocf!, parameters: given } });
-    return runOnce([path, action], '', program.timeoutMs, secretValues(given), undefined, environment);
+    return runConfiguredCommand([path, action], {
+      withinMs: program.timeoutMs,
+      secrets: secretValues(given),
+      environment: { ...environment, ...more },
+      // Only root can switch to another user.
+      user: process.getuid?.() === 0 ? program.user : undefined,
+    });
   };
   const finding = (
     severity: ProgramFinding['severity'],
     text: string,
-    fix = `see: OCF_ROOT=/usr/lib/ocf ${path} meta-data`,
-  ): ProgramFinding => ({ severity, text: `${program.name} of ${one.name}: ${text}`, fix });
+    fix = `for the agent's documentation, run: OCF_ROOT=/usr/lib/ocf ${path} meta-data`,
+  ): ProgramFinding => ({ severity, text, fix });
 
-  // Some agents look at their parameters first, and fail for what is not mounted here.
+  // The metadata is requested without parameters, because some agents validate them first and fail if storage is not
+  // mounted on this node.
   const described = await run('meta-data', {});
-  // That it cannot be run is said with the other commands.
+  // The check of all configured commands already reports that the agent cannot be run.
   if (described.outcome.how === 'refused') return [];
   const metadata = parseMetadata(described.output);
-  if (metadata === null) return [finding('warning', 'its metadata cannot be read, so its parameters are not checked')];
+  const incompatibility = checkOcfAgentCompatibility(program, readFileOrNull(path) ?? '', metadata?.actions ?? []);
+  if (incompatibility?.severity === 'error') return [incompatibility];
+  const warnings = incompatibility ? [incompatibility] : [];
+  if (metadata === null)
+    return [
+      ...warnings,
+      finding('warning', "the agent's metadata cannot be read, so the parameters were not validated"),
+    ];
   const errors = wrongNames(parameters, metadata).map((text) => finding('error', text));
-  const doubts = doubtfulValues(parameters, metadata).map((text) => finding('warning', text));
-  if (errors.length > 0 || !metadata.actions.includes('validate-all')) return [...errors, ...doubts];
+  warnings.push(...suspiciousValues(parameters, metadata).map((text) => finding('warning', text)));
+  warnings.push(...checkOcfTimeouts(program, metadata));
+  if (errors.length > 0 || !metadata.actions.includes('validate-all')) return [...errors, ...warnings];
 
-  const { outcome, output } = await run('validate-all', parameters);
-  if (outcome.how === 'exited' && outcome.code === 0) return doubts;
-  const text = `validate-all ${outcomeText(outcome)}${lastLine(output)}`;
-  if (programsOf(one)[0] === program) return [...doubts, finding('error', text)];
+  const { outcome, output } = await run(
+    'validate-all',
+    { ...VALIDATION_DEFAULTS[type], ...parameters },
+    CHECK_THE_HOST,
+  );
+  if (outcome.how === 'exited' && outcome.code === 0) return warnings;
+  const text = `the agent's validate-all action ${describeAgentOutcome(outcome)}${lastOutputLineAsErrorSuffix(output)}`;
+  if (programsInStartOrder(one)[0] === program) return [...warnings, finding('error', text)];
   return [
-    ...doubts,
-    finding('warning', text, `that is all right if it needs what starts before it, and ${one.name} does not run here`),
+    ...warnings,
+    finding(
+      'warning',
+      text,
+      `you can ignore this if package ${one.name} is not running on this node and the agent needs a resource that the package starts first, such as a mount`,
+    ),
+  ];
+}
+
+/**
+ * Compares baton's timeouts with those that the agent's metadata advises. The advice for monitors with a higher OCF
+ * check level counts only if the resource runs them.
+ */
+export function checkOcfTimeouts(program: PackageProgram, { timeouts = [] }: AgentMetadata): ProgramFinding[] {
+  const depths = [0, ...Object.keys(program.ocf!.depths).map(Number)];
+  const short = TIMED_ACTIONS.flatMap(([name, does]) => {
+    const advised = timeouts.filter(({ action, depth }) => action === name && depths.includes(depth));
+    const [advisedMs, ownMs] = [Math.max(...advised.map(({ ms }) => ms)), programTimeoutMs(program, does)];
+    return advisedMs > ownMs
+      ? { name, advised: formatConfigDuration(advisedMs), own: formatConfigDuration(ownMs) }
+      : [];
+  });
+  if (short.length === 0) return [];
+  const compared = short.map(({ name, advised, own }) => `${name} timeout ${own}, advised ${advised}`).join('; ');
+  return [
+    {
+      severity: 'warning',
+      text: `the timeouts of this resource are shorter than its OCF agent recommends, so baton may kill a slow action too early (${compared})`,
+      fix: `set ${short.map(({ name, advised }) => `${name}Timeout: ${advised}`).join(', ')} on the resource`,
+    },
   ];
 }
 
@@ -52,14 +127,19 @@ function wrongNames(given: Record<string, string>, { parameters }: AgentMetadata
   const unknown = Object.keys(given).filter((name) => !known.includes(name));
   const missing = parameters.filter(({ name, required, preset }) => required && !preset && !(name in given));
   return [
-    ...unknown.map((name) => unknownWord('parameter', name, known)),
-    ...missing.map(({ name, description }) => `${name} is required (${description})`),
+    ...unknown.map((name) => unknownNameMessage('parameter', name, known)),
+    ...missing.map(({ name, description }) => `the required parameter ${name} is missing (${description})`),
   ];
 }
 
-/** Warnings only: some agents take more than they declare, as Filesystem takes `safe` for a boolean. */
-function doubtfulValues(given: Record<string, string>, { parameters }: AgentMetadata): string[] {
+/**
+ * Returns warnings rather than errors, because some agents accept more than they declare. For example, Filesystem
+ * accepts `safe` for a boolean.
+ */
+function suspiciousValues(given: Record<string, string>, { parameters }: AgentMetadata): string[] {
   return parameters.flatMap(({ name, type = '' }) =>
-    name in given && FORMS[type]?.pattern.test(given[name]!) === false ? `${name} should be ${FORMS[type].what}` : [],
+    name in given && FORMS[type]?.pattern.test(given[name]!) === false
+      ? `the parameter ${name} should be ${FORMS[type].what}`
+      : [],
   );
 }

@@ -1,4 +1,4 @@
-/** What stands in the way of a package's programs on a host. */
+/** A problem that keeps a package's programs from running properly on a host. */
 export interface ProgramFinding {
   severity: 'error' | 'warning';
   text: string;

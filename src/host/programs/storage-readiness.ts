@@ -1,9 +1,14 @@
-/** What on this host undermines exclusive packages: mounts at boot, and a watchdog that is missing or somebody else's. */
+/**
+ * Finds host settings that undermine exclusive packages: file systems that are mounted at boot, and a watchdog that is
+ * missing, unsuitable or in use.
+ */
+import { spawnSync } from 'node:child_process';
 import { realpathSync, statSync } from 'node:fs';
 import { join, resolve } from 'node:path';
-import type { Package } from '../config/cluster.js';
-import { programsOf } from '../package/programs.js';
-import { namesIn, readIfAny } from './host-files.js';
+import { findWatchdogDefect, readWatchdogTraits } from '../../../drivers/linux/watchdog-traits.js';
+import type { Package } from '../../config/cluster.js';
+import { programsInStartOrder } from '../../core/placement/programs.js';
+import { listDirectoryOrEmpty, readFileOrNull } from '../host-files.js';
 import type { ProgramFinding } from './program-finding.js';
 
 interface BootMount {
@@ -12,23 +17,24 @@ interface BootMount {
   fix: string;
 }
 
-export function mountedAtBoot(one: Package, etc = '/etc'): ProgramFinding[] {
-  // A reset is no guard for what is mounted again right after it.
+export function checkBootMounts(one: Package, etc = '/etc'): ProgramFinding[] {
+  // Resetting the node does not protect a file system that is mounted again right after the reboot.
   const severity = one.onLeaseLoss === 'reboot' ? 'error' : 'warning';
-  return programsOf(one).flatMap(({ mountPoint, ocf }) => {
+  return programsInStartOrder(one).flatMap(({ mountPoint, ocf }) => {
     if (mountPoint === undefined) return [];
     const own = ocf?.parameters['device'];
-    const text = `${mountPoint} of ${one.name} is mounted at boot, too, wherever the package is: two nodes that mount it destroy it`;
-    return [...ofFstab(etc), ...ofUnits(etc)]
+    const text = `${mountPoint} of package ${one.name} is also mounted at boot, even on a standby node, and mounting it on two nodes at once can destroy the file system`;
+    return [...fstabMounts(etc), ...mountUnits(etc)]
       .filter(
-        ({ device, folder }) => resolve(folder) === resolve(mountPoint) || (own && deviceOf(own) === deviceOf(device)),
+        ({ device, folder }) =>
+          resolve(folder) === resolve(mountPoint) || (own && canonicalDevicePath(own) === canonicalDevicePath(device)),
       )
       .map(({ fix }): ProgramFinding => ({ severity, text, fix }));
   });
 }
 
-function ofFstab(etc: string): BootMount[] {
-  return (readIfAny(join(etc, 'fstab')) ?? '').split('\n').flatMap((line, i) => {
+function fstabMounts(etc: string): BootMount[] {
+  return (readFileOrNull(join(etc, 'fstab')) ?? '').split('\n').flatMap((line, i) => {
     const [device = '', folder, , options = ''] = line
       .trim()
       .split(/\s+/)
@@ -39,22 +45,22 @@ function ofFstab(etc: string): BootMount[] {
   });
 }
 
-function ofUnits(etc: string): BootMount[] {
+function mountUnits(etc: string): BootMount[] {
   const units = join(etc, 'systemd/system');
-  const wanted = namesIn(units).filter((name) => /\.(?:wants|requires)$/.test(name));
+  const wanted = listDirectoryOrEmpty(units).filter((name) => /\.(?:wants|requires)$/.test(name));
   return wanted.flatMap((target) =>
-    namesIn(join(units, target))
+    listDirectoryOrEmpty(join(units, target))
       .filter((unit) => /\.(?:auto)?mount$/.test(unit))
       .map((unit) => {
-        const text = readIfAny(join(units, target, unit)) ?? '';
+        const text = readFileOrNull(join(units, target, unit)) ?? '';
         const [device = '', folder = '/'] = [/^What=(.*)$/m.exec(text)?.[1], /^Where=(.*)$/m.exec(text)?.[1]];
-        return { device, folder, fix: `do: systemctl disable ${unit}` };
+        return { device, folder, fix: `run: systemctl disable ${unit}` };
       }),
   );
 }
 
-/** A disk has many names: `UUID=…`, `-U …`, `LABEL=…`, `-L …`, and links in /dev. */
-function deviceOf(name: string): string {
+/** Resolves any of a disk's names to its device path: `UUID=…`, `-U …`, `LABEL=…`, `-L …`, or a link in /dev. */
+function canonicalDevicePath(name: string): string {
   const path = name.replace(/^(?:UUID=|-U *)/, '/dev/disk/by-uuid/').replace(/^(?:LABEL=|-L *)/, '/dev/disk/by-label/');
   try {
     return realpathSync(path);
@@ -63,18 +69,25 @@ function deviceOf(name: string): string {
   }
 }
 
-/** It is not opened, for that arms it. */
-export function watchdogFindings(device: string, etc = '/etc'): ProgramFinding[] {
+/** Checks the watchdog device without opening it, because opening it would arm it. */
+export function checkWatchdogDevice(device: string, etc = '/etc'): ProgramFinding[] {
   if (!statSync(device, { throwIfNoEntry: false })?.isCharacterDevice())
     return [
-      { severity: 'error', text: `there is no watchdog ${device}`, fix: 'load its driver, or: modprobe softdog' },
+      {
+        severity: 'error',
+        text: `the watchdog device ${device} does not exist`,
+        fix: 'load the driver of the hardware watchdog or, for a software watchdog, run: modprobe softdog',
+      },
     ];
+  const kernelLog = (): string => spawnSync('dmesg', { encoding: 'utf8', maxBuffer: Infinity }).stdout ?? '';
+  const defect = findWatchdogDefect(readWatchdogTraits(device, { kernelLog }));
+  if (defect) return [{ severity: 'error', text: `the watchdog ${device} ${defect.text}`, fix: defect.fix }];
   const file = join(etc, 'systemd/system.conf');
-  return [file, ...namesIn(`${file}.d`).map((name) => join(`${file}.d`, name))]
-    .filter((path) => /^RuntimeWatchdogSec=(?!0$|off$|$)/m.test(readIfAny(path) ?? ''))
+  return [file, ...listDirectoryOrEmpty(`${file}.d`).map((name) => join(`${file}.d`, name))]
+    .filter((path) => /^RuntimeWatchdogSec=(?!0$|off$|$)/m.test(readFileOrNull(path) ?? ''))
     .map((path) => ({
       severity: 'warning',
-      text: 'systemd takes a watchdog, and each has one owner',
+      text: 'systemd is configured to use a watchdog, and only one process can use each watchdog device',
       fix: `remove RuntimeWatchdogSec from ${path}`,
     }));
 }

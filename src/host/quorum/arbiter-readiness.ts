@@ -1,8 +1,8 @@
-/** Checks whether this node can ask the etcd that is the cluster's arbiter. */
+/** Checks whether this node can reach the cluster's etcd arbiter. */
 import { X509Certificate } from 'node:crypto';
 import { accessSync, constants, readFileSync } from 'node:fs';
-import type { Refusal } from '../../drivers/arbiter/refusal.js';
-import type { Arbiter, Cluster } from '../config/cluster.js';
+import type { EtcdFailure } from '../../../drivers/arbiter/etcd-errors.js';
+import type { Arbiter, Cluster } from '../../config/cluster.js';
 
 export interface ArbiterFinding {
   severity: 'error' | 'warning';
@@ -12,17 +12,17 @@ export interface ArbiterFinding {
 
 type EtcdArbiter = Extract<Arbiter, { kind: 'etcd' }>;
 
-function etcdOf({ quorum, packages }: Cluster): EtcdArbiter | null {
+function configuredEtcdArbiter({ quorum, packages }: Cluster): EtcdArbiter | null {
   const arbiter = packages.length === 0 || typeof quorum !== 'object' ? undefined : quorum.arbiter;
   return arbiter?.kind === 'etcd' ? arbiter : null;
 }
 
 /**
- * By the certificates alone. No reason to stay down: the nodes may be a majority without it, and files are read again with
- * each attempt.
+ * Checks only the arbiter's certificate files. A finding does not prevent startup, because the nodes may have a
+ * majority without the arbiter, and the files are reread on each attempt.
  */
-export function arbiterFindings(cluster: Cluster): ArbiterFinding[] {
-  const arbiter = etcdOf(cluster);
+export function checkArbiterCertificates(cluster: Cluster): ArbiterFinding[] {
+  const arbiter = configuredEtcdArbiter(cluster);
   if (arbiter === null) return [];
   const files = (['ca', 'cert', 'key'] as const).flatMap((field) => {
     const path = arbiter[field];
@@ -34,51 +34,62 @@ export function arbiterFindings(cluster: Cluster): ArbiterFinding[] {
       if (field === 'key') return [];
       const { validTo } = new X509Certificate(readFileSync(path));
       if (Date.parse(validTo) >= Date.now()) return [];
-      const text = `the arbiter cannot be asked anew: quorum.arbiter.etcd.${field}: ${path} is over since ${validTo}`;
-      return [{ severity: 'error', text, fix: 'renew it; batond reads it by itself' }];
+      const text = `new connections to the etcd arbiter will fail, because the certificate ${path} (quorum.arbiter.etcd.${field}) expired on ${validTo}`;
+      return [{ severity: 'error', text, fix: 'renew the certificate (batond reloads it automatically)' }];
     } catch (error) {
-      const text = `the arbiter cannot be asked: quorum.arbiter.etcd.${field}: ${(error as Error).message}`;
-      return [{ severity: 'error', text, fix: 'put it there, readable for root' }];
+      const text = `the etcd arbiter cannot be used, because the file in quorum.arbiter.etcd.${field} cannot be loaded: ${(error as Error).message}`;
+      return [{ severity: 'error', text, fix: 'install a valid PEM file at that path, readable by root' }];
     }
   });
 }
 
 const ANSWERS_WITHIN_MS = 3000;
 
-/** The same, and each endpoint is asked. One that is silent beside others that answer is a warning. */
-export async function arbiterAsked(cluster: Cluster): Promise<ArbiterFinding[]> {
-  const found = arbiterFindings(cluster);
-  const arbiter = etcdOf(cluster);
+/**
+ * Checks the certificates and then queries each endpoint. An unreachable endpoint is only a warning if another one
+ * answers.
+ */
+export async function checkArbiterEndpoints(cluster: Cluster): Promise<ArbiterFinding[]> {
+  const found = checkArbiterCertificates(cluster);
+  const arbiter = configuredEtcdArbiter(cluster);
   if (arbiter === null || found.length > 0) return found;
-  const refusals = await Promise.all(arbiter.endpoints.map((endpoint) => refusalOf(cluster.name, arbiter, endpoint)));
-  const silent = refusals.filter((refusal) => refusal !== null);
-  const severity = silent.length === refusals.length ? 'error' : 'warning';
+  const failures = await Promise.all(
+    arbiter.endpoints.map((endpoint) => probeEndpoint(cluster.name, arbiter, endpoint)),
+  );
+  const silent = failures.filter((refusal) => refusal !== null);
+  const severity = silent.length === failures.length ? 'error' : 'warning';
   const unanswered = silent.map(
-    ({ text, fix = 'look there: does etcd run, and does a firewall let this node through?' }): ArbiterFinding => ({
+    ({ text, fix = 'check that etcd is running and that no firewall blocks this node' }): ArbiterFinding => ({
       severity,
-      text: `the arbiter cannot be asked: ${text}`,
+      text: `the etcd arbiter cannot be reached: ${text}`,
       fix,
     }),
   );
-  return [...unanswered, ...ofEachNode(cluster, arbiter.endpoints)];
+  return [...unanswered, ...checkLoopbackArbiterEndpoints(cluster, arbiter.endpoints)];
 }
 
-/** If the address of the etcd means each node itself, each would ask an etcd of its own, get the arbiter's vote, and serve. */
-export function ofEachNode({ nodes }: Pick<Cluster, 'nodes'>, endpoints: readonly string[]): ArbiterFinding[] {
+/**
+ * Warns about loopback endpoints. With these, each node would reach its own etcd, get the arbiter's vote and serve,
+ * which is split brain.
+ */
+export function checkLoopbackArbiterEndpoints(
+  { nodes }: Pick<Cluster, 'nodes'>,
+  endpoints: readonly string[],
+): ArbiterFinding[] {
   const local = endpoints.filter((endpoint) => /^(?:localhost|127\..*|\[::1\])$/.test(new URL(endpoint).hostname));
   if (nodes.length < 2) return [];
   return local.map((endpoint) => ({
     severity: 'warning',
-    text: `the arbiter ${endpoint} is another etcd on each node, unless a proxy there leads to a common one: two nodes may serve`,
-    fix: 'name an address by which all nodes reach the same etcd',
+    text: `the arbiter endpoint ${endpoint} is a loopback address, so unless it is a proxy, each node uses a different etcd and split brain is possible`,
+    fix: 'use an address at which all nodes reach the same etcd',
   }));
 }
 
-async function refusalOf(cluster: string, arbiter: EtcdArbiter, endpoint: string): Promise<Refusal | null> {
-  // Loaded here, so that batond starts without HTTP and TLS.
-  const { Etcd } = await import('../../drivers/arbiter/etcd.js');
+async function probeEndpoint(cluster: string, arbiter: EtcdArbiter, endpoint: string): Promise<EtcdFailure | null> {
+  // The module is loaded on demand, so that batond starts without loading HTTP and TLS.
+  const { EtcdArbiter: Etcd } = await import('../../../drivers/arbiter/etcd.js');
   const etcd = new Etcd({ cluster, arbiter: { ...arbiter, endpoints: [endpoint] } });
-  const refusal = await etcd.refusal(ANSWERS_WITHIN_MS);
+  const refusal = await etcd.checkConnection(ANSWERS_WITHIN_MS);
   etcd.close();
   return refusal;
 }

@@ -1,13 +1,18 @@
-/** The disks of a cluster's arbiter: what they hold, and whether this node can use them. May wait for a disk that hangs. */
+/** Checks what the arbiter disks contain and whether this node can use them. These functions may block on a hung disk. */
 import { spawn } from 'node:child_process';
-import { diskKey } from '../../drivers/arbiter/disk/layout.js';
-import { DiskError } from '../../drivers/arbiter/disk/device.js';
-import { inspect, prepare, type Prepared, type Wanted } from '../../drivers/arbiter/disk/preparation.js';
-import { arbiterOf } from '../config/arbiter.js';
-import type { Cluster } from '../config/cluster.js';
-import { documentBytesMax } from '../membership/document-size.js';
+import { deriveDiskKey } from '../../../drivers/arbiter/disk/layout.js';
+import { DiskError } from '../../../drivers/arbiter/disk/device.js';
+import {
+  inspectDisk,
+  initializeArbiterDisks,
+  type DiskInitResult,
+  type ArbiterDiskSpec,
+} from '../../../drivers/arbiter/disk/preparation.js';
+import { configuredArbiter } from '../../config/model/arbiter.js';
+import type { Cluster } from '../../config/cluster.js';
+import { clusterStateBytesMax } from '../../core/membership/cluster-state-size.js';
 
-export interface DiskFinding {
+export interface ArbiterDiskFinding {
   path: string;
   what: 'unusable' | 'foreign' | 'unprepared' | 'small' | 'no-place' | 'old-key';
   severity: 'error' | 'warning';
@@ -15,74 +20,88 @@ export interface DiskFinding {
   fix: string;
 }
 
-const ROOM_MIN = 64 * 1024;
+const STATE_BYTES_MIN = 64 * 1024;
 
-/** Empty: the arbiter is none of disks. */
-export function arbiterPaths(cluster: Cluster): string[] {
-  const arbiter = arbiterOf(cluster);
+/** Returns the paths of the arbiter disks. The list is empty if the cluster has no disk arbiter. */
+export function configuredArbiterDisks(cluster: Cluster): string[] {
+  const arbiter = configuredArbiter(cluster);
   return arbiter?.kind === 'disk' ? arbiter.paths : [];
 }
 
 /**
- * What this cluster file asks of its disks; documents get twice the room that they need, as a power of two. `keys`: of the
- * key file, the newest last; with that one a header is written.
+ * Returns what this configuration requires of its arbiter disks (shared disks that act as a tie-breaker). The space for
+ * the cluster state is twice its size, rounded up to a power of two. `keys` lists the cluster keys with the newest
+ * last, and the newest signs the header.
  */
-export function wantedDisks(cluster: Cluster, keys: readonly Uint8Array[]): Wanted {
+export function arbiterDiskSpec(cluster: Cluster, keys: readonly Uint8Array[]): ArbiterDiskSpec {
   const { name, nodes } = cluster;
-  const documentBytes = Math.max(ROOM_MIN, 2 ** Math.ceil(Math.log2(2 * documentBytesMax(cluster))));
-  return { cluster: name, nodes: nodes.map((node) => node.name), documentBytes, keys: keys.map(diskKey).reverse() };
+  const documentBytes = Math.max(STATE_BYTES_MIN, 2 ** Math.ceil(Math.log2(2 * clusterStateBytesMax(cluster))));
+  return {
+    cluster: name,
+    nodes: nodes.map((node) => node.name),
+    documentBytes,
+    keys: keys.map(deriveDiskKey).reverse(),
+  };
 }
 
-export type { Prepared };
+export type { DiskInitResult };
 
-/** Makes the disks of the cluster file an arbiter; a text says why not. */
-export function prepareDisks(
+/** Initializes the configured disks as the arbiter. Returns an error message if that fails. */
+export function initializeConfiguredDisks(
   cluster: Cluster,
   keys: readonly Uint8Array[],
-  how: { force: boolean; dryRun: boolean },
-): Prepared[] | string {
+  options: { force: boolean; dryRun: boolean },
+): DiskInitResult[] | string {
   try {
-    return prepare(arbiterPaths(cluster), wantedDisks(cluster, keys), how);
+    return initializeArbiterDisks(configuredArbiterDisks(cluster), arbiterDiskSpec(cluster, keys), options);
   } catch (error) {
     if (error instanceof DiskError) return error.message;
     throw error;
   }
 }
 
-const INIT = 'do, on one node: baton arbiter init';
+const INIT = 'on one node, run: baton arbiter init';
 
-export function diskFindings(cluster: Cluster, keys: readonly Uint8Array[]): DiskFinding[] {
-  const wanted = wantedDisks(cluster, keys);
+export function checkArbiterDisks(cluster: Cluster, keys: readonly Uint8Array[]): ArbiterDiskFinding[] {
+  const wanted = arbiterDiskSpec(cluster, keys);
   const ids = new Set<string>();
-  const found = arbiterPaths(cluster).flatMap((path) => ofOne(path, wanted, documentBytesMax(cluster), ids));
+  const found = configuredArbiterDisks(cluster).flatMap((path) =>
+    checkDisk(path, wanted, clusterStateBytesMax(cluster), ids),
+  );
   if (ids.size < 2) return found;
-  const text = 'the disks of the arbiter were not made together';
+  const text = 'the arbiter disks were not initialized together';
   const fix = `${INIT} --force`;
-  return [...found, { path: arbiterPaths(cluster)[0]!, what: 'foreign', severity: 'error', text, fix }];
+  return [...found, { path: configuredArbiterDisks(cluster)[0]!, what: 'foreign', severity: 'error', text, fix }];
 }
 
 const ANSWERS_WITHIN_MS = 3000;
 
-/** Like `diskFindings`, but a disk that hangs does not hold it up: another process tries each disk first. */
-export async function disksAsked(cluster: Cluster, keys: readonly Uint8Array[]): Promise<DiskFinding[]> {
-  const paths = arbiterPaths(cluster);
+/**
+ * Works like `checkArbiterDisks` but does not block on a hung disk, because a separate process first tries to read each
+ * disk.
+ */
+export async function checkArbiterDisksWithTimeout(
+  cluster: Cluster,
+  keys: readonly Uint8Array[],
+): Promise<ArbiterDiskFinding[]> {
+  const paths = configuredArbiterDisks(cluster);
   const answers = await Promise.all(paths.map(isAnswering));
   const silent = paths.filter((_, i) => !answers[i]);
-  if (silent.length === 0) return paths.length === 0 ? [] : diskFindings(cluster, keys);
+  if (silent.length === 0) return paths.length === 0 ? [] : checkArbiterDisks(cluster, keys);
   return silent.map((path) => ({
     path,
     what: 'unusable',
     severity: 'error',
-    text: `the arbiter's disk ${path} does not answer within ${ANSWERS_WITHIN_MS / 1000} s`,
-    fix: 'look at its cable, its storage and its paths (dmesg)',
+    text: `the arbiter disk ${path} did not respond within ${ANSWERS_WITHIN_MS / 1000} s`,
+    fix: 'check the cabling, the storage system and the kernel log (dmesg)',
   }));
 }
 
-/** Whatever is wrong with it otherwise. */
+/** Returns whether a read from the disk completes in time, even if it fails. */
 function isAnswering(path: string): Promise<boolean> {
   return new Promise((resolve) => {
-    const words = [`if=${path}`, 'of=/dev/null', 'iflag=direct', 'bs=4096', 'count=1'];
-    const reader = spawn('dd', words, { stdio: 'ignore', detached: true });
+    const args = [`if=${path}`, 'of=/dev/null', 'iflag=direct', 'bs=4096', 'count=1'];
+    const reader = spawn('dd', args, { stdio: 'ignore', detached: true });
     reader.unref();
     const timer = setTimeout(() => resolve(false), ANSWERS_WITHIN_MS);
     const done = (): void => {
@@ -93,32 +112,38 @@ function isAnswering(path: string): Promise<boolean> {
   });
 }
 
-function ofOne(path: string, wanted: Wanted, leastBytes: number, ids: Set<string>): DiskFinding[] {
-  const of = (
-    what: DiskFinding['what'],
+function checkDisk(path: string, wanted: ArbiterDiskSpec, leastBytes: number, ids: Set<string>): ArbiterDiskFinding[] {
+  const report = (
+    what: ArbiterDiskFinding['what'],
     text: string,
     fix: string,
-    severity: DiskFinding['severity'] = 'error',
-  ): DiskFinding[] => [{ path, what, severity, text, fix }];
-  let it: ReturnType<typeof inspect>;
+    severity: ArbiterDiskFinding['severity'] = 'error',
+  ): ArbiterDiskFinding[] => [{ path, what, severity, text, fix }];
+  let it: ReturnType<typeof inspectDisk>;
   try {
-    it = inspect(path, wanted);
+    it = inspectDisk(path, wanted);
   } catch (error) {
-    return of('unusable', `the arbiter's disk ${(error as Error).message}`, 'mend that, or name another disk');
+    return report(
+      'unusable',
+      `cannot use the arbiter disk ${(error as Error).message}`,
+      'fix the disk, or set quorum.arbiter.disk to another one',
+    );
   }
-  if (it.is === 'absent') return of('unprepared', `the arbiter's disk ${path} is not there`, INIT);
-  if (it.is === 'blank') return of('unprepared', `${path} is blank, no arbiter was made of it yet`, INIT);
-  if (it.is === 'foreign') return of('foreign', `${path}: ${it.text}`, it.fix);
+  if (it.is === 'absent') return report('unprepared', `the arbiter disk ${path} does not exist`, INIT);
+  if (it.is === 'blank') return report('unprepared', `the arbiter disk ${path} has not been initialized`, INIT);
+  if (it.is === 'foreign') return report('foreign', `${path}: ${it.text}`, it.fix);
   ids.add(it.header.storageId);
   const { nodes, documentBytes } = it.header;
   const missing = wanted.nodes.filter((node) => !nodes.includes(node));
   if (documentBytes < leastBytes)
-    return of(
+    return report(
       'small',
-      `${path} has room for documents of ${documentBytes} bytes; this cluster file needs ${leastBytes}`,
+      `the arbiter disk ${path} was initialized with ${documentBytes} bytes for the cluster state, but this configuration needs ${leastBytes}`,
       `${INIT} --force`,
     );
-  if (missing.length > 0) return of('no-place', `${path} has no place for ${missing.join(', ')}`, INIT);
-  if (it.old) return of('old-key', `${path} was made under an older key`, INIT, 'warning');
+  if (missing.length > 0)
+    return report('no-place', `the arbiter disk ${path} has no slot for node ${missing.join(', ')}`, INIT);
+  if (it.old)
+    return report('old-key', `the arbiter disk ${path} was initialized with an older cluster key`, INIT, 'warning');
   return [];
 }

@@ -1,10 +1,16 @@
-/** Checks one fence agent of the cluster file against the agent's own metadata. */
-import type { AgentMetadata, AgentParameter } from '../../drivers/agent/metadata.js';
-import type { Cluster, FenceAgent } from '../config/cluster.js';
-import { unknownWord } from '../config/problem.js';
-import type { AgentTraits } from '../input.js';
-import { agentName, agentsOf, canOpen, reachOf, shutsBy } from '../membership/fence-agent.js';
-import { isSecret } from '../secret.js';
+/** Checks one configured fence agent against the agent's own metadata. */
+import type { AgentMetadata, AgentParameter } from '../../../drivers/agent/metadata.js';
+import type { Cluster, FenceAgent } from '../../config/cluster.js';
+import { unknownNameMessage } from '../../config/problem.js';
+import type { FenceAgentMetadata } from '../../core/input.js';
+import {
+  fenceAgentName,
+  fenceAgentsForNode,
+  canUnfenceRemotely,
+  fenceAgentEffectOnAddresses,
+  effectiveFenceAction,
+} from '../../core/membership/fence-agent.js';
+import { isSecret } from '../../core/secret.js';
 
 export interface FenceFinding {
   agent: string;
@@ -24,64 +30,86 @@ export interface FenceFinding {
   fix: string;
 }
 
-export function finding(
+export function fenceFinding(
   agent: FenceAgent,
   what: FenceFinding['what'],
   severity: FenceFinding['severity'],
   text: string,
   fix: string,
 ): FenceFinding {
-  return { agent: agentName(agent), what, severity, text: `fence agent ${agentName(agent)}: ${text}`, fix };
+  return { agent: fenceAgentName(agent), what, severity, text: `fence agent ${fenceAgentName(agent)}: ${text}`, fix };
 }
 
-/** Names of the parameters that it gets. */
-export function givenNames({ run }: FenceAgent): string[] {
+/** Returns the names of the parameters that the agent is given. */
+export function configuredParameterNames({ run }: FenceAgent): string[] {
   if (!('agent' in run)) return [];
   return [...Object.keys(run.parameters), ...(Object.keys(run.plugs).length > 0 ? ['plug'] : [])];
 }
 
-export function judge(agent: FenceAgent, metadata: AgentMetadata, traits: AgentTraits): FenceFinding[] {
+export function checkFenceAgent(
+  agent: FenceAgent,
+  metadata: AgentMetadata,
+  traits: FenceAgentMetadata,
+): FenceFinding[] {
   return [
     ...names(agent, metadata),
-    ...lacking(agent, metadata),
-    ...everyNode(agent, metadata),
+    ...checkRequiredParameters(agent, metadata),
+    ...checkPerNodeTarget(agent, metadata),
     ...actions(agent, traits),
-    ...unseen(agent, traits),
+    ...checkVerifiesPowerOff(agent, traits),
     ...secrets(agent),
   ];
 }
 
 function names(agent: FenceAgent, { parameters }: AgentMetadata): FenceFinding[] {
   const known = parameters.flatMap(({ name, obsoletes }) => [name, ...(obsoletes === undefined ? [] : [obsoletes])]);
-  return givenNames(agent).flatMap((name) => {
+  return configuredParameterNames(agent).flatMap((name) => {
     if (!known.includes(name))
-      return [finding(agent, 'parameter', 'error', unknownWord('parameter', name, known), 'mend the cluster file')];
+      return [
+        fenceFinding(
+          agent,
+          'parameter',
+          'error',
+          unknownNameMessage('parameter', name, known),
+          'correct the parameter name in the configuration file',
+        ),
+      ];
     const newer = parameters.find(({ obsoletes }) => obsoletes === name)?.name;
     if (newer === undefined) return [];
-    return [finding(agent, 'older-name', 'warning', `${name} is an older name, which may go`, `write: ${newer}`)];
+    return [
+      fenceFinding(agent, 'older-name', 'warning', `the parameter name ${name} is deprecated`, `rename it to ${newer}`),
+    ];
   });
 }
 
-function lacking(agent: FenceAgent, { parameters }: AgentMetadata): FenceFinding[] {
-  const given = givenNames(agent);
+function checkRequiredParameters(agent: FenceAgent, { parameters }: AgentMetadata): FenceFinding[] {
+  const given = configuredParameterNames(agent);
   const found = parameters
-    .filter((each) => isLacking(each, parameters, given))
+    .filter((each) => isMissing(each, parameters, given))
     .map(({ name, description }) => {
-      const fix = name === 'plug' ? 'add: plugs: { NODE: PLUG, ... }' : `add it to the parameters: ${name}: ...`;
-      return finding(agent, 'required', 'error', `${name} is required (${description})`, fix);
+      const fix =
+        name === 'plug' ? 'add plugs: { NODE: PLUG, ... } to the fence agent' : `add ${name} under parameters`;
+      return fenceFinding(
+        agent,
+        'required',
+        'error',
+        `the required parameter ${name} is missing (${description})`,
+        fix,
+      );
     });
-  // A device of one machine is named by its address, or by the plug as one, so neither is called required.
+  // Check that the fence device's address is given. For a per-machine device it can be an address parameter or the
+  // `plug` parameter, so the metadata marks neither as required.
   const isNamed = ['ip', 'ipaddr', 'target', 'managed'].some((name) => given.includes(name));
   if (!takesPlugAsAddress(parameters) || isNamed || isPlugAddress(agent)) return found;
-  const text = 'ip is required: the address of the device';
+  const text = 'the required parameter ip is missing (the address of the fence device)';
   return [
     ...found,
-    finding(agent, 'required', 'error', text, "add it to the parameters: ip: 'bmc-{node}.example.net'"),
+    fenceFinding(agent, 'required', 'error', text, "add it under parameters, such as ip: 'bmc-{node}.example.net'"),
   ];
 }
 
-/** Required, without a value of its own, and not given under its name or another of the same. */
-function isLacking(one: AgentParameter, all: readonly AgentParameter[], given: readonly string[]): boolean {
+/** Returns whether a parameter is required, has no default, and is not configured under any of its names. */
+function isMissing(one: AgentParameter, all: readonly AgentParameter[], given: readonly string[]): boolean {
   if (!one.required || one.preset !== undefined || one.deprecated || one.name === 'action') return false;
   const newer = all.filter(({ obsoletes }) => obsoletes === one.name).map(({ name }) => name);
   const same = [one.name, ...(one.obsoletes === undefined ? [] : [one.obsoletes]), ...newer];
@@ -96,79 +124,120 @@ function isPlugAddress({ run }: FenceAgent): boolean {
   return value !== undefined && /^(?:1|yes|on|true|)$/i.test(value);
 }
 
-/** Agents that offer `port_as_ip`, but use the plug even without it. */
-const HEED_PLUGS = ['fence_vmware', 'fence_powerman'];
+/** The fence agents that offer the `port_as_ip` option, but use their `plug` parameter even without that option. */
+const AGENTS_USING_PLUG = ['fence_vmware', 'fence_powerman'];
 
-/** If an agent gets the same parameters for every node, it shuts the same machine whichever node is lost. */
-function everyNode(agent: FenceAgent, { parameters }: AgentMetadata): FenceFinding[] {
+/**
+ * Warns if an agent gets the same parameters for every node, because it would then fence the same machine whichever
+ * node fails.
+ */
+function checkPerNodeTarget(agent: FenceAgent, { parameters }: AgentMetadata): FenceFinding[] {
   const { run, nodes } = agent;
-  if (!('agent' in run) || nodes.length < 2 || reachOf(agent) === 'gate') return [];
-  const isPlugIdle = takesPlugAsAddress(parameters) && !isPlugAddress(agent) && !HEED_PLUGS.includes(agentName(agent));
+  if (!('agent' in run) || nodes.length < 2 || fenceAgentEffectOnAddresses(agent) === 'gate') return [];
+  const isPlugIgnored =
+    takesPlugAsAddress(parameters) && !isPlugAddress(agent) && !AGENTS_USING_PLUG.includes(fenceAgentName(agent));
   const plugs = Object.values(run.plugs);
-  if (!isPlugIdle && new Set(plugs).size > 1) return [];
+  if (!isPlugIgnored && new Set(plugs).size > 1) return [];
   if (Object.values(run.parameters).some((value) => value.includes('{node}'))) return [];
-  const idle = isPlugIdle && plugs.length > 0 ? 'it heeds plugs with port_as_ip only, and ' : '';
-  const fix = idle === '' ? 'write {node} in a value, or plugs, or one agent for each node' : "add: port_as_ip: '1'";
-  const text = `${idle}is told the same for ${nodes.join(', ')}: it would shut one machine, whichever is lost`;
-  return [finding(agent, 'every-node', 'warning', text, fix)];
+  const idle = isPlugIgnored && plugs.length > 0 ? 'plugs are ignored unless port_as_ip is set, so ' : '';
+  const fix =
+    idle === ''
+      ? 'use {node} in a parameter, set plugs, or configure one agent per node'
+      : "add port_as_ip: '1' under parameters";
+  const text = `${idle}the agent gets the same parameters for ${nodes.join(', ')} and would fence the same machine whichever node fails`;
+  return [fenceFinding(agent, 'every-node', 'warning', text, fix)];
 }
 
-function actions(agent: FenceAgent, traits: AgentTraits): FenceFinding[] {
+function actions(agent: FenceAgent, traits: FenceAgentMetadata): FenceFinding[] {
   const { action, unfence } = agent;
-  if (traits.actions.length === 0 || reachOf(agent) === 'gate') return [];
-  const does = shutsBy(agent, traits);
+  if (traits.actions.length === 0 || fenceAgentEffectOnAddresses(agent) === 'gate') return [];
+  const does = effectiveFenceAction(agent, traits);
   if (!traits.actions.includes(does))
-    return [finding(agent, 'action', 'error', 'it knows neither off nor reboot', 'take another agent')];
+    return [
+      fenceFinding(
+        agent,
+        'action',
+        'error',
+        'the agent supports neither the off nor the reboot action',
+        'use another agent',
+      ),
+    ];
   const found: FenceFinding[] = [];
   if (does !== action)
     found.push(
-      finding(agent, 'action', 'warning', `it does not know ${action}: ${does} is done`, `write action: ${does}`),
+      fenceFinding(
+        agent,
+        'action',
+        'warning',
+        `the agent does not support the ${action} action, so baton uses ${does}`,
+        `set action: ${does}`,
+      ),
     );
-  if (does !== 'off' || unfence === 'manual' || canOpen(agent, traits)) return found;
+  if (does !== 'off' || unfence === 'manual' || canUnfenceRemotely(agent, traits)) return found;
   const isOwn = traits.opensItself;
   const text = isOwn
-    ? 'its on is for the node itself to run'
-    : 'it does not know on: the node has to come back by itself';
-  const fix = isOwn ? `let each node run it at its boot: ${agentName(agent)} -o on` : 'write unfence: manual';
-  return [...found, finding(agent, 'action', 'warning', text, fix)];
+    ? "the agent's on action (unfencing) must run on the fenced node itself"
+    : 'the agent does not support the on action, so baton cannot unfence a node';
+  const fix = isOwn ? `on each node, run at boot: ${fenceAgentName(agent)} -o on` : 'set unfence: manual';
+  return [...found, fenceFinding(agent, 'action', 'warning', text, fix)];
 }
 
 /** Finds agents that do not check whether the node is off. */
-function unseen(agent: FenceAgent, traits: AgentTraits): FenceFinding[] {
-  if (!('agent' in agent.run) || reachOf(agent) !== 'node') return [];
-  const fix = 'let another agent come first, if there is one';
+function checkVerifiesPowerOff(agent: FenceAgent, traits: FenceAgentMetadata): FenceFinding[] {
+  if (!('agent' in agent.run) || fenceAgentEffectOnAddresses(agent) !== 'node') return [];
+  const fix = 'if another fence agent can verify that the node is off, list that agent first under fenceAgents';
   if (traits.actions.length > 0 && !traits.actions.includes('status'))
-    return [finding(agent, 'unseen', 'warning', 'it cannot look whether the node is off, and is believed', fix)];
+    return [fenceFinding(agent, 'unseen', 'warning', 'the agent cannot verify that a node is really off', fix)];
   const { method = '', missing_as_off: missing = '' } = agent.run.parameters;
-  if (method === 'cycle' && shutsBy(agent, traits) === 'reboot')
+  if (method === 'cycle' && effectiveFenceAction(agent, traits) === 'reboot')
     return [
-      finding(agent, 'unseen', 'warning', 'by cycle it does not look whether the node was off', 'write method: onoff'),
+      fenceFinding(
+        agent,
+        'unseen',
+        'warning',
+        'with method: cycle, the agent does not verify that the node was powered off',
+        'set method: onoff',
+      ),
     ];
   if (!/^(?:1|yes|on|true)$/i.test(missing)) return [];
-  const text = 'with missing_as_off a plug that is written wrong counts as shut';
-  return [finding(agent, 'unseen', 'warning', text, 'leave it out')];
+  const text = 'with missing_as_off, a misspelled plug is reported as successfully fenced';
+  return [fenceFinding(agent, 'unseen', 'warning', text, 'remove missing_as_off')];
 }
 
 function secrets(agent: FenceAgent): FenceFinding[] {
-  const plain = givenNames(agent).filter((name) => isSecret(name));
+  const plain = configuredParameterNames(agent).filter((name) => isSecret(name));
   if (plain.length === 0) return [];
-  const fix = `name a program that prints it, ${plain[0]!}_script, and let the file be read by root only`;
-  return [finding(agent, 'secret', 'warning', `${plain.join(', ')} stands in the cluster file`, fix)];
+  const fix = `set ${plain[0]!}_script to a program that prints the secret, and make that program readable only by root`;
+  return [
+    fenceFinding(agent, 'secret', 'warning', `the configuration file contains ${plain.join(', ')} in plain text`, fix),
+  ];
 }
 
-/** An agent that does not shut the node itself must be followed by one that does. */
-export function reaches(cluster: Cluster): FenceFinding[] {
+/** Checks that each agent that does not fence the node completely is followed by one that does. */
+export function checkFenceChainsFullyIsolate(cluster: Cluster): FenceFinding[] {
   return cluster.fenceAgents.flatMap((agent) => {
-    const reach = reachOf(agent);
-    // The gate does for addresses what such an agent does for disks.
+    const reach = fenceAgentEffectOnAddresses(agent);
+    // An agent that cuts only storage access is sufficient together with the gate (baton's nftables rules): the agent
+    // protects the disks, and the gate protects the addresses.
     if (reach === 'node' || (agent.cuts === 'storage' && cluster.fence === 'gate')) return [];
     const bare = agent.nodes.filter((node) => {
-      const all = agentsOf(cluster, node);
-      return !all.slice(all.indexOf(agent)).some((other) => reachOf(other) === 'node');
+      const all = fenceAgentsForNode(cluster, node);
+      return !all.slice(all.indexOf(agent)).some((other) => fenceAgentEffectOnAddresses(other) === 'node');
     });
     if (bare.length === 0) return [];
-    const does = reach === 'gate' ? 'only says whether the next agent may act' : 'leaves the node on the net';
-    const fix = 'name one that does after it, such as fence_ipmilan';
-    return [finding(agent, 'reach', 'error', `it ${does}: no agent shuts ${bare.join(', ')} after it`, fix)];
+    const does =
+      reach === 'gate'
+        ? 'only tests a condition and does not fence the node itself'
+        : 'leaves the node connected to the network';
+    const fix = 'list a power fence agent, such as fence_ipmilan, after this agent under fenceAgents';
+    return [
+      fenceFinding(
+        agent,
+        'reach',
+        'error',
+        `this fence agent ${does}, and no agent listed after it fences ${bare.join(', ')}`,
+        fix,
+      ),
+    ];
   });
 }

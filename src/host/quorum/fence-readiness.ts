@@ -1,36 +1,53 @@
-/** The fence agents of a cluster file against this host: are they there, root's alone, and fit for what they are to do? */
-import { readMetadata, type AgentMetadata } from '../../drivers/agent/metadata.js';
-import { distrust } from '../../drivers/agent/trust.js';
-import type { Cluster, FenceAgent } from '../config/cluster.js';
-import type { AgentTraits } from '../input.js';
-import { agentName, agentPath, shutsBy, withinMsOf } from '../membership/fence-agent.js';
-import { finding, givenNames, judge, reaches, type FenceFinding } from './fence-findings.js';
-import { traitsOf } from './fence-traits.js';
-import { masked } from './secrets.js';
+/**
+ * Checks that the configured fence agents exist on this host, are writable only by root, and support what they are
+ * configured to do.
+ */
+import { readMetadata, type AgentMetadata } from '../../../drivers/agent/metadata.js';
+import { whyProgramIsUnsafeToRun } from '../../../drivers/agent/trust.js';
+import type { Cluster, FenceAgent } from '../../config/cluster.js';
+import type { FenceAgentMetadata } from '../../core/input.js';
+import {
+  fenceAgentName,
+  fenceAgentPath,
+  effectiveFenceAction,
+  fenceAgentTimeoutMs,
+} from '../../core/membership/fence-agent.js';
+import {
+  fenceFinding,
+  configuredParameterNames,
+  checkFenceAgent,
+  checkFenceChainsFullyIsolate,
+  type FenceFinding,
+} from './fence-findings.js';
+import { fenceAgentTraits } from './fence-traits.js';
+import { redactParameters } from '../../config/redaction/secrets.js';
 
 export type { FenceFinding } from './fence-findings.js';
 
-/** What an agent is run with. */
-export interface FenceSetup {
+/** The settings that a fence agent is run with. */
+export interface FenceAgentRunSettings {
   agent: string;
   nodes: string[];
-  /** Secrets masked. */
+  /** The configured parameters, with secrets masked. */
   given: Record<string, string>;
-  /** Defaults of the parameters that are not given. */
+  /** The default values of the parameters that are not configured. */
   presets: Record<string, string>;
-  /** How long it may take to shut a node. */
+  /** The timeout for fencing one node. */
   withinMs: number;
 }
 
-export interface FenceReadiness {
+export interface FenceAgentCheckResult {
   findings: FenceFinding[];
-  setups: FenceSetup[];
-  /** One for each agent of the file; null: it has no metadata, or they could not be read. */
-  traits: (AgentTraits | null)[];
+  setups: FenceAgentRunSettings[];
+  /**
+   * The supported actions and time limits of each configured agent, from its metadata. An entry is null if the agent
+   * has no metadata or it could not be read.
+   */
+  traits: (FenceAgentMetadata | null)[];
 }
 
-/** Checks every agent of the file, and waits until all have described themselves. */
-export async function fenceReadiness(cluster: Cluster): Promise<FenceReadiness> {
+/** Checks every configured fence agent, and waits until all have printed their metadata. */
+export async function checkFenceAgents(cluster: Cluster): Promise<FenceAgentCheckResult> {
   const known = new Map<string, Promise<AgentMetadata | string>>();
   const read = (path: string): Promise<AgentMetadata | string> => {
     const reading = known.get(path) ?? readMetadata(path);
@@ -39,45 +56,58 @@ export async function fenceReadiness(cluster: Cluster): Promise<FenceReadiness> 
   };
   const all = await Promise.all(
     cluster.fenceAgents.map(async (agent) => {
-      const reason = distrust(agentPath(agent));
-      if (reason !== null) return { findings: [unfit(agent, reason)], setup: setupOf(agent, null, null), traits: null };
-      const metadata = 'agent' in agent.run ? await read(agentPath(agent)) : null;
+      const reason = whyProgramIsUnsafeToRun(fenceAgentPath(agent));
+      if (reason !== null)
+        return {
+          findings: [unusableAgentFinding(agent, reason)],
+          setup: describeSetup(agent, null, null),
+          traits: null,
+        };
+      const metadata = 'agent' in agent.run ? await read(fenceAgentPath(agent)) : null;
       if (typeof metadata === 'string')
-        return { findings: [unread(agent, metadata)], setup: setupOf(agent, null, null), traits: null };
-      const traits = metadata && traitsOf(agent, metadata);
-      const findings = metadata && traits ? judge(agent, metadata, traits) : [];
-      return { findings, setup: setupOf(agent, metadata, traits), traits };
+        return {
+          findings: [unreadableMetadataFinding(agent, metadata)],
+          setup: describeSetup(agent, null, null),
+          traits: null,
+        };
+      const traits = metadata && fenceAgentTraits(agent, metadata);
+      const findings = metadata && traits ? checkFenceAgent(agent, metadata, traits) : [];
+      return { findings, setup: describeSetup(agent, metadata, traits), traits };
     }),
   );
   return {
-    findings: [...all.flatMap(({ findings }) => findings), ...reaches(cluster)],
+    findings: [...all.flatMap(({ findings }) => findings), ...checkFenceChainsFullyIsolate(cluster)],
     setups: all.map(({ setup }) => setup),
     traits: all.map(({ traits }) => traits),
   };
 }
 
-function unfit(agent: FenceAgent, reason: string): FenceFinding {
+function unusableAgentFinding(agent: FenceAgent, reason: string): FenceFinding {
   const isMissing = reason.includes('ENOENT');
   const fix = isMissing
     ? 'agent' in agent.run
-      ? 'do: apt-get install fence-agents'
-      : 'put it there'
-    : 'let it, and every directory above it, belong to root and be written by root alone';
-  return finding(agent, 'missing', 'error', reason, fix);
+      ? 'run: apt-get install fence-agents'
+      : 'install the command at that path'
+    : 'make the file and all its parent directories owned by root and writable only by root';
+  return fenceFinding(agent, 'missing', 'error', reason, fix);
 }
 
-function unread(agent: FenceAgent, reason: string): FenceFinding {
-  const fix = `look at: ${agentPath(agent)} -o metadata`;
-  return finding(agent, 'unreadable', 'warning', `its parameters cannot be checked: ${reason}`, fix);
+function unreadableMetadataFinding(agent: FenceAgent, reason: string): FenceFinding {
+  const fix = `to see the error, run: ${fenceAgentPath(agent)} -o metadata`;
+  return fenceFinding(agent, 'unreadable', 'warning', `the agent's parameters cannot be validated: ${reason}`, fix);
 }
 
-function setupOf(agent: FenceAgent, metadata: AgentMetadata | null, traits: AgentTraits | null): FenceSetup {
+function describeSetup(
+  agent: FenceAgent,
+  metadata: AgentMetadata | null,
+  traits: FenceAgentMetadata | null,
+): FenceAgentRunSettings {
   const { run, nodes } = agent;
-  const given = 'agent' in run ? masked(run.parameters) : {};
-  const names = givenNames(agent);
+  const given = 'agent' in run ? redactParameters(run.parameters) : {};
+  const names = configuredParameterNames(agent);
   const presets = (metadata?.parameters ?? []).flatMap(({ name, preset, deprecated }) =>
     preset === undefined || deprecated || name === 'action' || names.includes(name) ? [] : [[name, preset] as const],
   );
-  const withinMs = withinMsOf(agent, shutsBy(agent, traits), traits);
-  return { agent: agentName(agent), nodes, given, presets: Object.fromEntries(presets), withinMs };
+  const withinMs = fenceAgentTimeoutMs(agent, effectiveFenceAction(agent, traits), traits);
+  return { agent: fenceAgentName(agent), nodes, given, presets: Object.fromEntries(presets), withinMs };
 }

@@ -1,4 +1,4 @@
-/** HTML and SVG out of templates. What is put in is text and is escaped, unless it is markup itself. */
+/** Builds HTML and SVG from templates. Inserted values are escaped as text unless they are `Markup` themselves. */
 
 export class Markup {
   constructor(readonly source: string) {}
@@ -8,29 +8,32 @@ export class Markup {
   }
 }
 
-export type Content = Markup | string | number | null | readonly Content[];
+export type MarkupContent = Markup | string | number | null | readonly MarkupContent[];
 
 const ENTITIES: Record<string, string> = { '&': '&amp;', '<': '&lt;', '>': '&gt;', '"': '&quot;', "'": '&#39;' };
 
-/** For text and for attribute values in quotes. Control characters, which no HTML may hold, become �. */
+/** Escapes text and quoted attribute values. Control characters, which HTML does not allow, become U+FFFD. */
 export function escapeText(text: string): string {
   // eslint-disable-next-line no-control-regex
   const clean = text.replace(/[\u0000-\u0008\u000b\u000c\u000e-\u001f\u007f-\u009f\ufffe\uffff]/g, '\ufffd');
   return clean.replace(/\p{Surrogate}/gu, '\ufffd').replace(/[&<>"']/g, (character) => ENTITIES[character]!);
 }
 
-/** `null` stands for nothing, a list for its items one after another. Attribute values belong in double quotes. */
-export function markup(template: TemplateStringsArray, ...contents: Content[]): Markup {
+/**
+ * The template tag for markup. `null` renders as nothing, and a list as its items in order. Attribute values must be in
+ * double quotes.
+ */
+export function markup(template: TemplateStringsArray, ...contents: MarkupContent[]): Markup {
   const source = template.reduce((text, part, i) => text + sourceOf(contents[i - 1] ?? null) + part);
   return new Markup(source);
 }
 
-/** Of what is no one's text but ours: style and script of the page. */
-export function trusted(source: string): Markup {
+/** Wraps source without escaping it. Use it only for baton's own content, such as the page's style and script. */
+export function trustedMarkup(source: string): Markup {
   return new Markup(source);
 }
 
-function sourceOf(content: Content): string {
+function sourceOf(content: MarkupContent): string {
   if (content === null) return '';
   if (content instanceof Markup) return content.source;
   if (typeof content === 'string') return escapeText(content);

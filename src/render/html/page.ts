@@ -1,32 +1,81 @@
-/** The frame of every picture: one page that needs nothing but itself. */
+/**
+ * Renders the frame of every HTML report, as one self-contained page. The browser script adds a timeline search and
+ * shows the time under the pointer. The page is readable without it.
+ */
 import { createHash } from 'node:crypto';
 import { readFileSync } from 'node:fs';
-import { packageVersion } from '../../version.js';
-import { markup, trusted, type Content, type Markup } from './markup.js';
-import { paletteStyle, type Tone } from './palette.js';
-import { SCRIPT } from './script.js';
+import { packageVersion } from '../../config/version.js';
+import { markup, trustedMarkup, type MarkupContent, type Markup } from './markup.js';
+import { paletteStyle, type PaletteColorName } from './palette.js';
 
-export interface Fact {
+const REPORT_SCRIPT = `
+for (const search of document.querySelectorAll('.search')) {
+  const lines = [...search.parentElement.querySelectorAll('.timeline li')];
+  const count = search.querySelector('output');
+  search.hidden = false;
+  search.querySelector('input').addEventListener('input', ({ target }) => {
+    const words = target.value.toLowerCase().split(/\\s+/).filter(Boolean);
+    let shown = 0;
+    for (const line of lines) {
+      const text = line.textContent.toLowerCase();
+      line.hidden = !words.every((word) => text.includes(word));
+      if (!line.hidden) shown++;
+    }
+    count.textContent = words.length === 0 ? '' : shown + ' of ' + lines.length + ' lines';
+  });
+}
+for (const plot of document.querySelectorAll('.plot svg')) {
+  const make = (name) => plot.appendChild(document.createElementNS('http://www.w3.org/2000/svg', name));
+  const cursor = make('g');
+  const line = cursor.appendChild(make('line'));
+  const text = cursor.appendChild(make('text'));
+  const [from, to] = [Number(plot.dataset.from), Number(plot.dataset.to)];
+  const { width, height } = plot.viewBox.baseVal;
+  cursor.setAttribute('class', 'cursor');
+  cursor.setAttribute('pointer-events', 'none');
+  line.setAttribute('y2', height);
+  text.setAttribute('y', height - 8);
+  const hide = () => cursor.setAttribute('visibility', 'hidden');
+  hide();
+  plot.addEventListener('pointerleave', hide);
+  plot.addEventListener('pointermove', (event) => {
+    const box = plot.getBoundingClientRect();
+    const x = ((event.clientX - box.left) / box.width) * width;
+    cursor.setAttribute('visibility', 'visible');
+    line.setAttribute('x1', x);
+    line.setAttribute('x2', x);
+    const late = x > width - 80;
+    text.setAttribute('x', x + (late ? -6 : 6));
+    text.setAttribute('text-anchor', late ? 'end' : 'start');
+    text.textContent = ((from + ((to - from) * x) / width) / 1000).toFixed(3) + ' s';
+  });
+}
+`;
+
+export interface SummaryFact {
   name: string;
   value: string;
-  /** Shown as a plate of that tone. */
-  tone?: Tone;
+  /** If set, the value is shown as a badge in this color tone. */
+  tone?: PaletteColorName;
 }
 
 export interface Page {
   title: string;
   lead: string;
-  facts: Fact[];
+  facts: SummaryFact[];
   failures: readonly string[];
-  body: Content;
+  body: MarkupContent;
 }
 
-/** Of the script: the browser runs no other, whatever may have got into the page. */
-const SCRIPT_HASH = createHash('sha256').update(SCRIPT).digest('base64');
+/**
+ * The hash of the page's script. The content security policy lets the browser run no other script, whatever gets into
+ * the page.
+ */
+const SCRIPT_HASH = createHash('sha256').update(REPORT_SCRIPT).digest('base64');
 
 const POLICY = `default-src 'none'; img-src data:; style-src 'unsafe-inline'; script-src 'sha256-${SCRIPT_HASH}'`;
 
-export function pageOf({ title, lead, facts, failures, body }: Page): string {
+export function renderPage({ title, lead, facts, failures, body }: Page): string {
   const style = readFileSync(new URL('page.css', import.meta.url), 'utf8');
   const page = markup`<!doctype html>
 <html lang="en">
@@ -39,10 +88,10 @@ export function pageOf({ title, lead, facts, failures, body }: Page): string {
 <title>${title}</title>
 <style>
 ${paletteStyle()}
-${trusted(style)}</style>
+${trustedMarkup(style)}</style>
 </head>
 <body>
-${PATTERNS}
+${HATCH_PATTERNS}
 <header>
 <h1>${title}</h1>
 <p>${lead}</p>
@@ -52,21 +101,21 @@ ${failures.length === 0 ? null : markup`<ul class="failures bad">${failures.map(
 <main>
 ${body}
 </main>
-<footer>baton ${packageVersion()}. Keep this file as it is: it needs no other, and loads none.</footer>
-<script>${trusted(SCRIPT)}</script>
+<footer>baton ${packageVersion()}. This report is self-contained and loads no other files.</footer>
+<script>${trustedMarkup(REPORT_SCRIPT)}</script>
 </body>
 </html>
 `;
   return page.source;
 }
 
-/** Hatching, so that a bar that is bad and one that nobody vouches for differ by more than their colour. */
-export const PATTERNS = markup`<svg class="patterns" aria-hidden="true"><defs>
+/** The SVG hatch patterns, so that bars for failures and for missing data differ by more than their color. */
+export const HATCH_PATTERNS = markup`<svg class="patterns" aria-hidden="true"><defs>
 <pattern id="hatch" width="6" height="6" patternUnits="userSpaceOnUse" patternTransform="rotate(45)"><path d="M0 0v6" stroke-width="4"/></pattern>
 <pattern id="away" width="8" height="8" patternUnits="userSpaceOnUse" patternTransform="rotate(-45)"><rect width="8" height="8"/><path d="M0 0v8" stroke-width="3"/></pattern>
 </defs></svg>`;
 
-function factItem({ name, value, tone }: Fact): Markup {
+function factItem({ name, value, tone }: SummaryFact): Markup {
   const shown = tone === undefined ? value : markup`<span class="verdict ${tone}">${value}</span>`;
   return markup`<div><dt>${name}</dt><dd>${shown}</dd></div>`;
 }
@@ -76,13 +125,13 @@ export interface Column {
   number?: boolean;
 }
 
-export function tableOf(caption: string, columns: readonly Column[], rows: readonly Content[]): Markup {
+export function renderTable(caption: string, columns: readonly Column[], rows: readonly MarkupContent[]): Markup {
   const heads = columns.map(
-    ({ title, number }) => markup`<th scope="col"${number ? trusted(' class="number"') : null}>${title}</th>`,
+    ({ title, number }) => markup`<th scope="col"${number ? trustedMarkup(' class="number"') : null}>${title}</th>`,
   );
   return markup`<div class="table" tabindex="0" role="region" aria-label="${caption}"><table><thead><tr>${heads}</tr></thead><tbody>${rows}</tbody></table></div>`;
 }
 
-export function section(title: string, content: Content): Markup {
+export function renderSection(title: string, content: MarkupContent): Markup {
   return markup`<section><h2>${title}</h2>${content}</section>`;
 }

@@ -1,30 +1,37 @@
-/** The colours of pictures, in light and in dark. None carries meaning alone: bars have words, marks have shapes. */
-import { markup, trusted, type Markup } from './markup.js';
+/**
+ * Defines the light and dark color schemes of the HTML reports. No color carries meaning alone: bars have labels and
+ * marks have shapes.
+ */
+import { markup, trustedMarkup, type Markup } from './markup.js';
 
-/** What a bar is filled with, its edge, and the words on it. */
-export interface Shade {
+/** The colors of a bar's fill, edge and label. */
+export interface BarColors {
   fill: string;
   edge: string;
   text: string;
 }
 
-export type Tone = 'good' | 'warn' | 'bad' | 'quiet' | NodeTone;
-export type NodeTone = `node${0 | 1 | 2 | 3 | 4 | 5 | 6 | 7}`;
+export type PaletteColorName = 'good' | 'warn' | 'bad' | 'quiet' | NodeColorName;
+export type NodeColorName = `node${0 | 1 | 2 | 3 | 4 | 5 | 6 | 7}`;
 
-export interface Scheme {
+export interface ColorScheme {
   ground: string;
   surface: string;
   text: string;
   muted: string;
   line: string;
-  tones: Record<Tone, Shade>;
+  tones: Record<PaletteColorName, BarColors>;
 }
 
-function shade(fill: string, edge: string, text: string): Shade {
+function shade(fill: string, edge: string, text: string): BarColors {
   return { fill, edge, text };
 }
 
-export const LIGHT: Scheme = {
+/**
+ * The light scheme. Nodes use only hues from cyan to purple, because green, yellow, orange and red show the state of a
+ * component.
+ */
+export const LIGHT_SCHEME: ColorScheme = {
   ground: '#ffffff',
   surface: '#f5f6f8',
   text: '#1a1d23',
@@ -36,17 +43,17 @@ export const LIGHT: Scheme = {
     bad: shade('#f8ceca', '#bd2f26', '#6b120e'),
     quiet: shade('#eceef2', '#687281', '#3b424d'),
     node0: shade('#d3e4fb', '#2f6fc4', '#0c3a78'),
-    node1: shade('#fde0c5', '#b05c0a', '#5f2f00'),
-    node2: shade('#c9ece6', '#14796f', '#0a4640'),
-    node3: shade('#e6dcf8', '#7a52c0', '#412377'),
-    node4: shade('#fad7e6', '#b83a78', '#6b1540'),
-    node5: shade('#e8ebbf', '#70760e', '#41450a'),
-    node6: shade('#eaddd2', '#8a6242', '#4a301a'),
-    node7: shade('#dbe3ea', '#54708a', '#24394c'),
+    node1: shade('#e6dcf8', '#7a52c0', '#412377'),
+    node2: shade('#c8edf5', '#0f7690', '#08424f'),
+    node3: shade('#dbe3ea', '#54708a', '#24394c'),
+    node4: shade('#f0d5f7', '#9a3fb5', '#561a68'),
+    node5: shade('#c3c8f7', '#4048c0', '#1c2175'),
+    node6: shade('#a9d8f5', '#11639a', '#073655'),
+    node7: shade('#d9d3e3', '#6c5f87', '#372e4a'),
   },
 };
 
-export const DARK: Scheme = {
+export const DARK_SCHEME: ColorScheme = {
   ground: '#14171c',
   surface: '#1d2128',
   text: '#e8eaee',
@@ -58,54 +65,60 @@ export const DARK: Scheme = {
     bad: shade('#641a16', '#f07b72', '#ffdedb'),
     quiet: shade('#2a2f38', '#78818f', '#ccd2db'),
     node0: shade('#173a66', '#6ea8f0', '#dceaff'),
-    node1: shade('#5c3208', '#e89a4a', '#ffe6cc'),
-    node2: shade('#0c4741', '#4fc0b2', '#d2f5ef'),
-    node3: shade('#3f2a6b', '#a98be6', '#eae0ff'),
-    node4: shade('#5e1c3e', '#e67fb0', '#ffdcec'),
-    node5: shade('#424708', '#b9c04a', '#f2f5cc'),
-    node6: shade('#4d3421', '#c79a72', '#f5e6d8'),
-    node7: shade('#2c3f50', '#8fabc4', '#e0ebf5'),
+    node1: shade('#3f2a6b', '#a98be6', '#eae0ff'),
+    node2: shade('#0b4452', '#4cbdd9', '#d2f2fa'),
+    node3: shade('#2c3f50', '#8fabc4', '#e0ebf5'),
+    node4: shade('#522062', '#cf86e6', '#f7dfff'),
+    node5: shade('#292e85', '#959cf5', '#e2e4ff'),
+    node6: shade('#0a4f7d', '#7cc6f5', '#dff2ff'),
+    node7: shade('#403852', '#ada1c7', '#ebe6f5'),
   },
 };
 
-const TONES = Object.keys(LIGHT.tones) as Tone[];
-const NODE_TONES = TONES.filter((tone): tone is NodeTone => tone.startsWith('node'));
+const TONES = Object.keys(LIGHT_SCHEME.tones) as PaletteColorName[];
+const NODE_TONES = TONES.filter((tone): tone is NodeColorName => tone.startsWith('node'));
 
-/** The same for a node in the whole picture; the ninth looks like the first, and its bars have its name. */
-export function toneOfNode(names: readonly string[], node: string): Tone {
+/**
+ * Returns a node's color, which is the same throughout a report. The ninth node reuses the first color, but its bars
+ * carry its name.
+ */
+export function colorNameForNode(names: readonly string[], node: string): PaletteColorName {
   const at = names.indexOf(node);
   return at < 0 ? 'quiet' : NODE_TONES[at % NODE_TONES.length]!;
 }
 
-/** A scheme as declarations of CSS variables. */
-export function variables({ tones, ...plain }: Scheme): string {
+/** Formats a color scheme as CSS variable declarations. */
+export function cssVariables({ tones, ...plain }: ColorScheme): string {
   const all = Object.entries(plain).map(([name, colour]) => `--${name}:${colour}`);
   for (const tone of TONES)
     for (const [part, colour] of Object.entries(tones[tone])) all.push(`--${tone}-${part}:${String(colour)}`);
   return all.join(';');
 }
 
-/** Style sheet: both schemes as variables, and a class for each tone that sets `--fill`, `--edge` and `--on`. */
+/**
+ * Returns a style sheet with both schemes as variables, and a class for each tone that sets `--fill`, `--edge` and
+ * `--on`.
+ */
 export function paletteStyle(): Markup {
   const classes = TONES.map(
     (tone) => `.${tone}{--fill:var(--${tone}-fill);--edge:var(--${tone}-edge);--on:var(--${tone}-text)}`,
   );
-  return markup`${trusted(
+  return markup`${trustedMarkup(
     [
-      `:root{color-scheme:light dark;${variables(LIGHT)}}`,
-      `@media screen and (prefers-color-scheme:dark){:root{${variables(DARK)}}}`,
+      `:root{color-scheme:light dark;${cssVariables(LIGHT_SCHEME)}}`,
+      `@media screen and (prefers-color-scheme:dark){:root{${cssVariables(DARK_SCHEME)}}}`,
       ...classes,
     ].join('\n'),
   )}`;
 }
 
-/** WCAG 2.2 contrast of two colours `#rrggbb`: 1 to 21. */
-export function contrast(one: string, other: string): number {
+/** Returns the WCAG 2.2 contrast ratio of two `#rrggbb` colors, from 1 to 21. */
+export function contrastRatio(one: string, other: string): number {
   const [low, high] = [luminance(one), luminance(other)].sort((a, b) => a - b) as [number, number];
   return (high + 0.05) / (low + 0.05);
 }
 
-/** WCAG 2.2, relative luminance. */
+/** Returns the relative luminance of a color, as defined by WCAG 2.2. */
 function luminance(colour: string): number {
   const [red, green, blue] = [1, 3, 5].map((at) => {
     const share = parseInt(colour.slice(at, at + 2), 16) / 255;

@@ -1,181 +1,268 @@
-/** What `baton status`, `links` and `why` show of the cluster: nodes, paths, packages. */
+/** Formats the nodes, heartbeat paths and packages for `baton status`, `baton links` and `baton why`. */
+import { describeAlarms } from '../../core/alarm/describe.js';
+import { serviceSentence, serviceStates, type ServiceState } from '../../core/alarm/service-state.js';
 import type { DaemonStatus } from '../../client/document.js';
+import { explainCause } from '../events/causes.js';
+import { nodeStateLabel } from '../events/states.js';
 import type {
   Alarm,
   MembershipStatus,
   NodeStatus,
   PackageStatus,
-  PathStatus,
+  HeartbeatPathStatus,
   PeerStatus,
   ProgramStatus,
-} from '../../status.js';
-import type { Paint } from './paint.js';
-import { nodeStates, stillnessTexts, strandedText, type NodeDocument } from './status-document.js';
-import { isAbout } from './subject.js';
-import { table } from './table.js';
-import { plural, span } from './words.js';
+} from '../../core/status.js';
+import type { Colorizer } from './colors.js';
+import { nextNodeFailureWarnings, lockAndMaintenanceTexts } from './findings.js';
+import { alarmMentionsNode } from './subject.js';
+import { formatTable } from './table.js';
+import { pluralize, formatTimeSpan } from './words.js';
 
-/** Empty for a node that stands alone. */
-export function clusterText(daemon: DaemonStatus, paint: Paint): string[] {
+/** The state of a node as `baton status` shows it. */
+export type ShownNodeState = 'alive' | 'suspect' | 'lost' | 'left' | 'halted';
+
+/**
+ * Returns the state of every known node, including the local one. A node from which no heartbeat has arrived yet counts
+ * as `lost`.
+ */
+export function nodeStates({ node, peers, halted, roles }: NodeStatus): Record<string, ShownNodeState> {
+  const names = Object.keys(roles).includes(node) ? Object.keys(roles) : [node, ...peers.map((peer) => peer.node)];
+  const stateOf = (name: string): ShownNodeState => {
+    const health = name === node ? 'alive' : (peers.find((peer) => peer.node === name)?.health ?? 'unheard');
+    if (halted.includes(name) && health === 'alive') return 'halted';
+    return health === 'unheard' ? 'lost' : health;
+  };
+  return Object.fromEntries(names.map((name) => [name, stateOf(name)]));
+}
+
+/** Returns the cluster section of the status output. It is empty for a standalone node. */
+export function clusterText(daemon: DaemonStatus, paint: Colorizer): string[] {
   const { status } = daemon;
   const lines: string[] = [];
   if (status.membership !== null) lines.push(...membershipText(status, status.membership, paint));
   if (status.peers.length > 0) lines.push('', ...nodeTable(status, paint));
   if (status.packages.length > 0) lines.push('', ...packageTable(status, paint));
-  lines.push(...stillnessTexts(status).map((text) => paint.warn(text)));
+  lines.push(...lockAndMaintenanceTexts(status).map((text) => paint.warn(text)));
   return lines;
 }
 
-function membershipText({ gate }: NodeStatus, membership: MembershipStatus, paint: Paint): string[] {
+function membershipText({ gate }: NodeStatus, membership: MembershipStatus, paint: Colorizer): string[] {
   const { coordinator, term, quorum, waiting, committed, leaseLeftMs, arbiter } = membership;
   const why = waiting === undefined ? '' : `: ${waiting}`;
   const who = coordinator === null ? paint.bad('no coordinator') : `coordinator ${paint.bold(coordinator)}`;
-  const lease = leaseLeftMs === null ? paint.warn('no lease') : `lease ${span(leaseLeftMs)} left`;
+  const lease = leaseLeftMs === null ? paint.warn('no lease') : `lease ${formatTimeSpan(leaseLeftMs)} left`;
   const parts = [
     who,
     `term ${term}`,
-    committed === null ? 'no document' : `document ${committed}`,
+    committed === null ? 'no cluster state yet' : `state version ${committed}`,
     quorum ? paint.good('quorum') : paint.bad(`no quorum${why}`),
     lease,
     gate === 'open' ? paint.good('gate open') : `gate ${gate}`,
   ];
-  if (arbiter !== undefined) {
-    const ago = arbiter.agoMs === null ? '' : `, ${span(arbiter.agoMs)} ago`;
-    const name = arbiter.kind === 'disk' ? 'disk arbiter' : 'arbiter';
-    const trouble = arbiter.trouble === undefined ? '' : `: ${arbiter.trouble}`;
-    parts.push(arbiter.reachable ? `${name} reachable${ago}` : paint.bad(`${name} not reachable${ago}${trouble}`));
-  }
+  if (arbiter !== undefined) parts.push(arbiterState(arbiter, paint));
   return [parts.join(', '), ...votersText(membership, paint), ...fencesText(membership, paint)];
 }
 
-const FENCE_WORDS = {
-  due: 'is to be shut',
-  'under-way': 'is being shut',
-  failed: 'could not be shut yet',
-  shut: 'is shut',
-  opening: 'is being opened again',
+function arbiterState(arbiter: NonNullable<MembershipStatus['arbiter']>, paint: Colorizer): string {
+  const ago = arbiter.agoMs === null ? '' : ` (last answer ${formatTimeSpan(arbiter.agoMs)} ago)`;
+  const name = arbiter.kind === 'disk' ? 'disk arbiter' : 'arbiter';
+  const trouble = arbiter.trouble === undefined ? '' : `: ${arbiter.trouble}`;
+  return arbiter.reachable ? `${name} reachable${ago}` : paint.bad(`${name} unreachable${ago}${trouble}`);
+}
+
+/** Returns the state of the arbiter and its alarms, for `why`. */
+export function arbiterText(status: NodeStatus, paint: Colorizer): string[] {
+  const arbiter = status.membership?.arbiter;
+  if (arbiter === undefined) return [];
+  const alarms = describeAlarms(status).filter(({ code }) => code.startsWith('arbiter-'));
+  return [
+    arbiterState(arbiter, paint),
+    ...alarms.flatMap(({ code, problem, action }) => [`  ${paint.bad(problem)} [${code}]`, `  What to do: ${action}`]),
+  ];
+}
+
+const FENCE_LABELS = {
+  due: 'is about to be fenced',
+  'under-way': 'is being fenced',
+  failed: 'could not be fenced yet',
+  shut: 'is fenced',
+  opening: 'is being unfenced',
 } as const;
 
-function fencesText({ fences }: MembershipStatus, paint: Paint): string[] {
+function fencesText({ fences }: MembershipStatus, paint: Colorizer): string[] {
   return fences.map(({ node, state, agent, text }) => {
     const by = agent === undefined ? '' : ` by ${agent}`;
-    return paint.warn(`${node} ${FENCE_WORDS[state]}${by}${text === undefined ? '' : `: ${text}`}`);
+    return paint.warn(`${node} ${FENCE_LABELS[state]}${by}${text === undefined ? '' : `: ${text}`}`);
   });
 }
 
-function votersText({ voters, previousVoters, hasVote }: MembershipStatus, paint: Paint): string[] {
+function votersText({ voters, previousVoters, hasVote }: MembershipStatus, paint: Colorizer): string[] {
   if (voters.length === 0) return [];
   const named = (names: readonly string[]): string => names.map((name) => name.replace('@', 'the ')).join(', ');
   const former =
-    previousVoters === undefined ? '' : paint.warn(`; until both majorities have it also ${named(previousVoters)}`);
-  return [`voters ${named(voters)}${former}${hasVote ? '' : paint.warn('; this node has no vote')}`];
+    previousVoters === undefined
+      ? ''
+      : paint.warn(
+          `; a majority of the previous voters (${named(previousVoters)}) is also required until the change completes`,
+        );
+  return [`voters: ${named(voters)}${former}${hasVote ? '' : paint.warn('; this node has no vote')}`];
 }
 
-function paintState(state: NodeDocument['state'], paint: Paint): string {
+function paintState(state: ShownNodeState, paint: Colorizer): string {
+  const label = state === 'halted' ? 'out of service' : nodeStateLabel(state);
   switch (state) {
     case 'alive':
-      return paint.good(state);
+      return paint.good(label);
     case 'suspect':
     case 'halted':
-      return paint.warn(state);
+      return paint.warn(label);
     case 'lost':
     case 'left':
-      return paint.bad(state);
+      return paint.bad(label);
   }
 }
 
-function nodeTable(status: NodeStatus, paint: Paint): string[] {
+const STATE_LABELS: Readonly<Record<string, string>> = { halted: 'stopped', halting: 'stopping' };
+
+/** Returns the label that operators see for the state of a package or program. */
+function stateLabel(state: string): string {
+  return STATE_LABELS[state] ?? state;
+}
+
+/** A node that is not online is neither active nor a standby, whatever the last known placement says. */
+function roleText(role: NodeStatus['roles'][string] | undefined, state: ShownNodeState, lacksLease: boolean): string {
+  if (state !== 'alive' && state !== 'suspect') return '-';
+  if (role === undefined || role === 'idle') return 'standby';
+  return lacksLease ? 'no lease' : 'active';
+}
+
+function nodeTable(status: NodeStatus, paint: Colorizer): string[] {
   const columns = [
     { title: 'NODE' },
     { title: 'STATE' },
     { title: 'SINCE', align: 'right' as const },
     { title: 'ROLE' },
-    { title: 'PATHS' },
+    { title: 'HEARTBEAT PATHS' },
   ];
+  const lacksLease = status.membership?.leaseLeftMs === null && status.gate !== 'open' && !status.maintenance;
   const rows = Object.entries(nodeStates(status)).map(([name, state]) => {
     const peer = status.peers.find(({ node }) => node === name);
-    const marks = status.membership?.coordinator === name ? paint.dim(' coordinates') : '';
-    const word = peer?.health === 'unheard' ? paint.warn('not heard') : paintState(state, paint);
+    const marks = status.membership?.coordinator === name ? paint.dim(' (coordinator)') : '';
+    const stateText = peer?.health === 'unheard' ? paint.warn('unknown') : paintState(state, paint);
     return [
       name === status.node ? paint.bold(name) : name,
-      `${word}${marks}`,
-      peer === undefined || peer.health === 'unheard' ? '' : span(status.now - peer.since),
-      status.roles[name] ?? 'idle',
+      `${stateText}${marks}`,
+      peer === undefined || peer.health === 'unheard' ? '' : formatTimeSpan(status.now - peer.since),
+      roleText(status.roles[name], state, name === status.node && lacksLease),
       status.paths
         .filter((path) => path.peer === name)
         .map((path) => pathText(path, paint))
         .join(', '),
     ];
   });
-  return table(columns, rows, paint.dim);
+  return formatTable(columns, rows, paint.dim);
 }
 
-function pathText({ net, kind, state, rerouted }: PathStatus, paint: Paint): string {
+function pathText({ net, kind, state, rerouted }: HeartbeatPathStatus, paint: Colorizer): string {
   const name = net === kind ? net : `${net} (${kind})`;
-  const word = state === 'up' ? paint.good('up') : paint.bad('down');
-  return `${name} ${word}${rerouted ? paint.warn(' rerouted') : ''}`;
+  const stateText = state === 'up' ? paint.good('up') : paint.bad('down');
+  return `${name} ${stateText}${rerouted ? paint.warn(' rerouted') : ''}`;
 }
 
-function paintPackage({ state, enabled }: PackageStatus, paint: Paint): string {
-  const note = enabled ? '' : paint.warn(' disabled');
-  if (state === 'running') return `${paint.good(state)}${note}`;
-  const word = state === 'starting' || state === 'halting' || !enabled ? paint.warn(state) : paint.bad(state);
-  return `${word}${note}`;
+function paintPackage({ state, enabled }: PackageStatus, service: ServiceState, paint: Colorizer): string {
+  const note = enabled ? '' : paint.warn(' (disabled)');
+  const stateText = stateLabel(state);
+  if (service.state === 'up') return `${paint.good(stateText)}${note}`;
+  const painted = service.severity === 'critical' ? paint.bad : paint.warn;
+  if (service.state === 'unknown') return `${painted('unknown')}${note}`;
+  const isImpaired = state === 'running' && service.state !== 'stopped';
+  return `${painted(isImpaired ? `${stateText} but ${service.state}` : stateText)}${note}`;
 }
 
-function packageTable({ now, packages }: NodeStatus, paint: Paint): string[] {
+/** Returns how long the package has had the state that is shown, or null if this node cannot tell. */
+function stateAge(one: PackageStatus, service: ServiceState, { now, alarms, peers }: NodeStatus): string | null {
+  if (service.state !== 'unknown') return formatTimeSpan(now - one.since);
+  // The age of the unknown state cannot come from `one.since`, which belongs to the last known state. It counts from
+  // when this node had lost both the quorum and the other nodes.
+  const alarm = alarms.find(({ what }) => what === 'no-quorum');
+  if (service.cause !== 'quorum' || alarm === undefined) return null;
+  const offlineSince = peers.filter(({ health }) => health === 'lost').map(({ since }) => since);
+  return formatTimeSpan(now - Math.max(alarm.since, ...offlineSince));
+}
+
+function packageTable(status: NodeStatus, paint: Colorizer): string[] {
+  const { packages } = status;
+  const services = serviceStates(status);
   const columns = [
     { title: 'PACKAGE' },
     { title: 'STATE' },
     { title: 'SINCE', align: 'right' as const },
     { title: 'NODE' },
-    { title: 'ADDRESSES' },
+    { title: 'VIRTUAL IPS' },
   ];
-  const rows = packages.map((one) => [
+  const rows = packages.map((one, i) => [
     one.name,
-    paintPackage(one, paint),
-    span(now - one.since),
+    paintPackage(one, services[i]!, paint),
+    stateAge(one, services[i]!, status) ?? '',
     one.node ?? paint.dim('-'),
     one.addresses.join(' '),
   ]);
-  const stranded = packages.filter(({ ready }) => ready?.ok === false);
   const here = packages.flatMap(({ name, programs = [] }) =>
     programs.some(({ state }) => state !== 'halted')
-      ? `programs of ${name} here: ${programsText(programs, paint)}`
+      ? `programs of ${name} on this node: ${programsText(programs, paint)}`
       : [],
   );
-  return [...table(columns, rows, paint.dim), ...here, ...stranded.map((one) => paint.warn(strandedText(one)))];
+  return [
+    ...formatTable(columns, rows, paint.dim),
+    ...here,
+    ...nextNodeFailureWarnings(status).map((text) => paint.warn(text)),
+  ];
 }
 
-/** Another node, for `why`, with all that is wrong about it as this one sees it. */
-export function peerText({ node, health, since }: PeerStatus, { alarms, now }: NodeStatus, paint: Paint): string[] {
+/** Formats another node for `baton why`, with all alarms that this node has raised about it. */
+export function peerDetailText(
+  { node, health, since }: PeerStatus,
+  { alarms, now }: NodeStatus,
+  paint: Colorizer,
+): string[] {
   const state =
-    health === 'unheard' ? paint.warn('not heard yet') : `${paintState(health, paint)} for ${span(now - since)}`;
-  const about = alarms.filter((alarm) => isAbout(alarm, node));
+    health === 'unheard'
+      ? paint.warn('unknown (no heartbeat since batond started)')
+      : `${paintState(health, paint)} for ${formatTimeSpan(now - since)}`;
+  const about = alarms.filter((alarm) => alarmMentionsNode(alarm, node));
   return [`${paint.bold(node)}  ${state}`, ...about.map(({ text }) => `  ${paint.bad(text)}`)];
 }
 
-/** One package, for `why`. */
-export function packageText(one: PackageStatus, { now, membership, node }: NodeStatus, paint: Paint): string[] {
+/** Formats the details of one package for `baton why`. */
+export function packageDetailText(one: PackageStatus, status: NodeStatus, paint: Colorizer): string[] {
+  const { membership, node } = status;
+  const service = serviceStates({ ...status, packages: [one] })[0]!;
+  const age = stateAge(one, service, status);
   const where = one.node === null ? '' : ` on ${one.node}`;
   return [
-    `${paint.bold(one.name)}  ${paintPackage(one, paint)}${where} for ${span(now - one.since)}`,
-    `  epoch     ${one.epoch ?? 'none yet'}`,
-    `  addresses ${one.addresses.join(' ')}`,
+    `${paint.bold(one.name)}  ${paintPackage(one, service, paint)}${where}${age === null ? '' : ` for ${age}`}`,
+    ...(service.state === 'up' ? [] : [`  ${serviceSentence(service)}`]),
+    `  addresses ${one.addresses.join(' ') || 'none'}`,
+    `  placement ${one.epoch === null ? 'none yet' : `decided in cluster state version ${one.epoch}`}`,
     ...(one.checks === undefined ? [] : [`  checks    ${checksText(one.checks, paint)}`]),
     ...(one.programs === undefined ? [] : [`  programs  on ${node}: ${programsText(one.programs, paint)}`]),
     ...(one.barred === undefined
       ? []
-      : [`  barred    ${paint.warn(one.barred.join(', '))}; baton why ${one.name} there tells what failed`]),
-    ...(one.reasons ?? []).map((reason, i) => `  ${i === 0 ? 'because  ' : 'came there'} ${reasonText(reason)}`),
-    ...(one.ready?.ok === false ? [`  ${paint.warn(strandedText(one))}`] : []),
+      : [
+          `  banned    from ${paint.warn(one.barred.join(', '))} after a failure. To see what failed, run there: baton why ${one.name}`,
+        ]),
+    ...(one.reasons ?? []).map(
+      (reason, i) => `  ${i === 0 ? 'reason    at the time of the decision:' : 'earlier  '} ${reasonText(reason)}`,
+    ),
+    ...nextNodeFailureWarnings({ ...status, packages: [one] }).map((text) => `  ${paint.warn(text)}`),
     ...(membership?.quorum === false
-      ? [`  ${paint.bad(`no quorum: ${membership.waiting ?? 'this node waits'}`)}`]
+      ? [`  ${paint.bad(`no quorum: ${membership.waiting ?? 'waiting for other voters'}`)}`]
       : []),
   ];
 }
 
-function programsText(programs: readonly ProgramStatus[], paint: Paint): string {
+function programsText(programs: readonly ProgramStatus[], paint: Colorizer): string {
   const painted = {
     running: paint.good,
     halted: paint.dim,
@@ -188,31 +275,38 @@ function programsText(programs: readonly ProgramStatus[], paint: Paint): string 
   return programs
     .map(
       ({ name, state, restarts }) =>
-        `${name} ${painted[state](state)}${restarts > 0 ? ` (${plural(restarts, 'restart')})` : ''}`,
+        `${name} ${painted[state](stateLabel(state))}${restarts > 0 ? ` (${pluralize(restarts, 'restart')})` : ''}`,
     )
     .join(', ');
 }
 
-function checksText(checks: NonNullable<PackageStatus['checks']>, paint: Paint): string {
-  const word = (passes: boolean | null, fails: string | undefined): string =>
+function checksText(checks: NonNullable<PackageStatus['checks']>, paint: Colorizer): string {
+  const stateText = (passes: boolean | null, fails: string | undefined): string =>
     passes === false
-      ? paint.bad(`fails ${fails ?? ''}`.trim())
+      ? paint.bad(fails === undefined ? 'failing' : `failing (${fails})`)
       : passes === null
-        ? paint.warn('not known')
-        : paint.good('pass');
+        ? paint.warn('unknown')
+        : paint.good('passing');
   return Object.entries(checks)
-    .map(([node, { passes, fails }]) => `${node} ${word(passes, fails)}`)
+    .map(([node, { passes, fails, isReplica }]) => `${node} ${isReplica ? 'is a replica' : stateText(passes, fails)}`)
     .join(', ');
 }
 
 function reasonText({ cause, text, from }: NonNullable<PackageStatus['reasons']>[number]): string {
-  const before = from === undefined ? '' : `; it was on ${from} before`;
-  return `${text === '' ? cause : `${text} (${cause})`}${before}`;
+  const before = from === undefined ? '' : `; the previous node was ${from}`;
+  return `${text || (explainCause(cause) ?? cause)}${before} [${cause}]`;
 }
 
-/** Ways to the other nodes, and why one is down as far as it is known, for `links` and `test`. */
-export function pathTable(paths: readonly PathStatus[], alarms: readonly Alarm[], paint: Paint): string[] {
-  const columns = ['PEER', 'NET', 'KIND', 'STATE'].map((title) => ({ title }));
+/**
+ * Formats the heartbeat paths to the other nodes for `baton links` and `baton test`, with the known causes of any that
+ * are down.
+ */
+export function heartbeatPathTable(
+  paths: readonly HeartbeatPathStatus[],
+  alarms: readonly Alarm[],
+  paint: Colorizer,
+): string[] {
+  const columns = ['PEER', 'NETWORK', 'KIND', 'STATE'].map((title) => ({ title }));
   const rows = paths.map(({ peer, net, kind, state, rerouted }) => [
     peer,
     net,
@@ -220,5 +314,5 @@ export function pathTable(paths: readonly PathStatus[], alarms: readonly Alarm[]
     `${state === 'up' ? paint.good('up') : paint.bad('down')}${rerouted ? paint.warn(' rerouted') : ''}`,
   ]);
   const causes = alarms.filter(({ what }) => what === 'path-down' || what === 'heartbeats-blocked');
-  return [...table(columns, rows, paint.dim), ...causes.map(({ text }) => paint.bad(text))];
+  return [...formatTable(columns, rows, paint.dim), ...causes.map(({ text }) => paint.bad(text))];
 }

@@ -1,10 +1,12 @@
-/** One line per journal entry, and the decisions behind `why`. */
+/** Formats event log entries as single lines, and formats the decisions that `baton why` shows. */
 import type { JournalLine } from '../../client/document.js';
-import type { Decision, JournalEntry, JournalEvent } from '../../status.js';
-import type { Paint } from './paint.js';
-import { span } from './words.js';
+import { decisionCauseText, decisionHeadline, formatEvidenceItem } from '../events/decision.js';
+import { eventSentence } from '../events/sentence.js';
+import type { DecisionExplanation, JournalEntry, JournalEvent } from '../../core/status.js';
+import type { Colorizer } from './colors.js';
+import { formatTimeSpan } from './words.js';
 
-const GRAVE: readonly JournalEvent[] = [
+const SEVERE_EVENTS: readonly JournalEvent[] = [
   'alarm-raised',
   'switch-failed',
   'switch-refused',
@@ -15,29 +17,41 @@ const GRAVE: readonly JournalEvent[] = [
   'rival',
   'state-lost',
 ];
-const GOOD: readonly JournalEvent[] = ['alarm-cleared', 'switch-done', 'adopted', 'mended', 'announce-confirmed'];
-/** The notes of these duties have their verdict in the cause. */
-const GRAVE_CAUSES: Readonly<Partial<Record<JournalEvent, readonly string[]>>> = {
+const RECOVERY_EVENTS: readonly JournalEvent[] = [
+  'alarm-cleared',
+  'switch-done',
+  'adopted',
+  'mended',
+  'announce-confirmed',
+];
+/**
+ * Maps the events of background services, such as drills, to the causes that make them severe. These events carry their
+ * result in `cause`.
+ */
+const SEVERE_CAUSES: Readonly<Partial<Record<JournalEvent, readonly string[]>>> = {
   drill: ['failed'],
   copy: ['failed', 'refused', 'drift'],
   notify: ['rejected', 'begun-anew'],
 };
 
-/** Is the line red, in `baton events` and on the live page? */
-export function isGrave({ event, cause, to }: Pick<JournalEntry, 'event' | 'cause' | 'to'>): boolean {
-  // The `to` of a drill is the name of a node.
-  const causes = GRAVE_CAUSES[event];
+/** Returns whether the event is shown in red by `baton events` and the web console. */
+export function isSevereEvent({ event, cause, to }: Pick<JournalEntry, 'event' | 'cause' | 'to'>): boolean {
+  // Check the cause before `to`, because in the event of a drill (a test failover) `to` is a node name and not a state.
+  const causes = SEVERE_CAUSES[event];
   if (causes !== undefined) return causes.includes(cause);
-  return GRAVE.includes(event) || to === 'failed' || (event === 'service' && to === 'down');
+  return SEVERE_EVENTS.includes(event) || to === 'failed' || (event === 'service' && to === 'down');
 }
 
-function paintEvent(line: JournalLine, paint: Paint): string {
+function paintEvent(line: JournalLine, paint: Colorizer): string {
   const text = line.event.padEnd(15);
-  if (isGrave(line)) return paint.bad(text);
-  return GOOD.includes(line.event) ? paint.good(text) : text;
+  if (isSevereEvent(line)) return paint.bad(text);
+  return RECOVERY_EVENTS.includes(line.event) ? paint.good(text) : text;
 }
 
-/** Fractions of a microsecond and brackets tell nobody anything. */
+/**
+ * Formats a value for display. Numbers are rounded to three decimals and brackets are omitted, because neither helps
+ * the reader.
+ */
 function valueText(value: unknown): string {
   if (typeof value === 'string') return value;
   if (typeof value === 'number') return String(Math.round(value * 1000) / 1000);
@@ -46,34 +60,29 @@ function valueText(value: unknown): string {
   return typeof value === 'object' ? evidenceText(value as Record<string, unknown>) || 'none' : JSON.stringify(value);
 }
 
-/** `{ a: 1, b: "x", c: ["y", "z"] }` → `a 1, b x, c y z`. */
+/** Formats evidence as a list: `{ a: 1, b: "x", c: ["y", "z"] }` becomes `a 1, b x, c y z`. */
 export function evidenceText(evidence: Record<string, unknown>): string {
   return Object.entries(evidence)
     .map(([key, value]) => `${key} ${valueText(value)}`)
     .join(', ');
 }
 
-/** `time node event subject: from → to (cause; evidence)` */
-export function eventText(line: JournalLine, paint: Paint): string {
-  const subject = [line.package, line.peer, line.net, line.nic, line.address]
-    .filter((it) => it !== undefined)
-    .join(' ');
-  const change = [line.from, line.to].filter((it) => it !== undefined).join(' → ');
-  const evidence = line.evidence === undefined ? '' : evidenceText(line.evidence);
-  const why = [line.cause, evidence].filter((it) => it !== '').join('; ');
-  const what = [subject, change].filter((it) => it !== '').join(': ');
-  return `${paint.dim(line.time)} ${line.node} ${paintEvent(line, paint)} ${what}${what === '' ? '' : ' '}${paint.dim(`(${why})`)}`;
+/** Returns `time node event sentence [cause]`. With `hasEvidence`, the brackets also hold the previous state and the evidence. */
+export function eventText(line: JournalLine, paint: Colorizer, hasEvidence = false): string {
+  const evidence = evidenceText({ ...(line.from !== undefined && { from: line.from }), ...line.evidence });
+  const codes = hasEvidence && evidence !== '' ? `${line.cause}; ${evidence}` : line.cause;
+  return `${paint.dim(line.time)} ${line.node} ${paintEvent(line, paint)} ${eventSentence(line)} ${paint.dim(`[${codes}]`)}`;
 }
 
-/** One decision: what was decided, when, on what evidence. */
-export function decisionText(decision: Decision, now: number, paint: Paint): string[] {
-  const evidence = Object.entries(decision.evidence).map(([key, value]) => `    ${key}: ${valueText(value)}`);
-  const about = decision.text.startsWith(`${decision.subject}:`)
-    ? decision.text
-    : `${decision.subject}: ${decision.text}`;
+/** Formats one decision: what was decided, when, and on what evidence. */
+export function decisionText(decision: DecisionExplanation, now: number, paint: Colorizer): string[] {
+  const evidence = Object.entries(decision.evidence)
+    .map(([key, value]) => formatEvidenceItem(key, value))
+    .map(([label, value]) => `    ${label}: ${valueText(value)}`);
+  const about = decisionHeadline(decision.subject, decision.text);
   return [
-    `${paint.bold(about)} ${paint.dim(`${span(now - decision.at)} ago`)}`,
-    `  because ${decision.cause}`,
+    `${paint.bold(about)} ${paint.dim(`(${formatTimeSpan(now - decision.at)} ago)`)}`,
+    `  cause: ${decisionCauseText(decision.cause)}`,
     ...(evidence.length > 0 ? ['  evidence:', ...evidence] : []),
   ];
 }

@@ -1,36 +1,36 @@
 /**
- * Whom the hearing accuses. The matrix of full polling says for each pair who heard whom; what is broken leaves a
- * pattern in it:
+ * Locates faults from the connectivity matrix. Full polling shows for each pair of NICs whether frames get through, and
+ * each kind of fault leaves its own pattern:
  *
- *        a  b  c  d          an empty row    a is heard by nobody: it is mute
- *     a  ·  .  .  .          an empty column nobody reaches it: it is deaf
- *     b  x  ·  x  x          both            it is silent
- *     c  x  x  ·  x          two blocks      the trunk between two switches
- *     d  x  x  x  ·          (row sends, column hears)
+ *        a  b  c  d          an empty row     no NIC receives from a: it cannot send
+ *     a  ·  .  .  .          an empty column  no frame reaches the NIC: it cannot receive
+ *     b  x  ·  x  x          both             the NIC can neither send nor receive
+ *     c  x  x  ·  x          two blocks       the trunk between two switches has failed
+ *     d  x  x  x  ·          (rows are senders, columns are receivers)
  */
 
-export interface Heard {
-  /** `node/nic` that sent. */
+export interface NicSenderReceiverPair {
+  /** The sending NIC, as `node/nic`. */
   from: string;
-  /** `node/nic` that heard it. */
+  /** The receiving NIC, as `node/nic`. */
   to: string;
 }
 
-export interface Suspicion {
+export interface SuspectedFault {
   what: 'node' | 'silent' | 'deaf' | 'mute' | 'switch' | 'trunk' | 'trunk-one-way' | 'one-way' | 'nothing-heard';
-  /** Whom it is about. */
+  /** The NICs that the fault concerns. */
   nics: string[];
   text: string;
 }
 
-/** Switch → its NICs, as `node/nic`: hints of the cluster file. */
-export type SwitchHints = Readonly<Record<string, readonly string[]>>;
+/** Maps each switch to its NICs, as `node/nic`. The mapping comes from `switches` in the configuration file. */
+export type NicsBySwitch = Readonly<Record<string, readonly string[]>>;
 
-class Hearing {
+class ConnectivityMatrix {
   readonly #pairs: Set<string>;
   constructor(
     readonly nics: readonly string[],
-    heard: readonly Heard[],
+    heard: readonly NicSenderReceiverPair[],
   ) {
     this.#pairs = new Set(heard.map(({ from, to }) => `${from} ${to}`));
   }
@@ -39,24 +39,27 @@ class Hearing {
     return this.#pairs.has(`${from} ${to}`);
   }
 
-  /** How many of the others hear this one. */
-  heardBy(nic: string): number {
+  /** Returns how many other NICs receive frames from this NIC. */
+  receiverCount(nic: string): number {
     return this.nics.filter((other) => other !== nic && this.has(nic, other)).length;
   }
 
-  hears(nic: string): number {
+  senderCount(nic: string): number {
     return this.nics.filter((other) => other !== nic && this.has(other, nic)).length;
   }
 
-  without(gone: readonly string[]): Hearing {
+  without(gone: readonly string[]): ConnectivityMatrix {
     const heard = [...this.#pairs].map((pair) => pair.split(' ')).map(([from, to]) => ({ from: from!, to: to! }));
-    return new Hearing(
+    return new ConnectivityMatrix(
       this.nics.filter((nic) => !gone.includes(nic)),
       heard,
     );
   }
 
-  /** NICs joined by hearing in either direction. */
+  /**
+   * Groups the NICs that are connected to each other: in both directions if `both` is set, and otherwise in either
+   * direction.
+   */
   groups(both: boolean): string[][] {
     const groups: string[][] = [];
     const left = new Set(this.nics);
@@ -78,43 +81,43 @@ class Hearing {
   }
 }
 
-function ends(nics: readonly string[], hearing: Hearing): Suspicion[] {
-  const found: Suspicion[] = [];
+function findNicFaults(nics: readonly string[], matrix: ConnectivityMatrix): SuspectedFault[] {
+  const found: SuspectedFault[] = [];
   for (const nic of nics) {
-    const [hears, heardBy] = [hearing.hears(nic) > 0, hearing.heardBy(nic) > 0];
-    if (hears && heardBy) continue;
-    if (!hears && !heardBy) {
+    const [senderCount, receiverCount] = [matrix.senderCount(nic) > 0, matrix.receiverCount(nic) > 0];
+    if (senderCount && receiverCount) continue;
+    if (!senderCount && !receiverCount) {
       found.push({
         what: 'silent',
         nics: [nic],
-        text: `${nic} neither hears nor is heard: the NIC, its cable or its switch port`,
+        text: `${nic} can neither send nor receive. Check the interface, its cable and its switch port.`,
       });
-    } else if (!hears) {
+    } else if (!senderCount) {
       found.push({
         what: 'deaf',
         nics: [nic],
-        text: `${nic} is heard but hears nobody: its inbound direction (NIC, cable or switch port)`,
+        text: `${nic} can send but receives nothing. Check the inbound direction of the interface, its cable and its switch port.`,
       });
     } else {
       found.push({
         what: 'mute',
         nics: [nic],
-        text: `${nic} hears but nobody hears it: its outbound direction (NIC, cable or switch port)`,
+        text: `${nic} can receive, but its frames do not arrive. Check the outbound direction of the interface, its cable and its switch port.`,
       });
     }
   }
   return found;
 }
 
-/** All NICs of one hinted switch silent at once: the switch rather than each of them. */
-function atOneSwitch(silent: readonly string[], hints: SwitchHints): Suspicion | null {
+/** Attributes the fault to a configured switch if the silent NICs are exactly the NICs of that switch. */
+function findSwitchFault(silent: readonly string[], hints: NicsBySwitch): SuspectedFault | null {
   if (silent.length < 2) return null;
   for (const [name, ports] of Object.entries(hints)) {
     if (ports.every((port) => silent.includes(port)) && silent.every((nic) => ports.includes(nic))) {
       return {
         what: 'switch',
         nics: [...silent],
-        text: `${silent.join(', ')} are silent, all on switch ${name}: the switch`,
+        text: `${silent.join(', ')} can neither send nor receive, and all are connected to switch ${name}. Check that switch.`,
       };
     }
   }
@@ -123,64 +126,69 @@ function atOneSwitch(silent: readonly string[], hints: SwitchHints): Suspicion |
 
 const list = (nics: readonly string[]): string => nics.join(', ');
 
-function between(hearing: Hearing): Suspicion[] {
-  const apart = hearing.groups(false);
+function findFaultsBetweenNics(matrix: ConnectivityMatrix): SuspectedFault[] {
+  const apart = matrix.groups(false);
   if (apart.length > 1) {
-    const text = `${apart.map(list).join(' | ')}: the sides do not hear each other: the trunk between their switches`;
-    return [{ what: 'trunk', nics: [...hearing.nics], text }];
+    const text = `The network is split into groups that cannot reach each other (${apart.map(list).join(' | ')}). Check the trunk between their switches.`;
+    return [{ what: 'trunk', nics: [...matrix.nics], text }];
   }
-  const mutual = hearing.groups(true);
+  const mutual = matrix.groups(true);
   if (mutual.length === 2) {
     const [one, other] = mutual as [string[], string[]];
-    const crossing = (from: string[], to: string[]) => from.flatMap((a) => to.map((b) => hearing.has(a, b)));
+    const crossing = (from: string[], to: string[]) => from.flatMap((a) => to.map((b) => matrix.has(a, b)));
     for (const [from, to] of [
       [one, other],
       [other, one],
     ] as const) {
       if (from.length < 2 || to.length < 2) continue;
       if (crossing(from, to).every((it) => !it) && crossing(to, from).every((it) => it)) {
-        const text = `nothing goes from ${list(from)} to ${list(to)}, but everything back: the trunk between their switches, in that direction`;
-        return [{ what: 'trunk-one-way', nics: [...hearing.nics], text }];
+        const text = `No frames get from ${list(from)} to ${list(to)}, but the opposite direction works. Check the trunk between their switches.`;
+        return [{ what: 'trunk-one-way', nics: [...matrix.nics], text }];
       }
     }
   }
-  return hearing.nics.flatMap((from) =>
-    hearing.nics
-      .filter((to) => to !== from && !hearing.has(from, to))
-      .map((to): Suspicion => ({
+  return matrix.nics.flatMap((from) =>
+    matrix.nics
+      .filter((to) => to !== from && !matrix.has(from, to))
+      .map((to): SuspectedFault => ({
         what: 'one-way',
         nics: [from, to],
-        text: `${to} does not hear ${from}; no third NIC says whose fault it is`,
+        text: `${to} receives nothing from ${from}. The fault could be at either end.`,
       })),
   );
 }
 
 /**
- * Most certain first; empty if everybody hears everybody, or if there are not enough NICs to compare.
- * `nics`: all NICs of the net. `heard`: what was heard within the last window of full polling.
+ * Returns the suspected faults, with the most certain first. The list is empty if all NICs receive from each other, or
+ * if there are too few NICs to compare. `nics` lists all NICs of the network, and `heard` lists the sender and receiver
+ * pairs whose frames got through when every NIC last polled every other.
  */
-export function culprits(nics: readonly string[], heard: readonly Heard[], hints: SwitchHints = {}): Suspicion[] {
-  const hearing = new Hearing(nics, heard);
+export function locateFaults(
+  nics: readonly string[],
+  heard: readonly NicSenderReceiverPair[],
+  hints: NicsBySwitch = {},
+): SuspectedFault[] {
+  const matrix = new ConnectivityMatrix(nics, heard);
   if (nics.length < 2) return [];
   if (heard.length === 0) {
     return [
       {
         what: 'nothing-heard',
         nics: [...nics],
-        text: 'nobody hears anybody: the whole net, or a fabric that does not carry EtherType 0x88B5',
+        text: "No interface receives from any other. Either the whole network is down, or it drops baton's poll frames (EtherType 0x88B5).",
       },
     ];
   }
   if (nics.length === 2) {
-    return between(hearing).map((it) => ({
+    return findFaultsBetweenNics(matrix).map((it) => ({
       ...it,
-      text: `${it.text}${it.what === 'one-way' ? '' : ' or either NIC'}`,
+      text: `${it.text}${it.what === 'one-way' ? '' : ' The fault could also be in either interface.'}`,
     }));
   }
-  const bad = ends(nics, hearing);
+  const bad = findNicFaults(nics, matrix);
   const silent = bad.filter(({ what }) => what === 'silent').flatMap((it) => it.nics);
-  const atSwitch = atOneSwitch(silent, hints);
+  const atSwitch = findSwitchFault(silent, hints);
   const named = atSwitch ? [atSwitch, ...bad.filter(({ what }) => what !== 'silent')] : bad;
-  const rest = hearing.without(bad.flatMap((it) => it.nics));
-  return [...named, ...(rest.nics.length > 1 ? between(rest) : [])];
+  const rest = matrix.without(bad.flatMap((it) => it.nics));
+  return [...named, ...(rest.nics.length > 1 ? findFaultsBetweenNics(rest) : [])];
 }

@@ -1,25 +1,25 @@
-/** Turns the daemon's counts of dropped poll frames into words: each points to a mistake on another machine. */
-export interface Strangers {
+/** Groups and describes the daemon's counts of dropped poll frames. Each group points to a mistake on another machine. */
+export interface ForeignFrameCount {
   who: 'namesake' | 'other-key' | 'other-cluster' | 'unreadable';
-  /** Frames since batond started. */
+  /** The number of dropped frames since batond started. */
   count: number;
   text: string;
 }
 
-const READ_AS: readonly { who: Strangers['who']; reasons: readonly string[]; text: string }[] = [
-  { who: 'namesake', reasons: ['poll-foreign-incarnation'], text: "of another node with this node's name" },
-  { who: 'other-key', reasons: ['poll-key', 'poll-seal'], text: 'sealed with another key' },
-  { who: 'other-cluster', reasons: ['poll-cluster'], text: 'of another cluster' },
+const DROP_REASON_GROUPS: readonly { who: ForeignFrameCount['who']; reasons: readonly string[]; text: string }[] = [
+  { who: 'namesake', reasons: ['poll-foreign-incarnation'], text: "from another host that uses this node's name" },
+  { who: 'other-key', reasons: ['poll-key', 'poll-seal'], text: 'signed with a different cluster key' },
+  { who: 'other-cluster', reasons: ['poll-cluster'], text: 'from another cluster' },
   {
     who: 'unreadable',
     reasons: ['poll-short', 'poll-version', 'poll-length', 'poll-malformed'],
-    text: 'that cannot be read',
+    text: 'in an unreadable format',
   },
 ];
 
-/** Gravest first. */
-export function strangers(dropped: Readonly<Record<string, number>>): Strangers[] {
-  return READ_AS.map(({ who, reasons, text }) => {
+/** Returns the groups that have dropped frames, with the most severe first. */
+export function foreignFrameCounts(dropped: Readonly<Record<string, number>>): ForeignFrameCount[] {
+  return DROP_REASON_GROUPS.map(({ who, reasons, text }) => {
     const count = reasons.reduce((sum, reason) => sum + (dropped[reason] ?? 0), 0);
     return { who, count, text };
   }).filter(({ count }) => count > 0);

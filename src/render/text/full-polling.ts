@@ -1,19 +1,25 @@
-/** Lets every NIC send poll frames for a moment, and returns which NIC heard which. */
+/**
+ * Makes every NIC send poll frames for a moment, and returns the connectivity matrix that shows which NIC received from
+ * which.
+ */
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Control } from '../client/control.js';
-import type { DaemonStatus } from '../client/document.js';
-import type { Cluster, Timing } from '../config/cluster.js';
-import { profiles } from '../config/timing.js';
-import type { Ms } from '../input.js';
-import type { OperatorRequest } from '../request.js';
-import { matrices, type Matrix } from './output/links-text.js';
+import type { Control } from '../../client/control.js';
+import type { DaemonStatus } from '../../client/document.js';
+import type { Cluster, Timing } from '../../config/cluster.js';
+import { TIMING_PROFILES } from '../../config/timing.js';
+import type { Ms } from '../../core/input.js';
+import type { OperatorRequest } from '../../core/request.js';
+import { connectivityByNetwork, type NetworkConnectivity } from './links-text.js';
 
-/** A window of full polls (four times the rate of light ones) and one more for frames on their way. */
-export function windowMs({ pollMs, pollMisses }: Timing): Ms {
+/**
+ * Returns how long to wait for a complete connectivity matrix: the time for `pollMisses` polls at four times the normal
+ * rate, plus one interval for frames in transit.
+ */
+export function fullPollWindowMs({ pollMs, pollMisses }: Timing): Ms {
   return ((pollMisses + 1) * pollMs) / 4;
 }
 
-export function nicsByNet(cluster: Cluster | null): Record<string, string[]> {
+export function nicsByNetwork(cluster: Cluster | null): Record<string, string[]> {
   const known: Record<string, string[]> = {};
   for (const node of cluster?.nodes ?? []) {
     for (const { net, primary, standby } of node.nets) {
@@ -23,23 +29,26 @@ export function nicsByNet(cluster: Cluster | null): Record<string, string[]> {
   return known;
 }
 
-export function hintsOf(cluster: Cluster | null): Record<string, string[]> {
+export function nicsBySwitch(cluster: Cluster | null): Record<string, string[]> {
   const switches = Object.entries(cluster?.switches ?? {});
   return Object.fromEntries(switches.map(([name, ports]) => [name, ports.map((port) => port.replace('.', '/'))]));
 }
 
-/** Without the cluster file, NICs that nobody ever heard have no row. `net` absent: all nets. */
-export async function hearingNow(
+/**
+ * Polls `net`, or all networks if it is absent, and returns the connectivity matrices. Without the configuration, a NIC
+ * from which no frame was ever received has no row.
+ */
+export async function measureConnectivity(
   control: Control,
   cluster: Cluster | null,
   net?: string,
-): Promise<{ daemon: DaemonStatus; matrices: Matrix[] }> {
+): Promise<{ daemon: DaemonStatus; matrices: NetworkConnectivity[] }> {
   const request: OperatorRequest = { ask: 'poll-now', ...(net === undefined ? {} : { net }) };
   await control.ask(request);
-  await sleep(windowMs(cluster?.timing ?? profiles.default));
-  // Asked again, so that it still goes on while the answer is read.
+  await sleep(fullPollWindowMs(cluster?.timing ?? TIMING_PROFILES.default));
+  // Repeat the request, so that all NICs are still sending poll frames while the status is read.
   await control.ask(request);
   const daemon = await control.status();
-  const all = matrices(daemon, nicsByNet(cluster), hintsOf(cluster));
+  const all = connectivityByNetwork(daemon, nicsByNetwork(cluster), nicsBySwitch(cluster));
   return { daemon, matrices: all.filter((matrix) => net === undefined || matrix.net === net) };
 }

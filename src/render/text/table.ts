@@ -1,30 +1,30 @@
-/** Aligned columns. A cell's width is that of its visible text. */
-export interface Column {
+/** Formats tables with aligned columns. The width of a cell is that of its visible text. */
+export interface TableColumn {
   title: string;
   align?: 'left' | 'right';
 }
 
-// eslint-disable-next-line no-control-regex -- the escape sequences of `paint.ts` have no width
+// eslint-disable-next-line no-control-regex -- the escape sequences of `colors.ts` have no width
 const INVISIBLE = /\u001b\[\d+m/g;
 
-export function widthOf(text: string): number {
+export function visibleWidth(text: string): number {
   return [...text.replace(INVISIBLE, '')].length;
 }
 
 function pad(text: string, width: number, align: 'left' | 'right'): string {
-  const space = ' '.repeat(Math.max(0, width - widthOf(text)));
+  const space = ' '.repeat(Math.max(0, width - visibleWidth(text)));
   return align === 'right' ? space + text : text + space;
 }
 
-/** One line a row, titles first; nothing at all without rows. */
-export function table(
-  columns: readonly Column[],
+/** Returns a line of titles followed by one line for each row, or no lines if there are no rows. */
+export function formatTable(
+  columns: readonly TableColumn[],
   rows: readonly (readonly string[])[],
   title = (text: string) => text,
 ): string[] {
   if (rows.length === 0) return [];
   const widths = columns.map((column, i) =>
-    Math.max(widthOf(column.title), ...rows.map((row) => widthOf(row[i] ?? ''))),
+    Math.max(visibleWidth(column.title), ...rows.map((row) => visibleWidth(row[i] ?? ''))),
   );
   const line = (cells: readonly string[]): string =>
     cells

@@ -1,8 +1,8 @@
-/** Numbers and moments as people read them. */
-import type { Ms } from '../../input.js';
+/** Formats numbers and durations for display. */
+import type { Ms } from '../../core/input.js';
 
-/** `340 ms`, `12 s`, `3 min 5 s`, `2 h 10 min`, `4 d 3 h`. */
-export function span(ms: Ms): string {
+/** Formats a duration, for example as `340 ms`, `12 s`, `3 min 5 s`, `2 h 10 min` or `4 d 3 h`. */
+export function formatTimeSpan(ms: Ms): string {
   if (ms < 1000) return `${Math.max(0, Math.round(ms))} ms`;
   const seconds = Math.floor(ms / 1000);
   if (seconds < 60) return `${seconds} s`;
@@ -13,11 +13,11 @@ export function span(ms: Ms): string {
   return hours % 24 === 0 ? `${Math.floor(hours / 24)} d` : `${Math.floor(hours / 24)} d ${hours % 24} h`;
 }
 
-/** `1 234 567` */
-export function count(value: number): string {
+/** Formats a number with spaces between groups of three digits, as in `1 234 567`. */
+export function formatCount(value: number): string {
   return String(value).replace(/\B(?=(\d{3})+$)/g, ' ');
 }
 
-export function plural(value: number, one: string, many = `${one}s`): string {
+export function pluralize(value: number, one: string, many = `${one}s`): string {
   return `${value} ${value === 1 ? one : many}`;
 }

@@ -1,20 +1,32 @@
-/** Draws the cluster file of an explored cluster. What is legal the parser says: what it refuses is drawn again. */
+/**
+ * Generates a random configuration file for the explorer. The parser decides what is valid, and a rejected file is
+ * generated again.
+ */
 import type { Random } from '../../../drivers/simulator/random.js';
-import { chance, pick, weighted } from './dice.js';
-import { drawPackages, type Families } from './packages.js';
-import { ETCD, ROUTER, SECOND_TARGET, type Wired, type Wiring } from './wiring.js';
+import { chance, pick, pickWeighted } from './sampling.js';
+import { generatePackages, type AddressFamilies } from './packages.js';
+import {
+  ETCD_ADDRESSES,
+  ROUTER_ADDRESSES,
+  SECOND_PING_TARGET_ADDRESSES,
+  type GeneratedNet,
+  type GeneratedWiring,
+} from './wiring.js';
 
-/** Fast enough for every timing that is drawn. */
-const LINE = { device: '/dev/ttyS0', baud: 230_400 };
-/** So much is allowed that no alarm for too much of it outlives a run. */
-const MANY = 1000;
+/** A serial line that is fast enough for every generated timing. */
+const SERIAL_LINE = { device: '/dev/ttyS0', baud: 230_400 };
+/**
+ * The `flapMax` setting (the limit on failbacks to a primary NIC). It is so high that no alarm about a flapping
+ * interface remains at the end of a run.
+ */
+const FLAP_MAX = 1000;
 
-export interface DrawnFile {
-  /** All but `cluster` and `key`. */
+export interface GeneratedConfig {
+  /** The configuration without `cluster` and `key`. */
   file: Record<string, unknown>;
-  /** What a later file replaces. */
+  /** The top-level keys that a later configuration file replaces. */
   later: Record<string, unknown>;
-  /** Fence devices of the topology. */
+  /** The fence devices to add to the topology. */
   fences: Record<string, unknown>;
   arbiter: 'etcd' | 'disk' | null;
   hasLine: boolean;
@@ -23,19 +35,24 @@ export interface DrawnFile {
 
 type Written = Record<string, unknown>;
 
-export function drawFile(random: Random, nodes: readonly string[], wiring: Wiring): DrawnFile {
-  const families = pick<Families>(random.stream('families'), [['four'], ['four', 'six'], ['four', 'six'], ['six']]);
-  const quorum = drawQuorum(random.stream('quorum'), nodes.length, families);
+export function generateConfig(random: Random, nodes: readonly string[], wiring: GeneratedWiring): GeneratedConfig {
+  const families = pick<AddressFamilies>(random.stream('families'), [
+    ['four'],
+    ['four', 'six'],
+    ['four', 'six'],
+    ['six'],
+  ]);
+  const quorum = generateQuorum(random.stream('quorum'), nodes.length, families);
   const hasLine = nodes.length === 2 && chance(random.stream('serial line'), 0.35);
-  const { packages, addresses } = drawPackages(random.stream('packages'), nodes, wiring.nets, families);
-  const fencing = drawFencing(random.stream('fencing'), wiring, nodes.length > 1);
-  const fence = weighted(random.stream('gate'), [
+  const { packages, addresses } = generatePackages(random.stream('packages'), nodes, wiring.nets, families);
+  const fencing = generateFencing(random.stream('fencing'), wiring, nodes.length > 1);
+  const fence = pickWeighted(random.stream('gate'), [
     [92, 'gate'],
     [4, 'lifetime'],
     [4, 'none'],
   ]);
-  const nets = drawNets(random.stream('nets'), wiring.nets, families);
-  const timing = fence === 'lifetime' ? LIFETIME : drawTiming(random.stream('timing'), nodes.length);
+  const nets = generateNets(random.stream('nets'), wiring.nets, families);
+  const timing = fence === 'lifetime' ? LIFETIME : generateTiming(random.stream('timing'), nodes.length);
   const file: Written = {
     timing,
     nets,
@@ -47,7 +64,7 @@ export function drawFile(random: Random, nodes: readonly string[], wiring: Wirin
   };
   return {
     file,
-    later: drawLater(random.stream('later'), nets, nodes.length),
+    later: generateLaterConfig(random.stream('later'), nets, nodes.length),
     fences: fencing.devices,
     arbiter: quorum?.arbiter ?? null,
     hasLine,
@@ -55,16 +72,22 @@ export function drawFile(random: Random, nodes: readonly string[], wiring: Wirin
   };
 }
 
-/** Shuts nobody: the next one may. */
-export const LOOKS_AROUND = { agent: 'fence_heuristics_ping', parameters: { ping_targets: ROUTER.four } };
+/** A heuristics fence agent. It fences no node itself and only decides whether the next agent may. */
+export const HEURISTICS_FENCE_AGENT = {
+  agent: 'fence_heuristics_ping',
+  parameters: { ping_targets: ROUTER_ADDRESSES.four },
+};
 
 const LIFETIME = { poll: '600ms', margin: '1100ms', nodeTimeout: '3s' };
 
-/** Mostly with slow polling, which costs most of the time and matters least here. */
-function drawTiming(random: Random, nodes: number): unknown {
+/**
+ * Generates the timing settings. Most use slow polling, because polling dominates the simulation time and matters least
+ * here.
+ */
+function generateTiming(random: Random, nodes: number): unknown {
   const slow = { poll: '600ms' };
   if (nodes > 5) return slow;
-  return weighted<unknown>(random, [
+  return pickWeighted<unknown>(random, [
     [16, 'default'],
     [40, slow],
     [24, { ...slow, heartbeat: '100ms', nodeTimeout: '600ms', margin: '30ms' }],
@@ -74,12 +97,12 @@ function drawTiming(random: Random, nodes: number): unknown {
   ]);
 }
 
-function drawNets(random: Random, nets: readonly Wired[], families: Families): Written {
+function generateNets(random: Random, nets: readonly GeneratedNet[], families: AddressFamilies): Written {
   const failureDetection = chance(random, 0.15) ? { failureDetection: 'inout' } : {};
   const shared = nets.some(({ net }) => net === 'lan');
   const mayFollow = !shared && nets[0]!.standby.length > 0;
   const follows = mayFollow && chance(random.stream('follow'), 0.2);
-  const targets = drawTargets(random.stream('targets'), families);
+  const targets = generateTargets(random.stream('targets'), families);
   return Object.fromEntries(
     nets.map(({ net, kind }) => [
       net,
@@ -90,19 +113,21 @@ function drawNets(random: Random, nets: readonly Wired[], families: Families): W
         ...(net === 'public' && chance(random.stream('back'), 0.1) && { autoSwitchBack: false }),
         ...(kind === 'public' && failureDetection),
         upDelay: '500ms',
-        flapMax: MANY,
+        flapMax: FLAP_MAX,
       },
     ]),
   );
 }
 
-function drawTargets(random: Random, families: Families): string[] {
+function generateTargets(random: Random, families: AddressFamilies): string[] {
   if (chance(random, 0.5)) return [];
   const family = pick(random, families);
-  return chance(random, 0.3) ? [ROUTER[family], SECOND_TARGET[family]] : [ROUTER[family]];
+  return chance(random, 0.3)
+    ? [ROUTER_ADDRESSES[family], SECOND_PING_TARGET_ADDRESSES[family]]
+    : [ROUTER_ADDRESSES[family]];
 }
 
-function nodeEntry(n: number, nets: readonly Wired[], families: Families, hasLine: boolean): Written {
+function nodeEntry(n: number, nets: readonly GeneratedNet[], families: AddressFamilies, hasLine: boolean): Written {
   const entry: Written = {};
   for (const [i, { net, primary, standby, kind }] of nets.entries()) {
     const four =
@@ -111,19 +136,19 @@ function nodeEntry(n: number, nets: readonly Wired[], families: Families, hasLin
     const both = { four, six };
     entry[net] = { primary, ...(standby.length > 0 && { standby }), address: families.map((family) => both[family]) };
   }
-  return { ...entry, ...(hasLine && { serial: LINE }) };
+  return { ...entry, ...(hasLine && { serial: SERIAL_LINE }) };
 }
 
-function drawQuorum(
+function generateQuorum(
   random: Random,
   nodes: number,
-  families: Families,
+  families: AddressFamilies,
 ): { written: unknown; arbiter: 'etcd' | 'disk' | null } | null {
   if (nodes === 2 && chance(random.stream('none'), 0.15)) return { written: 'none', arbiter: null };
   const hasArbiter = nodes === 2 || chance(random, nodes === 4 ? 0.6 : nodes === 1 ? 0 : 0.1);
   if (!hasArbiter) return null;
   const isDisk = chance(random.stream('kind'), 0.35);
-  const at = families.includes('four') ? ETCD.four : `[${ETCD.six}]`;
+  const at = families.includes('four') ? ETCD_ADDRESSES.four : `[${ETCD_ADDRESSES.six}]`;
   const disk = chance(random.stream('disks'), 0.3) ? ['/dev/shared0', '/dev/shared1'] : '/dev/shared';
   return {
     arbiter: isDisk ? 'disk' : 'etcd',
@@ -135,10 +160,13 @@ function drawQuorum(
   };
 }
 
-/** A device that shuts any node: its power, or its ports at the public switches, so that it can still be heard. */
-function drawFencing(
+/**
+ * Generates a fence device for all nodes. It cuts either a node's power, or only its public switch ports so that its
+ * heartbeats still arrive.
+ */
+function generateFencing(
   random: Random,
-  { nets, switches }: Wiring,
+  { nets, switches }: GeneratedWiring,
   isUseful: boolean,
 ): { written: Written; devices: Written } {
   if (!isUseful || !chance(random, 0.12)) return { written: {}, devices: {} };
@@ -146,11 +174,11 @@ function drawFencing(
   const hasPrivate = nets.some(({ kind }) => kind === 'private');
   const shuts = hasPrivate && chance(random, 0.5) ? 'ports' : 'power';
   const takes = pick(random, ['50ms', '50ms', '800ms', '4s']);
-  const looksFirst = chance(random.stream('looks first'), 0.3);
+  const hasHeuristics = chance(random.stream('looks first'), 0.3);
   return {
     written: {
       fenceAgents: [
-        ...(looksFirst ? [LOOKS_AROUND] : []),
+        ...(hasHeuristics ? [HEURISTICS_FENCE_AGENT] : []),
         {
           command: ['/lab/pdu'],
           timeout: pick(random, ['2s', '6s']),
@@ -162,11 +190,11 @@ function drawFencing(
   };
 }
 
-/** A file that differs in little, but differs: its digest is another. */
-function drawLater(random: Random, nets: Written, nodes: number): Written {
+/** Generates a later configuration that differs only slightly, but enough to have a different digest. */
+function generateLaterConfig(random: Random, nets: Written, nodes: number): Written {
   if (!chance(random, 0.25)) return {};
   const later = Object.fromEntries(
     Object.entries(nets).map(([name, net]) => [name, { ...(net as Written), announceEvery: '20s' }]),
   );
-  return { nets: later, ...(chance(random, 0.4) && { timing: drawTiming(random.stream('timing'), nodes) }) };
+  return { nets: later, ...(chance(random, 0.4) && { timing: generateTiming(random.stream('timing'), nodes) }) };
 }

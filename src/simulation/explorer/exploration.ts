@@ -1,28 +1,36 @@
 /**
- * One explored seed: a drawn cluster in memory, drawn blows, what must hold looked at after every change of the world;
- * then a core that can serve is healed, and peace must come within a bound.
+ * Explores one seed: it simulates a generated cluster, injects generated faults, and checks the invariants after every
+ * change. It then heals enough nodes to serve, and the cluster must reach a steady state within a time limit.
  *
- *   seed ─▶ topology, schedule ─▶ striker ─▶ simulator ──▶ invariants ─▶ report
- *                                    └─▶ acts ─▶ story: the same as a scenario
+ *   seed ─▶ topology, schedule ─▶ injector ─▶ simulator ──▶ invariants ─▶ report
+ *                                    └─▶ executed steps ─▶ an equivalent scenario
  */
 import { createHash } from 'node:crypto';
 import { SimulatorLab } from '../../../drivers/simulator/lab.js';
 import { Random } from '../../../drivers/simulator/random.js';
-import type { Ms } from '../../input.js';
+import type { Ms } from '../../core/input.js';
 import type { Violation } from '../report.js';
-import { namedFile, withLaterFile } from '../floating.js';
-import { unsettled } from '../invariant/convergence.js';
-import { SimulatedScene } from '../invariant/scene.js';
-import { parseFault, type Scenario } from '../scenario.js';
-import { aimOf, drawAimed } from './aimed.js';
-import { Cast } from './cast.js';
-import { BY_HAND_AT_MS, drawCore, keyCopies, peaceWithinMs, puttingBack, tidying, unlocking } from './ending.js';
-import { AWAKE } from './kinds.js';
-import type { Blow } from './blow.js';
-import { drawSchedule, type Schedule } from './schedule.js';
-import type { Story } from './story.js';
-import { Striker } from './striker.js';
-import { drawTopology, type Drawn } from './topology.js';
+import { getNamedConfig, scenarioAfterConfigChange } from '../../../drivers/scenario/floating.js';
+import { findConvergenceProblems } from '../invariant/convergence.js';
+import { SimulatedClusterView } from '../invariant/scene.js';
+import { parseFault, type Scenario } from '../../../drivers/scenario/scenario.js';
+import { strategyForSeed, generateWithStrategy } from './strategy-registry.js';
+import { NodePlaceholderAssignment } from './role-assignment.js';
+import {
+  MANUAL_RECOVERY_AT_MS,
+  chooseSurvivors,
+  finishKeyRotationSteps,
+  convergenceTimeoutMs,
+  primaryNicFailbackCommands,
+  operatorRecoveryCommands,
+  nicUnlockCommands,
+} from './recovery.js';
+import { ANY_RUNNING_NODE } from './fault-kinds.js';
+import type { Injection } from './injection.js';
+import { generateSchedule, type InjectionSchedule } from './schedule.js';
+import type { RecordedScenario } from './recorded-scenario.js';
+import { FaultInjector } from './injector.js';
+import { generateCluster, type GeneratedCluster } from './topology.js';
 
 export interface SeedReport {
   seed: number;
@@ -32,48 +40,54 @@ export interface SeedReport {
 }
 
 export interface ExploredSeed extends SeedReport {
-  /** What the seed drew, and all that happened. */
+  /** The generated cluster and schedule, followed by the full trace of the run. */
   text: string;
-  story: Story;
+  story: RecordedScenario;
 }
 
-const LOOK_EVERY_MS: Ms = 500;
-/** Peace must last so long. */
-const PEACE_FOR_MS: Ms = 2000;
-/** And when somebody looks at the nodes that stay off: a fence agent at work on them fails in its own time. */
-const VOUCHED_AT_MS: readonly Ms[] = [12_000, 25_000];
-/** Weather is judged from here on: the start is over. */
+const CHECK_INTERVAL_MS: Ms = 500;
+/** The time for which the steady state must last. */
+const STABLE_FOR_MS: Ms = 2000;
+/**
+ * The times after the last fault is healed at which a simulated operator confirms that the dead nodes are powered off.
+ * There are two attempts, because a fence agent that is still running takes time to fail.
+ */
+const CONFIRM_FENCED_AT_MS: readonly Ms[] = [12_000, 25_000];
+/** The time from which mild network noise must cause no failover. Startup is over by then. */
 const MILD_FROM_MS: Ms = 7900;
 
-/** `aim`: with that one; absent: a share of all seeds has one, by the seed alone. */
-export async function exploreSeed(seed: number, aim = aimOf(seed)): Promise<ExploredSeed> {
+/**
+ * Runs the random simulation for one seed with the given fault injection strategy. If none is given, the seed
+ * determines whether a strategy is used.
+ */
+export async function exploreSeed(seed: number, aim = strategyForSeed(seed)): Promise<ExploredSeed> {
   if (aim !== null) {
-    const { drawn, schedule } = drawAimed(aim, seed);
+    const { drawn, schedule } = generateWithStrategy(aim, seed);
     return new Exploration(seed, drawn, schedule).run();
   }
-  const drawn = drawTopology(seed);
-  return new Exploration(seed, drawn, drawSchedule(seed, drawn)).run();
+  const drawn = generateCluster(seed);
+  return new Exploration(seed, drawn, generateSchedule(seed, drawn)).run();
 }
 
 class Exploration {
   readonly #lab: SimulatorLab;
   readonly #seed: number;
-  readonly #drawn: Drawn;
-  readonly #schedule: Schedule;
+  readonly #generated: GeneratedCluster;
+  readonly #schedule: InjectionSchedule;
   readonly #scenario: Scenario;
-  readonly #striker: Striker;
+  readonly #injector: FaultInjector;
   readonly #random: Random;
   readonly #pauses: Random;
   readonly #effects = new Map<string, { since: Ms; count: number }>();
   readonly #violations: Violation[] = [];
-  #scene: SimulatedScene | null = null;
-  #peace: Story['peace'] = null;
-  /** Processes may be stopped: from the drill's begin to the last heal. */
-  #isRough = false;
+  #scene: SimulatedClusterView | null = null;
+  #steadyState: RecordedScenario['peace'] = null;
+  /** Whether processes may be paused, which is the case from the start of the scenario until the last heal. */
+  #isInjectingFaults = false;
 
-  constructor(seed: number, drawn: Drawn, schedule: Schedule) {
+  constructor(seed: number, drawn: GeneratedCluster, schedule: InjectionSchedule) {
     this.#seed = seed;
-    this.#drawn = drawn;
+    this.#generated = drawn;
     this.#schedule = schedule;
     this.#random = new Random(seed).stream('ending');
     this.#pauses = new Random(seed).stream('pauses');
@@ -84,19 +98,19 @@ class Exploration {
       always: { ...drawn.scenario.always, ...(schedule.isMild && { mildFrom: schedule.mildFromMs ?? MILD_FROM_MS }) },
     };
     this.#lab = new SimulatorLab({ seed, pauseMs: (node, where) => this.#pauseMs(node, where) });
-    this.#striker = new Striker(this.#lab, drawn, new Cast(this.#lab, drawn));
+    this.#injector = new FaultInjector(this.#lab, drawn, new NodePlaceholderAssignment(this.#lab, drawn));
   }
 
   async run(): Promise<ExploredSeed> {
     try {
-      await this.#raise();
-      for (const blow of this.#schedule.blows) {
-        await this.#runUntil(Math.round(blow.at));
+      await this.#setUp();
+      for (const injection of this.#schedule.injections) {
+        await this.#runUntil(Math.round(injection.at));
         if (this.#violations.length > 0) break;
-        await this.#striker.strike(blow);
+        await this.#injector.inject(injection);
       }
       if (this.#violations.length === 0) await this.#runUntil(Math.ceil(this.#schedule.endsAt));
-      if (this.#violations.length === 0) await this.#settle();
+      if (this.#violations.length === 0) await this.#recover();
     } catch (error) {
       this.#violated('crash', error instanceof Error ? (error.stack ?? error.message) : String(error));
     }
@@ -107,75 +121,85 @@ class Exploration {
     if (this.#violations.length < 10) this.#violations.push({ invariant, at: this.#lab.now(), text });
   }
 
-  async #raise(): Promise<void> {
+  async #setUp(): Promise<void> {
     const lab = this.#lab;
     await lab.build(this.#scenario);
-    if (this.#schedule.blows.some((blow) => blow.do === 'inflict' && blow.fault.startsWith('replay')))
+    if (
+      this.#schedule.injections.some((injection) => injection.do === 'inflict' && injection.fault.startsWith('replay'))
+    )
       for (const bridge of lab.network.bridges.values()) bridge.record();
-    const told = (invariant: string, text: string): void => this.#violated(invariant, text);
-    this.#scene = new SimulatedScene(lab, told, { mild: this.#schedule.isMild });
-    for (const fault of this.#scenario.before) await lab.inflict(parseFault(fault));
-    for (const name of this.#drawn.nodes) await lab.startDaemon(name);
+    const onViolation = (invariant: string, text: string): void => this.#violated(invariant, text);
+    this.#scene = new SimulatedClusterView(lab, onViolation, { mild: this.#schedule.isMild });
+    for (const fault of this.#scenario.before) await lab.injectFault(parseFault(fault));
+    for (const name of this.#generated.nodes) await lab.startDaemon(name);
     lab.begin();
-    this.#isRough = true;
+    this.#isInjectingFaults = true;
   }
 
-  /** Heals come in their time; it stops short at a violation. */
+  /** Runs the simulation until the given time and heals faults when they are due. It stops early on a violation. */
   async #runUntil(at: Ms): Promise<void> {
     const mildFrom = this.#schedule.mildFromMs ?? MILD_FROM_MS;
     while (this.#violations.length === 0) {
       const now = this.#lab.now();
       if (now >= mildFrom) this.#scene!.invariants.arm();
-      await this.#striker.healDue();
+      await this.#injector.healDue();
       if (now >= at) return;
       await this.#lab.runUntil(
-        Math.min(at, this.#striker.dueAt, now < mildFrom ? mildFrom : Infinity, now + LOOK_EVERY_MS),
+        Math.min(at, this.#injector.dueAt, now < mildFrom ? mildFrom : Infinity, now + CHECK_INTERVAL_MS),
       );
     }
   }
 
-  async #settle(): Promise<void> {
-    this.#isRough = false;
+  async #recover(): Promise<void> {
+    this.#isInjectingFaults = false;
     const from = this.#lab.now();
     const core =
       this.#schedule.isMild || this.#schedule.healsAll
-        ? this.#drawn.nodes
-        : drawCore(this.#random.stream('core'), this.#lab.network, this.#drawn);
-    const isWhole = core.length === this.#drawn.nodes.length;
-    await this.#striker.healAll();
-    for (const name of this.#drawn.nodes) {
+        ? this.#generated.nodes
+        : chooseSurvivors(this.#random.stream('core'), this.#lab.network, this.#generated);
+    const isWhole = core.length === this.#generated.nodes.length;
+    await this.#injector.healAll();
+    for (const name of this.#generated.nodes) {
       const fault = core.includes(name) ? `start ${name}` : `power-off ${name}`;
-      await this.#strike(fault);
+      await this.#inject(fault);
     }
-    const withinMs = peaceWithinMs(this.#scene!.cluster.timing.nodeTimeoutMs);
-    this.#peace = { at: from, core, withinMs };
-    const last = this.#lastBlows(from, core, isWhole);
-    let peaceSince: Ms | null = null;
-    for (let at = from + LOOK_EVERY_MS; ; at += LOOK_EVERY_MS) {
+    const withinMs = convergenceTimeoutMs(this.#scene!.cluster.timing.nodeTimeoutMs);
+    this.#steadyState = { at: from, core, withinMs };
+    const last = this.#recoveryInjections(from, core, isWhole);
+    let stableSince: Ms | null = null;
+    for (let at = from + CHECK_INTERVAL_MS; ; at += CHECK_INTERVAL_MS) {
       while (last[0] && last[0].at <= at) {
         await this.#runUntil(last[0].at);
-        if (this.#violations.length === 0) await this.#striker.strike(last.shift()!);
+        if (this.#violations.length === 0) await this.#injector.inject(last.shift()!);
         else return;
       }
       await this.#runUntil(at);
       if (this.#violations.length > 0) return;
-      await this.#striker.resetUnclean();
-      if (at - from === BY_HAND_AT_MS) {
-        await this.#striker.switchOnByHand(core);
-        await this.#striker.makeDiskAnew();
+      await this.#injector.resetUnclean();
+      if (at - from === MANUAL_RECOVERY_AT_MS) {
+        await this.#injector.powerOnManually(core);
+        this.#injector.openPortsByHand(core);
+        await this.#injector.reinitializeArbiterDisk();
       }
-      if (VOUCHED_AT_MS.includes(at - from))
-        await this.#striker.vouchByHand(this.#drawn.nodes.filter((name) => !core.includes(name)));
-      const inForce = this.#inForce();
-      const wrong = await unsettled(
+      if (CONFIRM_FENCED_AT_MS.includes(at - from))
+        await this.#injector.confirmFencedManually(this.#generated.nodes.filter((name) => !core.includes(name)));
+      const inForce = this.#activeScenario();
+      const wrong = await findConvergenceProblems(
         this.#lab,
         inForce,
         core.filter((name) => name in inForce.topology.nodes),
       );
-      peaceSince = wrong.length > 0 ? null : (peaceSince ?? at);
-      if (peaceSince !== null && at - peaceSince >= PEACE_FOR_MS && (last.length === 0 || this.#schedule.endsAtPeace))
+      // Clear the bans (marks on nodes where a program failed) only if the remaining problems are alarms or
+      // disagreements between nodes (rule L3). Packages that are down have to come up without that help.
+      if (wrong.length > 0 && wrong.every(({ name }) => name === 'L3')) await this.#injector.liftBans();
+      stableSince = wrong.length > 0 ? null : (stableSince ?? at);
+      if (
+        stableSince !== null &&
+        at - stableSince >= STABLE_FOR_MS &&
+        (last.length === 0 || this.#schedule.endsInSteadyState)
+      )
         break;
-      if (peaceSince === null && at - from >= withinMs) {
+      if (stableSince === null && at - from >= withinMs) {
         for (const { name, text } of wrong) this.#violated(name, text);
         return;
       }
@@ -183,61 +207,75 @@ class Exploration {
     this.#scene!.invariants.ended();
   }
 
-  async #strike(fault: string): Promise<void> {
-    await this.#striker.strike({ at: this.#lab.now(), do: 'inflict', fault, healAfterMs: null });
+  async #inject(fault: string): Promise<void> {
+    await this.#injector.inject({ at: this.#lab.now(), do: 'inflict', fault, healAfterMs: null });
   }
 
-  /** What operators still do, by time. Where all was in order they have nothing to do. */
-  #lastBlows(from: Ms, core: readonly string[], isWhole: boolean): Blow[] {
+  /**
+   * Returns the operator actions of the recovery phase in chronological order. There are none if nothing needs cleaning
+   * up.
+   */
+  #recoveryInjections(from: Ms, core: readonly string[], isWhole: boolean): Injection[] {
     const at = (after: Ms): Ms => from + after;
-    const command = (after: Ms, node: string, words: string): Blow => ({
+    const command = (after: Ms, node: string, words: string): Injection => ({
       at: at(after),
       do: 'command',
       node,
       command: words,
     });
-    const blows = [
-      ...tidying(this.#schedule, this.#drawn, core).map((one) => command(one.after, AWAKE, one.command)),
-      ...puttingBack(this.#schedule, this.#drawn, core).map((one) => command(one.after, one.node, one.command)),
-      ...unlocking(this.#schedule, core).map((one) => command(one.after, one.node, one.command)),
-      ...(isWhole ? keyCopies(this.#schedule, this.#drawn) : []).map(({ after, fault, command: words }): Blow =>
-        fault === undefined
-          ? command(after, this.#drawn.nodes[0]!, words!)
-          : { at: at(after), do: 'inflict', fault, healAfterMs: null },
+    const injections = [
+      ...operatorRecoveryCommands(this.#schedule, this.#generated, core).map((one) =>
+        command(one.after, ANY_RUNNING_NODE, one.command),
+      ),
+      ...primaryNicFailbackCommands(this.#schedule, this.#generated, core).map((one) =>
+        command(one.after, one.node, one.command),
+      ),
+      ...nicUnlockCommands(this.#schedule, core).map((one) => command(one.after, one.node, one.command)),
+      ...(isWhole ? finishKeyRotationSteps(this.#schedule, this.#generated) : []).map(
+        ({ after, fault, command: words }): Injection =>
+          fault === undefined
+            ? command(after, this.#generated.nodes[0]!, words!)
+            : { at: at(after), do: 'inflict', fault, healAfterMs: null },
       ),
       ...this.#newFiles(from, core),
     ];
-    return blows.sort((a, b) => a.at - b.at);
+    return injections.sort((a, b) => a.at - b.at);
   }
 
-  /** The scenario with the cluster file that runs by now, and its nodes. Every file that is drawn has the first node. */
-  #inForce(): Scenario {
+  /**
+   * Returns the scenario with the configuration that is now active, and its nodes. Every generated configuration
+   * contains the first node.
+   */
+  #activeScenario(): Scenario {
     const scenario = this.#scenario;
-    if (!this.#lab.appliesFiles) return this.#hasNewFile ? withLaterFile(scenario) : scenario;
-    const name = this.#lab.appliedAt(this.#drawn.nodes[0]!);
-    const cluster = name === null ? scenario.cluster : namedFile(scenario, name);
+    if (!this.#lab.appliesFiles) return this.#hasNewFile ? scenarioAfterConfigChange(scenario) : scenario;
+    const name = this.#lab.appliedAt(this.#generated.nodes[0]!);
+    const cluster = name === null ? scenario.cluster : getNamedConfig(scenario, name);
     const nodes = Object.entries(scenario.topology.nodes).filter(([node]) => node in (cluster['nodes'] as object));
     return { ...scenario, cluster, topology: { ...scenario.topology, nodes: Object.fromEntries(nodes) } };
   }
 
   get #hasNewFile(): boolean {
-    return this.#striker.acts.some(({ fault }) => fault?.startsWith('new-file'));
+    return this.#injector.acts.some(({ fault }) => fault?.startsWith('new-file'));
   }
 
-  /** Where some nodes have the later file all get it. */
-  #newFiles(from: Ms, core: readonly string[]): Blow[] {
+  /** Installs the later configuration file on all surviving nodes if some nodes already have it. */
+  #newFiles(from: Ms, core: readonly string[]): Injection[] {
     if (!this.#hasNewFile) return [];
-    return core.flatMap((name): Blow[] => [
+    return core.flatMap((name): Injection[] => [
       { at: from + 800, do: 'inflict', fault: `new-file ${name}`, healAfterMs: null, evenIfOff: true },
       { at: from + 800, do: 'inflict', fault: `restart ${name}`, healAfterMs: null },
     ]);
   }
 
-  /** Effects are counted from the whole millisecond before, so that the stop can be told as a step of a scenario. */
+  /**
+   * Returns a random time for which to pause the daemon before its next action, or 0. Actions are counted from the
+   * preceding whole millisecond, so that the pause can be written as a scenario step.
+   */
   #pauseMs(node: string, where: 'effect' | 'gate'): Ms {
     const { chance, maxMs } = this.#schedule.pauses[where];
     const now = this.#lab.now();
-    if (chance === 0 || !this.#isRough) return 0;
+    if (chance === 0 || !this.#isInjectingFaults) return 0;
     const key = `${node} ${where}`;
     const since = Math.ceil(now) - 1;
     const before = this.#effects.get(key);
@@ -245,22 +283,22 @@ class Exploration {
     this.#effects.set(key, { since, count });
     if (this.#pauses.unit() >= chance) return 0;
     const forMs = Math.max(1, Math.round(maxMs * this.#pauses.unit() ** 2));
-    this.#striker.notePause(since, `pause ${node} ${where} ${count} ${forMs}ms`);
+    this.#injector.notePause(since, `pause ${node} ${where} ${count} ${forMs}ms`);
     return forMs;
   }
 
   #report(): ExploredSeed {
     const trace = this.#lab.trace();
     const { topology, cluster } = this.#scenario;
-    const story: Story = {
+    const story: RecordedScenario = {
       scenario: this.#scenario,
-      acts: this.#striker.acts,
-      peace: this.#peace,
+      acts: this.#injector.acts,
+      peace: this.#steadyState,
       until: Math.ceil(this.#lab.now()),
     };
     const drawn = [
       { topology, cluster },
-      { ...this.#schedule, blows: undefined },
+      { ...this.#schedule, injections: undefined },
     ].map((one) => JSON.stringify(one));
     return {
       seed: this.#seed,

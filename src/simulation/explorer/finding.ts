@@ -1,29 +1,32 @@
-/** What is told of a seed that broke a rule: the moment, and a small scenario that breaks it the same way. */
+/** Reports a seed that violated an invariant: the time of the violation, and a minimal scenario that reproduces it. */
 import type { ExploredSeed, SeedReport } from './exploration.js';
-import { shrink } from './shrink.js';
-import { writeScenario } from './story.js';
+import { shrinkScenario } from './shrink.js';
+import { formatScenarioYaml } from './recorded-scenario.js';
 
-export interface Finding extends SeedReport {
-  /** The trace around the first violation. */
+export interface FailingSeedReport extends SeedReport {
+  /** The trace lines around the first violation. */
   around: string[];
-  /** As a file; null: it does not fail again that way, or nobody wanted it. */
+  /**
+   * The text of the minimal scenario file. It is null if the violation did not reproduce or shrinking was not
+   * requested.
+   */
   scenario: string | null;
 }
 
 const LINES_BEFORE = 30;
 const LINES_AFTER = 3;
 
-/** `withinMs`: wall time for making it small; 0: it is not tried. */
-export async function findingOf(explored: ExploredSeed, withinMs: number): Promise<Finding> {
+/** Builds the finding for a seed. `withinMs` is the wall-clock budget for shrinking the scenario, and 0 skips shrinking. */
+export async function buildFailingSeedReport(explored: ExploredSeed, withinMs: number): Promise<FailingSeedReport> {
   const { seed, traceHash, simulatedMs, violations, story, text } = explored;
   const [first] = violations;
   const report = { seed, traceHash, simulatedMs, violations };
   if (!first) return { ...report, around: [], scenario: null };
   const around = linesAround(text, first.at);
-  const small = withinMs > 0 ? await shrink(story, first.invariant, withinMs) : null;
+  const small = withinMs > 0 ? await shrinkScenario(story, first.invariant, withinMs) : null;
   if (small === null) return { ...report, around, scenario: null };
-  const title = `seed ${seed} of the explorer breaks ${first.invariant}`;
-  return { ...report, around, scenario: writeScenario({ ...small, title }) };
+  const title = `explorer seed ${seed} violates ${first.invariant}`;
+  return { ...report, around, scenario: formatScenarioYaml({ ...small, title }) };
 }
 
 function linesAround(text: string, at: number): string[] {

@@ -1,26 +1,26 @@
-/** Explores many seeds, in processes of their own: so it can be called off, and tells how far it is. */
+/** Explores many seeds in worker processes, so that the exploration can be canceled and can report its progress. */
 import { fileURLToPath } from 'node:url';
-import { serve, sideBySide } from '../side-by-side.js';
+import { serveWorkerTasks, runWorkerPool } from '../worker-pool.js';
 import { exploreSeed } from './exploration.js';
-import { findingOf, type Finding } from './finding.js';
+import { buildFailingSeedReport, type FailingSeedReport } from './finding.js';
 
 export interface ExploreOptions {
   from: number;
-  /** Inclusive; Infinity: until `deadline`. */
+  /** The last seed, inclusive. With Infinity, the exploration runs until `deadline`. */
   to: number;
-  /** Wall clock, milliseconds since 1970: no seed is begun later. */
+  /** The wall-clock time, in milliseconds since 1970, after which no new seed is started. */
   deadline: number;
   jobs: number;
-  /** Wall time for making the schedule of a violation small; 0: it is not tried. */
+  /** The wall-clock budget for shrinking the schedule of a violation. With 0, shrinking is skipped. */
   shrinkMs: number;
-  /** All seeds have that one; absent: as each draws it. */
+  /** The strategy to use for all seeds. If it is absent, each seed selects its own. */
   aim?: string;
-  onSeed: (found: Finding) => void;
+  onSeed: (found: FailingSeedReport) => void;
   signal?: AbortSignal;
 }
 
-/** What a job is told. */
-interface Order {
+/** The task that is sent to a worker process. */
+interface SeedTask {
   seed: number;
   shrinkMs: number;
   aim?: string;
@@ -28,7 +28,7 @@ interface Order {
 
 const JOB = 'baton-explorer-job';
 
-export async function explore({
+export async function exploreSeeds({
   from,
   to,
   deadline,
@@ -39,11 +39,11 @@ export async function explore({
   signal,
 }: ExploreOptions): Promise<void> {
   let seed = from;
-  const next = (): Order | null => {
+  const next = (): SeedTask | null => {
     if (seed > to || Date.now() > deadline) return null;
     return { seed: seed++, shrinkMs, ...(aim !== undefined && { aim }) };
   };
-  await sideBySide<Order, Finding>({
+  await runWorkerPool<SeedTask, FailingSeedReport>({
     script: fileURLToPath(import.meta.url),
     name: JOB,
     jobs: Math.min(jobs, to - from + 1),
@@ -53,6 +53,6 @@ export async function explore({
   });
 }
 
-serve(JOB, async ({ seed, shrinkMs, aim }: Order): Promise<Finding> => {
-  return findingOf(await exploreSeed(seed, aim), shrinkMs);
+serveWorkerTasks(JOB, async ({ seed, shrinkMs, aim }: SeedTask): Promise<FailingSeedReport> => {
+  return buildFailingSeedReport(await exploreSeed(seed, aim), shrinkMs);
 });

@@ -1,89 +1,107 @@
-/** Who can go on without whom: what may be lost so that nobody needs an operator afterwards, and which nodes are enough. */
+/**
+ * Decides which losses the cluster can survive without an operator, and which subsets of nodes are enough to keep
+ * serving.
+ */
 import type { Network } from '../../../drivers/simulator/network.js';
-import { ARBITER, compareVersions, type Document } from '../../membership/document.js';
-import { readRecord } from '../../membership/durable.js';
-import { isQuorum, namesOf } from '../../membership/quorum.js';
+import { ARBITER_VOTER_NAME, compareVersions, type ClusterState } from '../../core/membership/cluster-state.js';
+import { parseDurableRecord } from '../../core/membership/durable.js';
+import { isQuorum, voterNames } from '../../core/membership/quorum.js';
 
-/** As a voter: the cluster has none, or nobody can count on it, or it will vote. */
-type Arbiter = 'none' | 'dead' | 'there';
+/** The arbiter's state as a voter: the cluster has none, it is unavailable, or it will vote. */
+type ArbiterAvailability = 'none' | 'dead' | 'there';
 
-/** What is stored at one node. */
-interface Kept {
-  /** `alpha/7f…`. */
+/** The state that a voter has stored on disk. */
+interface StoredVoterState {
+  /** The voter's name and storage ID, such as `alpha/7f…`. */
   voter: string;
-  document: Document | null;
+  document: ClusterState | null;
 }
 
-function keptAt({ daemons }: Network, node: string): Kept | null {
+function storedAtNode({ daemons }: Network, node: string): StoredVoterState | null {
   const { disk, losesDisk } = daemons.get(node)!;
   if (losesDisk || disk.text === null || disk.read().damaged) return null;
-  const record = readRecord(JSON.parse(disk.text));
+  const record = parseDurableRecord(JSON.parse(disk.text));
   return record === null ? null : { voter: `${node}/${record.storageId}`, document: record.document };
 }
 
-function newestOf(documents: readonly (Document | null | undefined)[]): Document | null {
-  const found = documents.filter((one): one is Document => one != null);
+function newestState(documents: readonly (ClusterState | null | undefined)[]): ClusterState | null {
+  const found = documents.filter((one): one is ClusterState => one != null);
   return found.sort((a, b) => compareVersions(b.version, a.version))[0] ?? null;
 }
 
-/** Null: there is none, or it lost its data. */
-function keptByArbiter({ arbiter, sharedDisk }: Network): Kept | null {
+/** Returns what the arbiter has stored, or null if there is no arbiter or it has lost its data. */
+function storedAtArbiter({ arbiter, sharedDisk }: Network): StoredVoterState | null {
   const storageId = arbiter?.record?.storageId ?? sharedDisk?.storageId;
   if (storageId === undefined) return null;
-  return { voter: `${ARBITER}/${storageId}`, document: arbiter?.record?.document ?? sharedDisk?.document ?? null };
+  return {
+    voter: `${ARBITER_VOTER_NAME}/${storageId}`,
+    document: arbiter?.record?.document ?? sharedDisk?.document ?? null,
+  };
 }
 
-function arbiterOf({ arbiter, sharedDisk }: Network, votes: boolean): Arbiter {
+function arbiterAvailability({ arbiter, sharedDisk }: Network, votes: boolean): ArbiterAvailability {
   if (arbiter === null && sharedDisk === null) return 'none';
   return votes ? 'there' : 'dead';
 }
 
-/** Are these voters a quorum of that document? */
-function suffices(kept: readonly (Kept | null)[], document: Document | null): boolean {
+/** Returns whether these voters form a quorum according to the given cluster state. */
+function formsQuorum(kept: readonly (StoredVoterState | null)[], document: ClusterState | null): boolean {
   if (document === null) return false;
   const voters = new Set(kept.map((one) => one?.voter));
   return isQuorum(document.voters, (voter) => voters.has(voter));
 }
 
 /**
- * May that node's disk be lost? Not where its daemon runs on with it, for the voters may have become others when it starts anew;
- * and not where a quorum of the newest document would go with it, be that one the newest that this very disk has, or the newest
- * without; nor one of the voters that a coordinator may yet make while it takes the node for alive.
+ * Returns whether the cluster can survive the loss of the node's disk without an operator. It returns false if the
+ * daemon keeps running, because the voters may change before it restarts. It also returns false if the loss breaks the
+ * quorum of the newest cluster state (with or without this disk), or of a voter set that a coordinator may still create
+ * while it considers the node alive.
  */
-export function mayLoseDisk(network: Network, node: string): boolean {
-  if (network.daemons.get(node)?.runs !== true || network.sharedDisk?.torn.includes(node) === true) return false;
+export function isSafeToInjectDiskLoss(network: Network, node: string): boolean {
+  if (network.daemons.get(node)?.runs !== true || network.sharedDisk?.corruptBlocks.includes(node) === true)
+    return false;
   const others = [...network.daemons.keys()].filter((name) => name !== node);
-  const byArbiter = keptByArbiter(network);
-  const left = [...others.map((name) => keptAt(network, name)), byArbiter];
-  const all = [...left, keptAt(network, node)];
-  const newest = newestOf(all.map((one) => one?.document));
-  const whole = others.filter((name) => keptAt(network, name) !== null);
-  if (newest === null || mayBeOutvoted(network, whole, newest, arbiterOf(network, byArbiter !== null))) return false;
-  return [all, left].every((kept) => suffices(left, newestOf(kept.map((one) => one?.document))));
+  const byArbiter = storedAtArbiter(network);
+  const left = [...others.map((name) => storedAtNode(network, name)), byArbiter];
+  const all = [...left, storedAtNode(network, node)];
+  const newest = newestState(all.map((one) => one?.document));
+  const whole = others.filter((name) => storedAtNode(network, name) !== null);
+  if (newest === null || mayBeOutvoted(network, whole, newest, arbiterAvailability(network, byArbiter !== null)))
+    return false;
+  return [all, left].every((kept) => formsQuorum(left, newestState(kept.map((one) => one?.document))));
 }
 
-/** May that node's block on a shared disk be torn? Where the node itself knows what was in it, and will write it again as a voter. */
-export function mayTear(network: Network, node: string): boolean {
+/**
+ * Returns whether the cluster can recover if the node's block on the shared arbiter disk is corrupted. That requires
+ * the node to know the block's contents, and to be a voter so that it rewrites the block.
+ */
+export function isSafeToCorruptArbiterBlock(network: Network, node: string): boolean {
   if (network.sharedDisk === null || network.daemons.get(node)?.runs !== true) return false;
-  const kept = keptAt(network, node);
+  const kept = storedAtNode(network, node);
   return kept?.document?.voters.next.some((voter) => `${voter.name}/${voter.storageId}` === kept.voter) === true;
 }
 
-/** Is there a torn block that nobody writes again, for its node is no voter any more? Then somebody has to make the disk anew. */
-export function isTornForGood(network: Network): boolean {
-  const kept = [...network.daemons.keys()].map((name) => keptAt(network, name));
-  const voters = newestOf(kept.map((one) => one?.document))?.voters.next ?? [];
-  return network.sharedDisk?.torn.some((name) => !voters.some((voter) => voter.name === name)) === true;
+/**
+ * Returns whether a corrupt block will never be rewritten because its node is no longer a voter. An operator must then
+ * reinitialize the disk.
+ */
+export function hasUnrepairableArbiterBlock(network: Network): boolean {
+  const kept = [...network.daemons.keys()].map((name) => storedAtNode(network, name));
+  const voters = newestState(kept.map((one) => one?.document))?.voters.next ?? [];
+  return network.sharedDisk?.corruptBlocks.some((name) => !voters.some((voter) => voter.name === name)) === true;
 }
 
-/** May an etcd lose its data? Where the nodes alone are a quorum. */
-export function mayForget(network: Network): boolean {
-  const kept = [...network.daemons.keys()].map((name) => keptAt(network, name));
-  const all = [...kept, keptByArbiter(network)];
-  return [kept, all].every((some) => suffices(kept, newestOf(some.map((one) => one?.document))));
+/** Returns whether etcd may lose its data, which is the case if the nodes alone form a quorum. */
+export function isSafeToEraseArbiter(network: Network): boolean {
+  const kept = [...network.daemons.keys()].map((name) => storedAtNode(network, name));
+  const all = [...kept, storedAtArbiter(network)];
+  return [kept, all].every((some) => formsQuorum(kept, newestState(some.map((one) => one?.document))));
 }
 
-/** Nodes that somebody of the core may still take for alive, and make voters of in their last moments (V1). */
+/**
+ * Returns the nodes that a surviving node may still consider alive. They could become voters just before they die,
+ * because rule V1 makes every responding node a voter.
+ */
 function believedAlive({ daemons }: Network, core: readonly string[]): Set<string> {
   const believed = new Set(core);
   for (const [name, daemon] of daemons) {
@@ -95,26 +113,28 @@ function believedAlive({ daemons }: Network, core: readonly string[]): Set<strin
 }
 
 /**
- * Would that node, as coordinator, make voters among whom the core is outvoted? It may yet do so of all that it hears, in the
- * very moment in which the others die, and leaves out of the core whom it does not hear yet (V1, V2). `present`: voters now.
+ * Returns whether a coordinator that sees the given nodes would create a voter set in which the surviving nodes lack a
+ * majority. Rules V1 and V2 make the responding nodes the voters, so the set may include nodes that are about to die,
+ * and omit survivors that the coordinator does not see yet. `present` lists the current voters.
  */
-export function outvotes(
-  heard: readonly string[],
+export function wouldSurvivorsLoseMajority(
+  visible: readonly string[],
   core: readonly string[],
   present: readonly string[],
-  arbiter: Arbiter,
+  arbiter: ArbiterAvailability,
 ): boolean {
-  const ours = heard.filter((name) => core.includes(name)).length;
-  const others = heard.length - ours;
+  const ours = visible.filter((name) => core.includes(name)).length;
+  const others = visible.length - ours;
   if (ours !== others) return ours < others;
-  // An even number is made odd by the arbiter, or by one that is lost.
+  // With an even number of nodes, the coordinator adds the arbiter or one offline node as a tie-breaking voter. With an
+  // arbiter, the survivors therefore lose only if it is dead.
   if (arbiter !== 'none') return arbiter === 'dead';
-  const lost = present.filter((name) => !heard.includes(name)).sort()[0];
+  const lost = present.filter((name) => !visible.includes(name)).sort()[0];
   return lost === undefined || !core.includes(lost);
 }
 
-/** All that the coordinators of the core hear, themselves included. */
-function heardByCoordinators({ daemons }: Network, core: readonly string[]): string[][] {
+/** Returns, for each coordinator among the survivors, the nodes that it sees, including itself. */
+function nodesSeenByCoordinators({ daemons }: Network, core: readonly string[]): string[][] {
   return core.flatMap((name) => {
     const status = daemons.get(name)!.status();
     if (status?.membership?.role !== 'coordinator') return [];
@@ -123,42 +143,51 @@ function heardByCoordinators({ daemons }: Network, core: readonly string[]): str
   });
 }
 
-/** By voters that a coordinator of the core may yet make; with `quorum: none` it makes none. */
+/**
+ * Returns whether a surviving coordinator may still create a voter set that outvotes the survivors. With `quorum:
+ * none`, it creates no voter sets.
+ */
 function mayBeOutvoted(
   network: Network,
   core: readonly string[],
-  { voters, orders, alone }: Document,
-  arbiter: Arbiter,
+  { voters, orders, alone }: ClusterState,
+  arbiter: ArbiterAvailability,
 ): boolean {
   const isEntitled = (name: string): boolean => !orders.removedNodes.includes(name);
-  const present = namesOf(voters.next).filter((name) => name !== ARBITER && isEntitled(name));
-  const views = heardByCoordinators(network, core).map((heard) => heard.filter(isEntitled));
-  return alone !== true && views.some((heard) => outvotes(heard, core, present, arbiter));
+  const present = voterNames(voters.next).filter((name) => name !== ARBITER_VOTER_NAME && isEntitled(name));
+  const views = nodesSeenByCoordinators(network, core).map((visible) => visible.filter(isEntitled));
+  return alone !== true && views.some((visible) => wouldSurvivorsLoseMajority(visible, core, present, arbiter));
 }
 
-/** What they know, be it stored or not: once their disks let them they store it, and then it holds. */
-function knownBy({ daemons }: Network, core: readonly string[]): (Document | null | undefined)[] {
+/**
+ * Returns the cluster states that the survivors hold in memory. They will store them once their disks work, and the
+ * states then take effect.
+ */
+function knownBy({ daemons }: Network, core: readonly string[]): (ClusterState | null | undefined)[] {
   return core.map((name) => daemons.get(name)!.node?.state.membership.record.document);
 }
 
 /**
- * Can these nodes go on when all others die now? They are a quorum of the newest document of all, of the newest that they
- * have themselves (what is newer was never committed, or is theirs too), be it stored yet or not, and of the voters that it
- * may yet become.
+ * Returns whether these nodes can keep serving if all others die now. They must form a quorum of each of these voter
+ * sets: that of the newest cluster state anywhere, that of the newest one that they hold in memory or on disk, and any
+ * set that may still be created. A state newer than theirs was never committed.
  */
-export function canServe(network: Network, core: readonly string[]): boolean {
+export function canServeAlone(network: Network, core: readonly string[]): boolean {
   const names = [...network.daemons.keys()];
-  // Whose block is torn has to write it again, or nothing that the disk shows counts until the disk is made anew.
-  const isReadable = network.sharedDisk?.torn.every((name) => core.includes(name)) === true && !isTornForGood(network);
+  // The arbiter disk counts as a voter only if every node whose block on it is corrupt survives to rewrite that block.
+  // Otherwise the disk is unusable until it is reinitialized.
+  const isReadable =
+    network.sharedDisk?.corruptBlocks.every((name) => core.includes(name)) === true &&
+    !hasUnrepairableArbiterBlock(network);
   const hasArbiter = network.arbiter !== null || isReadable;
-  const own = [...core.map((name) => keptAt(network, name)), hasArbiter ? keptByArbiter(network) : null];
-  const all = [...own, ...names.map((name) => keptAt(network, name))];
-  const newest = newestOf(all.map((one) => one?.document));
-  if (newest === null || mayBeOutvoted(network, core, newest, arbiterOf(network, hasArbiter))) return false;
+  const own = [...core.map((name) => storedAtNode(network, name)), hasArbiter ? storedAtArbiter(network) : null];
+  const all = [...own, ...names.map((name) => storedAtNode(network, name))];
+  const newest = newestState(all.map((one) => one?.document));
+  if (newest === null || mayBeOutvoted(network, core, newest, arbiterAvailability(network, hasArbiter))) return false;
   const isEntitled = (name: string): boolean => !newest.orders.removedNodes.includes(name);
   const voters = [...believedAlive(network, core)].filter(isEntitled).length;
   const ours = core.filter(isEntitled).length;
   if (2 * ours < voters || (2 * ours === voters && !hasArbiter)) return false;
   const stored = [own, all].map((kept) => kept.map((one) => one?.document));
-  return [...stored, [...stored[0]!, ...knownBy(network, core)]].every((some) => suffices(own, newestOf(some)));
+  return [...stored, [...stored[0]!, ...knownBy(network, core)]].every((some) => formsQuorum(own, newestState(some)));
 }

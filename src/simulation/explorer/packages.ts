@@ -1,31 +1,28 @@
-/** Draws packages: who may run them, their addresses, checks and programs. */
+/** Generates random packages with their eligible nodes, addresses, health checks and programs. */
 import type { Random } from '../../../drivers/simulator/random.js';
-import { chance, pick, shuffled, spanOf, weighted } from './dice.js';
-import { drawPrograms } from './programs.js';
-import type { Wired } from './wiring.js';
+import { chance, pick, shuffled, randomDuration, pickWeighted } from './sampling.js';
+import { generatePrograms } from './programs.js';
+import type { GeneratedNet } from './wiring.js';
 
-export type Families = readonly ('four' | 'six')[];
+export type AddressFamilies = readonly ('four' | 'six')[];
 
 const NAMES = ['web', 'mail', 'files', 'shop', 'wiki', 'chat', 'news', 'maps', 'logs', 'jobs', 'auth', 'time', 'dns', 'git', 'ldap', 'print']; // prettier-ignore
 
-interface Drawn {
+interface GeneratedPackage {
   nodes: string[];
   failover?: string;
   dependsOn?: string[];
 }
 
-/** So much is allowed that no alarm for too much of it outlives a run. */
-const MANY = 1000;
-
-export function drawPackages(
+export function generatePackages(
   random: Random,
   nodes: readonly string[],
-  nets: readonly Wired[],
-  families: Families,
+  nets: readonly GeneratedNet[],
+  families: AddressFamilies,
 ): { packages: Record<string, unknown>; addresses: string[] } {
   const packages: Record<string, unknown> = {};
   const addresses: string[] = [];
-  const count = weighted(random.stream('count'), [
+  const count = pickWeighted(random.stream('count'), [
     [44, 1],
     [28, 2],
     [16, 3],
@@ -36,33 +33,54 @@ export function drawPackages(
   const names = NAMES.slice(0, count);
   const hasLan = nets.some(({ net }) => net === 'lan');
   for (const [i, name] of names.entries()) {
-    const dice = random.stream(name);
-    const onLan = hasLan && chance(dice.stream('net'), 0.4);
-    const mine = drawAddresses(dice.stream('addresses'), i, onLan, families);
+    const packageRandom = random.stream(name);
+    const onLan = hasLan && chance(packageRandom.stream('net'), 0.4);
+    const mine = generateAddresses(packageRandom.stream('addresses'), i, onLan, families);
     addresses.push(...mine);
-    const mac = chance(dice.stream('mac'), 0.12) ? { mac: `02:00:5e:00:01:${(i + 16).toString(16)}` } : {};
-    const failover = drawFailover(dice.stream('failover'));
-    const eligible = shuffled(dice, nodes).slice(0, Math.max(2, Math.ceil(dice.unit() * nodes.length)));
+    const mac = chance(packageRandom.stream('mac'), 0.12) ? { mac: `02:00:5e:00:01:${(i + 16).toString(16)}` } : {};
+    const failover = generateFailover(packageRandom.stream('failover'));
+    const eligible = shuffled(packageRandom, nodes).slice(
+      0,
+      Math.max(2, Math.ceil(packageRandom.unit() * nodes.length)),
+    );
     const resources = mine.map((address) => ({ address, net: onLan ? 'lan' : 'public', ...mac }));
     packages[name] = {
       nodes: eligible,
-      failback: chance(dice, 0.2) ? 'automatic' : 'manual',
+      failback: chance(packageRandom, 0.2) ? 'automatic' : 'manual',
       ...failover,
-      ...drawBond(dice.stream('bond'), packages, nodes.length > 1, failover['failover']),
-      movesMax: MANY,
-      ...(chance(dice.stream('checks'), 0.1) && { checks: drawChecks(dice.stream('which checks')) }),
+      ...generateConstraint(packageRandom.stream('bond'), packages, nodes.length > 1, failover['failover']),
+      ...(chance(packageRandom.stream('checks'), 0.1) && { checks: generateMarkedChecks(packageRandom) }),
       resources,
-      ...(chance(dice.stream('programs'), 0.15) && drawPrograms(dice.stream('which programs'), name, resources)),
+      ...(chance(packageRandom.stream('programs'), 0.15) &&
+        withDefaultMovesWindow(generatePrograms(packageRandom.stream('which programs'), name, resources))),
     };
   }
   return { packages, addresses };
 }
 
-/** Quick ones, for all has to be well soon after the last blow. */
-export function drawChecks(random: Random): unknown[] {
-  const check = (port: number): unknown => ({
+/**
+ * Returns a package's settings without `movesWindow`, so that the default applies to how long a failed node is avoided
+ * and how long repeated failovers are delayed.
+ */
+export function withDefaultMovesWindow({ movesWindow: _, ...keys }: Record<string, unknown>): Record<string, unknown> {
+  return keys;
+}
+
+/**
+ * Generates health checks. The first is often a required check (a node must pass it to serve) or a leader check (it
+ * passes only on a service's own leader). A second check is always optional.
+ */
+function generateMarkedChecks(random: Random): object[] {
+  const [first, ...others] = generateChecks(random.stream('which checks'));
+  const mark = pick(random.stream('required'), [{}, { required: true }, { leader: true }]);
+  return [{ ...first, ...mark }, ...others];
+}
+
+/** Generates health checks with short intervals, because the cluster must recover soon after the last fault. */
+export function generateChecks(random: Random): object[] {
+  const check = (port: number): object => ({
     tcp: port,
-    every: `${spanOf(random, [100, 1000])}ms`,
+    every: `${randomDuration(random, [100, 1000])}ms`,
     timeout: '100ms',
     fall: pick(random, [1, 2, 3]),
     rise: pick(random, [1, 2]),
@@ -70,7 +88,7 @@ export function drawChecks(random: Random): unknown[] {
   return chance(random, 0.3) ? [check(80), check(443)] : [check(80)];
 }
 
-function drawAddresses(random: Random, i: number, onLan: boolean, families: Families): string[] {
+function generateAddresses(random: Random, i: number, onLan: boolean, families: AddressFamilies): string[] {
   const subnet = onLan ? 88 : 77;
   const four = [`10.${subnet}.0.${100 + 8 * i}`, `10.${subnet}.0.${101 + 8 * i}`];
   const six = [`fd${subnet}::${100 + 8 * i}`, `fd${subnet}::${101 + 8 * i}`];
@@ -79,8 +97,8 @@ function drawAddresses(random: Random, i: number, onLan: boolean, families: Fami
   return chance(random, 0.5) ? own.slice(0, 1) : own;
 }
 
-function drawFailover(random: Random): Record<string, unknown> {
-  const failover = weighted(random, [
+function generateFailover(random: Random): Record<string, unknown> {
+  const failover = pickWeighted(random, [
     [84, undefined],
     [10, 'min-package-node'],
     [4, 'manual'],
@@ -90,12 +108,12 @@ function drawFailover(random: Random): Record<string, unknown> {
 }
 
 /**
- * To one of those before it, where there is more than one node. What depends on another may run wherever that may: one that
- * never leaves its first node would need an operator who moves the other whenever that is elsewhere; and whenever that is
- * there, if they exclude each other. So does a pair that exclude each other, if an operator alone moves one of them and the
- * older one has to follow a third.
+ * Generates a dependency on, or an exclusion of, an earlier package, if there is more than one node. A dependent
+ * package gets the same eligible nodes as the other. Combinations that would need an operator are avoided: a dependent
+ * or mutually exclusive package that never fails over, and a mutually exclusive pair where one moves only manually and
+ * the older one depends on a third.
  */
-function drawBond(
+function generateConstraint(
   random: Random,
   packages: Readonly<Record<string, unknown>>,
   isApart: boolean,
@@ -104,9 +122,9 @@ function drawBond(
   const names = Object.keys(packages);
   if (names.length === 0 || !isApart || !chance(random, 0.15)) return {};
   const other = pick(random, names);
-  const { nodes, failover: others, dependsOn } = packages[other] as Drawn;
-  const isByHand = failover === 'manual' || others === 'manual';
-  const isStuck = failover === 'never' || others === 'never' || (isByHand && dependsOn !== undefined);
+  const { nodes, failover: others, dependsOn } = packages[other] as GeneratedPackage;
+  const isManual = failover === 'manual' || others === 'manual';
+  const isStuck = failover === 'never' || others === 'never' || (isManual && dependsOn !== undefined);
   if (chance(random, 0.5)) return isStuck ? {} : { excludes: [other] };
   return { dependsOn: [other], nodes, ...(failover === 'never' && { failover: 'manual' }) };
 }

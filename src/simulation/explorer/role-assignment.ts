@@ -1,20 +1,20 @@
-/** Who plays which part in an aimed schedule: drawn blows name parts, the world has nodes. */
+/** Maps the placeholders that a strategy's schedule uses, such as `first`, to the actual nodes of the simulation. */
 import type { SimulatorLab } from '../../../drivers/simulator/lab.js';
-import type { OperatorRequest } from '../../request.js';
+import type { OperatorRequest } from '../../core/request.js';
 
 /**
- * `first` is the coordinator, `second` the holder of the first address if that is another node, the others follow in the
- * order of the cluster file. Dealt when a blow first names a part, and kept from then on.
+ * The placeholders for nodes. `first` is the coordinator, `second` is the owner of the first address if that is another
+ * node, and the rest follow in configuration order. They are assigned on first use and then stay fixed.
  */
-export const PARTS = ['first', 'second', 'third', 'fourth', 'fifth', 'sixth', 'seventh', 'eighth'] as const;
+export const NODE_PLACEHOLDERS = ['first', 'second', 'third', 'fourth', 'fifth', 'sixth', 'seventh', 'eighth'] as const;
 
-const PART = new RegExp(`\\b(?:${PARTS.join('|')})\\b`, 'g');
+const PLACEHOLDER_PATTERN = new RegExp(`\\b(?:${NODE_PLACEHOLDERS.join('|')})\\b`, 'g');
 
-export class Cast {
+export class NodePlaceholderAssignment {
   readonly #lab: SimulatorLab;
   readonly #nodes: readonly string[];
   readonly #address: string | undefined;
-  #dealt: readonly string[] | null = null;
+  #assigned: readonly string[] | null = null;
 
   constructor(lab: SimulatorLab, { nodes, addresses }: { nodes: readonly string[]; addresses: readonly string[] }) {
     this.#lab = lab;
@@ -22,23 +22,23 @@ export class Cast {
     this.#address = addresses[0];
   }
 
-  /** With nodes in the place of parts. */
-  named(text: string): string {
-    return text.replace(PART, (part) => this.#nodeOf(part));
+  /** Replaces the placeholders in the text with node names. */
+  resolveText(text: string): string {
+    return text.replace(PLACEHOLDER_PATTERN, (placeholder) => this.#resolvePlaceholder(placeholder));
   }
 
-  asked(request: OperatorRequest): OperatorRequest {
-    return JSON.parse(this.named(JSON.stringify(request))) as OperatorRequest;
+  resolveRequest(request: OperatorRequest): OperatorRequest {
+    return JSON.parse(this.resolveText(JSON.stringify(request))) as OperatorRequest;
   }
 
-  #nodeOf(part: string): string {
-    this.#dealt ??= this.#deal();
-    return this.#dealt[PARTS.findIndex((it) => it === part)] ?? this.#nodes.at(-1)!;
+  #resolvePlaceholder(placeholder: string): string {
+    this.#assigned ??= this.#assign();
+    return this.#assigned[NODE_PLACEHOLDERS.findIndex((it) => it === placeholder)] ?? this.#nodes.at(-1)!;
   }
 
-  #deal(): string[] {
+  #assign(): string[] {
     const { daemons } = this.#lab.network;
-    const leads = (name: string): boolean => daemons.get(name)?.node?.state.membership.post.role === 'coordinator';
+    const leads = (name: string): boolean => daemons.get(name)?.node?.state.membership.election.role === 'coordinator';
     const holds = (name: string): boolean =>
       this.#address !== undefined && this.#lab.watcher.answering(this.#address).includes(name);
     const rank = (name: string): number => (leads(name) ? 0 : holds(name) ? 1 : 2);

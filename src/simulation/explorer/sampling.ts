@@ -1,6 +1,6 @@
-/** What draws make of dice. */
+/** Provides random sampling functions on top of the seeded PRNG. */
 import type { Random } from '../../../drivers/simulator/random.js';
-import type { Ms } from '../../input.js';
+import type { Ms } from '../../core/input.js';
 
 export function chance(random: Random, probability: number): boolean {
   return random.unit() < probability;
@@ -10,8 +10,8 @@ export function pick<T>(random: Random, from: readonly T[]): T {
   return from[Math.floor(random.unit() * from.length)]!;
 }
 
-/** Each with its weight. */
-export function weighted<T>(random: Random, from: readonly (readonly [number, T])[]): T {
+/** Picks a value at random from pairs of weight and value. */
+export function pickWeighted<T>(random: Random, from: readonly (readonly [number, T])[]): T {
   let left = random.unit() * from.reduce((sum, [weight]) => sum + weight, 0);
   for (const [weight, value] of from) if ((left -= weight) < 0) return value;
   return from.at(-1)![1];
@@ -19,12 +19,12 @@ export function weighted<T>(random: Random, from: readonly (readonly [number, T]
 
 export function shuffled<T>(random: Random, from: readonly T[]): T[] {
   const left = [...from];
-  const drawn: T[] = [];
-  while (left.length > 0) drawn.push(...left.splice(Math.floor(random.unit() * left.length), 1));
-  return drawn;
+  const result: T[] = [];
+  while (left.length > 0) result.push(...left.splice(Math.floor(random.unit() * left.length), 1));
+  return result;
 }
 
-/** Short ones as often as long ones, by their order of magnitude; whole milliseconds. */
-export function spanOf(random: Random, [from, to]: readonly [Ms, Ms]): Ms {
+/** Returns a log-uniform random duration in whole milliseconds, so that each order of magnitude is equally likely. */
+export function randomDuration(random: Random, [from, to]: readonly [Ms, Ms]): Ms {
   return Math.round(from * (to / from) ** random.unit());
 }

@@ -1,33 +1,39 @@
-/** Draws the blows of one seed, swarm style: each seed has its own few kinds of them and its own pace. */
+/**
+ * Generates the injections of one seed in the style of swarm testing: each seed uses its own few kinds of faults and
+ * its own pace.
+ */
 import { Random } from '../../../drivers/simulator/random.js';
-import type { Ms } from '../../input.js';
-import type { Blow } from './blow.js';
-import { CAMPAIGNS } from './campaigns.js';
-import { chance, pick, spanOf } from './dice.js';
-import { kindsFor } from './kinds.js';
-import type { Drawn } from './topology.js';
-import { drawWeather } from './weather.js';
+import type { Ms } from '../../core/input.js';
+import type { Injection } from './injection.js';
+import { MULTI_NODE_FAULT_SEQUENCES } from './campaigns.js';
+import { chance, pick, randomDuration } from './sampling.js';
+import { applicableFaultKinds } from './fault-kinds.js';
+import type { GeneratedCluster } from './topology.js';
+import { generateNetworkNoise } from './network-noise.js';
 
-export interface Schedule {
-  /** Harmless weather only: then nothing may move. */
+export interface InjectionSchedule {
+  /** Whether only tolerable network noise is injected, in which case nothing may fail over. */
   isMild: boolean;
-  /** From then on; absent: once the start is surely over. */
+  /** The time from which nothing may fail over. By default it is a time by which startup is certainly over. */
   mildFromMs?: Ms;
-  blows: Blow[];
+  injections: Injection[];
   endsAt: Ms;
-  /** At the end all nodes are healed; else a core of them, and the rest stays dead. */
+  /** Whether all nodes are healed at the end. Otherwise only a subset may be healed, and the rest stays down. */
   healsAll?: boolean;
-  /** Once all is well the operator's further rounds are left out: they have nothing to do. */
-  endsAtPeace?: true;
-  /** Stops before an effect of a daemon, and between two effects of its gate's hand. */
+  /** Whether the run ends as soon as the cluster is in a steady state, skipping the remaining cleanup commands. */
+  endsInSteadyState?: true;
+  /**
+   * The random process pauses to inject: `effect` before a daemon performs an action, and `gate` between two steps of
+   * an update to its nftables rules.
+   */
   pauses: { effect: Pauses; gate: Pauses };
-  /** Do all daemons start in one moment? */
+  /** Whether all daemons start at the same instant. */
   startsTogether: boolean;
-  /** Rate error of each node's clock. */
+  /** The drift of each node's clock, in parts per million. */
   driftPpm: Record<string, number>;
 }
 
-/** How likely each is, and how long; most are much shorter. */
+/** The probability of a pause and its maximum length. Most pauses are much shorter. */
 interface Pauses {
   chance: number;
   maxMs: Ms;
@@ -35,46 +41,62 @@ interface Pauses {
 
 const NONE: Pauses = { chance: 0, maxMs: 0 };
 
-/** By then most clusters have a coordinator; some blows fall before. */
+/**
+ * The time from which faults are injected. Most clusters have a coordinator by then, but some faults still precede the
+ * election.
+ */
 const FROM_MS: Ms = 2500;
 const MILD_FROM_MS: Ms = 8000;
 const MILD_UNTIL_MS: Ms = 22_000;
-/** A seed has about so many kinds of blows; each comes as seldom as would make the pace of all. */
-const KINDS_OF_A_SEED = 7;
+/**
+ * The typical number of fault kinds per seed. The interval of each kind is multiplied by it, so that all kinds together
+ * give the chosen pace.
+ */
+const KINDS_PER_SEED = 7;
 
-/** Each kind has dice of its own, so that a new kind leaves the blows of the others as they are. */
-export function drawSchedule(seed: number, drawn: Drawn): Schedule {
+/**
+ * Generates the schedule for a seed. Each fault kind has its own random stream, so that adding a kind does not change
+ * the injections of the others.
+ */
+export function generateSchedule(seed: number, drawn: GeneratedCluster): InjectionSchedule {
   const random = new Random(seed).stream('schedule');
   const isMild = chance(random.stream('mild'), 0.1);
-  const drawnBlows = isMild ? weather(random.stream('weather'), drawn) : rough(random, drawn);
-  const blows = drawnBlows.map((blow) => ({ ...blow, at: Math.round(blow.at) })).sort((a, b) => a.at - b.at);
+  const generatedInjections = isMild
+    ? noiseInjections(random.stream('weather'), drawn)
+    : faultInjections(random, drawn);
+  const injections = generatedInjections
+    .map((injection) => ({ ...injection, at: Math.round(injection.at) }))
+    .sort((a, b) => a.at - b.at);
   return {
     isMild,
-    blows,
-    endsAt: isMild ? MILD_UNTIL_MS : Math.max(4000, ...blows.map(({ at }) => at)) + 500,
-    pauses: isMild ? { effect: NONE, gate: NONE } : drawPauses(random.stream('pauses')),
+    injections,
+    endsAt: isMild ? MILD_UNTIL_MS : Math.max(4000, ...injections.map(({ at }) => at)) + 500,
+    pauses: isMild ? { effect: NONE, gate: NONE } : generatePauses(random.stream('pauses')),
     startsTogether: chance(random.stream('start'), 0.5),
-    driftPpm: drawDrift(random.stream('drift'), drawn.nodes),
+    driftPpm: generateDrift(random.stream('drift'), drawn.nodes),
   };
 }
 
-function drawDrift(random: Random, nodes: readonly string[]): Record<string, number> {
+function generateDrift(random: Random, nodes: readonly string[]): Record<string, number> {
   const isExact = chance(random, 0.5);
   const isExtreme = chance(random, 0.3);
   const ppm = (): number => (isExtreme ? pick(random, [-1000, 1000]) : Math.round(random.between(-1000, 1000)));
   return Object.fromEntries(nodes.map((name) => [name, isExact ? 0 : ppm()]));
 }
 
-function drawPauses(random: Random): Schedule['pauses'] {
+function generatePauses(random: Random): InjectionSchedule['pauses'] {
   return {
     effect: pick(random, [NONE, NONE, { chance: 0.0005, maxMs: 2000 }, { chance: 0.003, maxMs: 300 }]),
     gate: pick(random, [NONE, NONE, { chance: 0.02, maxMs: 300 }, { chance: 0.01, maxMs: 4000 }]),
   };
 }
 
-/** Within what S10 allows, from the start to the end. */
-function weather(random: Random, drawn: Drawn): Blow[] {
-  return drawWeather(random, drawn).map((fault): Blow => ({
+/**
+ * Generates network noise that is mild enough that it must cause no failover (rule S10). It lasts until the end of the
+ * run.
+ */
+function noiseInjections(random: Random, drawn: GeneratedCluster): Injection[] {
+  return generateNetworkNoise(random, drawn).map((fault): Injection => ({
     at: MILD_FROM_MS,
     do: 'inflict',
     fault,
@@ -82,25 +104,29 @@ function weather(random: Random, drawn: Drawn): Blow[] {
   }));
 }
 
-function rough(random: Random, drawn: Drawn): Blow[] {
+function faultInjections(random: Random, drawn: GeneratedCluster): Injection[] {
   const pace = random.stream('pace');
-  const gapMs = pick(pace, [300, 800, 2000, 4000]) * KINDS_OF_A_SEED;
+  const gapMs = pick(pace, [300, 800, 2000, 4000]) * KINDS_PER_SEED;
   const until = pick(pace, drawn.nodes.length > 5 ? [10_000, 14_000] : [10_000, 16_000, 24_000]);
-  const kinds = kindsFor(drawn);
-  const blows = Object.entries(kinds).flatMap(([name, { share, draw }]) => {
-    const dice = random.stream(`kind ${name}`);
-    if (!chance(dice, share)) return [];
-    const mine: Blow[] = [];
-    const own = gapMs * spanOf(dice, [50, 200]) * 0.01;
-    for (let at = FROM_MS - own * Math.log(1 - dice.unit()); at < until; at -= own * Math.log(1 - dice.unit()))
-      mine.push({ at, do: 'inflict', ...draw(dice, drawn) });
+  const kinds = applicableFaultKinds(drawn);
+  const injections = Object.entries(kinds).flatMap(([name, { share, draw }]) => {
+    const kindRandom = random.stream(`kind ${name}`);
+    if (!chance(kindRandom, share)) return [];
+    const mine: Injection[] = [];
+    const own = gapMs * randomDuration(kindRandom, [50, 200]) * 0.01;
+    for (
+      let at = FROM_MS - own * Math.log(1 - kindRandom.unit());
+      at < until;
+      at -= own * Math.log(1 - kindRandom.unit())
+    )
+      mine.push({ at, do: 'inflict', ...draw(kindRandom, drawn) });
     return mine;
   });
-  const campaigns = Object.entries(CAMPAIGNS).flatMap(([name, { share, draw }]) => {
-    const dice = random.stream(`campaign ${name}`);
-    if (!chance(dice, share)) return [];
-    return draw(dice, drawn, dice.between(FROM_MS, until));
+  const campaigns = Object.entries(MULTI_NODE_FAULT_SEQUENCES).flatMap(([name, { share, draw }]) => {
+    const kindRandom = random.stream(`campaign ${name}`);
+    if (!chance(kindRandom, share)) return [];
+    return draw(kindRandom, drawn, kindRandom.between(FROM_MS, until));
   });
-  const all = [...blows, ...campaigns];
-  return all.length > 0 ? all : CAMPAIGNS['blackout']!.draw(random.stream('blackout'), drawn, FROM_MS);
+  const all = [...injections, ...campaigns];
+  return all.length > 0 ? all : MULTI_NODE_FAULT_SEQUENCES['blackout']!.draw(random.stream('blackout'), drawn, FROM_MS);
 }

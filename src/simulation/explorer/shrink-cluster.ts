@@ -1,6 +1,9 @@
-/** Smaller clusters for the same story. Null: there would be nothing left of it. */
-import type { Scenario } from '../scenario.js';
-import type { Story } from './story.js';
+/**
+ * Derives smaller clusters for the same recorded scenario. Each function returns null if there is nothing that it can
+ * remove.
+ */
+import type { Scenario } from '../../../drivers/scenario/scenario.js';
+import type { RecordedScenario } from './recorded-scenario.js';
 
 type Written = Record<string, unknown>;
 
@@ -8,37 +11,43 @@ function without(record: unknown, names: readonly string[]): Written {
   return Object.fromEntries(Object.entries((record ?? {}) as Written).filter(([name]) => !names.includes(name)));
 }
 
-function changed(story: Story, cluster: Written, topology: Partial<Scenario['topology']> = {}): Story {
-  const { scenario } = story;
-  return { ...story, scenario: { ...scenario, cluster, topology: { ...scenario.topology, ...topology } } };
+function changed(
+  recorded: RecordedScenario,
+  cluster: Written,
+  topology: Partial<Scenario['topology']> = {},
+): RecordedScenario {
+  const { scenario } = recorded;
+  return { ...recorded, scenario: { ...scenario, cluster, topology: { ...scenario.topology, ...topology } } };
 }
 
-/** No act that names one of these is left. */
-function withoutActsOn(story: Story, isGone: RegExp): Story {
+/** Removes every injection that has a step matching the pattern. */
+function withoutStepsMatching(recorded: RecordedScenario, isGone: RegExp): RecordedScenario {
   const touched = new Set(
-    story.acts.filter(({ fault, heal, ask }) => isGone.test(fault ?? heal ?? ask ?? '')).map(({ blow }) => blow),
+    recorded.acts
+      .filter(({ fault, heal, ask }) => isGone.test(fault ?? heal ?? ask ?? ''))
+      .map(({ injectionId }) => injectionId),
   );
-  return { ...story, acts: story.acts.filter(({ blow }) => !touched.has(blow)) };
+  return { ...recorded, acts: recorded.acts.filter(({ injectionId }) => !touched.has(injectionId)) };
 }
 
-/** Commands that any node takes. */
+/** Matches the commands that any node accepts. */
 const FOR_ALL = /^\w+: (?=(?:cluster|node|package) )/;
 
-/** What operators asked of that node after the last heal, to undo what was done before, they ask of another one. */
-function askedElsewhere(story: Story, name: string): Story {
-  const { peace, acts } = story;
+/** Sends the cleanup commands that went to this node after the last heal to another node instead. */
+function redirectCleanupCommands(recorded: RecordedScenario, name: string): RecordedScenario {
+  const { peace, acts } = recorded;
   const other = peace?.core.find((node) => node !== name);
-  if (peace === null || other === undefined) return story;
+  if (peace === null || other === undefined) return recorded;
   const moved = acts.map((act) =>
     act.at >= peace.at && act.ask?.startsWith(`${name}: `) === true
       ? { ...act, ask: act.ask.replace(FOR_ALL, `${other}: `) }
       : act,
   );
-  return { ...story, acts: moved };
+  return { ...recorded, acts: moved };
 }
 
-export function withoutNode(story: Story, name: string): Story | null {
-  const { cluster, topology, before } = story.scenario;
+export function withoutNode(recorded: RecordedScenario, name: string): RecordedScenario | null {
+  const { cluster, topology, before } = recorded.scenario;
   if (Object.keys(topology.nodes).length <= 2) return null;
   const packages = Object.entries((cluster['packages'] ?? {}) as Record<string, Written>).map(([key, one]) => {
     const nodes = (one['nodes'] as string[]).filter((node) => node !== name);
@@ -46,11 +55,11 @@ export function withoutNode(story: Story, name: string): Story | null {
   });
   if (packages.some(([, { nodes }]) => nodes.length === 0)) return null;
   const smaller = changed(
-    askedElsewhere(story, name),
+    redirectCleanupCommands(recorded, name),
     { ...cluster, nodes: without(cluster['nodes'], [name]), packages: Object.fromEntries(packages) },
     { nodes: without(topology.nodes, [name]) as Scenario['topology']['nodes'] },
   );
-  const left = withoutActsOn(smaller, new RegExp(`\\b${name}\\b`));
+  const left = withoutStepsMatching(smaller, new RegExp(`\\b${name}\\b`));
   const { peace } = left;
   return {
     ...left,
@@ -59,15 +68,15 @@ export function withoutNode(story: Story, name: string): Story | null {
   };
 }
 
-export function withoutPackage(story: Story, name: string): Story | null {
-  const { cluster } = story.scenario;
+export function withoutPackage(recorded: RecordedScenario, name: string): RecordedScenario | null {
+  const { cluster } = recorded.scenario;
   const packages = without(cluster['packages'], [name]);
   if (Object.keys(packages).length === 0) return null;
-  return withoutActsOn(changed(story, { ...cluster, packages }), new RegExp(` ${name}\\b`));
+  return withoutStepsMatching(changed(recorded, { ...cluster, packages }), new RegExp(` ${name}\\b`));
 }
 
-export function withoutPrivateNets(story: Story): Story | null {
-  const { cluster, topology } = story.scenario;
+export function withoutPrivateNets(recorded: RecordedScenario): RecordedScenario | null {
+  const { cluster, topology } = recorded.scenario;
   const nets = (cluster['nets'] ?? {}) as Record<string, Written>;
   const gone = Object.keys(nets).filter((name) => nets[name]!['heartbeat'] === 'private');
   if (gone.length === 0) return null;
@@ -80,9 +89,9 @@ export function withoutPrivateNets(story: Story): Story | null {
     Object.fromEntries(Object.entries(own).filter(([nic]) => !/^h[bs]\d/.test(nic))),
   ]);
   const smaller = changed(
-    story,
+    recorded,
     { ...cluster, nets: without(nets, gone), nodes: Object.fromEntries(nodes) },
     { nodes: Object.fromEntries(nics) },
   );
-  return withoutActsOn(smaller, /\.h[bs]\d|blue|green|red/);
+  return withoutStepsMatching(smaller, /\.h[bs]\d|blue|green|red/);
 }

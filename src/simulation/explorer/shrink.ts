@@ -1,46 +1,59 @@
 /**
- * Makes a violation small: as few blows as fail the same way (delta debugging: Zeller and Hildebrandt, 2002), then a
- * smaller cluster, then rounder times. What is tried is a scenario, run as `baton scenario run` runs it.
+ * Minimizes the scenario of a violation. It first finds the fewest injections that fail the same way (delta debugging:
+ * Zeller and Hildebrandt, 2002), then a smaller cluster, then rounder times. Each candidate is run as `baton scenario
+ * run` would run it.
  */
 import { SimulatorLab } from '../../../drivers/simulator/lab.js';
-import { runDrill } from '../drill.js';
+import { runScenario } from '../scenario-run.js';
 import type { Violation } from '../report.js';
-import type { Scenario } from '../scenario.js';
-import { scenarioOf, type Act, type Story } from './story.js';
-import { withoutNode, withoutPackage, withoutPrivateNets } from './surgery.js';
+import type { Scenario } from '../../../drivers/scenario/scenario.js';
+import { toScenario, type RecordedStep, type RecordedScenario } from './recorded-scenario.js';
+import { withoutNode, withoutPackage, withoutPrivateNets } from './shrink-cluster.js';
 
-class Reached extends Error {}
+class ViolationReached extends Error {}
 
-/** Does that scenario break the same rule? When, and how it tells it; null: it does not. */
-export async function failsAgain(scenario: Scenario, invariant: string): Promise<Violation | null> {
+/** Runs the scenario and returns its violation of the given invariant, or null if there is none. */
+export async function reproduceViolation(scenario: Scenario, invariant: string): Promise<Violation | null> {
   let found: Violation | null = null;
   const lab = new SimulatorLab({ seed: scenario.world?.seed ?? 1 });
-  const report = await runDrill(scenario, lab, {
+  const report = await runScenario(scenario, lab, {
     onViolated: (violation) => {
       if (violation.invariant !== invariant) return;
       found ??= violation;
-      throw new Reached();
+      throw new ViolationReached();
     },
   });
   if (invariant !== 'crash' || found !== null) return found;
-  const [text] = report.failures.filter((failure) => !/^[SL]\d+:|judged|in force/.test(failure));
+  const [text] = report.failures.filter(
+    (failure) => !/^[SL]\d+:|before this expectation was checked|is already active|it is not active/.test(failure),
+  );
   return text === undefined ? null : { invariant, at: report.endedAt, text };
 }
 
-/** The smallest found within that time; null: the story does not fail again as a scenario. */
-export async function shrink(story: Story, invariant: string, withinMs: number): Promise<Scenario | null> {
+/**
+ * Returns the smallest failing scenario found within the time budget, or null if the failure does not reproduce as a
+ * scenario.
+ */
+export async function shrinkScenario(
+  trace: RecordedScenario,
+  invariant: string,
+  withinMs: number,
+): Promise<Scenario | null> {
   const deadline = Date.now() + withinMs;
-  const first = await failsAgain(scenarioOf(story), invariant);
+  const first = await reproduceViolation(toScenario(trace), invariant);
   if (first === null) return null;
   const shrinker = new Shrinker(first, deadline);
-  let smaller = await shrinker.fewerBlows({ ...story, until: untilOf(story, first) });
+  let smaller = await shrinker.removeInjections({ ...trace, until: endTime(trace, first) });
   smaller = await shrinker.smallerCluster(smaller);
-  smaller = await shrinker.fewerBlows(smaller);
-  return scenarioOf(await shrinker.rounderTimes(smaller));
+  smaller = await shrinker.removeInjections(smaller);
+  return toScenario(await shrinker.rounderTimes(smaller));
 }
 
-/** Nothing after the violation matters, but that what is demanded is judged. A story ends with its crash. */
-function untilOf({ until, peace }: Story, { invariant, at }: Violation): number {
+/**
+ * Returns when the shrunk scenario ends: right after the violation, unless the steady state must still be checked or
+ * the run already ended with a crash.
+ */
+function endTime({ until, peace }: RecordedScenario, { invariant, at }: Violation): number {
   return peace === null && invariant !== 'crash' ? Math.ceil(at) + 1 : until;
 }
 
@@ -53,39 +66,42 @@ class Shrinker {
     this.#deadline = deadline;
   }
 
-  /** What is done after the last heal stays: it undoes what came before, which would be blamed for staying. */
-  async fewerBlows(story: Story): Promise<Story> {
-    const lastHealAt = story.peace?.at ?? Infinity;
-    const begun = story.acts.filter(({ at, heal }) => heal === undefined && at < lastHealAt);
-    let blows = [...new Set(begun.map(({ blow }) => blow))];
-    let kept = story;
-    for (let parts = 2; blows.length > 0 && this.#hasTime();) {
-      const size = Math.ceil(blows.length / parts);
+  /**
+   * Removes as many injections as possible. Steps after the last heal are kept, because they undo earlier ones whose
+   * lasting effects would otherwise count as a violation.
+   */
+  async removeInjections(trace: RecordedScenario): Promise<RecordedScenario> {
+    const lastHealAt = trace.peace?.at ?? Infinity;
+    const begun = trace.acts.filter(({ at, heal }) => heal === undefined && at < lastHealAt);
+    let injections = [...new Set(begun.map(({ injectionId }) => injectionId))];
+    let kept = trace;
+    for (let parts = 2; injections.length > 0 && this.#hasTime();) {
+      const size = Math.ceil(injections.length / parts);
       let isSmaller = false;
-      for (let from = 0; from < blows.length && this.#hasTime(); from += size) {
-        const left = [...blows.slice(0, from), ...blows.slice(from + size)];
-        const tried = withoutBlows(kept, blows.slice(from, from + size));
+      for (let from = 0; from < injections.length && this.#hasTime(); from += size) {
+        const left = [...injections.slice(0, from), ...injections.slice(from + size)];
+        const tried = withoutInjections(kept, injections.slice(from, from + size));
         if (!(await this.#fails(tried))) continue;
-        [kept, blows, isSmaller] = [tried, left, true];
+        [kept, injections, isSmaller] = [tried, left, true];
         from -= size;
       }
       if (isSmaller) parts = Math.max(2, parts - 1);
       else if (size === 1) break;
-      else parts = Math.min(blows.length, parts * 2);
+      else parts = Math.min(injections.length, parts * 2);
     }
     return kept;
   }
 
-  async smallerCluster(story: Story): Promise<Story> {
-    let kept = story;
-    const { scenario } = story;
+  async smallerCluster(trace: RecordedScenario): Promise<RecordedScenario> {
+    let kept = trace;
+    const { scenario } = trace;
     const packages = Object.keys(scenario.cluster['packages'] ?? {});
     const cuts = [
-      ...Object.keys(scenario.topology.nodes).map((name) => (one: Story) => withoutNode(one, name)),
-      ...packages.map((name) => (one: Story) => withoutPackage(one, name)),
+      ...Object.keys(scenario.topology.nodes).map((name) => (one: RecordedScenario) => withoutNode(one, name)),
+      ...packages.map((name) => (one: RecordedScenario) => withoutPackage(one, name)),
       withoutPrivateNets,
-      (one: Story): Story => ({ ...one, scenario: { ...one.scenario, later: {} } }),
-      ...scenario.before.map((fault) => (one: Story): Story => {
+      (one: RecordedScenario): RecordedScenario => ({ ...one, scenario: { ...one.scenario, later: {} } }),
+      ...scenario.before.map((fault) => (one: RecordedScenario): RecordedScenario => {
         const before = one.scenario.before.filter((other) => other !== fault);
         return { ...one, scenario: { ...one.scenario, before } };
       }),
@@ -97,13 +113,13 @@ class Shrinker {
     return kept;
   }
 
-  async rounderTimes(story: Story): Promise<Story> {
-    let kept = story;
+  async rounderTimes(trace: RecordedScenario): Promise<RecordedScenario> {
+    let kept = trace;
     for (const gridMs of [1000, 100, 10]) {
-      for (const [n, act] of story.acts.entries()) {
+      for (const [n, act] of trace.acts.entries()) {
         if (act.at % gridMs === 0 || !this.#hasTime()) continue;
         const at = Math.round(act.at / gridMs) * gridMs;
-        // A file with a step after its end is refused.
+        // Skip this candidate time for the step, because a scenario with a step after its end is invalid.
         if (at > kept.until) continue;
         const acts = kept.acts.map((one, m) => (m === n ? { ...one, at } : one));
         const tried = { ...kept, acts };
@@ -117,22 +133,23 @@ class Shrinker {
     return Date.now() < this.#deadline;
   }
 
-  async #fails(story: Story): Promise<boolean> {
+  async #fails(trace: RecordedScenario): Promise<boolean> {
     const { invariant, text } = this.#first;
-    const again = await failsAgain(scenarioOf(story), invariant);
-    // A smaller cluster may have a file that is refused, which is another crash.
+    const again = await reproduceViolation(toScenario(trace), invariant);
+    // Compare the crash messages, because a smaller cluster may have an invalid configuration, which is a different
+    // crash.
     return again !== null && (invariant !== 'crash' || firstLine(again.text) === firstLine(text));
   }
 }
 
-function withoutBlows(story: Story, blows: readonly number[]): Story {
-  return { ...story, acts: story.acts.filter(({ blow }) => !blows.includes(blow)) };
+function withoutInjections(trace: RecordedScenario, injections: readonly number[]): RecordedScenario {
+  return { ...trace, acts: trace.acts.filter(({ injectionId }) => !injections.includes(injectionId)) };
 }
 
 function firstLine(text: string): string {
   return text.split('\n')[0]!;
 }
 
-function isInOrder(acts: readonly Act[]): boolean {
+function isInOrder(acts: readonly RecordedStep[]): boolean {
   return acts.every(({ at }, n) => n === 0 || acts[n - 1]!.at <= at);
 }

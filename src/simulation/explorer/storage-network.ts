@@ -1,29 +1,41 @@
-/** An etcd that stays in reach when all nets of a node are gone: on a net of its own, which carries neither heartbeats nor packages. */
-export const STORE = '10.99.0.9';
+/**
+ * Places etcd on a dedicated network without heartbeats or packages, so that it stays reachable when all other networks
+ * of a node fail.
+ */
+export const STORAGE_ETCD_ADDRESS = '10.99.0.9';
 const SWITCH = 'store';
 const NET = 'storage';
 const NIC = 'st0';
-/** As of every drawn net: no alarm for too much of it outlives a run. */
+/**
+ * The same flap damping settings as on every other generated network, so that no alarm about a flapping interface
+ * remains at the end of a run.
+ */
 const LIMITS = { upDelay: '500ms', flapMax: 1000 };
 
 type Written = Record<string, unknown>;
 
-/** Of the n-th node, from 1 on. */
+/** Returns the storage network entry of the n-th node, counted from 1. */
 function entry(n: number): Written {
   return { [NET]: { primary: NIC, address: `10.99.0.${n}/24` } };
 }
 
-/** The topology with that net. */
-export function wireStorage(switches: readonly string[], nics: Readonly<Record<string, Record<string, string>>>) {
+/** Returns the topology with the storage network added. */
+export function addStorageNetToTopology(
+  switches: readonly string[],
+  nics: Readonly<Record<string, Record<string, string>>>,
+) {
   return {
     switches: [...switches, SWITCH],
     nodes: Object.fromEntries(Object.entries(nics).map(([node, own]) => [node, { ...own, [NIC]: SWITCH }])),
-    etcd: { switch: SWITCH, addresses: [`${STORE}/24`] },
+    etcd: { switch: SWITCH, addresses: [`${STORAGE_ETCD_ADDRESS}/24`] },
   };
 }
 
-/** The cluster file, or what a later one replaces of it, with that net: keys that it does not have it does not get. */
-export function fileStorage(file: Written): Written {
+/**
+ * Adds the storage network to a configuration file, or to the keys that a later file replaces. Top-level keys that are
+ * absent stay absent.
+ */
+export function addStorageNetToConfig(file: Written): Written {
   const nodes = Object.entries((file['nodes'] ?? {}) as Record<string, Written>);
   return {
     ...file,
@@ -32,7 +44,10 @@ export function fileStorage(file: Written): Written {
       nodes: Object.fromEntries(nodes.map(([name, own], n) => [name, { ...own, ...entry(n + 1) }])),
     }),
     ...(file['quorum'] !== undefined && {
-      quorum: { ...(file['quorum'] as Written), arbiter: { etcd: { endpoints: [`http://${STORE}:2379`] } } },
+      quorum: {
+        ...(file['quorum'] as Written),
+        arbiter: { etcd: { endpoints: [`http://${STORAGE_ETCD_ADDRESS}:2379`] } },
+      },
     }),
   };
 }

@@ -1,18 +1,25 @@
-/** Draws a cluster and its wiring for the explorer: everything that a seed decides but the blows. */
+/** Generates a cluster and its wiring for the explorer, which is everything that a seed decides except the injections. */
 import { stringify } from 'yaml';
 import { Random } from '../../../drivers/simulator/random.js';
 import type { Cluster } from '../../config/cluster.js';
 import { parseCluster } from '../../config/parse.js';
-import { scenarioSchema, type Scenario } from '../scenario.js';
-import { drawFile } from './cluster-file.js';
-import { chance, pick, weighted } from './dice.js';
-import { fileStorage, wireStorage } from './storage.js';
-import { drawWiring, ETCD, GUEST, ROUTER, SECOND_TARGET, type Wiring } from './wiring.js';
+import { scenarioSchema, type Scenario } from '../../../drivers/scenario/scenario.js';
+import { generateConfig } from './cluster-file.js';
+import { chance, pick, pickWeighted } from './sampling.js';
+import { addStorageNetToConfig, addStorageNetToTopology } from './storage-network.js';
+import {
+  generateWiring,
+  ETCD_ADDRESSES,
+  GUEST_ADDRESSES,
+  ROUTER_ADDRESSES,
+  SECOND_PING_TARGET_ADDRESSES,
+  type GeneratedWiring,
+} from './wiring.js';
 
-export { chance, pick, shuffled } from './dice.js';
+export { chance, pick, shuffled } from './sampling.js';
 
 const NODES = ['alpha', 'beta', 'gamma', 'delta', 'epsilon', 'zeta', 'eta', 'theta'];
-/** Small clusters cost little and meet most of what can go wrong. */
+/** The weights of the cluster sizes. Small clusters are favored because they are cheap to simulate and expose most bugs. */
 const SIZES = [
   [2, 1],
   [34, 2],
@@ -23,57 +30,60 @@ const SIZES = [
   [1, 7],
   [1, 8],
 ] as const;
-/** A drawn file that the parser refuses is drawn again. */
+/** The number of attempts to generate a configuration file that the parser accepts. */
 const TRIES = 50;
 
-export interface Drawn {
+export interface GeneratedCluster {
   scenario: Scenario;
   nodes: string[];
-  /** Name of each NIC that a heartbeat may use, `alpha.eth0`. */
+  /** The name of each NIC that heartbeats may use, such as `alpha.eth0`. */
   nics: string[];
   switches: string[];
   packages: string[];
   addresses: string[];
   hasArbiter: boolean;
-  /** A serial line between the two. */
+  /** Whether a serial line connects the two nodes. */
   hasLine: boolean;
-  /** The arbiter is on a shared disk. */
+  /** Whether the arbiter is a shared disk. */
   hasDisk: boolean;
-  /** Voters whose storage may be lost one after the other, with the others still a majority. */
+  /** The number of voters whose storage may be lost in turn while the others remain a majority. */
   mayLose: number;
 }
 
-/** Each detail has dice of its own, so that a new one leaves the others of a seed as they are. */
-export function drawTopology(seed: number): Drawn {
+/**
+ * Generates the cluster for a seed. Each detail has its own random stream, so that adding a detail does not change the
+ * others.
+ */
+export function generateCluster(seed: number): GeneratedCluster {
   for (let n = 0; n < TRIES; n++) {
-    const drawn = draw(seed, new Random(seed).stream(`topology ${n}`));
-    if (isLegal(drawn.scenario)) return drawn;
+    const generated = generateCandidate(seed, new Random(seed).stream(`topology ${n}`));
+    if (isValid(generated.scenario)) return generated;
   }
-  throw new Error(`seed ${seed} draws no cluster file that the parser takes`);
+  throw new Error(`seed ${seed} did not generate a valid configuration file`);
 }
 
-/** The cluster file, and the one that may replace it. */
-export function filesOf({ cluster, later }: Pick<Scenario, 'cluster' | 'later'>): Cluster[] {
+/** Parses the scenario's configuration file and the later file that may replace it. */
+export function parseScenarioConfigs({ cluster, later }: Pick<Scenario, 'cluster' | 'later'>): Cluster[] {
   const file = { cluster: 'drill', key: '/k', ...cluster };
   return [file, { ...file, ...later }].map((one) => parseCluster(stringify(one), 'drawn'));
 }
 
-function isLegal(scenario: Scenario): boolean {
+function isValid(scenario: Scenario): boolean {
   try {
-    filesOf(scenario);
+    parseScenarioConfigs(scenario);
     return true;
   } catch {
     return false;
   }
 }
 
-function draw(seed: number, random: Random): Drawn {
-  const nodes = NODES.slice(0, weighted(random.stream('size'), SIZES));
-  const wiring = drawWiring(random.stream('wiring'), nodes);
-  const { file, later, fences, arbiter, hasLine, addresses } = drawFile(random.stream('file'), nodes, wiring);
+function generateCandidate(seed: number, random: Random): GeneratedCluster {
+  const nodes = NODES.slice(0, pickWeighted(random.stream('size'), SIZES));
+  const wiring = generateWiring(random.stream('wiring'), nodes);
+  const { file, later, fences, arbiter, hasLine, addresses } = generateConfig(random.stream('file'), nodes, wiring);
   const isBeside = arbiter === 'etcd' && chance(random.stream('storage'), 0.3);
-  const storage = isBeside ? wireStorage(wiring.switches, wiring.nics) : null;
-  const guest = drawGuest(random.stream('guest'), file, nodes, wiring.switches[0]!);
+  const storage = isBeside ? addStorageNetToTopology(wiring.switches, wiring.nics) : null;
+  const guest = generateGuest(random.stream('guest'), file, nodes, wiring.switches[0]!);
   const scenario = scenarioSchema.parse({
     title: `explored, seed ${seed}`,
     topology: {
@@ -91,8 +101,8 @@ function draw(seed: number, random: Random): Drawn {
       ...(chance(random.stream('cards'), 0.15) && { cards: 'physical' }),
       addressesAtBoot: chance(random.stream('boot'), 0.8),
     },
-    cluster: isBeside ? fileStorage(file) : file,
-    later: isBeside ? fileStorage(later) : later,
+    cluster: isBeside ? addStorageNetToConfig(file) : file,
+    later: isBeside ? addStorageNetToConfig(later) : later,
     steps: [{ at: '0s', say: 'begin' }],
     until: '1m',
   });
@@ -110,25 +120,28 @@ function draw(seed: number, random: Random): Drawn {
   };
 }
 
-/** A machine behind a node: a container, a virtual machine, a server of an inner network. */
-function drawGuest(random: Random, file: Record<string, unknown>, nodes: readonly string[], at: string) {
+/**
+ * Sometimes generates a host behind a node's NAT, such as a container, a virtual machine or a server on an internal
+ * network.
+ */
+function generateGuest(random: Random, file: Record<string, unknown>, nodes: readonly string[], at: string) {
   if (!chance(random, 0.2)) return null;
   const node = pick(random, nodes);
   const { public: net } = (file['nodes'] as Record<string, { public: { address: string[] } }>)[node]!;
   const gateway = net.address[0]!.split('/')[0]!;
-  const own = gateway.includes(':') ? `${GUEST.six}/128` : `${GUEST.four}/32`;
+  const own = gateway.includes(':') ? `${GUEST_ADDRESSES.six}/128` : `${GUEST_ADDRESSES.four}/32`;
   return { clients: { guest: { switch: at, addresses: [own], gateway } }, masquerading: [node] };
 }
 
-function clientsOf({ switches }: Wiring, hasArbiter: boolean): Record<string, unknown> {
+function clientsOf({ switches }: GeneratedWiring, hasArbiter: boolean): Record<string, unknown> {
   const [at] = switches;
   const client = ({ four, six }: { four: string; six: string }) => ({
     switch: at,
     addresses: [`${four}/24`, `${six}/64`],
   });
   return {
-    router: client(ROUTER),
-    printer: client(SECOND_TARGET),
-    ...(hasArbiter && { etcd: client(ETCD) }),
+    router: client(ROUTER_ADDRESSES),
+    printer: client(SECOND_PING_TARGET_ADDRESSES),
+    ...(hasArbiter && { etcd: client(ETCD_ADDRESSES) }),
   };
 }

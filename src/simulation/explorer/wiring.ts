@@ -1,46 +1,53 @@
-/** Draws which NIC of which node hangs on which switch, and which net it belongs to. */
+/**
+ * Generates the wiring of a cluster: the switch that each node's NICs are connected to, and the network that they
+ * belong to.
+ */
 import type { Random } from '../../../drivers/simulator/random.js';
-import { chance, pick, weighted } from './dice.js';
+import { chance, pick, pickWeighted } from './sampling.js';
 
-export const ROUTER = { four: '10.77.0.254', six: 'fd77::fe' };
-export const SECOND_TARGET = { four: '10.77.0.253', six: 'fd77::fd' };
-export const GUEST = { four: '10.77.0.50', six: 'fd77::50' };
-export const ETCD = { four: '10.77.0.9', six: 'fd77::9' };
+export const ROUTER_ADDRESSES = { four: '10.77.0.254', six: 'fd77::fe' };
+export const SECOND_PING_TARGET_ADDRESSES = { four: '10.77.0.253', six: 'fd77::fd' };
+export const GUEST_ADDRESSES = { four: '10.77.0.50', six: 'fd77::50' };
+export const ETCD_ADDRESSES = { four: '10.77.0.9', six: 'fd77::9' };
 
 const PUBLIC = ['left', 'right', 'top'];
 const PRIVATE = ['blue', 'green', 'red'];
 
-/** A net as all nodes have it. */
-export interface Wired {
+/** A network, which is configured the same way on all nodes. */
+export interface GeneratedNet {
   net: string;
   primary: string;
   standby: string[];
   kind: 'public' | 'private';
 }
 
-export interface Wiring {
+export interface GeneratedWiring {
   switches: string[];
   trunks: string[];
-  /** node → NIC → switch. */
+  /** Maps each node's NICs to their switches. */
   nics: Record<string, Record<string, string>>;
-  nets: Wired[];
+  nets: GeneratedNet[];
 }
 
-export function drawWiring(random: Random, nodes: readonly string[]): Wiring {
-  const cards = weighted(random.stream('cards'), [
+export function generateWiring(random: Random, nodes: readonly string[]): GeneratedWiring {
+  const cards = pickWeighted(random.stream('cards'), [
     [62, 1],
     [30, 2],
     [8, 3],
   ]);
-  const dice = random.stream('switches');
-  const many = weighted<number>(dice, cards === 1 ? [[80, 1], [15, 2], [5, 3]] : [[20, 1], [60, 2], [20, 3]]); // prettier-ignore
+  const switchRandom = random.stream('switches');
+  const many = pickWeighted<number>(switchRandom, cards === 1 ? [[80, 1], [15, 2], [5, 3]] : [[20, 1], [60, 2], [20, 3]]); // prettier-ignore
   const open = PUBLIC.slice(0, many);
-  const trunks = [...(many > 1 ? ['left-right'] : []), ...(many > 2 ? [pick(dice, ['left-top', 'right-top'])] : [])];
-  // With one card each, switches matter only where nodes hang on different ones.
-  const isCrossed = cards === 1 || chance(dice, 0.25);
-  const privates = drawPrivates(random.stream('private'));
+  const trunks = [
+    ...(many > 1 ? ['left-right'] : []),
+    ...(many > 2 ? [pick(switchRandom, ['left-top', 'right-top'])] : []),
+  ];
+  // Decide whether the nodes' NICs are spread differently over the switches. They always are with one NIC per node,
+  // because additional switches would otherwise be unused.
+  const isCrossed = cards === 1 || chance(switchRandom, 0.25);
+  const privates = generatePrivateNets(random.stream('private'));
   const hasLan = cards > 1 && chance(random.stream('lan'), 0.08);
-  const nics: Wiring['nics'] = {};
+  const nics: GeneratedWiring['nics'] = {};
   for (const [n, name] of nodes.entries()) {
     const mine: Record<string, string> = {};
     for (let i = 0; i < cards; i++) mine[`eth${i}`] = open[(i + (isCrossed ? n : 0)) % many]!;
@@ -49,17 +56,17 @@ export function drawWiring(random: Random, nodes: readonly string[]): Wiring {
     nics[name] = mine;
   }
   const standby = Array.from({ length: cards - 1 }, (_, i) => `eth${i + 1}`);
-  const nets: Wired[] = [
+  const nets: GeneratedNet[] = [
     { net: 'public', primary: 'eth0', standby, kind: 'public' },
-    // The last standby serves both: they are one bridged net.
+    // The last standby NIC serves both networks, because they share one bridged segment.
     ...(hasLan ? [{ net: 'lan', primary: 'lan0', standby: standby.slice(-1), kind: 'public' } as const] : []),
     ...privates.map(({ net, primary, standby: spare }) => ({ net, primary, standby: spare, kind: 'private' }) as const),
   ];
   return { switches: [...open, ...privates.map(({ at }) => at)], trunks, nics, nets };
 }
 
-function drawPrivates(random: Random) {
-  const count = weighted(random, [
+function generatePrivateNets(random: Random) {
+  const count = pickWeighted(random, [
     [30, 0],
     [40, 1],
     [22, 2],

@@ -1,74 +1,102 @@
-/** The one list of what must hold: explorer, drills on the simulator, and replays take it from here. */
+/** Lists all invariants. The explorer, simulated scenario runs and replays all use this list. */
 import type { SimulatorLab } from '../../../drivers/simulator/lab.js';
-import { packagesWithPrograms } from '../../package/programs.js';
-import { CheckedMove } from './checked-move.js';
-import { ConfigGuard } from './config-guard.js';
-import { EpochsRise } from './epochs-rise.js';
-import { FitTarget } from './fit-target.js';
-import { ForeignState } from './foreign-state.js';
-import { HitlessRestart } from './hitless-restart.js';
-import { InertInput } from './inert-input.js';
-import { InquorateDark } from './inquorate-dark.js';
-import type { Facts, Invariant } from './invariant.js';
-import { LastWord } from './last-word.js';
-import { NoFalseMove } from './no-false-move.js';
-import { NoFlapping } from './no-flapping.js';
-import { OneHolder } from './one-holder.js';
-import { OnePort } from './one-port.js';
-import { OneUser } from './one-user.js';
-import { PlannedMove } from './planned-move.js';
-import { ProgramsInOrder } from './programs-in-order.js';
-import { RoutesAtRest } from './routes-at-rest.js';
-import { RoutesKept } from './routes-kept.js';
-import { ScriptsExclusive } from './scripts-exclusive.js';
-import { Served } from './served.js';
-import { SignOfLife } from './sign-of-life.js';
-import { StationaryStays } from './stationary-stays.js';
-import { StoredRevision } from './stored-revision.js';
-import { StrangerAnswered } from './stranger-answered.js';
-import { SwitchInTime } from './switch-in-time.js';
-import { Unbroken } from './unbroken.js';
+import { packagesWithPrograms } from '../../core/placement/programs.js';
+import { HealthCheckFailoverInvariant } from './checked-move.js';
+import { MatchingConfigInvariant } from './config-guard.js';
+import { FailoverBackOffInvariant } from './damped-failover.js';
+import { MonotonicEpochInvariant } from './epochs-rise.js';
+import { HealthyTargetInvariant } from './healthy-target.js';
+import { UnownedStateUntouchedInvariant } from './foreign-state.js';
+import { HitlessRestartInvariant } from './hitless-restart.js';
+import { InvalidInputIgnoredInvariant } from './inert-input.js';
+import { NoQuorumNoServiceInvariant } from './no-quorum-no-service.js';
+import type { ClusterViewForInvariants, Invariant } from './invariant.js';
+import { OwnerAnnouncesLastInvariant } from './last-announcement.js';
+import { MonitorsRunInvariant } from './monitors-run.js';
+import { NoFalseFailoverInvariant } from './no-false-move.js';
+import { NoFlappingInvariant } from './no-flapping.js';
+import { SingleOwnerInvariant } from './single-owner.js';
+import { MacOnOnePortInvariant } from './one-port.js';
+import { SingleMountInvariant } from './single-mount.js';
+import { PlannedMoveInvariant } from './planned-move.js';
+import { ProgramOrderInvariant } from './programs-in-order.js';
+import { hasRequiredCheck, RequiredCheckInvariant } from './required-check.js';
+import { BootRoutesIntactAtEndInvariant, RoutesPreservedInvariant } from './routes-kept.js';
+import { OneScriptAtATimeInvariant } from './scripts-exclusive.js';
+import { AvailabilityInvariant } from './availability.js';
+import { SplitBrainResolvesInvariant } from './sign-of-life.js';
+import { StationaryAddressInvariant } from './stationary-stays.js';
+import { RevisionStoredByQuorumInvariant } from './stored-revision.js';
+import { ConflictDetectedInvariant } from './conflict-detected.js';
+import { StrayProgramHandledInvariant } from './stray-instance.js';
+import { TimelyNicFailoverInvariant } from './timely-nic-failover.js';
+import { HitlessReconfigurationInvariant } from './hitless-reconfiguration.js';
 
-export interface Choice {
-  /** S10, where nothing worse than bad weather happens; whoever knows that arms it. */
+export interface InvariantOptions {
+  /**
+   * Whether to check that network noise causes no failover (rule S10). It is for runs with nothing worse than noise,
+   * and the caller activates the check when that period begins.
+   */
   mild?: boolean;
-  /** The clock of all is a guess: what stands on the order of moments at two nodes cannot be judged (S1, S9, S11). */
+  /**
+   * Whether the clock that the nodes share is only estimated. The rules that depend on the order of events across nodes
+   * cannot be checked then: S1 (one owner per address), S9 (only the owner announces it) and S11 (a package starts only
+   * after its release).
+   */
   isEstimated?: boolean;
 }
 
-export function allInvariants(facts: Facts, { mild = false, isEstimated = false }: Choice): Invariant[] {
+export function allInvariants(
+  facts: ClusterViewForInvariants,
+  { mild = false, isEstimated = false }: InvariantOptions,
+): Invariant[] {
   return [
-    ...(isEstimated ? [] : [new OneHolder(facts), new LastWord(facts), new ScriptsExclusive(facts)]),
-    new StationaryStays(facts),
-    new EpochsRise(facts),
-    new InertInput(facts),
-    new ForeignState(facts),
-    new RoutesKept(facts),
-    new ConfigGuard(facts),
-    new HitlessRestart(facts),
-    new FitTarget(facts),
-    ...(facts.lab === null ? [] : inMemory(facts, facts.lab)),
-    new NoFlapping(facts),
-    ...(mild ? [new NoFalseMove(facts)] : []),
+    ...(isEstimated
+      ? []
+      : [
+          new SingleOwnerInvariant(facts),
+          new OwnerAnnouncesLastInvariant(facts),
+          new OneScriptAtATimeInvariant(facts),
+        ]),
+    new StationaryAddressInvariant(facts),
+    new MonotonicEpochInvariant(facts),
+    new InvalidInputIgnoredInvariant(facts),
+    new UnownedStateUntouchedInvariant(facts),
+    new RoutesPreservedInvariant(facts),
+    new MatchingConfigInvariant(facts),
+    new HitlessRestartInvariant(facts),
+    new HealthyTargetInvariant(facts),
+    ...(facts.lab === null ? [] : simulatorOnlyInvariants(facts, facts.lab)),
+    new NoFlappingInvariant(facts),
+    ...(mild ? [new NoFalseFailoverInvariant(facts)] : []),
   ];
 }
 
-/** What needs facts that only the simulator has: wires and disks, ports of switches, calm. */
-function inMemory(facts: Facts, lab: SimulatorLab): Invariant[] {
+/**
+ * Returns the invariants that need facts that only the simulator has: cables, disks, switch ports and whether any fault
+ * is active.
+ */
+function simulatorOnlyInvariants(facts: ClusterViewForInvariants, lab: SimulatorLab): Invariant[] {
   const hasVoters = facts.cluster.quorum !== 'none' && facts.cluster.packages.length > 0;
   return [
-    new InquorateDark(facts, lab),
-    ...(facts.cluster.quorum === 'none' ? [new SignOfLife(facts)] : []),
-    new OnePort(facts),
-    new SwitchInTime(facts, lab),
-    new PlannedMove(facts),
-    new CheckedMove(facts, lab),
-    ...(packagesWithPrograms(facts.cluster).length > 0 ? [new ProgramsInOrder(facts, lab)] : []),
-    ...(facts.cluster.packages.some(({ exclusive }) => exclusive) ? [new OneUser(facts, lab)] : []),
-    new StrangerAnswered(facts, lab),
-    new Served(facts, lab),
-    new RoutesAtRest(facts, lab),
-    ...(lab.appliesFiles ? [new Unbroken(facts)] : []),
-    ...(lab.appliesFiles && hasVoters ? [new StoredRevision(facts)] : []),
+    new NoQuorumNoServiceInvariant(facts, lab),
+    ...(facts.cluster.quorum === 'none' ? [new SplitBrainResolvesInvariant(facts)] : []),
+    new MacOnOnePortInvariant(facts),
+    new TimelyNicFailoverInvariant(facts, lab),
+    new PlannedMoveInvariant(facts),
+    new HealthCheckFailoverInvariant(facts, lab),
+    new FailoverBackOffInvariant(facts),
+    ...(facts.cluster.packages.some(hasRequiredCheck) ? [new RequiredCheckInvariant(facts, lab)] : []),
+    ...(packagesWithPrograms(facts.cluster).length > 0
+      ? [new ProgramOrderInvariant(facts, lab), new MonitorsRunInvariant(facts)]
+      : []),
+    ...(facts.cluster.packages.some(({ exclusive }) => exclusive)
+      ? [new SingleMountInvariant(facts, lab), new StrayProgramHandledInvariant(facts, lab)]
+      : []),
+    new ConflictDetectedInvariant(facts, lab),
+    new AvailabilityInvariant(facts, lab),
+    new BootRoutesIntactAtEndInvariant(facts, lab),
+    ...(lab.appliesFiles ? [new HitlessReconfigurationInvariant(facts)] : []),
+    ...(lab.appliesFiles && hasVoters ? [new RevisionStoredByQuorumInvariant(facts)] : []),
   ];
 }

@@ -1,53 +1,70 @@
 import type { SimulatorLab } from '../../../drivers/simulator/lab.js';
 import type { Package } from '../../config/cluster.js';
-import type { Ms } from '../../input.js';
-import type { Orders } from '../../membership/document.js';
-import { allProgramsMs } from '../../package/programs.js';
-import { canServe } from '../explorer/losses.js';
-import type { Fault } from '../fault.js';
-import type { NicRef } from '../fault-argument.js';
-import { addressesOf } from '../../takeover/floating-address.js';
-import type { Facts, Invariant, Told } from './invariant.js';
+import type { Ms } from '../../core/input.js';
+import type { ClusterState, OperatorOverrides } from '../../core/membership/cluster-state.js';
+import { totalMoveDelayFromProgramsMs, maxMoveDelayFromProgramsMs } from '../../core/placement/programs.js';
+import { canServeAlone } from '../explorer/losses.js';
+import type { Fault } from '../../../drivers/scenario/fault.js';
+import type { NicRef } from '../../../drivers/scenario/fault-argument.js';
+import { floatingAddressesOfPackage } from '../../core/takeover/floating-address.js';
+import { FailoverCounts, isFailover } from './back-off.js';
+import { maxCheckDetectionMs } from './bounds.js';
+import { actualServiceState } from './checked-service.js';
+import type { ClusterViewForInvariants, Invariant, NodeEvent } from './invariant.js';
 
 /**
- * Of `nodeTimeout`: an election that fails once or twice, the end of all old leases, the start. An operator's request may live
- * longer, and nothing may wait for that.
+ * The time within which a package must be up again, in units of `nodeTimeout`. It covers one or two failed elections,
+ * the expiry of all old leases, and the package's start. An operator's request may stay pending for longer, but must
+ * not delay the recovery.
  */
 const WITHIN_TIMEOUTS = 7;
-/** A planned move makes a package dark, too: it has to be so at each of some looks, or between them. */
-const LOOKS = 4;
-const LOOK_EVERY_MS: Ms = 500;
+/**
+ * The number of consecutive checks that must find a package down (then or since the previous check) before that is a
+ * violation, so that the brief downtime of a planned move does not count.
+ */
+const FAILED_CHECKS_MAX = 4;
+const CHECK_INTERVAL_MS: Ms = 500;
 
-/** What the blows in force have taken. */
-interface Struck {
+/** The parts of the cluster that the active faults have taken out. */
+interface FaultImpact {
   nodes: ReadonlySet<string>;
-  /** `alpha.eth0`: no frame comes through, whatever its carrier says. */
+  /** The nodes that have no power, or whose daemon is dead or frozen. */
+  dead: ReadonlySet<string>;
+  /** The nodes and packages, such as `alpha web`, for which the package's programs fail to start on that node. */
+  failingStarts: ReadonlySet<string>;
+  /** The NICs, such as `alpha.eth0`, that pass no frames, regardless of their carrier. */
   deaf: ReadonlySet<string>;
 }
 
 /**
- * L1: a package is up within the bound while nodes that nothing befell could serve it, if need be with the arbiter: no matter
- * what the others reach, and whose vote they have. One that comes and goes all the time is not up. Judged where nothing has changed
- * in the world for so long, and where blows took whole nodes or their cables only; of half a fault, such as loss, nobody can say what
- * should come of it.
+ * Rule L1: a package is up within the time limit whenever the unaffected nodes could serve it, with the arbiter's vote
+ * if needed, regardless of what the other nodes can reach and whose votes they have. A package that keeps flapping is
+ * not up. The rule is checked once the world has been stable for that long, and only for faults that take out whole
+ * nodes, their cables, a checked service or the start of a program. Partial faults such as packet loss have no defined
+ * outcome.
+ *
+ * Earlier moves excuse nothing except the back-off that applies to the next failover, and `stopAfterMoves`. While a
+ * healthy node exists, a package that stays on a node whose check fails is not up.
  */
-export class Served implements Invariant {
+export class AvailabilityInvariant implements Invariant {
   readonly name = 'L1';
-  readonly #facts: Facts;
+  readonly #facts: ClusterViewForInvariants;
   readonly #lab: SimulatorLab;
   readonly #withinMs: Ms;
   #disturbances = -1;
-  /** Package → how often it was placed. */
-  readonly #placed = new Map<string, number>();
-  /** Address → since when somebody answers for it; Infinity: nobody does. */
+  #disturbedAt: Ms = 0;
+  readonly #failovers = new FailoverCounts();
+  /** Maps each package to the times of its failovers since the last disturbance. */
+  readonly #attempts = new Map<string, Ms[]>();
+  /** Maps each address to the time since which some node has answered for it, or to Infinity if none does. */
   readonly #upSince = new Map<string, Ms>();
 
-  constructor(facts: Facts, lab: SimulatorLab) {
+  constructor(facts: ClusterViewForInvariants, lab: SimulatorLab) {
     this.#facts = facts;
     this.#lab = lab;
     const { quorum, timing } = facts.cluster;
     const startWaitMs = typeof quorum === 'object' ? quorum.startWaitMs : 0;
-    this.#withinMs = WITHIN_TIMEOUTS * timing.nodeTimeoutMs + startWaitMs + allProgramsMs(facts.cluster);
+    this.#withinMs = WITHIN_TIMEOUTS * timing.nodeTimeoutMs + startWaitMs + totalMoveDelayFromProgramsMs(facts.cluster);
   }
 
   changed(): void {
@@ -58,40 +75,70 @@ export class Served implements Invariant {
     }
     if (this.#lab.disturbances === this.#disturbances) return;
     this.#disturbances = this.#lab.disturbances;
+    this.#disturbedAt = this.#facts.now();
+    this.#attempts.clear();
     this.#wait(this.#withinMs, new Map());
   }
 
-  journalled({ event, package: name }: Told): void {
-    if (event === 'placed' && name !== undefined) this.#placed.set(name, (this.#placed.get(name) ?? 0) + 1);
+  journalled(entry: NodeEvent): void {
+    const one = isFailover(entry) ? this.#facts.cluster.packages.find(({ name }) => name === entry.package) : undefined;
+    if (one === undefined) return;
+    this.#failovers.add(one, entry.cause);
+    this.#attempts.set(one.name, [...(this.#attempts.get(one.name) ?? []), entry.at]);
   }
 
-  /** `dark`: package → at how many looks in a row. */
-  #wait(forMs: Ms, dark: Map<string, number>): void {
+  /** Schedules the next check. `downCounts` maps each package to the number of consecutive checks that found it down. */
+  #wait(forMs: Ms, downCounts: Map<string, number>): void {
     const { disturbances } = this.#lab;
     this.#facts.after(forMs, () => {
-      if (this.#lab.disturbances === disturbances) this.#look(dark);
+      if (this.#lab.disturbances === disturbances) this.#check(downCounts);
     });
   }
 
-  #look(before: ReadonlyMap<string, number>): void {
-    const struck = struckBy(this.#lab.blows, this.#facts);
-    const core = struck === null ? [] : this.#facts.nodes.filter((name) => !struck.nodes.has(name));
-    const dark = new Map<string, number>();
-    if (struck !== null && core.length > 0 && this.#areWell(core) && canServe(this.#lab.network, core))
-      for (const one of this.#facts.cluster.packages)
-        if (this.#mustRun(one, core) && !this.#isServed(one, struck))
-          dark.set(one.name, (before.get(one.name) ?? 0) + 1);
-    for (const [name, looks] of dark)
-      if (looks === LOOKS)
+  #check(before: ReadonlyMap<string, number>): void {
+    const impact = classifyFaults(this.#lab.activeFaults, this.#facts);
+    const core = impact === null ? [] : this.#facts.nodes.filter((name) => !impact.nodes.has(name));
+    const downCounts = new Map<string, number>();
+    if (impact !== null && core.length > 0 && this.#areHealthy(core) && canServeAlone(this.#lab.network, core))
+      for (const one of this.#facts.cluster.packages) {
+        if (!this.#mustRun(one, core, impact) || this.#isServed(one, core, impact)) continue;
+        const isOverdue = this.#facts.now() >= this.#dueAt(one, core, impact);
+        downCounts.set(one.name, isOverdue ? (before.get(one.name) ?? 0) + 1 : 0);
+      }
+    for (const [name, count] of downCounts)
+      if (count === FAILED_CHECKS_MAX)
         this.#facts.violated(
           'L1',
-          `${name} is down, or comes and goes, for ${this.#withinMs.toFixed(0)} ms, though ${core.join(', ')} could serve it`,
+          `package ${name} has been down or unstable for ${(this.#facts.now() - this.#disturbedAt).toFixed(0)} ms, although ${core.join(', ')} could run it`,
         );
-    this.#wait(dark.size > 0 ? LOOK_EVERY_MS : this.#withinMs, dark);
+    this.#wait(downCounts.size > 0 ? CHECK_INTERVAL_MS : this.#withinMs, downCounts);
   }
 
-  /** Awake for so long, with the same cluster file and keys, and nothing that an operator ordered. */
-  #areWell(core: readonly string[]): boolean {
+  /**
+   * Returns the time by which the package has to be up. Each of its nodes may be tried once, and each attempt may wait
+   * for the back-off (the growing delay between repeated failovers). A package that has only addresses leaves a dead
+   * node without a back-off.
+   */
+  #dueAt(one: Package, core: readonly string[], { dead, failingStarts }: FaultImpact): Ms {
+    const isNodeDead = dead.has(this.#documentOf(core)?.placements[one.name]?.node ?? '');
+    const backOffMs = this.#failovers.longestBackOffMs(one, isNodeDead);
+    const attempts = this.#attempts.get(one.name)?.slice(0, one.nodes.length) ?? [];
+    const from = backOffMs > 0 ? (attempts.at(-1) ?? this.#disturbedAt) : this.#disturbedAt;
+    // Allow time for restarts, because a program that exits at once is restarted up to `restarts` times before the
+    // package fails.
+    const restartsMs = failingStarts.size > 0 ? maxMoveDelayFromProgramsMs(one) : 0;
+    return from + backOffMs + this.#withinMs + maxCheckDetectionMs(one.checks) + restartsMs;
+  }
+
+  #documentOf(core: readonly string[]): ClusterState | null {
+    return this.#lab.network.daemons.get(core[0]!)!.node!.state.membership.record.document;
+  }
+
+  /**
+   * Returns whether the nodes have been running for long enough, with the same configuration and keys and no blocking
+   * operator order.
+   */
+  #areHealthy(core: readonly string[]): boolean {
     const since = this.#facts.now() - this.#withinMs;
     const { daemons } = this.#lab.network;
     const keys = daemons.get(core[0]!)!.node?.keys.join();
@@ -100,20 +147,22 @@ export class Served implements Invariant {
       const isAwake = this.#facts.host(name).awakeSince <= since && node !== null && node !== undefined;
       if (!isAwake || node.cluster.digest !== this.#facts.cluster.digest) return false;
       const { document } = node.state.membership.record;
-      return node.keys.join() === keys && document?.restarts === undefined && isUnordered(document?.orders);
+      return node.keys.join() === keys && document?.restarts === undefined && hasNoBlockingOrders(document?.orders);
     });
   }
 
-  /** One that others stand in the way of may have no place, and an exclusive one waits for its old holder. */
-  #mustRun(
-    { name, nodes, enabled, failover, dependsOn, excludes, movesMax, exclusive }: Package,
-    core: readonly string[],
-  ): boolean {
+  /**
+   * Returns whether the package must be running. One with dependencies or exclusions may have no valid placement, and
+   * an exclusive one waits for its old owner.
+   */
+  #mustRun(one: Package, core: readonly string[], impact: FaultImpact): boolean {
+    const { name, enabled, failover, dependsOn, excludes, exclusive, stopAfterMoves = Infinity } = one;
     const { packages, nodes: all, fenceAgents, quorum } = this.#facts.cluster;
     const isFree =
       dependsOn.length === 0 && excludes.length === 0 && !packages.some((one) => one.excludes.includes(name));
     const hasRoom = all.every(({ capacity }) => capacity === undefined);
-    const goes = enabled && failover !== 'manual' && failover !== 'never' && (this.#placed.get(name) ?? 0) < movesMax;
+    const failovers = this.#documentOf(core)?.orders.packages[name]?.failovers?.count ?? 0;
+    const goes = enabled && failover !== 'manual' && failover !== 'never' && failovers < stopAfterMoves;
     return (
       !exclusive &&
       isFree &&
@@ -121,16 +170,24 @@ export class Served implements Invariant {
       goes &&
       fenceAgents.length === 0 &&
       quorum !== 'none' &&
-      nodes.some((node) => core.includes(node))
+      core.some((node) => this.#canRun(one, node, impact, 'required'))
     );
   }
 
-  #isServed({ name }: Package, { deaf }: Struck): boolean {
-    const lastLook = this.#facts.now() - LOOK_EVERY_MS;
-    return addressesOf(this.#facts.cluster, name).every(
+  #canRun(one: Package, node: string, { failingStarts }: FaultImpact, checks: 'all' | 'required'): boolean {
+    if (!one.nodes.includes(node) || failingStarts.has(`${node} ${one.name}`)) return false;
+    return actualServiceState(this.#lab, node, one, checks).isOn;
+  }
+
+  #isServed(one: Package, core: readonly string[], impact: FaultImpact): boolean {
+    const { deaf } = impact;
+    const hasHealthyNode = core.some((node) => this.#canRun(one, node, impact, 'all'));
+    const lastCheckAt = this.#facts.now() - CHECK_INTERVAL_MS;
+    return floatingAddressesOfPackage(this.#facts.cluster, one.name).every(
       ({ prefix: { address } }) =>
-        this.#upSince.get(address)! <= lastLook &&
+        this.#upSince.get(address)! <= lastCheckAt &&
         this.#facts.answering(address).some((node) => {
+          if (hasHealthyNode && !actualServiceState(this.#lab, node, one, 'all').isOn) return false;
           for (const { name: nic, addresses } of this.#facts.host(node).nics())
             if (deaf.has(`${node}.${nic}`) && addresses.some(({ local }) => local === address)) return false;
           return true;
@@ -139,52 +196,65 @@ export class Served implements Invariant {
   }
 }
 
-function isUnordered(orders: Orders | undefined): boolean {
+function hasNoBlockingOrders(orders: OperatorOverrides | undefined): boolean {
   if (orders === undefined || orders.locks || orders.kept) return false;
   const { clusterHalted, haltedNodes, removedNodes, packages } = orders;
-  // Where an operator put a package is no reason for it to be down.
+  // Only stopped or disabled packages are excused. An operator's request for a particular node is ignored, because it
+  // is no reason for a package to be down.
   const mayRun = Object.values(packages).every(({ enabled, halted }) => enabled !== false && halted !== true);
   return !clusterHalted && haltedNodes.length + removedNodes.length === 0 && mayRun;
 }
 
-/** Null: one of them is of another kind. */
-function struckBy(blows: readonly Fault[], { cluster }: Facts): Struck | null {
+/** Determines what the faults have taken out. Returns null if any fault is of a kind that this rule does not cover. */
+function classifyFaults(faults: readonly Fault[], { cluster }: ClusterViewForInvariants): FaultImpact | null {
   const nodes = new Set<string>();
+  const dead = new Set<string>();
+  const failingStarts = new Set<string>();
   const deaf = new Set<string>();
-  // Of a port that is silent and has its carrier only a target can tell whose fault it is.
+  // If a port drops frames but keeps its carrier, only a ping target can show which side has failed.
   const hasTargets = cluster.packages.every((one) =>
     one.resources.every(
       (it) => it.kind !== 'address' || cluster.nets.find(({ name }) => name === it.net)!.targets.length > 0,
     ),
   );
-  const strike = ({ node, nic }: NicRef): void => {
+  const markNicDown = ({ node, nic }: NicRef): void => {
     nodes.add(node);
     deaf.add(`${node}.${nic}`);
   };
-  for (const blow of blows) {
-    switch (blow.fault) {
+  for (const injected of faults) {
+    switch (injected.fault) {
       case 'power-off':
       case 'kill':
       case 'freeze':
       case 'stop':
-        nodes.add(blow.node);
+        nodes.add(injected.node);
+        dead.add(injected.node);
         break;
-      // Heard as before, it may serve on or not: the others can.
+      // This fault needs no handling here, because `actualServiceState` already accounts for the failing health checks.
+      case 'service-off':
+        break;
+      case 'program-fail':
+      case 'program-hang':
+        if (injected.command !== 'start') return null;
+        failingStarts.add(`${injected.node} ${injected.package}`);
+        break;
+      // A node with a read-only disk still sends heartbeats and may or may not keep serving, but the other nodes are
+      // able to serve.
       case 'disk-read-only':
       case 'disk-full':
-        nodes.add(blow.node);
+        nodes.add(injected.node);
         break;
       case 'delay':
-        if (blow.at === undefined) return null;
-        nodes.add(blow.at.node);
+        if (injected.at === undefined) return null;
+        nodes.add(injected.at.node);
         break;
       case 'cut':
       case 'admin-down':
-        strike(blow.at);
+        markNicDown(injected.at);
         break;
       case 'drop':
-        if (blow.direction !== 'both' || !hasTargets) return null;
-        strike(blow.at);
+        if (injected.direction !== 'both' || !hasTargets) return null;
+        markNicDown(injected.at);
         break;
       default:
         return null;
@@ -193,12 +263,13 @@ function struckBy(blows: readonly Fault[], { cluster }: Facts): Struck | null {
   const isUsed = (net: string): boolean =>
     cluster.nets.find(({ name }) => name === net)!.heartbeat !== undefined ||
     cluster.packages.some(({ resources }) => resources.some((it) => it.kind === 'address' && it.net === net));
-  // Who is half heard has a say in whose fault it is.
+  // The rule applies only if each node has lost all of its NICs or none, because a partly reachable node influences
+  // which side the cluster considers failed.
   const isWhole = [...nodes].every((name) => {
     const nets = cluster.nodes.find((node) => node.name === name)!.nets.filter(({ net }) => isUsed(net));
     const nics = nets.flatMap(({ primary, standby }) => [primary, ...standby]);
     const lost = nics.filter((nic) => deaf.has(`${name}.${nic}`)).length;
     return lost === 0 || lost === nics.length;
   });
-  return isWhole ? { nodes, deaf } : null;
+  return isWhole ? { nodes, dead, failingStarts, deaf } : null;
 }

@@ -1,18 +1,26 @@
-/** How long things may take at most, from the cluster file's timing and what kernels were measured to do. */
-import type { Timing } from '../../config/cluster.js';
-import type { Ms } from '../../input.js';
+/** Computes upper time limits from the configured timing and from measurements of real kernels. */
+import type { HealthCheck, Timing } from '../../config/cluster.js';
+import type { Ms } from '../../core/input.js';
 
-/** One call may be held by the kernel so long. */
+/** The longest time for which the kernel may block one call. */
 const KERNEL_HOLDS_MS: Ms = 250;
-/** A name for sums of fractions, jitter of timers, and the few hundred short calls of a large plan. */
+/** An allowance for rounding errors, timer jitter and the few hundred short calls of a large change. */
 const SLACK_MS: Ms = 50;
 
-/** From the first call of a change of the kernel to its last: one of them is held. */
-export function changeMs(): Ms {
+/** Returns the longest time from the first call of a kernel change to the last, assuming that a single call is blocked. */
+export function maxKernelChangeMs(): Ms {
   return KERNEL_HOLDS_MS + SLACK_MS;
 }
 
-/** From the loss of a carrier to the addresses on a standby that is fit: seen, judged by the next poll at the latest, done. */
-export function switchMs({ carrierPollMs, pollMs }: Timing): Ms {
-  return carrierPollMs + pollMs + 2 * changeMs();
+/**
+ * Returns the longest time from a carrier loss until the addresses are on a healthy standby NIC. It covers detection,
+ * evaluation by the next poll, and the change itself.
+ */
+export function maxNicFailoverMs({ carrierPollMs, pollMs }: Timing): Ms {
+  return carrierPollMs + pollMs + 2 * maxKernelChangeMs();
+}
+
+/** Returns the time from a change of a service until all of these checks have noticed it, in either direction. */
+export function maxCheckDetectionMs(checks: readonly HealthCheck[] = []): Ms {
+  return Math.max(0, ...checks.map((it) => (Math.max(it.fall, it.rise) + 1) * (it.everyMs + it.timeoutMs)));
 }

@@ -1,39 +1,43 @@
 import type { SimulatorLab } from '../../../drivers/simulator/lab.js';
-import type { Check } from '../../config/cluster.js';
-import type { Ms } from '../../input.js';
-import type { Node } from '../../node.js';
-import type { Facts, Invariant, Told } from './invariant.js';
+import type { Node } from '../../core/node.js';
+import { maxCheckDetectionMs } from './bounds.js';
+import { actualServiceState } from './checked-service.js';
+import type { ClusterViewForInvariants, Invariant, NodeEvent } from './invariant.js';
+import { hasRequiredCheck } from './required-check.js';
 
 /**
- * L6: for the sake of a check no package leaves a node where its service has run for long in a calm world, nor goes to one where it has not
- * run since it died on the first. What changed lately nobody can know yet: the check has to be due, to rise, and to be told.
+ * Rule L6: a health check must not cause a pointless move. A package must not leave a node whose service has long been
+ * healthy with no fault active, nor go to a node whose service was already down when the service failed on the node
+ * that it leaves. Recent changes are excused, because a check needs time to run, change its result and be reported.
  */
-export class CheckedMove implements Invariant {
+export class HealthCheckFailoverInvariant implements Invariant {
   readonly name = 'L6';
-  readonly #facts: Facts;
+  readonly #facts: ClusterViewForInvariants;
   readonly #lab: SimulatorLab;
 
-  constructor(facts: Facts, lab: SimulatorLab) {
+  constructor(facts: ClusterViewForInvariants, lab: SimulatorLab) {
     this.#facts = facts;
     this.#lab = lab;
   }
 
-  journalled({ event, from = '', to = '', cause, package: name = '' }: Told, { cluster }: Node): void {
+  journalled({ event, from = '', to = '', cause, package: name = '' }: NodeEvent, { cluster }: Node): void {
     if (event !== 'placed' || cause !== 'check-failed' || from === to) return;
     const { packages, timing } = cluster;
-    const checks = packages.find((one) => one.name === name)?.checks ?? [];
-    const knownMs = Math.max(0, ...checks.map(risesMs)) + 2 * timing.nodeTimeoutMs;
-    const left = this.#service(from, name);
-    const next = this.#service(to, name);
+    const one = packages.find((it) => it.name === name)!;
+    const knownMs = maxCheckDetectionMs(one.checks) + 2 * timing.nodeTimeoutMs;
+    const left = actualServiceState(this.#lab, from, one, 'all');
+    const next = actualServiceState(this.#lab, to, one, 'all');
     if (left.isOn && this.#facts.now() - Math.max(left.since, this.#facts.calmSince()) > knownMs)
-      this.#facts.violated('L6', `${name} leaves ${from} because of a check, and its service runs well there`);
-    if (!left.isOn && !next.isOn && next.since <= left.since)
-      this.#facts.violated('L6', `${name} goes to ${to} because of a check, and its service died there before`);
-  }
-
-  #service(node: string, name: string): { isOn: boolean; since: Ms } {
-    return this.#lab.network.hosts.get(node)?.services.get(name) ?? { isOn: true, since: -Infinity };
+      this.#facts.violated(
+        'L6',
+        `package ${name} left ${from} because of a health check, although its service is healthy there`,
+      );
+    // Packages with a required check are exempt, because they may rightly move from a node that fails it to one that
+    // fails only an optional check. Rule S17 (no serving without passing required checks) covers them.
+    if (!hasRequiredCheck(one) && !left.isOn && !next.isOn && next.since <= left.since)
+      this.#facts.violated(
+        'L6',
+        `package ${name} moved to ${to} because of a health check, although its service had already failed there`,
+      );
   }
 }
-
-const risesMs = ({ everyMs, timeoutMs, rise }: Check): Ms => (rise + 1) * (everyMs + timeoutMs);

@@ -1,33 +1,42 @@
-import type { Action } from '../../action.js';
-import type { Input, Ms } from '../../input.js';
-import type { Post } from '../../membership/state.js';
-import type { Node } from '../../node.js';
-import type { Facts, Invariant } from './invariant.js';
+import type { Action } from '../../core/action.js';
+import type { Input, Ms } from '../../core/input.js';
+import type { ElectionRole } from '../../core/membership/state.js';
+import type { Node } from '../../core/node.js';
+import type { ClusterViewForInvariants, Invariant } from './invariant.js';
 
-/** What a daemon began with. */
-interface Standing {
+/** The configuration digest and keys that a daemon used, and until when. */
+interface ConfigPeriod {
   digest: string;
   keys: readonly string[];
   until: Ms;
 }
 
 /**
- * S12: another key or cluster file never counts to a quorum. Looked at where counting happens: whenever a coordinator counts
- * an answer, or a candidate a vote, that voter's daemon reads the same file and shares a key, or did so within the time that a
- * lease lives, or since it was asked: who asks and then stands still finds the answer in its socket when it goes on, however
- * long the voter has had another file by then (seed 1011662).
+ * Rule S12: a node with a different key or configuration file never counts toward a quorum. Whenever a coordinator
+ * counts an acknowledgment or a candidate counts a vote, the voter must have the same file and share a key. It is
+ * enough if that was true within one lease time, or at any time since the request: a frozen requester reads the reply
+ * when it resumes, however long ago the voter changed its file (seed 1011662).
  */
-export class ConfigGuard implements Invariant {
+export class MatchingConfigInvariant implements Invariant {
   readonly name = 'S12';
-  readonly #facts: Facts;
-  /** Node → the newest last. All are kept: nobody knows how long an answer lies unread. */
-  readonly #standings = new Map<string, Standing[]>();
-  /** What each post has counted so far: voter → of when. */
-  readonly #counted = new WeakMap<Post, Map<string, Ms>>();
-  /** By the own clock of the node whose step it is, as its posts are. */
+  readonly #facts: ClusterViewForInvariants;
+  /**
+   * Maps each node to the configurations and keys that it has used, newest last. All are kept because a reply that was
+   * sent under an old one can stay unread for any length of time.
+   */
+  readonly #periods = new Map<string, ConfigPeriod[]>();
+  /**
+   * Maps a node's state as candidate or coordinator to the voters whose replies it has counted so far, with the time of
+   * each reply.
+   */
+  readonly #counted = new WeakMap<ElectionRole, Map<string, Ms>>();
+  /**
+   * The time of the current step on the node's own clock, which is the clock that its election state uses for reply
+   * times.
+   */
   #at: Ms = 0;
 
-  constructor(facts: Facts) {
+  constructor(facts: ClusterViewForInvariants) {
     this.#facts = facts;
   }
 
@@ -48,7 +57,7 @@ export class ConfigGuard implements Invariant {
         break;
       case 'datagram-received':
       case 'serial-received':
-        this.#count(node, machine.state.membership.post);
+        this.#count(node, machine.state.membership.election);
         break;
       default:
     }
@@ -56,38 +65,46 @@ export class ConfigGuard implements Invariant {
 
   #note(node: string, digest: string, keys: readonly string[]): void {
     const now = this.#facts.now();
-    const known = this.#standings.get(node) ?? [];
+    const known = this.#periods.get(node) ?? [];
     const last = known.at(-1);
     if (last) last.until = now;
-    this.#standings.set(node, [...known, { digest, keys, until: Infinity }]);
+    this.#periods.set(node, [...known, { digest, keys, until: Infinity }]);
   }
 
-  #count(node: string, post: Post): void {
-    if (post.role === 'follower') return;
-    const known = this.#counted.get(post) ?? new Map<string, Ms>();
-    this.#counted.set(post, known);
-    const counted = post.role === 'coordinator' ? post.acked : post.role === 'candidate' ? post.votes : post.yes;
+  #count(node: string, roleState: ElectionRole): void {
+    if (roleState.role === 'follower') return;
+    const known = this.#counted.get(roleState) ?? new Map<string, Ms>();
+    this.#counted.set(roleState, known);
+    const counted =
+      roleState.role === 'coordinator'
+        ? roleState.acked
+        : roleState.role === 'candidate'
+          ? roleState.votes
+          : roleState.yes;
     for (const voter in counted) {
       const what = counted[voter]!;
       const at = typeof what === 'object' ? what.sentAt : Number(what);
       if (known.get(voter) === at) continue;
       known.set(voter, at);
-      const askedAt = typeof what === 'object' ? what.sentAt : post.since;
-      this.#judge(node, voter.split('/')[0]!, post.role, this.#at - askedAt);
+      const askedAt = typeof what === 'object' ? what.sentAt : roleState.since;
+      this.#checkVoter(node, voter.split('/')[0]!, roleState.role, this.#at - askedAt);
     }
   }
 
-  #judge(node: string, other: string, role: string, askedAgoMs: Ms): void {
+  #checkVoter(node: string, other: string, role: string, askedAgoMs: Ms): void {
     if (other === node || !this.#facts.nodes.includes(other)) return;
     const { nodeTimeoutMs } = this.#facts.cluster.timing;
-    const recent = (name: string, ms: Ms): Standing[] =>
-      (this.#standings.get(name) ?? []).filter(({ until }) => until >= this.#facts.now() - ms);
+    const recent = (name: string, ms: Ms): ConfigPeriod[] =>
+      (this.#periods.get(name) ?? []).filter(({ until }) => until >= this.#facts.now() - ms);
     const theirs = recent(other, Math.max(nodeTimeoutMs, askedAgoMs));
     if (theirs.length === 0) return;
     const agrees = recent(node, nodeTimeoutMs).some((mine) =>
       theirs.some(({ digest, keys }) => digest === mine.digest && keys.some((key) => mine.keys.includes(key))),
     );
     if (!agrees)
-      this.#facts.violated('S12', `${node} as ${role} counts ${other}, which has another key or cluster file`);
+      this.#facts.violated(
+        'S12',
+        `${node}, acting as ${role}, counted the vote of ${other}, which has a different cluster key or configuration`,
+      );
   }
 }

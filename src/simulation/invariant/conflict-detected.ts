@@ -1,47 +1,51 @@
 import type { SimulatorLab } from '../../../drivers/simulator/lab.js';
-import type { Ms } from '../../input.js';
-import type { Fault } from '../fault.js';
-import type { Facts, Invariant, Told } from './invariant.js';
-import { Overdue } from './overdue.js';
+import type { Ms } from '../../core/input.js';
+import type { Fault } from '../../../drivers/scenario/fault.js';
+import type { ClusterViewForInvariants, Invariant, NodeEvent } from './invariant.js';
+import { ConditionTimeLimitTracker } from './overdue.js';
 
-/** A holder asks for each of its addresses so often, where they are few. */
+/** The interval within which an owner probes each of its addresses for conflicts, if it has only a few. */
 const WITHIN_MS: Ms = 11_000;
 
 /**
- * S9: the last word on an address is its holder's, also where a stranger has the address and never speaks first. What is announced
- * now and then whoever else is there is no answer to that: the holder notices the stranger, says so, and contradicts it. Strangers
- * are facts of the simulator. Judged while nothing else is wrong with the world.
+ * Rule S9: the last announcement of an address is its owner's, even if a conflicting host uses the address and never
+ * announces it. Periodic announcements are not enough: the owner must detect the conflict, log it and defend the
+ * address. Only the simulator knows about conflicting hosts, and the rule is checked only while no other fault is
+ * active.
  */
-export class StrangerAnswered implements Invariant {
+export class ConflictDetectedInvariant implements Invariant {
   readonly name = 'S9';
-  readonly #facts: Facts;
+  readonly #facts: ClusterViewForInvariants;
   readonly #lab: SimulatorLab;
-  readonly #overdue: Overdue;
-  /** Addresses whose holder has noticed the stranger. */
+  readonly #overdue: ConditionTimeLimitTracker;
+  /** The addresses whose owner has detected the conflicting host. */
   readonly #noticed = new Set<string>();
 
-  constructor(facts: Facts, lab: SimulatorLab) {
+  constructor(facts: ClusterViewForInvariants, lab: SimulatorLab) {
     this.#facts = facts;
     this.#lab = lab;
-    this.#overdue = new Overdue(facts, WITHIN_MS);
+    this.#overdue = new ConditionTimeLimitTracker(facts, WITHIN_MS);
   }
 
   changed(): void {
-    const { blows } = this.#lab;
-    const claimed = blows.flatMap(addressClaimed);
-    const isAlone = claimed.length === blows.length;
+    const { activeFaults: injections } = this.#lab;
+    const claimed = injections.flatMap(addressClaimed);
+    const isAlone = claimed.length === injections.length;
     for (const address of this.#facts.floating) {
       const isClaimed = claimed.includes(address);
       if (!isClaimed) this.#noticed.delete(address);
-      const [holder = ''] = this.#facts.answering(address);
-      const isOpen = isClaimed && isAlone && holder !== '' && !this.#noticed.has(address);
-      this.#overdue.note(holder, address, isOpen, () =>
-        this.#facts.violated('S9', `a stranger has ${address} for ${WITHIN_MS} ms, and ${holder} has not noticed`),
+      const [owner = ''] = this.#facts.answering(address);
+      const isOpen = isClaimed && isAlone && owner !== '' && !this.#noticed.has(address);
+      this.#overdue.note(owner, address, isOpen, () =>
+        this.#facts.violated(
+          'S9',
+          `another host has been using ${address} for ${WITHIN_MS} ms, and ${owner} has not detected the conflict`,
+        ),
       );
     }
   }
 
-  journalled({ event, address }: Told): void {
+  journalled({ event, address }: NodeEvent): void {
     if (event !== 'address-conflict' || address === undefined) return;
     this.#noticed.add(address);
     this.changed();

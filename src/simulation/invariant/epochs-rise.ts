@@ -1,47 +1,60 @@
-import type { Action } from '../../action.js';
-import type { Input } from '../../input.js';
-import { compareVersions, showVersion, type Version } from '../../membership/document.js';
-import type { Node } from '../../node.js';
-import type { Facts, Invariant, Told } from './invariant.js';
-import { ShutNodes } from './shut-nodes.js';
+import type { Action } from '../../core/action.js';
+import type { Input } from '../../core/input.js';
+import { compareVersions, formatStateVersion, type StateVersion } from '../../core/membership/cluster-state.js';
+import type { Node } from '../../core/node.js';
+import type { ClusterViewForInvariants, Invariant, NodeEvent } from './invariant.js';
+import { FencedNodeTracker } from './fenced-nodes.js';
 
 /**
- * S4: no two holders of one epoch of a package, no epoch used twice: nobody begins to serve in an older one than the newest.
- * What was begun in an older one may be ended in it, and a node that was shut may begin it anew for what is left of its lease.
- * With `quorum: none` two that do not hear each other count terms each by itself (the exception of S1).
+ * Rule S4: each epoch of a package (one numbered assignment to a node) has at most one owner and is never reused, so no
+ * node starts serving in an epoch older than the newest. A node may finish what it began in an older epoch, and a
+ * fenced node may start the package again for the rest of its lease. With `quorum: none`, partitioned nodes count terms
+ * independently, and rule S1 (one owner per address) exempts them too.
  */
-export class EpochsRise implements Invariant {
+export class MonotonicEpochInvariant implements Invariant {
   readonly name = 'S4';
-  readonly #facts: Facts;
-  /** `web 3.2` → who served it. */
+  readonly #facts: ClusterViewForInvariants;
+  /**
+   * Maps a package and its epoch (the number of one assignment to a node), such as `web 3.2`, to the node that served
+   * it.
+   */
   readonly #served = new Map<string, string>();
-  readonly #newest = new Map<string, Version>();
+  readonly #newest = new Map<string, StateVersion>();
 
-  readonly #shut: ShutNodes;
+  readonly #fenced: FencedNodeTracker;
 
-  constructor(facts: Facts) {
+  constructor(facts: ClusterViewForInvariants) {
     this.#facts = facts;
-    this.#shut = new ShutNodes(facts);
+    this.#fenced = new FencedNodeTracker(facts);
   }
 
   stepped(node: string, input: Input, actions: readonly Action[]): void {
-    this.#shut.stepped(node, input, actions);
+    this.#fenced.stepped(node, input, actions);
   }
 
-  /** Whatever a job becomes is told. */
-  journalled({ event, node, package: name = '', to }: Told, machine: Node): void {
+  /**
+   * Checks the package's epoch (the number of its assignment to a node) on each `package` event. That is enough,
+   * because a node logs every change of a package's state.
+   */
+  journalled({ event, node, package: name = '', to }: NodeEvent, machine: Node): void {
     if (event !== 'package' || this.#facts.cluster.quorum === 'none') return;
     const { state, epoch } = machine.state.jobs[name] ?? { state: 'halted', epoch: null };
     if (epoch === null || state === 'halted') return;
-    const key = `${name} ${showVersion(epoch)}`;
+    const key = `${name} ${formatStateVersion(epoch)}`;
     const server = this.#served.get(key);
-    if (server === node && (to !== 'starting' || this.#shut.mayGoOn(node))) return;
+    if (server === node && (to !== 'starting' || this.#fenced.mayHoldOldLease(node))) return;
     if (server !== undefined && server !== node)
-      this.#facts.violated('S4', `${node} serves ${key}, which ${server} served`);
+      this.#facts.violated(
+        'S4',
+        `${node} started a package under the coordinator's assignment ${key}, which ${server} had already used`,
+      );
     this.#served.set(key, node);
     const newest = this.#newest.get(name);
     if (newest && compareVersions(epoch, newest) < 0)
-      this.#facts.violated('S4', `${node} begins to serve ${key} after ${showVersion(newest)}`);
+      this.#facts.violated(
+        'S4',
+        `${node} started a package under the outdated assignment ${key}, although the newer assignment ${formatStateVersion(newest)} had already been used`,
+      );
     else this.#newest.set(name, epoch);
   }
 }

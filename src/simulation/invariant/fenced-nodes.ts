@@ -1,30 +1,34 @@
 /**
- * Nodes that a fence agent has shut with success. Such a node does not know it: nobody hears it, and as long as a lease from before
- * that agent was run may last, it may start again what it had (rules N6, N8).
+ * Tracks the nodes that a fence agent has fenced successfully. Such a node does not know that it is fenced, and no
+ * other node receives its messages. It may restart its packages for as long as a lease from before the fencing can
+ * last, because a lease stays valid until it expires and lets a node restore its addresses (rules N6, N8).
  */
-import type { Action } from '../../action.js';
-import type { Input, Ms } from '../../input.js';
-import type { Facts } from './invariant.js';
+import type { Action } from '../../core/action.js';
+import type { Input, Ms } from '../../core/input.js';
+import type { ClusterViewForInvariants } from './invariant.js';
 
-/** Agents whose success says that others answer, and shuts nobody. */
-const LOOKING = /\/fence_heuristics_\w+$/;
+/** Matches the heuristics agents, whose success only means that other hosts respond and which fence no node. */
+const HEURISTICS_AGENT = /\/fence_heuristics_\w+$/;
 
 type RunAgent = Extract<Action, { kind: 'run-agent' }>;
 
-/** The node that a program is to shut or open; null: it does neither. */
-export function targetOf({ environment }: RunAgent): string | null {
+/** Returns the node that the agent is to fence or unfence, or null if it does neither. */
+export function fenceTarget({ environment }: RunAgent): string | null {
   const action = environment['BATON_ACTION'];
   return action === 'monitor' || action === 'status' ? null : (environment['BATON_NODE'] ?? null);
 }
 
-export class ShutNodes {
-  readonly #facts: Facts;
-  /** `gamma fence 3` → whom that program shuts, and when it was begun. */
+export class FencedNodeTracker {
+  readonly #facts: ClusterViewForInvariants;
+  /** Maps each running agent, such as `gamma fence 3`, to the node that it fences and its start time. */
   readonly #running = new Map<string, { target: string; begunAt: Ms }>();
-  /** Shut with success, and nothing was done to it since → when every lease from before is over. */
+  /**
+   * Maps each node that was fenced, with no agent run on it since, to the time at which all its earlier leases have
+   * expired.
+   */
   readonly #leasesEnd = new Map<string, Ms>();
 
-  constructor(facts: Facts) {
+  constructor(facts: ClusterViewForInvariants) {
     this.#facts = facts;
   }
 
@@ -38,10 +42,10 @@ export class ShutNodes {
   }
 
   #run(node: string, action: RunAgent): void {
-    const target = targetOf(action);
+    const target = fenceTarget(action);
     if (target === null) return;
     this.#leasesEnd.delete(target);
-    if (action.environment['BATON_ACTION'] !== 'on' && !LOOKING.test(action.command[0]!))
+    if (action.environment['BATON_ACTION'] !== 'on' && !HEURISTICS_AGENT.test(action.command[0]!))
       this.#running.set(`${node} ${action.id}`, { target, begunAt: this.#facts.now() });
   }
 
@@ -56,12 +60,12 @@ export class ShutNodes {
     return this.#leasesEnd.has(node);
   }
 
-  /** Is it shut, and may it have a lease from before that? */
-  mayGoOn(node: string): boolean {
+  /** Returns whether the node is fenced and may still hold a lease from before the fencing. */
+  mayHoldOldLease(node: string): boolean {
     return this.#facts.now() < (this.#leasesEnd.get(node) ?? -Infinity);
   }
 
-  /** It starts something under a lease of later. */
+  /** Stops treating the node as fenced, because it is starting a package under a newer lease. */
   forget(node: string): void {
     this.#leasesEnd.delete(node);
   }

@@ -1,29 +1,33 @@
 import type { Cluster } from '../../config/cluster.js';
-import type { Input, Ms } from '../../input.js';
-import type { Node } from '../../node.js';
-import type { Facts, Invariant, Told } from './invariant.js';
+import type { Input, Ms } from '../../core/input.js';
+import type { Node } from '../../core/node.js';
+import type { ClusterViewForInvariants, Invariant, NodeEvent } from './invariant.js';
 
-/** A package goes home once its primary node was fit for so many times `nodeTimeout`. */
-const HOME_FIT_TIMEOUTS = 5;
-/** Clocks run wrong by a thousandth, and a daemon sees a change of its NIC a look later. */
+/** A package fails back once its primary node has been healthy for this many times `nodeTimeout`. */
+const FAILBACK_HEALTHY_TIMEOUTS = 5;
+/**
+ * The tolerance factor for clocks, which may drift by 0.1%. The next constant allows for a daemon noticing a NIC change
+ * one poll later.
+ */
 const SLACK = 0.99;
 const SEEN_WITHIN_MS: Ms = 100;
 
 /**
- * L6: nothing goes where it cannot stay. A net is switched to no NIC that has lost its carrier, and back to its primary only
- * after that had one for `upDelay`; a package goes home only after the daemon there ran for as long as home has to be fit, and to no
- * node that had the time to say that its state directory takes nothing.
- * Whoever decides goes by its own cluster file, and knows of a carrier only what happened while it was not stopped.
+ * Rule L6: nothing moves to a target where it cannot stay. A network never fails over to a NIC without a carrier, and
+ * fails back only after the primary has had one for `upDelay`. A package fails back only after the primary node's
+ * daemon has run for the required time, and never moves to a node that has had time to report an unwritable state
+ * directory. The deciding node uses its own configuration, and knows only of carrier changes that happened while it was
+ * not frozen.
  */
-export class FitTarget implements Invariant {
+export class HealthyTargetInvariant implements Invariant {
   readonly name = 'L6';
-  readonly #facts: Facts;
-  /** `alpha.eth0` → whether it has a carrier, and since when. */
+  readonly #facts: ClusterViewForInvariants;
+  /** Maps a NIC such as `alpha.eth0` to whether it has a carrier, and since when. */
   readonly #carrier = new Map<string, { lit: boolean; since: Ms }>();
-  /** Node → since when all that its daemon was to store failed. */
+  /** Maps each node to the time since which all writes of its daemon have failed. */
   readonly #storesNothing = new Map<string, Ms>();
 
-  constructor(facts: Facts) {
+  constructor(facts: ClusterViewForInvariants) {
     this.#facts = facts;
   }
 
@@ -42,41 +46,55 @@ export class FitTarget implements Invariant {
       this.#storesNothing.set(node, this.#facts.now());
   }
 
-  journalled({ event, node, net = '', from, to = '', cause, package: name = '' }: Told, { cluster }: Node): void {
-    // News of a moment come after all of it; a daemon that looks at its NICs in that moment already knows.
+  journalled({ event, node, net = '', from, to = '', cause, package: name = '' }: NodeEvent, { cluster }: Node): void {
+    // Read the NICs' carriers again before checking the failover. This checker is notified of changes only after the
+    // current simulated instant, but a daemon that polls in that instant already knows of them.
     if (event === 'switch-started') {
       this.changed(new Set([node]));
-      this.#switched(cluster, node, net, to, cause);
+      this.#checkNicFailover(cluster, node, net, to, cause);
     }
-    if (event === 'placed' && from !== to) this.#placed(cluster, name, to);
-    if (event === 'placed' && cause === 'failback' && this.#facts.nodes.includes(to)) this.#wentHome(cluster, name, to);
+    if (event === 'placed' && from !== to) this.#checkPlacement(cluster, name, to);
+    if (event === 'placed' && cause === 'failback' && this.#facts.nodes.includes(to))
+      this.#checkFailback(cluster, name, to);
   }
 
-  #switched({ nets, timing }: Cluster, node: string, net: string, to: string, cause: string | undefined): void {
+  #checkNicFailover({ nets, timing }: Cluster, node: string, net: string, to: string, cause: string | undefined): void {
     const known = this.#carrier.get(`${node}.${to}`);
     if (known === undefined || cause === 'operator') return;
     const forMs = this.#facts.now() - known.since;
-    const where = `${net} of ${node} goes to ${to}`;
+    const where = `${node} moved the addresses of network ${net} to ${to}`;
     const unseenMs = Math.min(forMs, this.#facts.now() - this.#facts.host(node).awakeSince);
     if (!known.lit && unseenMs > 2 * timing.carrierPollMs + SEEN_WITHIN_MS)
-      this.#facts.violated('L6', `${where}, which has had no carrier for ${forMs.toFixed(0)} ms`);
+      this.#facts.violated('L6', `${where}, which had had no carrier for ${forMs.toFixed(0)} ms`);
     const delayMs = nets.find((candidate) => candidate.name === net)?.upDelayMs ?? 0;
     if (known.lit && cause === 'switch-back' && forMs < SLACK * delayMs)
-      this.#facts.violated('L6', `${where}, its primary, which has had a carrier for ${forMs.toFixed(0)} ms`);
+      this.#facts.violated(
+        'L6',
+        `${where}, the primary interface, which had had a carrier for only ${forMs.toFixed(0)} ms`,
+      );
   }
 
-  /** What was said longer ago is known to whoever takes that node for alive. */
-  #placed({ timing }: Cluster, name: string, to: string): void {
+  /**
+   * Checks that the node that is given a package can write its state to disk. A coordinator that considers the node
+   * alive must know of write failures older than `nodeTimeout`.
+   */
+  #checkPlacement({ timing }: Cluster, name: string, to: string): void {
     const forMs = this.#facts.now() - (this.#storesNothing.get(to) ?? Infinity);
     if (forMs > timing.nodeTimeoutMs)
-      this.#facts.violated('L6', `${name} goes to ${to}, which can store nothing for ${forMs.toFixed(0)} ms`);
+      this.#facts.violated(
+        'L6',
+        `package ${name} was placed on ${to}, which had been unable to write its state for ${forMs.toFixed(0)} ms`,
+      );
   }
 
-  #wentHome({ timing }: Cluster, name: string, to: string): void {
-    const fitMs = this.#facts.now() - this.#facts.host(to).runsSince;
-    // It has just ended, and nobody knows yet.
-    if (fitMs === -Infinity) return;
-    if (fitMs < SLACK * HOME_FIT_TIMEOUTS * timing.nodeTimeoutMs)
-      this.#facts.violated('L6', `${name} goes home to ${to}, which is back for ${fitMs.toFixed(0)} ms`);
+  #checkFailback({ timing }: Cluster, name: string, to: string): void {
+    const healthyMs = this.#facts.now() - this.#facts.host(to).runsSince;
+    // Excuse the move if the destination's daemon has just exited, because no other node can know that yet.
+    if (healthyMs === -Infinity) return;
+    if (healthyMs < SLACK * FAILBACK_HEALTHY_TIMEOUTS * timing.nodeTimeoutMs)
+      this.#facts.violated(
+        'L6',
+        `package ${name} failed back to ${to}, which had been healthy for only ${healthyMs.toFixed(0)} ms`,
+      );
   }
 }

@@ -1,11 +1,14 @@
-import type { Action } from '../../action.js';
-import { isSame } from '../../equality.js';
-import type { Input, Ms } from '../../input.js';
-import type { Node } from '../../node.js';
-import { floatingAddresses, floatingOf } from '../../takeover/floating-address.js';
-import type { Facts, Invariant, Told } from './invariant.js';
+import type { Action } from '../../core/action.js';
+import { isDeepEqual } from '../../core/equality.js';
+import type { Input, Ms } from '../../core/input.js';
+import type { Node } from '../../core/node.js';
+import { floatingAddresses, findFloatingAddress } from '../../core/takeover/floating-address.js';
+import type { ClusterViewForInvariants, Invariant, NodeEvent } from './invariant.js';
 
-/** So many times `nodeTimeout` it has to have been calm before, and the address is watched afterwards. */
+/**
+ * The length, in units of `nodeTimeout`, of the fault-free period before a change, and of the period in which the
+ * address is watched afterward.
+ */
 const TIMEOUTS = 3;
 
 interface Watched {
@@ -17,18 +20,18 @@ interface Watched {
 }
 
 /**
- * S15: a cluster file that is applied while nothing is wrong costs no packet of an address that stands in both files alike, unless
- * the coordinator moves its package.
+ * Rule S15: applying a configuration while no fault is active loses no packet for an address that is the same in both
+ * files, unless the coordinator moves its package.
  */
-export class Unbroken implements Invariant {
+export class HitlessReconfigurationInvariant implements Invariant {
   readonly name = 'S15';
-  readonly #facts: Facts;
-  /** By address. */
+  readonly #facts: ClusterViewForInvariants;
+  /** The addresses that are being watched, keyed by address. */
   readonly #watched = new Map<string, Watched>();
-  /** Package → when it was last placed or halted. */
+  /** Maps each package to the time at which it was last placed or stopped. */
   readonly #placedAt = new Map<string, Ms>();
 
-  constructor(facts: Facts) {
+  constructor(facts: ClusterViewForInvariants) {
     this.#facts = facts;
   }
 
@@ -40,7 +43,7 @@ export class Unbroken implements Invariant {
     if (calmSince > now - forMs) return;
     for (const was of floatingAddresses(machine.cluster)) {
       const { address } = was.prefix;
-      const isAlike = isSame(floatingOf(input.cluster, address), was);
+      const isAlike = isDeepEqual(findFloatingAddress(input.cluster, address), was);
       const isSettled = (this.#placedAt.get(was.package) ?? -Infinity) < now - forMs;
       const mayStay = input.cluster.packages.some(({ name, nodes }) => name === was.package && nodes.includes(node));
       if (isAlike && isSettled && mayStay && this.#facts.answering(address).includes(node))
@@ -54,14 +57,15 @@ export class Unbroken implements Invariant {
     }
   }
 
-  /** The next file may do with it what it likes. */
+  /** Stops watching a node's addresses when it applies another configuration, which may change them. */
   stepped(node: string, _input: Input, actions: readonly Action[]): void {
     if (this.#watched.size === 0) return;
     for (const action of actions) if (action.kind === 'take-file') this.#forget((watched) => watched.node === node);
   }
 
-  journalled({ event, node, package: name }: Told): void {
-    // A new primary is switched to. One MAC cannot be at two ports, so it is off the one before it is on the other.
+  journalled({ event, node, package: name }: NodeEvent): void {
+    // Stop watching addresses that an interface failover may interrupt, as when the new file names another primary NIC.
+    // A MAC cannot be on two ports, so an address with its own MAC is briefly on neither.
     if (event === 'switch-started') this.#forget((watched) => watched.node === node && watched.hasMac);
     if (event !== 'placed' || name === undefined) return;
     this.#placedAt.set(name, this.#facts.now());
@@ -74,7 +78,10 @@ export class Unbroken implements Invariant {
     for (const [address, { node }] of this.#watched) {
       if (this.#facts.answering(address).includes(node)) continue;
       this.#watched.delete(address);
-      this.#facts.violated('S15', `${node} stops answering for ${address}, which the new cluster file has not touched`);
+      this.#facts.violated(
+        'S15',
+        `${node} stopped answering for ${address}, although the configuration change did not affect that address`,
+      );
     }
   }
 

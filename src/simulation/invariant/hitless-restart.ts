@@ -1,48 +1,55 @@
-import type { Action, Step } from '../../action.js';
-import { macvlanName } from '../../frame/macvlan.js';
-import type { Address, Input, Ms, ProgramRun } from '../../input.js';
-import type { Node } from '../../node.js';
-import { addressesOf, type FloatingAddress, floatingOf } from '../../takeover/floating-address.js';
-import { ADDRESS_PROTOCOL } from '../../takeover/identity.js';
-import { isBroken, isUnderWay, programsIn } from '../../takeover/program/stack.js';
-import type { Facts, Invariant, Told } from './invariant.js';
+import type { Action, KernelNetworkChange } from '../../core/action.js';
+import { macvlanName } from '../../core/wire/macvlan.js';
+import type { Address, Input, Ms, ProgramRun } from '../../core/input.js';
+import type { Node } from '../../core/node.js';
+import {
+  floatingAddressesOfPackage,
+  type FloatingAddress,
+  findFloatingAddress,
+} from '../../core/takeover/floating-address.js';
+import { BATON_ADDRESS_PROTOCOL } from '../../core/takeover/identity.js';
+import { hasProgramFailedOrExited, isRunInProgress, programsOfPackage } from '../../core/takeover/program/stack.js';
+import type { ClusterViewForInvariants, Invariant, NodeEvent } from './invariant.js';
 
-/** Time-outs of the kernel end on a whole jiffy, and a clock may run wrong. */
+/** The tolerance for kernel timeouts, which are rounded to whole jiffies, and for clock drift. */
 const ROUNDING_MS: Ms = 12;
 
-interface Kept {
+interface ServedAddress {
   floating: FloatingAddress;
-  /** The lease that the former run wrote into the kernel. */
+  /** The end of the lease that the previous daemon run wrote into the kernel. */
   endsAt: Ms;
   powerLosses: number;
   machine: Node;
 }
 
 /**
- * S13: a daemon restarted within its lease: not one lost packet, no script run. What a node answers for as its daemon starts
- * it goes on answering for until the lease in the kernel is over, unless the document that its disk has places the package
- * elsewhere by then, or the cluster has decided that it is to leave, though that be taken back in the next moment; and a package that goes on without a gap is adopted, not started. A daemon that came back with another
- * cluster file knows of no lease longer than its own timing has, and nobody grants it one by the old file. An
- * address with a MAC of its own may leave a NIC that its net was switched away from: no MAC is sent from two ports (S8), so it
- * is off the one before it is tried on the other.
+ * Rule S13: a daemon that restarts within its lease loses no packet and runs no script. The node keeps answering for
+ * its addresses until the kernel's lease ends, and a package that continues without a gap is adopted instead of
+ * started. The exceptions are:
+ * - The stored cluster state places the package elsewhere, or the cluster has decided that it must leave, even if that
+ *   is revoked right away.
+ * - A daemon that returns with a different configuration assumes no lease longer than its own timing allows, and gets
+ *   none under the old file.
+ * - An address with its own MAC may leave a NIC that its network has failed over from. A MAC is never sent from two
+ *   ports (rule S8), so it is removed from one NIC before it is tested on the other.
  */
-export class HitlessRestart implements Invariant {
+export class HitlessRestartInvariant implements Invariant {
   readonly name = 'S13';
-  readonly #facts: Facts;
-  /** `alpha 10.77.0.100` */
-  readonly #kept = new Map<string, Kept>();
-  /** Net of a node → NIC that it was switched to last. */
+  readonly #facts: ClusterViewForInvariants;
+  /** The addresses that must keep being served, keyed by node and address, such as `alpha 10.77.0.100`. */
+  readonly #kept = new Map<string, ServedAddress>();
+  /** Maps a node's network to the NIC that it last failed over to. */
   readonly #switchedTo = new Map<string, string>();
-  /** Package → its newest committed placement. */
+  /** Maps each package to its newest committed placement. */
   readonly #placed: Record<string, string> = {};
 
-  constructor(facts: Facts) {
+  constructor(facts: ClusterViewForInvariants) {
     this.#facts = facts;
   }
 
   stepping(node: string, input: Input, machine: Node): void {
     if (input.kind === 'program-changed') this.#excuse(node, input.run);
-    // Another cluster file may take any address from it.
+    // A new configuration file may remove any address from the node.
     if (input.kind === 'file-taken')
       for (const address of this.#facts.floating) this.#kept.delete(`${node} ${address}`);
     if (input.kind !== 'started') return this.#excuseHalts(node, machine);
@@ -50,12 +57,14 @@ export class HitlessRestart implements Invariant {
     for (const address of this.#facts.floating) {
       const key = `${node} ${address}`;
       this.#kept.delete(key);
-      const floating = floatingOf(machine.cluster, address);
+      const floating = findFloatingAddress(machine.cluster, address);
       if (!floating || input.durable === null || !host.gateStands || host.leaseLeftMs <= ROUNDING_MS) continue;
       if (!this.#facts.answering(address).includes(node)) continue;
-      // What somebody else put there while no daemon ran is taken off, and put anew if it belongs there.
-      if (!this.#owns(node, address, ({ protocol }) => protocol === ADDRESS_PROTOCOL)) continue;
-      // That was decided before this start, and may not have reached this node's disk.
+      // Skip an address that another program added while no daemon ran, because baton removes it and adds it again if
+      // it belongs there.
+      if (!this.#owns(node, address, ({ protocol }) => protocol === BATON_ADDRESS_PROTOCOL)) continue;
+      // Skip a package that was ordered to leave the node before this daemon started, although the order may not have
+      // reached this node's disk.
       if (isToLeave(node, this.#placed[floating.package])) continue;
       if (!areAllRunning(machine, floating.package, input.runs ?? [])) continue;
       const { nodeTimeoutMs, marginMs } = machine.cluster.timing;
@@ -69,18 +78,21 @@ export class HitlessRestart implements Invariant {
     if (this.#kept.size === 0) return;
     for (const action of actions) {
       if (action.kind !== 'run-program' || action.run.does === 'monitor') continue;
-      for (const { prefix } of addressesOf(this.#facts.cluster, action.run.package))
-        this.#end(node, prefix.address, `runs the ${action.run.does} of ${action.run.name}`, () => true);
+      for (const { prefix } of floatingAddressesOfPackage(this.#facts.cluster, action.run.package))
+        this.#end(node, prefix.address, `ran the ${action.run.does} command of ${action.run.name}`, () => true);
     }
   }
 
-  /** Something has become of a program, which is not the restart's doing. */
+  /** Stops checking a package when one of its programs changes state for a reason other than the restart. */
   #excuse(node: string, run: ProgramRun): void {
     for (const [key, { floating }] of this.#kept)
       if (floating.package === run.package && key.startsWith(`${node} `)) this.#kept.delete(key);
   }
 
-  /** An order to halt may reach its disk with a new coordinator's first document, and be taken back in the next. */
+  /**
+   * Stops checking packages that are ordered to stop. Such an order may reach the disk with a new coordinator's first
+   * cluster state and be revoked in the next.
+   */
   #excuseHalts(node: string, { state }: Node): void {
     if (this.#kept.size === 0) return;
     for (const [key, { floating }] of this.#kept) {
@@ -89,11 +101,12 @@ export class HitlessRestart implements Invariant {
     }
   }
 
-  made(node: string, step: Step): void {
+  made(node: string, step: KernelNetworkChange): void {
     if (step.do !== 'delete-address') return;
     const { local } = step.address;
-    const isOff = ({ floating }: Kept): boolean => !this.#owns(node, local) && !this.#isLeft(node, step.nic, floating);
-    this.#end(node, local, `takes ${local} off`, isOff);
+    const isOff = ({ floating }: ServedAddress): boolean =>
+      !this.#owns(node, local) && !this.#mustLeaveNic(node, step.nic, floating);
+    this.#end(node, local, `removed ${local}`, isOff);
   }
 
   changed(): void {
@@ -102,35 +115,44 @@ export class HitlessRestart implements Invariant {
       const [node, address] = key.split(' ') as [string, string];
       const host = this.#facts.host(node);
       if (host.powerLosses !== powerLosses || !host.gateStands) this.#kept.delete(key);
-      else this.#end(node, address, `closes its gate to ${address}`, () => !host.lets(address));
+      else this.#end(node, address, `closed its gate for ${address}`, () => !host.lets(address));
     }
   }
 
-  journalled({ event, node, net = '', package: name, to = '', cause, evidence }: Told): void {
+  journalled({ event, node, net = '', package: name, to = '', cause, evidence }: NodeEvent): void {
     if (event === 'switch-started') this.#switchedTo.set(this.#netKey(node, net), to);
-    if (event === 'committed') this.#letGo((evidence?.['placed'] ?? {}) as Record<string, string>);
+    if (event === 'committed') this.#releaseMovedPackages((evidence?.['placed'] ?? {}) as Record<string, string>);
     if (event !== 'package' || to !== 'running') return;
     for (const [key, kept] of this.#kept) {
       if (kept.floating.package !== name || !key.startsWith(`${node} `)) continue;
       this.#kept.delete(key);
       if (this.#facts.now() < kept.endsAt && cause !== 'adopted')
-        this.#facts.violated('S13', `${node} starts ${name} anew (${cause}) within its lease`);
+        this.#facts.violated(
+          'S13',
+          `${node} started package ${name} again (${cause}) instead of adopting it, although its lease was still valid`,
+        );
     }
   }
 
-  #letGo(placed: Readonly<Record<string, string>>): void {
+  #releaseMovedPackages(placed: Readonly<Record<string, string>>): void {
     Object.assign(this.#placed, placed);
     for (const [key, { floating }] of this.#kept)
       if (isToLeave(key.split(' ')[0]!, placed[floating.package])) this.#kept.delete(key);
   }
 
-  /** After a loss of power a net lies where the host's own configuration puts it. */
+  /**
+   * Returns the key of a node's network. It includes the boot, because a power loss resets the network to the host's
+   * own configuration.
+   */
   #netKey(node: string, net: string): string {
     return `${node} ${this.#facts.host(node).powerLosses} ${net}`;
   }
 
-  /** Must that address be off that NIC, or that macvlan, before it can follow its net to another? */
-  #isLeft(node: string, nic: string, { net, mac }: FloatingAddress): boolean {
+  /**
+   * Returns whether the address must be removed from this NIC or macvlan before it can follow its network to another
+   * NIC.
+   */
+  #mustLeaveNic(node: string, nic: string, { net, mac }: FloatingAddress): boolean {
     const to = this.#switchedTo.get(this.#netKey(node, net));
     return to !== undefined && mac !== undefined && nic !== to && nic !== macvlanName(to, mac);
   }
@@ -141,7 +163,7 @@ export class HitlessRestart implements Invariant {
     return false;
   }
 
-  #end(node: string, address: string, how: string, isOver: (kept: Kept) => boolean): void {
+  #end(node: string, address: string, how: string, isOver: (kept: ServedAddress) => boolean): void {
     const key = `${node} ${address}`;
     const kept = this.#kept.get(key);
     if (kept === undefined || !isOver(kept)) return;
@@ -150,32 +172,36 @@ export class HitlessRestart implements Invariant {
     if (leftMs <= 0 || this.#isTakenAway(node, kept)) return;
     this.#facts.violated(
       'S13',
-      `${node} was restarted within its lease, and ${how} ${leftMs.toFixed(1)} ms before its end`,
+      `batond on ${node} was restarted with a valid lease, but ${how} ${leftMs.toFixed(1)} ms before the lease expired`,
     );
   }
 
-  #isTakenAway(node: string, { floating, machine }: Kept): boolean {
+  #isTakenAway(node: string, { floating, machine }: ServedAddress): boolean {
     const { membership, takeover } = machine.state;
     const placement = membership.record.document?.placements[floating.package];
-    // F4: it has gone to another package in a file that was taken just before the restart.
+    // The address need not be kept if a configuration that was applied just before the restart moved it to another
+    // package. Rule F4 puts such an address on hold, so that no node serves it.
     if (membership.record.document?.file?.barred?.includes(floating.prefix.address)) return true;
     return takeover.stopping !== null || placement?.node !== node || placement.state !== 'run';
   }
 }
 
-/** `placed`: `alpha halt 1.3`, or `beta run 1.3`, by which every other node lets go of the package. */
+/**
+ * Returns whether the placement makes the node release the package. For alpha, that is `alpha halt 1.3` or a placement
+ * on another node, such as `beta run 1.3`.
+ */
 function isToLeave(node: string, placed = ''): boolean {
   const [to, state] = placed.split(' ');
   return state === (to === node ? 'halt' : 'run');
 }
 
-/** Do the programs of that package run, with no command under way or waiting to be judged? */
+/** Returns whether all programs of the package are running, with no command in progress or awaiting evaluation. */
 function areAllRunning({ cluster }: Node, name: string, runs: readonly ProgramRun[]): boolean {
   const own = runs.filter((run) => run.package === name);
-  const programs = programsIn(cluster, name);
+  const programs = programsOfPackage(cluster, name);
   const isRunning = (run: ProgramRun): boolean =>
     run.does === 'start' &&
     run.program === programs[run.rank]?.id &&
-    !(isUnderWay(run) || isBroken(run) || run.endedBy);
+    !(isRunInProgress(run) || hasProgramFailedOrExited(run) || run.endedBy);
   return own.length === programs.length && own.every(isRunning);
 }

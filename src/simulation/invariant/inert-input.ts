@@ -1,15 +1,21 @@
-import { ETHERTYPE_POLL } from '../../frame/ethernet.js';
-import type { Action } from '../../action.js';
-import type { Input, Ms } from '../../input.js';
-import { Node } from '../../node.js';
-import type { Facts, Invariant } from './invariant.js';
+import { ETHERTYPE_POLL } from '../../core/wire/ethernet.js';
+import type { Action } from '../../core/action.js';
+import type { Input, Ms } from '../../core/input.js';
+import { Node } from '../../core/node.js';
+import type { ClusterViewForInvariants, Invariant } from './invariant.js';
 
-/** What came of a bad input is counted, and from many of them comes an alarm: that is no harm. */
+/**
+ * The state fields that a malformed, forged or replayed input may change. The daemon counts such inputs and raises an
+ * alarm if there are many, which is harmless.
+ */
 const COUNTS: ReadonlySet<string> = new Set([
   ...['dropped', 'alarms', 'badSeals', 'badSealAt', 'otherClusterAt', 'otherFileAt', 'ownAt', 'strangers'],
 ]);
-/** So many of each run are looked at, then one in so many: a look costs as much as a hundred inputs. */
-const ALL_OF = 32;
+/**
+ * The first this many invalid inputs to a daemon are all checked for side effects. Later ones are only sampled, because
+ * one check costs as much as a hundred inputs.
+ */
+const CHECK_FIRST = 32;
 const THEN_ONE_IN = 16;
 
 interface Sender {
@@ -17,20 +23,20 @@ interface Sender {
   incarnation: string;
 }
 
-/** It knew the key of none of these, so it took none. */
+/** The drop reasons for messages with an unknown key. The daemon has not processed such a message. */
 const UNREAD = ['heartbeat-key', 'poll-key'];
 
-/** What is being taken for the first time: noted in `places` as of `where`. */
-interface First {
+/** A message that is being delivered for the first time, and is recorded in `places` under `where`. */
+interface FirstDelivery {
   places: Set<string>;
   where: string;
   unread: number;
 }
 
-interface Look {
+interface Comparison {
   twin: Node;
   at: Ms;
-  /** In the place of the bad input: the same with nothing in it. */
+  /** A harmless input whose effect is compared with that of the invalid input: the same input with an empty payload. */
   noise: Input;
   what: string;
 }
@@ -57,7 +63,7 @@ function isData(value: unknown): value is Data {
   return typeof value === 'object' && value !== null;
 }
 
-/** Of plain data. structuredClone() takes five times as long. */
+/** Deep-copies plain data. `structuredClone` takes five times as long. */
 function copyOf<T>(value: T): T {
   if (Array.isArray(value)) return value.map(copyOf) as T;
   if (!isData(value)) return value;
@@ -66,7 +72,7 @@ function copyOf<T>(value: T): T {
   return copy as T;
 }
 
-/** But for counts. What is undefined is as good as absent. */
+/** Compares two values deeply, ignoring the counter fields. An undefined property equals an absent one. */
 function isSame(one: unknown, other: unknown): boolean {
   if (Object.is(one, other)) return true;
   if (!isData(one) || !isData(other) || Array.isArray(one) !== Array.isArray(other)) return one === other;
@@ -74,38 +80,39 @@ function isSame(one: unknown, other: unknown): boolean {
   for (const key in other) if (other[key] !== undefined) more++;
   for (const key in one) {
     if (one[key] !== undefined) more--;
-    // Most of it is the same: only what is not is looked up among the counts.
+    // Most fields are equal, so look up only the differing ones in `COUNTS`.
     if (!isSame(one[key], other[key]) && !COUNTS.has(key)) return false;
   }
-  // As many of them, and none differs.
+  // Both objects have the same number of properties, and none differs.
   if (more === 0) return true;
   for (const key in other) if (one[key] === undefined && other[key] !== undefined && !COUNTS.has(key)) return false;
   return true;
 }
 
-function gist(value: unknown): string {
+function withoutCounters(value: unknown): string {
   return JSON.stringify(value, (key, inner: unknown) => (COUNTS.has(key) ? undefined : inner));
 }
 
 /**
- * S5: malformed, forged, replayed, foreign input is inert: it does no more than an empty frame or
- * datagram in its place, its count aside.
- * Bad is what no daemon of this cluster sent as it came, and what the same run took before, byte for byte and on the same NIC,
- * from a daemon whose session it had accepted, and under a key that it knew (what came before that may be told once more).
- * Who sent it is known in the simulator only; in a recording it is bad if no key opened it.
+ * Rule S5: malformed, forged, replayed or foreign input is inert. Apart from counters, it has no more effect than an
+ * empty frame or datagram.
+ * Input is bad if no daemon of this cluster sent it in that form. It is also bad if the same daemon run already
+ * received the same bytes on the same NIC, from an accepted session and under a known key (anything received before
+ * that may be delivered again).
+ * Only the simulator knows the sender. In a recording, input is bad if no key authenticated it.
  */
-export class InertInput implements Invariant {
+export class InvalidInputIgnoredInvariant implements Invariant {
   readonly name = 'S5';
-  readonly #facts: Facts;
+  readonly #facts: ClusterViewForInvariants;
   readonly #sent = new WeakMap<Uint8Array, Sender>();
-  /** Node → what its present run took, and where. */
+  /** Maps each node to the messages that its current daemon run has received, and where it received them. */
   readonly #taken = new Map<string, WeakMap<Uint8Array, Set<string>>>();
-  /** Node → of the input that it is taking. */
-  readonly #first = new Map<string, First>();
+  /** Maps each node to the first delivery that it is currently handling. */
+  readonly #first = new Map<string, FirstDelivery>();
   readonly #seen = new Map<string, number>();
-  readonly #looks = new Map<string, Look>();
+  readonly #comparisons = new Map<string, Comparison>();
 
-  constructor(facts: Facts) {
+  constructor(facts: ClusterViewForInvariants) {
     this.#facts = facts;
   }
 
@@ -113,12 +120,12 @@ export class InertInput implements Invariant {
     if (input.kind === 'started') this.#taken.set(node, new WeakMap());
     const bytes = bytesOf(input);
     if (bytes === null) return;
-    const why = this.#badness(node, input, bytes, machine);
-    // With something due the input is only the occasion for it.
-    if (why === null || machine.deadline() <= at || !this.#isTurn(node)) return;
+    const why = this.#classifyBadInput(node, input, bytes, machine);
+    // Skip the check if a timer is due, because the input would then only trigger the overdue work.
+    if (why === null || machine.deadline() <= at || !this.#isSampled(node)) return;
     const state = copyOf(machine.state);
     const twin = new Node(machine.options, at, state);
-    this.#looks.set(node, { twin, at, noise: emptied(input), what: `${why} ${input.kind}` });
+    this.#comparisons.set(node, { twin, at, noise: emptied(input), what: `${why} ${input.kind}` });
   }
 
   stepped(node: string, _input: Input, actions: readonly Action[], machine: Node): void {
@@ -128,23 +135,26 @@ export class InertInput implements Invariant {
     const first = this.#first.get(node);
     this.#first.delete(node);
     if (first && unreadBy(machine) > first.unread) first.places.delete(first.where);
-    const look = this.#looks.get(node);
-    if (look === undefined) return;
-    this.#looks.delete(node);
-    const { twin, at, noise, what } = look;
+    const comparison = this.#comparisons.get(node);
+    if (comparison === undefined) return;
+    this.#comparisons.delete(node);
+    const { twin, at, noise, what } = comparison;
     const spontaneous = twin.step(at, noise).filter(isEffect);
     const done = actions.filter(isEffect);
     if (!isSame(done, spontaneous))
       this.#facts.violated(
         'S5',
-        `${node} answers a ${what} by ${done.map(({ kind }) => kind).join(', ') || 'silence'}`,
+        `${node} reacted to an input that it should have ignored (${what}; actions: ${done.map(({ kind }) => kind).join(', ') || 'none'})`,
       );
     if (isSame(twin.state, machine.state)) return;
-    const change = difference(gist(twin.state), gist(machine.state));
-    this.#facts.violated('S5', `a ${what} changed the state of ${node}: ${change}`);
+    const change = difference(withoutCounters(twin.state), withoutCounters(machine.state));
+    this.#facts.violated(
+      'S5',
+      `an input that should have been ignored (${what}) changed the state of ${node}: ${change}`,
+    );
   }
 
-  #badness(node: string, input: Input, bytes: Uint8Array, machine: Node): string | null {
+  #classifyBadInput(node: string, input: Input, bytes: Uint8Array, machine: Node): string | null {
     if (this.#facts.isUnopened) return 'forged';
     if (this.#facts.lab === null) return null;
     const sender = this.#sent.get(bytes);
@@ -161,14 +171,17 @@ export class InertInput implements Invariant {
     return null;
   }
 
-  #isTurn(node: string): boolean {
+  #isSampled(node: string): boolean {
     const seen = (this.#seen.get(node) ?? 0) + 1;
     this.#seen.set(node, seen);
-    return seen <= ALL_OF || seen % THEN_ONE_IN === 0;
+    return seen <= CHECK_FIRST || seen % THEN_ONE_IN === 0;
   }
 }
 
-/** Journals and alarms tell of it. */
+/**
+ * Returns whether the action counts as an effect of an invalid input. Event log entries do not, because the daemon may
+ * report such an input in its log and alarms.
+ */
 function isEffect({ kind }: Action): boolean {
   return kind !== 'journal';
 }

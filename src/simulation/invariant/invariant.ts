@@ -1,106 +1,128 @@
 /**
- * What must hold: one small file for each, judged by facts of the world, never by what a daemon thinks of it.
+ * Defines the interface of the invariants, each of which has its own small file. They are checked against facts of the
+ * world, never against a daemon's own view.
  *
  *   simulated world ──scene.ts──┐
- *                               ├──▶ facts, news ──▶ invariants ──violated──▶ drill, explorer, replay
+ *                               ├──▶ facts, events ──▶ invariants ──violated──▶ scenario run, explorer, replay
  *   flight recordings ──replay──┘
  */
-import type { Stay } from '../../../drivers/lab.js';
+import type { MacLocationInterval } from '../../../drivers/lab.js';
 import type { SimulatorLab } from '../../../drivers/simulator/lab.js';
-import type { Action, Step } from '../../action.js';
+import type { Action, KernelNetworkChange } from '../../core/action.js';
 import type { Cluster } from '../../config/cluster.js';
-import type { Address, Input, Ms, Route } from '../../input.js';
-import type { Node } from '../../node.js';
-import type { JournalEntry } from '../../status.js';
+import type { Address, Input, Ms, Route } from '../../core/input.js';
+import type { Node } from '../../core/node.js';
+import type { JournalEntry } from '../../core/status.js';
 
-/** `S1`. */
+/** The rule number of an invariant, such as `S1`. */
 export type InvariantName = `S${number}` | `L${number}`;
 
-export interface NicFacts {
+export interface ActualNicState {
   readonly name: string;
   readonly admin: boolean;
   readonly carrier: boolean;
   readonly addresses: readonly Address[];
 }
 
-/** One node as its kernel is, whatever its daemon makes of it. Recordings: as the kernel told its daemon last. */
-export interface HostFacts {
+/**
+ * The actual kernel state of one node, regardless of its daemon's view. For recordings, it is the state that the daemon
+ * last observed.
+ */
+export interface ActualHostState {
   readonly powered: boolean;
-  /** How often it lost its power: some switches of power give it back at once. Recordings do not tell: 0. */
+  /**
+   * The number of times that the host has lost power, which matters because some power switches restore it at once. It
+   * is 0 for recordings.
+   */
   readonly powerLosses: number;
-  /** Since when its daemon runs; Infinity: it does not. */
+  /** The time since which the daemon has been running, or Infinity if it is not running. */
   readonly runsSince: Ms;
-  /** And is not stopped. */
+  /** The time since which the daemon has been running without being frozen. */
   readonly awakeSince: Ms;
-  /** So long in all has its kernel held the calls of its daemon's hands, beside what calls take. Recordings do not tell: 0. */
+  /** The total extra time for which the kernel has blocked the netlink worker's calls. It is 0 for recordings. */
   readonly heldMs: Ms;
-  /** Are the gate's rules there? */
+  /** Whether the gate (baton's nftables rules that block virtual IPs without a lease) is installed. */
   readonly gateStands: boolean;
-  /** Until the gate closes by itself; not positive: it is closed. */
+  /**
+   * The time until the node's lease expires in the kernel, whose nftables rules then block the virtual IPs. If it is
+   * not positive, they are blocked already.
+   */
   readonly leaseLeftMs: Ms;
-  /** Does the gate let that address speak? */
+  /** Returns whether the gate (baton's nftables rules) allows traffic for the address. */
   lets(address: string): boolean;
-  nics(): Iterable<NicFacts>;
-  /** Equal lists are the same objects in the same order. */
+  nics(): Iterable<ActualNicState>;
+  /** Returns the host's routes. An unchanged list has the same objects in the same order. */
   routes(): readonly Route[];
-  /** Of a sysctl below /proc/sys/net; undefined: there is none, or nobody looked. */
+  /** Returns the value of a sysctl under /proc/sys/net, or undefined if it does not exist or was never observed. */
   setting(name: string): string | undefined;
 }
 
-/** What an invariant may look at. */
-export interface Facts {
+/** The facts that an invariant may inspect. */
+export interface ClusterViewForInvariants {
   readonly cluster: Cluster;
-  /** Names of the nodes. */
+  /** The names of the nodes. */
   readonly nodes: readonly string[];
-  /** Floating addresses, canonical and without prefix length. */
+  /** The floating addresses, in canonical form and without prefix lengths. */
   readonly floating: readonly string[];
-  /** One clock for all. Recordings: that of their host, or estimated from the beats that nodes heard of each other. */
+  /**
+   * Returns the time on the clock that all nodes share. For recordings, it is their host's clock, or is estimated from
+   * the heartbeats between the nodes.
+   */
   now(): Ms;
-  /** Calls back then, if the world goes on so long. */
+  /** Runs the callback after the delay, if the run lasts that long. */
   after(ms: Ms, run: () => void): void;
-  host(node: string): HostFacts;
-  /** Nodes that would answer for that floating address. */
+  host(node: string): ActualHostState;
+  /** Returns the nodes that would answer for the floating address. */
   answering(address: string): readonly string[];
-  /** Since when nothing was wrong with the world: no blow in force, no process that stands still. Infinity: something is, or nobody knows. */
+  /**
+   * Returns the time since which no fault has been active and no process paused. Returns Infinity if one is now, or if
+   * that is unknown.
+   */
   calmSince(): Ms;
-  /** Of the input that a node is about to take: did no key open it? The simulator knows who sent it instead. */
+  /**
+   * Whether no key could authenticate the input that a node is about to handle. The simulator tracks the sender
+   * instead.
+   */
   readonly isUnopened: boolean;
-  /** The whole simulated world; null: there are recordings only. */
+  /** The simulated world. It is null when only recordings are available. */
   readonly lab: SimulatorLab | null;
   violated(name: InvariantName, text: string): void;
 }
 
-/** Of one node, at the moment at which it was written; that is in the clock of all. */
-export type Told = JournalEntry & { node: string };
+/** An event log entry of one node, with its time on the clock that all nodes share. */
+export type NodeEvent = JournalEntry & { node: string };
 
 export interface Invariant {
   readonly name: InvariantName;
-  /** Addresses, gates, cables, daemons: something of the world changed. `touched`: nodes whose tables, NICs or daemons did. */
+  /**
+   * Called when an address, baton's nftables rules, a cable or a daemon has changed. `touched` lists the nodes whose
+   * kernel tables, NICs or daemons changed.
+   */
   changed?(touched: ReadonlySet<string>): void;
-  /** That machine is about to take an input. `at`: of the node's own clock. */
+  /** Called before a node's state machine handles an input. `at` is the time on that node's own clock. */
   stepping?(node: string, input: Input, machine: Node, at: Ms): void;
   stepped?(node: string, input: Input, actions: readonly Action[], machine: Node): void;
-  /** Each line of a journal, after the step that wrote it. */
-  journalled?(entry: Told, machine: Node): void;
-  /** The hands of that node made this change. */
-  made?(node: string, step: Step): void;
-  /** ARP or neighbour discovery left a node's daemon, past the gate. */
+  /** Called for each event log entry, after the step that wrote it. */
+  journalled?(entry: NodeEvent, machine: Node): void;
+  /** Called when the node's netlink worker has made a kernel change. */
+  made?(node: string, step: KernelNetworkChange): void;
+  /** Called when an ARP or neighbor discovery frame from a node's daemon has passed that node's nftables rules. */
   spoken?(host: string, bytes: Uint8Array): void;
-  /** Frames under a MAC leave another NIC than before. */
-  macMoved?(from: Stay, to: Stay): void;
-  /** From here on: of what holds from some moment on only, which another one knows. */
+  /** Called when frames from a MAC leave a different NIC than before. */
+  macMoved?(from: MacLocationInterval, to: MacLocationInterval): void;
+  /** Activates an invariant that holds only from a certain time, which the caller knows. */
   arm?(): void;
-  /** All is healed and at rest. */
+  /** Called at the end, when all faults are healed and the cluster is in a steady state. */
   ended?(): void;
 }
 
-/** Hooks of many invariants, each called by those only that have it. */
-export class Invariants {
+/** Dispatches each hook to the invariants that implement it. */
+export class InvariantSet {
   readonly #list: readonly Invariant[];
-  readonly #facts: Facts;
+  readonly #facts: ClusterViewForInvariants;
   readonly #by: { [Hook in keyof Required<Invariant>]: Invariant[] };
 
-  constructor(facts: Facts, list: readonly Invariant[]) {
+  constructor(facts: ClusterViewForInvariants, list: readonly Invariant[]) {
     this.#facts = facts;
     this.#list = list;
     const having = (hook: keyof Invariant): Invariant[] => list.filter((one) => one[hook] !== undefined);
@@ -134,12 +156,12 @@ export class Invariants {
     for (const one of this.#by.stepped) one.stepped!(node, input, actions, machine);
     for (const action of actions) {
       if (action.kind !== 'journal') continue;
-      const told = { ...action.entry, at: this.#facts.now(), node };
-      for (const one of this.#by.journalled) one.journalled!(told, machine);
+      const nodeEvent = { ...action.entry, at: this.#facts.now(), node };
+      for (const one of this.#by.journalled) one.journalled!(nodeEvent, machine);
     }
   }
 
-  made(node: string, step: Step): void {
+  made(node: string, step: KernelNetworkChange): void {
     for (const one of this.#by.made) one.made!(node, step);
   }
 
@@ -147,7 +169,7 @@ export class Invariants {
     for (const one of this.#by.spoken) one.spoken!(host, bytes);
   }
 
-  macMoved(from: Stay, to: Stay): void {
+  macMoved(from: MacLocationInterval, to: MacLocationInterval): void {
     for (const one of this.#by.macMoved) one.macMoved!(from, to);
   }
 

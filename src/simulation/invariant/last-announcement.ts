@@ -1,46 +1,55 @@
-import { announcementOf } from '../../../drivers/simulator/client.js';
-import type { Ms } from '../../input.js';
-import type { Facts, Invariant } from './invariant.js';
+import { parseAnnouncement } from '../../../drivers/simulator/client.js';
+import type { Ms } from '../../core/input.js';
+import type { ClusterViewForInvariants, Invariant } from './invariant.js';
 
-/** The gate closes by so much before the lease ends, beside what a write may take (`renewLateMax`, G3). */
+/**
+ * The gate (baton's nftables rules) blocks the addresses this long before the lease ends, in addition to the time that
+ * writing the rules may take (`renewLateMax`, rule G3).
+ */
 const ROUNDING_MS: Ms = 1;
 
 /**
- * S9: every announcement is by a holder under lease, the last one by the present holder. As with S1, a node whose rules
- * somebody flushed does not count, and where each node is its own quorum two may speak. Under lease is also what leaves after the
- * gate has closed by itself, where the kernel has no hook for that.
+ * Rule S9: every announcement of an address comes from an owner with a lease, and the last one comes from the current
+ * owner. As in rule S1 (one owner per address), a node whose nftables rules were flushed is exempt, and with `quorum:
+ * none` two nodes may announce. On a kernel without an nftables egress hook, a frame sent just after the lease expired
+ * in the kernel is still accepted.
  */
-export class LastWord implements Invariant {
+export class OwnerAnnouncesLastInvariant implements Invariant {
   readonly name = 'S9';
-  readonly #facts: Facts;
-  /** Address → who announced it last. */
+  readonly #facts: ClusterViewForInvariants;
+  /** Maps each address to the node that announced it last. */
   readonly #last = new Map<string, string>();
 
-  constructor(facts: Facts) {
+  constructor(facts: ClusterViewForInvariants) {
     this.#facts = facts;
   }
 
   spoken(name: string, bytes: Uint8Array): void {
     const facts = this.#facts;
     if (!facts.nodes.includes(name)) return;
-    const address = announcementOf(bytes)?.address;
+    const address = parseAnnouncement(bytes)?.address;
     if (address === undefined || !facts.floating.includes(address) || !facts.host(name).gateStands) return;
     this.#last.set(address, name);
-    // What somebody has just taken off its NIC it still speaks for, under its lease, and puts back.
+    // Check the lease instead of the NIC, because a node still announces and restores an address that was just removed
+    // from its NIC.
     const { leaseLeftMs } = facts.host(name);
     const hasJustClosed = leaseLeftMs <= 0 && leaseLeftMs > -facts.cluster.timing.renewLateMaxMs - ROUNDING_MS;
     if (!facts.host(name).lets(address) && !hasJustClosed)
-      facts.violated('S9', `${name} announces ${address} without lease`);
+      facts.violated('S9', `${name} announced ${address} without a lease`);
     if (facts.cluster.quorum === 'none') return;
-    const rival = facts.answering(address).find((other) => other !== name && facts.host(other).gateStands);
-    if (rival !== undefined) facts.violated('S9', `${name} announces ${address}, which ${rival} answers for`);
+    const otherOwner = facts.answering(address).find((other) => other !== name && facts.host(other).gateStands);
+    if (otherOwner !== undefined)
+      facts.violated('S9', `${name} announced ${address} while ${otherOwner} was answering for it`);
   }
 
   ended(): void {
     for (const [address, name] of this.#last) {
       const [holder] = this.#facts.answering(address);
       if (holder !== undefined && holder !== name)
-        this.#facts.violated('S9', `${name} had the last word on ${address}, which ${holder} has`);
+        this.#facts.violated(
+          'S9',
+          `the last announcement of ${address} came from ${name}, but the active node is ${holder}`,
+        );
     }
   }
 }

@@ -1,20 +1,23 @@
-import type { Facts, Invariant, Told } from './invariant.js';
+import type { ClusterViewForInvariants, Invariant, NodeEvent } from './invariant.js';
 
-/** What weather could be to blame for. All else is by an operator or by the cluster file, until all is where that says. */
+/**
+ * The causes of a move that network noise could trigger. All other moves come from an operator or from the configured
+ * placement.
+ */
 const UNWANTED: readonly string[] = ['node-lost', 'node-left', 'net-down', 'not-started'];
 
 /**
- * S10: 20 % of the frames between two nodes lost, on whichever cable, duplication, reordering, clocks within their bounds: no
- * switch, no move that nobody wanted. From the first placement on, where nothing worse happens: whoever draws or writes the
- * weather says so. Nor is a node taken for lost whose daemon was awake for as long as a node may be silent: of two one of which
- * slept, it is the other that may say so.
+ * Rule S10: 20% frame loss between two nodes on any cables, duplication, reordering and clock drift within limits cause
+ * no interface failover and no unrequested move. The rule applies after the first placement, when the scenario or
+ * generator declares that nothing worse happens. Also, a node whose daemon has been running for `nodeTimeout` is never
+ * declared offline: if one of two nodes was frozen, only the other may declare it offline.
  */
-export class NoFalseMove implements Invariant {
+export class NoFalseFailoverInvariant implements Invariant {
   readonly name = 'S10';
-  readonly #facts: Facts;
+  readonly #facts: ClusterViewForInvariants;
   #armed = false;
 
-  constructor(facts: Facts) {
+  constructor(facts: ClusterViewForInvariants) {
     this.#facts = facts;
   }
 
@@ -22,13 +25,14 @@ export class NoFalseMove implements Invariant {
     this.#armed = true;
   }
 
-  journalled({ event, node, package: placed, to, cause, peer = '' }: Told): void {
+  journalled({ event, node, package: placed, to, cause, peer = '' }: NodeEvent): void {
     if (!this.#armed) return;
     if (event === 'peer-health' && to === 'lost' && this.#isAwake(peer))
-      this.#facts.violated('S10', `${node} takes ${peer} for lost, which is awake`);
+      this.#facts.violated('S10', `${node} declared ${peer} offline, although ${peer} was running`);
     if (event === 'placed' && UNWANTED.includes(cause))
-      this.#facts.violated('S10', `${node} places ${placed} on ${to ?? 'nobody'}: ${cause}`);
-    if (event === 'switch-started') this.#facts.violated('S10', `${node} switches to ${to ?? '?'}: ${cause}`);
+      this.#facts.violated('S10', `${node} needlessly placed package ${placed} on ${to ?? 'no node'} (${cause})`);
+    if (event === 'switch-started')
+      this.#facts.violated('S10', `${node} needlessly moved its addresses to ${to ?? '?'} (${cause})`);
   }
 
   #isAwake(node: string): boolean {

@@ -1,48 +1,73 @@
-import type { Ms } from '../../input.js';
-import type { Facts, Invariant, Told } from './invariant.js';
+import type { Ms } from '../../core/input.js';
+import type { Node } from '../../core/node.js';
+import { isFailover } from './back-off.js';
+import type { ClusterViewForInvariants, Invariant, NodeEvent } from './invariant.js';
 
-/** What follows from an operator's word. */
-const BY_HAND: ReadonlySet<string> = new Set([
-  ...['operator', 'package-halted', 'node-halted', 'node-removed', 'node-leaving', 'cluster-halted', 'follows'],
-]);
+/** The tolerance factor for clocks, which may run fast by 0.1%. */
+const SLACK = 0.99;
 
 /**
- * L6: no flapping: within `flapWindow` at most `flapMax` switches back of a net, within `movesWindow` at most `movesMax` moves of
- * a package that nobody asked for, whichever node decides them. That nothing is left on a dead NIC is looked at with L2.
+ * Returns a key that changes whenever the count of a package's moves starts over: with each new coordinator term, and
+ * when an operator runs `package reset-failed` for the package.
  */
-export class NoFlapping implements Invariant {
+export function failoverCountResetKey({ node, package: name = '' }: NodeEvent, { state }: Node): string {
+  const { document } = state.membership.record;
+  return `${node} ${document?.version.term} ${document?.orders.packages[name]?.resets ?? 0}`;
+}
+
+/**
+ * Rule L6: a network fails back at most `flapMax` times within `flapWindow`, and no package fails back after `movesMax`
+ * automatic moves within `movesWindow`. Each coordinator counts the moves that it has decided. Rule L2 checks that
+ * nothing is left on a dead NIC.
+ */
+export class NoFlappingInvariant implements Invariant {
   readonly name = 'L6';
-  readonly #facts: Facts;
-  /** `alpha public`, `web` → when. */
+  readonly #facts: ClusterViewForInvariants;
+  /** The times of the failbacks of a node's network, or of the automatic moves of a package under one coordinator. */
   readonly #times = new Map<string, Ms[]>();
 
-  constructor(facts: Facts) {
+  constructor(facts: ClusterViewForInvariants) {
     this.#facts = facts;
   }
 
-  journalled({ event, node, net = '', package: name = '', from, to, cause }: Told): void {
-    const { cluster } = this.#facts;
-    if (event === 'switch-started' && cause === 'switch-back') {
-      const limits = cluster.nets.find((candidate) => candidate.name === net);
-      if (limits) this.#count(`${net} of ${node} is switched back`, limits.flapMax, limits.flapWindowMs);
-    }
-    if (event !== 'placed') return;
-    const what = `${name} is moved`;
-    // From there on it counts anew.
-    if (cause === 'operator') this.#times.delete(what);
-    const isMove = from !== undefined && to !== undefined && to !== 'halt' && from !== to;
-    const limits = cluster.packages.find((candidate) => candidate.name === name);
-    if (isMove && limits && !BY_HAND.has(cause)) this.#count(what, limits.movesMax, limits.movesWindowMs);
-  }
-
-  #count(what: string, most: number, withinMs: Ms): void {
-    const now = this.#facts.now();
-    const times = [...(this.#times.get(what) ?? []).filter((at) => now - at < withinMs), now];
-    this.#times.set(what, times);
-    if (times.length > most)
+  journalled(entry: NodeEvent, machine: Node): void {
+    const { event, node, net = '', cause } = entry;
+    if (event === 'placed') this.#placed(entry, machine);
+    if (event !== 'switch-started' || cause !== 'switch-back') return;
+    const limits = this.#facts.cluster.nets.find((candidate) => candidate.name === net);
+    if (limits === undefined) return;
+    const { flapMax, flapWindowMs } = limits;
+    const times = this.#count(`${node} ${net}`, flapWindowMs);
+    if (times > flapMax)
       this.#facts.violated(
         'L6',
-        `${what} ${times.length} times within ${(withinMs / 1000).toFixed(0)} s, ${most} are allowed`,
+        `network ${net} on ${node} failed back ${times} times within ${seconds(flapWindowMs)} s, but flapMax is ${flapMax}`,
       );
   }
+
+  #placed(entry: NodeEvent, machine: Node): void {
+    const { package: name = '', from, to, cause } = entry;
+    const limits = machine.cluster.packages.find((candidate) => candidate.name === name);
+    if (limits === undefined || to === 'halt') return;
+    const key = `${name} ${failoverCountResetKey(entry, machine)}`;
+    if (cause === 'operator') this.#times.delete(key);
+    if (from === to || (cause !== 'failback' && !isFailover(entry))) return;
+    const { movesMax, movesWindowMs } = limits;
+    const before = this.#count(key, SLACK * movesWindowMs) - 1;
+    if (cause === 'failback' && before >= movesMax)
+      this.#facts.violated(
+        'L6',
+        `package ${name} failed back after ${before} moves within ${seconds(movesWindowMs)} s, but movesMax is ${movesMax}`,
+      );
+  }
+
+  /** Records an occurrence, and returns how many there were within that time. */
+  #count(key: string, withinMs: Ms): number {
+    const now = this.#facts.now();
+    const times = [...(this.#times.get(key) ?? []).filter((at) => now - at < withinMs), now];
+    this.#times.set(key, times);
+    return times.length;
+  }
 }
+
+const seconds = (ms: Ms): string => (ms / 1000).toFixed(0);

@@ -1,50 +1,59 @@
-import type { Action } from '../../action.js';
-import { CLOCK_ERROR } from '../../frame/clock.js';
-import type { Input, Ms } from '../../input.js';
-import * as document from '../../membership/document.js';
-import { isQuorum } from '../../membership/quorum.js';
+import type { Action } from '../../core/action.js';
+import { MAX_CLOCK_RATE_ERROR } from '../../core/wire/clock.js';
+import type { Input, Ms } from '../../core/input.js';
+import * as document from '../../core/membership/cluster-state.js';
+import { isQuorum } from '../../core/membership/quorum.js';
 import type { SimulatorLab } from '../../../drivers/simulator/lab.js';
-import { RESTART_MS } from '../../membership/restart.js';
-import type { Node } from '../../node.js';
-import type { Facts, Invariant } from './invariant.js';
+import { DAEMON_RESTART_GRACE_MS } from '../../core/membership/restart.js';
+import type { Node } from '../../core/node.js';
+import type { ClusterViewForInvariants, Invariant } from './invariant.js';
 
-/** Beyond nodeTimeout, which lease and margin fit into: sums of fractions do not come out even. */
+/**
+ * The tolerance for rounding errors. It is added to `nodeTimeout`, the time within which a node without quorum must
+ * stop answering, which covers the lease and its margin.
+ */
 const SLACK_MS: Ms = 5;
 const ARBITER = 'arbiter';
 
-/** The voters of a document that a disk had until then. */
-interface Had {
+/** The voters of a cluster state that was on a node's disk, and until when it was there. */
+interface StoredVoters {
   text: string | null;
-  voters: document.Document['voters'] | null;
-  /** The document speaks of a maintenance, in which a holder needs no quorum. */
+  voters: document.ClusterState['voters'] | null;
+  /** Whether the cluster state is in maintenance mode, in which an owner needs no quorum. */
   isKept: boolean;
   until: Ms;
 }
 
 /**
- * S2: a node without quorum stops answering within its lease, also if its daemon is stopped or dead. A node counts as with
- * quorum if within that time it was linked to one (itself perhaps) that was linked to a quorum of the voters that its disk
- * had, to each at some moment: they need not answer at once. Two are linked if within that time their wires were, and each was
- * awake, the arbiter too: what is sent to one that sleeps waits for it. Where the wires alone do not tell (loss, one
- * direction) links count as up. A node that has a later cluster file with a longer `nodeTimeout` has that long, and one
- * that was given time to restart has that besides (U1). Facts of
- * wires and disks are in the simulator only.
+ * Rule S2: a node without quorum stops answering within its lease, even if its daemon is frozen or dead.
+ * A node counts as having quorum if, within that time, it was linked to a node (possibly itself) that was linked to a
+ * quorum of the voters on that node's disk. The links need not be simultaneous. Two nodes, or a node and the arbiter,
+ * are linked if they were connected and each was running at some point in that time, because messages to a frozen
+ * process are queued. Links with loss or one-way faults count as up.
+ * A node whose later configuration has a longer `nodeTimeout` gets that time, and a restart grace period is added (rule
+ * U1). Only the simulator has the necessary facts about cables and disks.
  */
-export class InquorateDark implements Invariant {
+export class NoQuorumNoServiceInvariant implements Invariant {
   readonly name = 'S2';
-  readonly #facts: Facts;
+  readonly #facts: ClusterViewForInvariants;
   readonly #lab: SimulatorLab;
-  /** `alpha beta` → the last moment at which they were wired, `alpha` → at which it was awake; Infinity: they are. */
+  /**
+   * Maps a pair such as `alpha beta` to the last time that it was connected, and a name such as `alpha` to the last
+   * time that it was running. Infinity means now.
+   */
   readonly #linkedAt = new Map<string, Ms>();
-  /** Node → the newest last. */
-  readonly #had = new Map<string, Had[]>();
-  /** Node → by the cluster file of its daemon, or of its last one. */
+  /** Maps each node to the voter sets that its disk has held, newest last. */
+  readonly #storedVoters = new Map<string, StoredVoters[]>();
+  /** Maps each node to the `nodeTimeout` of its current or last daemon. */
   readonly #timeoutMs = new Map<string, Ms>();
 
-  /** Node → until when it was given time to restart, and to which daemon. */
+  /**
+   * Maps each node to the end of its restart grace period (extra time to keep serving during a planned daemon restart),
+   * and to the daemon that was granted it.
+   */
   readonly #restarts = new Map<string, { until: Ms; machine: Node }>();
 
-  constructor(facts: Facts, lab: SimulatorLab) {
+  constructor(facts: ClusterViewForInvariants, lab: SimulatorLab) {
     this.#facts = facts;
     this.#lab = lab;
   }
@@ -54,25 +63,26 @@ export class InquorateDark implements Invariant {
     const arbiter = lab.network.arbiter ?? lab.network.sharedDisk;
     const names = this.#facts.nodes;
     for (const name of names) this.#read(name);
-    // Over a whole serial line all are linked, whatever their nets are like.
-    const isLined = lab.network.serial?.isWhole === true;
-    const lit = new Map(isLined ? [] : names.map((name) => [name, this.#litNets(name)]));
+    // A working serial line links all nodes, regardless of the state of their networks.
+    const hasSerialLink = lab.network.serial?.isConnected === true;
+    const carrierNets = new Map(hasSerialLink ? [] : names.map((name) => [name, this.#netsWithCarrier(name)]));
     for (const name of names) {
       this.#note(name, lab.network.daemons.get(name)!.awake);
-      for (const other of names) this.#note(`${name} ${other}`, isLined || this.#linked(name, other, lit));
+      for (const other of names)
+        this.#note(`${name} ${other}`, hasSerialLink || this.#linked(name, other, carrierNets));
       if (arbiter !== null) this.#note(`${name} ${ARBITER}`, this.#reaches(name));
     }
-    if (arbiter !== null) this.#note(ARBITER, 'runs' in arbiter ? arbiter.runs : arbiter.answers);
+    if (arbiter !== null) this.#note(ARBITER, 'runs' in arbiter ? arbiter.runs : arbiter.isResponsive);
     const since = (ms: Ms): Ms => this.#facts.now() - ms - SLACK_MS;
     const longest = since(Math.max(...this.#timeoutMs.values()));
-    for (const name of names) this.#look(name, longest);
-    for (const name of names) this.#judge(name, since(this.#timeoutMs.get(name)!));
+    for (const name of names) this.#readStoredVoters(name, longest);
+    for (const name of names) this.#checkNode(name, since(this.#timeoutMs.get(name)!));
   }
 
-  /** A process that goes on for a moment only, between two stops, was awake all the same. */
+  /** Records that the daemon was running, even if only for an instant between two freezes. */
   stepped(node: string, _input: Input, _actions: readonly Action[], machine: Node): void {
     if (machine.state.membership.restart?.until != null && this.#restarts.get(node)?.machine !== machine) {
-      const forMs = RESTART_MS * (1 + CLOCK_ERROR) + machine.cluster.timing.nodeTimeoutMs;
+      const forMs = DAEMON_RESTART_GRACE_MS * (1 + MAX_CLOCK_RATE_ERROR) + machine.cluster.timing.nodeTimeoutMs;
       this.#restarts.set(node, { until: this.#facts.now() + forMs, machine });
       this.#facts.after(forMs + 1, () => this.changed());
     }
@@ -96,16 +106,22 @@ export class InquorateDark implements Invariant {
     else if (known === Infinity) this.#ends(link);
   }
 
-  /** What is on the disk now; what was there before `since` is forgotten. */
-  #look(name: string, since: Ms): void {
+  /** Records the voters that are on the node's disk now, and forgets the sets that were replaced before `since`. */
+  #readStoredVoters(name: string, since: Ms): void {
     const { text } = this.#lab.network.daemons.get(name)!.disk;
-    const had = this.#had.get(name) ?? [];
-    const last = had.at(-1);
+    const history = this.#storedVoters.get(name) ?? [];
+    const last = history.at(-1);
     if (last?.text === text) return;
     if (last) last.until = this.#facts.now();
-    const found = text === null ? null : document.readDocument((JSON.parse(text) as { document: unknown }).document);
-    const now: Had = { text, voters: found?.voters ?? null, isKept: found?.orders.kept !== undefined, until: Infinity };
-    this.#had.set(name, [...had.filter(({ until }) => until >= since), now]);
+    const found =
+      text === null ? null : document.parseClusterState((JSON.parse(text) as { document: unknown }).document);
+    const now: StoredVoters = {
+      text,
+      voters: found?.voters ?? null,
+      isKept: found?.orders.kept !== undefined,
+      until: Infinity,
+    };
+    this.#storedVoters.set(name, [...history.filter(({ until }) => until >= since), now]);
   }
 
   #wasQuorate(name: string, since: Ms): boolean {
@@ -114,26 +130,30 @@ export class InquorateDark implements Invariant {
     return this.#facts.nodes.some((node) => {
       if (!met(name, node)) return false;
       const hasMet = (voter: string): boolean =>
-        met(node, voter.startsWith(document.ARBITER) ? ARBITER : voter.split('/')[0]!);
-      return (this.#had.get(node) ?? []).some(
+        met(node, voter.startsWith(document.ARBITER_VOTER_NAME) ? ARBITER : voter.split('/')[0]!);
+      return (this.#storedVoters.get(node) ?? []).some(
         ({ voters, until }) => until >= since && voters !== null && isQuorum(voters, hasMet),
       );
     });
   }
 
-  #judge(name: string, since: Ms): void {
+  #checkNode(name: string, since: Ms): void {
     const { network, watcher } = this.#lab;
-    if (!network.hosts.get(name)!.gate.stands || this.#facts.now() < (this.#restarts.get(name)?.until ?? 0)) return;
-    const spoken = watcher.addresses.filter((address) => watcher.answering(address).includes(name));
-    if (spoken.length === 0 || this.#had.get(name)!.at(-1)!.isKept || this.#wasQuorate(name, since)) return;
-    for (const address of spoken)
-      this.#facts.violated('S2', `${name} answers for ${address}, ${this.#timeoutMs.get(name)!} ms without quorum`);
+    if (!network.hosts.get(name)!.gate.isInstalled || this.#facts.now() < (this.#restarts.get(name)?.until ?? 0))
+      return;
+    const served = watcher.addresses.filter((address) => watcher.answering(address).includes(name));
+    if (served.length === 0 || this.#storedVoters.get(name)!.at(-1)!.isKept || this.#wasQuorate(name, since)) return;
+    for (const address of served)
+      this.#facts.violated(
+        'S2',
+        `${name} still answers for ${address} after ${this.#timeoutMs.get(name)!} ms without quorum`,
+      );
   }
 
-  #linked(one: string, other: string, lit: ReadonlyMap<string, readonly string[]>): boolean {
+  #linked(one: string, other: string, carrierNets: ReadonlyMap<string, readonly string[]>): boolean {
     if (one === other) return true;
-    const there = lit.get(other)!;
-    return lit.get(one)!.some((net) => there.includes(net)) && !this.#blocked(one, other);
+    const there = carrierNets.get(other)!;
+    return carrierNets.get(one)!.some((net) => there.includes(net)) && !this.#blocked(one, other);
   }
 
   #reaches(name: string): boolean {
@@ -147,14 +167,17 @@ export class InquorateDark implements Invariant {
     const deaf = (to: string, from: string): boolean => {
       const { deafTo } = hostOf(to);
       const { nics } = hostOf(from);
-      // Mostly nobody is.
+      // Take a shortcut for the common case in which nothing is blocked.
       return deafTo.size === 0 ? nics.size === 0 : [...nics.values()].every((nic) => deafTo.has(nic.mac));
     };
     return deaf(one, other) || deaf(other, one);
   }
 
-  /** Nets of heartbeats on which it has a carrier: with whoever else has one there it is wired. */
-  #litNets(node: string): string[] {
+  /**
+   * Returns the heartbeat networks on which the node has a carrier. It counts as connected to every other node with a
+   * carrier there.
+   */
+  #netsWithCarrier(node: string): string[] {
     const { nics } = this.#lab.network.hosts.get(node)!;
     const { cluster } = this.#lab.network.daemons.get(node)!;
     const own = cluster.nodes.find(({ name }) => name === node)?.nets ?? [];

@@ -1,25 +1,25 @@
-import type { Stay } from '../../../drivers/lab.js';
-import type { Ms } from '../../input.js';
-import { floatingAddresses } from '../../takeover/floating-address.js';
-import { hasGate } from '../../takeover/floating/gate-order.js';
-import type { Facts, Invariant, Told } from './invariant.js';
+import type { MacLocationInterval } from '../../../drivers/lab.js';
+import type { Ms } from '../../core/input.js';
+import { floatingAddresses } from '../../core/takeover/floating-address.js';
+import { usesGate } from '../../core/takeover/floating/gate-request.js';
+import type { ClusterViewForInvariants, Invariant, NodeEvent } from './invariant.js';
 
-/** A switch that sees a MAC at two ports within this time takes it for a loop, or for an attack. */
+/** A switch that sees a MAC on two ports within this time treats it as a loop or an attack. */
 const WITHIN_MS: Ms = 1000;
 
-/** Journal and wire tell one moment by two clocks. */
+/** The tolerance for comparing times, because the event log and the wire use different clocks. */
 const ROUNDING_MS: Ms = 0.5;
 
-/** Moves of MACs are rare: far more than may lie within a second. */
+/** The number of MAC events to keep. MAC moves are rare, so this is far more than can occur within a second. */
 const KEPT = 256;
 
 /**
- * The record of a node that takes a MAC over excuses its next move, if it was made while another NIC had it. Within one node that
- * NIC may speak under it for the first time after the MAC was given on, until the hands come to that: there the last record
- * counts.
+ * Returns whether the event log explains this move of a MAC between NICs. It does if the new NIC logged `mac-taken`
+ * while the old NIC had the MAC. Between NICs of one node it is enough that the last such event names the new NIC,
+ * because the old one may start to use the MAC after that event, until the netlink worker catches up.
  */
-function isRecorded(from: Stay, to: Stay, journal: readonly Told[]): boolean {
-  const isTo = ({ node, nic }: Told): boolean => node === to.node && nic === to.nic;
+function isRecorded(from: MacLocationInterval, to: MacLocationInterval, journal: readonly NodeEvent[]): boolean {
+  const isTo = ({ node, nic }: NodeEvent): boolean => node === to.node && nic === to.nic;
   const taken = journal.filter(
     ({ event, at, evidence }) => event === 'mac-taken' && evidence?.['mac'] === to.mac && at <= to.fromMs + ROUNDING_MS,
   );
@@ -28,8 +28,11 @@ function isRecorded(from: Stay, to: Stay, journal: readonly Told[]): boolean {
   return from.node === to.node && last !== undefined && isTo(last);
 }
 
-/** A bond speaks under one MAC by whichever of its ports works; what it told of them comes right after. */
-function isWithinLag(from: Stay, to: Stay, journal: readonly Told[]): boolean {
+/**
+ * Returns whether the move is between the ports of a bond, which uses one MAC on whichever port works. The `port` event
+ * is logged right afterward.
+ */
+function isWithinLag(from: MacLocationInterval, to: MacLocationInterval, journal: readonly NodeEvent[]): boolean {
   if (from.node !== to.node) return false;
   return journal.some(
     ({ event, node, cause, at }) =>
@@ -40,46 +43,53 @@ function isWithinLag(from: Stay, to: Stay, journal: readonly Told[]): boolean {
   );
 }
 
-function wordsOf(from: Stay, to: Stay): string {
+function describeMacFlap(from: MacLocationInterval, to: MacLocationInterval): string {
   const afterMs = Math.max(0, to.fromMs - from.toMs).toFixed(1);
-  const way = `from ${to.node}.${to.nic} at ${to.fromMs.toFixed(0)} ms, ${afterMs} ms after ${from.node}.${from.nic}`;
-  return `${to.mac} is sent ${way}, and that is no recorded move`;
+  const location = `from ${to.node}.${to.nic} at ${to.fromMs.toFixed(0)} ms, ${afterMs} ms after ${from.node}.${from.nic}`;
+  return `MAC address ${to.mac} was used ${location}, although no move of that MAC address was logged`;
 }
 
-function isWrong(from: Stay, to: Stay, journal: readonly Told[]): boolean {
+function isMacFlap(from: MacLocationInterval, to: MacLocationInterval, journal: readonly NodeEvent[]): boolean {
   if (to.fromMs - from.toMs >= WITHIN_MS) return false;
   return !isRecorded(from, to, journal) && !isWithinLag(from, to, journal);
 }
 
-/** S8 over a whole drill, in words. `stays`: those of a MAC by time; all times are the drill's. */
-export function strayMacs(stays: readonly Stay[], journal: readonly Told[]): string[] {
-  const last = new Map<string, Stay>();
+/**
+ * Checks over a whole run that no MAC is sent from two switch ports within a second (rule S8), and describes each
+ * violation. `stays` must be in chronological order for each MAC, and all times are in scenario time.
+ */
+export function findMacFlaps(stays: readonly MacLocationInterval[], journal: readonly NodeEvent[]): string[] {
+  const last = new Map<string, MacLocationInterval>();
   const wrong: string[] = [];
   for (const stay of stays) {
     const from = last.get(stay.mac);
-    if (from && isWrong(from, stay, journal)) wrong.push(`S8: ${wordsOf(from, stay)}`);
+    if (from && isMacFlap(from, stay, journal)) wrong.push(`S8: ${describeMacFlap(from, stay)}`);
     last.set(stay.mac, stay);
   }
   return wrong;
 }
 
 /**
- * S8: no MAC is sent from two switch ports within a second, the recorded move aside. Exceptions are those of S1, between nodes:
- * one whose rules somebody flushed, for nothing keeps its kernel from answering; two that both hold the address, or are about
- * to, where each is its own quorum, or where there is no gate, and all that for the second in which a switch remembers. What
- * either has sent its rightful holder takes back.
+ * Rule S8: no MAC is sent from two switch ports within a second, except for a logged move. Between nodes, the
+ * exceptions of rule S1 (one owner per address) apply. One is a node whose nftables rules were flushed, because nothing
+ * stops its kernel from answering. The other is two nodes that own or are about to own the address, with `quorum: none`
+ * or without those rules. Each exception lasts one second longer, which is how long a switch remembers a MAC, and the
+ * rightful owner may take the MAC back.
  */
-export class OnePort implements Invariant {
+export class MacOnOnePortInvariant implements Invariant {
   readonly name = 'S8';
-  readonly #facts: Facts;
-  /** Of `mac-taken`, `mac-tested` and `port`, the newest last. */
-  #recorded: Told[] = [];
-  /** MAC → when it began to be sent from where an exception let it. */
+  readonly #facts: ClusterViewForInvariants;
+  /** The recent `mac-taken`, `mac-tested` and `port` events, newest last. */
+  #recorded: NodeEvent[] = [];
+  /** Maps each MAC to the time at which it began to be sent from a port that an exception permits. */
   readonly #excused = new Map<string, Ms>();
-  /** Node → when its rules were last seen gone, `MAC node` → when that node last answered for an address of it. */
+  /**
+   * Maps a node to the last time that its nftables rules were missing, and a `MAC node` key to the last time that the
+   * node answered for an address with that MAC.
+   */
   readonly #lastSeen = new Map<string, Ms>();
 
-  constructor(facts: Facts) {
+  constructor(facts: ClusterViewForInvariants) {
     this.#facts = facts;
   }
 
@@ -97,40 +107,41 @@ export class OnePort implements Invariant {
     return this.#facts.now() - (this.#lastSeen.get(what) ?? -Infinity) < WITHIN_MS;
   }
 
-  journalled(entry: Told): void {
+  journalled(entry: NodeEvent): void {
     if (entry.event !== 'mac-taken' && entry.event !== 'mac-tested' && entry.event !== 'port') return;
     this.#recorded.push(entry);
     if (this.#recorded.length > KEPT) this.#recorded.splice(0, KEPT / 2);
   }
 
-  macMoved(from: Stay, to: Stay): void {
+  macMoved(from: MacLocationInterval, to: MacLocationInterval): void {
     const { nodes } = this.#facts;
-    // Stays grow longer as frames follow.
+    // Copy both periods, because they grow as further frames are sent.
     const [was, is] = [{ ...from }, { ...to }];
-    if (!nodes.includes(from.node) || !nodes.includes(to.node) || !isWrong(was, is, this.#recorded)) return;
+    if (!nodes.includes(from.node) || !nodes.includes(to.node) || !isMacFlap(was, is, this.#recorded)) return;
     if (from.node !== to.node) {
-      if (!this.#isExcused(was, is)) this.#facts.violated('S8', wordsOf(was, is));
+      if (!this.#isExcused(was, is)) this.#facts.violated('S8', describeMacFlap(was, is));
       return;
     }
-    // A bond tells of its ports right afterwards.
+    // Check again later, because a bond logs its port change only after the move.
     this.#facts.after(WITHIN_MS, () => {
-      if (isWrong(was, is, this.#recorded)) this.#facts.violated('S8', wordsOf(was, is));
+      if (isMacFlap(was, is, this.#recorded)) this.#facts.violated('S8', describeMacFlap(was, is));
     });
   }
 
-  #isExcused(from: Stay, to: Stay): boolean {
+  #isExcused(from: MacLocationInterval, to: MacLocationInterval): boolean {
     const wasExcused = this.#excused.get(from.mac) === from.fromMs;
     this.#excused.delete(from.mac);
     const { cluster } = this.#facts;
-    // Nothing stops the kernel of a frozen or dead holder.
-    const isDual =
-      !hasGate(cluster) ||
+    // Without the gate (the nftables rules that enforce the lease), nothing stops the kernel from answering for a
+    // frozen or dead daemon, so two nodes may use the MAC.
+    const maySplitBrain =
+      !usesGate(cluster) ||
       (cluster.quorum === 'none' &&
         (this.#holds(from) || this.#hasTaken(from) || this.#wasSeen(`${from.mac} ${from.node}`)));
-    const isHeir = this.#holds(to) || this.#hasTaken(to);
-    const isRightful = (wasExcused || isDual || this.#isFlushed(from.node)) && isHeir;
+    const isNewOwner = this.#holds(to) || this.#hasTaken(to);
+    const isRightful = (wasExcused || maySplitBrain || this.#isFlushed(from.node)) && isNewOwner;
     const isExcused = this.#isFlushed(to.node) || isRightful;
-    if (isExcused && (isDual || this.#isFlushed(to.node))) this.#excused.set(to.mac, to.fromMs);
+    if (isExcused && (maySplitBrain || this.#isFlushed(to.node))) this.#excused.set(to.mac, to.fromMs);
     return isExcused;
   }
 
@@ -139,25 +150,28 @@ export class OnePort implements Invariant {
   }
 
   #isGateless(node: string): boolean {
-    return hasGate(this.#facts.cluster) && !this.#facts.host(node).gateStands;
+    return usesGate(this.#facts.cluster) && !this.#facts.host(node).gateStands;
   }
 
-  /** Was it that node that took the MAC over last? It tries it before it has the address. */
-  #hasTaken(stay: Stay): boolean {
+  /** Returns whether this node was the last to take the MAC over. A node tests the MAC before it has the address. */
+  #hasTaken(stay: MacLocationInterval): boolean {
     const { mac, node } = stay;
     const taken = this.#recorded.findLast(({ event, evidence }) => event === 'mac-taken' && evidence?.['mac'] === mac);
-    return taken?.node === node || this.#isTrying(stay);
+    return taken?.node === node || this.#isTestingMac(stay);
   }
 
-  /** Where each is its own quorum, another may take the MAC over in the middle of a test, which goes on. */
-  #isTrying({ mac, node, nic }: Stay): boolean {
+  /**
+   * Returns whether the node is still testing the MAC. With `quorum: none`, another node may take the MAC over during
+   * the test, which continues.
+   */
+  #isTestingMac({ mac, node, nic }: MacLocationInterval): boolean {
     if (this.#facts.cluster.quorum !== 'none') return false;
     const last = this.#recorded.findLast((entry) => entry.node === node && entry.evidence?.['mac'] === mac);
     return last?.event === 'mac-taken' && last.nic === nic && this.#facts.now() - last.at < WITHIN_MS;
   }
 
-  /** Does that node answer for an address that has that MAC? */
-  #holds({ mac, node }: Stay): boolean {
+  /** Returns whether the node answers for an address that has this MAC. */
+  #holds({ mac, node }: MacLocationInterval): boolean {
     const addresses = floatingAddresses(this.#facts.cluster).filter((floating) => floating.mac === mac);
     return addresses.some(({ prefix }) => this.#facts.answering(prefix.address).includes(node));
   }

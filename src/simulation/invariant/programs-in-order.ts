@@ -1,48 +1,62 @@
 import type { SimulatedKeeper } from '../../../drivers/simulator/keeper.js';
 import type { SimulatorLab } from '../../../drivers/simulator/lab.js';
-import type { Action, RunProgram } from '../../action.js';
+import type { Action, RunProgramAction } from '../../core/action.js';
 import type { Package } from '../../config/cluster.js';
-import type { Input, Ms, ProgramRun } from '../../input.js';
-import { isProgram, packagesWithPrograms, programsMs } from '../../package/programs.js';
-import { addressesOf } from '../../takeover/floating-address.js';
-import type { Facts, Invariant, Told } from './invariant.js';
+import type { Input, Ms, ProgramRun } from '../../core/input.js';
+import { isProgram, packagesWithPrograms, maxMoveDelayFromProgramsMs } from '../../core/placement/programs.js';
+import { floatingAddressesOfPackage } from '../../core/takeover/floating-address.js';
+import type { TrackedProgramRun } from '../../core/takeover/program/state.js';
+import type { ClusterViewForInvariants, Invariant, NodeEvent } from './invariant.js';
 
-/** Of `nodeTimeout`: so long after the last blow every node knows what it may run. */
+/** The time after the last fault by which every node knows what it may run, in units of `nodeTimeout`. */
 const SETTLED_TIMEOUTS = 5;
 
 const hasEnded = ({ kind, isBegun, outcome }: ProgramRun): boolean =>
   outcome !== null || (kind === 'service' && isBegun);
 
+const isProbe = (run: TrackedProgramRun): boolean => run.isProbe === true;
+
+const mayOverlap = (run: ProgramRun, other: ProgramRun): boolean =>
+  isProbe(other) || (run.does === 'monitor' && other.does === 'monitor' && run.program !== other.program);
+
 /**
- * S11 for programs, by what the keepers really run: one command of a package at a time; programs start in their order, each only
- * after its halt, and halt in the reverse; the gate opens when they run. In a calm world none starts while the package has a
- * process on another node. L6: none is restarted more often than the cluster file allows.
+ * Checks rule S11 against the commands that the process supervisors actually run. A package runs one command at a time,
+ * except for probes and the monitors of different programs. Programs start in order, each only after it was stopped,
+ * and stop in reverse order. The package's addresses are unblocked once they run. With no fault active, no program
+ * starts while the package has a process on another node. Rule L6: no program is restarted more often than configured.
  */
-export class ProgramsInOrder implements Invariant {
+export class ProgramOrderInvariant implements Invariant {
   readonly name = 'S11';
-  readonly #facts: Facts;
+  readonly #facts: ClusterViewForInvariants;
   readonly #lab: SimulatorLab;
-  /** `alpha 0 web 1f2e3d4c`, with the number of the boot: programs whose halt has not run since their start. */
-  readonly #unhalted = new Set<string>();
-  /** `alpha web` → program → when it was restarted, since the package began to start there. */
+  /**
+   * The programs that have not been stopped since their start, keyed by node, boot number, package and program, such as
+   * `alpha 0 web 1f2e3d4c`.
+   */
+  readonly #notStopped = new Set<string>();
+  /**
+   * Maps a node and package, such as `alpha web`, to the restart times of each program since the package began to start
+   * there.
+   */
   readonly #restarts = new Map<string, Record<string, Ms[]>>();
-  /** Node → addresses of its last order to the gate. */
+  /** Maps each node to the addresses that its daemon last asked its nftables rules to let through. */
   readonly #opened = new Map<string, readonly string[]>();
 
-  constructor(facts: Facts, lab: SimulatorLab) {
+  constructor(facts: ClusterViewForInvariants, lab: SimulatorLab) {
     this.#facts = facts;
     this.#lab = lab;
     for (const node of facts.nodes) this.#keeper(node).onRun = (action) => this.#run(node, action);
   }
 
-  journalled({ event, node, package: name, to }: Told): void {
+  journalled({ event, node, package: name, to }: NodeEvent): void {
     if (event === 'package' && to === 'starting') this.#restarts.delete(`${node} ${name}`);
   }
 
   stepped(node: string, input: Input, actions: readonly Action[]): void {
-    // Without its record a program is looked for, and not halted.
+    // Forget the node's started programs if its daemon starts without saved state about them, because it then probes
+    // whether they run instead of stopping them.
     if (input.kind === 'started' && input.runs === undefined)
-      for (const key of this.#unhalted) if (key.startsWith(`${node} `)) this.#unhalted.delete(key);
+      for (const key of this.#notStopped) if (key.startsWith(`${node} `)) this.#notStopped.delete(key);
     for (const action of actions) if (action.kind === 'write-gate') this.#open(node, action.held);
   }
 
@@ -51,49 +65,70 @@ export class ProgramsInOrder implements Invariant {
     this.#opened.set(node, held);
     const { cluster } = this.#lab.network.daemons.get(node)!.node!.options;
     for (const one of packagesWithPrograms(cluster)) {
-      const [address] = addressesOf(cluster, one.name).map(({ prefix }) => prefix.address);
+      const [address] = floatingAddressesOfPackage(cluster, one.name).map(({ prefix }) => prefix.address);
       if (one.answers === 'in-order' || !held.includes(address!) || before.includes(address!)) continue;
-      // A gate that is slow may be told only when a program is being restarted already.
+      // Skip the check after recent faults, because a delayed request to unblock the addresses may come when a program
+      // is already being restarted.
       if (!this.#isCalm(one)) continue;
       const started = this.#runsOf(node, one.name).filter((run) => run.does === 'start' && hasEnded(run));
       if (started.length < one.resources.filter((it) => isProgram(it) && !it.deferred).length)
-        this.#facts.violated('S11', `${node} opens its gate to ${one.name} before its programs run`);
+        this.#facts.violated(
+          'S11',
+          `${node} opened its gate for package ${one.name} before the package's programs were running`,
+        );
     }
   }
 
-  #run(node: string, { run, environment }: RunProgram): void {
+  #run(node: string, { run, environment }: RunProgramAction): void {
     const wrong = (text: string): void =>
-      this.#facts.violated('S11', `${node} runs the ${run.does} of ${run.name} of ${run.package} ${text}`);
+      this.#facts.violated(
+        'S11',
+        `${node} ran the ${run.does} command of program ${run.name} in package ${run.package} ${text}`,
+      );
+    if (isProbe(run)) return;
     const others = this.#runsOf(node, run.package);
-    const busy = others.find((other) => !hasEnded(other));
-    if (busy) wrong(`beside the ${busy.does} of ${busy.name}`);
+    const busy = others.find((other) => !hasEnded(other) && !mayOverlap(run, other));
+    if (busy) wrong(`while the ${busy.does} command of ${busy.name} was still running`);
     const key = `${node} ${this.#facts.host(node).powerLosses} ${run.package} ${run.program}`;
-    const living = this.#keeper(node).living(run.package);
+    // Find the program instances that baton did not start. They are ignored here, because rule S18 (they must be
+    // stopped or reported) has its own checker.
+    const strays = this.#keeper(node).strays(run.package);
+    const living = this.#keeper(node)
+      .runningPrograms(run.package)
+      .filter((it) => !strays.includes(it));
     if (run.does === 'halt') {
-      this.#unhalted.delete(key);
-      if (living.some(({ rank }) => rank > run.rank)) wrong('while one runs that was started after it');
+      this.#notStopped.delete(key);
+      if (living.some(({ rank }) => rank > run.rank)) wrong('while a program that was started later was still running');
     }
-    // What is stale is seen gone without a halt.
-    if (run.does === 'look' && !living.some(({ program }) => program === run.program)) this.#unhalted.delete(key);
+    // A probe that finds the program no longer running counts as a stop, although no stop command was run.
+    if (run.does === 'look' && !living.some(({ program }) => program === run.program)) this.#notStopped.delete(key);
     if (run.does !== 'start') return;
-    if (this.#unhalted.has(key) || living.some(({ program }) => program === run.program)) wrong('before its halt');
-    if (run.kind !== 'service') this.#unhalted.add(key);
+    if (this.#notStopped.has(key) || living.some(({ program }) => program === run.program))
+      wrong('before the program was stopped');
+    if (run.kind !== 'service') this.#notStopped.add(key);
     const { packages } = this.#lab.network.daemons.get(node)!.node!.cluster;
     const one = packages.find(({ name }) => name === run.package)!;
     const inOrder = one.resources.filter(isProgram).sort((a, b) => Number(a.deferred) - Number(b.deferred));
-    if (inOrder[others.filter(({ does }) => does === 'start').length]?.id !== run.program) wrong('out of turn');
-    const rival = this.#facts.nodes.find((other) => other !== node && this.#keeper(other).living(one.name).length > 0);
-    // S14 judges exclusive ones: a node that is cut from the storage keeps its mount.
-    if (rival !== undefined && !one.exclusive && !inOrder[0]!.warm && this.#isCalm(one))
-      wrong(`while ${rival} has not halted it`);
+    if (inOrder[others.filter(({ does }) => does === 'start').length]?.id !== run.program) wrong('in the wrong order');
+    const otherNode = this.#facts.nodes.find(
+      (other) => other !== node && this.#keeper(other).runningPrograms(one.name).length > 0,
+    );
+    // Exclusive packages are exempt here, because a node that is cut off from the storage keeps its mount. Rule S14 (no
+    // disk is mounted on two nodes) covers them.
+    if (otherNode !== undefined && !one.exclusive && !inOrder[0]!.warm && this.#isCalm(one))
+      wrong(`before ${otherNode} had stopped the program`);
     if (environment['BATON_REASON'] === 'restart') this.#restarted(node, one, run);
   }
 
-  /** A program is restarted along with each one before it, and once more may be its first start. */
+  /**
+   * Checks that a program is not restarted too often. The limit is the sum of all programs' `restarts`, because a
+   * program also restarts whenever an earlier one does, plus one for its first start.
+   */
   #restarted(node: string, one: Package, run: ProgramRun): void {
     const programs = one.resources.filter(isProgram);
     const most = programs.reduce((sum, { restarts }) => sum + restarts, 1);
-    // Halts take their time, so starts may be closer to each other than the failures were that are counted.
+    // Count starts over only half of the restart window. baton counts failures, and because stops take time, the starts
+    // may be closer together than those failures.
     const withinMs = Math.min(...programs.map(({ restartWindowMs }) => restartWindowMs)) / 2;
     const known = this.#restarts.get(`${node} ${one.name}`) ?? {};
     this.#restarts.set(`${node} ${one.name}`, known);
@@ -101,12 +136,15 @@ export class ProgramsInOrder implements Invariant {
     const times = [...(known[run.program] ?? []).filter((at) => now - at < withinMs), now];
     known[run.program] = times;
     if (times.length > most)
-      this.#facts.violated('L6', `${node} restarts ${run.name} of ${one.name} ${times.length} times`);
+      this.#facts.violated(
+        'L6',
+        `${node} restarted program ${run.name} of package ${one.name} ${times.length} times, which is more than allowed`,
+      );
   }
 
   #isCalm(one: Package): boolean {
     const { cluster, nodes } = this.#facts;
-    const since = this.#facts.now() - SETTLED_TIMEOUTS * cluster.timing.nodeTimeoutMs - programsMs(one);
+    const since = this.#facts.now() - SETTLED_TIMEOUTS * cluster.timing.nodeTimeoutMs - maxMoveDelayFromProgramsMs(one);
     return this.#facts.calmSince() <= since && nodes.every((node) => this.#facts.host(node).awakeSince <= since);
   }
 

@@ -1,79 +1,94 @@
-import { isToldRoute, routeText } from '../../../drivers/route-text.js';
-import type { Action } from '../../action.js';
-import type { Input, Ms, Route } from '../../input.js';
-import { changeMs } from './bounds.js';
-import type { Facts, Invariant, Told } from './invariant.js';
-import { Overdue } from './overdue.js';
+import { isConfiguredRoute, formatRoute } from '../../../drivers/route-text.js';
+import type { Action } from '../../core/action.js';
+import type { Input, Ms, Route } from '../../core/input.js';
+import { isSubstituteRoute, originalRoute } from '../../core/takeover/switch/substitute-routes.js';
+import type { SimulatorLab } from '../../../drivers/simulator/lab.js';
+import { maxKernelChangeMs } from './bounds.js';
+import type { ClusterViewForInvariants, Invariant, NodeEvent } from './invariant.js';
+import { ConditionTimeLimitTracker } from './overdue.js';
 
-/** RTPROT_* up to here are an administrator's or baton's own; those above put their routes back by themselves, and are named, not moved. */
+/**
+ * The highest RTPROT_* value of an administrator's or baton's own routes. Programs with higher values restore their
+ * routes themselves, so baton reports those routes and does not move them.
+ */
 const PROTOCOL_STATIC = 4;
 const DEVICE = /\bdev \S+/g;
 
-interface Look {
+interface RouteSnapshot {
   at: Ms;
   texts: readonly string[];
 }
 
-/** The routes that a switch must keep, as text, device aside; of several with one key, which the kernel tries in their order, each says its place. */
-export function keptRoutes(routes: readonly Route[]): string[] {
+/**
+ * Returns the routes that an interface failover must preserve, as text without the device. Routes with the same key
+ * include their position, because the kernel tries them in order. A substitute route counts as the route that it
+ * replaces, unless `ifup` has added that route again.
+ */
+export function routesToPreserve(routes: readonly Route[]): string[] {
   const places = new Map<string, number>();
   const texts: string[] = [];
-  for (const route of routes) {
-    if (!isToldRoute(route) || route.protocol > PROTOCOL_STATIC || route.nextHopId !== undefined) continue;
+  const textOf = (route: Route): string => formatRoute(route).replace(DEVICE, 'dev *');
+  const isDuplicated = (substitute: Route): boolean =>
+    isSubstituteRoute(substitute) && routes.some((route) => textOf(route) === textOf(originalRoute(substitute)));
+  for (const route of routes.filter((it) => !isDuplicated(it)).map(originalRoute)) {
+    if (!isConfiguredRoute(route) || route.protocol > PROTOCOL_STATIC || route.nextHopId !== undefined) continue;
     const key = `${route.family} ${route.table} ${route.destination} ${route.tos} ${route.metric ?? 0}`;
     const place = (places.get(key) ?? 0) + 1;
     places.set(key, place);
-    texts.push(routeText(route).replace(DEVICE, 'dev *') + (place > 1 ? ` (${place}.)` : ''));
+    texts.push(textOf(route) + (place > 1 ? ` (${place}.)` : ''));
   }
   return texts;
 }
 
 /**
- * S7: after a switch routes equal those before, device aside, and in their order within one destination and metric, which
- * decides among equals. Before: while the NIC that had them carried. A route that came or went within the last poll before the
- * switch may be there or not, for its daemon need not have seen it; what other programs change during the switch is theirs.
- * Where the daemon died within the switch its next run has them back as soon as it has had the time for a switch (it
- * finishes or undoes the plan), unless it tells why not.
+ * Rule S7: after an interface failover, the routes equal the earlier ones apart from the device, and keep their order
+ * within a destination and metric, which breaks ties. The reference is the time when the old NIC still worked. A route
+ * that appeared or vanished within the last poll before the failover is optional, because the daemon may not have seen
+ * it, and changes by other programs during the failover are excused. If the daemon dies during a failover, its next run
+ * must finish or undo it within the time for a failover, or log why not.
  */
-export class RoutesKept implements Invariant {
+export class RoutesPreservedInvariant implements Invariant {
   readonly name = 'S7';
-  readonly #facts: Facts;
-  /** Node → its looks while all was well, the newest last. */
-  readonly #looks = new Map<string, Look[]>();
+  readonly #facts: ClusterViewForInvariants;
+  /** Maps each node to snapshots of its routes from when its NICs were healthy, newest last. */
+  readonly #snapshots = new Map<string, RouteSnapshot[]>();
   readonly #lists = new Map<string, readonly Route[]>();
-  /** Node → changes of its kernel that are under way. */
+  /** Maps each node to the IDs of its kernel changes that are in progress. */
   readonly #changing = new Map<string, Set<number>>();
-  /** Nodes whose hands were at work since the last look. */
-  readonly #byHands = new Set<string>();
-  /** Node → when others changed its routes last. */
-  readonly #strangerAt = new Map<string, Ms>();
-  /** Nodes whose kernel dropped routes with a NIC, and whose hands did nothing since: that is not how they should be. */
+  /** The nodes whose netlink worker has made changes since the last observation. */
+  readonly #changedByWorker = new Set<string>();
+  /** Maps each node to the time at which another program last changed its routes. */
+  readonly #externalChangeAt = new Map<string, Ms>();
+  /**
+   * The nodes whose kernel dropped routes along with a NIC, with no change by the netlink worker since. Their current
+   * routes are not a valid reference.
+   */
   readonly #dropped = new Set<string>();
   readonly #switchAt = new Map<string, Ms>();
-  /** Node → nets that are on their way. */
+  /** Maps each node to the networks whose interface failover is in progress. */
   readonly #switching = new Map<string, Set<string>>();
-  /** Nodes whose daemon has come back from a crash within a switch, and has its time to finish or undo it. */
-  readonly #cutShort = new Set<string>();
+  /** The nodes whose daemon has restarted after a crash during a failover, and still has time to finish or undo it. */
+  readonly #interrupted = new Set<string>();
   readonly #powerLosses = new Map<string, number>();
-  readonly #overdue: Overdue;
+  readonly #overdue: ConditionTimeLimitTracker;
 
-  constructor(facts: Facts) {
+  constructor(facts: ClusterViewForInvariants) {
     this.#facts = facts;
-    this.#overdue = new Overdue(facts, 2 * changeMs());
+    this.#overdue = new ConditionTimeLimitTracker(facts, 2 * maxKernelChangeMs());
   }
 
   made(node: string): void {
-    this.#byHands.add(node);
+    this.#changedByWorker.add(node);
   }
 
   changed(touched: ReadonlySet<string>): void {
-    for (const node of touched) this.#look(node);
+    for (const node of touched) this.#observe(node);
   }
 
   stepped(node: string, input: Input, actions: readonly Action[]): void {
     if (input.kind === 'started') {
       this.#changing.delete(node);
-      this.#begunAnew(node);
+      this.#daemonRestarted(node);
     }
     if (input.kind === 'host-changed') {
       const under = this.#changing.get(node);
@@ -87,7 +102,7 @@ export class RoutesKept implements Invariant {
     }
   }
 
-  journalled({ event, node, net = '', to, cause }: Told): void {
+  journalled({ event, node, net = '', to, cause }: NodeEvent): void {
     const isGivenUp = event === 'switch-refused' || (event === 'adopted' && cause === 'record-of-other-file');
     if (event === 'switch-failed' || event === 'switch-done' || isGivenUp) this.#settled(node);
     if (event === 'switch-started') {
@@ -96,22 +111,26 @@ export class RoutesKept implements Invariant {
     }
     if (event === 'switch-failed' || event === 'switch-done') this.#switching.get(node)?.delete(net);
     if (event !== 'switch-done') return;
-    const looks = this.#looksBefore(node);
-    if (looks === null) return;
-    const now = keptRoutes(this.#facts.host(node).routes());
-    const where = `after the switch of ${net} to ${to} ${node}`;
-    for (const text of without(inAll(looks), now)) this.#facts.violated('S7', `${where} lacks the route ${text}`);
-    const may = looks.flatMap(({ texts }) => texts);
+    const snapshots = this.#snapshotsBeforeFailover(node);
+    if (snapshots === null) return;
+    const now = routesToPreserve(this.#facts.host(node).routes());
+    const where = `after the interface failover of network ${net} to ${to}, ${node}`;
+    for (const text of without(inAll(snapshots), now))
+      this.#facts.violated('S7', `${where} is missing the route ${text}`);
+    const may = snapshots.flatMap(({ texts }) => texts);
     for (const text of now) if (!may.includes(text)) this.#facts.violated('S7', `${where} has a new route ${text}`);
-    const most = Math.max(...looks.map(({ texts }) => texts.length));
-    if (now.length > most) this.#facts.violated('S7', `${where} has ${now.length} routes, had ${most}`);
+    const most = Math.max(...snapshots.map(({ texts }) => texts.length));
+    if (now.length > most) this.#facts.violated('S7', `${where} has ${now.length} routes, but had ${most} before`);
   }
 
-  /** From the newest that the daemon had surely seen when its last switch began; null: others had their hands in it. */
-  #looksBefore(node: string): Look[] | null {
+  /**
+   * Returns the route snapshots to compare with, starting at the newest one that the daemon had certainly seen when its
+   * last interface failover began. Returns null if another program changed routes meanwhile.
+   */
+  #snapshotsBeforeFailover(node: string): RouteSnapshot[] | null {
     const sureAt = (this.#switchAt.get(node) ?? -Infinity) - this.#graceMs();
-    if ((this.#strangerAt.get(node) ?? -Infinity) >= sureAt) return null;
-    const known = this.#looks.get(node);
+    if ((this.#externalChangeAt.get(node) ?? -Infinity) >= sureAt) return null;
+    const known = this.#snapshots.get(node);
     return (
       known?.slice(
         Math.max(
@@ -122,74 +141,74 @@ export class RoutesKept implements Invariant {
     );
   }
 
-  /** Its daemon, after a crash that may have cut a switch short. */
-  #begunAnew(node: string): void {
+  /** Handles a daemon start, which may follow a crash that interrupted an interface failover. */
+  #daemonRestarted(node: string): void {
     const isCutShort = (this.#switching.get(node)?.size ?? 0) > 0;
     this.#switching.delete(node);
-    const looks = isCutShort ? this.#looksBefore(node) : null;
-    if (looks === null) return;
-    this.#cutShort.add(node);
-    this.#overdue.note(node, node, true, () => this.#resumed(node, inAll(looks)));
+    const snapshots = isCutShort ? this.#snapshotsBeforeFailover(node) : null;
+    if (snapshots === null) return;
+    this.#interrupted.add(node);
+    this.#overdue.note(node, node, true, () => this.#resumed(node, inAll(snapshots)));
   }
 
   #settled(node: string): void {
-    this.#cutShort.delete(node);
+    this.#interrupted.delete(node);
     this.#overdue.note(node, node, false, () => undefined);
   }
 
-  /** It has had its time after a switch that was cut short. */
+  /** Checks the routes once the daemon has had time to recover from an interrupted failover. */
   #resumed(node: string, must: readonly string[]): void {
-    const byOthers = (this.#strangerAt.get(node) ?? -Infinity) >= this.#switchAt.get(node)!;
-    const lacks = without(must, keptRoutes(this.#facts.host(node).routes()));
+    const byOthers = (this.#externalChangeAt.get(node) ?? -Infinity) >= this.#switchAt.get(node)!;
+    const lacks = without(must, routesToPreserve(this.#facts.host(node).routes()));
     this.#settled(node);
     if (byOthers || this.#changing.has(node)) return;
     for (const text of lacks)
-      this.#facts.violated('S7', `after a switch that was cut short ${node} lacks the route ${text}`);
+      this.#facts.violated('S7', `after an interrupted interface failover, ${node} is missing the route ${text}`);
   }
 
   #graceMs(): Ms {
     return this.#facts.cluster.timing.pollMs;
   }
 
-  #look(node: string): void {
+  #observe(node: string): void {
     const host = this.#facts.host(node);
     const list = host.routes();
     const known = this.#lists.get(node);
     const isSame = known?.length === list.length && known.every((route, i) => route === list[i]);
-    const byHands = this.#byHands.delete(node);
+    const changedByWorker = this.#changedByWorker.delete(node);
     if (!isSame) {
       this.#lists.set(node, [...list]);
-      if (!byHands && known !== undefined) {
-        if (isWorking(known, host.nics())) this.#strangerAt.set(node, this.#facts.now());
+      if (!changedByWorker && known !== undefined) {
+        if (isWorking(known, host.nics())) this.#externalChangeAt.set(node, this.#facts.now());
         else this.#dropped.add(node);
       }
     }
-    if (byHands) this.#dropped.delete(node);
+    if (changedByWorker) this.#dropped.delete(node);
     if (host.powerLosses !== (this.#powerLosses.get(node) ?? 0)) {
       this.#settled(node);
-      // The next kernel begins with none.
-      this.#looks.delete(node);
+      // Discard the snapshots, because a rebooted kernel starts without routes.
+      this.#snapshots.delete(node);
       this.#dropped.delete(node);
     }
     this.#powerLosses.set(node, host.powerLosses);
-    if ((isSame && this.#looks.has(node)) || this.#cutShort.has(node)) return;
+    if ((isSame && this.#snapshots.has(node)) || this.#interrupted.has(node)) return;
     if (this.#changing.has(node) || host.awakeSince === Infinity || !isWorking(list, host.nics())) return;
-    const texts = keptRoutes(list);
-    if (this.#dropped.has(node) && without(this.#looks.get(node)?.at(-1)?.texts ?? [], texts).length > 0) return;
+    const texts = routesToPreserve(list);
+    if (this.#dropped.has(node) && without(this.#snapshots.get(node)?.at(-1)?.texts ?? [], texts).length > 0) return;
     this.#dropped.delete(node);
     this.#keep(node, texts);
   }
 
   #keep(node: string, texts: string[]): void {
     const at = this.#facts.now();
-    const looks = this.#looks.get(node) ?? [];
-    // The newest of those that are old enough is what was surely seen.
-    const sure = looks.findLastIndex((look) => look.at <= at - this.#graceMs());
-    this.#looks.set(node, [...looks.slice(Math.max(0, sure)), { at, texts }]);
+    const snapshots = this.#snapshots.get(node) ?? [];
+    // Keep the newest snapshot that is old enough for the daemon to have certainly seen it.
+    const sure = snapshots.findLastIndex((snapshot) => snapshot.at <= at - this.#graceMs());
+    this.#snapshots.set(node, [...snapshots.slice(Math.max(0, sure)), { at, texts }]);
   }
 }
 
-/** Have all NICs that those routes leave by a carrier? A kernel that lost one takes routes away. */
+/** Returns whether all NICs that these routes use have a carrier. The kernel removes routes when a carrier is lost. */
 function isWorking(
   routes: readonly Route[],
   nics: Iterable<{ name: string; admin: boolean; carrier: boolean }>,
@@ -203,12 +222,12 @@ function isWorking(
   return routes.every((route) => !all.has(route.nic) || lit.has(route.nic)) && routes.every(({ nic }) => all.has(nic));
 }
 
-/** What all of them have. */
-function inAll(looks: readonly Look[]): string[] {
-  return looks.at(-1)!.texts.filter((text) => looks.every(({ texts }) => texts.includes(text)));
+/** Returns the routes that are present in all snapshots. */
+function inAll(snapshots: readonly RouteSnapshot[]): string[] {
+  return snapshots.at(-1)!.texts.filter((text) => snapshots.every(({ texts }) => texts.includes(text)));
 }
 
-/** What of `from` is not in `there`, counting. */
+/** Returns the items of `from` that are not in `there`, treating both as multisets. */
 function without(from: readonly string[], there: readonly string[]): string[] {
   const left = [...there];
   return from.filter((text) => {
@@ -216,4 +235,34 @@ function without(from: readonly string[], there: readonly string[]): string[] {
     if (at >= 0) left.splice(at, 1);
     return at < 0;
   });
+}
+
+/**
+ * Rule S7 at the end of a run: in the steady state, each node has its boot-time routes, apart from their device,
+ * however its NICs went down and came back. An interface failover may preserve every route that it finds, and the host
+ * may still have lost its default route.
+ */
+export class BootRoutesIntactAtEndInvariant implements Invariant {
+  readonly name = 'S7';
+  readonly #facts: ClusterViewForInvariants;
+  readonly #lab: SimulatorLab;
+
+  constructor(facts: ClusterViewForInvariants, lab: SimulatorLab) {
+    this.#facts = facts;
+    this.#lab = lab;
+  }
+
+  ended(): void {
+    for (const node of this.#facts.nodes) {
+      const host = this.#facts.host(node);
+      if (!host.powered || host.awakeSince === Infinity) continue;
+      const there = new Set(host.routes().flatMap((route) => routesToPreserve([route])));
+      for (const text of this.#lab.routesAtBoot(node).flatMap((route) => routesToPreserve([route])))
+        if (!there.has(text))
+          this.#facts.violated(
+            'S7',
+            `after all faults were repaired, ${node} is missing the route ${text}, which it had at boot`,
+          );
+    }
+  }
 }

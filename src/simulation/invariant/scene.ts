@@ -1,14 +1,14 @@
-/** The simulated world as facts, and its changes as news for the invariants. */
+/** Exposes the simulated world to the invariants as facts, and notifies them of its changes. */
 import type { SimulatorLab } from '../../../drivers/simulator/lab.js';
 import type { Host } from '../../../drivers/simulator/host.js';
 import type { Cluster } from '../../config/cluster.js';
-import type { Ms } from '../../input.js';
-import { allInvariants, type Choice } from './all.js';
-import { Invariants, type Facts, type HostFacts, type InvariantName } from './invariant.js';
+import type { Ms } from '../../core/input.js';
+import { allInvariants, type InvariantOptions } from './all.js';
+import { InvariantSet, type ClusterViewForInvariants, type ActualHostState, type InvariantName } from './invariant.js';
 
 const SYSCTL = /^(ipv[46]\/(?:conf|neigh))\/([^/]+)\/(\w+)$/;
 
-class SimulatedHost implements HostFacts {
+class SimulatedHost implements ActualHostState {
   runsSince: Ms = Infinity;
   awakeSince: Ms = Infinity;
   readonly #host: Host;
@@ -30,7 +30,7 @@ class SimulatedHost implements HostFacts {
   }
 
   get gateStands(): boolean {
-    return this.#host.gate.stands;
+    return this.#host.gate.isInstalled;
   }
 
   get leaseLeftMs(): Ms {
@@ -38,14 +38,14 @@ class SimulatedHost implements HostFacts {
   }
 
   lets(address: string): boolean {
-    return this.#host.gate.lets(address);
+    return this.#host.gate.allowsAddress(address);
   }
 
-  nics(): ReturnType<HostFacts['nics']> {
+  nics(): ReturnType<ActualHostState['nics']> {
     return this.#host.nics.values();
   }
 
-  routes(): ReturnType<HostFacts['routes']> {
+  routes(): ReturnType<ActualHostState['routes']> {
     return this.#host.routes.list;
   }
 
@@ -55,25 +55,29 @@ class SimulatedHost implements HostFacts {
   }
 }
 
-/** To be made after the world is built, before its daemons start. */
-export class SimulatedScene implements Facts {
+/** Connects the invariants to a simulator lab. Create it after the world is built and before the daemons start. */
+export class SimulatedClusterView implements ClusterViewForInvariants {
   readonly lab: SimulatorLab;
   readonly cluster: Cluster;
   readonly nodes: readonly string[];
-  readonly invariants: Invariants;
+  readonly invariants: InvariantSet;
   readonly isUnopened = false;
   readonly #hosts = new Map<string, SimulatedHost>();
-  readonly #violated: Facts['violated'];
+  readonly #violated: ClusterViewForInvariants['violated'];
   #touched = new Set<string>();
 
-  constructor(lab: SimulatorLab, violated: (name: InvariantName, text: string) => void, choice: Choice = {}) {
+  constructor(
+    lab: SimulatorLab,
+    violated: (name: InvariantName, text: string) => void,
+    options: InvariantOptions = {},
+  ) {
     this.lab = lab;
     this.#violated = violated;
     const { world, hosts, daemons } = lab.network;
     this.nodes = [...daemons.keys()];
     this.cluster = lab.clusterOf(this.nodes[0]!);
     for (const [name, host] of hosts) this.#hosts.set(name, new SimulatedHost(host));
-    this.invariants = new Invariants(this, allInvariants(this, choice));
+    this.invariants = new InvariantSet(this, allInvariants(this, options));
     const { invariants } = this;
     world.onTouched = (name) => {
       if (this.#hosts.has(name)) this.#touched.add(name);
@@ -82,8 +86,8 @@ export class SimulatedScene implements Facts {
     lab.ports.onMoved = (from, to) => invariants.macMoved(from, to);
     lab.watcher.onLooked = () => this.#changed();
     lab.witness = {
-      stepping: (...news) => invariants.stepping(...news),
-      stepped: (...news) => invariants.stepped(...news),
+      stepping: (...args) => invariants.stepping(...args),
+      stepped: (...args) => invariants.stepped(...args),
       made: (node, step, code) => {
         if (code === null) invariants.made(node, step);
       },
@@ -102,7 +106,7 @@ export class SimulatedScene implements Facts {
     this.lab.network.world.clock.after(ms, run);
   }
 
-  host(node: string): HostFacts {
+  host(node: string): ActualHostState {
     return this.#hosts.get(node)!;
   }
 

@@ -1,15 +1,18 @@
-import type { Action } from '../../action.js';
+import type { Action } from '../../core/action.js';
 import type { Cluster } from '../../config/cluster.js';
-import type { Input } from '../../input.js';
-import { addressesOf, floatingOf } from '../../takeover/floating-address.js';
-import type { Job } from '../../world.js';
-import type { Node } from '../../node.js';
-import type { Facts, Invariant, Told } from './invariant.js';
-import { ShutNodes, targetOf } from './shut-nodes.js';
+import type { Input } from '../../core/input.js';
+import { floatingAddressesOfPackage, findFloatingAddress } from '../../core/takeover/floating-address.js';
+import type { LocalPackageState } from '../../core/world.js';
+import type { Node } from '../../core/node.js';
+import type { ClusterViewForInvariants, Invariant, NodeEvent } from './invariant.js';
+import { FencedNodeTracker, fenceTarget } from './fenced-nodes.js';
 
-type JobState = Job['state'];
+type JobState = LocalPackageState['state'];
 
-/** What a package may become. From halting there is no way back but by halted: a start beside a halt would run two at a time. */
+/**
+ * The permitted state transitions of a package on one node. From `halting` it must go to `halted`, because a start
+ * during a stop would run two commands at once.
+ */
 const NEXT: Readonly<Record<JobState, readonly JobState[]>> = {
   halted: ['starting'],
   starting: ['running', 'halting', 'suspended', 'starting'],
@@ -19,32 +22,39 @@ const NEXT: Readonly<Record<JobState, readonly JobState[]>> = {
 };
 
 /**
- * S11: one script of a package at a time; start only after halt, or lease end, and after the fence where one is configured. The commands of
- * programs are judged in `programs-in-order.ts`; here it is the jobs: each goes through its states in order, and none begins to start while
- * another node still answers for one of its addresses under a gate, or says that it has it and holds a lease. Of the programs
- * that are run, the fence agents: no node is shut and opened at one time, nor by two agents of one daemon. A lease of a node
- * that an agent has shut since the job began there is worth nothing (rule C6c); that it answers no more is still looked at, and
- * what it may start itself is in `shut-nodes.ts`. If it answers all the same, S1 tells.
+ * Rule S11: a package runs one script at a time, and starts only after its stop or the end of the lease, and after
+ * fencing if that is configured. `programs-in-order.ts` checks program commands, and this class checks package states
+ * and fence agents. On each node a package goes through its states in order. It does not start while another node with
+ * intact nftables rules answers for one of its addresses, or reports the package while it holds a lease. A node is
+ * never fenced and unfenced at once, or by two agents of one daemon. The lease of a node that was fenced after it
+ * started the package does not count (rule C6c), but the node must still have stopped answering, or it violates rule S1
+ * (one owner per address). `fenced-nodes.ts` covers what such a node may start itself.
  */
-export class ScriptsExclusive implements Invariant {
+export class OneScriptAtATimeInvariant implements Invariant {
   readonly name = 'S11';
-  readonly #facts: Facts;
-  /** `alpha web` → as its daemon said last. Absent: a recording begins in the middle of its run, and it has said nothing yet. */
+  readonly #facts: ClusterViewForInvariants;
+  /**
+   * Maps a node and package, such as `alpha web`, to the package's last logged state on that node. It is absent if a
+   * recording begins mid-run and nothing was logged yet.
+   */
   readonly #jobs = new Map<string, JobState>();
-  /** Node → id of a program that it runs → the node that this shuts or opens. */
+  /** Maps each node to its running fence agents, and each agent's ID to the node that it fences or unfences. */
   readonly #agents = new Map<string, Map<string, string>>();
-  readonly #shut: ShutNodes;
-  /** Node → how often it had lost its power when its daemon started. Its jobs end with the next time. */
+  readonly #fenced: FencedNodeTracker;
+  /**
+   * Maps each node to its number of power losses when its daemon started. The next power loss ends all packages that it
+   * runs.
+   */
   readonly #powerLosses = new Map<string, number>();
-  /** Node → the cluster file that its daemon runs, or ran last. */
+  /** Maps each node to the configuration that its daemon runs, or ran last. */
   readonly #clusters = new Map<string, Cluster>();
 
-  constructor(facts: Facts) {
+  constructor(facts: ClusterViewForInvariants) {
     this.#facts = facts;
-    this.#shut = new ShutNodes(facts);
+    this.#fenced = new FencedNodeTracker(facts);
   }
 
-  /** A package that has left the cluster file, or is new in it, has no job. */
+  /** Resets the tracked state of each package that a new configuration adds or removes. */
   stepping(node: string, input: Input, machine: Node): void {
     if (input.kind !== 'file-taken') return;
     for (const { name } of [...machine.cluster.packages, ...input.cluster.packages])
@@ -62,45 +72,56 @@ export class ScriptsExclusive implements Invariant {
     }
     if (input.kind === 'agent-exited') this.#agents.get(node)?.delete(input.id);
     for (const action of actions) if (action.kind === 'run-agent') this.#run(node, action);
-    this.#shut.stepped(node, input, actions);
+    this.#fenced.stepped(node, input, actions);
   }
 
   #run(node: string, action: Extract<Action, { kind: 'run-agent' }>): void {
-    const target = targetOf(action);
+    const target = fenceTarget(action);
     if (target === null) return;
     const running = this.#agents.get(node) ?? new Map<string, string>();
     this.#agents.set(node, running);
     for (const [other, busy] of running)
-      if (busy === target) this.#facts.violated('S11', `${node} runs ${action.id} on ${target} beside ${other}`);
+      if (busy === target)
+        this.#facts.violated(
+          'S11',
+          `${node} ran the agent "${action.id}" on ${target} while "${other}" was still running`,
+        );
     running.set(action.id, target);
   }
 
-  journalled({ event, node, package: name = '', from, to, cause }: Told, machine: Node): void {
+  journalled({ event, node, package: name = '', from, to, cause }: NodeEvent, machine: Node): void {
     if (event !== 'package' || to === undefined) return;
     const key = `${node} ${name}`;
     const was = this.#jobs.get(key) ?? (from as JobState | undefined) ?? 'halted';
     const is = to as JobState;
     if (from !== undefined && from !== was)
-      this.#facts.violated('S11', `${node} says that ${name} was ${from}, and it had been ${was}`);
+      this.#facts.violated('S11', `${node} logged that package ${name} had been ${from}, but it had been ${was}`);
     if (was !== is && !NEXT[was].includes(is))
-      this.#facts.violated('S11', `${name} on ${node} goes from ${was} to ${is}: ${cause}`);
+      this.#facts.violated(
+        'S11',
+        `package ${name} on ${node} made a forbidden transition from ${was} to ${is} (${cause})`,
+      );
     this.#jobs.set(key, is);
     if (is !== 'starting' || was === 'starting') return;
-    if (this.#shut.mayGoOn(node)) return;
-    this.#shut.forget(node);
+    if (this.#fenced.mayHoldOldLease(node)) return;
+    this.#fenced.forget(node);
     this.#mayStart(node, name, machine);
   }
 
   #knows(node: string, address: string): boolean {
-    return floatingOf(this.#clusters.get(node) ?? this.#facts.cluster, address) !== undefined;
+    return findFloatingAddress(this.#clusters.get(node) ?? this.#facts.cluster, address) !== undefined;
   }
 
-  /** An address that the document bars waits for its former holder (F4): S1 tells if it does not. */
+  /**
+   * Checks that the node may start the package. It skips an address that a configuration change has put on hold until
+   * its previous owner releases it (rule F4). If such an address is served too early, the check for two owners (rule
+   * S1) reports it.
+   */
   #mayStart(node: string, name: string, { cluster, state }: Node): void {
     const { nodes } = this.#facts;
     const barred = state.membership.record.document?.file?.barred ?? [];
     if (cluster.quorum === 'none' || cluster.fence !== 'gate') return;
-    const addresses = addressesOf(cluster, name)
+    const addresses = floatingAddressesOfPackage(cluster, name)
       .map(({ prefix }) => prefix.address)
       .filter((address) => !barred.includes(address));
     for (const other of nodes) {
@@ -108,13 +129,17 @@ export class ScriptsExclusive implements Invariant {
       if (other === node || !host.gateStands) continue;
       const answered = addresses.find((address) => this.#facts.answering(address).includes(other));
       if (answered !== undefined)
-        this.#facts.violated('S11', `${node} starts ${name} while ${other} answers for ${answered}`);
-      if (this.#shut.has(other) || host.powerLosses > (this.#powerLosses.get(other) ?? Infinity)) continue;
+        this.#facts.violated('S11', `${node} started package ${name} while ${other} was answering for ${answered}`);
+      if (this.#fenced.has(other) || host.powerLosses > (this.#powerLosses.get(other) ?? Infinity)) continue;
       const job = this.#jobs.get(`${other} ${name}`) ?? 'halted';
-      // A gate under another cluster file lets pass what it does not know.
-      const speaks = addresses.some((address) => host.lets(address) && this.#knows(other, address));
-      if (speaks && (job === 'starting' || job === 'running' || job === 'halting'))
-        this.#facts.violated('S11', `${node} starts ${name}, which is ${job} on ${other} under a lease`);
+      // Ignore addresses that are not in the other node's configuration, because its nftables rules let unknown
+      // addresses pass.
+      const isGateOpen = addresses.some((address) => host.lets(address) && this.#knows(other, address));
+      if (isGateOpen && (job === 'starting' || job === 'running' || job === 'halting'))
+        this.#facts.violated(
+          'S11',
+          `${node} started package ${name} while it was ${job} on ${other} with a valid lease`,
+        );
     }
   }
 }

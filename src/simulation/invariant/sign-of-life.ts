@@ -1,37 +1,40 @@
-import type { Action } from '../../action.js';
-import type { Input, Ms } from '../../input.js';
-import type { Node } from '../../node.js';
-import type { Facts, Invariant } from './invariant.js';
+import type { Action } from '../../core/action.js';
+import type { Input, Ms } from '../../core/input.js';
+import type { Node } from '../../core/node.js';
+import type { ClusterViewForInvariants, Invariant } from './invariant.js';
 
-/** Of `nodeTimeout`: until both may be judged, until the lease of the one that gives way is over, and one to spare. */
+/**
+ * The time within which a split brain must end once the two nodes have contact, in units of `nodeTimeout`: one to
+ * evaluate both nodes, one until the yielding node's lease ends, and one to spare.
+ */
 const WITHIN_TIMEOUTS = 3;
 
-/** What one node hears of the other, without a longer silence. */
-interface Heard {
+/** A period in which a node has received messages from the other node without a long gap. */
+interface ContactPeriod {
   since: Ms;
   at: Ms;
 }
 
 /**
- * S1, where each of two nodes is its own quorum: both may answer for one address as long as they do not know of each
- * other. Once each takes frames or datagrams of the other, of whatever kind, one of them lets go. Who sent what is known in the
- * simulator only. Two with different keys or cluster files have nothing to say to each other, and as with S1 elsewhere one whose
- * rules somebody flushed does not count.
+ * Rule S1 (one owner per address) for two nodes that run without a quorum (`quorum: none`): both may answer for an
+ * address while they are unaware of each other. Once each receives any frames or datagrams from the other, one of them
+ * must release it. Only the simulator knows who sent what. Nodes with different keys or configurations cannot
+ * communicate and are exempt, as is a node whose nftables rules were flushed.
  */
-export class SignOfLife implements Invariant {
+export class SplitBrainResolvesInvariant implements Invariant {
   readonly name = 'S1';
-  readonly #facts: Facts;
+  readonly #facts: ClusterViewForInvariants;
   readonly #sent = new WeakMap<Uint8Array, string>();
-  /** By who hears: of two nodes there is one other. */
-  readonly #heard = new Map<string, Heard>();
-  /** Node → cluster file and keys of its daemon. */
-  readonly #speaks = new Map<string, string>();
-  /** Address → since when both answer for it. */
+  /** The contact periods, keyed by the receiving node. With two nodes, the sender is always the other one. */
+  readonly #contacts = new Map<string, ContactPeriod>();
+  /** Maps each node to its daemon's configuration digest and keys. */
+  readonly #configs = new Map<string, string>();
+  /** Maps each address to the time since which both nodes have answered for it. */
   readonly #shared = new Map<string, Ms>();
   readonly #gapMs: Ms;
   readonly #withinMs: Ms;
 
-  constructor(facts: Facts) {
+  constructor(facts: ClusterViewForInvariants) {
     this.#facts = facts;
     const { nodeTimeoutMs, pollMs } = facts.cluster.timing;
     this.#gapMs = 2 * pollMs + nodeTimeoutMs;
@@ -47,15 +50,18 @@ export class SignOfLife implements Invariant {
   }
 
   stepping(node: string, input: Input): void {
-    if (input.kind === 'started') this.#heard.delete(node);
+    if (input.kind === 'started') this.#contacts.delete(node);
     const from = 'bytes' in input ? this.#sent.get(input.bytes) : undefined;
     if (from === undefined || from === node) return;
     const now = this.#facts.now();
-    const { since, at } = this.#heard.get(node) ?? { since: now, at: now };
-    this.#heard.set(node, { since: now - at > this.#gapMs ? now : since, at: now });
+    const { since, at } = this.#contacts.get(node) ?? { since: now, at: now };
+    this.#contacts.set(node, { since: now - at > this.#gapMs ? now : since, at: now });
     for (const [address, both] of this.#shared)
-      if (this.#facts.nodes.every((name) => this.#hasHeard(name, both))) {
-        this.#facts.violated('S1', `${this.#facts.nodes.join(' and ')} answer for ${address}, and hear each other`);
+      if (this.#facts.nodes.every((name) => this.#hasHadContact(name, both))) {
+        this.#facts.violated(
+          'S1',
+          `${this.#facts.nodes.join(' and ')} both answer for ${address}, although they can reach each other`,
+        );
         this.#shared.delete(address);
       }
   }
@@ -63,13 +69,16 @@ export class SignOfLife implements Invariant {
   stepped(node: string, { kind }: Input, actions: readonly Action[], { cluster, keys }: Node): void {
     for (const action of actions) if ('bytes' in action) this.#sent.set(action.bytes, node);
     if (kind === 'started' || kind === 'keys-read' || kind === 'file-taken')
-      this.#speaks.set(node, `${cluster.digest} ${keys.join()}`);
+      this.#configs.set(node, `${cluster.digest} ${keys.join()}`);
   }
 
-  /** The other one, since both answer, for so long that one of them had to let go? */
-  #hasHeard(node: string, both: Ms): boolean {
-    const { since, at } = this.#heard.get(node) ?? { since: 0, at: 0 };
+  /**
+   * Returns whether, during the split brain, the node has received from the other for long enough that either node
+   * should have yielded.
+   */
+  #hasHadContact(node: string, both: Ms): boolean {
+    const { since, at } = this.#contacts.get(node) ?? { since: 0, at: 0 };
     const from = Math.max(since, both, this.#facts.host(node).awakeSince);
-    return at - from > this.#withinMs && new Set(this.#speaks.values()).size === 1;
+    return at - from > this.#withinMs && new Set(this.#configs.values()).size === 1;
   }
 }

@@ -1,14 +1,14 @@
 import type { SimulatorLab } from '../../../drivers/simulator/lab.js';
-import type { Facts, Invariant } from './invariant.js';
+import type { ClusterViewForInvariants, Invariant } from './invariant.js';
 
 /**
- * S14: no two nodes that reach a disk have it mounted, and none writes to it after another has mounted it. The simulated storage
- * keeps that account itself, and knows nothing of leases, documents or records.
+ * Rule S14: no two nodes that can reach a disk have it mounted, and no node writes to it after another has mounted it.
+ * The simulated storage tracks this itself, independently of leases, cluster state and stored records.
  */
-export class OneUser implements Invariant {
+export class SingleMountInvariant implements Invariant {
   readonly name = 'S14';
 
-  constructor(facts: Facts, lab: SimulatorLab) {
+  constructor(facts: ClusterViewForInvariants, lab: SimulatorLab) {
     lab.network.world.storage.onHarm = (text) => facts.violated('S14', text);
   }
 }

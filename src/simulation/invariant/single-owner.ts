@@ -1,29 +1,32 @@
-import type { Overlap } from '../../../drivers/lab.js';
-import type { Ms } from '../../input.js';
-import type { Facts, Invariant } from './invariant.js';
+import type { SplitBrainInterval } from '../../../drivers/lab.js';
+import type { Ms } from '../../core/input.js';
+import type { ClusterViewForInvariants, Invariant } from './invariant.js';
 
-export function overlapText({ address, nodes, fromMs, toMs }: Overlap): string {
+export function describeSplitBrain({ address, nodes, fromMs, toMs }: SplitBrainInterval): string {
   const lengthMs = (toMs - fromMs).toFixed(1);
-  return `${nodes.join(' and ')} both answered for ${address} for ${lengthMs} ms from ${fromMs.toFixed(0)} ms on`;
-}
-
-/** S1 over a whole drill, by what a watcher on the wire saw. `allowedMs`: in all, where an exception of S1 has its bound. */
-export function overlapsWrong(overlaps: readonly Overlap[], allowedMs: Ms): string[] {
-  const totalMs = overlaps.reduce((sum, { fromMs, toMs }) => sum + toMs - fromMs, 0);
-  const isWrong = totalMs > allowedMs || (overlaps.length > 0 && allowedMs === 0);
-  return isWrong ? [`S1: ${overlaps.map(overlapText).join('; ')}`] : [];
+  return `${nodes.join(' and ')} both answered for ${address} for ${lengthMs} ms, starting at ${fromMs.toFixed(0)} ms`;
 }
 
 /**
- * S1: no two nodes answer for one floating address. Where somebody flushed the rules of a gate nothing filters, as long as
- * they are not put back: such a node does not count. Nor does a node whose cluster file has no gate, or where each is its own
- * quorum: those exceptions have bounds of their own, which a scenario states.
+ * Checks over a whole run that no two nodes answered for the same address (rule S1), from the overlaps that were
+ * observed on the wire. `allowedMs` is the total overlap permitted where an exception to S1 applies.
  */
-export class OneHolder implements Invariant {
-  readonly name = 'S1';
-  readonly #facts: Facts;
+export function checkSplitBrainLimit(overlaps: readonly SplitBrainInterval[], allowedMs: Ms): string[] {
+  const totalMs = overlaps.reduce((sum, { fromMs, toMs }) => sum + toMs - fromMs, 0);
+  const isWrong = totalMs > allowedMs || (overlaps.length > 0 && allowedMs === 0);
+  return isWrong ? [`S1: ${overlaps.map(describeSplitBrain).join('; ')}`] : [];
+}
 
-  constructor(facts: Facts) {
+/**
+ * Rule S1: no two nodes answer for the same floating address. A node whose gate (baton's nftables rules) was flushed is
+ * exempt until it is restored, because nothing filters its traffic. Configurations without a gate or without a quorum
+ * (`quorum: none`) are exempt too, and a scenario states its own limits for them.
+ */
+export class SingleOwnerInvariant implements Invariant {
+  readonly name = 'S1';
+  readonly #facts: ClusterViewForInvariants;
+
+  constructor(facts: ClusterViewForInvariants) {
     this.#facts = facts;
   }
 
@@ -34,7 +37,8 @@ export class OneHolder implements Invariant {
       const nodes = this.#facts.answering(address);
       if (nodes.length < 2) continue;
       const gated = nodes.filter((name) => this.#facts.host(name).gateStands);
-      if (gated.length > 1) this.#facts.violated('S1', `${gated.join(' and ')} answer for ${address}`);
+      if (gated.length > 1)
+        this.#facts.violated('S1', `${gated.join(' and ')} both answer for ${address} (split brain)`);
     }
   }
 }

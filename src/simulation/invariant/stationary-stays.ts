@@ -1,80 +1,90 @@
-import type { NodeTruth } from '../../../drivers/lab.js';
-import type { Step } from '../../action.js';
-import { changeMs } from './bounds.js';
-import type { Facts, Invariant } from './invariant.js';
-import { Overdue } from './overdue.js';
+import type { NodeKernelState } from '../../../drivers/lab.js';
+import type { KernelNetworkChange } from '../../core/action.js';
+import { maxKernelChangeMs } from './bounds.js';
+import type { ClusterViewForInvariants, Invariant } from './invariant.js';
+import { ConditionTimeLimitTracker } from './overdue.js';
 
-/** S3 at one moment, by the tables of all kernels: addresses of a node that another one has. `owned`: node → its addresses. */
-export function strayAddresses(
+/**
+ * Reports each node's own addresses that are on another node, which rule S3 forbids. It checks all kernels' address
+ * tables at one moment. `owned` maps each node to its addresses.
+ */
+export function findMisplacedAddresses(
   owned: Readonly<Record<string, readonly string[]>>,
-  truths: Readonly<Record<string, NodeTruth>>,
+  truths: Readonly<Record<string, NodeKernelState>>,
 ): string[] {
   const wrong: string[] = [];
   for (const [other, { addresses }] of Object.entries(truths)) {
     const there = new Set(Object.values(addresses).flatMap((on) => on.map((prefix) => prefix.split('/')[0]!)));
     for (const [owner, own] of Object.entries(owned))
       if (owner !== other)
-        for (const address of own) if (there.has(address)) wrong.push(`S3: ${address} of ${owner} is on ${other}`);
+        for (const address of own)
+          if (there.has(address)) wrong.push(`S3: ${address} belongs to ${owner}, but is configured on ${other}`);
   }
   return wrong;
 }
 
 /**
- * S3: a stationary address is never on another node, and on exactly one NIC of its own; within a switch on two, and on none
- * for no longer than a switch takes. What another program put on a second NIC, or took away, is that program's doing until the
- * daemon's hands touch it.
+ * Rule S3: a stationary address (a node's own address) is never on another node, and is on exactly one NIC of its own
+ * node. It may be on two NICs or none for no longer than an interface failover takes. If another program added it to a
+ * second NIC or removed it, that is excused until the daemon's netlink worker changes it.
  */
-export class StationaryStays implements Invariant {
+export class StationaryAddressInvariant implements Invariant {
   readonly name = 'S3';
-  readonly #facts: Facts;
-  /** Address → its node. */
+  readonly #facts: ClusterViewForInvariants;
+  /** Maps each stationary address to its node. */
   readonly #owner = new Map<string, string>();
-  /** Addresses that the hands of their node put on a NIC, or took off one, last. */
-  readonly #byHands = new Set<string>();
-  /** Address → on how many NICs it was. */
+  /** The addresses whose last addition or removal was made by their node's netlink worker. */
+  readonly #changedByWorker = new Set<string>();
+  /** Maps each address to the number of NICs that it was last seen on. */
   readonly #count = new Map<string, number>();
-  readonly #overdue: Overdue;
+  readonly #overdue: ConditionTimeLimitTracker;
 
-  constructor(facts: Facts) {
+  constructor(facts: ClusterViewForInvariants) {
     this.#facts = facts;
-    this.#overdue = new Overdue(facts, changeMs());
+    this.#overdue = new ConditionTimeLimitTracker(facts, maxKernelChangeMs());
     for (const node of facts.cluster.nodes)
       for (const { addresses } of node.nets) for (const { address } of addresses) this.#owner.set(address, node.name);
   }
 
-  made(node: string, step: Step): void {
+  made(node: string, step: KernelNetworkChange): void {
     if (step.do !== 'add-address' && step.do !== 'delete-address') return;
     const { local } = step.address;
     if (this.#owner.get(local) !== node) return;
-    this.#byHands.add(local);
+    // Removing an address from a NIC that is set down does not count as losing it. baton does that to an address that
+    // it restored in the middle of an `ifdown`, and `ifup` brings the address back.
+    const isSetDown = [...this.#facts.host(node).nics()].some(({ name, admin }) => name === step.nic && !admin);
+    if (step.do === 'delete-address' && isSetDown && this.#nicsWith(node, local).length === 0)
+      this.#changedByWorker.delete(local);
+    else this.#changedByWorker.add(local);
     this.#count.set(local, this.#nicsWith(node, local).length);
   }
 
   changed(touched: ReadonlySet<string>): void {
-    for (const node of touched) this.#look(node);
+    for (const node of touched) this.#checkNode(node);
   }
 
-  #look(node: string): void {
+  #checkNode(node: string): void {
     const counts = new Map<string, number>();
     for (const nic of this.#facts.host(node).nics())
       for (const { local } of nic.addresses) {
         const owner = this.#owner.get(local);
         if (owner === undefined) continue;
-        if (owner !== node) this.#facts.violated('S3', `${local} of ${owner} is on ${node}.${nic.name}`);
+        if (owner !== node)
+          this.#facts.violated('S3', `${local} belongs to ${owner}, but is configured on ${node}.${nic.name}`);
         else counts.set(local, (counts.get(local) ?? 0) + 1);
       }
     for (const [address, owner] of this.#owner)
-      if (owner === node) this.#judge(node, address, counts.get(address) ?? 0);
+      if (owner === node) this.#checkAddress(node, address, counts.get(address) ?? 0);
   }
 
-  #judge(node: string, address: string, count: number): void {
-    if ((this.#count.get(address) ?? 0) !== count) this.#byHands.delete(address);
+  #checkAddress(node: string, address: string, count: number): void {
+    if ((this.#count.get(address) ?? 0) !== count) this.#changedByWorker.delete(address);
     this.#count.set(address, count);
-    const isOurs = this.#byHands.has(address) && this.#facts.host(node).powered;
+    const isOurs = this.#changedByWorker.has(address) && this.#facts.host(node).powered;
     this.#overdue.note(node, address, count !== 1 && isOurs, () =>
       this.#facts.violated(
         'S3',
-        `${address} of ${node} is on ${this.#nicsWith(node, address).join(' and ') || 'no NIC'}`,
+        `${address} must be on exactly one interface of ${node}, but is on ${this.#nicsWith(node, address).join(' and ') || 'none'}`,
       ),
     );
   }

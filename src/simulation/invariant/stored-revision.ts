@@ -1,45 +1,52 @@
-import type { Action } from '../../action.js';
-import type { Input } from '../../input.js';
-import { ARBITER, type Document } from '../../membership/document.js';
-import type { Revision } from '../../revision.js';
-import type { Facts, Invariant } from './invariant.js';
+import type { Action } from '../../core/action.js';
+import type { Input } from '../../core/input.js';
+import { ARBITER_VOTER_NAME, type ClusterState } from '../../core/membership/cluster-state.js';
+import type { Revision } from '../../core/revision.js';
+import type { ClusterViewForInvariants, Invariant } from './invariant.js';
 
 /**
- * S16: a node takes no revision of the cluster file that too few voters have stored, for that one may be lost. The arbiter counts
- * as having stored all. The same text under another document is another revision.
+ * Rule S16: a node never activates a configuration revision that too few voters have stored, because it could be lost.
+ * The arbiter counts as having stored every revision. The same text in a different cluster state is a different
+ * revision.
  */
-export class StoredRevision implements Invariant {
+export class RevisionStoredByQuorumInvariant implements Invariant {
   readonly name = 'S16';
-  readonly #facts: Facts;
-  /** Revision → who was asked to store a document with it, and the fewest nodes that are enough for one of those documents. */
+  readonly #facts: ClusterViewForInvariants;
+  /**
+   * Maps each configuration revision to the nodes that were asked to store a cluster state that contains it (`nodes`),
+   * and to the smallest number of nodes that can commit one of those states (`enough`).
+   */
   readonly #stored = new Map<string, { nodes: Set<string>; enough: number }>();
 
-  constructor(facts: Facts) {
+  constructor(facts: ClusterViewForInvariants) {
     this.#facts = facts;
   }
 
   stepped(node: string, input: Input, actions: readonly Action[]): void {
-    if (input.kind === 'file-taken' && input.file.revision !== null) this.#judge(node, input.file.revision);
+    if (input.kind === 'file-taken' && input.file.revision !== null) this.#checkRevision(node, input.file.revision);
     for (const action of actions)
-      if (action.kind === 'store') this.#note(node, (action.record as { document: Document | null }).document);
+      if (action.kind === 'store') this.#note(node, (action.record as { document: ClusterState | null }).document);
   }
 
-  #note(node: string, document: Document | null): void {
+  #note(node: string, document: ClusterState | null): void {
     if (document?.file === undefined) return;
     const { file } = document;
     const voters = document.voters.next;
     const known = this.#stored.get(keyOf(file)) ?? { nodes: new Set<string>(), enough: Infinity };
     const majority = Math.floor(voters.length / 2) + 1;
     known.nodes.add(node);
-    known.enough = Math.min(known.enough, majority - Number(voters.some(({ name }) => name === ARBITER)));
+    known.enough = Math.min(known.enough, majority - Number(voters.some(({ name }) => name === ARBITER_VOTER_NAME)));
     this.#stored.set(keyOf(file), known);
   }
 
-  #judge(node: string, revision: Revision): void {
+  #checkRevision(node: string, revision: Revision): void {
     const { nodes, enough } = this.#stored.get(keyOf(revision)) ?? { nodes: new Set<string>(), enough: 1 };
     if (nodes.size >= enough) return;
-    const having = [...nodes].join(', ') || 'nobody';
-    this.#facts.violated('S16', `${node} takes revision ${revision.number} of the cluster file, stored by ${having}`);
+    const having = [...nodes].join(', ') || 'no node';
+    this.#facts.violated(
+      'S16',
+      `${node} activated configuration revision ${revision.number} before a majority had stored it (stored by: ${having})`,
+    );
   }
 }
 

@@ -1,30 +1,34 @@
-/** When a node's daemon was not there, or stood still: its lanes say nothing then. */
-import type { Ms } from '../../input.js';
-import type { JournalEntry } from '../../status.js';
-import type { Stroke } from './part.js';
+/** Finds the periods in which a node's daemon was not running or was frozen, for which its chart lanes have no data. */
+import type { Ms } from '../../core/input.js';
+import type { JournalEntry } from '../../core/status.js';
+import type { FaultPeriod } from './part.js';
 
-export type Told = JournalEntry & { node: string };
+export type NodeLogEntry = JournalEntry & { node: string };
 
-export interface Absence {
+export interface DaemonDowntimePeriod {
   node: string;
   fromMs: Ms;
   toMs: Ms;
   text: 'no power' | 'daemon killed' | 'daemon stopped' | 'daemon restarts' | 'daemon frozen' | 'nothing recorded';
 }
 
-/** What ends the daemon, until it is started again. */
-const WITHOUT = {
+/** The label for each fault that ends the daemon until it is started again. */
+const ABSENCE_LABELS = {
   'power-off': 'no power',
   kill: 'daemon killed',
   stop: 'daemon stopped',
   restart: 'daemon restarts',
 } as const;
 
-export function absences(strokes: readonly Stroke[], journal: readonly Told[], endMs: Ms): Absence[] {
-  const found: Absence[] = [];
-  for (const { fault, from, to } of strokes) {
+export function findDaemonDowntimePeriods(
+  faultPeriods: readonly FaultPeriod[],
+  journal: readonly NodeLogEntry[],
+  endMs: Ms,
+): DaemonDowntimePeriod[] {
+  const found: DaemonDowntimePeriod[] = [];
+  for (const { fault, from, to } of faultPeriods) {
     const until = (at: Ms): Ms => Math.min(at, endMs);
-    /** Healed, it takes its time to start. */
+    /** Returns when the daemon was running again, which is some time after the fault was healed. */
     const started = (node: string): Ms =>
       until(journal.find((entry) => entry.node === node && entry.event === 'node-started' && entry.at >= to)?.at ?? to);
     switch (fault.fault) {
@@ -32,7 +36,7 @@ export function absences(strokes: readonly Stroke[], journal: readonly Told[], e
       case 'kill':
       case 'stop':
       case 'restart':
-        found.push({ node: fault.node, fromMs: from, toMs: started(fault.node), text: WITHOUT[fault.fault] });
+        found.push({ node: fault.node, fromMs: from, toMs: started(fault.node), text: ABSENCE_LABELS[fault.fault] });
         break;
       case 'freeze':
         found.push({ node: fault.node, fromMs: from, toMs: until(to), text: 'daemon frozen' });

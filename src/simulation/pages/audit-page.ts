@@ -1,102 +1,133 @@
-/** The picture of an audit: the cluster with its single points of failure, what cures them, and every fault that was tried. */
-import { parseFault } from '../fault.js';
-import type { Audit } from '../foresight/audit.js';
-import { isHarmful } from '../foresight/finding.js';
-import { cardOf } from '../foresight/part.js';
-import type { Effect, Trial } from '../foresight/trial.js';
-import type { Setting } from '../setting.js';
-import { markup, type Content, type Markup } from './markup.js';
-import { pageOf, section, tableOf } from './page.js';
-import { toneOfNode } from './palette.js';
-import { partKey, partsStruck, type Part, type PartMark } from './part.js';
-import { milliseconds } from './span.js';
-import { topology } from './topology.js';
+/**
+ * Renders the HTML report of an audit: the cluster with its single points of failure, their fixes, and every simulated
+ * fault.
+ */
+import { parseFault } from '../../../drivers/scenario/fault.js';
+import type { AuditResult } from '../what-if/audit.js';
+import { revealsSinglePointOfFailure } from '../what-if/finding.js';
+import { physicalNicName } from '../what-if/components.js';
+import type { FailureEffect, AuditCaseResult } from '../what-if/audit-case.js';
+import type { ScenarioLayout } from '../../../drivers/scenario/scenario-layout.js';
+import { markup, type MarkupContent, type Markup } from '../../render/html/markup.js';
+import { renderPage, renderSection, renderTable } from '../../render/html/page.js';
+import { colorNameForNode } from '../../render/html/palette.js';
+import {
+  diagramElementKey,
+  diagramElementsAffectedBy,
+  type TopologyDiagramElement,
+  type DiagramElementMark,
+} from './part.js';
+import { formatDurationLabel } from './format-time.js';
+import { renderTopology } from './topology.js';
 
-/** One self-contained HTML page. */
-export function pictureOfAudit(audit: Audit): string {
+/** Returns the audit report as one self-contained HTML page. */
+export function renderAuditReport(audit: AuditResult): string {
   const { cluster, from, node, setting, findings, singles, doubles, cautions, assumed, trouble, tried, unjudged } =
     audit;
   const names = setting.nodes.map(({ name }) => name);
-  const survived = singles.filter((trial) => !isHarmful(trial)).flatMap(({ effects }) => effects.map(({ ms }) => ms));
+  const survived = singles
+    .filter((trial) => !revealsSinglePointOfFailure(trial))
+    .flatMap(({ effects }) => effects.map(({ ms }) => ms));
   const longest = Math.max(0, ...survived);
-  const drawing = topology({
-    title: `The cluster ${cluster} and its single points of failure`,
+  const drawing = renderTopology({
+    title: `Topology of cluster ${cluster}, with its single points of failure`,
     setting,
-    marks: auditMarks(audit),
-    toneOf: (name) => toneOfNode(names, name),
+    marks: auditTopologyDiagramMarks(audit),
+    toneOf: (name) => colorNameForNode(names, name),
     notes: {},
   });
-  const source = from === 'live' ? `as ${node ?? 'a node'} tells it` : 'as its cluster file promises it';
-  return pageOf({
-    title: `Audit of ${cluster}`,
-    lead: `Every fault below was tried on this cluster in the simulator, ${source}. Nothing was touched.`,
+  const source = from === 'live' ? `the current state reported by ${node ?? 'batond'}` : 'the configuration file';
+  return renderPage({
+    title: `Audit of cluster ${cluster}`,
+    lead: `Each fault below was simulated, starting from ${source}. The real cluster was not affected.`,
     facts: [
       {
         name: 'single points of failure',
         value: findings.length + unjudged.length === 0 ? 'none' : String(findings.length),
         tone: findings.length + unjudged.length === 0 ? 'good' : 'bad',
       },
-      { name: 'faults tried', value: String(tried) },
-      { name: 'longest outage that ended', value: longest === 0 ? 'below 5 ms' : milliseconds(longest) },
+      { name: 'faults simulated', value: String(tried) },
+      {
+        name: 'longest outage with automatic recovery',
+        value: longest === 0 ? 'below 5 ms' : formatDurationLabel(longest),
+      },
     ],
-    failures: [...unjudged.map((name) => `${name} was not judged: it does not run in the simulator`), ...trouble],
+    failures: [
+      ...unjudged.map(
+        (name) =>
+          `Package ${name} could not be audited, because it does not run in the simulator even without a fault.`,
+      ),
+      ...trouble,
+    ],
     body: [
-      section('The cluster', markup`<figure>${drawing}${LEGEND}</figure>`),
-      findings.length === 0 ? null : section('Single points of failure', findingTable(audit)),
-      cautions.length === 0 ? null : section('What does not go together', listOf(cautions)),
-      section('Every single fault', trialTable(singles)),
-      doubles === null ? null : section('Two faults that do harm together', doublesTable(doubles)),
-      assumed.length === 0 ? null : section('What was taken for granted', listOf(assumed)),
+      renderSection('Topology', markup`<figure>${drawing}${LEGEND}</figure>`),
+      findings.length === 0 ? null : renderSection('Single points of failure', findingTable(audit)),
+      cautions.length === 0 ? null : renderSection('Other warnings', listOf(cautions)),
+      renderSection('Effect of each fault', trialTable(singles)),
+      doubles === null
+        ? null
+        : renderSection('Pairs of faults that cause damage only in combination', doublesTable(doubles)),
+      assumed.length === 0 ? null : renderSection('Assumptions', listOf(assumed)),
     ],
   });
 }
 
-const LEGEND = markup`<figcaption>Red with a square badge: a single point of failure, by its number below. Amber: its loss is felt for as long as the badge says, and survived. What is down now says so. What has no mark can be lost and no client notices. NICs with a dashed frame are standbys.</figcaption>`;
+const LEGEND = markup`<figcaption>A red component with a square badge is a single point of failure, and its number refers to the table below. If an amber component fails, the cluster recovers after the downtime shown on its badge. Components that are down now are labeled "down". An unmarked component can fail without affecting clients. Standby interfaces have a dashed frame.</figcaption>`;
 
-/** By `partKey`. */
-export function auditMarks({
+/** Returns the marks for the topology diagram, keyed by `diagramElementKey`. */
+export function auditTopologyDiagramMarks({
   setting,
   findings,
   singles,
   down,
-}: Pick<Audit, 'setting' | 'findings' | 'singles' | 'down'>): Map<string, PartMark> {
-  const marks = new Map<string, PartMark>();
-  for (const key of down.flatMap((fault) => partsStruck(parseFault(fault))).map(partKey))
-    marks.set(key, { state: 'broken', badges: ['down'], text: 'it is down now' });
+}: Pick<AuditResult, 'setting' | 'findings' | 'singles' | 'down'>): Map<string, DiagramElementMark> {
+  const marks = new Map<string, DiagramElementMark>();
+  for (const key of down.flatMap((fault) => diagramElementsAffectedBy(parseFault(fault))).map(diagramElementKey))
+    marks.set(key, { state: 'broken', badges: ['down'], text: 'this component is down now' });
   findings.forEach(({ kind, name, text, faults }, i) => {
     const shown = singles.filter((trial) => faults.includes(trial.faults.join(', '))).flatMap(({ parts }) => parts);
     const itself = shown.find((one) => one.kind === kind && one.name === name);
-    // What is of the cluster as a whole lies in each part that shows it.
-    const drawn = (itself ? [itself] : shown).flatMap((part) => partsDrawn(setting, part));
-    for (const key of new Set(drawn.map(partKey))) {
+    // A finding about the cluster as a whole is marked on every component whose failure reveals it.
+    const drawn = (itself ? [itself] : shown).flatMap((part) => toDiagramParts(setting, part));
+    for (const key of new Set(drawn.map(diagramElementKey))) {
       const before = marks.get(key);
-      const told = `${i + 1}: ${text}`;
+      const description = `${i + 1}: ${text}`;
       marks.set(key, {
         state: 'single',
         badges: [...(before?.badges ?? []), String(i + 1)],
-        text: before ? `${before.text}; ${told}` : told,
+        text: before ? `${before.text}; ${description}` : description,
       });
     }
   });
-  const felt = new Map<string, number>();
+  const downtimes = new Map<string, number>();
   for (const { parts, effects } of singles)
-    for (const key of parts.flatMap((part) => partsDrawn(setting, part)).map(partKey))
-      felt.set(key, Math.max(felt.get(key) ?? 0, ...effects.map(({ ms }) => ms)));
-  for (const [key, ms] of felt)
+    for (const key of parts.flatMap((part) => toDiagramParts(setting, part)).map(diagramElementKey))
+      downtimes.set(key, Math.max(downtimes.get(key) ?? 0, ...effects.map(({ ms }) => ms)));
+  for (const [key, ms] of downtimes)
     if (ms > 0 && !marks.has(key))
-      marks.set(key, { state: 'mended', badges: [milliseconds(ms)], text: `its loss is felt for ${milliseconds(ms)}` });
+      marks.set(key, {
+        state: 'mended',
+        badges: [formatDurationLabel(ms)],
+        text: `a failure causes ${formatDurationLabel(ms)} of downtime`,
+      });
   return marks;
 }
 
-/** A switch that carries several nets is drawn as one a net; a daemon is drawn with its node; a net is its switches. */
-function partsDrawn(setting: Setting, { kind, name, node }: Trial['parts'][number]): Part[] {
+/**
+ * Maps a component to parts of the diagram. A switch with several networks is drawn once per network, a daemon as its
+ * node, and a network as its switches.
+ */
+function toDiagramParts(
+  setting: ScenarioLayout,
+  { kind, name, node }: AuditCaseResult['parts'][number],
+): TopologyDiagramElement[] {
   switch (kind) {
     case 'NIC':
       return [{ kind: 'nic', node: node ?? '', nic: name.slice((node ?? '').length + 1) }];
     case 'card':
       return setting.nodes
         .filter((one) => one.name === node)
-        .flatMap(({ nics }) => nics.filter((nic) => `${node}.${cardOf(nic.name)}` === name))
+        .flatMap(({ nics }) => nics.filter((nic) => `${node}.${physicalNicName(nic.name)}` === name))
         .map((nic) => ({ kind: 'nic', node: node!, nic: nic.name }));
     case 'node':
     case 'daemon':
@@ -120,55 +151,55 @@ function partsDrawn(setting: Setting, { kind, name, node }: Trial['parts'][numbe
   }
 }
 
-function switchesOfNet({ nodes }: Setting, net: string): string[] {
+function switchesOfNet({ nodes }: ScenarioLayout, net: string): string[] {
   const nics = nodes.flatMap((node) => node.nics.filter((nic) => nic.net === net));
   return [...new Set(nics.flatMap(({ cables }) => cables.map((cable) => cable.switch)))];
 }
 
-function findingTable({ findings }: Audit): Markup {
-  const columns = [{ title: 'no.' }, { title: 'what' }, { title: 'shown by' }, { title: 'what cures it' }];
+function findingTable({ findings }: AuditResult): Markup {
+  const columns = [{ title: 'no.' }, { title: 'problem' }, { title: 'simulated faults' }, { title: 'fix' }];
   const rows = findings.map(
     ({ text, faults, cure }, i) =>
       markup`<tr><td><span class="tag bad">${i + 1}</span></td><td>${text}</td><td class="faults">${faults.map((fault) => markup`<div><code>${fault}</code></div>`)}</td><td>${cure}</td></tr>`,
   );
-  return tableOf('Single points of failure', columns, rows);
+  return renderTable('Single points of failure', columns, rows);
 }
 
-function trialTable(trials: readonly Trial[]): Markup {
+function trialTable(trials: readonly AuditCaseResult[]): Markup {
   const columns = [
     { title: 'fault' },
-    { title: 'what is out' },
-    { title: 'for how long', number: true },
-    { title: 'who has it then' },
+    { title: 'affected' },
+    { title: 'downtime', number: true },
+    { title: 'active node afterwards' },
   ];
-  return tableOf('Faults', columns, trials.map(trialRow));
+  return renderTable('Faults', columns, trials.map(trialRow));
 }
 
-function doublesTable(doubles: readonly Trial[]): Markup {
+function doublesTable(doubles: readonly AuditCaseResult[]): Markup {
   return doubles.length === 0 ? markup`<p>None.</p>` : trialTable(doubles);
 }
 
-function trialRow(trial: Trial): Markup {
+function trialRow(trial: AuditCaseResult): Markup {
   const { faults, effects, twoHolders } = trial;
-  const felt = effects.filter(({ ms, before, after }) => ms > 0 || before !== after);
-  const lines = (content: (effect: Effect) => Content): Content =>
-    felt.map((one) => markup`<div>${content(one)}</div>`);
-  const nothing = felt.length + twoHolders.length === 0 ? markup`<span class="muted">nothing</span>` : null;
+  const downtimes = effects.filter(({ ms, before, after }) => ms > 0 || before !== after);
+  const lines = (content: (effect: FailureEffect) => MarkupContent): MarkupContent =>
+    downtimes.map((one) => markup`<div>${content(one)}</div>`);
+  const nothing = downtimes.length + twoHolders.length === 0 ? markup`<span class="muted">nothing</span>` : null;
   const twice = twoHolders.map(
     ({ nodes, address, ms }) =>
-      markup`<div class="unmet">${nodes.join(' and ')} both answer for ${address} for ${milliseconds(ms)}</div>`,
+      markup`<div class="unmet">Split brain: ${nodes.join(' and ')} both answer for ${address} for ${formatDurationLabel(ms)}</div>`,
   );
   return markup`<tr><td class="faults">${faults.map((fault) => markup`<div><code>${fault}</code></div>`)}</td><td>${nothing}${lines(({ subject }) => subject)}${twice}</td><td class="number">${lines(longText)}</td><td>${lines(heldText)}</td></tr>`;
 }
 
-function longText({ ms, forGood }: Effect): Content {
-  if (forGood) return markup`<span class="unmet">for good</span>`;
-  return ms === 0 ? '< 5 ms' : milliseconds(ms);
+function longText({ ms, forGood }: FailureEffect): MarkupContent {
+  if (forGood) return markup`<span class="unmet">until repaired</span>`;
+  return ms === 0 ? '< 5 ms' : formatDurationLabel(ms);
 }
 
-function heldText({ before, after }: Effect): string {
-  if (after === null) return 'nobody';
-  return before === null || before === after ? after : `${after}, before ${before}`;
+function heldText({ before, after }: FailureEffect): string {
+  if (after === null) return 'none';
+  return before === null || before === after ? after : `${after} (was ${before})`;
 }
 
 function listOf(texts: readonly string[]): Markup {

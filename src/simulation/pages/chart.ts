@@ -1,22 +1,25 @@
-/** Lanes over time as SVG: one drawing for the labels, which stay in view, and one for the bars, which scrolls where it must. */
-import type { Ms } from '../../input.js';
-import type { Lane, LaneGroup, Segment } from './lane.js';
-import { markup, type Markup } from './markup.js';
-import type { Act } from './part.js';
-import { flagRows, timeAxis, type TimeAxis } from './time-axis.js';
+/**
+ * Renders lanes over time as SVG. One drawing holds the labels, which stay in view, and another holds the bars, which
+ * scroll if needed.
+ */
+import type { Ms } from '../../core/input.js';
+import type { TimelineLane, LaneGroup, LaneSegment } from './lane.js';
+import { markup, type Markup } from '../../render/html/markup.js';
+import type { ChartedScenarioStep } from './part.js';
+import { assignNonOverlappingMarkerRows, timeAxis, type TimeAxis } from './time-axis.js';
 
 export interface ChartData {
   title: string;
   fromMs: Ms;
   toMs: Ms;
   groups: LaneGroup[];
-  /** Numbered from 1 in this order. */
-  acts: readonly Act[];
-  /** Absent: seconds of the drill, `PLOT_PX` wide. */
+  /** The steps to flag, numbered from 1 in this order. */
+  acts: readonly ChartedScenarioStep[];
+  /** The time axis. By default it shows scenario time in seconds and is `PLOT_WIDTH_PX` wide. */
   axis?: TimeAxis;
 }
 
-export const PLOT_PX = 1000;
+export const PLOT_WIDTH_PX = 1000;
 const LABELS_PX = 176;
 const LANE_PX = 20;
 const BAR_PX = 14;
@@ -25,24 +28,24 @@ const TITLE_PX = 24;
 const TICKS_PX = 20;
 const FLAG_PX = 18;
 const CHARACTER_PX = 6.1;
-/** Narrower bars have no words. */
-const WORD_PX = 22;
-/** So that a blow of a millisecond is seen. */
+/** The minimum width of a bar that gets a label. */
+const LABEL_MIN_PX = 22;
+/** The minimum width of a bar, so that a fault of one millisecond is still visible. */
 const BAR_MIN_PX = 2.5;
 
 interface Placed {
   group: LaneGroup;
   y: number;
-  lanes: { lane: Lane; y: number }[];
+  lanes: { lane: TimelineLane; y: number }[];
   endY: number;
 }
 
-export function chart(data: ChartData): Markup {
-  const axis = data.axis ?? timeAxis(data.fromMs, data.toMs, PLOT_PX);
+export function renderChart(data: ChartData): Markup {
+  const axis = data.axis ?? timeAxis(data.fromMs, data.toMs, PLOT_WIDTH_PX);
   const shown = data.acts
     .map((act, i) => ({ ...act, number: i + 1, x: axis.x(act.at) }))
     .filter(({ at }) => at >= axis.fromMs && at <= axis.toMs);
-  const rows = flagRows(
+  const rows = assignNonOverlappingMarkerRows(
     shown.map(({ x }) => x),
     FLAG_PX + 2,
   );
@@ -78,7 +81,7 @@ function labels({ group, y, lanes }: Placed): Markup {
 <text class="group" x="${group.tone ? 18 : 2}" y="${y + 17}">${group.title}</text>
 ${lanes.map(
   ({ lane, y: top }) =>
-    markup`<text class="lane" x="8" y="${top + 14}">${clip(lane.label, LABELS_PX - 14)}<title>${lane.detail ?? lane.label}</title></text>`,
+    markup`<text class="lane" x="8" y="${top + 14}">${truncateToWidth(lane.label, LABELS_PX - 14)}<title>${lane.detail ?? lane.label}</title></text>`,
 )}</g>`;
 }
 
@@ -87,8 +90,13 @@ function tickMark({ x, text }: TimeAxis['ticks'][number], flagsPx: number, heigh
   return markup`<line x1="${x}" x2="${x}" y1="${flagsPx + TICKS_PX - 4}" y2="${height}"/><text x="${x}" y="${flagsPx + 12}" text-anchor="${anchor}">${text}</text>`;
 }
 
-/** A blow is a pointed flag, what heals it a round one, a command a square one. */
-function flag(act: Act & { number: number; x: number }, y: number, height: number, axis: TimeAxis): Markup {
+/** Renders the flag of a step: pointed for a fault, round for a heal, and square for a command. */
+function flag(
+  act: ChartedScenarioStep & { number: number; x: number },
+  y: number,
+  height: number,
+  axis: TimeAxis,
+): Markup {
   const x = Math.min(axis.widthPx - 9, Math.max(9, act.x));
   const shape =
     act.kind === 'fault'
@@ -107,18 +115,18 @@ ${lanes.map(({ lane, y: top }) => laneBars(lane, top, axis))}
 ${away.map((segment) => awayBar(segment, y + 4, endY - 2, axis))}</g>`;
 }
 
-function laneBars(lane: Lane, top: number, axis: TimeAxis): Markup {
+function laneBars(lane: TimelineLane, top: number, axis: TimeAxis): Markup {
   const shown = lane.segments.filter((segment) => visible(segment, axis));
   let free = -Infinity;
   const sum = lane.sum ?? null;
-  const sumFrom = axis.widthPx - (sum === null ? 0 : wordsPx(sum) + 8);
+  const sumFrom = axis.widthPx - (sum === null ? 0 : textWidthPx(sum) + 8);
   const drawn = shown.map((segment, i) => {
     const [from, to] = ends(segment, axis);
     const next = shown[i + 1];
     const room = Math.min(next ? axis.x(next.fromMs) : axis.widthPx, sumFrom) - to - 8;
     const beside =
-      segment.loud === true && !fits(segment.text, to - from) && wordsPx(segment.text) <= room && to >= free;
-    if (beside) free = to + wordsPx(segment.text) + 6;
+      segment.loud === true && !fits(segment.text, to - from) && textWidthPx(segment.text) <= room && to >= free;
+    if (beside) free = to + textWidthPx(segment.text) + 6;
     return bar(segment, top, axis, beside);
   });
   const end =
@@ -128,14 +136,14 @@ function laneBars(lane: Lane, top: number, axis: TimeAxis): Markup {
   return markup`<g class="track"><line class="base" x1="0" x2="${axis.widthPx}" y1="${top + 10}" y2="${top + 10}"/>${drawn}${end}</g>`;
 }
 
-function bar(segment: Segment, top: number, axis: TimeAxis, beside: boolean): Markup {
+function bar(segment: LaneSegment, top: number, axis: TimeAxis, beside: boolean): Markup {
   const [from, to] = ends(segment, axis);
   const height = segment.thin ? THIN_PX : BAR_PX;
   const y = top + (LANE_PX - height) / 2;
-  const told = segment.detail ?? segment.text;
-  const title = `${told}, ${axis.moment(segment.fromMs)} to ${axis.moment(segment.toMs)}`;
+  const description = segment.detail ?? segment.text;
+  const title = `${description}, ${axis.moment(segment.fromMs)} to ${axis.moment(segment.toMs)}`;
   const room = to - from - 8;
-  const onBar = !beside && !segment.thin && room >= WORD_PX ? clip(segment.text, room) : '';
+  const onBar = !beside && !segment.thin && room >= LABEL_MIN_PX ? truncateToWidth(segment.text, room) : '';
   const hatch =
     segment.tone === 'bad'
       ? markup`<rect class="hatch" x="${from}" y="${y}" width="${to - from}" height="${height}"/>`
@@ -149,9 +157,9 @@ function bar(segment: Segment, top: number, axis: TimeAxis, beside: boolean): Ma
   return markup`<g class="bar ${segment.tone}"><title>${title}</title><rect x="${from}" y="${y}" width="${to - from}" height="${height}" rx="2"/>${hatch}${words}</g>`;
 }
 
-function awayBar(segment: Segment, top: number, bottom: number, axis: TimeAxis): Markup {
+function awayBar(segment: LaneSegment, top: number, bottom: number, axis: TimeAxis): Markup {
   const [from, to] = ends(segment, axis);
-  const words = wordsPx(segment.text) + 10;
+  const words = textWidthPx(segment.text) + 10;
   const label =
     to - from >= words
       ? markup`<rect class="plate" x="${from + 2}" y="${top + 1}" width="${words}" height="16" rx="3"/><text x="${from + 7}" y="${top + 13}">${segment.text}</text>`
@@ -159,26 +167,26 @@ function awayBar(segment: Segment, top: number, bottom: number, axis: TimeAxis):
   return markup`<g class="away"><title>${segment.text}, ${axis.moment(segment.fromMs)} to ${axis.moment(segment.toMs)}</title><rect x="${from}" y="${top}" width="${to - from}" height="${bottom - top}"/>${label}</g>`;
 }
 
-function visible({ fromMs, toMs }: Segment, axis: TimeAxis): boolean {
+function visible({ fromMs, toMs }: LaneSegment, axis: TimeAxis): boolean {
   return toMs > axis.fromMs && fromMs < axis.toMs;
 }
 
-function ends({ fromMs, toMs }: Segment, axis: TimeAxis): [number, number] {
+function ends({ fromMs, toMs }: LaneSegment, axis: TimeAxis): [number, number] {
   const from = axis.x(fromMs);
   const to = Math.min(axis.widthPx, Math.max(axis.x(toMs), from + BAR_MIN_PX));
   return [Math.min(from, to - BAR_MIN_PX), to];
 }
 
 function fits(text: string, px: number): boolean {
-  return wordsPx(text) <= px - 8;
+  return textWidthPx(text) <= px - 8;
 }
 
-export function wordsPx(text: string): number {
+export function textWidthPx(text: string): number {
   return text.length * CHARACTER_PX;
 }
 
-/** As much of it as there is room for. */
-export function clip(text: string, px: number): string {
+/** Truncates the text with an ellipsis so that it fits the given width. */
+export function truncateToWidth(text: string, px: number): string {
   const characters = Math.floor(px / CHARACTER_PX);
   return text.length <= characters ? text : characters < 3 ? '' : `${text.slice(0, characters - 1)}…`;
 }

@@ -1,61 +1,77 @@
-/** The lanes of the cluster as a whole: who answered for what, what clients missed, who coordinated, who voted. */
-import type { Ms } from '../../input.js';
-import type { DrillReport } from '../report.js';
-import type { Absence, Told } from './absence.js';
-import { Track, type Lane, type Segment } from './lane.js';
-import type { Tone } from './palette.js';
-import { milliseconds } from './span.js';
+/** Builds the cluster-wide lanes of the chart: address owners, client outages, the coordinator and the voters. */
+import type { Ms } from '../../core/input.js';
+import type { ScenarioReport } from '../report.js';
+import type { DaemonDowntimePeriod, NodeLogEntry } from './absence.js';
+import { LaneSegmentBuilder, type TimelineLane, type LaneSegment } from './lane.js';
+import type { PaletteColorName } from '../../render/html/palette.js';
+import { formatDurationLabel } from './format-time.js';
 
-/** Above so many floating addresses one stands for all of its package. */
+/** With more floating addresses than this, the chart shows only one address for each package. */
 const ADDRESSES_MAX = 10;
 
-export function holderLanes(
-  { setting, holds, twoHolders, endedAt }: Pick<DrillReport, 'setting' | 'holds' | 'twoHolders' | 'endedAt'>,
-  toneOf: (node: string) => Tone,
-): Lane[] {
+export function ownerLanes(
+  { setting, holds, twoHolders, endedAt }: Pick<ScenarioReport, 'setting' | 'holds' | 'twoHolders' | 'endedAt'>,
+  toneOf: (node: string) => PaletteColorName,
+  knownToMs: Ms = endedAt,
+): TimelineLane[] {
   const all = setting.packages.flatMap(({ name, addresses }) => addresses.map((address) => ({ name, address })));
   const few = all.length <= ADDRESSES_MAX;
   const shown = few ? all : all.filter(({ name }, i) => all.findIndex((one) => one.name === name) === i);
   return shown.map(({ name, address }) => {
     const segments = holds
       .filter((hold) => hold.address === address)
-      .map(({ node, fromMs, toMs }): Segment => {
+      .map(({ node, fromMs, toMs }): LaneSegment => {
         const detail = `${node} answered for ${address}`;
         return { fromMs, toMs: Math.min(toMs, endedAt), tone: toneOf(node), text: node, detail };
       });
     const twice = (twoHolders?.overlaps ?? []).filter((overlap) => overlap.address === address);
     for (const { nodes, fromMs, toMs } of twice) {
       const detail = `${nodes.join(' and ')} both answered for ${address}`;
-      segments.push({ fromMs, toMs, tone: 'bad', text: 'two holders', detail, loud: true });
+      segments.push({ fromMs, toMs, tone: 'bad', text: 'split brain', detail, loud: true });
+    }
+    if (knownToMs < endedAt) {
+      const detail = `the simulation has ended, so the replay cannot tell which node answered for ${address}`;
+      segments.push({ fromMs: knownToMs, toMs: endedAt, tone: 'quiet', text: 'unknown', detail });
     }
     const others = few
       ? ''
-      : `, as the other ${setting.packages.find((one) => one.name === name)!.addresses.length - 1}`;
-    return { label: `${name} ${address}`, detail: `who answered for ${address} of ${name}${others}`, segments };
+      : `, representing the package's other ${setting.packages.find((one) => one.name === name)!.addresses.length - 1} addresses too`;
+    return {
+      label: `${name} ${address}`,
+      detail: `the node that answered for virtual IP ${address} of package ${name}${others}`,
+      segments,
+    };
   });
 }
 
-/** Gaps as bars with their milliseconds. */
-export function outageLanes(outages: DrillReport['outages']): Lane[] {
+/** Builds the lanes that show each outage as a bar labeled with its length. */
+export function outageLanes(outages: ScenarioReport['outages']): TimelineLane[] {
   const several = new Set(outages.map(({ client }) => client)).size > 1;
   return outages.map(({ client, address, gaps, longestMs, answered, sent }) => ({
     label: several ? `${client} ${address}` : address,
-    detail: `${client} asked ${address} each millisecond: ${answered} of ${sent} questions were answered`,
+    detail: `${client} pinged ${address} every millisecond, and received ${answered} replies to ${sent} pings`,
     segments: gaps.map(({ fromMs, toMs }) => {
-      const text = milliseconds(toMs - fromMs);
-      return { fromMs, toMs, tone: 'bad', text, detail: `${client} missed ${address} for ${text}`, loud: true };
+      const text = formatDurationLabel(toMs - fromMs);
+      return {
+        fromMs,
+        toMs,
+        tone: 'bad',
+        text,
+        detail: `${client} could not reach ${address} for ${text}`,
+        loud: true,
+      };
     }),
-    sum: answered === 0 ? 'never answered' : gaps.length === 0 ? 'none' : `longest ${milliseconds(longestMs)}`,
+    sum: answered === 0 ? 'never answered' : gaps.length === 0 ? 'none' : `longest ${formatDurationLabel(longestMs)}`,
   }));
 }
 
 export function coordinatorLane(
-  journal: readonly Told[],
-  away: readonly Absence[],
-  toneOf: (node: string) => Tone,
+  journal: readonly NodeLogEntry[],
+  away: readonly DaemonDowntimePeriod[],
+  toneOf: (node: string) => PaletteColorName,
   endMs: Ms,
-): Lane {
-  const track = new Track();
+): TimelineLane {
+  const track = new LaneSegmentBuilder();
   let present: string | null = null;
   const become = (at: Ms, node: string | null, term?: unknown): void => {
     present = node;
@@ -80,9 +96,9 @@ export function coordinatorLane(
   return { label: 'coordinator', segments: track.segments(endMs) };
 }
 
-/** As any node first tells of a change. */
-export function votersLane(journal: readonly Told[], endMs: Ms): Lane {
-  const track = new Track();
+/** Builds the lane of the voter set, which changes when any node first logs a change. */
+export function votersLane(journal: readonly NodeLogEntry[], endMs: Ms): TimelineLane {
+  const track = new LaneSegmentBuilder();
   let first = true;
   for (const { at, event, from, to, cause } of journal) {
     if (event !== 'voters' || to === undefined) continue;

@@ -1,50 +1,50 @@
-/** The first page of many drills: a row each, with a way to its picture. */
-import type { DrillReport } from '../report.js';
-import { markup, type Markup } from './markup.js';
-import { pageOf, section, tableOf } from './page.js';
-import type { Tone } from './palette.js';
-import { milliseconds } from './span.js';
+/** Renders the index page for many scenario runs, with one row per run that links to its report. */
+import type { ScenarioReport } from '../report.js';
+import { markup, type Markup } from '../../render/html/markup.js';
+import { renderPage, renderSection, renderTable } from '../../render/html/page.js';
+import type { PaletteColorName } from '../../render/html/palette.js';
+import { formatDurationLabel } from './format-time.js';
 
-export interface IndexedDrill {
-  report: DrillReport;
-  /** Of its picture, beside the index. */
+export interface IndexedScenarioRun {
+  report: ScenarioReport;
+  /** The file name of the run's HTML report, in the same folder as the index. */
   file: string;
 }
 
-const TONES: Record<DrillReport['verdict'], Tone> = { passed: 'good', failed: 'bad', skipped: 'warn' };
+const TONES: Record<ScenarioReport['verdict'], PaletteColorName> = { passed: 'good', failed: 'bad', skipped: 'warn' };
 
-/** The failed ones first. */
-export function indexOfDrills(drills: readonly IndexedDrill[]): string {
-  const count = (verdict: DrillReport['verdict']): number =>
-    drills.filter(({ report }) => report.verdict === verdict).length;
+/** Returns the index page, with the failed runs first. */
+export function renderScenarioIndex(runs: readonly IndexedScenarioRun[]): string {
+  const count = (verdict: ScenarioReport['verdict']): number =>
+    runs.filter(({ report }) => report.verdict === verdict).length;
   const failed = count('failed');
   const columns = [
-    { title: 'drill' },
-    { title: 'story' },
-    { title: 'lab' },
-    { title: 'verdict' },
+    { title: 'scenario' },
+    { title: 'description' },
+    { title: 'run on' },
+    { title: 'result' },
     { title: 'longest outage', number: true },
   ];
-  const sorted = [...drills].sort(
+  const sorted = [...runs].sort(
     (a, b) => Number(b.report.verdict === 'failed') - Number(a.report.verdict === 'failed'),
   );
-  return pageOf({
-    title: `${drills.length} drills`,
-    lead: 'Each row leads to the picture of its drill.',
+  return renderPage({
+    title: `${runs.length} scenario ${runs.length === 1 ? 'run' : 'runs'}`,
+    lead: 'Each row links to the report of one scenario run. Failed runs are listed first.',
     facts: [
       { name: 'passed', value: String(count('passed')) },
       { name: 'failed', value: String(failed), ...(failed > 0 && { tone: 'bad' as const }) },
       { name: 'skipped', value: String(count('skipped')) },
     ],
     failures: [],
-    body: section('Drills', tableOf('Drills', columns, sorted.map(drillRow))),
+    body: renderSection('Scenario runs', renderTable('Scenario runs', columns, sorted.map(runRow))),
   });
 }
 
-function drillRow({ report, file }: IndexedDrill): Markup {
+function runRow({ report, file }: IndexedScenarioRun): Markup {
   const { scenario, title, lab, verdict, reason, outages } = report;
   const longest = Math.max(0, ...outages.map(({ longestMs }) => longestMs));
-  const outage = outages.length === 0 ? '' : longest === 0 ? '< 5 ms' : milliseconds(longest);
-  const story = reason === undefined ? title : `${title} (${reason})`;
-  return markup`<tr><td><a href="${encodeURI(file)}">${scenario}</a></td><td>${story}</td><td>${lab}</td><td><span class="verdict ${TONES[verdict]}">${verdict}</span></td><td class="number">${outage}</td></tr>`;
+  const outage = outages.length === 0 ? '' : longest === 0 ? '< 5 ms' : formatDurationLabel(longest);
+  const description = reason === undefined ? title : `${title} (${reason})`;
+  return markup`<tr><td><a href="${encodeURI(file)}">${scenario}</a></td><td>${description}</td><td>${lab}</td><td><span class="verdict ${TONES[verdict]}">${verdict}</span></td><td class="number">${outage}</td></tr>`;
 }

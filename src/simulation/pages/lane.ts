@@ -1,55 +1,58 @@
-/** What a lane of the chart consists of, and a track that makes its segments out of changes. */
-import type { Ms } from '../../input.js';
-import type { Tone } from './palette.js';
+/**
+ * Defines the parts of a lane (one row of the timeline chart), and a builder that turns state changes into the lane's
+ * bars.
+ */
+import type { Ms } from '../../core/input.js';
+import type { PaletteColorName } from '../../render/html/palette.js';
 
-export interface Segment {
+export interface LaneSegment {
   fromMs: Ms;
   toMs: Ms;
-  tone: Tone;
-  /** On the bar, if there is room; else nowhere but in the tooltip. */
+  tone: PaletteColorName;
+  /** The label on the bar. If there is no room, it appears only in the tooltip. */
   text: string;
-  /** In full, for the tooltip. */
+  /** The full text for the tooltip. */
   detail?: string;
-  /** Drawn thin and without words: nothing rests on it. */
+  /** Whether the bar is drawn thin and unlabeled, because nothing depends on it. */
   thin?: boolean;
-  /** The words stand beside the bar if they do not fit on it. */
+  /** Whether the label is drawn next to the bar if it does not fit on it. */
   loud?: boolean;
 }
 
-export interface Lane {
+export interface TimelineLane {
   label: string;
-  /** In full, for the tooltip of the label. */
+  /** The full text for the tooltip of the label. */
   detail?: string;
-  segments: Segment[];
-  /** At the end of the lane: its sum in words. */
+  segments: LaneSegment[];
+  /** A summary that is shown at the end of the lane. */
   sum?: string;
 }
 
 export interface LaneGroup {
   title: string;
-  tone?: Tone;
-  lanes: Lane[];
-  /** When nobody was there to keep its lanes: drawn over all of them. */
-  away: Segment[];
+  tone?: PaletteColorName;
+  lanes: TimelineLane[];
+  /** The periods in which the daemon was absent, which are drawn across all lanes of the group. */
+  away: LaneSegment[];
 }
 
-export type State = Omit<Segment, 'fromMs' | 'toMs'>;
+export type LaneState = Omit<LaneSegment, 'fromMs' | 'toMs'>;
 
-/** One thing that is in one state at a time; null: it is not known, or there is none. */
-export class Track {
-  readonly #done: Segment[] = [];
+/** Builds the bars of one chart row, for something that is in one state at a time. A null state means unknown or none. */
+export class LaneSegmentBuilder {
+  readonly #done: LaneSegment[] = [];
   #since: Ms = 0;
-  #state: State | null = null;
+  #state: LaneState | null = null;
 
-  set(at: Ms, state: State | null): void {
+  set(at: Ms, state: LaneState | null): void {
     if (this.#state && state && JSON.stringify(this.#state) === JSON.stringify(state)) return;
     this.#finish(at);
     this.#state = state;
     this.#since = at;
   }
 
-  /** Those of no length left out: what lasted no time is in the timeline. */
-  segments(endMs: Ms): Segment[] {
+  /** Returns the segments, leaving out any of zero length, which appear only in the timeline. */
+  segments(endMs: Ms): LaneSegment[] {
     this.set(endMs, null);
     return this.#done;
   }

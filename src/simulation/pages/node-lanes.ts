@@ -1,19 +1,23 @@
-/** The lanes of one node, made from its journal: NICs, role, lease, gate, packages, peers, alarms. */
-import type { Ms } from '../../input.js';
-import type { Setting } from '../setting.js';
-import type { Absence, Told } from './absence.js';
-import { Track, type Lane, type LaneGroup } from './lane.js';
-import type { Tone } from './palette.js';
+/**
+ * Builds the chart rows (lanes) of one node from its event log: NICs, election role, lease, nftables rules, packages,
+ * peers and alarms.
+ */
+import { nicStateLabel, nodeStateLabel } from '../../render/events/states.js';
+import type { Ms } from '../../core/input.js';
+import type { ScenarioLayout } from '../../../drivers/scenario/scenario-layout.js';
+import type { DaemonDowntimePeriod, NodeLogEntry } from './absence.js';
+import { LaneSegmentBuilder, type TimelineLane, type LaneGroup } from './lane.js';
+import type { PaletteColorName } from '../../render/html/palette.js';
 
-/** Of what a lane tells only that it is so. */
-const CALM = { tone: 'quiet' } as const;
+/** The neutral tone for a state that is neither good nor bad. */
+const NEUTRAL = { tone: 'quiet' } as const;
 
-export function nodeGroup(
-  setting: Pick<Setting, 'nodes' | 'packages'>,
-  node: Setting['nodes'][number],
-  journal: readonly Told[],
-  away: readonly Absence[],
-  toneOf: (node: string) => Tone,
+export function buildNodeLaneGroup(
+  setting: Pick<ScenarioLayout, 'nodes' | 'packages'>,
+  node: ScenarioLayout['nodes'][number],
+  journal: readonly NodeLogEntry[],
+  away: readonly DaemonDowntimePeriod[],
+  toneOf: (node: string) => PaletteColorName,
   endMs: Ms,
 ): LaneGroup {
   const lanes = new NodeLanes(setting, node, toneOf);
@@ -21,7 +25,7 @@ export function nodeGroup(
   const ends = away.filter(({ text }) => text !== 'daemon frozen').map(({ fromMs }) => fromMs);
   for (const entry of own) {
     while (ends[0] !== undefined && ends[0] <= entry.at) lanes.end(ends.shift()!);
-    lanes.take(entry);
+    lanes.handleEvent(entry);
   }
   for (const at of ends) lanes.end(at);
   return {
@@ -33,13 +37,13 @@ export function nodeGroup(
 }
 
 class NodeLanes {
-  readonly #setting: Pick<Setting, 'nodes' | 'packages'>;
-  readonly #node: Setting['nodes'][number];
-  readonly #toneOf: (node: string) => Tone;
-  /** Label of the lane → its track, in the order in which lanes stand. */
-  readonly #tracks = new Map<string, Track>();
+  readonly #setting: Pick<ScenarioLayout, 'nodes' | 'packages'>;
+  readonly #node: ScenarioLayout['nodes'][number];
+  readonly #toneOf: (node: string) => PaletteColorName;
+  /** Maps the label of each chart row to the builder of its bars, in display order. */
+  readonly #tracks = new Map<string, LaneSegmentBuilder>();
   readonly #health = new Map<string, string>();
-  /** Address → NIC that has it. */
+  /** Maps each address to the NIC that has it. */
   readonly #carried = new Map<string, string>();
   #role = 'follower';
   #coordinator: string | null = null;
@@ -47,26 +51,27 @@ class NodeLanes {
   readonly #alarms = new Map<string, string>();
 
   constructor(
-    setting: Pick<Setting, 'nodes' | 'packages'>,
-    node: Setting['nodes'][number],
-    toneOf: (node: string) => Tone,
+    setting: Pick<ScenarioLayout, 'nodes' | 'packages'>,
+    node: ScenarioLayout['nodes'][number],
+    toneOf: (node: string) => PaletteColorName,
   ) {
     this.#setting = setting;
     this.#node = node;
     this.#toneOf = toneOf;
-    for (const { name } of node.nics) this.#tracks.set(name, new Track());
+    for (const { name } of node.nics) this.#tracks.set(name, new LaneSegmentBuilder());
     const runs = setting.packages.map((one) => `runs ${one.name}`);
-    const hears = setting.nodes.filter((other) => other.name !== node.name).map((other) => `hears ${other.name}`);
-    for (const label of ['role', 'lease', 'gate', ...runs, ...hears, 'alarms']) this.#tracks.set(label, new Track());
+    const hears = setting.nodes.filter((other) => other.name !== node.name).map((other) => `view of ${other.name}`);
+    for (const label of ['role', 'lease', 'gate', ...runs, ...hears, 'alarms'])
+      this.#tracks.set(label, new LaneSegmentBuilder());
   }
 
-  all(endMs: Ms): Lane[] {
+  all(endMs: Ms): TimelineLane[] {
     const lanes = [...this.#tracks].map(([label, track]) => {
       const nic = this.#node.nics.find(({ name }) => name === label);
       const words = nic ? [nic.net, nic.role].filter((word) => word !== null) : [];
       return {
         label: [label, ...words.slice(1)].join(', '),
-        ...(nic && { detail: [`NIC ${label} of ${this.#node.name}`, ...words].join(', ') }),
+        ...(nic && { detail: [`interface ${label} of ${this.#node.name}`, ...words].join(', ') }),
         segments: track.segments(endMs),
         nic: nic !== undefined,
       };
@@ -74,14 +79,14 @@ class NodeLanes {
     return lanes.filter(({ nic, segments }) => nic || segments.length > 0).map(({ nic: _, ...lane }) => lane);
   }
 
-  /** The daemon is gone, and with it all that it knew. */
+  /** Ends all lanes and clears the tracked state when the daemon exits. */
   end(at: Ms): void {
     for (const track of this.#tracks.values()) track.set(at, null);
     for (const memory of [this.#health, this.#carried, this.#peers, this.#alarms]) memory.clear();
     [this.#role, this.#coordinator] = ['follower', null];
   }
 
-  take(entry: Told): void {
+  handleEvent(entry: NodeLogEntry): void {
     const { at } = entry;
     switch (entry.event) {
       case 'node-started':
@@ -106,14 +111,14 @@ class NodeLanes {
       case 'lease':
         this.#track('lease').set(
           at,
-          entry.to === 'valid' ? { tone: 'good', text: 'valid' } : { ...CALM, text: 'none' },
+          entry.to === 'valid' ? { tone: 'good', text: 'valid' } : { ...NEUTRAL, text: 'none' },
         );
         break;
       case 'gate':
         if (entry.to !== undefined)
           this.#track('gate').set(
             at,
-            entry.to === 'open' ? { tone: 'good', text: 'open' } : { ...CALM, text: 'closed' },
+            entry.to === 'open' ? { tone: 'good', text: 'open' } : { ...NEUTRAL, text: 'closed' },
           );
         break;
       case 'package':
@@ -135,8 +140,8 @@ class NodeLanes {
     if (entry.event === 'role' || entry.event === 'coordinator') this.#showRole(entry);
   }
 
-  #track(label: string): Track {
-    const track = this.#tracks.get(label) ?? new Track();
+  #track(label: string): LaneSegmentBuilder {
+    const track = this.#tracks.get(label) ?? new LaneSegmentBuilder();
     this.#tracks.set(label, track);
     return track;
   }
@@ -148,15 +153,16 @@ class NodeLanes {
       const carries = [...this.#carried].filter(([, nic]) => nic === name).map(([address]) => address);
       const verdict = health.split(' ')[0];
       const tone = verdict === 'down' ? 'bad' : verdict === 'suspect' ? 'warn' : 'good';
+      const state = nicStateLabel(health);
       const text =
-        carries.length === 0 ? (health === 'up' && role === 'standby' ? 'up, waits' : health) : carries.join(', ');
-      const shown = carries.length > 0 && verdict !== 'up' ? `${health}: ${text}` : text;
-      const detail = carries.length === 0 ? health : `${health}, carries ${carries.join(', ')}`;
+        carries.length === 0 ? (health === 'up' && role === 'standby' ? 'up, standby' : state) : carries.join(', ');
+      const shown = carries.length > 0 && verdict !== 'up' ? `${state}: ${text}` : text;
+      const detail = carries.length === 0 ? state : `${state}, has the addresses ${carries.join(', ')}`;
       this.#track(name).set(at, { tone, text: shown, detail, thin: carries.length === 0 && tone === 'good' });
     }
   }
 
-  #showRole({ at, evidence }: Told): void {
+  #showRole({ at, evidence }: NodeLogEntry): void {
     const term = typeof evidence?.['term'] === 'number' ? `, term ${evidence['term']}` : '';
     const follows = this.#coordinator !== null && this.#coordinator !== this.#node.name;
     if (this.#role === 'coordinator')
@@ -164,12 +170,12 @@ class NodeLanes {
     else if (this.#role !== 'follower') this.#track('role').set(at, { tone: 'warn', text: `${this.#role}${term}` });
     else
       this.#track('role').set(at, {
-        ...CALM,
+        ...NEUTRAL,
         text: follows ? `follows ${this.#coordinator}${term}` : 'no coordinator',
       });
   }
 
-  #package(entry: Told): void {
+  #package(entry: NodeLogEntry): void {
     const name = entry.package ?? '';
     const label = `runs ${name}`;
     const { to: state, at } = entry;
@@ -178,16 +184,20 @@ class NodeLanes {
       const floating = this.#setting.packages.find((one) => one.name === name)?.addresses ?? [];
       for (const address of floating) this.#carried.delete(address);
     } else if (state === 'running')
-      this.#track(label).set(at, { tone: this.#toneOf(this.#node.name), text: name, detail: `${name} runs here` });
+      this.#track(label).set(at, {
+        tone: this.#toneOf(this.#node.name),
+        text: name,
+        detail: `package ${name} is running on this node`,
+      });
     else
       this.#track(label).set(at, {
         tone: state === 'failed' || state === 'unclean' ? 'bad' : 'warn',
         text: state,
-        detail: `${name} is ${state}`,
+        detail: `package ${name} is ${state}`,
       });
   }
 
-  #peer(entry: Told): void {
+  #peer(entry: NodeLogEntry): void {
     const name = entry.peer ?? '';
     const peer = this.#peers.get(name) ?? { health: 'unheard', down: new Set<string>(), rerouted: false };
     this.#peers.set(name, peer);
@@ -198,21 +208,21 @@ class NodeLanes {
       else peer.down.delete(entry.net);
     }
     const { health, down, rerouted } = peer;
-    const troubled = down.size > 0 || rerouted || health === 'suspect';
+    const isDegraded = down.size > 0 || rerouted || health === 'suspect';
     const tone =
       health === 'lost'
         ? 'bad'
-        : health === 'alive' && !troubled
+        : health === 'alive' && !isDegraded
           ? 'good'
           : health === 'alive' || health === 'suspect'
             ? 'warn'
             : 'quiet';
     const paths = health === 'lost' || health === 'left' ? [] : [...down].map((net) => `${net} down`);
-    const text = [health, ...(rerouted ? ['rerouted'] : []), ...paths].join(', ');
-    this.#track(`hears ${name}`).set(entry.at, { tone, text });
+    const text = [nodeStateLabel(health), ...(rerouted ? ['rerouted'] : []), ...paths].join(', ');
+    this.#track(`view of ${name}`).set(entry.at, { tone, text });
   }
 
-  #alarm(entry: Told): void {
+  #alarm(entry: NodeLogEntry): void {
     const key = [entry.cause, entry.net, entry.nic, entry.peer, entry.package]
       .filter((word) => word !== undefined)
       .join(' ');
@@ -226,7 +236,7 @@ class NodeLanes {
   }
 }
 
-function addressesIn({ evidence }: Told): string[] {
+function addressesIn({ evidence }: NodeLogEntry): string[] {
   const all: unknown = evidence?.['addresses'];
   return Array.isArray(all) ? all.filter((one) => typeof one === 'string').map((one) => one.split('/')[0]!) : [];
 }

@@ -1,16 +1,16 @@
-/** The parts of a drawn cluster that faults strike, and what became of each of them. */
-import type { Ms } from '../../input.js';
-import { parseFault, type Fault } from '../fault.js';
+/** Identifies the parts of the topology diagram that faults affect, and the resulting state of each part. */
+import type { Ms } from '../../core/input.js';
+import { parseFault, type Fault } from '../../../drivers/scenario/fault.js';
 
-export type Part =
+export type TopologyDiagramElement =
   | { kind: 'cable' | 'nic'; node: string; nic: string }
   | { kind: 'node'; name: string }
   | { kind: 'switch' | 'trunk' | 'client'; name: string }
   | { kind: 'arbiter'; name?: string }
   | { kind: 'serial' };
 
-/** The same for the same part: what a drawing looks its marks up by. */
-export function partKey(part: Part): string {
+/** Returns a unique key for the part, by which the diagram looks up its marks. */
+export function diagramElementKey(part: TopologyDiagramElement): string {
   switch (part.kind) {
     case 'cable':
     case 'nic':
@@ -24,10 +24,13 @@ export function partKey(part: Part): string {
   }
 }
 
-const AT_THE_NIC: readonly Fault['fault'][] = ['admin-down', 'delete', 'rename', 'manager', 'add-address'];
+const AT_THE_NIC: readonly Fault['fault'][] = ['admin-down', 'ifdown', 'delete', 'rename', 'manager', 'add-address'];
 
-/** None: it strikes the whole net, or this machine. */
-export function partsStruck(fault: Fault): Part[] {
+/**
+ * Returns the parts that a fault affects. The list is empty if it affects the whole network or the machine that runs
+ * the lab.
+ */
+export function diagramElementsAffectedBy(fault: Fault): TopologyDiagramElement[] {
   if ('at' in fault && fault.at) return [{ kind: AT_THE_NIC.includes(fault.fault) ? 'nic' : 'cable', ...fault.at }];
   if (fault.fault.startsWith('arbiter-'))
     return [{ kind: 'arbiter', ...('member' in fault && { name: fault.member }) }];
@@ -40,11 +43,11 @@ export function partsStruck(fault: Fault): Part[] {
   return 'node' in fault ? [{ kind: 'node', name: fault.node }] : [];
 }
 
-function memberPart(name: string): Part {
+function memberPart(name: string): TopologyDiagramElement {
   return name === 'arbiter' ? { kind: 'arbiter' } : { kind: 'node', name };
 }
 
-/** Over at once, or by themselves; nobody heals them. */
+/** The faults that are instantaneous or end by themselves, and are never healed. */
 const MOMENTARY: readonly string[] = [
   ...[
     'restart',
@@ -61,27 +64,30 @@ const MOMENTARY: readonly string[] = [
   ...['arbiter-forget', 'arbiter-backup', 'arbiter-restore', 'disk-lost', 'rtnl-busy', 'rename'],
 ];
 
-/** A fault, the number of its blow on the axis (null: in force from before the start), and from when to when it was in force. */
-export interface Stroke {
+/**
+ * A fault with its step number on the time axis and the period in which it was active. The number is null if it was
+ * active before the start.
+ */
+export interface FaultPeriod {
   number: number | null;
   what: string;
   fault: Fault;
   from: Ms;
-  /** Infinity: still at the end. Of a momentary one: its own moment. */
+  /** The time at which the fault was healed, or Infinity if it never was. For a momentary fault, it equals `from`. */
   to: Ms;
 }
 
-export interface Act {
+export interface ChartedScenarioStep {
   at: Ms;
   kind: 'fault' | 'heal' | 'do';
   what: string;
 }
 
-/** Blows are numbered from 1, those that heal and commands among them. */
-export function strokes(before: readonly string[], acts: readonly Act[]): Stroke[] {
-  const all: Stroke[] = before.map((what) => stroke(null, what, -Infinity));
+/** Returns the period of each fault. Steps are numbered from 1, including heals and commands. */
+export function buildFaultPeriods(before: readonly string[], acts: readonly ChartedScenarioStep[]): FaultPeriod[] {
+  const all: FaultPeriod[] = before.map((what) => createFaultPeriod(null, what, -Infinity));
   acts.forEach(({ at, kind, what }, i) => {
-    if (kind === 'fault') all.push(stroke(i + 1, what, at));
+    if (kind === 'fault') all.push(createFaultPeriod(i + 1, what, at));
     if (kind !== 'heal') return;
     const healed = JSON.stringify(parseFault(what));
     const open = all.findLast((one) => one.to > at && JSON.stringify(one.fault) === healed);
@@ -90,32 +96,35 @@ export function strokes(before: readonly string[], acts: readonly Act[]): Stroke
   return all;
 }
 
-function stroke(number: number | null, what: string, from: Ms): Stroke {
+function createFaultPeriod(number: number | null, what: string, from: Ms): FaultPeriod {
   const fault = parseFault(what);
   return { number, what, fault, from, to: MOMENTARY.includes(fault.fault) ? from : Infinity };
 }
 
-/** How a part is marked on the drawing. */
-export interface PartMark {
-  /** `broken`: at the end, too; `mended`: it was; `single`: a single point of failure; `noted`: only named. */
+/** The mark of a part on the topology diagram. */
+export interface DiagramElementMark {
+  /**
+   * `broken` means still failed at the end, `mended` repaired, `single` a single point of failure, and `noted` only
+   * mentioned.
+   */
   state: 'broken' | 'mended' | 'single' | 'noted';
-  /** Short words on the drawing: numbers of blows, of table rows. */
+  /** The short labels on the diagram, such as the numbers of steps or table rows. */
   badges: string[];
-  /** In full, for the tooltip. */
+  /** The full text for the tooltip. */
   text: string;
 }
 
-export function marksOf(all: readonly Stroke[]): Map<string, PartMark> {
-  const marks = new Map<string, PartMark>();
+export function buildFaultMarks(all: readonly FaultPeriod[]): Map<string, DiagramElementMark> {
+  const marks = new Map<string, DiagramElementMark>();
   for (const { number, what, fault, to } of all) {
     const badge = number === null ? 'from the start' : String(number);
-    for (const part of partsStruck(fault)) {
-      const key = partKey(part);
+    for (const part of diagramElementsAffectedBy(fault)) {
+      const key = diagramElementKey(part);
       const before = marks.get(key);
       const state = to === Infinity || before?.state === 'broken' ? 'broken' : 'mended';
       const badges = [...(before?.badges ?? []), badge];
-      const told = `${number === null ? '' : `${number}: `}${what}${to === Infinity ? ', until the end' : ''}`;
-      marks.set(key, { state, badges, text: before ? `${before.text}; ${told}` : told });
+      const description = `${number === null ? '' : `${number}: `}${what}${to === Infinity ? ', until the end' : ''}`;
+      marks.set(key, { state, badges, text: before ? `${before.text}; ${description}` : description });
     }
   }
   return marks;

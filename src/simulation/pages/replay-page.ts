@@ -1,87 +1,115 @@
-/** The picture of merged recordings: who held what when, what each node made of it, and what changed, closer. No client told of an outage. */
-import type { Ms } from '../../input.js';
+/**
+ * Renders the HTML report of merged recordings: the address owners over time, each node's view, and a zoomed view of
+ * each change. Recordings have no client outage data.
+ */
+import type { Ms } from '../../core/input.js';
 import type { TimelineLine } from '../report.js';
-import { describeEntry } from '../judge.js';
-import { clockText } from '../replay/clock.js';
-import { overlapsIn } from '../replay/recorded-holds.js';
+import { describeEventLogEntry } from '../expectations.js';
+import { describeClockAlignment } from '../replay/clock.js';
+import { describeReplayLimitations, requestText } from '../replay/wording.js';
+import { findOwnerOverlaps } from '../replay/recorded-owners.js';
 import type { ReplayReport } from '../replay/replay.js';
-import { requestText } from '../replay/request-text.js';
-import type { Absence } from './absence.js';
-import { chart } from './chart.js';
-import { closer, CLOSER_MAX, tellingMoments } from './closer.js';
-import { lanesOf, type Lanes } from './drill-lanes.js';
-import { markup, type Markup } from './markup.js';
-import { pageOf, section, tableOf, type Fact } from './page.js';
-import { partKey, type Act, type Part, type PartMark } from './part.js';
-import { milliseconds, moment } from './span.js';
-import { timelineList } from './timeline.js';
-import { topology } from './topology.js';
+import type { DaemonDowntimePeriod } from './absence.js';
+import { renderChart } from './chart.js';
+import { renderZoomView, ZOOM_VIEWS_MAX, significantEventTimes } from './zoom.js';
+import { buildLanes, type ChartLanes } from './scenario-lanes.js';
+import { markup, type Markup } from '../../render/html/markup.js';
+import { renderPage, renderSection, renderTable, type SummaryFact } from '../../render/html/page.js';
+import {
+  diagramElementKey,
+  type ChartedScenarioStep,
+  type TopologyDiagramElement,
+  type DiagramElementMark,
+} from './part.js';
+import { formatDurationLabel, formatScenarioTime } from './format-time.js';
+import { renderTimeline } from './timeline.js';
+import { renderTopology } from './topology.js';
 
-/** One self-contained HTML page. */
-export function pictureOfReplay(report: ReplayReport): string {
+/** Returns the replay report as one self-contained HTML page. */
+export function renderReplayReport(report: ReplayReport): string {
   const { cluster, setting, holds, endedAt, clock } = report;
-  const away = silences(report);
+  const away = unrecordedPeriods(report);
   const commands = commandsOf(report);
   const timeline = timelineOf(report, commands);
-  const overlaps = overlapsIn(holds, clock.uncertaintyMs);
+  const overlaps = findOwnerOverlaps(holds, clock.uncertaintyMs);
   const totalMs = overlaps.reduce((sum, { fromMs, toMs }) => sum + toMs - fromMs, 0);
   const twoHolders = setting.packages.length === 0 ? null : { totalMs, overlaps };
   const standing = linesOf(report.standing);
-  const drawn = lanesOf(
+  const drawn = buildLanes(
     { setting, timeline: [...standing, ...timeline], holds, outages: [], twoHolders, endedAt },
     away,
+    report.simulatedToMs,
   );
-  // What stood already is no change.
-  const stood = new Set(standing.map(({ entry }) => entry));
-  const lanes = { ...drawn, journal: drawn.journal.filter((entry) => !stood.has(entry)) };
+  // Leave out the initial state of a recording, which is not a change.
+  const initialEntries = new Set(standing.map(({ entry }) => entry));
+  const lanes = { ...drawn, journal: drawn.journal.filter((entry) => !initialEntries.has(entry)) };
   const changes = changesOf(lanes, commands);
-  const drawing = topology({
-    title: `What stood there in ${cluster}, and what failed`,
+  const drawing = renderTopology({
+    title: `Topology of cluster ${cluster}, with the components that failed`,
     setting,
     marks: marksOf(lanes, away, changes, report),
     toneOf: lanes.toneOf,
     notes: notesOf(report),
   });
   const { fromMs, toMs, groups } = lanes;
-  const lanesChart = chart({ title: `${cluster}: lanes over ${moment(toMs)}`, fromMs, toMs, groups, acts: changes });
-  return pageOf({
-    title: `Cluster ${cluster}, replayed`,
-    lead: `${report.recordings.length} flight recordings of ${setting.nodes.map(({ name }) => name).join(', ')}, played again: ${clockText(clock)}.`,
+  const lanesChart = renderChart({
+    title: `${cluster}: state over ${formatScenarioTime(toMs)}`,
+    fromMs,
+    toMs,
+    groups,
+    acts: changes,
+  });
+  return renderPage({
+    title: `Replay of cluster ${cluster}`,
+    lead: leadOf(report),
     facts: factsOf(report, totalMs),
     failures: failuresOf(report),
     body: [
-      section('The cluster', markup`<figure>${drawing}${TOPOLOGY_LEGEND}</figure>`),
-      section('Who held what, and when', markup`<figure>${lanesChart}${CHART_LEGEND}</figure>`),
-      section('What changed', changeTable(cluster, lanes, changes)),
-      section('Timeline', timelineList(timeline)),
+      renderSection('Topology', markup`<figure>${drawing}${TOPOLOGY_LEGEND}</figure>`),
+      renderSection('State over time', markup`<figure>${lanesChart}${CHART_LEGEND}</figure>`),
+      renderSection('Changes', changeTable(cluster, lanes, changes)),
+      renderSection('Timeline', renderTimeline(timeline)),
     ],
   });
 }
 
-const TOPOLOGY_LEGEND = markup`<figcaption>At the end of the recordings. Numbers are those of the changes below: a red frame is a NIC that is down or a node of which nothing more is recorded, an amber one was so, and is well again. Switches are those that the cluster file names, else one a net. NICs with a dashed frame are standbys.</figcaption>`;
+function leadOf(report: ReplayReport): string {
+  const { recordings, clock } = report;
+  const nodes = [...new Set(recordings.map(({ node }) => node))].join(', ');
+  const source =
+    recordings.length === 1
+      ? `This report shows the events in a recording of ${nodes}.`
+      : `This report merges ${recordings.length} recordings of ${nodes}: ${describeClockAlignment(clock)}.`;
+  return [source, ...describeReplayLimitations(report)].join(' ');
+}
 
-const CHART_LEGEND = markup`<figcaption>A node answers for an address that its kernel shows behind a gate that was told to let it through. Flags are the changes below. A NIC's bar is as high as its lane while it carries addresses, and thin while it waits; hatched red is down, lost or an alarm. A veil over all lanes of a node says that nothing of it is recorded. Each bar tells more when pointed at.</figcaption>`;
+const TOPOLOGY_LEGEND = markup`<figcaption>The diagram shows the state at the end of the recordings. The numbers refer to the changes listed below. A red frame marks an interface that is down, or a node whose recording ends early. An amber frame marks one that has recovered. Standby interfaces have a dashed frame. If the configuration file names no switches, one switch is drawn for each network.</figcaption>`;
 
-/** Recordings of nodes that run on end at moments of their own. */
-const LAST_WORDS_MS: Ms = 1000;
+const CHART_LEGEND = markup`<figcaption>A node counts as answering for a virtual IP while the address is configured in its kernel and its gate (the nftables rules) lets the address through. The flags mark the changes listed below. The bar of an interface is thick while it has addresses, and thin while it is a standby. Red hatching means down, offline or an alarm. A shaded area means that there is no recording of the node for that time. Point at a bar for details.</figcaption>`;
 
-/** When nothing of a node is recorded, between its runs and about them. */
-function silences({ runs, setting, endedAt }: ReplayReport): Absence[] {
+/**
+ * Missing data within this time of the end is not shown as a gap, because the recordings of running nodes end at
+ * slightly different times.
+ */
+const END_TOLERANCE_MS: Ms = 1000;
+
+/** Returns the periods before, between and after a node's runs for which it has no recording. */
+function unrecordedPeriods({ runs, setting, endedAt }: ReplayReport): DaemonDowntimePeriod[] {
   return setting.nodes.flatMap(({ name: node }) => {
     const own = runs.filter((run) => run.node === node).sort((a, b) => a.fromMs - b.fromMs);
     const ends = [0, ...own.map(({ toMs }) => toMs)];
     const starts = [...own.map(({ fromMs }) => fromMs), endedAt];
-    return ends.flatMap((fromMs, i): Absence[] => {
+    return ends.flatMap((fromMs, i): DaemonDowntimePeriod[] => {
       const toMs = starts[i]!;
       const isRest = i === ends.length - 1 && i > 0;
-      if (toMs - fromMs <= (isRest ? LAST_WORDS_MS : 0)) return [];
+      if (toMs - fromMs <= (isRest ? END_TOLERANCE_MS : 0)) return [];
       return [{ node, fromMs, toMs, text: 'nothing recorded' }];
     });
   });
 }
 
-/** What changes nothing is left out. */
-function commandsOf({ asked }: ReplayReport): Act[] {
+/** Returns the operator commands, leaving out any that change nothing. */
+function commandsOf({ asked }: ReplayReport): ChartedScenarioStep[] {
   return asked
     .filter(
       ({ request }) =>
@@ -90,7 +118,7 @@ function commandsOf({ asked }: ReplayReport): Act[] {
     .map(({ at, node, request }) => ({ at, kind: 'do', what: `${node}: ${requestText(request)}` }));
 }
 
-function timelineOf({ timeline, violation }: ReplayReport, acts: readonly Act[]): TimelineLine[] {
+function timelineOf({ timeline, violation }: ReplayReport, acts: readonly ChartedScenarioStep[]): TimelineLine[] {
   const lines = [...acts.map(({ at, what }): TimelineLine => ({ at, what: 'do', text: what })), ...linesOf(timeline)];
   if (violation) lines.push({ at: violation.at, what: 'unmet', text: `${violation.invariant}: ${violation.text}` });
   return lines.sort((a, b) => a.at - b.at);
@@ -98,117 +126,124 @@ function timelineOf({ timeline, violation }: ReplayReport, acts: readonly Act[])
 
 function linesOf(lines: ReplayReport['timeline']): TimelineLine[] {
   return lines.map(({ at, node, entry }) => {
-    const told = { ...entry, node, at };
-    return { at, what: 'journal', text: describeEntry(told), entry: told };
+    const described = { ...entry, node, at };
+    return { at, what: 'journal', text: describeEventLogEntry(described), entry: described };
   });
 }
 
 function marksOf(
-  { journal }: Lanes,
-  away: readonly Absence[],
+  { journal }: ChartLanes,
+  away: readonly DaemonDowntimePeriod[],
   changes: readonly Change[],
   { standing, endedAt: endMs }: ReplayReport,
-): Map<string, PartMark> {
-  const marks = new Map<string, PartMark>();
+): Map<string, DiagramElementMark> {
+  const marks = new Map<string, DiagramElementMark>();
   for (const { node, entry } of standing)
     if (entry.nic !== undefined && entry.to?.startsWith('down') === true)
-      marks.set(partKey({ kind: 'nic', node, nic: entry.nic }), {
+      marks.set(diagramElementKey({ kind: 'nic', node, nic: entry.nic }), {
         state: 'broken',
         badges: [],
         text: `${entry.to} before the recording begins`,
       });
-  const note = (part: Part, state: PartMark['state'], at: Ms, text: string): void => {
+  const note = (part: TopologyDiagramElement, state: DiagramElementMark['state'], at: Ms, text: string): void => {
     const number = String(changes.findIndex((change) => change.toMs >= at) + 1 || changes.length);
-    const before = marks.get(partKey(part));
+    const before = marks.get(diagramElementKey(part));
     const badges = [...new Set([...(before?.badges ?? []), number])];
-    marks.set(partKey(part), { state, badges, text: before ? `${before.text}; ${text}` : text });
+    marks.set(diagramElementKey(part), { state, badges, text: before ? `${before.text}; ${text}` : text });
   };
   for (const { node, nic, event, to = '', at } of journal) {
     if (event !== 'nic-health' || nic === undefined) continue;
-    const part: Part = { kind: 'nic', node, nic };
-    if (to.startsWith('down')) note(part, 'broken', at, `${to} from ${moment(at)}`);
-    else if (marks.get(partKey(part))?.state === 'broken') note(part, 'mended', at, `${to} at ${moment(at)}`);
+    const part: TopologyDiagramElement = { kind: 'nic', node, nic };
+    if (to.startsWith('down')) note(part, 'broken', at, `${to} from ${formatScenarioTime(at)}`);
+    else if (marks.get(diagramElementKey(part))?.state === 'broken')
+      note(part, 'mended', at, `${to} at ${formatScenarioTime(at)}`);
   }
-  // A node that starts later than the first one has not failed.
+  // Skip absences at the very beginning, because a node that starts later than the first one has not failed.
   for (const { node, fromMs, toMs } of away.filter((absence) => absence.fromMs > 0)) {
-    const text = `nothing recorded from ${moment(fromMs)} to ${moment(toMs)}`;
+    const text = `nothing recorded from ${formatScenarioTime(fromMs)} to ${formatScenarioTime(toMs)}`;
     note({ kind: 'node', name: node }, toMs === endMs ? 'broken' : 'mended', fromMs, text);
   }
   return marks;
 }
 
-/** Who holds what in the end. */
+/** Returns a note for each node that lists the packages that it runs at the end. */
 function notesOf({ holds, setting, endedAt }: ReplayReport): Record<string, string> {
   const notes: Record<string, string> = {};
   for (const { name, addresses } of setting.packages)
     for (const { node } of holds.filter(({ address, toMs }) => address === addresses[0] && toMs === endedAt))
-      notes[node] = `${notes[node] === undefined ? 'holds' : `${notes[node]},`} ${name}`;
+      notes[node] = `${notes[node] === undefined ? 'runs' : `${notes[node]},`} ${name}`;
   return notes;
 }
 
-function factsOf({ recordings, violation, invariants, endedAt, clock }: ReplayReport, twiceMs: Ms): Fact[] {
-  const differ = recordings.filter(({ differs }) => differs !== undefined).length;
+function factsOf(report: ReplayReport, twiceMs: Ms): SummaryFact[] {
+  const { recordings, violation, invariants, endedAt, simulatedToMs, clock } = report;
+  const agrees = recordings.every(({ differs }) => differs === undefined);
+  const until = agrees ? '' : ` up to ${formatScenarioTime(simulatedToMs)}`;
   return [
-    differ === 0
-      ? { name: 'journals', value: 'the same again', tone: 'good' }
-      : { name: 'journals', value: `${differ} of ${recordings.length} differ`, tone: 'bad' },
+    agrees
+      ? { name: 'simulation', value: 'matches the recording', tone: 'good' }
+      : { name: 'simulation', value: `ends at ${formatScenarioTime(simulatedToMs)}`, tone: 'warn' },
     violation === undefined
-      ? { name: 'holds', value: invariants.join(' ') }
-      : { name: 'does not hold', value: violation.invariant, tone: 'bad' },
+      ? { name: `invariants satisfied${until}`, value: invariants.join(' ') }
+      : { name: 'invariant violated', value: violation.invariant, tone: 'bad' },
     { name: 'length', value: `${(endedAt / 1000).toFixed(1)} s` },
     { name: 'inputs', value: String(recordings.reduce((sum, { inputs }) => sum + inputs, 0)) },
-    ...(clock.uncertaintyMs > 0 ? [{ name: 'clocks apart', value: `≤ ${milliseconds(clock.uncertaintyMs)}` }] : []),
-    ...(twiceMs > 0 ? [{ name: 'two holders', value: milliseconds(twiceMs) }] : []),
+    ...(clock.uncertaintyMs > 0
+      ? [{ name: 'clock error', value: `≤ ${formatDurationLabel(clock.uncertaintyMs)}` }]
+      : []),
+    ...(twiceMs > 0 ? [{ name: 'split brain', value: formatDurationLabel(twiceMs) }] : []),
   ];
 }
 
-function failuresOf({ violation, recordings }: ReplayReport): string[] {
-  const differing = recordings.flatMap(({ path, node, differs }) =>
-    differs ? [`${path}: after input ${differs.input} of ${node} the journal differs`] : [],
-  );
-  if (!violation) return differing;
-  return [`${violation.invariant} does not hold at ${moment(violation.at)}: ${violation.text}`, ...differing];
+/**
+ * Lists the failures. A difference between simulation and recording is not a failure of the cluster, so the
+ * introduction explains it instead.
+ */
+function failuresOf({ violation }: ReplayReport): string[] {
+  if (!violation) return [];
+  return [`Invariant ${violation.invariant} was violated at ${formatScenarioTime(violation.at)}: ${violation.text}`];
 }
 
-/** Those that are closer together are one. */
+/** Events that are closer together than this are grouped into one change. */
 const APART_MS: Ms = 2000;
-const WORDS_MAX = 4;
+const EVENTS_SHOWN_MAX = 4;
 
-/** Something changed, while nothing else had for a while. */
-interface Change extends Act {
+/** A burst of events that follows a quiet period. */
+interface Change extends ChartedScenarioStep {
   toMs: Ms;
 }
 
-function changesOf(lanes: Lanes, commands: readonly Act[]): Change[] {
+function changesOf(lanes: ChartLanes, commands: readonly ChartedScenarioStep[]): Change[] {
   const spans: { fromMs: Ms; toMs: Ms }[] = [];
-  for (const at of [...tellingMoments(lanes), ...commands.map((command) => command.at)].sort((a, b) => a - b)) {
+  for (const at of [...significantEventTimes(lanes), ...commands.map((command) => command.at)].sort((a, b) => a - b)) {
     const last = spans.at(-1);
     if (last && at - last.toMs < APART_MS) last.toMs = at;
     else spans.push({ fromMs: at, toMs: at });
   }
   return spans.map(({ fromMs, toMs }): Change => {
-    const told = [
+    const described = [
       ...commands.filter(({ at }) => at >= fromMs && at <= toMs).map(({ what }) => what),
-      ...lanes.journal.filter(({ at }) => at >= fromMs && at <= toMs).map((entry) => describeEntry(entry)),
+      ...lanes.journal.filter(({ at }) => at >= fromMs && at <= toMs).map((entry) => describeEventLogEntry(entry)),
     ];
-    const more = told.length > WORDS_MAX ? `; and ${told.length - WORDS_MAX} more` : '';
-    return { at: fromMs, toMs, kind: 'do', what: `${told.slice(0, WORDS_MAX).join('; ')}${more}` };
+    const more = described.length > EVENTS_SHOWN_MAX ? `; and ${described.length - EVENTS_SHOWN_MAX} more` : '';
+    return { at: fromMs, toMs, kind: 'do', what: `${described.slice(0, EVENTS_SHOWN_MAX).join('; ')}${more}` };
   });
 }
 
-/** Each with its first words, and a closer look. */
-function changeTable(cluster: string, lanes: Lanes, changes: readonly Change[]): Markup {
+/** Renders a table of the changes, each with its first events and a zoomed view. */
+function changeTable(cluster: string, lanes: ChartLanes, changes: readonly Change[]): Markup {
   const columns = [
     { title: 'no.' },
-    { title: 'at', number: true },
-    { title: 'lasted', number: true },
-    { title: 'what' },
+    { title: 'time', number: true },
+    { title: 'duration', number: true },
+    { title: 'events' },
   ];
   const rows = changes.map((change, i) => {
     const { at, toMs, what } = change;
     const title = `${cluster}, change ${i + 1}`;
-    const look = changes.length > CLOSER_MAX ? null : closer(title, lanes, changes, { fromMs: at, toMs });
-    return markup`<tr><td><span class="tag do quiet">${i + 1}</span></td><td class="number">${moment(at)}</td><td class="number">${milliseconds(toMs - at)}</td><td>${what}${look}</td></tr>`;
+    const zoomView =
+      changes.length > ZOOM_VIEWS_MAX ? null : renderZoomView(title, lanes, changes, { fromMs: at, toMs });
+    return markup`<tr><td><span class="tag do quiet">${i + 1}</span></td><td class="number">${formatScenarioTime(at)}</td><td class="number">${formatDurationLabel(toMs - at)}</td><td>${what}${zoomView}</td></tr>`;
   });
-  return tableOf('What changed', columns, rows);
+  return renderTable('Changes', columns, rows);
 }

@@ -1,53 +1,61 @@
-/** A drill's report as lanes: the cluster, then each node. */
-import type { Ms } from '../../input.js';
-import type { DrillReport } from '../report.js';
-import { absences, type Absence, type Told } from './absence.js';
-import { coordinatorLane, holderLanes, outageLanes, votersLane } from './cluster-lanes.js';
+/** Converts a scenario report to chart lanes: first the cluster, then each node. */
+import type { Ms } from '../../core/input.js';
+import type { ScenarioReport } from '../report.js';
+import { findDaemonDowntimePeriods, type DaemonDowntimePeriod, type NodeLogEntry } from './absence.js';
+import { coordinatorLane, ownerLanes, outageLanes, votersLane } from './cluster-lanes.js';
 import type { LaneGroup } from './lane.js';
-import { nodeGroup } from './node-lanes.js';
-import { toneOfNode, type Tone } from './palette.js';
-import { strokes, type Stroke } from './part.js';
+import { buildNodeLaneGroup } from './node-lanes.js';
+import { colorNameForNode, type PaletteColorName } from '../../render/html/palette.js';
+import { buildFaultPeriods, type FaultPeriod } from './part.js';
 
-/** What is drawn of a drill, and of recordings. */
-export type Drawn = Pick<DrillReport, 'setting' | 'timeline' | 'holds' | 'outages' | 'twoHolders' | 'endedAt'>;
+/** The data that is charted, from either a scenario run or a replay. */
+export type ChartInput = Pick<ScenarioReport, 'setting' | 'timeline' | 'holds' | 'outages' | 'twoHolders' | 'endedAt'>;
 
-export interface Lanes {
+export interface ChartLanes {
   fromMs: Ms;
   toMs: Ms;
   groups: LaneGroup[];
-  journal: Told[];
-  toneOf: (node: string) => Tone;
+  journal: NodeLogEntry[];
+  toneOf: (node: string) => PaletteColorName;
 }
 
-export interface DrillLanes extends Lanes {
-  strokes: Stroke[];
+export interface ScenarioLanes extends ChartLanes {
+  strokes: FaultPeriod[];
 }
 
-/** Daemons start before the drill does; so much of that is shown, as a share of its length. */
+/** How much of the daemons' startup before time 0 is shown, as a fraction of the scenario's length. */
 const PRELUDE_SHARE = 0.04;
 
-export function lanesOfDrill(drawn: Drawn & Pick<DrillReport, 'acts' | 'before'>): DrillLanes {
-  const all = strokes(drawn.before, drawn.acts);
-  return { ...lanesOf(drawn, absences(all, journalOf(drawn), drawn.endedAt)), strokes: all };
+export function buildScenarioLanes(input: ChartInput & Pick<ScenarioReport, 'acts' | 'before'>): ScenarioLanes {
+  const all = buildFaultPeriods(input.before, input.acts);
+  return { ...buildLanes(input, findDaemonDowntimePeriods(all, journalOf(input), input.endedAt)), strokes: all };
 }
 
-function journalOf({ timeline }: Drawn): Told[] {
+function journalOf({ timeline }: ChartInput): NodeLogEntry[] {
   return timeline.flatMap(({ entry }) => (entry ? [entry] : [])).sort((a, b) => a.at - b.at);
 }
 
-export function lanesOf(drawn: Drawn, away: readonly Absence[]): Lanes {
-  const { setting, endedAt } = drawn;
-  const journal = journalOf(drawn);
+/**
+ * Builds the rows (lanes) of the timeline chart. After the time `holdsKnownToMs`, the report cannot tell which node
+ * answered for an address.
+ */
+export function buildLanes(
+  input: ChartInput,
+  away: readonly DaemonDowntimePeriod[],
+  holdsKnownToMs: Ms = input.endedAt,
+): ChartLanes {
+  const { setting, endedAt } = input;
+  const journal = journalOf(input);
   const names = setting.nodes.map(({ name }) => name);
-  const toneOf = (node: string): Tone => toneOfNode(names, node);
+  const toneOf = (node: string): PaletteColorName => colorNameForNode(names, node);
   const earliest = journal.reduce((first, { at }) => Math.min(first, at), 0);
   const cluster = [coordinatorLane(journal, away, toneOf, endedAt), votersLane(journal, endedAt)];
   const groups: LaneGroup[] = [
-    { title: 'Who answered', lanes: holderLanes(drawn, toneOf), away: [] },
-    { title: 'Outages', lanes: outageLanes(drawn.outages), away: [] },
+    { title: 'Active node', lanes: ownerLanes(input, toneOf, holdsKnownToMs), away: [] },
+    { title: 'Outages', lanes: outageLanes(input.outages), away: [] },
     { title: 'Cluster', lanes: cluster.filter(({ segments }) => segments.length > 0), away: [] },
     ...setting.nodes.map((node) =>
-      nodeGroup(
+      buildNodeLaneGroup(
         setting,
         node,
         journal,

@@ -1,161 +1,185 @@
-/** The picture of a drill: what stood there and what failed, who held what when, each blow and what it cost, the timeline. */
-import type { Ms } from '../../input.js';
-import { WHAT_IF, type DrillReport } from '../report.js';
-import { chart } from './chart.js';
-import { closer, CLOSER_MAX, tellingMoments } from './closer.js';
-import { lanesOfDrill, type DrillLanes } from './drill-lanes.js';
-import { markup, type Content, type Markup } from './markup.js';
-import { pageOf, section, tableOf, type Fact } from './page.js';
-import type { Tone } from './palette.js';
-import { marksOf } from './part.js';
-import { milliseconds, moment } from './span.js';
-import { timelineList } from './timeline.js';
-import { topology } from './topology.js';
+/**
+ * Renders the HTML report of a scenario run: the topology with its faults, the address owners over time, each step with
+ * its downtime, and the timeline.
+ */
+import type { Ms } from '../../core/input.js';
+import { WHAT_IF_SCENARIO_NAME, type ScenarioReport } from '../report.js';
+import { renderChart } from './chart.js';
+import { renderZoomView, ZOOM_VIEWS_MAX, significantEventTimes } from './zoom.js';
+import { buildScenarioLanes, type ScenarioLanes } from './scenario-lanes.js';
+import { markup, type MarkupContent, type Markup } from '../../render/html/markup.js';
+import { renderPage, renderSection, renderTable, type SummaryFact } from '../../render/html/page.js';
+import type { PaletteColorName } from '../../render/html/palette.js';
+import { buildFaultMarks } from './part.js';
+import { formatDurationLabel, formatScenarioTime } from './format-time.js';
+import { renderTimeline } from './timeline.js';
+import { renderTopology } from './topology.js';
 
-type Act = DrillReport['acts'][number];
+type Act = ScenarioReport['acts'][number];
 
-/** One self-contained HTML page. */
-export function pictureOfDrill(report: DrillReport): string {
+/** Returns the scenario report as one self-contained HTML page. */
+export function renderScenarioReport(report: ScenarioReport): string {
   const { title, scenario, lab, verdict, reason, failures, setting } = report;
-  const lanes = lanesOfDrill(report);
-  const drawing = topology({
-    title: `What stood there in ${scenario}, and what was struck`,
+  const lanes = buildScenarioLanes(report);
+  const drawing = renderTopology({
+    title: `Topology of scenario ${scenario}, with the injected faults`,
     setting,
-    marks: marksOf(lanes.strokes),
+    marks: buildFaultMarks(lanes.strokes),
     toneOf: lanes.toneOf,
     notes: notesOf(report),
   });
-  const body: Content =
+  const body: MarkupContent =
     verdict === 'skipped'
-      ? section('The cluster', drawing)
+      ? renderSection('Topology', drawing)
       : [
-          section('The cluster', markup`<figure>${drawing}${TOPOLOGY_LEGEND}</figure>`),
-          section('Who held what, and when', markup`<figure>${chartOf(report, lanes)}${CHART_LEGEND}</figure>`),
-          report.acts.length === 0 ? null : section('Blows, and what each cost', actTable(report, lanes)),
-          report.outages.length + report.connections.length === 0 ? null : section('Clients', clientTable(report)),
-          section('Timeline', timelineList(report.timeline)),
+          renderSection('Topology', markup`<figure>${drawing}${TOPOLOGY_LEGEND}</figure>`),
+          renderSection('State over time', markup`<figure>${chartOf(report, lanes)}${CHART_LEGEND}</figure>`),
+          report.acts.length === 0 ? null : renderSection('Steps and their effect on clients', actTable(report, lanes)),
+          report.outages.length + report.connections.length === 0
+            ? null
+            : renderSection('Clients', clientTable(report)),
+          renderSection('Timeline', renderTimeline(report.timeline)),
         ];
-  const where = lab === 'kernel' ? 'kernel, with real daemons and real packets' : 'simulator, in virtual time';
+  const where =
+    lab === 'kernel' ? 'on the kernel, with real daemons and real packets' : 'in the simulator, in virtual time';
   const lead =
-    scenario === WHAT_IF ? `Foretold on the ${where}; nothing was touched.` : `Drill ${scenario} on the ${where}.`;
-  return pageOf({
-    title: capital(title),
-    lead: verdict === 'skipped' ? `${lead} Skipped: ${reason ?? 'no reason given'}.` : lead,
+    scenario === WHAT_IF_SCENARIO_NAME
+      ? `This prediction was made ${where}. The real cluster was not affected.`
+      : `The scenario ${scenario} was run ${where}.`;
+  return renderPage({
+    title: capitalize(title),
+    lead: verdict === 'skipped' ? `The scenario ${scenario} was skipped: ${reason ?? 'no reason given'}.` : lead,
     facts: factsOf(report),
     failures,
     body,
   });
 }
 
-const TONE_OF_VERDICT: Record<DrillReport['verdict'], Tone> = { passed: 'good', failed: 'bad', skipped: 'warn' };
+const TONE_OF_VERDICT: Record<ScenarioReport['verdict'], PaletteColorName> = {
+  passed: 'good',
+  failed: 'bad',
+  skipped: 'warn',
+};
 
-function factsOf({ scenario, verdict, outages, holds, twoHolders, judged, endedAt, acts }: DrillReport): Fact[] {
-  // What is only foretold was not expected to be so or otherwise.
-  const facts: Fact[] =
-    scenario === WHAT_IF ? [] : [{ name: 'verdict', value: verdict, tone: TONE_OF_VERDICT[verdict] }];
+function factsOf({
+  scenario,
+  verdict,
+  outages,
+  holds,
+  twoHolders,
+  judged,
+  endedAt,
+  acts,
+}: ScenarioReport): SummaryFact[] {
+  // A what-if prediction has no expectations, so it has no pass or fail result.
+  const facts: SummaryFact[] =
+    scenario === WHAT_IF_SCENARIO_NAME ? [] : [{ name: 'result', value: verdict, tone: TONE_OF_VERDICT[verdict] }];
   if (verdict === 'skipped') return facts;
   const met = judged.filter(({ wrong }) => wrong.length === 0).length;
-  // A dead server's own address is out with it: what counts is the service.
+  // Count only floating addresses if there are any, because a dead node's own address is always down with it.
   const served = outages.filter(({ address }) => holds.some((one) => one.address === address));
   const counted = served.length > 0 ? served : outages;
   const longest = Math.max(0, ...counted.map(({ longestMs }) => longestMs));
   facts.push(
     { name: 'length', value: `${(endedAt / 1000).toFixed(1)} s` },
-    { name: 'blows', value: String(acts.length) },
+    { name: 'steps', value: String(acts.length) },
   );
   if (judged.length > 0) facts.push({ name: 'expectations met', value: `${met} of ${judged.length}` });
   if (outages.length > 0)
     facts.push({
       name: served.length > 0 ? 'longest outage of a service' : 'longest outage',
-      value: longest === 0 ? 'below 5 ms' : milliseconds(longest),
+      value: longest === 0 ? 'below 5 ms' : formatDurationLabel(longest),
     });
   if (twoHolders)
-    facts.push({ name: 'two holders', value: twoHolders.totalMs === 0 ? '0 ms' : milliseconds(twoHolders.totalMs) });
+    facts.push({
+      name: 'split brain',
+      value: twoHolders.totalMs === 0 ? '0 ms' : formatDurationLabel(twoHolders.totalMs),
+    });
   return facts;
 }
 
-function notesOf({ holders }: DrillReport): Record<string, string> {
+function notesOf({ holders }: ScenarioReport): Record<string, string> {
   const notes: Record<string, string> = {};
   for (const [name, node] of Object.entries(holders))
-    if (node !== null) notes[node] = `${notes[node] === undefined ? 'holds' : `${notes[node]},`} ${name}`;
+    if (node !== null) notes[node] = `${notes[node] === undefined ? 'runs' : `${notes[node]},`} ${name}`;
   return notes;
 }
 
-function chartOf({ scenario, acts }: DrillReport, { groups, fromMs, toMs }: DrillLanes): Markup {
-  return chart({ title: `${scenario}: lanes over ${moment(toMs)}`, fromMs, toMs, groups, acts });
+function chartOf({ scenario, acts }: ScenarioReport, { groups, fromMs, toMs }: ScenarioLanes): Markup {
+  return renderChart({ title: `${scenario}: state over ${formatScenarioTime(toMs)}`, fromMs, toMs, groups, acts });
 }
 
-const TOPOLOGY_LEGEND = markup`<figcaption>At the end of the drill. Numbers are those of the blows below: a red cross or frame is still broken, an amber one was broken and is whole again. NICs with a dashed frame are standbys.</figcaption>`;
+const TOPOLOGY_LEGEND = markup`<figcaption>The diagram shows the state at the end of the run. The numbers refer to the steps listed below. A red cross or frame marks a component that is still broken, and an amber one marks a component that was repaired. Standby interfaces have a dashed frame.</figcaption>`;
 
-const CHART_LEGEND = markup`<figcaption>Flags are the blows: pointed for a fault, round for what heals it, square for a command. A NIC's bar is as high as its lane while it carries addresses, and thin while it waits; hatched red is down, lost or an alarm. A veil over all lanes of a node says that its daemon was away. Each bar tells more when pointed at.</figcaption>`;
+const CHART_LEGEND = markup`<figcaption>The flags mark the steps: pointed for a fault, round for a repair, and square for a command. The bar of an interface is thick while it has addresses, and thin while it is a standby. Red hatching means down, offline or an alarm. A shaded area means that batond was not running on that node, or was frozen. Point at a bar for details.</figcaption>`;
 
-/** How the blow, what came of it and what was expected of it stand together. */
-function actTable(report: DrillReport, lanes: DrillLanes): Markup {
+/** Renders a table of the steps, each with its effect on clients and the result of its expectation. */
+function actTable(report: ScenarioReport, lanes: ScenarioLanes): Markup {
   const { acts, outages, timeline } = report;
   const clients = new Set(outages.map(({ client }) => client));
   const columns = [
     { title: 'no.' },
-    { title: 'at', number: true },
-    { title: 'blow' },
+    { title: 'time', number: true },
+    { title: 'step' },
     ...outages.map(({ client, address }) => ({
-      title: clients.size > 1 ? `${client} missed ${address}` : `missed ${address}`,
+      title: clients.size > 1 ? `downtime of ${address} for ${client}` : `downtime of ${address}`,
       number: true,
     })),
-    { title: 'expected' },
+    { title: 'expectation' },
   ];
-  const stories = timeline.filter(({ what }) => what === 'say');
-  const rows = acts.map((act, i): Content => {
-    const said = stories.filter(({ at }) => at <= act.at && at > (acts[i - 1]?.at ?? -Infinity));
+  const notes = timeline.filter(({ what }) => what === 'say');
+  const rows = acts.map((act, i): MarkupContent => {
+    const precedingNotes = notes.filter(({ at }) => at <= act.at && at > (acts[i - 1]?.at ?? -Infinity));
     return [
-      said.map(
+      precedingNotes.map(
         ({ text }) => markup`<tr class="story"><td></td><td></td><td colspan="${columns.length - 2}">${text}</td></tr>`,
       ),
       actRow(report, lanes, act, i),
     ];
   });
-  return tableOf('Blows', columns, rows);
+  return renderTable('Steps', columns, rows);
 }
 
-function actRow(report: DrillReport, lanes: DrillLanes, act: Act, i: number): Markup {
+function actRow(report: ScenarioReport, lanes: ScenarioLanes, act: Act, i: number): Markup {
   const missed = report.outages.map(({ gaps }) => {
     const longest = longestFrom(gaps, act.at, report.acts.find(({ at }) => at > act.at)?.at ?? Infinity);
-    return markup`<td class="number">${longest === 0 ? '< 5 ms' : milliseconds(longest)}</td>`;
+    return markup`<td class="number">${longest === 0 ? '< 5 ms' : formatDurationLabel(longest)}</td>`;
   });
   const judged = report.judged.filter(({ from, label }) => from === act.at && label === act.what);
   const verdicts = judged.map(({ at, wrong }) =>
     wrong.length === 0
-      ? markup`<div class="met">${`after ${milliseconds(at - act.at)}`}</div>`
+      ? markup`<div class="met">${`met after ${formatDurationLabel(at - act.at)}`}</div>`
       : markup`<div class="unmet">${wrong.join('; ')}</div>`,
   );
-  const tone: Record<Act['kind'], Tone> = { fault: 'bad', heal: 'good', do: 'quiet' };
-  return markup`<tr><td><span class="tag ${act.kind} ${tone[act.kind]}">${i + 1}</span></td><td class="number">${moment(act.at)}</td><td>${act.kind === 'do' ? '' : `${act.kind} `}<code>${act.what}</code>${closerTo(report, lanes, act, i)}</td>${missed}<td>${verdicts}</td></tr>`;
+  const tone: Record<Act['kind'], PaletteColorName> = { fault: 'bad', heal: 'good', do: 'quiet' };
+  return markup`<tr><td><span class="tag ${act.kind} ${tone[act.kind]}">${i + 1}</span></td><td class="number">${formatScenarioTime(act.at)}</td><td>${act.kind === 'do' ? '' : `${act.kind} `}<code>${act.what}</code>${zoomViewForStep(report, lanes, act, i)}</td>${missed}<td>${verdicts}</td></tr>`;
 }
 
-/** Probes are a millisecond apart, so a gap that a blow made began shortly before it. */
+/** How long before a step its outage may appear to begin, because pings are a millisecond apart. */
 const BEFORE_MS: Ms = 5;
 
-/** Of the gaps that began between two blows. */
-function longestFrom(gaps: DrillReport['outages'][number]['gaps'], from: Ms, to: Ms): Ms {
+/** Returns the longest of the client outages that began between two steps of the scenario. */
+function longestFrom(gaps: ScenarioReport['outages'][number]['gaps'], from: Ms, to: Ms): Ms {
   const own = gaps.filter(({ fromMs }) => fromMs >= from - BEFORE_MS && fromMs < to - BEFORE_MS);
   return own.reduce((longest, { fromMs, toMs }) => Math.max(longest, toMs - fromMs), 0);
 }
 
-const CLOSER_MAX_MS = 4000;
+const ZOOM_MAX_MS = 4000;
 
-/** From shortly before the blow until all that came of it. */
-function closerTo(report: DrillReport, lanes: DrillLanes, act: Act, i: number): Markup | null {
-  if (report.acts.length > CLOSER_MAX) return null;
-  const limit = Math.min(report.acts[i + 1]?.at ?? report.endedAt, act.at + CLOSER_MAX_MS);
+/** Renders a zoomed view from shortly before the step until its last effect. */
+function zoomViewForStep(report: ScenarioReport, lanes: ScenarioLanes, act: Act, i: number): Markup | null {
+  if (report.acts.length > ZOOM_VIEWS_MAX) return null;
+  const limit = Math.min(report.acts[i + 1]?.at ?? report.endedAt, act.at + ZOOM_MAX_MS);
   const moments = [
-    ...tellingMoments(lanes).filter((at) => at >= act.at && at < limit),
+    ...significantEventTimes(lanes).filter((at) => at >= act.at && at < limit),
     ...report.outages.flatMap(({ gaps }) => gaps.map(({ toMs }) => toMs)).filter((at) => at > act.at && at < limit),
   ];
   if (moments.length === 0) return null;
-  const title = `${report.scenario}, blow ${i + 1}: ${act.what}`;
-  return closer(title, lanes, report.acts, { fromMs: act.at, toMs: Math.max(...moments) });
+  const title = `${report.scenario}, step ${i + 1}: ${act.what}`;
+  return renderZoomView(title, lanes, report.acts, { fromMs: act.at, toMs: Math.max(...moments) });
 }
 
-function clientTable({ outages, connections }: DrillReport): Markup {
+function clientTable({ outages, connections }: ScenarioReport): Markup {
   const columns = [
     { title: 'client' },
     { title: 'address' },
@@ -165,16 +189,16 @@ function clientTable({ outages, connections }: DrillReport): Markup {
   const rows = [
     ...outages.map(
       ({ client, address, longestMs, answered, sent }) =>
-        markup`<tr><td>${client}</td><td>${address}</td><td class="number">${longestMs === 0 ? '< 5 ms' : milliseconds(longestMs)}</td><td class="number">${answered} of ${sent}</td></tr>`,
+        markup`<tr><td>${client}</td><td>${address}</td><td class="number">${longestMs === 0 ? '< 5 ms' : formatDurationLabel(longestMs)}</td><td class="number">${answered} of ${sent}</td></tr>`,
     ),
     ...connections.map(
       ({ client, address, alive, pauseMaxMs }) =>
-        markup`<tr><td>${client}</td><td>${address}, one TCP connection</td><td class="number">${milliseconds(pauseMaxMs)}</td><td class="number">${alive ? 'alive' : markup`<span class="unmet">broken</span>`}</td></tr>`,
+        markup`<tr><td>${client}</td><td>${address}, one TCP connection</td><td class="number">${formatDurationLabel(pauseMaxMs)}</td><td class="number">${alive ? 'alive' : markup`<span class="unmet">broken</span>`}</td></tr>`,
     ),
   ];
-  return tableOf('Clients', columns, rows);
+  return renderTable('Clients', columns, rows);
 }
 
-function capital(text: string): string {
+function capitalize(text: string): string {
   return text.charAt(0).toUpperCase() + text.slice(1);
 }

@@ -1,5 +1,8 @@
-/** Where the parts of a cluster stand on the drawing: clients above, then switches, nodes, private switches, the serial line. */
-import type { Setting, SettingNic } from '../setting.js';
+/**
+ * Computes the positions in the topology diagram, from top to bottom: clients, switches, nodes, private switches and
+ * the serial line.
+ */
+import type { ScenarioLayout, ScenarioLayoutNic } from '../../../drivers/scenario/scenario-layout.js';
 
 export interface Box {
   x: number;
@@ -9,11 +12,11 @@ export interface Box {
 }
 
 export interface NicBox extends Box {
-  nic: SettingNic;
+  nic: ScenarioLayoutNic;
   node: string;
 }
 
-export interface Cable {
+export interface CableLayout {
   node: string;
   card: string;
   switch: string;
@@ -22,15 +25,17 @@ export interface Cable {
 }
 
 export interface TopologyLayout {
+  /** Whether this is the layout for phones, in which cables run sideways and switches are vertical. */
+  isNarrow?: true;
   width: number;
   height: number;
   nodes: (Box & { name: string; nics: NicBox[] })[];
   switches: (Box & { name: string; private: boolean })[];
   clients: (Box & { name: string; arbiter: boolean; addresses: string[]; to: [number, number] })[];
   disks: (Box & { number: number })[];
-  cables: Cable[];
+  cables: CableLayout[];
   trunks: { name: string; from: [number, number]; to: [number, number]; bend: number }[];
-  /** Down from one node, along, and up to the other. */
+  /** The serial line, which runs down from one node, across, and up to the other. */
   serial: { from: [number, number]; to: [number, number]; y: number } | null;
 }
 
@@ -42,7 +47,7 @@ const CLIENT = { width: 116, height: 40, gap: 14 };
 const ROW_GAP = 62;
 const WIDTH_MIN = 720;
 
-export function layout(setting: Setting): TopologyLayout {
+export function wideLayout(setting: ScenarioLayout): TopologyLayout {
   const above = hubInTheMiddle(
     setting.switches.filter((one) => !one.private),
     setting,
@@ -77,9 +82,9 @@ export function layout(setting: Setting): TopologyLayout {
   };
 }
 
-/** Trunks are then short: the switch that most of them lead to stands between the others. */
-function hubInTheMiddle(all: Setting['switches'], { trunks }: Setting): Setting['switches'] {
-  const count = ({ name }: Setting['switches'][number]): number =>
+/** Places the switch with the most trunks between the others, which keeps the trunks short. */
+function hubInTheMiddle(all: ScenarioLayout['switches'], { trunks }: ScenarioLayout): ScenarioLayout['switches'] {
+  const count = ({ name }: ScenarioLayout['switches'][number]): number =>
     trunks.filter(({ ends }) => ends.includes(name)).length;
   const hub = all.find((one) => count(one) >= 2 && all.every((other) => count(other) <= count(one)));
   if (!hub) return all;
@@ -87,13 +92,18 @@ function hubInTheMiddle(all: Setting['switches'], { trunks }: Setting): Setting[
   return others.toSpliced(Math.ceil(others.length / 2), 0, hub);
 }
 
-function nodeWidth(nics: readonly SettingNic[]): number {
+function nodeWidth(nics: readonly ScenarioLayoutNic[]): number {
   const below = nics.filter((nic) => nic.private).length;
   const most = Math.max(2, below, nics.length - below);
   return most * (NIC.width + NIC.gap) + NIC.gap;
 }
 
-function switchRow(all: Setting['switches'], width: number, y: number, setting: Setting): TopologyLayout['switches'] {
+function switchRow(
+  all: ScenarioLayout['switches'],
+  width: number,
+  y: number,
+  setting: ScenarioLayout,
+): TopologyLayout['switches'] {
   return all.map(({ name, private: heart }, i) => {
     const plugs = setting.nodes
       .flatMap(({ nics }) => nics.flatMap(({ cables }) => cables))
@@ -111,7 +121,7 @@ function switchRow(all: Setting['switches'], width: number, y: number, setting: 
 }
 
 function nodeRow(
-  { nodes }: Setting,
+  { nodes }: ScenarioLayout,
   widths: readonly number[],
   left: number,
   gap: number,
@@ -131,7 +141,7 @@ function nodeRow(
   });
 }
 
-function nicRow(node: string, nics: readonly SettingNic[], box: Box, y: number): NicBox[] {
+function nicRow(node: string, nics: readonly ScenarioLayoutNic[], box: Box, y: number): NicBox[] {
   const all = nics.length * (NIC.width + NIC.gap) - NIC.gap;
   return nics.map((nic, i) => ({
     nic,
@@ -143,9 +153,9 @@ function nicRow(node: string, nics: readonly SettingNic[], box: Box, y: number):
   }));
 }
 
-/** Each over its switch, as far as there is room. */
+/** Places each client above its switch, as far as there is room. */
 function guestRow(
-  setting: Setting,
+  setting: ScenarioLayout,
   switches: TopologyLayout['switches'],
   width: number,
   y: number,
@@ -177,7 +187,7 @@ function plugAt({ x, width }: Box, wanted: number): number {
   return Math.min(x + width - 10, Math.max(x + 10, wanted));
 }
 
-/** Pushed to the right until none overlaps, then back from the right edge. */
+/** Pushes positions to the right until none overlap, and then back from the right edge. */
 function spread(wanted: readonly number[], apart: number, min: number, max: number): number[] {
   const xs: number[] = [];
   for (const at of wanted) xs.push(Math.max(at, min, (xs.at(-1) ?? -Infinity) + apart));
@@ -189,15 +199,15 @@ function spread(wanted: readonly number[], apart: number, min: number, max: numb
   return xs;
 }
 
-/** Plugs of a switch lie in the order of the NICs, so that cables cross as little as they can. */
-function cablesOf(nodes: TopologyLayout['nodes'], switches: TopologyLayout['switches']): Cable[] {
+/** Lays out the cables. The ports of a switch follow the order of the NICs, so that cables cross as little as possible. */
+function cablesOf(nodes: TopologyLayout['nodes'], switches: TopologyLayout['switches']): CableLayout[] {
   return switches.flatMap((home) => {
     const plugged = nodes
       .flatMap(({ nics }) => nics)
       .flatMap((box) => box.nic.cables.map((cable, i) => ({ box, ...cable, x: plugOfNic(box, i) })))
       .filter((one) => one.switch === home.name)
       .sort((a, b) => a.x - b.x);
-    return plugged.map(({ box, card, x }, i): Cable => {
+    return plugged.map(({ box, card, x }, i): CableLayout => {
       const down = home.y > box.y;
       const to = home.x + (home.width * (i + 1)) / (plugged.length + 1);
       const [from, end] = down ? [box.y + box.height, home.y] : [box.y, home.y + home.height];
@@ -210,8 +220,8 @@ function plugOfNic({ x, width, nic }: NicBox, i: number): number {
   return x + (width * (i + 1)) / (nic.cables.length + 1);
 }
 
-/** Between neighbours straight, else in a bow over those between. */
-function trunksOf({ trunks }: Setting, switches: TopologyLayout['switches']): TopologyLayout['trunks'] {
+/** Lays out the trunks: straight between adjacent switches, and otherwise as an arc over the switches in between. */
+function trunksOf({ trunks }: ScenarioLayout, switches: TopologyLayout['switches']): TopologyLayout['trunks'] {
   return trunks.flatMap(({ name, ends }) => {
     const [a, b] = ends.map((end) => switches.findIndex((one) => one.name === end)).sort((i, k) => i - k) as [
       number,

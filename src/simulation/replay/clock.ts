@@ -1,53 +1,58 @@
 /**
- * One clock for recordings of several nodes.
- *
- *   told       each line tells the common clock (simulator)
- *   shared     all were made on one kernel since one boot: their monotonic clocks are the same (kernel lab)
- *   estimated  else: by the beats that nodes heard of each other, both ways. A beat is known again by its channel and counter.
- *              Over a span of two seconds the quickest beat each way tells the offset, off by half of what the two took at
- *              most; between spans it is drawn as a line, so a clock that runs wrong is followed.
+ * Builds a common clock for the recordings of several nodes. There are three kinds:
+ * - `told`: each line records the common time (simulator).
+ * - `shared`: all recordings come from one kernel and boot, so their monotonic clocks are the same (kernel lab).
+ * - `estimated`: the offset is derived from heartbeats in both directions, which are matched by channel and counter. In
+ *   each two-second window, the fastest heartbeat each way gives the offset, with an error of at most half their round
+ *   trip. The offset is interpolated linearly between windows, which tracks clock drift.
  */
-import type { RecordedInput } from '../../daemon/recording.js';
-import type { Ms } from '../../input.js';
-import { Player } from './player.js';
-import { readTape, RecordingError, type Tape } from './tape.js';
+import type { RecordedInput } from '../../core/recording.js';
+import type { Ms } from '../../core/input.js';
+import { RecordingPlayer } from './player.js';
+import { readRecordedInputs, RecordingError, type RecordingFile } from './recording-file.js';
 
 const SPAN_MS: Ms = 2000;
-/** Inputs from one word of progress to the next. */
-export const PROGRESS_EACH = 10_000;
+/** The number of inputs between two progress reports. */
+export const INPUTS_PER_PROGRESS_REPORT = 10_000;
 
-export interface CommonClock {
+export interface CrossNodeClockAlignment {
   kind: 'told' | 'shared' | 'estimated';
-  /** How far two nodes' times may be apart. */
+  /** The maximum error between the times of two nodes. */
   uncertaintyMs: Ms;
-  /** The common time of what that recording says happened `at`. */
-  of(tape: Tape, entry: Pick<RecordedInput, 'at' | 'commonAt'>): Ms;
+  /** Converts the time of an entry in the given recording to common time. */
+  of(tape: RecordingFile, entry: Pick<RecordedInput, 'at' | 'commonAt'>): Ms;
 }
 
-const WORDS: Record<CommonClock['kind'], string> = {
-  told: 'one clock',
-  shared: 'one kernel, one clock',
-  estimated: 'clocks estimated from their beats',
+const CLOCK_DESCRIPTIONS: Record<CrossNodeClockAlignment['kind'], string> = {
+  told: 'all nodes used the same clock',
+  shared: 'all nodes ran on the same kernel and used its clock',
+  estimated: 'the clocks were aligned by comparing heartbeats',
 };
 
-export function clockText({ kind, uncertaintyMs }: Pick<CommonClock, 'kind' | 'uncertaintyMs'>): string {
-  return `${WORDS[kind]}${uncertaintyMs > 0 ? `, up to ${uncertaintyMs.toFixed(1)} ms apart` : ''}`;
+export function describeClockAlignment({
+  kind,
+  uncertaintyMs,
+}: Pick<CrossNodeClockAlignment, 'kind' | 'uncertaintyMs'>): string {
+  return `${CLOCK_DESCRIPTIONS[kind]}${uncertaintyMs > 0 ? `, with an error of up to ${uncertaintyMs.toFixed(1)} ms` : ''}`;
 }
 
-/** Own time, and what is to be taken off it. */
+/** A time on a node's own clock, and the offset to subtract from it. */
 interface Offset {
   at: Ms;
   offsetMs: Ms;
 }
 
-/** Throws a RecordingError where recordings of two hosts have not heard of each other. `onProgress`: inputs read so far. */
-export async function commonClock(
-  tapes: readonly Tape[],
+/**
+ * Builds the common clock. Throws a `RecordingError` if the recordings of two hosts share no heartbeats. `onProgress`
+ * receives the number of inputs read so far.
+ */
+export async function alignRecordingClocks(
+  tapes: readonly RecordingFile[],
   onProgress: (inputs: number) => void = () => undefined,
-): Promise<CommonClock> {
+): Promise<CrossNodeClockAlignment> {
   if (tapes.every(({ start }) => start.commonAt !== undefined))
     return { kind: 'told', uncertaintyMs: 0, of: (_, entry) => entry.commonAt ?? entry.at };
-  const boots = new Map<string, Tape[]>();
+  const boots = new Map<string, RecordingFile[]>();
   for (const tape of tapes) {
     const boot = tape.start.boot ?? `${tape.start.node} ${tape.start.incarnation}`;
     boots.set(boot, [...(boots.get(boot) ?? []), tape]);
@@ -56,45 +61,51 @@ export async function commonClock(
   return estimated([...boots.values()], onProgress);
 }
 
-/** Message → when. */
-interface Beats {
+/** The times at which each message was sent and received. */
+interface HeartbeatTimes {
   sent: Map<string, Ms>;
   heard: Map<string, Ms>;
 }
 
-async function beatsOf(group: readonly Tape[], onInput: () => void): Promise<Beats> {
-  const beats: Beats = { sent: new Map(), heard: new Map() };
+async function collectHeartbeatTimes(group: readonly RecordingFile[], onInput: () => void): Promise<HeartbeatTimes> {
+  const heartbeats: HeartbeatTimes = { sent: new Map(), heard: new Map() };
   for (const tape of group) {
-    const player = new Player(tape, {
-      sealed: (message, at) => void beats.sent.set(message, at),
-      opened: (message, at) => void (beats.heard.has(message) || beats.heard.set(message, at)),
+    const player = new RecordingPlayer(tape, {
+      sealed: (message, at) => void heartbeats.sent.set(message, at),
+      opened: (message, at) => void (heartbeats.heard.has(message) || heartbeats.heard.set(message, at)),
     });
-    for await (const entry of readTape(tape)) {
+    for await (const entry of readRecordedInputs(tape)) {
       player.step(entry);
       onInput();
+      // Stop once the replay disagrees with the recording, because the simulated heartbeats are then no longer the ones
+      // that the node sent.
+      if (player.differs !== null) break;
     }
   }
-  return beats;
+  return heartbeats;
 }
 
 async function estimated(
-  groups: readonly (readonly Tape[])[],
+  groups: readonly (readonly RecordingFile[])[],
   onProgress: (inputs: number) => void,
-): Promise<CommonClock> {
-  const beats: Beats[] = [];
+): Promise<CrossNodeClockAlignment> {
+  const heartbeats: HeartbeatTimes[] = [];
   let inputs = 0;
-  const count = (): void => void (++inputs % PROGRESS_EACH === 0 && onProgress(inputs));
-  for (const group of groups) beats.push(await beatsOf(group, count));
-  const offsets = new Map<readonly Tape[], Offset[]>([[groups[0]!, [{ at: 0, offsetMs: 0 }]]]);
+  const count = (): void => void (++inputs % INPUTS_PER_PROGRESS_REPORT === 0 && onProgress(inputs));
+  for (const group of groups) heartbeats.push(await collectHeartbeatTimes(group, count));
+  const offsets = new Map<readonly RecordingFile[], Offset[]>([[groups[0]!, [{ at: 0, offsetMs: 0 }]]]);
   let uncertaintyMs = 0;
-  // From those that are placed to those that are not, until nobody is left or nobody hears them.
+  // Repeatedly align the clocks of recordings that share heartbeats with an already aligned one, until no more can be
+  // aligned.
   for (let grown = true; grown;) {
     grown = false;
     for (const [i, group] of groups.entries()) {
       if (offsets.has(group)) continue;
-      const near = groups.findIndex((other, k) => offsets.has(other) && between(beats[k]!, beats[i]!) !== null);
+      const near = groups.findIndex(
+        (other, k) => offsets.has(other) && estimateOffset(heartbeats[k]!, heartbeats[i]!) !== null,
+      );
       if (near < 0) continue;
-      const { found, halfMs } = between(beats[near]!, beats[i]!)!;
+      const { found, halfMs } = estimateOffset(heartbeats[near]!, heartbeats[i]!)!;
       const base = offsets.get(groups[near]!)!;
       offsets.set(
         group,
@@ -110,19 +121,22 @@ async function estimated(
   return { kind: 'estimated', uncertaintyMs, of: (tape, { at }) => at - offsetAt(groupOf.get(tape)!, at) };
 }
 
-function apartText({ path, start: { node } }: Tape, groups: readonly (readonly Tape[])[]): string {
+function apartText({ path, start: { node } }: RecordingFile, groups: readonly (readonly RecordingFile[])[]): string {
   if (groups.flat().every((tape) => tape.start.node === node))
-    return `${node} was booted between ${groups[0]![0]!.path} and ${path}: replay what each boot wrote by itself, or add the recordings of a node that ran on`;
-  return `${path} cannot be set beside the others: ${node} and they heard no beat of each other meanwhile; replay it by itself`;
+    return `${node} rebooted between ${groups[0]![0]!.path} and ${path}, so the two files have no common clock. Replay the files of each boot separately, or add the recordings of a node that kept running.`;
+  return `${path} cannot be merged with the other recordings, because the replay found no heartbeats between ${node} and the other nodes to align their clocks. Replay this file separately.`;
 }
 
-/** What is to be taken off the times of `b` to have those of `a`, and how far that may be wrong; null: they did not hear each other both ways. */
-function between(a: Beats, b: Beats): { found: Offset[]; halfMs: Ms } | null {
+/**
+ * Returns the offsets to subtract from the times of `b` to get the times of `a`, and their maximum error. Returns null
+ * unless heartbeats passed in both directions.
+ */
+function estimateOffset(a: HeartbeatTimes, b: HeartbeatTimes): { found: Offset[]; halfMs: Ms } | null {
   const spans = new Map<number, { there: Ms; back: Ms }>();
-  const note = (at: Ms, way: 'there' | 'back', ms: Ms): void => {
+  const note = (at: Ms, direction: 'there' | 'back', ms: Ms): void => {
     const span = Math.floor(at / SPAN_MS);
     const known = spans.get(span) ?? { there: Infinity, back: Infinity };
-    known[way] = Math.min(known[way], ms);
+    known[direction] = Math.min(known[direction], ms);
     spans.set(span, known);
   };
   for (const [message, sentAt] of a.sent) {

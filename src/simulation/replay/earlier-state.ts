@@ -1,37 +1,41 @@
 /**
- * A recording that begins in the middle of a run holds the state of the version that wrote it. What was added to the state since
- * begins as at the start of a daemon; what has another form by now is rewritten.
+ * Migrates the state snapshot of a recording that begins mid-run and was written by an earlier version. Fields that
+ * were added since get their initial values, and fields whose form has changed are converted.
  */
-import { newSession } from '../../health/session.js';
-import { unheard } from '../../membership/words.js';
-import { Node, type NodeOptions, type NodeState } from '../../node.js';
-import type { SettingRecord } from '../../takeover/settings.js';
-import type { Asker, Cleaning } from '../../takeover/state.js';
+import { newSession } from '../../core/health/session.js';
+import { initialMembershipPeer } from '../../core/membership/heartbeat-header.js';
+import { Node, type NodeOptions, type NodeState } from '../../core/node.js';
+import type { SysctlChange } from '../../core/takeover/settings.js';
+import type { KernelChangeRequester, DaemonShutdownCleanup } from '../../core/takeover/state.js';
 
-/** Changes `state`, and returns it. */
-export function upgrade(state: NodeState, options: NodeOptions): NodeState {
+/** Migrates `state` in place and returns it. */
+export function migrateRecordedState(state: NodeState, options: NodeOptions): NodeState {
+  renameFieldsOf020(state);
   if (!('pending' in state.takeover)) {
-    rename(state);
+    renameFields(state);
     gatherPending(state.takeover);
   }
-  complete(state, new Node(options, state.takeover.startedAt).state, LEVELS);
-  for (const session of Object.values(state.health.sessions)) complete(session, newSession());
-  for (const peer of Object.values(state.membership.peers)) complete(peer, unheard());
-  if (state.membership.post.role === 'coordinator')
-    complete(state.membership.post, { prepared: [], given: [], withheld: [] });
+  fillMissing(state, new Node(options, state.takeover.startedAt).state, LEVELS);
+  for (const session of Object.values(state.health.sessions)) fillMissing(session, newSession());
+  for (const peer of Object.values(state.membership.peers)) fillMissing(peer, initialMembershipPeer());
+  if (state.membership.election.role === 'coordinator')
+    fillMissing(state.membership.election, { prepared: [], given: [], withheld: [] });
   return state;
 }
 
-/** Stage, its tables, and what they have of each NIC, net or node. Below that, what is absent is absent on purpose. */
+/**
+ * The number of nesting levels to which missing state fields are filled in: a stage of the state machine, its tables,
+ * and their entries per NIC, network or node. Deeper fields are absent on purpose.
+ */
 const LEVELS = 3;
 
-/** What `stored` lacks it gets from `fresh`. */
-function complete(stored: object, fresh: object, levels = 0): void {
+/** Copies the fields that `stored` lacks from `fresh`. */
+function fillMissing(stored: object, fresh: object, levels = 0): void {
   const known = stored as Record<string, unknown>;
   for (const [key, value] of Object.entries(fresh)) {
     const old = known[key];
     if (old === undefined) known[key] = value;
-    else if (levels > 0 && isRecord(old) && isRecord(value)) complete(old, value, levels - 1);
+    else if (levels > 0 && isRecord(old) && isRecord(value)) fillMissing(old, value, levels - 1);
   }
 }
 
@@ -39,16 +43,33 @@ function isRecord(value: unknown): value is object {
   return typeof value === 'object' && value !== null && !Array.isArray(value) && !ArrayBuffer.isView(value);
 }
 
-/** Names that meant two things. */
-function rename({ takeover, packages, membership }: NodeState): void {
+/** Renames the fields that versions up to 0.2.0 recorded under other names. */
+function renameFieldsOf020({ membership, packages, takeover, change, jobs }: NodeState): void {
+  move(membership, 'post', 'election');
+  for (const peer of Object.values(membership.peers)) move(peer, 'ailments', 'healthFlags');
+  move(packages, 'wishes', 'requestedNodes');
+  move(packages, 'equipment', 'prerequisites');
+  move(takeover.floating, 'inquests', 'peerProbes');
+  move(takeover.floating, 'lastMandate', 'lastPermission');
+  for (const net of Object.values(takeover.nets)) {
+    move(net, 'mending', 'repairs');
+    if (net.following) move(net.following, 'wish', 'request');
+  }
+  // A recording of 0.1.0 lacks the reconfig stage.
+  if (change !== undefined) move(change, 'errands', 'pendingRequests');
+  for (const job of Object.values(jobs)) move(job, 'isDark', 'isUnreachable');
+}
+
+/** Renames the fields that only 0.1.0 recorded under other names. */
+function renameFields({ takeover, packages, membership }: NodeState): void {
   for (const net of Object.values(takeover.nets)) move(net, 'carrier', 'active');
   move(takeover.floating, 'trials', 'macTests');
-  move(takeover.floating, 'stand', 'lastMandate');
+  move(takeover.floating, 'stand', 'lastPermission');
   move(takeover.floating, 'posted', 'ordered');
   if ((takeover.stopping?.phase as string) === 'departing') takeover.stopping!.phase = 'leaving';
   if (packages.leaving) move(packages.leaving, 'departed', 'mayGo');
-  move(membership.post, 'beatAt', 'roundAt');
-  move(membership.post, 'beatWanted', 'roundWanted');
+  move(membership.election, 'beatAt', 'roundAt');
+  move(membership.election, 'beatWanted', 'roundWanted');
 }
 
 function move(record: object, from: string, to: string): void {
@@ -58,12 +79,15 @@ function move(record: object, from: string, to: string): void {
   delete known[from];
 }
 
-/** Each of those who waited for the kernel kept the id of the change itself, before there was one table of them. */
-interface Scattered {
-  settings: Record<number, SettingRecord[]>;
+/**
+ * The state format of earlier versions, in which each component that waited for a kernel change stored that change's ID
+ * itself instead of in one shared table.
+ */
+interface OldPendingChanges {
+  settings: Record<number, SysctlChange[]>;
   nets: Record<string, { change: { id: number } | null; following: Waiting | null }>;
   floating: { changes: number[]; clearing?: number[]; macvlans: Record<string, Waiting> };
-  stopping: { id: number | null; cleaned: Cleaning | null } | null;
+  stopping: { id: number | null; cleaned: DaemonShutdownCleanup | null } | null;
 }
 
 interface Waiting {
@@ -71,9 +95,9 @@ interface Waiting {
 }
 
 function gatherPending(takeover: object): void {
-  const { settings, nets, floating, stopping } = takeover as Scattered;
-  const pending: Record<number, Asker> = {};
-  const wait = (id: number | null | undefined, asker: Asker): void => {
+  const { settings, nets, floating, stopping } = takeover as OldPendingChanges;
+  const pending: Record<number, KernelChangeRequester> = {};
+  const wait = (id: number | null | undefined, asker: KernelChangeRequester): void => {
     if (id != null) pending[id] = asker;
   };
   for (const [id, records] of Object.entries(settings)) wait(Number(id), { for: 'settings', records });
@@ -86,7 +110,8 @@ function gatherPending(takeover: object): void {
   for (const id of changes) wait(id, { for: 'floating' });
   for (const id of clearing) wait(id, { for: 'leftovers', of: 'former-file' });
   for (const [name, known] of Object.entries(macvlans)) {
-    // Those that a former file left had no name.
+    // Earlier versions used an empty name for the pending change that cleans up macvlans left over from a previous
+    // configuration.
     wait(known.change, name === '' ? { for: 'leftovers', of: 'macvlans' } : { for: 'macvlan', name });
     Object.assign(known, { isChanging: known.change !== null });
   }

@@ -1,32 +1,34 @@
-/** What stood when a recording begins in the middle of its daemon's run, in the words in which the journal tells changes. */
-import type { JournalEntry, NodeStatus } from '../../status.js';
+/** Expresses the initial state of a recording that begins mid-run as event log entries. */
+import type { JournalEntry, NodeStatus } from '../../core/status.js';
 
-export const STANDS = 'stands';
+export const INITIAL_STATE_CAUSE = 'stands';
 
-export function standingOf(status: NodeStatus): JournalEntry[] {
+export function statusToInitialEvents(status: NodeStatus): JournalEntry[] {
   const { now: at, node, nics, peers, paths, membership, gate, packages, alarms } = status;
-  const told = (entry: Omit<JournalEntry, 'at' | 'cause'>, cause: string = STANDS): JournalEntry => ({
+  const toEvent = (entry: Omit<JournalEntry, 'at' | 'cause'>, cause: string = INITIAL_STATE_CAUSE): JournalEntry => ({
     at,
     cause,
     ...entry,
   });
   return [
     ...nics.map(({ name: nic, net, health, reason }) =>
-      told({ event: 'nic-health', net, nic, to: reason === undefined ? health : `${health} ${reason}` }),
+      toEvent({ event: 'nic-health', net, nic, to: reason === undefined ? health : `${health} ${reason}` }),
     ),
     ...nics
       .filter(({ carrying }) => carrying.length > 0)
-      .map(({ name: nic, net, carrying }) => told({ event: 'adopted', net, nic, evidence: { addresses: carrying } })),
-    ...peers.map(({ node: peer, health }) => told({ event: 'peer-health', peer, to: health })),
+      .map(({ name: nic, net, carrying }) =>
+        toEvent({ event: 'adopted', net, nic, evidence: { addresses: carrying } }),
+      ),
+    ...peers.map(({ node: peer, health }) => toEvent({ event: 'peer-health', peer, to: health })),
     ...paths
       .filter(({ state }) => state === 'down')
-      .map(({ peer, net }) => told({ event: 'path', peer, net, to: 'down' })),
-    ...(membership === null ? [] : membershipOf(membership).map((entry) => told(entry))),
-    ...(gate === 'off' ? [] : [told({ event: 'gate', to: gate })]),
+      .map(({ peer, net }) => toEvent({ event: 'path', peer, net, to: 'down' })),
+    ...(membership === null ? [] : membershipOf(membership).map((entry) => toEvent(entry))),
+    ...(gate === 'off' ? [] : [toEvent({ event: 'gate', to: gate })]),
     ...packages
       .filter((one) => one.node === node && one.state !== 'halted')
-      .map(({ name, state }) => told({ event: 'package', package: name, to: state })),
-    ...alarms.map(({ what }) => told({ event: 'alarm-raised' }, what)),
+      .map(({ name, state }) => toEvent({ event: 'package', package: name, to: state })),
+    ...alarms.map(({ what }) => toEvent({ event: 'alarm-raised' }, what)),
   ];
 }
 

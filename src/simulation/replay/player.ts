@@ -1,51 +1,62 @@
-/** One recording played through the machine: the same inputs at the same times, and what its keyed functions said then. */
-import type { Action } from '../../action.js';
-import type { RecordedInput } from '../../daemon/recording.js';
-import type { Ms } from '../../input.js';
-import { Node } from '../../node.js';
-import type { JournalEntry } from '../../status.js';
-import type { Cipher, Seal } from '../../frame/seal.js';
-import { upgrade } from './earlier-state.js';
-import { RecordingError, type Tape } from './tape.js';
+/**
+ * Plays one recording through the state machine, with the same inputs at the same times and the recorded results of its
+ * cryptographic functions. Releases reword their messages and add evidence, so simulated and recorded events are
+ * compared only by the decisions and the data that both sides have.
+ */
+import type { Action } from '../../core/action.js';
+import type { RecordedInput } from '../../core/recording.js';
+import type { Ms } from '../../core/input.js';
+import { Node } from '../../core/node.js';
+import type { JournalEntry } from '../../core/status.js';
+import type { Cipher, HmacFunction } from '../../core/wire/crypto.js';
+import { migrateRecordedState } from './earlier-state.js';
+import { RecordingError, type RecordingFile } from './recording-file.js';
 
-/** As long as a sealed text exceeds the plain one. */
+/** The number of bytes by which an encrypted message exceeds its plaintext. */
 const SEAL_BYTES = 16;
 
-export interface Difference {
-  /** Of which input, counted from 1. */
+export interface ReplayDifference {
+  /** The number of the input at which the difference occurred, counted from 1. */
   input: number;
   recorded: string;
   replayed: string;
 }
 
-/** A message under a seal, told apart from all others. `channel` names cluster, both nodes, path and session. */
-export interface Sealing {
+/**
+ * Callbacks for each encrypted or decrypted message, with a unique ID for it. The ID's `channel` names the cluster,
+ * both nodes, the path and the session.
+ */
+export interface CipherObserver {
   sealed?: (message: string, at: Ms) => void;
   opened?: (message: string, at: Ms) => void;
 }
 
-export class Player {
-  readonly tape: Tape;
+export class RecordingPlayer {
+  readonly tape: RecordingFile;
   readonly machine: Node;
-  /** Where the journal that came of it first differed from the recorded one. */
-  differs: Difference | null = null;
-  /** So many were played. */
+  /** The first difference between the replayed and the recorded events, or null if there is none. */
+  differs: ReplayDifference | null = null;
+  /** Whether any events agreed with the recorded ones but had different wording or evidence keys. */
+  isReworded = false;
+  /** The number of inputs played so far. */
   inputs = 0;
   #at: Ms;
   #seals: string[] = [];
   #opened: (string | null)[] = [];
 
-  constructor(tape: Tape, sealing: Sealing = {}) {
+  constructor(tape: RecordingFile, sealing: CipherObserver = {}) {
     this.tape = tape;
     const { start } = tape;
     this.#at = start.at;
-    const seal: Seal = () => {
+    const seal: HmacFunction = () => {
       const recorded = this.#seals.shift();
-      // A machine that asks for more seals than were recorded has already gone another way.
+      // Return a dummy authentication tag if the recording has no more. A state machine that requests more tags than
+      // were recorded has already diverged.
       return recorded === undefined ? new Uint8Array(SEAL_BYTES) : new Uint8Array(Buffer.from(recorded, 'hex'));
     };
     const cipher: Cipher = {
-      // Only its length is the machine's business.
+      // Nothing is really encrypted in a replay, because the state machine depends only on the length of the encrypted
+      // message.
       seal: (channel, counter, plain) => {
         sealing.sealed?.(`${channel} ${counter}`, this.#at);
         return new Uint8Array(plain.length + SEAL_BYTES);
@@ -59,32 +70,88 @@ export class Player {
     };
     try {
       const options = { ...start, seal, cipher };
-      this.machine = new Node(options, start.at, start.state ? upgrade(start.state, options) : undefined);
+      this.machine = new Node(options, start.at, start.state ? migrateRecordedState(start.state, options) : undefined);
     } catch (error) {
       throw new RecordingError(`${tape.path}: ${error instanceof Error ? error.message : String(error)}`);
     }
   }
 
-  /** To be called before `step` looks at the input, or with it. */
+  /** Feeds one recorded input to the state machine, compares the events with the recording, and returns the actions. */
   step(entry: RecordedInput): Action[] {
     this.#at = entry.at;
     this.#seals = [...(entry.seals ?? [])];
     this.#opened = [...(entry.opened ?? [])];
-    const actions = this.machine.step(entry.at, entry.input);
     this.inputs++;
+    let actions: Action[];
+    try {
+      actions = this.machine.step(entry.at, entry.input);
+    } catch (error) {
+      this.giveUp(entry, this.inputs, error);
+      return [];
+    }
     this.#compare(entry, actions);
     return actions;
   }
 
+  /**
+   * Records an exception as a difference. Another version may have recorded an input that this version cannot process,
+   * but the recorded events remain readable.
+   */
+  giveUp(entry: RecordedInput, input: number, error: unknown): void {
+    const replayed = error instanceof Error ? (error.stack ?? error.message) : String(error);
+    this.differs ??= { input, recorded: JSON.stringify(entry.journal ?? []), replayed };
+  }
+
   #compare(entry: RecordedInput, actions: readonly Action[]): void {
     if (this.differs !== null) return;
-    const made = journalOf(actions);
+    const made = eventsFromActions(actions);
     if (made.length === 0 && entry.journal === undefined) return;
     const [recorded, replayed] = [JSON.stringify(entry.journal ?? []), JSON.stringify(made)];
-    if (recorded !== replayed) this.differs = { input: this.inputs, recorded, replayed };
+    if (recorded === replayed) return;
+    if (eventsAgree(entry.journal ?? [], JSON.parse(replayed) as JournalEntry[])) this.isReworded = true;
+    else this.differs = { input: this.inputs, recorded, replayed };
   }
 }
 
-export function journalOf(actions: readonly Action[]): JournalEntry[] {
+export function eventsFromActions(actions: readonly Action[]): JournalEntry[] {
   return actions.flatMap((action) => (action.kind === 'journal' ? [action.entry] : []));
+}
+
+const DECISION_FIELDS = ['at', 'event', 'cause', 'net', 'nic', 'address', 'peer', 'package', 'from', 'to'] as const;
+
+/** These evidence keys hold text for people, even if the text is a single word. */
+const PROSE_KEYS: ReadonlySet<string> = new Set(['text', 'why']);
+
+/** Returns whether the two event lists agree. Both must be plain JSON data and hold the events of a single input. */
+export function eventsAgree(recorded: readonly JournalEntry[], simulated: readonly JournalEntry[]): boolean {
+  return (
+    recorded.length === simulated.length &&
+    recorded.every((entry, i) => {
+      const other = simulated[i]!;
+      return (
+        DECISION_FIELDS.every((field) => entry[field] === other[field]) &&
+        dataAgrees(entry.evidence ?? {}, other.evidence ?? {})
+      );
+    })
+  );
+}
+
+function dataAgrees(recorded: unknown, simulated: unknown): boolean {
+  if (isProse(recorded) || isProse(simulated)) return true;
+  if (Array.isArray(recorded) && Array.isArray(simulated))
+    return recorded.length === simulated.length && recorded.every((item, i) => dataAgrees(item, simulated[i]));
+  if (isObject(recorded) && isObject(simulated))
+    return Object.keys(recorded).every(
+      (key) => PROSE_KEYS.has(key) || !(key in simulated) || dataAgrees(recorded[key], simulated[key]),
+    );
+  return recorded === simulated;
+}
+
+/** Names, addresses and codes contain no spaces. A string with a space, or a list of such strings, is text for people. */
+function isProse(value: unknown): boolean {
+  return Array.isArray(value) ? value.some(isProse) : typeof value === 'string' && value.includes(' ');
+}
+
+function isObject(value: unknown): value is Record<string, unknown> {
+  return typeof value === 'object' && value !== null;
 }

@@ -1,15 +1,14 @@
-/** Recordings of a cluster as facts: what of the world reaches its nodes, in one clock. */
-import type { Action } from '../../action.js';
+/** Exposes a cluster's recordings to the invariants as facts: what its nodes observed of the world, on a common clock. */
 import type { Cluster } from '../../config/cluster.js';
-import type { RecordedInput } from '../../daemon/recording.js';
-import { ETHERTYPE_ARP, ETHERTYPE_IPV6 } from '../../frame/ethernet.js';
-import type { Ms } from '../../input.js';
-import { floatingTexts } from '../../takeover/floating-address.js';
-import { hasGate } from '../../takeover/floating/gate-order.js';
-import { allInvariants, type Choice } from '../invariant/all.js';
-import { Invariants, type Facts, type InvariantName } from '../invariant/invariant.js';
-import type { Player } from './player.js';
-import { RecordedHolds } from './recorded-holds.js';
+import type { RecordedInput } from '../../core/recording.js';
+import { ETHERTYPE_ARP, ETHERTYPE_IPV6 } from '../../core/wire/ethernet.js';
+import type { Ms } from '../../core/input.js';
+import { floatingAddressStrings } from '../../core/takeover/floating-address.js';
+import { usesGate } from '../../core/takeover/floating/gate-request.js';
+import { allInvariants, type InvariantOptions } from '../invariant/all.js';
+import { InvariantSet, type ClusterViewForInvariants, type InvariantName } from '../invariant/invariant.js';
+import type { RecordingPlayer } from './player.js';
+import { RecordedAddressOwnership } from './recorded-owners.js';
 import { RecordedHost } from './recorded-host.js';
 
 interface Timer {
@@ -17,18 +16,18 @@ interface Timer {
   run: () => void;
 }
 
-export class RecordedScene implements Facts {
+export class RecordedClusterView implements ClusterViewForInvariants {
   readonly lab = null;
   isUnopened = false;
   readonly cluster: Cluster;
   readonly nodes: readonly string[];
   readonly floating: readonly string[];
-  readonly invariants: Invariants;
-  readonly holds: RecordedHolds;
-  /** Nodes whose daemon has written its last line. */
+  readonly invariants: InvariantSet;
+  readonly holds: RecordedAddressOwnership;
+  /** The nodes whose recording has ended. */
   readonly ended = new Set<string>();
   readonly #hosts = new Map<string, RecordedHost>();
-  readonly #violated: Facts['violated'];
+  readonly #violated: ClusterViewForInvariants['violated'];
   readonly #timers: Timer[] = [];
   #now: Ms;
 
@@ -36,16 +35,16 @@ export class RecordedScene implements Facts {
     clusters: readonly Cluster[],
     from: Ms,
     violated: (name: InvariantName, text: string) => void,
-    choice: Choice = {},
+    options: InvariantOptions = {},
   ) {
     this.cluster = clusters[0]!;
     this.#now = from;
     this.#violated = violated;
     this.nodes = this.cluster.nodes.map(({ name }) => name);
-    this.floating = [...new Set(clusters.flatMap(floatingTexts))];
-    for (const name of this.nodes) this.#hosts.set(name, new RecordedHost(hasGate(this.cluster), () => this.#now));
-    this.invariants = new Invariants(this, allInvariants(this, choice));
-    this.holds = new RecordedHolds(this, from);
+    this.floating = [...new Set(clusters.flatMap(floatingAddressStrings))];
+    for (const name of this.nodes) this.#hosts.set(name, new RecordedHost(usesGate(this.cluster), () => this.#now));
+    this.invariants = new InvariantSet(this, allInvariants(this, options));
+    this.holds = new RecordedAddressOwnership(this, from);
   }
 
   now(): Ms {
@@ -74,7 +73,7 @@ export class RecordedScene implements Facts {
     this.#violated(name, text);
   }
 
-  /** All that waits until then happens. */
+  /** Advances the clock to the given time and runs all timers that are due. */
   advance(to: Ms): void {
     for (let next = this.#timers[0]; next !== undefined && next.at <= to; next = this.#timers[0]) {
       this.#timers.shift();
@@ -84,8 +83,8 @@ export class RecordedScene implements Facts {
     this.#now = Math.max(this.#now, to);
   }
 
-  /** Its recording begins now, in the middle of a run. */
-  restore({ tape, machine }: Player): void {
+  /** Restores a node's state for a recording that begins now, in the middle of a daemon run. */
+  restore({ tape, machine }: RecordingPlayer): void {
     const { node, at } = tape.start;
     const { host, takeover } = machine.state;
     this.host(node).restore(Object.values(host), takeover.floating.gate, this.#now - at);
@@ -93,8 +92,11 @@ export class RecordedScene implements Facts {
     this.#changed(node);
   }
 
-  /** One input of one node, at the present moment. */
-  play(player: Player, entry: RecordedInput): Action[] {
+  /**
+   * Plays one input of one node at the current time. Actions that disagree with the recording never happened, and are
+   * ignored.
+   */
+  play(player: RecordingPlayer, entry: RecordedInput): void {
     const { node } = player.tape.start;
     const { invariants } = this;
     const host = this.host(node);
@@ -102,19 +104,25 @@ export class RecordedScene implements Facts {
     this.ended.delete(node);
     this.isUnopened = entry.opened !== undefined && entry.opened.every((plain) => plain === null);
     invariants.stepping(node, entry.input, player.machine, entry.at);
-    const made = host.take(entry.input);
+    const made = host.handleInput(entry.input);
     const actions = player.step(entry);
-    host.ask(actions, this.#now - entry.at);
+    if (player.differs !== null) {
+      // Although the replay has diverged, this input was really recorded, so the kernel changes that it shows are still
+      // passed to the invariants.
+      for (const step of made) invariants.made(node, step);
+      this.#changed(node);
+      return;
+    }
+    host.recordActions(actions, this.#now - entry.at);
     invariants.stepped(node, entry.input, actions, player.machine);
     for (const step of made) invariants.made(node, step);
     for (const action of actions)
-      if (action.kind === 'send-frame' && isWord(action.bytes)) invariants.spoken(node, action.bytes);
+      if (action.kind === 'send-frame' && isArpOrNdp(action.bytes)) invariants.spoken(node, action.bytes);
     if (host.closesAt !== closesAt) this.#watchGate(node);
     this.#changed(node);
-    return actions;
   }
 
-  /** The last line of that node's run. */
+  /** Handles the end of the node's recorded run. */
   end(node: string): void {
     this.host(node).end();
     this.ended.add(node);
@@ -128,11 +136,11 @@ export class RecordedScene implements Facts {
 
   #changed(node: string): void {
     this.invariants.changed(new Set([node]));
-    this.holds.look();
+    this.holds.update();
   }
 }
 
-function isWord(bytes: Uint8Array): boolean {
+function isArpOrNdp(bytes: Uint8Array): boolean {
   const etherType = ((bytes[12] ?? 0) << 8) | (bytes[13] ?? 0);
   return etherType === ETHERTYPE_ARP || etherType === ETHERTYPE_IPV6;
 }

@@ -1,12 +1,15 @@
-/** A node as its recordings show it: the kernel by what it told its daemon, the gate by what was written to it. */
-import type { Action, Step } from '../../action.js';
-import type { Input, Ms, NicObservation, Route } from '../../input.js';
-import type { GateState } from '../../takeover/floating/state.js';
-import type { HostFacts, NicFacts } from '../invariant/invariant.js';
+/**
+ * Reconstructs a host from its recordings: the kernel state from what the daemon observed, and the gate (the nftables
+ * rules that enforce the lease) from what the daemon wrote.
+ */
+import type { Action, KernelNetworkChange } from '../../core/action.js';
+import type { Input, Ms, NicObservation, Route } from '../../core/input.js';
+import type { GateState } from '../../core/takeover/floating/state.js';
+import type { ActualHostState, ActualNicState } from '../invariant/invariant.js';
 
 const SYSCTL = /^(ipv[46]\/(?:conf|neigh)\/)([^/]+)(\/\w+)$/;
 
-export class RecordedHost implements HostFacts {
+export class RecordedHost implements ActualHostState {
   runsSince: Ms = Infinity;
   awakeSince: Ms = Infinity;
   readonly powered = true;
@@ -14,16 +17,19 @@ export class RecordedHost implements HostFacts {
   readonly heldMs = 0;
   readonly #now: () => Ms;
   readonly #hasGate: boolean;
-  readonly #seen = new Map<string, NicObservation>();
-  /** By the lock-free poll: the kernel may hold its own word of a carrier back for a second. */
-  readonly #polled = new Map<string, Pick<NicFacts, 'admin' | 'carrier'>>();
+  readonly #observed = new Map<string, NicObservation>();
+  /** The link state from the lock-free carrier poll. The kernel may delay its own carrier notification by a second. */
+  readonly #polled = new Map<string, Pick<ActualNicState, 'admin' | 'carrier'>>();
   #routes: Route[] = [];
   #held: ReadonlySet<string> = new Set();
   #endsAt: Ms = -Infinity;
   readonly #writes = new Map<number, { held: readonly string[]; endsAt: Ms }>();
-  readonly #changes = new Map<number, { steps: readonly Step[]; undo: readonly Step[] }>();
-  /** Made, and not looked at since. */
-  #made: Step[] = [];
+  readonly #changes = new Map<
+    number,
+    { steps: readonly KernelNetworkChange[]; undo: readonly KernelNetworkChange[] }
+  >();
+  /** The kernel changes that were made but have not been observed yet. */
+  #made: KernelNetworkChange[] = [];
   #lastAt: Ms = -Infinity;
 
   constructor(hasGate: boolean, now: () => Ms) {
@@ -43,10 +49,10 @@ export class RecordedHost implements HostFacts {
     return !this.#hasGate || (this.#held.has(address) && this.#now() < this.#endsAt);
   }
 
-  *nics(): Iterable<NicFacts> {
-    for (const seen of this.#seen.values()) {
-      const { admin, carrier } = this.#polled.get(seen.nic) ?? seen;
-      yield { name: seen.nic, admin, carrier, addresses: seen.addresses };
+  *nics(): Iterable<ActualNicState> {
+    for (const observation of this.#observed.values()) {
+      const { admin, carrier } = this.#polled.get(observation.nic) ?? observation;
+      yield { name: observation.nic, admin, carrier, addresses: observation.addresses };
     }
   }
 
@@ -56,17 +62,20 @@ export class RecordedHost implements HostFacts {
 
   setting(name: string): string | undefined {
     const [, before, nic, after] = SYSCTL.exec(name) ?? [];
-    return nic === undefined ? undefined : this.#seen.get(nic)?.settings[`${before!}{nic}${after!}`];
+    return nic === undefined ? undefined : this.#observed.get(nic)?.settings[`${before!}{nic}${after!}`];
   }
 
   has(address: string): boolean {
-    for (const { admin, addresses } of this.#seen.values())
+    for (const { admin, addresses } of this.#observed.values())
       if (admin && addresses.some(({ local }) => local === address)) return true;
     return false;
   }
 
-  /** Before the machine takes it. Returns the changes of its hands that can be seen now. */
-  take(input: Input): Step[] {
+  /**
+   * Applies an input before the state machine handles it. Returns the netlink worker's changes that have now become
+   * visible.
+   */
+  handleInput(input: Input): KernelNetworkChange[] {
     switch (input.kind) {
       case 'started':
         this.#begin(input.hostUpMs);
@@ -76,7 +85,7 @@ export class RecordedHost implements HostFacts {
         break;
       case 'carrier-changed':
         if (input.state === 'missing') this.#polled.delete(input.nic);
-        else this.#polled.set(input.nic, { admin: input.state !== 'admin', carrier: isLit(input.state) });
+        else this.#polled.set(input.nic, { admin: input.state !== 'admin', carrier: hasCarrier(input.state) });
         break;
       case 'host-observed':
         this.#observe(input.nics, input.missing);
@@ -97,28 +106,34 @@ export class RecordedHost implements HostFacts {
     return [];
   }
 
-  /** `own`: of the node's clock, from which the common one is `apartMs` away. */
-  ask(actions: readonly Action[], apartMs: Ms): void {
+  /**
+   * Records the nftables updates and kernel changes that the node requests. Adding `clockOffsetMs` converts the node's
+   * clock to the clock that all recordings share.
+   */
+  recordActions(actions: readonly Action[], clockOffsetMs: Ms): void {
     for (const action of actions) {
       if (action.kind === 'write-gate') {
-        const endsAt = action.leaseEnd === null ? -Infinity : action.leaseEnd + apartMs;
+        const endsAt = action.leaseEnd === null ? -Infinity : action.leaseEnd + clockOffsetMs;
         this.#writes.set(action.id, { held: action.held, endsAt });
       } else if (action.kind === 'change-host')
         this.#changes.set(action.id, { steps: action.steps, undo: action.undo ?? [] });
     }
   }
 
-  /** The recording begins in the middle of a run: as its daemon knew the host. `apartMs`: as in `ask`. */
-  restore(nics: readonly NicObservation[], gate: Pick<GateState, 'known' | 'pending'>, apartMs: Ms): void {
+  /**
+   * Restores the host as its daemon knew it, for a recording that begins mid-run. `clockOffsetMs` is the same as in
+   * `recordActions`.
+   */
+  restore(nics: readonly NicObservation[], gate: Pick<GateState, 'known' | 'pending'>, clockOffsetMs: Ms): void {
     this.runsSince = this.awakeSince = this.#now();
     this.#observe(nics, []);
-    const common = (leaseEnd: Ms | null): Ms => (leaseEnd === null ? -Infinity : leaseEnd + apartMs);
+    const common = (leaseEnd: Ms | null): Ms => (leaseEnd === null ? -Infinity : leaseEnd + clockOffsetMs);
     this.#held = new Set(gate.known?.held);
     this.#endsAt = common(gate.known?.leaseEnd ?? null);
     for (const { id, held, leaseEnd } of gate.pending) this.#writes.set(id, { held, endsAt: common(leaseEnd) });
   }
 
-  /** Its daemon is gone; the kernel stays. */
+  /** Handles the exit of the daemon. The kernel state remains. */
   end(): void {
     this.runsSince = this.awakeSince = Infinity;
     this.#writes.clear();
@@ -126,7 +141,10 @@ export class RecordedHost implements HostFacts {
     this.#made = [];
   }
 
-  /** When the gate closes by itself, in the common clock. */
+  /**
+   * The time, on the clock that all recordings share, at which the lease in the node's nftables rules expires and they
+   * block its virtual IPs.
+   */
   get closesAt(): Ms {
     return this.#endsAt;
   }
@@ -134,21 +152,21 @@ export class RecordedHost implements HostFacts {
   #begin(hostUpMs: Ms): void {
     this.runsSince = this.awakeSince = this.#now();
     if (this.#now() - hostUpMs <= this.#lastAt) return;
-    // Another kernel than that of the run before.
+    // The host has rebooted since the previous run, so discard the kernel state.
     this.#held = new Set();
     this.#endsAt = -Infinity;
-    this.#seen.clear();
+    this.#observed.clear();
     this.#polled.clear();
     this.#routes = [];
   }
 
   #observe(nics: readonly NicObservation[], missing: readonly string[]): void {
-    for (const name of missing) this.#seen.delete(name);
-    for (const seen of nics) this.#seen.set(seen.nic, seen);
-    // A route over several NICs is shown at each of them.
+    for (const name of missing) this.#observed.delete(name);
+    for (const observation of nics) this.#observed.set(observation.nic, observation);
+    // Remove duplicates, because a multipath route is reported on each of its NICs.
     const known = new Map(this.#routes.map((route) => [JSON.stringify(route), route]));
     const routes = new Map<string, Route>();
-    for (const { routes: shown } of this.#seen.values())
+    for (const { routes: shown } of this.#observed.values())
       for (const route of shown) {
         const text = JSON.stringify(route);
         const key = route.nextHops === undefined ? text : JSON.stringify({ ...route, nic: '' });
@@ -174,6 +192,6 @@ export class RecordedHost implements HostFacts {
   }
 }
 
-function isLit(state: Extract<Input, { kind: 'carrier-changed' }>['state']): boolean {
+function hasCarrier(state: Extract<Input, { kind: 'carrier-changed' }>['state']): boolean {
   return state === 'up' || state === 'blinked';
 }

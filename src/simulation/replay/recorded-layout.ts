@@ -1,15 +1,15 @@
-/** What stands in a cluster of which there are recordings only: as its cluster file says, with its switches where that names them. */
-import { contains, parseAddress } from '../../config/address.js';
-import { arbiterOf } from '../../config/arbiter.js';
+/** Builds the layout of a recorded cluster from its configuration file, including the switches if the file names them. */
+import { prefixContains, parseAddress } from '../../config/values/address.js';
+import { configuredArbiter } from '../../config/model/arbiter.js';
 import type { Cluster } from '../../config/cluster.js';
-import { floatingAddresses } from '../../takeover/floating-address.js';
-import { wiringOf, type Segment } from '../foresight/wiring.js';
-import type { Setting, SettingNic } from '../setting.js';
+import { floatingAddresses } from '../../core/takeover/floating-address.js';
+import { inferWiring, type NetworkSegment } from '../what-if/wiring.js';
+import type { ScenarioLayout, ScenarioLayoutNic } from '../../../drivers/scenario/scenario-layout.js';
 
-export function recordedSetting(cluster: Cluster): Setting {
-  const { segments } = wiringOf(cluster);
+export function layoutFromConfig(cluster: Cluster): ScenarioLayout {
+  const { segments } = inferWiring(cluster);
   const { packages } = cluster;
-  const arbiter = arbiterOf(cluster);
+  const arbiter = configuredArbiter(cluster);
   const floating = floatingAddresses(cluster);
   return {
     switches: segments.flatMap((segment) =>
@@ -50,14 +50,14 @@ function isPrivate({ nets }: Cluster, net: string): boolean {
   return nets.find(({ name }) => name === net)?.heartbeat === 'private';
 }
 
-/** One that stands by for several nets once. */
+/** Returns the node's NICs. A NIC that is a standby for several networks is listed once. */
 function nicsOf(
   cluster: Cluster,
-  segments: readonly Segment[],
+  segments: readonly NetworkSegment[],
   { name, nets }: Cluster['nodes'][number],
-): SettingNic[] {
+): ScenarioLayoutNic[] {
   const bridges = segments.flatMap((segment) => segment.bridges);
-  const nics = new Map<string, SettingNic>();
+  const nics = new Map<string, ScenarioLayoutNic>();
   for (const { net, primary, standby } of nets)
     for (const nic of [primary, ...standby]) {
       const home = bridges.find((one) => one.nics.includes(`${name}.${nic}`));
@@ -68,7 +68,7 @@ function nicsOf(
   return [...nics.values()];
 }
 
-function targetsOf(cluster: Cluster, segments: readonly Segment[]): Setting['clients'] {
+function targetsOf(cluster: Cluster, segments: readonly NetworkSegment[]): ScenarioLayout['clients'] {
   const all = segments.flatMap(({ nets, hub }) => {
     const targets = cluster.nets.filter(({ name }) => nets.includes(name)).flatMap((net) => net.targets);
     return [...new Set(targets.map(({ address }) => address))].map((address) => ({ address, hub }));
@@ -81,20 +81,20 @@ function targetsOf(cluster: Cluster, segments: readonly Segment[]): Setting['cli
   }));
 }
 
-/** At the net on whose link it is; beyond the first public one, if it is on none. */
+/** Places an etcd endpoint on the network whose subnet contains it, or else on the first public network. */
 function endpointOf(
   cluster: Cluster,
-  segments: readonly Segment[],
+  segments: readonly NetworkSegment[],
   url: string,
   name: string,
-): Setting['clients'][number] {
+): ScenarioLayout['clients'][number] {
   const { hostname } = new URL(url);
   const host = hostname.replace(/^\[|\]$/g, '');
   const address = parseAddress(host);
   const onLink = segments.find(({ nets }) =>
     cluster.nodes
       .flatMap((node) => node.nets.filter(({ net }) => nets.includes(net)).flatMap(({ addresses }) => addresses))
-      .some((prefix) => address?.family === prefix.family && contains(prefix, address.address)),
+      .some((prefix) => address?.family === prefix.family && prefixContains(prefix, address.address)),
   );
   const open = segments.find(({ nets }) => nets.some((net) => !isPrivate(cluster, net)));
   const { hub } = onLink ?? open ?? segments[0]!;

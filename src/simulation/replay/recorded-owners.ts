@@ -1,37 +1,40 @@
-/** Who held floating addresses over time: an address that its kernel shows, behind a gate that lets it through. */
-import type { Hold, Overlap } from '../../../drivers/lab.js';
-import type { Ms } from '../../input.js';
+/**
+ * Tracks the owners of floating addresses over time. A node owns an address while its kernel has the address and its
+ * nftables rules let the traffic through.
+ */
+import type { OwnershipInterval, SplitBrainInterval } from '../../../drivers/lab.js';
+import type { Ms } from '../../core/input.js';
 
-/** What is looked at. */
+/** The facts from which ownership is derived. */
 interface Scene {
   readonly floating: Iterable<string>;
-  /** Nodes whose daemon has ended. */
+  /** The nodes whose daemon has exited. */
   readonly ended: { has(node: string): boolean };
   now(): Ms;
-  /** Nodes that would answer for that address. */
+  /** Returns the nodes that would answer for the address. */
   answering(address: string): Iterable<string>;
   host(node: string): { readonly gateStands: boolean };
 }
 
-export class RecordedHolds {
+export class RecordedAddressOwnership {
   readonly #scene: Scene;
   readonly #from: Ms;
-  readonly #done: Hold[] = [];
-  /** `10.77.0.100 alpha` */
-  readonly #open = new Map<string, Hold>();
+  readonly #done: OwnershipInterval[] = [];
+  /** The ongoing ownership periods, keyed by address and node, such as `10.77.0.100 alpha`. */
+  readonly #open = new Map<string, OwnershipInterval>();
 
-  /** Times of holds are told since `from`. */
+  /** Creates the tracker. All reported times are relative to `from`. */
   constructor(scene: Scene, from: Ms) {
     this.#scene = scene;
     this.#from = from;
   }
 
-  look(): void {
+  update(): void {
     const at = this.#scene.now() - this.#from;
     const held = new Set<string>();
     for (const address of this.#scene.floating)
       for (const node of this.#scene.answering(address)) {
-        if (!this.#isTold(node)) continue;
+        if (!this.#isKnown(node)) continue;
         const key = `${address} ${node}`;
         held.add(key);
         if (!this.#open.has(key)) this.#open.set(key, { address, node, fromMs: at, toMs: at });
@@ -44,22 +47,25 @@ export class RecordedHolds {
     }
   }
 
-  /** Those under way end now. */
-  all(): Hold[] {
-    this.look();
+  /** Returns all ownership periods. Ongoing periods end at the current time. */
+  all(): OwnershipInterval[] {
+    this.update();
     return [...this.#done, ...this.#open.values()]
       .filter(({ fromMs, toMs }) => toMs > fromMs)
       .sort((a, b) => a.fromMs - b.fromMs);
   }
 
-  /** Without its daemon only a gate that closes by itself says how long a node went on. */
-  #isTold(node: string): boolean {
+  /**
+   * Returns whether it is known which addresses the node serves. After its daemon exits, that is known only if its
+   * nftables rules block them when the lease expires.
+   */
+  #isKnown(node: string): boolean {
     return !this.#scene.ended.has(node) || this.#scene.host(node).gateStands;
   }
 }
 
-/** Two at once, for longer than their clocks may be apart. */
-export function overlapsIn(holds: readonly Hold[], uncertaintyMs: Ms): Overlap[] {
+/** Returns the periods in which two nodes owned one address for longer than the uncertainty between their clocks. */
+export function findOwnerOverlaps(holds: readonly OwnershipInterval[], uncertaintyMs: Ms): SplitBrainInterval[] {
   return holds.flatMap((one, i) =>
     holds.slice(i + 1).flatMap((other) => {
       const [fromMs, toMs] = [Math.max(one.fromMs, other.fromMs), Math.min(one.toMs, other.toMs)];

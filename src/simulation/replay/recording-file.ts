@@ -1,57 +1,72 @@
-/** A flight recording as it lies in its file, read line by line. */
+/** Reads a flight recording from its file, line by line. */
 import { createReadStream } from 'node:fs';
-import { Lines } from '../../client/lines.js';
-import { readRecorded, RECORDING_FORMAT, type RecordedInput, type RecordingStart } from '../../daemon/recording.js';
+import { LineSplitter } from '../../client/lines.js';
+import { parseRecordingLine, RECORDING_FORMAT, type RecordedInput, type RecordingStart } from '../../core/recording.js';
 
-/** What is wrong with the files, in words for the operator. */
+/** An error in the recording files, with a message for the operator. */
 export class RecordingError extends Error {
   override readonly name = 'RecordingError';
 }
 
-export interface Tape {
+export interface RecordingFile {
   readonly path: string;
   readonly start: RecordingStart;
-  /** The last line was cut short: the daemon died as it wrote it. Known once all is read. */
+  /**
+   * Whether the last line is truncated because the daemon died while writing it. It is known only after the whole file
+   * is read.
+   */
   cutShort: boolean;
 }
 
-/** Throws a RecordingError if it is none, or not of this format; a `NodeJS.ErrnoException` if it cannot be read. */
-export async function openTape(path: string): Promise<Tape> {
+/**
+ * Opens a recording. Throws a `RecordingError` if the file is not a recording in this format, and a
+ * `NodeJS.ErrnoException` if it cannot be read.
+ */
+export async function openRecording(path: string): Promise<RecordingFile> {
   try {
     for await (const line of linesOf(path)) return { path, start: startOf(path, line), cutShort: false };
   } catch (error) {
-    // What is wrong with a directory is told without its name.
+    // Add the path, because the error for reading a directory does not include it.
     throw Object.assign(error as Error, { path });
   }
-  throw new RecordingError(`${path} is empty: its daemon wrote nothing, or the file is still to be copied`);
+  throw new RecordingError(
+    `${path} is empty. Either batond recorded nothing, or the file has not been copied completely.`,
+  );
 }
 
-/** From the first input on. Throws a RecordingError with the line's number where a line before the last is damaged. */
-export async function* readTape(tape: Tape): AsyncGenerator<RecordedInput> {
+/**
+ * Yields the recorded inputs from the start. Throws a `RecordingError` with the line number if any line but the last is
+ * corrupt.
+ */
+export async function* readRecordedInputs(recording: RecordingFile): AsyncGenerator<RecordedInput> {
   let number = 0;
   let broken: RecordingError | undefined;
-  tape.cutShort = false;
-  for await (const line of linesOf(tape.path)) {
+  recording.cutShort = false;
+  for await (const line of linesOf(recording.path)) {
     number++;
     if (broken !== undefined) throw broken;
     if (number === 1) continue;
     const entry = parsed(line);
-    if (entry === null) broken = new RecordingError(`${tape.path}:${number}: not a line of a recording`);
-    else if ('recording' in entry) throw new RecordingError(`${tape.path}:${number}: a second start`);
+    if (entry === null)
+      broken = new RecordingError(`${recording.path}:${number}: this line of the recording is damaged`);
+    else if ('recording' in entry)
+      throw new RecordingError(
+        `${recording.path}:${number}: a second recording starts on this line. Pass recordings as separate files instead of joining them.`,
+      );
     else yield entry;
   }
-  tape.cutShort = broken !== undefined;
+  recording.cutShort = broken !== undefined;
 }
 
 async function* linesOf(path: string): AsyncGenerator<string> {
-  const lines = new Lines();
+  const lines = new LineSplitter();
   for await (const piece of createReadStream(path, 'utf8')) yield* lines.add(piece as string);
   if (lines.rest !== '') yield lines.rest;
 }
 
 function parsed(line: string): RecordingStart | RecordedInput | null {
   try {
-    const entry = readRecorded(line) as unknown;
+    const entry = parseRecordingLine(line) as unknown;
     const isEntry = typeof entry === 'object' && entry !== null && 'at' in entry && typeof entry.at === 'number';
     if (!isEntry || !('recording' in entry || 'input' in entry)) return null;
     return entry as RecordingStart | RecordedInput;
@@ -63,22 +78,22 @@ function parsed(line: string): RecordingStart | RecordedInput | null {
 function startOf(path: string, line: string): RecordingStart {
   let entry: unknown;
   try {
-    entry = readRecorded(line);
+    entry = parseRecordingLine(line);
   } catch {
     throw new RecordingError(
-      `${path}:1: not a line of a recording; baton writes recordings where the cluster file says record: true`,
+      `${path}:1: this file is not a baton recording. To create recordings, set "record: true" in the configuration file.`,
     );
   }
   if (typeof entry !== 'object' || entry === null || !('recording' in entry))
-    throw new RecordingError(`${path} is not a recording of baton: its first line has no start`);
+    throw new RecordingError(`${path} is not a baton recording: its first line is not a recording header`);
   if (entry.recording !== RECORDING_FORMAT) {
     const version = 'version' in entry ? ` by baton ${String(entry.version)}` : '';
     throw new RecordingError(
-      `${path} was written${version} in format ${String(entry.recording)}; this baton reads format ${RECORDING_FORMAT}: replay it with that version`,
+      `${path} was written${version} in format ${String(entry.recording)}, but this version of baton reads only format ${RECORDING_FORMAT}. Replay the file with the version that wrote it.`,
     );
   }
   const start = entry as RecordingStart;
   if (typeof start.node !== 'string' || typeof start.cluster?.digest !== 'string' || !Array.isArray(start.keys))
-    throw new RecordingError(`${path}:1: its start is not whole`);
+    throw new RecordingError(`${path}:1: the header of the recording is incomplete`);
   return start;
 }

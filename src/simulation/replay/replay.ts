@@ -1,140 +1,170 @@
 /**
- * Plays flight recordings through the machine again: same inputs, same decisions, same journal. Those of several nodes are merged
- * by one clock, and what must hold is looked at as it was in the drill, as far as recordings tell it.
+ * Replays flight recordings through the state machine: the same inputs give the same decisions and the same events.
+ * Recordings of several nodes are merged on a common clock, and the invariants are checked as in a scenario run, as far
+ * as the recordings allow.
  *
- *   files ─▶ tapes ─▶ common clock ─▶ merged inputs ─▶ players ─▶ journal, compared with the recorded one
- *                                                        └─▶ recorded scene ─▶ invariants
+ * The timeline always consists of the recorded events. The simulation adds the invariants and the owners of addresses,
+ * and ends at the first input for which it disagrees with a recording, because later inputs answer actions that the
+ * simulated node did not take.
+ *
+ *   files ─▶ recordings ─▶ common clock ─▶ merged inputs ─▶ recorded events ─▶ timeline
+ *                                                 └─▶ players, while they agree ─▶ recorded facts ─▶ invariants
  */
-import type { Hold } from '../../../drivers/lab.js';
-import type { RecordedInput } from '../../daemon/recording.js';
-import type { Ms } from '../../input.js';
-import type { JournalEntry } from '../../status.js';
-import type { OperatorRequest } from '../../request.js';
-import type { Setting } from '../setting.js';
+import type { OwnershipInterval } from '../../../drivers/lab.js';
+import type { RecordedInput } from '../../core/recording.js';
+import type { Ms } from '../../core/input.js';
+import type { JournalEntry } from '../../core/status.js';
+import type { OperatorRequest } from '../../core/request.js';
+import type { ScenarioLayout } from '../../../drivers/scenario/scenario-layout.js';
 import type { InvariantName } from '../invariant/invariant.js';
-import { commonClock, PROGRESS_EACH, type CommonClock } from './clock.js';
-import { journalOf, Player, type Difference } from './player.js';
-import { RecordedScene } from './recorded-scene.js';
-import { recordedSetting } from './recorded-setting.js';
-import { standingOf } from './standing.js';
-import { openTape, readTape, RecordingError, type Tape } from './tape.js';
+import { alignRecordingClocks, INPUTS_PER_PROGRESS_REPORT, type CrossNodeClockAlignment } from './clock.js';
+import { RecordingPlayer, type ReplayDifference } from './player.js';
+import { RecordedClusterView } from './recorded-facts.js';
+import { layoutFromConfig } from './recorded-layout.js';
+import { statusToInitialEvents } from './initial-events.js';
+import { openRecording, readRecordedInputs, RecordingError, type RecordingFile } from './recording-file.js';
 
-export { RecordingError } from './tape.js';
+export { RecordingError } from './recording-file.js';
 
 export interface ReplayOptions {
-  /** Since the first recording's start: nothing later is played. */
+  /** The time at which the replay stops, relative to the start of the first recording. */
   untilMs?: Ms;
-  /** Each journal line as it is written anew. */
-  onLine?: (line: ReplayLine) => void;
-  /** Inputs read so far, now and then; `clocks`: for the common clock alone, before the first line of the journal. */
+  /** Called for each recorded event. */
+  onLine?: (line: ReplayedEventLogEntry) => void;
+  /** Called once, when the simulation first disagrees with a recording. */
+  onSimulationEnd?: (at: Ms) => void;
+  /**
+   * Called periodically with the number of inputs read. `clocks` marks the first pass, which only aligns the clocks
+   * before any event is reported.
+   */
   onProgress?: (inputs: number, what: 'clocks' | 'journal') => void;
 }
 
-export interface ReplayLine {
-  /** Milliseconds since the first recording's start, in the clock of all. */
+export interface ReplayedEventLogEntry {
+  /** The time on the common clock, in milliseconds since the start of the first recording. */
   at: Ms;
   node: string;
   entry: JournalEntry;
 }
 
-/** A run of a daemon, as far as it was played: one recording, or several that go on from each other. */
+/** The replayed part of one daemon run, which consists of one recording or several consecutive ones. */
 export interface ReplayedRun {
   node: string;
   fromMs: Ms;
   toMs: Ms;
 }
 
-export interface ReplayedTape {
+export interface ReplayedRecording {
   path: string;
   node: string;
-  /** Of baton, which wrote it. */
+  /** The version of baton that wrote the recording. */
   version: string;
   inputs: number;
   cutShort: boolean;
-  /** Where the journal that came of it first differs from the recorded one; absent: identical. */
-  differs?: Difference;
+  /** The first difference between the replayed and the recorded events. It is absent if they agree. */
+  differs?: ReplayDifference & { at: Ms };
+  /** Set if the simulated events had different wording or evidence keys, which does not count as a difference. */
+  reworded?: true;
 }
 
 export interface ReplayReport {
   cluster: string;
-  recordings: ReplayedTape[];
-  /** How the recordings were set beside each other, and how far their times may be apart. */
-  clock: Pick<CommonClock, 'kind' | 'uncertaintyMs'>;
-  /** What was looked at. */
+  recordings: ReplayedRecording[];
+  /** How the recordings' clocks were aligned, and the maximum error between them. */
+  clock: Pick<CrossNodeClockAlignment, 'kind' | 'uncertaintyMs'>;
+  /** The invariants that were checked. */
   invariants: InvariantName[];
-  timeline: ReplayLine[];
-  /** What stood already where a recording begins in the middle of a run: no changes, and in no journal. */
-  standing: ReplayLine[];
-  /** Times of all that follows are as those of the timeline. */
+  /** The recorded events. Simulated events never appear here. */
+  timeline: ReplayedEventLogEntry[];
+  /** The initial state of recordings that begin mid-run. These entries are not changes and appear in no event log. */
+  standing: ReplayedEventLogEntry[];
+  /** The daemon runs. Their times, and the times in the following fields, use the timeline's clock. */
   runs: ReplayedRun[];
-  /** What operators asked of that node's daemon. */
+  /** The operator requests that each node's daemon received. */
   asked: { at: Ms; node: string; request: OperatorRequest }[];
-  /** Who held floating addresses, by what kernels showed and gates were told. */
-  holds: Hold[];
-  setting: Setting;
-  /** It was played to here; the first thing that must hold and does not ends it. */
+  /**
+   * The ownership periods of the floating addresses, derived from the observed kernel state and the daemons' nftables
+   * updates.
+   */
+  holds: OwnershipInterval[];
+  setting: ScenarioLayout;
+  /** The time up to which the recordings were replayed. The first invariant violation ends the replay. */
   endedAt: Ms;
+  /**
+   * The time up to which the invariant checks and the address owners in `holds` are valid. It is before `endedAt` if
+   * the simulation disagreed with a recording.
+   */
+  simulatedToMs: Ms;
   violation?: { invariant: InvariantName; at: Ms; text: string };
 }
 
-/** Nodes whose recordings these are. Throws as `replay`. */
+/** Returns the nodes that wrote these recordings. Throws the same errors as `replayRecordings`. */
 export async function recordedNodes(paths: readonly string[]): Promise<string[]> {
   const nodes = new Set<string>();
-  for (const path of paths) nodes.add((await openTape(path)).start.node);
+  for (const path of paths) nodes.add((await openRecording(path)).start.node);
   return [...nodes];
 }
 
-/** Throws a RecordingError with what is wrong with the files, a `NodeJS.ErrnoException` if one cannot be read. */
-export async function replay(paths: readonly string[], options: ReplayOptions = {}): Promise<ReplayReport> {
-  const tapes: Tape[] = [];
-  for (const path of paths) tapes.push(await openTape(path));
-  mustFit(tapes);
-  const clock = await commonClock(tapes, (inputs) => options.onProgress?.(inputs, 'clocks'));
+/**
+ * Replays the recordings. Throws a `RecordingError` if the files are invalid, and a `NodeJS.ErrnoException` if one
+ * cannot be read.
+ */
+export async function replayRecordings(paths: readonly string[], options: ReplayOptions = {}): Promise<ReplayReport> {
+  const tapes: RecordingFile[] = [];
+  for (const path of paths) tapes.push(await openRecording(path));
+  assertCompatible(tapes);
+  const clock = await alignRecordingClocks(tapes, (inputs) => options.onProgress?.(inputs, 'clocks'));
   return new Replay(tapes, clock, options).run();
 }
 
-/** Of one cluster, and each run of a daemon once. */
-function mustFit(tapes: readonly Tape[]): void {
-  const [first, ...others] = tapes as [Tape, ...Tape[]];
-  const seen = new Map<string, Tape>();
+/** Checks that all recordings belong to the same cluster and that none is given twice. */
+function assertCompatible(tapes: readonly RecordingFile[]): void {
+  const [first, ...others] = tapes as [RecordingFile, ...RecordingFile[]];
+  const seen = new Map<string, RecordingFile>();
   for (const tape of [first, ...others]) {
     const { cluster, node, incarnation, at } = tape.start;
     if (cluster.name !== first.start.cluster.name)
       throw new RecordingError(
-        `${tape.path} is of cluster ${cluster.name}, ${first.path} of cluster ${first.start.cluster.name}; replay each by itself`,
+        `${tape.path} belongs to cluster ${cluster.name}, but ${first.path} belongs to cluster ${first.start.cluster.name}. Replay each cluster separately.`,
       );
     const same = seen.get(`${node} ${incarnation} ${at}`);
     if (same !== undefined)
-      throw new RecordingError(`${tape.path} and ${same.path} are the same recording; name it once`);
+      throw new RecordingError(`${tape.path} and ${same.path} are the same recording. Specify it only once.`);
     seen.set(`${node} ${incarnation} ${at}`, tape);
   }
 }
 
-/** One recording under way. */
-interface Voice {
-  tape: Tape;
-  player: Player;
+/** The playback state of one recording. */
+interface Playback {
+  tape: RecordingFile;
+  player: RecordingPlayer;
   entries: AsyncGenerator<RecordedInput>;
   next: RecordedInput | null;
   at: Ms;
+  /** The number of inputs read so far, including those that were not simulated. */
+  inputs: number;
+  /** The timeline time at which the simulation first disagreed with this recording. */
+  differsAt?: Ms;
 }
 
 class Replay {
-  readonly #tapes: readonly Tape[];
-  readonly #clock: CommonClock;
+  readonly #tapes: readonly RecordingFile[];
+  readonly #clock: CrossNodeClockAlignment;
   readonly #options: ReplayOptions;
-  readonly #scene: RecordedScene;
+  readonly #scene: RecordedClusterView;
   readonly #from: Ms;
-  readonly #timeline: ReplayLine[] = [];
-  readonly #standing: ReplayLine[] = [];
-  readonly #players: Player[] = [];
-  /** By node and incarnation. */
+  readonly #timeline: ReplayedEventLogEntry[] = [];
+  readonly #initialState: ReplayedEventLogEntry[] = [];
+  readonly #playbacks: Playback[] = [];
+  /** The daemon runs, keyed by node and incarnation (the ID of one daemon start). */
   readonly #runs = new Map<string, ReplayedRun>();
   readonly #asked: ReplayReport['asked'] = [];
   #violation: ReplayReport['violation'];
   #inputs = 0;
+  #endedAt: Ms = 0;
+  #isSimulating = true;
 
-  constructor(tapes: readonly Tape[], clock: CommonClock, options: ReplayOptions) {
+  constructor(tapes: readonly RecordingFile[], clock: CrossNodeClockAlignment, options: ReplayOptions) {
     this.#tapes = tapes;
     this.#clock = clock;
     this.#options = options;
@@ -143,90 +173,121 @@ class Replay {
     const violated = (invariant: InvariantName, text: string): void => {
       this.#violation ??= { invariant, at: this.#scene.now() - this.#from, text };
     };
-    this.#scene = new RecordedScene(clusters, this.#from, violated, { isEstimated: clock.uncertaintyMs > 0 });
+    this.#scene = new RecordedClusterView(clusters, this.#from, violated, { isEstimated: clock.uncertaintyMs > 0 });
   }
 
   async run(): Promise<ReplayReport> {
     const until = this.#from + (this.#options.untilMs ?? Infinity);
-    const voices: Voice[] = [];
+    const playbacks: Playback[] = [];
     for (const tape of this.#tapes) {
-      const player = new Player(tape);
-      this.#players.push(player);
-      const voice: Voice = { tape, player, entries: readTape(tape), next: null, at: this.#clock.of(tape, tape.start) };
-      if (await this.#read(voice)) voices.push(voice);
+      const at = this.#clock.of(tape, tape.start);
+      const playback: Playback = {
+        tape,
+        player: new RecordingPlayer(tape),
+        entries: readRecordedInputs(tape),
+        next: null,
+        at,
+        inputs: 0,
+      };
+      this.#playbacks.push(playback);
+      if (await this.#read(playback)) playbacks.push(playback);
     }
-    while (voices.length > 0 && this.#violation === undefined) {
-      const voice = voices.reduce((first, other) => (other.at < first.at ? other : first));
-      if (voice.at > until) break;
-      this.#scene.advance(voice.at);
+    while (playbacks.length > 0 && this.#violation === undefined) {
+      const playback = playbacks.reduce((first, other) => (other.at < first.at ? other : first));
+      if (playback.at > until) break;
+      if (this.#isSimulating) this.#scene.advance(playback.at);
       if (this.#violation !== undefined) break;
-      this.#play(voice);
-      if (await this.#read(voice)) continue;
-      voices.splice(voices.indexOf(voice), 1);
-      // Another one of the same daemon goes on where this one ends.
-      const { node, incarnation } = voice.tape.start;
-      const goesOn = voices.some(({ tape: { start } }) => start.node === node && start.incarnation === incarnation);
-      if (!goesOn) this.#scene.end(node);
+      this.#play(playback);
+      if (await this.#read(playback)) continue;
+      playbacks.splice(playbacks.indexOf(playback), 1);
+      // Identify the daemon run of this recording, because the run has not ended if another recording of it follows.
+      const { node, incarnation } = playback.tape.start;
+      const goesOn = playbacks.some(({ tape: { start } }) => start.node === node && start.incarnation === incarnation);
+      if (!goesOn && this.#isSimulating) this.#scene.end(node);
     }
-    for (const { entries } of voices) await entries.return(undefined);
+    for (const { entries } of playbacks) await entries.return(undefined);
     return this.#report();
   }
 
-  async #read(voice: Voice): Promise<boolean> {
-    const read = await voice.entries.next();
+  async #read(playback: Playback): Promise<boolean> {
+    const read = await playback.entries.next();
     if (read.done === true) return false;
-    voice.next = read.value;
-    // An estimated clock may not run back.
-    voice.at = Math.max(voice.at, this.#clock.of(voice.tape, read.value));
+    playback.next = read.value;
+    // Keep the time monotonic, because an estimated clock must not run backward.
+    playback.at = Math.max(playback.at, this.#clock.of(playback.tape, read.value));
     return true;
   }
 
-  #play({ player, next, at, tape }: Voice): void {
+  #play(playback: Playback): void {
+    const { player, next, at, tape } = playback;
     const { node, incarnation } = tape.start;
-    const told = at - this.#from;
+    const relativeMs = at - this.#from;
     const known = this.#runs.get(`${node} ${incarnation}`);
-    if (known === undefined && tape.start.state !== null) this.#goOn(player, told);
-    const run = known ?? { node, fromMs: told, toMs: told };
-    this.#runs.set(`${node} ${incarnation}`, { ...run, toMs: told });
+    if (known === undefined && tape.start.state !== null) this.#restoreSnapshot(player, relativeMs);
+    const run = known ?? { node, fromMs: relativeMs, toMs: relativeMs };
+    this.#runs.set(`${node} ${incarnation}`, { ...run, toMs: relativeMs });
     const { input } = next!;
-    if (input.kind === 'operator-asked') this.#asked.push({ at: told, node, request: input.request });
-    const actions = this.#scene.play(player, next!);
-    for (const entry of journalOf(actions)) {
-      const line = { at: told, node, entry };
+    if (input.kind === 'operator-asked') this.#asked.push({ at: relativeMs, node, request: input.request });
+    this.#endedAt = relativeMs;
+    playback.inputs++;
+    if (player.differs === null) this.#simulate(playback, relativeMs);
+    for (const entry of next!.journal ?? []) {
+      const line = { at: relativeMs, node, entry };
       this.#timeline.push(line);
       this.#options.onLine?.(line);
     }
-    if (++this.#inputs % PROGRESS_EACH === 0) this.#options.onProgress?.(this.#inputs, 'journal');
+    if (++this.#inputs % INPUTS_PER_PROGRESS_REPORT === 0) this.#options.onProgress?.(this.#inputs, 'journal');
   }
 
-  /** From a snapshot, without what came before it. */
-  #goOn(player: Player, at: Ms): void {
+  /**
+   * Simulates one input. The invariants need all nodes, so one disagreement ends their checking. The other recordings
+   * are still compared.
+   */
+  #simulate(playback: Playback, at: Ms): void {
+    const { player, next } = playback;
+    try {
+      if (this.#isSimulating) this.#scene.play(player, next!);
+      else player.step(next!);
+    } catch (error) {
+      player.giveUp(next!, playback.inputs, error);
+    }
+    if (player.differs === null) return;
+    playback.differsAt = at;
+    if (this.#isSimulating) this.#options.onSimulationEnd?.(at);
+    this.#isSimulating = false;
+  }
+
+  /** Starts a node from the snapshot in its recording, without the earlier history. */
+  #restoreSnapshot(player: RecordingPlayer, at: Ms): void {
     const { node, at: own } = player.tape.start;
-    this.#scene.restore(player);
-    for (const entry of standingOf(player.machine.status(own))) this.#standing.push({ at, node, entry });
+    if (this.#isSimulating) this.#scene.restore(player);
+    for (const entry of statusToInitialEvents(player.machine.status(own))) this.#initialState.push({ at, node, entry });
   }
 
   #report(): ReplayReport {
     const { kind, uncertaintyMs } = this.#clock;
+    const simulatedToMs = this.#scene.now() - this.#from;
     return {
       cluster: this.#scene.cluster.name,
-      recordings: this.#players.map(({ tape, inputs, differs }) => ({
+      recordings: this.#playbacks.map(({ tape, inputs, differsAt, player: { differs, isReworded } }) => ({
         path: tape.path,
         node: tape.start.node,
         version: tape.start.version,
         inputs,
         cutShort: tape.cutShort,
-        ...(differs && { differs }),
+        ...(differs && { differs: { ...differs, at: differsAt! } }),
+        ...(isReworded && { reworded: true as const }),
       })),
       clock: { kind, uncertaintyMs },
       invariants: this.#scene.invariants.names,
       timeline: this.#timeline,
-      standing: this.#standing,
+      standing: this.#initialState,
       runs: [...this.#runs.values()],
       asked: this.#asked,
       holds: this.#scene.holds.all(),
-      setting: recordedSetting(this.#scene.cluster),
-      endedAt: this.#scene.now() - this.#from,
+      setting: layoutFromConfig(this.#scene.cluster),
+      endedAt: Math.max(this.#endedAt, simulatedToMs),
+      simulatedToMs,
       ...(this.#violation && { violation: this.#violation }),
     };
   }

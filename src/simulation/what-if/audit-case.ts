@@ -1,68 +1,84 @@
-/** One or two parts that fail, and what came of it: a row of the audit. */
-import type { Ms } from '../../input.js';
-import { outcomeOf, type Outcome } from './outcome.js';
-import type { Part } from './part.js';
-import { rehearse } from './rehearsal.js';
-import type { Situation } from './situation.js';
+/** Simulates the failure of one or two components. The result is one row of the audit. */
+import type { Ms } from '../../core/input.js';
+import { computeOutcome, type SimulationOutcome } from './outcome.js';
+import type { FailableComponent } from './components.js';
+import { simulateFaults } from './simulation-run.js';
+import type { WhatIfClusterInput } from './situation.js';
 
-export interface TrialOrder {
-  parts: Part[];
+export interface AuditCase {
+  parts: FailableComponent[];
   faults: string[];
 }
 
-/** What was served before, and what became of it. */
-export interface Effect {
-  /** A package, or a stationary address where there are no packages. */
+/** The effect of a failure on a package or address that was served before. */
+export interface FailureEffect {
+  /** The name of the affected package, or a node's own address if the cluster has no packages. */
   subject: string;
   before: string | null;
   after: string | null;
-  /** The longest outage; 0: none above 5 ms. */
+  /** The length of the longest outage. A value of 0 means no outage above 5 ms. */
   ms: Ms;
   forGood: boolean;
+  /**
+   * This is set if the package stays down until the service's own software elects a new leader. The other fields assume
+   * that this happens at once.
+   */
+  needsElection?: true;
 }
 
-export interface Trial {
-  /** `switch left`; two of a double fault. */
-  parts: { kind: Part['kind']; name: string; node?: string }[];
+export interface AuditCaseResult {
+  /** The component that failed, such as `switch left`, or two components for a double fault. */
+  parts: { kind: FailableComponent['kind']; name: string; node?: string }[];
   faults: string[];
-  effects: Effect[];
-  twoHolders: Outcome['twoHolders'];
-  /** As in `Outcome`. */
-  rerouted: Outcome['rerouted'];
-  /** Something went wrong with the rehearsal itself. */
+  effects: FailureEffect[];
+  twoHolders: SimulationOutcome['twoHolders'];
+  /** The pairs of nodes whose heartbeats have only the public network left, as in `SimulationOutcome`. */
+  rerouted: SimulationOutcome['rerouted'];
+  /** The problems that occurred in the simulation run itself. */
   trouble: string[];
-  /** It broke off, and says nothing. */
+  /** The error that aborted the simulation, which makes the result meaningless. */
   broken?: string;
 }
 
-/** Briefly; what is out then gets its time to come back. */
-export async function tryFaults(situation: Situation, order: TrialOrder): Promise<Trial> {
-  const brief = await trialOf(situation, order, true);
-  return lostIn(brief).length > 0 ? trialOf(situation, order, false) : brief;
+/** Runs a brief simulation first. If anything is still down then, it repeats at full length to allow time for recovery. */
+export async function runAuditCase(situation: WhatIfClusterInput, order: AuditCase): Promise<AuditCaseResult> {
+  const brief = await simulateCase(situation, order, true);
+  return servicesLostIn(brief).length > 0 ? simulateCase(situation, order, false) : brief;
 }
 
-async function trialOf(situation: Situation, { parts, faults }: TrialOrder, brief: boolean): Promise<Trial> {
-  const blows = faults.map((fault) => ({ at: 0, fault }));
-  const rehearsed = await rehearse(situation, blows, { brief });
-  const outcome = outcomeOf(situation, rehearsed);
-  const failures = rehearsed.report.failures.filter((failure) => !failure.startsWith('S1'));
+async function simulateCase(
+  situation: WhatIfClusterInput,
+  { parts, faults }: AuditCase,
+  brief: boolean,
+): Promise<AuditCaseResult> {
+  const timedFaults = faults.map((fault) => ({ at: 0, fault }));
+  const result = await simulateFaults(situation, timedFaults, { brief });
+  const outcome = computeOutcome(situation, result);
+  const failures = result.report.failures.filter((failure) => !failure.startsWith('S1'));
   return {
     parts: parts.map(({ kind, name, node }) => ({ kind, name, ...(node !== undefined && { node }) })),
     faults,
-    effects: effectsOf(situation, outcome, parts),
+    effects: effectsOf(situation, outcome, parts).map((effect) =>
+      result.elections?.includes(effect.subject) ? { ...effect, needsElection: true } : effect,
+    ),
     twoHolders: outcome.twoHolders,
     rerouted: outcome.rerouted,
-    trouble: [...rehearsed.differs, ...failures],
-    ...(rehearsed.report.broken !== undefined && { broken: rehearsed.report.broken }),
+    trouble: [...result.differs, ...failures],
+    ...(result.report.broken !== undefined && { broken: result.report.broken }),
   };
 }
 
-function effectsOf({ cluster }: Situation, { packages, addresses }: Outcome, parts: readonly Part[]): Effect[] {
+function effectsOf(
+  { cluster }: WhatIfClusterInput,
+  { packages, addresses }: SimulationOutcome,
+  parts: readonly FailableComponent[],
+): FailureEffect[] {
   if (cluster.packages.length > 0)
     return packages
       .filter(({ before, after }) => before !== null || after !== null)
       .map(({ package: subject, ...effect }) => ({ subject, ...effect }));
-  // Of several servers without packages each serves for itself alone, and takes its addresses along.
+  // In a multi-node cluster without packages, each node serves only its own addresses, so losing them with the node is
+  // not reported.
   const dead = cluster.nodes.length > 1 ? parts.flatMap(({ kind, name }) => (kind === 'node' ? [name] : [])) : [];
   return addresses
     .filter(({ node }) => !dead.includes(node))
@@ -75,8 +91,8 @@ function effectsOf({ cluster }: Situation, { packages, addresses }: Outcome, par
     }));
 }
 
-/** Who was served and is not any more. */
-export function lostIn({ effects }: Trial): string[] {
+/** Returns the packages or addresses that were served before the failure and are not served after it. */
+export function servicesLostIn({ effects }: AuditCaseResult): string[] {
   return effects
     .filter(({ before, forGood, after }) => before !== null && (forGood || after === null))
     .map(({ subject }) => subject);

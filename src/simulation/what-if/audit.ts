@@ -1,81 +1,87 @@
-/** `baton audit`: every single fault, and with `double` each pair, tried in the simulator; what breaks, and what cures it. */
-import { settingOf, type Setting } from '../setting.js';
-import { cautionsOf } from './caution.js';
-import { RehearsalError } from './fault-error.js';
-import { findingsOf, isHarmful, type Finding } from './finding.js';
-import { tryAll } from './jobs.js';
-import { modelOf } from './model.js';
-import { partsOf, type Part } from './part.js';
-import { scenarioOf } from './rehearsal.js';
-import type { Situation } from './situation.js';
-import { lostIn, type Trial, type TrialOrder } from './trial.js';
+/**
+ * Implements `baton audit`, which simulates every single fault, and with `double` every pair. It reports what breaks
+ * and how to fix it.
+ */
+import { describeScenarioLayout, type ScenarioLayout } from '../../../drivers/scenario/scenario-layout.js';
+import { collectAuditWarnings } from './warnings.js';
+import { SimulationError } from './fault-error.js';
+import { findSinglePointsOfFailure, revealsSinglePointOfFailure, type AuditFinding } from './finding.js';
+import { runAuditCases } from './jobs.js';
+import { buildSimulationModel } from './model.js';
+import { listComponents, type FailableComponent } from './components.js';
+import { buildWhatIfScenario } from './simulation-run.js';
+import type { WhatIfClusterInput } from './situation.js';
+import { servicesLostIn, type AuditCaseResult, type AuditCase } from './audit-case.js';
 
-export interface Audit {
+export interface AuditResult {
   cluster: string;
   from: 'live' | 'file';
   node: string | null;
-  /** What nobody said and was taken for granted, in words. */
+  /** Descriptions of the assumptions that were made where information was missing. */
   assumed: string[];
-  /** Single points of failure. */
-  findings: Finding[];
-  /** Packages that do not run in the simulator even before a fault: no trial says anything of them. */
+  /** The single points of failure that were found. */
+  findings: AuditFinding[];
+  /** The packages that do not run in the simulator even without a fault, so the audit says nothing about them. */
   unjudged: string[];
-  /** Plans and numbers that do not go together, in words. */
+  /** Warnings about failover plans and settings that conflict. */
   cautions: string[];
-  /** Every single fault; those that show a single point of failure first. */
-  singles: Trial[];
-  /** Pairs that do harm which neither does alone; null: not asked for. */
-  doubles: Trial[] | null;
-  /** Faults tried, pairs among them. */
+  /** The result of every single fault, with the faults that reveal a single point of failure first. */
+  singles: AuditCaseResult[];
+  /** The pairs of faults that cause harm that neither causes alone. It is null if pairs were not requested. */
+  doubles: AuditCaseResult[] | null;
+  /** The number of simulated cases, including pairs. */
   tried: number;
-  /** What went wrong with rehearsals, or could not be restored, in words. */
+  /** Descriptions of problems in the simulation runs, and of state that could not be reproduced. */
   trouble: string[];
-  setting: Setting;
-  /** Faults in force now. */
+  setting: ScenarioLayout;
+  /** The faults that are currently present in the cluster. */
   down: string[];
 }
 
 export interface AuditOptions {
   double: boolean;
-  /** Processes side by side; 1: this one alone. */
+  /** The number of parallel worker processes. With 1, everything runs in this process. */
   jobs: number;
   onTried?: (done: number, all: number) => void;
   signal?: AbortSignal;
 }
 
-/** Throws a RehearsalError where not every fault could be tried. */
-export async function audit(situation: Situation, options: AuditOptions): Promise<Audit> {
-  const parts = partsOf(situation);
-  const orders = parts.flatMap((part) => part.ways.map((faults): TrialOrder => ({ parts: [part], faults })));
-  const pairs = options.double ? pairsOf(parts) : [];
+/** Runs the audit. Throws a `SimulationError` if any fault could not be simulated. */
+export async function runAudit(situation: WhatIfClusterInput, options: AuditOptions): Promise<AuditResult> {
+  const parts = listComponents(situation);
+  const orders = parts.flatMap((part) => part.ways.map((faults): AuditCase => ({ parts: [part], faults })));
+  const pairs = options.double ? buildFaultPairs(parts) : [];
   let done = 0;
-  const trials = await tryAll(situation, [...orders, ...pairs], {
+  const trials = await runAuditCases(situation, [...orders, ...pairs], {
     jobs: options.jobs,
     onTrial: () => options.onTried?.(++done, orders.length + pairs.length),
     ...(options.signal && { signal: options.signal }),
   });
-  for (const { faults, broken } of trials) if (broken !== undefined) throw new RehearsalError(faults, broken);
+  for (const { faults, broken } of trials) if (broken !== undefined) throw new SimulationError(faults, broken);
   const singles = trials.slice(0, orders.length);
   const { cluster, from, node } = situation;
-  const { scenario, before: down } = scenarioOf(situation, []);
+  const { scenario, before: down } = buildWhatIfScenario(situation, []);
   return {
     cluster: cluster.name,
     from,
     node,
-    assumed: modelOf(situation).assumed,
-    findings: findingsOf(situation, singles),
-    unjudged: unjudgedIn(situation, singles),
-    cautions: cautionsOf(situation, singles),
-    singles: [...singles].sort((a, b) => gravity(b) - gravity(a)),
-    doubles: options.double ? trials.slice(orders.length).filter((trial) => isWorse(trial, singles)) : null,
+    assumed: buildSimulationModel(situation).assumed,
+    findings: findSinglePointsOfFailure(situation, singles),
+    unjudged: findUntestedPackages(situation, singles),
+    cautions: collectAuditWarnings(situation, singles),
+    singles: [...singles].sort((a, b) => severity(b) - severity(a)),
+    doubles: options.double ? trials.slice(orders.length).filter((trial) => isWorseThanSingles(trial, singles)) : null,
     tried: trials.length,
     trouble: [...new Set(trials.flatMap(({ trouble }) => trouble))],
-    setting: settingOf(scenario),
+    setting: describeScenarioLayout(scenario),
     down,
   };
 }
 
-function unjudgedIn({ from, cluster, standing }: Situation, singles: readonly Trial[]): string[] {
+function findUntestedPackages(
+  { from, cluster, standing }: WhatIfClusterInput,
+  singles: readonly AuditCaseResult[],
+): string[] {
   const served = singles.flatMap(({ effects }) =>
     effects.filter(({ before }) => before !== null).map(({ subject }) => subject),
   );
@@ -85,11 +91,14 @@ function unjudgedIn({ from, cluster, standing }: Situation, singles: readonly Tr
   return wanted.map(({ name }) => name).filter((name) => !served.includes(name));
 }
 
-/** Each by its first way. A node that has no power has no NICs and no daemon to lose. */
-function pairsOf(parts: readonly Part[]): TrialOrder[] {
+/**
+ * Returns all pairs of components, each with its first failure mode. A node is not paired with its own NICs or daemon,
+ * which fail with it anyway.
+ */
+function buildFaultPairs(parts: readonly FailableComponent[]): AuditCase[] {
   return parts.flatMap((one, i) =>
-    parts.slice(i + 1).flatMap((other): TrialOrder[] => {
-      const isWithin = (part: Part, whole: Part): boolean =>
+    parts.slice(i + 1).flatMap((other): AuditCase[] => {
+      const isWithin = (part: FailableComponent, whole: FailableComponent): boolean =>
         (whole.kind === 'node' && part.node === whole.name) ||
         (whole.kind === 'card' && whole.ways[0]!.includes(part.ways[0]![0]!));
       if (isWithin(one, other) || isWithin(other, one)) return [];
@@ -98,18 +107,18 @@ function pairsOf(parts: readonly Part[]): TrialOrder[] {
   );
 }
 
-/** Harm first, then what is out longest. */
-function gravity(trial: Trial): number {
+/** Returns a sort key that ranks harmful cases first, and then longer outages. */
+function severity(trial: AuditCaseResult): number {
   const longest = Math.max(0, ...trial.effects.map(({ ms }) => ms));
-  return (isHarmful(trial) ? 1e9 : 0) + longest;
+  return (revealsSinglePointOfFailure(trial) ? 1e9 : 0) + longest;
 }
 
-/** Something is lost that neither of the two takes down alone, whichever way it fails. */
-function isWorse(pair: Trial, singles: readonly Trial[]): boolean {
+/** Returns whether the pair takes something down that neither component takes down alone, in any of its failure modes. */
+function isWorseThanSingles(pair: AuditCaseResult, singles: readonly AuditCaseResult[]): boolean {
   const alone = singles.filter(({ parts: [part] }) =>
     pair.parts.some(({ kind, name }) => kind === part!.kind && name === part!.name),
   );
-  const lost = new Set(alone.flatMap(lostIn));
+  const lost = new Set(alone.flatMap(servicesLostIn));
   const both = alone.some(({ twoHolders }) => twoHolders.length > 0);
-  return lostIn(pair).some((subject) => !lost.has(subject)) || (pair.twoHolders.length > 0 && !both);
+  return servicesLostIn(pair).some((subject) => !lost.has(subject)) || (pair.twoHolders.length > 0 && !both);
 }

@@ -1,25 +1,25 @@
-/** What a cluster is made of that can fail, each with the ways in which it does. */
+/** Lists the components of a cluster that can fail, each with its failure modes. */
 import type { Cluster } from '../../config/cluster.js';
-import { arbiterKind } from './blow.js';
-import type { Situation } from './situation.js';
+import { arbiterKind } from './user-faults.js';
+import type { WhatIfClusterInput } from './situation.js';
 
-export interface Part {
-  /** `card`: what its VLANs share. */
+export interface FailableComponent {
+  /** The kind of component. A `card` is a physical NIC that several VLAN interfaces share. */
   kind: 'NIC' | 'card' | 'switch' | 'trunk' | 'net' | 'node' | 'daemon' | 'arbiter' | 'target' | 'serial line';
-  /** `alpha.eth0`, `left`, `alpha`. */
+  /** The name of the component, such as `alpha.eth0`, `left` or `alpha`. */
   name: string;
-  /** Node of which it is a part. */
+  /** The node that the component belongs to. */
   node?: string;
-  /** Faults that fall at the same moment; the first way is the one that doubles are made of. */
+  /** The failure modes, each a list of simultaneous faults. Double faults use only the first mode. */
   ways: string[][];
 }
 
-/** What is dead already cannot fail. */
-export function partsOf(situation: Situation): Part[] {
+/** Returns the components that can fail, leaving out any that are already down. */
+export function listComponents(situation: WhatIfClusterInput): FailableComponent[] {
   const { cluster, wiring, standing } = situation;
   const silent = [...standing.lost, ...standing.left];
   const living = cluster.nodes.filter(({ name }) => !silent.includes(name));
-  const ofNodes = living.flatMap(({ name: node }): Part[] => [
+  const ofNodes = living.flatMap(({ name: node }): FailableComponent[] => [
     { kind: 'node', name: node, ways: [[`power-off ${node}`]] },
     { kind: 'daemon', name: node, node, ways: [[`kill ${node}`], [`freeze ${node}`], [`stop ${node}`]] },
   ]);
@@ -30,18 +30,18 @@ export function partsOf(situation: Situation): Part[] {
   const trunks = Object.keys(wiring.trunks);
   const targets = [...new Set(cluster.nets.flatMap((net) => net.targets.map(({ address }) => address)))];
   const hasArbiter = arbiterKind(cluster) !== null && !standing.arbiterDead;
-  const parts: Part[] = [
-    ...Object.keys(wiring.switches).map((name): Part => ({
+  const parts: FailableComponent[] = [
+    ...Object.keys(wiring.switches).map((name): FailableComponent => ({
       kind: 'switch',
       name,
       ways: [[`switch-off ${name}`], [`switch-mute ${name}`]],
     })),
-    ...trunks.map((name): Part => ({ kind: 'trunk', name, ways: [[`trunk ${name}`]] })),
-    ...netsOf(situation),
-    ...nics.flatMap(({ node, well }) => well.map((nic) => nicOf(node, nic))),
-    ...nics.flatMap(({ node, well }) => cardsOf(node, well)),
+    ...trunks.map((name): FailableComponent => ({ kind: 'trunk', name, ways: [[`trunk ${name}`]] })),
+    ...privateNetComponents(situation),
+    ...nics.flatMap(({ node, well }) => well.map((nic) => nicComponent(node, nic))),
+    ...nics.flatMap(({ node, well }) => sharedCardComponents(node, well)),
     ...ofNodes,
-    ...targets.map((name): Part => ({ kind: 'target', name, ways: [[`client-off ${name}`]] })),
+    ...targets.map((name): FailableComponent => ({ kind: 'target', name, ways: [[`client-off ${name}`]] })),
   ];
   if (hasArbiter)
     parts.push({ kind: 'arbiter', name: arbiterKind(cluster)!, ways: [['arbiter-off'], ['arbiter-freeze']] });
@@ -50,7 +50,7 @@ export function partsOf(situation: Situation): Part[] {
   return parts;
 }
 
-function nicOf(node: string, nic: string): Part {
+function nicComponent(node: string, nic: string): FailableComponent {
   return {
     kind: 'NIC',
     name: nic,
@@ -59,16 +59,16 @@ function nicOf(node: string, nic: string): Part {
   };
 }
 
-/** The card of a NIC: of `eth0.20`, a VLAN, `eth0`. */
-export function cardOf(nic: string): string {
+/** Returns the physical NIC of an interface, such as `eth0` for the VLAN `eth0.20`. */
+export function physicalNicName(nic: string): string {
   return nic.split('.')[0]!;
 }
 
-/** Those that several of these NICs share. `nics`: `alpha.eth0.20`. */
-function cardsOf(node: string, nics: readonly string[]): Part[] {
+/** Returns the physical NICs that several of these interfaces share. `nics` has names such as `alpha.eth0.20`. */
+function sharedCardComponents(node: string, nics: readonly string[]): FailableComponent[] {
   const cards = new Map<string, string[]>();
   for (const nic of nics) {
-    const card = `${node}.${cardOf(nic.slice(node.length + 1))}`;
+    const card = `${node}.${physicalNicName(nic.slice(node.length + 1))}`;
     cards.set(card, [...(cards.get(card) ?? []), nic]);
   }
   return [...cards]
@@ -86,9 +86,9 @@ function nicsOf(cluster: Cluster, node: string): string[] {
   return [...new Set(nets.flatMap(({ primary, standby }) => [primary, ...standby]))].map((nic) => `${node}.${nic}`);
 }
 
-/** Private nets as a whole, where that is more than one switch. */
-function netsOf({ cluster, wiring }: Situation): Part[] {
-  return cluster.nets.flatMap(({ name, heartbeat }): Part[] => {
+/** Returns each private network as one component, unless it is equivalent to a single switch. */
+function privateNetComponents({ cluster, wiring }: WhatIfClusterInput): FailableComponent[] {
+  return cluster.nets.flatMap(({ name, heartbeat }): FailableComponent[] => {
     const segment = wiring.segments.find(({ nets }) => nets.includes(name));
     if (heartbeat !== 'private' || segment === undefined) return [];
     const [only] = segment.bridges;

@@ -1,38 +1,44 @@
-/** Rehearses a change of the cluster file in the simulator: who moves, and how long each floating address is without an answer. */
+/** Simulates a configuration change to predict which packages move and how long each floating address is unreachable. */
 import { SimulatorLab } from '../../../drivers/simulator/lab.js';
-import { floatingIn } from '../../config/change.js';
+import { floatingAddressMap } from '../../config/change.js';
 import type { Cluster, ClusterNode, NodeNet } from '../../config/cluster.js';
-import type { Ms } from '../../input.js';
-import { runDrill } from '../drill.js';
-import type { Scenario } from '../scenario.js';
-import { arrange } from './arrangement.js';
-import { modelOf } from './model.js';
-import { scenarioOf } from './rehearsal.js';
-import type { Situation } from './situation.js';
-import { wiringOf } from './wiring.js';
+import type { Ms } from '../../core/input.js';
+import { runScenario } from '../scenario-run.js';
+import type { Scenario } from '../../../drivers/scenario/scenario.js';
+import { reproduceClusterState } from './reproduce-state.js';
+import { buildSimulationModel } from './model.js';
+import { buildWhatIfScenario } from './simulation-run.js';
+import type { WhatIfClusterInput } from './situation.js';
+import { inferWiring } from './wiring.js';
 
-export interface AddressOutlook {
+export interface AddressImpact {
   address: string;
-  /** Package and node, now and afterwards; null: it is not in that file, or is served nowhere. */
+  /**
+   * The address's package and node before and after the change. Each is null if the address is not in that file, and
+   * `node` is null if no node serves it.
+   */
   from: { package: string; node: string | null } | null;
   to: { package: string; node: string | null } | null;
-  /** Longest time without an answer; null: it is not served both before and after. */
+  /** The longest outage. It is null unless the address is served both before and after the change. */
   outageMs: Ms | null;
 }
 
-/** `moves`: packages that are moved away first. Throws an Error that says why the simulated cluster did not take the file. */
-export async function rehearseChange(
-  now: Situation,
-  next: Situation,
+/**
+ * Simulates the change after running the package move commands in `moves`. Throws an Error with the reason if the
+ * simulated cluster rejects the file.
+ */
+export async function simulateConfigChange(
+  now: WhatIfClusterInput,
+  next: WhatIfClusterInput,
   moves: readonly string[][],
-): Promise<AddressOutlook[]> {
+): Promise<AddressImpact[]> {
   const lab = new SimulatorLab();
-  const [before, after] = [floatingIn(now.cluster), floatingIn(next.cluster)];
+  const [before, after] = [floatingAddressMap(now.cluster), floatingAddressMap(next.cluster)];
   const holders = new Map<string, string | null>();
-  const report = await runDrill(storyOf(now, next, moves), lab, {
+  const report = await runScenario(buildChangeScenario(now, next, moves), lab, {
     arrange: async () => {
-      await arrange(lab, now);
-      for (const address of before.keys()) holders.set(address, lab.holder(address));
+      await reproduceClusterState(lab, now);
+      for (const address of before.keys()) holders.set(address, lab.currentOwner(address));
     },
   });
   const refusal = report.broken ?? report.failures.find((text) => text.includes('apply next'));
@@ -47,18 +53,18 @@ export async function rehearseChange(
   });
 }
 
-function storyOf(now: Situation, next: Situation, moves: readonly string[][]): Scenario {
+function buildChangeScenario(now: WhatIfClusterInput, next: WhatIfClusterInput, moves: readonly string[][]): Scenario {
   const both = union(now.cluster, next.cluster);
-  const wiring = wiringOf(both);
-  const hasEtcd = ({ cluster: { quorum } }: Situation): boolean =>
+  const wiring = inferWiring(both);
+  const hasEtcd = ({ cluster: { quorum } }: WhatIfClusterInput): boolean =>
     typeof quorum === 'object' && quorum.arbiter?.kind === 'etcd';
   const { quorum } = (hasEtcd(now) ? now : next).cluster;
-  // One simulated etcd stands for that of either file.
+  // One simulated etcd serves as the arbiter for both configurations.
   const [first, second] = [now, next].map((one) => {
     const cluster: Cluster = { ...both, fenceAgents: one.cluster.fenceAgents, quorum: hasEtcd(one) ? quorum! : 'none' };
-    return modelOf({ ...one, cluster, wiring });
+    return buildSimulationModel({ ...one, cluster, wiring });
   });
-  const { scenario, fromMs } = scenarioOf(now, []);
+  const { scenario, fromMs } = buildWhatIfScenario(now, []);
   const gone = Object.fromEntries(Object.keys(first!.cluster).map((key) => [key, undefined]));
   const file = { ...gone, ...second!.cluster };
   const newNodes = next.cluster.nodes.filter(({ name }) => !now.cluster.nodes.some((node) => node.name === name));
@@ -78,7 +84,7 @@ function storyOf(now: Situation, next: Situation, moves: readonly string[][]): S
   };
 }
 
-/** What the simulated network has to have: the nodes, NICs, targets and addresses of both files. */
+/** Merges the nodes, NICs, ping targets and addresses of both configurations, all of which the simulated network needs. */
 function union(one: Cluster, other: Cluster): Cluster {
   const joinNets = (a: NodeNet, b: NodeNet): NodeNet => ({
     ...a,
@@ -92,7 +98,7 @@ function union(one: Cluster, other: Cluster): Cluster {
     ...a,
     nets: joined(a.nets, b.nets, ({ net }) => net, joinNets),
   });
-  const known = floatingIn(one);
+  const known = floatingAddressMap(one);
   const added = other.packages.map((it) => ({
     ...it,
     name: `${it.name} next`,

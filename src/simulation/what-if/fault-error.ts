@@ -1,14 +1,12 @@
-/** A rehearsal broke off: of those faults nothing can be said. */
-export class RehearsalError extends Error {
-  override readonly name = 'RehearsalError';
+/** Thrown when a simulation run aborts, so that nothing can be concluded about its faults. */
+export class SimulationError extends Error {
+  override readonly name = 'SimulationError';
   constructor(faults: readonly string[], broken: string) {
-    super(
-      `the simulator could not rehearse ${faults.join(' and ')}: ${broken}\nthat is a fault of baton: please report it`,
-    );
+    super(`the simulation of ${faults.join(' and ')} failed: ${broken}\nThis is a bug in baton. Please report it.`);
   }
 }
 
-/** A fault that cannot be dealt to this cluster: what is wrong with it, and what can fail. */
+/** Thrown for a fault that cannot be injected into this cluster. The message says what is wrong and lists what can fail. */
 export class FaultError extends Error {
   override readonly name = 'FaultError';
 }

@@ -1,144 +1,196 @@
-/** What an audit names: single points of failure, each with what would cure it. */
+/** Finds the single points of failure that an audit reports, each with a suggested fix. */
 import type { Cluster } from '../../config/cluster.js';
-import { storageAgents } from '../../membership/exclusive.js';
-import { cardOf, type Part } from './part.js';
-import type { Situation } from './situation.js';
-import { lostIn, type Trial } from './trial.js';
+import { storageFenceAgentNames } from '../../core/membership/exclusive.js';
+import { physicalNicName, type FailableComponent } from './components.js';
+import type { WhatIfClusterInput } from './situation.js';
+import { servicesLostIn, type AuditCaseResult } from './audit-case.js';
 
-export interface Finding {
-  /** `quorum` and `heartbeat` are of the cluster as a whole. */
-  kind: Part['kind'] | 'quorum' | 'heartbeat';
-  /** The part; the nets of a heartbeat. */
+export interface AuditFinding {
+  /** The kind of component. `quorum` and `heartbeat` concern the cluster as a whole. */
+  kind: FailableComponent['kind'] | 'quorum' | 'heartbeat';
+  /** The name of the component, or the network names for a `heartbeat` finding. */
   name: string;
   text: string;
-  /** Each of these shows it. */
+  /** The faults that each expose this single point of failure. */
   faults: string[];
-  /** Packages, or stationary addresses, that it takes down. */
+  /** The packages or stationary addresses that go down when the component fails. */
   subjects: string[];
   cure: string;
 }
 
-export function findingsOf(situation: Situation, singles: readonly Trial[]): Finding[] {
-  return [...servicesLost(situation, singles), ...heartbeats(situation, singles), ...undecided(situation.cluster)];
+export function findSinglePointsOfFailure(
+  situation: WhatIfClusterInput,
+  singles: readonly AuditCaseResult[],
+): AuditFinding[] {
+  return [
+    ...servicesLost(situation, singles),
+    ...heartbeatFindings(situation, singles),
+    ...noArbiterFindings(situation.cluster),
+  ];
 }
 
-/** Is what this trial shows a single point of failure? */
-export function isHarmful(trial: Trial): boolean {
-  return lostIn(trial).length > 0 || trial.twoHolders.length > 0;
+/** Returns whether the simulated case reveals a single point of failure. */
+export function revealsSinglePointOfFailure(trial: AuditCaseResult): boolean {
+  return servicesLostIn(trial).length > 0 || trial.twoHolders.length > 0;
 }
 
-function servicesLost(situation: Situation, singles: readonly Trial[]): Finding[] {
-  const byPart = new Map<string, Trial[]>();
+function servicesLost(situation: WhatIfClusterInput, singles: readonly AuditCaseResult[]): AuditFinding[] {
+  const byPart = new Map<string, AuditCaseResult[]>();
   for (const trial of singles) {
-    if (!isHarmful(trial)) continue;
-    const [{ kind, name }] = trial.parts as [Trial['parts'][number]];
+    if (!revealsSinglePointOfFailure(trial)) continue;
+    const [{ kind, name }] = trial.parts as [AuditCaseResult['parts'][number]];
     byPart.set(`${kind} ${name}`, [...(byPart.get(`${kind} ${name}`) ?? []), trial]);
   }
   return [...byPart.values()].map((trials) => {
-    const [part] = trials[0]!.parts as [Trial['parts'][number]];
-    const subjects = [...new Set(trials.flatMap(lostIn))];
+    const [part] = trials[0]!.parts as [AuditCaseResult['parts'][number]];
+    const subjects = [...new Set(trials.flatMap(servicesLostIn))];
     const twice = trials.flatMap(({ twoHolders }) => twoHolders);
     const [first] = twice;
-    const lost = subjects.length > 0 ? `${subjects.join(', ')} stays out` : '';
-    const both = first ? `${first.nodes.join(' and ')} both answer for ${first.address}` : '';
+    const lost = subjects.length > 0 ? `${subjects.join(', ')} ${subjects.length === 1 ? 'stays' : 'stay'} down` : '';
+    const both = first ? `${first.nodes.join(' and ')} both answer for ${first.address} (split brain)` : '';
     return {
       kind: part.kind,
       name: part.name,
-      text: `${nameOf(part)}: ${[lost, both].filter(Boolean).join(', and ')}`,
+      text: `If ${componentLabel(part)} fails, ${[lost, both].filter(Boolean).join(', and ')}.`,
       faults: trials.map(({ faults }) => faults.join(', ')),
       subjects,
-      cure: both && !lost ? deciderCure(situation.cluster) : cureOf(situation, part, trials),
+      cure: both && !lost ? splitBrainFix(situation.cluster) : suggestFix(situation, part, trials),
     };
   });
 }
 
-export function nameOf({ kind, name }: { kind: Part['kind']; name: string }): string {
+export function componentName({ kind, name }: { kind: FailableComponent['kind']; name: string }): string {
   return kind === 'serial line' ? name : `${kind} ${name}`;
 }
 
-const ARBITER_CURE = 'an arbiter (etcd on a third machine, or a shared disk): quorum: { arbiter: ... }';
-
-/** Two serve: nobody decides between them, or nothing closes the one that was not asked. */
-function deciderCure({ quorum, fence }: Cluster): string {
-  if (quorum === 'none') return ARBITER_CURE;
-  return fence === 'gate'
-    ? 'fenceAgents, which shut a lost node'
-    : 'fence: gate, or fenceAgents, which shut a lost node';
+/** Names a component in a sentence. `componentName` gives the short form for lists. */
+function componentLabel({ kind, name }: { kind: FailableComponent['kind']; name: string }): string {
+  const labels: Partial<Record<FailableComponent['kind'], string>> = {
+    NIC: `interface ${name}`,
+    card: `network card ${name}`,
+    net: `network ${name}`,
+    daemon: `batond on ${name}`,
+    arbiter: `the ${name} arbiter`,
+    target: `ping target ${name}`,
+    'serial line': 'the serial line',
+  };
+  return labels[kind] ?? `${kind} ${name}`;
 }
 
-/** By what has no second of its kind, the nearest first. */
-function cureOf(situation: Situation, part: Trial['parts'][number], trials: readonly Trial[]): string {
+const STANDBY_AND_TARGET_FIX = 'Add another standby node and a second ping target.';
+
+const ARBITER_FIX =
+  'Add an arbiter (a tie-breaker) under quorum.arbiter: either etcd on another machine, or a shared disk.';
+
+/** Returns the fix for a split brain, which happens because there is no tie-breaker or nothing fences the losing node. */
+function splitBrainFix({ quorum, fence }: Cluster): string {
+  if (quorum === 'none') return ARBITER_FIX;
+  return fence === 'gate'
+    ? 'Configure fenceAgents, so that baton can fence a node that stops responding.'
+    : 'Set "fence: gate", or configure fenceAgents so that baton can fence a node that stops responding.';
+}
+
+/**
+ * Returns the suggested fix for a component whose failure causes an outage, which is to add redundancy at the closest
+ * point that lacks it.
+ */
+function suggestFix(
+  situation: WhatIfClusterInput,
+  part: AuditCaseResult['parts'][number],
+  trials: readonly AuditCaseResult[],
+): string {
   const { cluster, wiring } = situation;
   switch (part.kind) {
     case 'switch': {
       const { nets, nics } = wiring.switches[part.name]!;
       const needy = nodesWithout(cluster, nets, nics);
-      if (needy.length === 0) return targetsCure(cluster, nets) ?? `a further backup node, and a second target`;
+      if (needy.length === 0) return targetsFix(cluster, nets) ?? STANDBY_AND_TARGET_FIX;
       const hint =
-        cluster.switches?.[part.name] === undefined ? '; if they hang elsewhere already, say so in switches:' : '';
-      return `a standby for ${needy.join(', ')} on another switch than ${part.name}${hint}`;
+        cluster.switches?.[part.name] === undefined
+          ? ' If the interfaces are already on different switches, list them under "switches" in the configuration file.'
+          : '';
+      return `Give ${needy.join(' and ')} a standby interface on a switch other than ${part.name}.${hint}`;
     }
     case 'trunk':
     case 'NIC': {
       const nets = netsOfPart(situation, part);
       const bare =
         part.node === undefined ? [] : nodesWithout(cluster, nets, [part.name]).filter((name) => name === part.node);
-      if (bare.length > 0) return `a standby NIC for ${part.node!} on net ${nets.join(', ')}, on another switch`;
+      if (bare.length > 0)
+        return `Give ${part.node!} a standby interface on network ${nets.join(', ')}, connected to a different switch.`;
       const otherwise =
-        part.kind === 'trunk' ? `a second uplink beside ${part.name}` : `a further backup node, and a second target`;
-      return targetsCure(cluster, nets) ?? otherwise;
+        part.kind === 'trunk' ? `Add a second uplink in parallel with ${part.name}.` : STANDBY_AND_TARGET_FIX;
+      return targetsFix(cluster, nets) ?? otherwise;
     }
     case 'card':
-      return `NICs on another card for ${part.node!}, on net ${netsOfPart(situation, part).join(' or ')}`;
+      return `Give ${part.node!} an interface on a different network card for network ${netsOfPart(situation, part).join(' or ')}.`;
     case 'node':
     case 'daemon': {
-      if (cluster.nodes.length === 1)
-        return 'a second server, and a package with a floating address for what is served';
-      return packagesCure(cluster, new Set(trials.flatMap(lostIn)));
+      if (cluster.nodes.length === 1) return 'Add a second node, and put the service in a package with a virtual IP.';
+      const lost = new Set(trials.flatMap(servicesLostIn));
+      return currentStateFix(situation, lost) ?? packagesFix(cluster, lost);
     }
     case 'arbiter':
-      return 'quorum: { onArbiterLoss: keep }, or a further node, so that nodes are a majority without it';
+      return 'Set "quorum: { onArbiterLoss: keep }", or add a node so that the nodes have a majority without the arbiter.';
     case 'target':
-      return 'a second target on that net';
+      return 'Add a second ping target to that network.';
     case 'net':
     case 'serial line':
-      return SECOND_NET_CURE;
+      return SECOND_NET_FIX;
   }
 }
 
-/** Packages that found no other node. */
-function packagesCure(cluster: Cluster, lost: ReadonlySet<string>): string {
+/** Returns the fix if the present state of the cluster keeps a package down, rather than its configuration. */
+function currentStateFix({ cluster, standing }: WhatIfClusterInput, lost: ReadonlySet<string>): string | null {
+  const stopped = cluster.packages.find(
+    ({ name, stopAfterMoves = Infinity }) => lost.has(name) && (standing.failovers[name] ?? 0) >= stopAfterMoves,
+  );
+  if (stopped)
+    return `Package ${stopped.name} has reached its limit of failovers (stopAfterMoves). Run: baton package reset-failed ${stopped.name}`;
+  const failing = standing.failingChecks.find((it) => it.kind === 'required' && lost.has(it.package));
+  return failing
+    ? `Repair ${failing.node}, where a required health check of package ${failing.package} is failing.`
+    : null;
+}
+
+/** Returns the fix for packages that could not fail over to another node. */
+function packagesFix(cluster: Cluster, lost: ReadonlySet<string>): string {
   const names = (which: (one: Cluster['packages'][number]) => boolean): string =>
     cluster.packages
       .filter((one) => lost.has(one.name) && which(one))
       .map(({ name }) => name)
       .join(', ');
   const lone = names((one) => one.nodes.length < 2);
-  if (lone) return `a further backup node for ${lone}`;
+  if (lone) return `Add a standby node to the "nodes" list of ${lone}.`;
   const bound = names(({ failover }) => failover === 'never' || failover === 'manual');
-  if (bound) return `failover: configured-node for ${bound}, which by the file leaves its node only by hand`;
-  if (needsArbiter(cluster)) return ARBITER_CURE;
+  if (bound) return `Set "failover: configured-node" for ${bound}. The current setting prevents automatic failover.`;
+  if (needsArbiter(cluster)) return ARBITER_FIX;
   const unguarded = names(
     ({ exclusive, onLeaseLoss, nodes }) =>
-      exclusive === true && onLeaseLoss !== 'reboot' && nodes.some((node) => storageAgents(cluster, node).length === 0),
+      exclusive === true &&
+      onLeaseLoss !== 'reboot' &&
+      nodes.some((node) => storageFenceAgentNames(cluster, node).length === 0),
   );
-  if (unguarded) return `a fence agent that cuts power or storage, or onLeaseLoss: reboot, for ${unguarded}`;
+  if (unguarded)
+    return `Configure a fence agent that cuts power or storage, or set "onLeaseLoss: reboot" for ${unguarded}.`;
   const heavy = names(({ nodes }) =>
     cluster.nodes.some(({ name, capacity }) => nodes.includes(name) && capacity !== undefined),
   );
-  return heavy ? `more capacity on the backup nodes of ${heavy}, or a further one` : 'a further backup node';
+  return heavy
+    ? `Increase the capacity of the standby nodes of ${heavy}, or add another standby node.`
+    : 'Add another standby node.';
 }
 
-/** Null: all these nets have targets. */
-function targetsCure({ nets: all }: Cluster, nets: readonly string[]): string | null {
+/** Suggests adding ping targets. Returns null if all these networks already have one. */
+function targetsFix({ nets: all }: Cluster, nets: readonly string[]): string | null {
   const blind = all.filter(({ name, targets }) => nets.includes(name) && targets.length === 0);
   if (blind.length === 0) return null;
-  return `targets on net ${blind.map(({ name }) => name).join(', ')}, such as its router: they show the better side`;
+  return `Add a ping target, such as the router, to network ${blind.map(({ name }) => name).join(', ')}, so that baton can tell which interfaces still reach the clients.`;
 }
 
-const SECOND_NET_CURE = 'a second private net, of other NICs and on another switch';
+const SECOND_NET_FIX = 'Add a second private heartbeat network, with its own interfaces and its own switch.';
 
-/** Nodes that have on one of these nets, those of heartbeats alone aside, no other NICs than `nics`. */
+/** Returns the nodes that have no NICs other than `nics` on one of these networks, ignoring private heartbeat networks. */
 function nodesWithout({ nodes, nets: all }: Cluster, nets: readonly string[], nics: readonly string[]): string[] {
   const serving = all.filter(({ name, heartbeat }) => nets.includes(name) && heartbeat !== 'private');
   return nodes
@@ -152,7 +204,10 @@ function nodesWithout({ nodes, nets: all }: Cluster, nets: readonly string[], ni
     .map(({ name }) => name);
 }
 
-function netsOfPart({ cluster, wiring }: Situation, { kind, name, node }: Trial['parts'][number]): string[] {
+function netsOfPart(
+  { cluster, wiring }: WhatIfClusterInput,
+  { kind, name, node }: AuditCaseResult['parts'][number],
+): string[] {
   if (kind === 'trunk')
     return wiring.segments
       .filter(({ bridges, hub }) => bridges.some(({ bridge }) => wiring.trunks[name]!.includes(`${bridge}-${hub}`)))
@@ -160,7 +215,7 @@ function netsOfPart({ cluster, wiring }: Situation, { kind, name, node }: Trial[
   const nets = cluster.nodes.find((one) => one.name === node)?.nets ?? [];
   return nets
     .filter(({ primary, standby }) =>
-      [primary, ...standby].some((nic) => `${node}.${kind === 'card' ? cardOf(nic) : nic}` === name),
+      [primary, ...standby].some((nic) => `${node}.${kind === 'card' ? physicalNicName(nic) : nic}` === name),
     )
     .map(({ net }) => net);
 }
@@ -169,14 +224,25 @@ function needsArbiter({ nodes, quorum }: Cluster): boolean {
   return nodes.length % 2 === 0 && quorum !== 'none' && quorum?.arbiter === undefined;
 }
 
-/** After one fault nothing but the public net carries heartbeats: the next one parts nodes that are well. */
-function heartbeats({ cluster, standing }: Situation, singles: readonly Trial[]): Finding[] {
+/**
+ * Reports when one fault leaves only the public network to carry heartbeats, so that a second fault would partition
+ * healthy nodes.
+ */
+function heartbeatFindings(
+  { cluster, standing }: WhatIfClusterInput,
+  singles: readonly AuditCaseResult[],
+): AuditFinding[] {
   const hasLine = cluster.nodes.every(({ serial }) => serial);
   if (cluster.nodes.length < 2 || cluster.packages.length === 0 || hasLine) return [];
   const paths = (kind: 'private' | 'public'): string[] =>
     cluster.nets.filter(({ heartbeat }) => heartbeat === kind).map(({ name }) => name);
   const privates = paths('private');
-  const finding = (text: string, cure: string, trials: readonly Trial[] = [], nets = privates): Finding[] => [
+  const finding = (
+    text: string,
+    cure: string,
+    trials: readonly AuditCaseResult[] = [],
+    nets = privates,
+  ): AuditFinding[] => [
     {
       kind: 'heartbeat',
       name: nets.join(', '),
@@ -188,10 +254,10 @@ function heartbeats({ cluster, standing }: Situation, singles: readonly Trial[])
   ];
   if (privates.length === 0) {
     const nets = paths('public');
-    const text = `heartbeats have no private net: they go over ${nets.join(', ') || 'no net'} alone`;
-    return finding(text, 'a private net: heartbeat: private, of NICs of its own', [], nets);
+    const text = `There is no private heartbeat network. ${nets.length > 0 ? `Heartbeats depend entirely on network ${nets.join(', ')}` : 'No network carries heartbeats'}.`;
+    return finding(text, 'Add a network with "heartbeat: private" that has its own interfaces.', [], nets);
   }
-  const ill = cluster.nodes.flatMap(({ name, nets }) =>
+  const downNics = cluster.nodes.flatMap(({ name, nets }) =>
     nets
       .filter(({ net }) => privates.includes(net))
       .flatMap(({ primary, standby }) => [primary, ...standby].map((nic) => `${name}.${nic}`))
@@ -200,37 +266,50 @@ function heartbeats({ cluster, standing }: Situation, singles: readonly Trial[])
   const isBroken = (net: string): boolean =>
     cluster.nodes.some(({ name, nets }) =>
       nets.some(
-        (one) => one.net === net && [one.primary, ...one.standby].every((nic) => ill.includes(`${name}.${nic}`)),
+        (one) => one.net === net && [one.primary, ...one.standby].every((nic) => downNics.includes(`${name}.${nic}`)),
       ),
     );
-  const isDown = `${ill.join(', ')} is down now`;
-  const repair = `repair ${ill.join(', ')}`;
-  if (privates.every(isBroken)) return finding(`${isDown}: some heartbeats have the public net alone`, repair);
+  const isDown = `${downNics.join(', ')} ${downNics.length === 1 ? 'is' : 'are'} down now`;
+  const repair = `Repair ${downNics.join(', ')}.`;
+  if (privates.every(isBroken))
+    return finding(`${isDown}, so some heartbeats depend entirely on the public network.`, repair);
   const showing = singles.filter(
     ({ rerouted, parts }) => rerouted.length > 0 && parts[0]!.kind !== 'daemon' && parts[0]!.kind !== 'node',
   );
   if (showing.length === 0) return [];
-  if (ill.length > 0)
-    return finding(`${isDown}: the next fault leaves the heartbeats to the public net alone`, repair, showing);
-  const alone = 'without it the public net alone carries them';
+  if (downNics.length > 0)
+    return finding(
+      `${isDown}. After one more fault, heartbeats would depend entirely on the public network.`,
+      repair,
+      showing,
+    );
+  const alone = 'heartbeats depend entirely on the public network.';
   if (privates.length === 1)
-    return finding(`heartbeats have one private net, ${privates[0]!}: ${alone}`, SECOND_NET_CURE, showing);
+    return finding(
+      `There is only one private heartbeat network, ${privates[0]!}. If it fails, ${alone}`,
+      SECOND_NET_FIX,
+      showing,
+    );
   const all = privates.join(', ');
-  const shared = showing.every(({ parts }) => parts[0]!.kind === 'card') ? 'card' : 'switch';
-  return finding(`private nets ${all} fail together: ${alone}`, `another ${shared} for one of ${all}`, showing);
+  const shared = showing.every(({ parts }) => parts[0]!.kind === 'card') ? 'network card' : 'switch';
+  return finding(
+    `A single fault can take down all private heartbeat networks (${all}). In that case, ${alone}`,
+    `Move one of the networks ${all} to a different ${shared}.`,
+    showing,
+  );
 }
 
-function undecided(cluster: Cluster): Finding[] {
+function noArbiterFindings(cluster: Cluster): AuditFinding[] {
   if (cluster.quorum !== 'none' || cluster.nodes.length < 2 || cluster.packages.length === 0) return [];
   const names = cluster.nodes.map(({ name }) => name).join(' and ');
   return [
     {
       kind: 'quorum',
       name: 'none',
-      text: `there is no arbiter: ${names} both serve once they do not hear each other, though both live`,
+      text: `The cluster has no arbiter (tie-breaker). If ${names} lose contact with each other, both answer for the virtual IPs (split brain).`,
       faults: [],
       subjects: cluster.packages.map(({ name }) => name),
-      cure: ARBITER_CURE,
+      cure: ARBITER_FIX,
     },
   ];
 }

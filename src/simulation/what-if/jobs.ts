@@ -1,61 +1,68 @@
-/** Tries many faults: here one after the other, or side by side in processes of their own. */
+/** Simulates many audit cases, either one after another in this process or in parallel worker processes. */
 import { setImmediate } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
-import { serve, sideBySide } from '../side-by-side.js';
-import type { Situation } from './situation.js';
-import { tryFaults, type Trial, type TrialOrder } from './trial.js';
+import { serveWorkerTasks, runWorkerPool } from '../worker-pool.js';
+import type { WhatIfClusterInput } from './situation.js';
+import { runAuditCase, type AuditCaseResult, type AuditCase } from './audit-case.js';
 
-export interface TrialOptions {
+export interface AuditRunOptions {
   jobs: number;
-  onTrial?: (trial: Trial) => void;
+  onTrial?: (trial: AuditCaseResult) => void;
   signal?: AbortSignal;
 }
 
-interface Order {
+interface WorkerTask {
   place: number;
-  situation: Situation;
-  order: TrialOrder;
+  situation: WhatIfClusterInput;
+  order: AuditCase;
 }
 
 interface Answer {
   place: number;
-  trial: Trial;
+  trial: AuditCaseResult;
 }
 
 const JOB = 'baton-audit-job';
 
-/** In the order of the orders. */
-export async function tryAll(
-  situation: Situation,
-  orders: readonly TrialOrder[],
-  options: TrialOptions,
-): Promise<Trial[]> {
+/** Simulates all cases and returns their results in the same order. */
+export async function runAuditCases(
+  situation: WhatIfClusterInput,
+  orders: readonly AuditCase[],
+  options: AuditRunOptions,
+): Promise<AuditCaseResult[]> {
   const { jobs, onTrial, signal } = options;
-  const trials: Trial[] = [];
-  const book = ({ place, trial }: Answer): void => {
+  const trials: AuditCaseResult[] = [];
+  const recordResult = ({ place, trial }: Answer): void => {
     trials[place] = trial;
     onTrial?.(trial);
   };
   let place = 0;
-  const next = (): Order | null => {
+  const next = (): WorkerTask | null => {
     const order = orders[place];
     return order === undefined ? null : { place: place++, situation, order };
   };
   if (jobs > 1) {
     const script = fileURLToPath(import.meta.url);
-    await sideBySide<Order, Answer>({ script, name: JOB, jobs, next, onAnswer: book, ...(signal && { signal }) });
+    await runWorkerPool<WorkerTask, Answer>({
+      script,
+      name: JOB,
+      jobs,
+      next,
+      onAnswer: recordResult,
+      ...(signal && { signal }),
+    });
   } else
     for (let order = next(); order !== null && !signal?.aborted; order = next()) {
-      book(await carryOut(order));
-      // The simulator never waits, so without this the process would not hear of Ctrl+C.
+      recordResult(await runTask(order));
+      // Yield to the event loop, because the simulator never waits and the process would otherwise not notice Ctrl+C.
       await setImmediate();
     }
   signal?.throwIfAborted();
   return trials;
 }
 
-async function carryOut({ place, situation, order }: Order): Promise<Answer> {
-  return { place, trial: await tryFaults(situation, order) };
+async function runTask({ place, situation, order }: WorkerTask): Promise<Answer> {
+  return { place, trial: await runAuditCase(situation, order) };
 }
 
-serve(JOB, carryOut);
+serveWorkerTasks(JOB, runTask);

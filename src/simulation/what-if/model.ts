@@ -1,44 +1,55 @@
-/** A situation as a scenario: the topology of its wiring, with what stands around a cluster made up where nobody knows it. */
-import { contains, parseAddress, unfitForHost } from '../../config/address.js';
-import type { Cluster, Prefix } from '../../config/cluster.js';
-import { etcdHosts, nodeAt, nodesWithArbiter } from '../../config/etcd-hosts.js';
-import type { Ms } from '../../input.js';
-import { floatingAddresses } from '../../takeover/floating-address.js';
-import type { Scenario } from '../scenario.js';
+/**
+ * Converts the description of a real cluster to a topology for the simulator, and invents the surroundings (such as
+ * clients) where they are unknown.
+ */
+import { prefixContains, parseAddress, whyNotHostAddress } from '../../config/values/address.js';
+import type { Cluster, IpPrefix } from '../../config/cluster.js';
+import { etcdHosts, nodeWithAddress, nodesHostingArbiter } from '../../config/rules/etcd-hosts.js';
+import type { Ms } from '../../core/input.js';
+import { floatingAddresses } from '../../core/takeover/floating-address.js';
+import type { Scenario } from '../../../drivers/scenario/scenario.js';
 import { FaultError } from './fault-error.js';
-import type { Situation } from './situation.js';
-import { reachOf } from '../../membership/fence-agent.js';
-import type { Segment } from './wiring.js';
-import { packagesWithPrograms } from '../../package/programs.js';
+import type { WhatIfClusterInput } from './situation.js';
+import { fenceAgentEffectOnAddresses } from '../../core/membership/fence-agent.js';
+import type { NetworkSegment } from './wiring.js';
+import { hasLeaderCheck } from '../../core/placement/check-results.js';
+import { packagesWithPrograms } from '../../core/placement/programs.js';
 
 type Topology = Scenario['topology'];
 type FileOfFence = Record<string, unknown>;
 
-export interface Model {
+export interface SimulationModel {
   topology: Topology;
-  /** The cluster file as the lab gets it. */
+  /** The configuration file as it is passed to the lab. */
   cluster: Record<string, unknown>;
-  /** Target's address → client that answers for it. */
+  /** Maps each ping target's address to the simulated client that answers for it. */
   targets: Record<string, string>;
   assumed: string[];
 }
 
-/** How long a fence agent is taken to need. */
+/** The time that a fence agent is assumed to take. */
 const FENCE_TAKES_MS: Ms = 1000;
 const ARBITER = 'arbiter';
 
-export function modelOf(situation: Situation): Model {
+export function buildSimulationModel(situation: WhatIfClusterInput): SimulationModel {
   const { cluster, wiring, file } = situation;
   const assumed = [...wiring.assumed];
   const programmed = packagesWithPrograms(cluster).map(({ name }) => name);
   if (programmed.length > 0)
     assumed.push(
-      `the programs of ${programmed.join(', ')} work on every node, and start and halt within 20 ms: add their own time`,
+      `the programs of ${programmed.join(', ')} are assumed to work on every node, and to start and stop within 20 ms (add their real start and stop times to each outage)`,
+    );
+  for (const { name, nodes } of cluster.packages.filter(hasLeaderCheck))
+    if (situation.from === 'file')
+      assumed.push(`${nodes[0]!} is assumed to be the node that passes the leader health check of package ${name}`);
+  for (const name of Object.keys(situation.standing.failovers))
+    assumed.push(
+      `the failover delay (back-off) of package ${name} is assumed to have expired; because the package failed over recently, a real failover may start up to a minute later`,
     );
   const used = usedAddresses(cluster);
   const targets: Record<string, string> = {};
   const clients: Topology['clients'] = {};
-  const add = (name: string, segment: Segment, addresses: string[], probes: string[] = []): void => {
+  const add = (name: string, segment: NetworkSegment, addresses: string[], probes: string[] = []): void => {
     clients[name] = { switch: segment.hub, addresses, probes, tcp: [], stuck: false };
   };
   for (const [i, segment] of wiring.segments.entries()) {
@@ -47,10 +58,11 @@ export function modelOf(situation: Situation): Model {
       add(name, segment, [withLength(cluster, segment, target)]);
       targets[target] = name;
     }
-    const probes = probesOf(cluster, segment, assumed);
+    const probes = addressesToProbe(cluster, segment, assumed);
     if (probes.length === 0) continue;
     const own = ([4, 6] as const).flatMap((family) => freeAddress(cluster, segment, family, used) ?? []);
-    // A client asks with an address of its own; for the rest it counts who says that he has them.
+    // The client can ping only addresses of an IP family in which it has an address of its own. For the others, the
+    // outage is measured from which node answers for them.
     const asked = probes.filter((address) => own.some((one) => one.includes(':') === address.includes(':')));
     if (asked.length > 0) add(i === 0 ? 'client' : `client${i + 1}`, segment, own, asked);
   }
@@ -60,7 +72,7 @@ export function modelOf(situation: Situation): Model {
     topology: {
       switches: wiring.segments.flatMap(({ bridges, hub }) => [...new Set([...bridges.map((one) => one.bridge), hub])]),
       trunks: Object.values(wiring.trunks).flat(),
-      nodes: Object.fromEntries(orderOf(situation).map((node) => [node, nicsOf(situation, node)])),
+      nodes: Object.fromEntries(nodeStartOrder(situation).map((node) => [node, nicsOf(situation, node)])),
       lags: {},
       clients,
       fences,
@@ -84,19 +96,19 @@ export function modelOf(situation: Situation): Model {
   };
 }
 
-/** Each lab has a key of its own. */
+/** Removes the cluster key from the configuration, because each lab uses its own. */
 function withoutKey({ key: _, ...file }: Record<string, unknown>): Record<string, unknown> {
   return file;
 }
 
-/** Who starts first is mostly elected. */
-function orderOf({ cluster, standing }: Situation): string[] {
+/** Returns the nodes with the current coordinator first, because the node that starts first is usually elected. */
+function nodeStartOrder({ cluster, standing }: WhatIfClusterInput): string[] {
   const names = cluster.nodes.map(({ name }) => name);
   const first = names.filter((name) => name === standing.coordinator);
   return [...first, ...names.filter((name) => !first.includes(name))];
 }
 
-function nicsOf({ wiring }: Situation, node: string): Record<string, string> {
+function nicsOf({ wiring }: WhatIfClusterInput, node: string): Record<string, string> {
   const bridges = wiring.segments.flatMap((segment) => segment.bridges);
   return Object.fromEntries(
     bridges.flatMap(({ bridge, nics }) =>
@@ -105,33 +117,38 @@ function nicsOf({ wiring }: Situation, node: string): Record<string, string> {
   );
 }
 
-function prefixesOf(cluster: Cluster, { nets }: Segment): Prefix[] {
+function prefixesOf(cluster: Cluster, { nets }: NetworkSegment): IpPrefix[] {
   return cluster.nodes.flatMap((node) =>
     node.nets.filter(({ net }) => nets.includes(net)).flatMap((net) => net.addresses),
   );
 }
 
-function targetsOf(cluster: Cluster, { nets }: Segment): string[] {
+function targetsOf(cluster: Cluster, { nets }: NetworkSegment): string[] {
   const named = cluster.nets.filter(({ name }) => nets.includes(name)).flatMap(({ targets }) => targets);
   return [...new Set(named.map(({ address }) => address))];
 }
 
-function withLength(cluster: Cluster, segment: Segment, address: string): string {
-  const around = prefixesOf(cluster, segment).find((prefix) => contains(prefix, address));
+function withLength(cluster: Cluster, segment: NetworkSegment, address: string): string {
+  const around = prefixesOf(cluster, segment).find((prefix) => prefixContains(prefix, address));
   return `${address}/${around?.prefixLength ?? (address.includes(':') ? 64 : 24)}`;
 }
 
-/** What clients of that bridged net ask for: floating addresses, and stationary ones where it does not serve heartbeats alone. */
-function probesOf(cluster: Cluster, segment: Segment, assumed: string[]): string[] {
+/**
+ * Returns the addresses that clients ping on this segment: the floating addresses, plus the nodes' own addresses unless
+ * the segment carries only heartbeats.
+ */
+function addressesToProbe(cluster: Cluster, segment: NetworkSegment, assumed: string[]): string[] {
   const { nets } = segment;
   const prefixes = prefixesOf(cluster, segment);
   const floating = floatingAddresses(cluster)
     .filter(({ net }) => nets.includes(net))
     .map(({ prefix }) => prefix.address);
-  const onLink = floating.filter((address) => prefixes.some((prefix) => contains(prefix, address)));
+  const onLink = floating.filter((address) => prefixes.some((prefix) => prefixContains(prefix, address)));
   for (const address of floating)
     if (!onLink.includes(address))
-      assumed.push(`${address} is in no prefix of its net: it is out for as long as no server answers for it`);
+      assumed.push(
+        `${address} is outside the subnets of its network, so the simulator assumes that clients can reach it whenever a node answers for it`,
+      );
   const serves = cluster.nets.some(({ name, heartbeat }) => nets.includes(name) && heartbeat !== 'private');
   return [...onLink, ...(serves ? prefixes.map(({ address }) => address) : [])];
 }
@@ -146,37 +163,41 @@ function usedAddresses(cluster: Cluster): Set<string> {
   ]);
 }
 
-/** One on the link of that bridged net that the file leaves free, with prefix length; null: there is none. */
-function freeAddress(cluster: Cluster, segment: Segment, family: 4 | 6, used: Set<string>): string | null {
+/** Returns an unused on-link address of the segment with its prefix length, or null if there is none. */
+function freeAddress(cluster: Cluster, segment: NetworkSegment, family: 4 | 6, used: Set<string>): string | null {
   const prefix = prefixesOf(cluster, segment).find((one) => one.family === family);
   if (!prefix) return null;
   const stem = prefix.address.replace(/[^.:]*$/, '');
   for (let last = 250; last > 0; last--) {
     const address = parseAddress(`${stem}${family === 4 ? last : last.toString(16)}`)?.address;
-    if (address === undefined || used.has(address) || !contains(prefix, address)) continue;
-    if (unfitForHost({ ...prefix, address }) !== null) continue;
+    if (address === undefined || used.has(address) || !prefixContains(prefix, address)) continue;
+    if (whyNotHostAddress({ ...prefix, address }) !== null) continue;
     used.add(address);
     return `${address}/${prefix.prefixLength}`;
   }
   return null;
 }
 
-/** The arbiter's etcd as a client at the hub of its net; disks need none. */
+/**
+ * Adds the etcd arbiter to the topology as a simulated host on the central switch of its network. A disk arbiter needs
+ * no host.
+ */
 function withArbiter(
-  { cluster, wiring, file }: Situation,
+  { cluster, wiring, file }: WhatIfClusterInput,
   used: Set<string>,
   targets: Record<string, string>,
   clients: Topology['clients'],
-  add: (name: string, segment: Segment, addresses: string[]) => void,
+  add: (name: string, segment: NetworkSegment, addresses: string[]) => void,
   assumed: string[],
 ): { quorum?: unknown; arbiter?: string } {
   const hosts = etcdHosts(cluster);
   if (hosts.length === 0) return {};
-  const isNode = (host: string): boolean => nodeAt(cluster, host) !== undefined;
-  // One stands for all members, best one that no node takes along when it fails.
+  const isNode = (host: string): boolean => nodeWithAddress(cluster, host) !== undefined;
+  // Simulate the whole etcd cluster as one member. Prefer a member that does not run on a baton node, because it would
+  // fail with that node.
   const address = hosts.find((host) => !isNode(host)) ?? hosts[0]!;
-  if (hosts.some(isNode) && nodesWithArbiter(cluster).length === 0)
-    assumed.push('the arbiter goes on without its members on nodes of this cluster');
+  if (hosts.some(isNode) && nodesHostingArbiter(cluster).length === 0)
+    assumed.push('the etcd arbiter is assumed to keep working even if the etcd members that run on cluster nodes fail');
   const quorum = quorumAt(file, address);
   if (targets[address] !== undefined) return { quorum, arbiter: targets[address] };
   const onLink = isNode(address)
@@ -189,51 +210,56 @@ function withArbiter(
   const public_ = wiring.segments.find(({ nets }) =>
     cluster.nets.some(({ name, heartbeat }) => nets.includes(name) && heartbeat !== 'private'),
   );
-  const way = public_ ?? wiring.segments[0]!;
-  assumed.push(`the way to the arbiter (${address}) is net ${way.nets[0]!}, beyond its switches`);
-  const free = freeAddress(cluster, way, 4, used) ?? freeAddress(cluster, way, 6, used);
+  const segmentForArbiter = public_ ?? wiring.segments[0]!;
+  assumed.push(
+    `the nodes are assumed to reach the arbiter (${address}) through the switches of network ${segmentForArbiter.nets[0]!}`,
+  );
+  const free = freeAddress(cluster, segmentForArbiter, 4, used) ?? freeAddress(cluster, segmentForArbiter, 6, used);
   if (free !== null) {
-    add(ARBITER, way, [free]);
+    add(ARBITER, segmentForArbiter, [free]);
     return { quorum: quorumAt(file, free.split('/')[0]!), arbiter: ARBITER };
   }
-  // A small net: whoever stands there is the arbiter, too.
+  // The subnet has no free address, so an existing client also acts as the arbiter.
   const [host, guest] =
-    Object.entries(clients).find(([, one]) => one.switch === way.hub && one.addresses.length > 0) ?? [];
+    Object.entries(clients).find(([, one]) => one.switch === segmentForArbiter.hub && one.addresses.length > 0) ?? [];
   if (host === undefined)
-    throw new FaultError(`no address is free on net ${way.nets[0]!} for the arbiter, which the simulator needs`);
+    throw new FaultError(
+      `the simulator needs a free address on network ${segmentForArbiter.nets[0]!} for the arbiter, but the subnet has none`,
+    );
   return { quorum: quorumAt(file, guest!.addresses[0]!.split('/')[0]!), arbiter: host };
 }
 
-/** As in the file, but for the arbiter: one etcd there. */
+/** Returns the file's `quorum` section with the arbiter replaced by a single etcd at the given host. */
 function quorumAt({ quorum }: Record<string, unknown>, host: string): unknown {
   const endpoint = `http://${host.includes(':') ? `[${host}]` : host}:2379`;
   return { ...(quorum as Record<string, unknown>), arbiter: { etcd: { endpoints: [endpoint] } } };
 }
 
-function isOnLink(prefix: Prefix, address: string): boolean {
+function isOnLink(prefix: IpPrefix, address: string): boolean {
   const plain = parseAddress(address);
-  return plain?.family === prefix.family && contains(prefix, plain.address);
+  return plain?.family === prefix.family && prefixContains(prefix, plain.address);
 }
 
-/** Every fence agent as a device that cuts what the file says, else the power. */
+/** Models each fence agent as a device that cuts what the configuration specifies, or the power by default. */
 function withFences(
-  { cluster, file }: Situation,
+  { cluster, file }: WhatIfClusterInput,
   assumed: string[],
 ): { fenceAgents?: FileOfFence[]; fences: Topology['fences'] } {
   if (cluster.fenceAgents.length === 0) return { fences: {} };
   const written = file['fenceAgents'] as FileOfFence[];
-  const names = cluster.fenceAgents.map((_, i) => fenceName(i));
-  const shutting = cluster.fenceAgents.flatMap((agent, i) =>
-    reachOf(agent) === 'node' || agent.cuts === 'storage' ? [i] : [],
+  const names = cluster.fenceAgents.map((_, i) => simulatedFenceDeviceName(i));
+  const fencingAgents = cluster.fenceAgents.flatMap((agent, i) =>
+    fenceAgentEffectOnAddresses(agent) === 'node' || agent.cuts === 'storage' ? [i] : [],
   );
-  const who = shutting.map((i) => names[i]!).join(', ');
+  const who = fencingAgents.map((i) => names[i]!).join(', ');
   if (who !== '')
     assumed.push(
-      `fence agents (${who}) work, cut ${cluster.fenceAgents.some(({ cuts }) => cuts) ? 'what the file says' : 'the power'} and take ${FENCE_TAKES_MS / 1000} s`,
+      `the fence agents (${who}) are assumed to succeed within ${FENCE_TAKES_MS / 1000} s, and to cut ${cluster.fenceAgents.some(({ cuts }) => cuts) ? 'what their "cuts" setting specifies' : 'the power'}`,
     );
   return {
-    // The others shut nobody, and are taken to let the next one act.
-    fenceAgents: shutting.map((i) => {
+    // Leave out the agents that only decide whether fencing may proceed and fence no node themselves. They are assumed
+    // to let the next agent act.
+    fenceAgents: fencingAgents.map((i) => {
       const { nodes, cuts } = cluster.fenceAgents[i]!;
       const { action, unfence, timeout } = written[i] ?? {};
       const kept = Object.fromEntries(
@@ -250,6 +276,6 @@ function withFences(
   };
 }
 
-export function fenceName(i: number): string {
+export function simulatedFenceDeviceName(i: number): string {
   return `fence${i + 1}`;
 }

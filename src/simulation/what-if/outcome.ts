@@ -1,14 +1,14 @@
-/** What came of a rehearsal: who holds what, and what clients felt, package by package. */
-import type { Ms } from '../../input.js';
-import { floatingAddresses } from '../../takeover/floating-address.js';
-import type { DrillReport } from '../report.js';
-import type { Rehearsed } from './rehearsal.js';
-import type { Situation } from './situation.js';
+/** Computes the outcome of a simulation run for each package: its owner, and the outage that clients saw. */
+import type { Ms } from '../../core/input.js';
+import { floatingAddresses } from '../../core/takeover/floating-address.js';
+import type { ScenarioReport } from '../report.js';
+import type { SimulationResult } from './simulation-run.js';
+import type { WhatIfClusterInput } from './situation.js';
 
 export interface Outage {
-  /** The longest; 0: none above 5 ms. */
+  /** The length of the longest outage. A value of 0 means no outage above 5 ms. */
   ms: Ms;
-  /** It did not answer again until the end. */
+  /** Whether the address was still unreachable at the end of the run. */
   forGood: boolean;
 }
 
@@ -18,29 +18,32 @@ export interface PackageOutcome extends Outage {
   after: string | null;
 }
 
-/** A stationary address. */
+/** The outcome for a stationary address, which is a node's own address. */
 export interface AddressOutcome extends Outage {
   address: string;
   node: string;
 }
 
-export interface Outcome {
+export interface SimulationOutcome {
   packages: PackageOutcome[];
   addresses: AddressOutcome[];
-  /** Two nodes answered for one floating address. */
+  /** The cases of split brain, in which two nodes answered for one floating address. */
   twoHolders: { address: string; nodes: string[]; ms: Ms }[];
-  /** Pairs of nodes whose heartbeats have none but public paths left. */
+  /** The pairs of nodes that have only public heartbeat paths left. */
   rerouted: [string, string][];
 }
 
-/** A gap that ends so late has not ended. */
+/** An outage that ends within this time before the end of the run is considered still in progress. */
 const OPEN_MS: Ms = 3;
-/** A gap that began so early before a fault is of the fault. */
+/** An outage that began up to this long before a fault is still attributed to the fault. */
 const PROBED_EVERY_MS: Ms = 2;
-/** A holder is known by its answers: the newest is up to so old while it holds (kernel: three questions). */
+/**
+ * A node counts as serving an address if its last reply for the address is at most this old. On a real kernel, this
+ * time covers three queries.
+ */
 const ANSWERED_MS: Ms = 60;
 
-export function outcomeOf(situation: Situation, { report, fromMs }: Rehearsed): Outcome {
+export function computeOutcome(situation: WhatIfClusterInput, { report, fromMs }: SimulationResult): SimulationOutcome {
   const { cluster } = situation;
   const floating = floatingAddresses(cluster);
   const stationary = cluster.nodes.flatMap(({ name, nets }) =>
@@ -51,11 +54,11 @@ export function outcomeOf(situation: Situation, { report, fromMs }: Rehearsed): 
     packages: cluster.packages.map(({ name }) => {
       const own = floating.filter((one) => one.package === name).map(({ prefix }) => prefix.address);
       const outages = own.map((address) =>
-        probed.has(address) ? outageOf(report, address, fromMs) : absenceOf(report, address, fromMs),
+        probed.has(address) ? probedOutage(report, address, fromMs) : unprobedOutage(report, address, fromMs),
       );
       return {
         package: name,
-        before: holderAt(report, own, fromMs),
+        before: ownerAt(report, own, fromMs),
         after: report.holders[name] ?? null,
         ms: Math.max(0, ...outages.map(({ ms }) => ms)),
         forGood: outages.some(({ forGood }) => forGood),
@@ -63,7 +66,7 @@ export function outcomeOf(situation: Situation, { report, fromMs }: Rehearsed): 
     }),
     addresses: stationary
       .filter(({ address }) => probed.has(address))
-      .map(({ address, node }) => ({ address, node, ...outageOf(report, address, fromMs) })),
+      .map(({ address, node }) => ({ address, node, ...probedOutage(report, address, fromMs) })),
     twoHolders: (report.twoHolders?.overlaps ?? [])
       .filter(({ toMs }) => toMs > fromMs)
       .map(({ address, nodes, fromMs: from, toMs }) => ({ address, nodes, ms: toMs - from })),
@@ -71,11 +74,11 @@ export function outcomeOf(situation: Situation, { report, fromMs }: Rehearsed): 
   };
 }
 
-function outageOf(report: DrillReport, address: string, fromMs: Ms): Outage {
+function probedOutage(report: ScenarioReport, address: string, fromMs: Ms): Outage {
   const gaps = report.outages
     .filter((one) => one.address === address)
     .flatMap((one) => one.gaps)
-    // What was out before is out for another reason.
+    // Ignore outages that began before the fault, because they have another cause.
     .filter((gap) => gap.toMs > fromMs && gap.fromMs >= fromMs - PROBED_EVERY_MS);
   return {
     ms: gaps.reduce((longest, gap) => Math.max(longest, gap.toMs - gap.fromMs), 0),
@@ -83,8 +86,8 @@ function outageOf(report: DrillReport, address: string, fromMs: Ms): Outage {
   };
 }
 
-/** Of one that no client asks for: how long nobody answered who has it. */
-function absenceOf({ holds, endedAt }: DrillReport, address: string, fromMs: Ms): Outage {
+/** Returns the outage of an address that no client pings, measured as the time in which no node answered for it. */
+function unprobedOutage({ holds, endedAt }: ScenarioReport, address: string, fromMs: Ms): Outage {
   const answered = holds
     .filter((one) => one.address === address && one.toMs >= fromMs - ANSWERED_MS)
     .sort((a, b) => a.fromMs - b.fromMs);
@@ -99,14 +102,14 @@ function absenceOf({ holds, endedAt }: DrillReport, address: string, fromMs: Ms)
   return { ms: forGood ? Math.max(longest, endedAt - until) : longest, forGood };
 }
 
-function holderAt({ holds }: DrillReport, addresses: readonly string[], at: Ms): string | null {
+function ownerAt({ holds }: ScenarioReport, addresses: readonly string[], at: Ms): string | null {
   const [address] = addresses;
   const then = holds.filter((one) => one.address === address && one.fromMs <= at && one.toMs >= at - ANSWERED_MS);
   return then.sort((a, b) => b.toMs - a.toMs)[0]?.node ?? null;
 }
 
-/** Told by both ends, and not over. */
-function reroutedIn({ timeline }: DrillReport, fromMs: Ms): [string, string][] {
+/** Returns the node pairs whose heartbeats are still rerouted at the end. Both nodes of a pair log the event. */
+function reroutedIn({ timeline }: ScenarioReport, fromMs: Ms): [string, string][] {
   const pairs = new Map<string, [string, string]>();
   for (const { at, entry } of timeline) {
     if (entry?.event !== 'rerouted' || entry.peer === undefined || at < fromMs) continue;

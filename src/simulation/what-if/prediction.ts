@@ -1,96 +1,119 @@
-/** `baton what-if`: what these faults would do to this cluster, in so many rehearsals. Nothing is touched. */
-import type { Ms } from '../../input.js';
-import { isAside } from '../demo.js';
-import type { DrillReport, TimelineLine } from '../report.js';
-import { checkFault, type Blow } from './blow.js';
-import { RehearsalError } from './fault-error.js';
-import { modelOf } from './model.js';
-import { outcomeOf, type Outcome } from './outcome.js';
-import { rehearse, type Rehearsed } from './rehearsal.js';
-import type { Situation } from './situation.js';
+/**
+ * Implements `baton what-if`, which predicts the effect of faults on this cluster from several simulation runs. It does
+ * not touch the real cluster.
+ */
+import type { Ms } from '../../core/input.js';
+import type { ScenarioReport, TimelineLine } from '../report.js';
+import { validateUserFault, type TimedFault } from './user-faults.js';
+import { SimulationError } from './fault-error.js';
+import { buildSimulationModel } from './model.js';
+import { computeOutcome, type SimulationOutcome } from './outcome.js';
+import { simulateFaults, type SimulationResult } from './simulation-run.js';
+import type { WhatIfClusterInput } from './situation.js';
 
-/** Over all rehearsals. */
-export interface Range {
-  /** Of the first, whose timeline is told. */
+/** Matches the events that a prediction leaves out: how the daemons reach agreement, and what they poll meanwhile. */
+const ROUTINE_EVENT =
+  / (polling|readiness|settings|path|role|committed|adopted|formed|node-started|state-lost|alarm-raised|alarm-cleared|lease over|nic-health \S+ (up|suspect)) /;
+
+/** The range of an outage's length across all simulation runs. */
+export interface OutageRange {
+  /** The length in the first run, whose timeline is reported. */
   ms: Ms;
   leastMs: Ms;
   mostMs: Ms;
-  /** In how many of them it was out until the end. */
+  /** The number of runs in which the outage lasted until the end. */
   forGood: number;
 }
 
-export interface Prediction {
+export interface FaultImpactPrediction {
   cluster: string;
-  /** `live`: as `node`'s daemon tells; `file`: as the cluster file promises. */
+  /** The source of the cluster's state: `live` for the daemon on `node`, or `file` for the configuration file alone. */
   from: 'live' | 'file';
   node: string | null;
-  faults: Blow[];
+  faults: TimedFault[];
   rehearsals: number;
-  /** What nobody said and was taken for granted, in words. */
+  /** Descriptions of the assumptions that were made where information was missing. */
   assumed: string[];
-  /** What of the present state could not be restored, in words. */
+  /** Descriptions of the parts of the current state that could not be reproduced. */
   differs: string[];
-  /** Milliseconds since the first fault. */
-  timeline: Pick<TimelineLine, 'at' | 'what' | 'text'>[];
-  /** `after`: one node, or several if rehearsals ended differently; null: nobody. */
-  packages: { package: string; before: string | null; after: (string | null)[]; outage: Range }[];
-  /** Stationary ones that went dark. */
-  addresses: { address: string; node: string; outage: Range }[];
-  twoHolders: Outcome['twoHolders'];
-  /** The first rehearsal as a drill: its times begin earlier. */
-  drill: DrillReport;
+  /** The timeline of the first run, with times in milliseconds since the first fault. */
+  timeline: Pick<TimelineLine, 'at' | 'what' | 'text' | 'entry'>[];
+  /**
+   * The result for each package. `after` lists several nodes if the runs ended differently, and null means no node.
+   * With `needsElection`, the package stays down until other software elects a new leader, and `after` and `outage`
+   * assume that this happens at once.
+   */
+  packages: {
+    package: string;
+    before: string | null;
+    after: (string | null)[];
+    outage: OutageRange;
+    needsElection?: true;
+  }[];
+  /** The stationary addresses that became unreachable. */
+  addresses: { address: string; node: string; outage: OutageRange }[];
+  twoHolders: SimulationOutcome['twoHolders'];
+  /** The full report of the first simulation run. Its clock starts before the first fault. */
+  drill: ScenarioReport;
 }
 
 export interface PredictOptions {
   rehearsals: number;
-  /** So many are done. */
+  /** Called after each simulation run with the number of completed runs. */
   onRehearsed?: (count: number) => void;
   signal?: AbortSignal;
 }
 
-/** Throws FaultError for a fault that cannot be dealt here, RehearsalError where the simulator fails. */
-export async function predict(
-  situation: Situation,
-  faults: readonly Blow[],
+/**
+ * Simulates the faults. Throws a `FaultError` for a fault that does not apply to this cluster, and a `SimulationError`
+ * if the simulator fails.
+ */
+export async function predictFaultImpact(
+  situation: WhatIfClusterInput,
+  faults: readonly TimedFault[],
   options: PredictOptions,
-): Promise<Prediction> {
-  for (const { fault } of faults) checkFault(situation, fault);
-  const blows = [...faults].sort((a, b) => a.at - b.at);
-  const rehearsed: Rehearsed[] = [];
+): Promise<FaultImpactPrediction> {
+  for (const { fault } of faults) validateUserFault(situation, fault);
+  const sortedFaults = [...faults].sort((a, b) => a.at - b.at);
+  const runs: SimulationResult[] = [];
   for (let seed = 1; seed <= options.rehearsals; seed++) {
-    const one = await rehearse(situation, blows, { seed, ...(options.signal && { signal: options.signal }) });
+    const one = await simulateFaults(situation, sortedFaults, {
+      seed,
+      ...(options.signal && { signal: options.signal }),
+    });
     options.signal?.throwIfAborted();
     if (one.report.broken !== undefined)
-      throw new RehearsalError(
-        blows.map(({ fault }) => fault),
+      throw new SimulationError(
+        sortedFaults.map(({ fault }) => fault),
         one.report.broken,
       );
-    rehearsed.push(one);
+    runs.push(one);
     options.onRehearsed?.(seed);
   }
-  const outcomes = rehearsed.map((one) => outcomeOf(situation, one));
-  const [first] = rehearsed;
+  const outcomes = runs.map((one) => computeOutcome(situation, one));
+  const [first] = runs;
   const { cluster, from, node } = situation;
   return {
     cluster: cluster.name,
     from,
     node,
-    faults: blows,
-    rehearsals: rehearsed.length,
-    assumed: modelOf(situation).assumed,
-    differs: [...new Set(rehearsed.flatMap(({ differs }) => differs))],
-    timeline: timelineOf(first!, blows),
+    faults: sortedFaults,
+    rehearsals: runs.length,
+    assumed: buildSimulationModel(situation).assumed,
+    differs: [...new Set(runs.flatMap(({ differs }) => differs))],
+    timeline: buildTimeline(first!, sortedFaults),
     packages: outcomes[0]!.packages.map(({ package: name, before }, i) => ({
       package: name,
       before,
       after: [...new Set(outcomes.map((outcome) => outcome.packages[i]!.after))],
-      outage: rangeOf(outcomes.map((outcome) => outcome.packages[i]!)),
+      outage: outageRange(outcomes.map((outcome) => outcome.packages[i]!)),
+      ...(runs.some(({ elections }) => elections?.includes(name)) && { needsElection: true as const }),
     })),
     addresses: outcomes[0]!.addresses
       .map(({ address, node: owner }, i) => ({
         address,
         node: owner,
-        outage: rangeOf(outcomes.map((outcome) => outcome.addresses[i]!)),
+        outage: outageRange(outcomes.map((outcome) => outcome.addresses[i]!)),
       }))
       .filter(({ outage }) => outage.mostMs > 0),
     twoHolders: outcomes.flatMap(({ twoHolders }) => twoHolders),
@@ -98,7 +121,7 @@ export async function predict(
   };
 }
 
-function rangeOf(outages: readonly { ms: Ms; forGood: boolean }[]): Range {
+function outageRange(outages: readonly { ms: Ms; forGood: boolean }[]): OutageRange {
   const lengths = outages.map(({ ms }) => ms);
   return {
     ms: lengths[0]!,
@@ -108,15 +131,23 @@ function rangeOf(outages: readonly { ms: Ms; forGood: boolean }[]): Range {
   };
 }
 
-/** The story without asides, from the first fault on; faults in the user's words. What is out at the end has no end to tell. */
-function timelineOf({ report, fromMs }: Rehearsed, blows: readonly Blow[]): Prediction['timeline'] {
-  const told = report.timeline.filter(
+/**
+ * Returns the timeline from the first fault on, without routine events and with faults in the user's wording. Outages
+ * that last until the end get no line.
+ */
+function buildTimeline(
+  { report, fromMs }: SimulationResult,
+  sortedFaults: readonly TimedFault[],
+): FaultImpactPrediction['timeline'] {
+  const relevant = report.timeline.filter(
     ({ at, what, text }) =>
       at >= fromMs &&
-      ((what === 'outage' && at < report.endedAt - 1) || what === 'unmet' || (what === 'journal' && !isAside(text))),
+      ((what === 'outage' && at < report.endedAt - 1) ||
+        what === 'unmet' ||
+        (what === 'journal' && !ROUTINE_EVENT.test(text))),
   );
   return [
-    ...blows.map(({ at, fault }) => ({ at, what: 'fault' as const, text: fault })),
-    ...told.map(({ at, what, text }) => ({ at: at - fromMs, what, text })),
+    ...sortedFaults.map(({ at, fault }) => ({ at, what: 'fault' as const, text: fault })),
+    ...relevant.map(({ at, what, text, entry }) => ({ at: at - fromMs, what, text, ...(entry && { entry }) })),
   ].sort((a, b) => a.at - b.at);
 }

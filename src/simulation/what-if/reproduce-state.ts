@@ -1,60 +1,82 @@
-/** Brings a lab's cluster, fresh from its start, to where a situation stands, by what operators and misfortunes do. */
-import type { Lab } from '../../../drivers/lab.js';
-import type { Ms } from '../../input.js';
-import type { NodeStatus } from '../../status.js';
-import { parseFault } from '../scenario.js';
-import type { Situation, Standing } from './situation.js';
+/**
+ * Brings a freshly started lab cluster into the state of the analyzed cluster, by running operator commands and
+ * injecting faults.
+ */
+import type { ScenarioTestEnvironment } from '../../../drivers/lab.js';
+import type { Cluster } from '../../config/cluster.js';
+import type { Ms } from '../../core/input.js';
+import type { NodeStatus } from '../../core/status.js';
+import { maxCheckDetectionMs } from '../invariant/bounds.js';
+import { parseFault } from '../../../drivers/scenario/scenario.js';
+import { reproducePackageBansInLab, reproduceFailoverCountsInLab } from './failures.js';
+import type { FailingCheck, WhatIfClusterInput, DeviationsFromHealthyCluster } from './situation.js';
 
-const LOOK_EVERY_MS: Ms = 100;
-/** Nodes that wait for each other at the start do so for ten seconds. */
+const POLL_INTERVAL_MS: Ms = 100;
+/** The time allowed for the cluster to settle. At startup, nodes wait ten seconds for each other. */
 const SETTLES_WITHIN_MS: Ms = 30_000;
 const QUIET_FOR_MS: Ms = 1000;
-/** After these a node says nothing more. */
+/** The faults after which a node no longer reports its status. */
 const SILENCING = ['stop', 'power-off'];
 
-/** What could not be arranged, in words. */
-export async function arrange(lab: Lab, situation: Situation): Promise<string[]> {
+/** Reproduces the situation in the lab, and returns a description of everything that could not be reproduced. */
+export async function reproduceClusterState(
+  lab: ScenarioTestEnvironment,
+  situation: WhatIfClusterInput,
+): Promise<string[]> {
   const { cluster, standing } = situation;
   const nodes = cluster.nodes.map(({ name }) => name);
   const awaited = cluster.packages.filter(({ enabled }) => enabled).map(({ name }) => name);
   const quiet = await settle(lab, nodes, cluster.timing.nodeTimeoutMs, awaited);
-  const wrong = quiet ? [] : ['the cluster did not come to rest after its start'];
-  if (isAllWell(standing)) return wrong;
-  wrong.push(...(await operate(lab, situation)));
+  const wrong = quiet ? [] : ['the simulated cluster did not reach a steady state after it started'];
+  if (isFullyHealthy(standing)) return wrong;
+  await reproducePackageBansInLab(lab, situation);
+  wrong.push(...(await replayOperatorCommands(lab, situation)));
   await settle(lab, nodes, cluster.timing.nodeTimeoutMs);
+  wrong.push(...reproduceFailoverCountsInLab(lab, situation));
   let living = nodes;
-  for (const blow of misfortunes(standing)) {
-    for (const fault of blow) await lab.inflict(parseFault(fault));
-    living = living.filter((node) => !blow.some((fault) => SILENCING.some((verb) => fault === `${verb} ${node}`)));
-    // What is silent is found out, and what follows from it done: the voters are others then.
-    await lab.runUntil(lab.now() + 4 * cluster.timing.nodeTimeoutMs);
+  for (const faultGroup of faultsToReproduce(standing)) {
+    for (const fault of faultGroup) await lab.injectFault(parseFault(fault));
+    living = living.filter(
+      (node) => !faultGroup.some((fault) => SILENCING.some((verb) => fault === `${verb} ${node}`)),
+    );
+    // Wait until the failure is detected and handled, including the resulting change of voters.
+    const checksMs = faultGroup[0]!.startsWith('service-off') ? maxHealthCheckDetectionMs(cluster) : 0;
+    await lab.runUntil(lab.now() + Math.max(4 * cluster.timing.nodeTimeoutMs, checksMs));
     await settle(lab, living, cluster.timing.nodeTimeoutMs);
   }
   return [...wrong, ...(await differences(lab, situation, living))];
 }
 
-/** Who coordinates is arranged by who starts first. */
-function isAllWell(standing: Standing): boolean {
-  return Object.entries(standing).every(([key, one]: [string, Standing[keyof Standing]]) => {
-    if (key === 'coordinator' || one === null || one === false) return true;
-    return typeof one === 'object' && Object.keys(one).length === 0;
-  });
+/**
+ * Returns whether the cluster is fully healthy, so that no fault or command needs to be reproduced in the simulation.
+ * Which node is coordinator is ignored, because the start order reproduces that.
+ */
+function isFullyHealthy(standing: DeviationsFromHealthyCluster): boolean {
+  return Object.entries(standing).every(
+    ([key, one]: [string, DeviationsFromHealthyCluster[keyof DeviationsFromHealthyCluster]]) => {
+      if (key === 'coordinator' || one === null || one === false) return true;
+      return typeof one === 'object' && Object.keys(one).length === 0;
+    },
+  );
 }
 
-/** In the order in which they hurt least: what was steered first, while all is well. */
-async function operate(lab: Lab, { cluster, standing }: Situation): Promise<string[]> {
-  const [speaker] = cluster.nodes.map(({ name }) => name);
+/** Runs the operator commands in the least disruptive order, while the cluster is still healthy. */
+async function replayOperatorCommands(
+  lab: ScenarioTestEnvironment,
+  { cluster, standing }: WhatIfClusterInput,
+): Promise<string[]> {
+  const [firstNode] = cluster.nodes.map(({ name }) => name);
   const wrong: string[] = [];
-  const say = async (node: string, ...command: string[]): Promise<void> => {
-    const { code, stderr } = await lab.operate(node, command);
+  const runCommand = async (node: string, ...command: string[]): Promise<void> => {
+    const { code, stderr } = await lab.runCommand(node, command);
     if (code !== 0) wrong.push(`${node}: ${command.join(' ')}: ${stderr.trim()}`);
   };
-  const status = await lab.status(speaker!);
+  const status = await lab.status(firstNode!);
   for (const [name, node] of Object.entries(standing.holders))
     if (status?.packages.find((one) => one.name === name)?.node !== node)
-      await say(speaker!, 'package', 'move', name, '--to', node);
-  for (const name of standing.stopped) await say(speaker!, 'package', 'halt', name);
-  for (const name of standing.disabled) await say(speaker!, 'package', 'disable', name);
+      await runCommand(firstNode!, 'package', 'move', name, '--to', node);
+  for (const name of standing.stopped) await runCommand(firstNode!, 'package', 'halt', name);
+  for (const name of standing.disabled) await runCommand(firstNode!, 'package', 'disable', name);
   for (const { node, net, nic } of standing.carried)
     if (
       !isDown(
@@ -63,32 +85,44 @@ async function operate(lab: Lab, { cluster, standing }: Situation): Promise<stri
         cluster.nodes.find((one) => one.name === node)?.nets.find((one) => one.net === net)?.primary,
       )
     )
-      await say(node, 'link', 'switch', '--net', net, '--to', nic);
-  for (const { node, nic } of standing.locked) await say(node, 'link', 'lock', nic);
-  for (const node of standing.halted) await say(speaker!, 'node', 'halt', node);
-  for (const command of standing.stilled ?? []) await say(speaker!, ...command);
+      await runCommand(node, 'link', 'switch', '--net', net, '--to', nic);
+  for (const { node, nic } of standing.locked) await runCommand(node, 'link', 'lock', nic);
+  for (const node of standing.halted) await runCommand(firstNode!, 'node', 'halt', node);
+  for (const command of standing.stilled ?? []) await runCommand(firstNode!, ...command);
   return wrong;
 }
 
-function isDown({ nics }: Standing, node: string, nic: string | undefined): boolean {
+function isDown({ nics }: DeviationsFromHealthyCluster, node: string, nic: string | undefined): boolean {
   return nic !== undefined && `${node}.${nic}` in nics;
 }
 
-/** One after another; those that fall together are one. The arbiter goes last: whoever serves still has had its vote. */
-export function misfortunes(standing: Standing): string[][] {
+/**
+ * Returns the faults to inject in order, with simultaneous faults in one group. The arbiter fails last, because a node
+ * that still serves must have had its vote.
+ */
+export function faultsToReproduce(standing: DeviationsFromHealthyCluster): string[][] {
   const silent = [...standing.lost, ...standing.left];
   const nics = Object.entries(standing.nics).filter(([nic]) => !silent.includes(nic.split('.')[0]!));
   return [
-    standing.servicesOff.map((service) => `service-off ${service}`),
-    nics.map(([nic, reason]) => misfortuneOf(nic, reason)),
+    standing.failingChecks.map(failingCheckFault),
+    nics.map(([nic, reason]) => faultForNicReason(nic, reason)),
     ...standing.left.map((node) => [`stop ${node}`]),
     ...standing.lost.map((node) => [`power-off ${node}`]),
     standing.arbiterDead ? ['arbiter-off'] : [],
-  ].filter((blow) => blow.length > 0);
+  ].filter((faultGroup) => faultGroup.length > 0);
 }
 
-/** What makes a NIC look so. */
-function misfortuneOf(nic: string, reason: string): string {
+export function failingCheckFault({ node, package: name, nth }: FailingCheck): string {
+  return `service-off ${node} ${name} ${nth}`;
+}
+
+/** Returns how long the checks of the cluster take at most to notice a change. */
+export function maxHealthCheckDetectionMs({ packages }: Cluster): Ms {
+  return maxCheckDetectionMs(packages.flatMap(({ checks = [] }) => checks));
+}
+
+/** Returns the fault that makes a NIC go down for the given reason. */
+function faultForNicReason(nic: string, reason: string): string {
   switch (reason) {
     case 'carrier':
       return `cut ${nic}`;
@@ -105,9 +139,9 @@ function misfortuneOf(nic: string, reason: string): string {
   }
 }
 
-/** Until nothing changes any more; `awaited`: packages that must run. False: it goes on changing. */
+/** Waits until the cluster stops changing and the packages in `awaited` are running. Returns false if it keeps changing. */
 async function settle(
-  lab: Lab,
+  lab: ScenarioTestEnvironment,
   nodes: readonly string[],
   nodeTimeoutMs: Ms,
   awaited: readonly string[] = [],
@@ -118,12 +152,12 @@ async function settle(
   let since = from;
   while (lab.now() - from < SETTLES_WITHIN_MS + 10 * nodeTimeoutMs) {
     const statuses = await Promise.all(nodes.map((node) => lab.status(node)));
-    const now = JSON.stringify(statuses.map((status) => (status === null ? null : lookOf(status))));
+    const now = JSON.stringify(statuses.map((status) => (status === null ? null : statusFingerprint(status))));
     const busy = statuses.some((status) => status === null || isBusy(status, awaited));
     if (busy || now !== before) since = lab.now();
     before = now;
     if (lab.now() - since >= quietMs) return true;
-    await lab.runUntil(lab.now() + LOOK_EVERY_MS);
+    await lab.runUntil(lab.now() + POLL_INTERVAL_MS);
   }
   return false;
 }
@@ -137,7 +171,7 @@ function isBusy({ nics, nets, membership, packages }: NodeStatus, awaited: reado
   );
 }
 
-function lookOf({ nics, nets, peers, membership, packages, gate }: NodeStatus): unknown {
+function statusFingerprint({ nics, nets, peers, membership, packages, gate }: NodeStatus): unknown {
   return [
     nics.map(({ health, reason }) => [health, reason]),
     nets.map(({ carrier }) => carrier),
@@ -148,17 +182,26 @@ function lookOf({ nics, nets, peers, membership, packages, gate }: NodeStatus): 
   ];
 }
 
-async function differences(lab: Lab, { standing }: Situation, living: readonly string[]): Promise<string[]> {
+async function differences(
+  lab: ScenarioTestEnvironment,
+  { standing }: WhatIfClusterInput,
+  living: readonly string[],
+): Promise<string[]> {
   const status = living[0] === undefined ? null : await lab.status(living[0]);
   const wrong = Object.entries(standing.holders).flatMap(([name, node]) => {
     const found = status?.packages.find((one) => one.name === name)?.node ?? null;
-    return found === node ? [] : [`${name} is on ${node}, and came to ${found ?? 'no node'} in the simulator`];
+    return found === node ? [] : [`package ${name} runs on ${node}, but on ${found ?? 'no node'} in the simulator`];
   });
   for (const name of standing.stopped)
     if (status?.packages.find((one) => one.name === name)?.state !== 'halted')
-      wrong.push(`${name} is halted, and runs in the simulator`);
+      wrong.push(`package ${name} is stopped, but it runs in the simulator`);
+  for (const { node, package: name } of standing.bans)
+    if (!status?.packages.find((one) => one.name === name)?.barred?.includes(node))
+      wrong.push(`package ${name} is banned from ${node}, but the ban is missing in the simulator`);
   const found = status?.membership?.coordinator ?? null;
   if (standing.coordinator !== null && found !== standing.coordinator)
-    wrong.push(`${standing.coordinator} coordinates, and ${found ?? 'nobody'} does in the simulator`);
+    wrong.push(
+      `the coordinator is ${standing.coordinator}, but in the simulator ${found === null ? 'there is none' : `it is ${found}`}`,
+    );
   return wrong;
 }

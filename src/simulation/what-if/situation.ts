@@ -1,48 +1,74 @@
-/** A cluster as it is now, or as its file promises it: plain data, for it goes to other processes. */
-import type { Cluster } from '../../config/cluster.js';
-import { readDocument } from '../../config/document.js';
+/**
+ * Describes a cluster as it is now, or as its configuration file defines it. It is plain data because it is sent to
+ * worker processes.
+ */
+import type { Cluster, Package } from '../../config/cluster.js';
+import { parseYamlDocument } from '../../config/reading/yaml-reader.js';
 import { parseClusterFile } from '../../config/parse.js';
-import type { NodeStatus } from '../../status.js';
-import { wiringOf, type Wiring } from './wiring.js';
+import { describeCheck } from '../../core/health/check-text.js';
+import type { NodeStatus, PackageStatus } from '../../core/status.js';
+import { inferWiring, type InferredWiring } from './wiring.js';
 
-/** What differs from a cluster in which all is well and nothing was steered. */
-export interface Standing {
-  /** Null: whoever is elected. */
+export interface FailingCheck {
+  node: string;
+  package: string;
+  /** The number of the check within its package, from 1. */
+  nth: number;
+  /**
+   * The kind of health check. A `leader` check passes only on the service's own leader, so it is normal for it to fail
+   * on every replica.
+   */
+  kind: 'optional' | 'required' | 'leader';
+}
+
+/** The ways in which a cluster differs from a healthy one on which no operator command has been run. */
+export interface DeviationsFromHealthyCluster {
+  /** The current coordinator. If it is null, any node may be elected. */
   coordinator: string | null;
-  /** Silent nodes, and those that said that they stop, each in the order in which they went: every loss changed who votes. */
+  /**
+   * The nodes that went offline (`lost`) and that stopped cleanly (`left`). Each list is in chronological order,
+   * because every loss changed the voters.
+   */
   lost: string[];
   left: string[];
-  /** By an operator. */
+  /** The nodes that an operator has stopped. */
   halted: string[];
-  /** `alpha.eth0` → `carrier`, `silent`: why it is down. */
+  /** Maps each NIC that is down, such as `alpha.eth0`, to the reason, such as `carrier` or `silent`. */
   nics: Record<string, string>;
   locked: { node: string; nic: string }[];
-  /** The commands for the locks of packages and nodes, and for a maintenance. Absent: none. */
+  /** The commands that recreate the package locks, node locks and maintenance mode. It is absent if there are none. */
   stilled?: string[][];
-  /** Nets carried by a standby: `nic`. */
+  /** The networks whose addresses are on a standby NIC, which `nic` names. */
   carried: { node: string; net: string; nic: string }[];
-  /** Package → its holder. */
+  /** Maps each package to its active node. */
   holders: Record<string, string>;
-  /** Packages that do not run, for an operator wanted it so; those that may not start by themselves. */
+  /**
+   * The packages that an operator has stopped (`stopped`), and the packages that may not start automatically
+   * (`disabled`).
+   */
   stopped: string[];
   disabled: string[];
-  /** `alpha web`: the checks of web fail on alpha. */
-  servicesOff: string[];
+  /** The health checks that are failing. For each package, a node reports only the most important one. */
+  failingChecks: FailingCheck[];
+  /** The nodes from which a package is banned, because one of its programs has failed there. */
+  bans: { node: string; package: string }[];
+  /** The number of failovers of each package that count toward `stopAfterMoves`. */
+  failovers: Record<string, number>;
   arbiterDead: boolean;
 }
 
-export interface Situation {
-  /** `live`: as that node's daemon tells. */
+export interface WhatIfClusterInput {
+  /** The source of the state: `live` for the status of the daemon on `node`, or `file` for the configuration alone. */
   from: 'live' | 'file';
   node: string | null;
-  /** The cluster file's own content. */
+  /** The content of the configuration file as written. */
   file: Record<string, unknown>;
   cluster: Cluster;
-  wiring: Wiring;
-  standing: Standing;
+  wiring: InferredWiring;
+  standing: DeviationsFromHealthyCluster;
 }
 
-const ALL_WELL: Standing = {
+const HEALTHY_CONDITION: DeviationsFromHealthyCluster = {
   coordinator: null,
   lost: [],
   left: [],
@@ -53,38 +79,55 @@ const ALL_WELL: Standing = {
   holders: {},
   stopped: [],
   disabled: [],
-  servicesOff: [],
+  failingChecks: [],
+  bans: [],
+  failovers: {},
   arbiterDead: false,
 };
 
-/** Throws ClusterFileError, also for what this version does not do. */
-export function situationOfFile(text: string, path: string): Situation {
+/**
+ * Builds the input of a what-if analysis from a configuration file alone. Throws a `ClusterFileError` if the file is
+ * invalid or uses features that this version lacks.
+ */
+export function whatIfInputFromConfig(text: string, path: string): WhatIfClusterInput {
   const { cluster } = parseClusterFile(text, path);
 
   return {
     from: 'file',
     node: null,
-    file: readDocument(text, { asWritten: true }).value as Record<string, unknown>,
+    file: parseYamlDocument(text, { asWritten: true }).value as Record<string, unknown>,
     cluster,
-    wiring: wiringOf(cluster),
-    standing: ALL_WELL,
+    wiring: inferWiring(cluster),
+    standing: { ...HEALTHY_CONDITION, failingChecks: cluster.packages.flatMap(assumedReplicas) },
   };
 }
 
-/** `text`: the cluster file under which that daemon runs. Throws ClusterFileError. */
-export function situationOfNode(text: string, path: string, status: NodeStatus): Situation {
-  const promised = situationOfFile(text, path);
+/**
+ * Returns the nodes that are assumed to fail the package's leader check because they are replicas. A configuration file
+ * does not say which node is the service's leader, so the package's first node is assumed to be.
+ */
+function assumedReplicas({ name, nodes, checks = [] }: Package): FailingCheck[] {
+  const nth = checks.findIndex(({ leader }) => leader) + 1;
+  return nth === 0 ? [] : nodes.slice(1).map((node) => ({ node, package: name, nth, kind: 'leader' }));
+}
+
+/**
+ * Builds the input of a what-if analysis from a daemon's status. `text` is the configuration file that the daemon runs.
+ * Throws a `ClusterFileError` if it is invalid.
+ */
+export function whatIfInputFromStatus(text: string, path: string, status: NodeStatus): WhatIfClusterInput {
+  const configured = whatIfInputFromConfig(text, path);
   const hearing = status.nets.flatMap((net) => net.hearing);
   return {
-    ...promised,
+    ...configured,
     from: 'live',
     node: status.node,
-    wiring: wiringOf(promised.cluster, hearing),
-    standing: standingOf(promised.cluster, status),
+    wiring: inferWiring(configured.cluster, hearing),
+    standing: conditionFromStatus(configured.cluster, status),
   };
 }
 
-function standingOf(cluster: Cluster, status: NodeStatus): Standing {
+function conditionFromStatus(cluster: Cluster, status: NodeStatus): DeviationsFromHealthyCluster {
   const { node, peers, packages, membership, halted } = status;
   const inOrder = [...peers].sort((a, b) => a.since - b.since);
   const having = (health: (typeof peers)[number]['health'][]): string[] =>
@@ -117,7 +160,8 @@ function standingOf(cluster: Cluster, status: NodeStatus): Standing {
     holders: Object.fromEntries(
       packages.flatMap((one) => (one.node !== null && one.state !== 'halted' ? [[one.name, one.node]] : [])),
     ),
-    // While the cluster decides, one that waits for its lost node was halted: else it had gone to another.
+    // If the cluster has quorum, a package that is still assigned to an offline node must have been stopped by an
+    // operator, because it would otherwise have failed over.
     stopped: packages
       .filter(
         ({ state, node: holder }) =>
@@ -127,18 +171,35 @@ function standingOf(cluster: Cluster, status: NodeStatus): Standing {
     disabled: packages
       .filter(({ name, enabled }) => !enabled && cluster.packages.find((one) => one.name === name)?.enabled === true)
       .map(({ name }) => name),
-    servicesOff: packages.flatMap(({ name, checks = {} }) =>
-      Object.entries(checks).flatMap(([at, { passes }]) => (passes === false ? [`${at} ${name}`] : [])),
+    failingChecks: packages.flatMap((one) => failingChecksOf(cluster, one)),
+    bans: packages.flatMap(({ name, barred = [] }) =>
+      barred.filter((at) => !mute.includes(at)).map((at) => ({ node: at, package: name })),
     ),
+    failovers: Object.fromEntries(packages.flatMap(({ name, failovers }) => (failovers ? [[name, failovers]] : []))),
     arbiterDead: status.alarms.some(({ what }) => what === 'arbiter-unreachable'),
   };
 }
 
-/** `nics`: NIC → `down carrier`, as nodes say. */
+function failingChecksOf({ packages }: Cluster, { name, checks = {} }: PackageStatus): FailingCheck[] {
+  const configured = packages.find((one) => one.name === name)?.checks ?? [];
+  return Object.entries(checks).flatMap(([node, { passes, fails, isRequired, isReplica }]): FailingCheck[] => {
+    if (passes !== false) return [];
+    // Two checks can have the same text, such as two commands that run the same program.
+    const nth =
+      configured.findIndex(
+        ({ target, required, leader }) =>
+          describeCheck(target) === fails && required === isRequired && leader === isReplica,
+      ) + 1;
+    const kind = isReplica ? 'leader' : isRequired ? 'required' : 'optional';
+    return nth === 0 ? [] : [{ node, package: name, nth, kind }];
+  });
+}
+
+/** Returns the node's NICs that are down. `nics` maps each NIC to its reported health, such as `down carrier`. */
 function deadNics(node: string, nics: Record<string, string>): Record<string, string> {
   return Object.fromEntries(
-    Object.entries(nics).flatMap(([nic, said]) => {
-      const [health, reason] = said.trim().split(' ');
+    Object.entries(nics).flatMap(([nic, reported]) => {
+      const [health, reason] = reported.trim().split(' ');
       return health === 'down' ? [[`${node}.${nic}`, reason ?? 'silent']] : [];
     }),
   );

@@ -1,26 +1,32 @@
-/** Faults as a user words them: known names only, and what each is in the lab. */
-import { nodesWithArbiter } from '../../config/etcd-hosts.js';
-import { unknownWord } from '../../config/problem.js';
-import type { Ms } from '../../input.js';
-import { isArbiterFault, isDiskOnly, parseFault, type Fault, type NicRef } from '../scenario.js';
+/** Validates the faults that a user enters against the names in the cluster, and translates them to faults in the lab. */
+import { nodesHostingArbiter } from '../../config/rules/etcd-hosts.js';
+import { unknownNameMessage } from '../../config/problem.js';
+import type { Ms } from '../../core/input.js';
+import {
+  isArbiterFault,
+  isDiskOnlyFault,
+  parseFault,
+  type Fault,
+  type NicRef,
+} from '../../../drivers/scenario/scenario.js';
 import { FaultError } from './fault-error.js';
-import { fenceName } from './model.js';
-import type { Situation } from './situation.js';
+import { simulatedFenceDeviceName } from './model.js';
+import type { WhatIfClusterInput } from './situation.js';
 
-export interface Blow {
+export interface TimedFault {
   at: Ms;
-  /** `switch-off left` */
+  /** The fault as the user wrote it, such as `switch-off left`. */
   fault: string;
 }
 
-/** What there is to fail, by kind; empty kinds left out. */
-export function whatCanFail({ cluster, wiring }: Situation): Record<string, string[]> {
+/** Returns the components that can fail, grouped by kind. Kinds without components are left out. */
+export function listFailableComponents({ cluster, wiring }: WhatIfClusterInput): Record<string, string[]> {
   const nics = cluster.nodes.flatMap(({ name, nets }) =>
     nets.flatMap(({ primary, standby }) => [primary, ...standby]).map((nic) => `${name}.${nic}`),
   );
   const all = {
     nodes: cluster.nodes.map(({ name }) => name),
-    NICs: [...new Set(nics)],
+    interfaces: [...new Set(nics)],
     switches: Object.keys(wiring.switches),
     trunks: Object.keys(wiring.trunks),
     targets: targetsOf(cluster),
@@ -29,27 +35,29 @@ export function whatCanFail({ cluster, wiring }: Situation): Record<string, stri
     'serial line': cluster.nodes.some(({ serial }) => serial)
       ? ['serial-cut, serial-unplug NODE, serial-noise N%']
       : [],
-    'fence devices': cluster.fenceAgents.map((_, i) => fenceName(i)),
+    'fence devices': cluster.fenceAgents.map((_, i) => simulatedFenceDeviceName(i)),
   };
   return Object.fromEntries(Object.entries(all).filter(([, names]) => names.length > 0));
 }
 
-export function arbiterKind({ quorum }: Situation['cluster']): 'etcd' | 'disk' | null {
+export function arbiterKind({ quorum }: WhatIfClusterInput['cluster']): 'etcd' | 'disk' | null {
   return typeof quorum === 'object' ? (quorum.arbiter?.kind ?? null) : null;
 }
 
-function targetsOf({ nets }: Situation['cluster']): string[] {
+function targetsOf({ nets }: WhatIfClusterInput['cluster']): string[] {
   return [...new Set(nets.flatMap(({ targets }) => targets.map(({ address }) => address)))];
 }
 
 const EXAMPLES =
-  'power-off NODE, kill NODE, freeze NODE, cut NODE.NIC, drop both NODE.NIC, switch-off SWITCH, switch-mute SWITCH';
+  'power-off NODE, kill NODE, freeze NODE, cut NODE.INTERFACE, drop both NODE.INTERFACE, switch-off SWITCH, switch-mute SWITCH';
 
-/** Throws FaultError. */
-export function checkFault(situation: Situation, text: string): Fault {
+/** Parses the fault and checks that it applies to this cluster. Throws a `FaultError` if it does not. */
+export function validateUserFault(situation: WhatIfClusterInput, text: string): Fault {
   const refuse = (why: string): never => {
-    const known = Object.entries(whatCanFail(situation)).map(([kind, names]) => `  ${kind}: ${names.join(', ')}`);
-    const hint = `what can fail here (${EXAMPLES}, …; all faults: scenarios/README.md):`;
+    const known = Object.entries(listFailableComponents(situation)).map(
+      ([kind, names]) => `  ${kind}: ${names.join(', ')}`,
+    );
+    const hint = `Examples of faults: ${EXAMPLES}. scenarios/README.md lists all faults.\nThese components of the cluster can fail:`;
     throw new FaultError([`"${text}": ${why}`, hint, ...known].join('\n'));
   };
   let fault: Fault;
@@ -58,62 +66,75 @@ export function checkFault(situation: Situation, text: string): Fault {
   } catch (error) {
     return refuse(error instanceof Error ? error.message.split(/\n|; known: /)[0]! : String(error));
   }
-  const why = wrongWith(situation, fault);
+  const why = findFaultProblem(situation, fault);
   return why === null ? fault : refuse(why);
 }
 
-/** Faults that are none of a running cluster, or need what only the other lab or a drill has. */
-const NOT_HERE: readonly Fault['fault'][] = [
+/** The faults that do not apply to a running cluster, or that need the kernel lab or a scenario file. */
+const SCENARIO_ONLY_FAULTS: readonly Fault['fault'][] = [
   ...(['rtnl-busy', 'cpu-busy', 'firewall-busy', 'new-file', 'copy-key'] as const),
   ...(['replay', 'claim', 'claim-silently', 'arbiter-backup', 'arbiter-restore', 'certificate-over'] as const),
 ];
 
-function wrongWith(situation: Situation, fault: Fault): string | null {
+function findFaultProblem(situation: WhatIfClusterInput, fault: Fault): string | null {
   const { cluster, wiring } = situation;
-  if (NOT_HERE.includes(fault.fault)) return `${fault.fault} is for scenarios`;
-  const known = whatCanFail(situation);
+  if (SCENARIO_ONLY_FAULTS.includes(fault.fault)) return `the fault ${fault.fault} is available only in scenario files`;
+  const known = listFailableComponents(situation);
   const among = (what: string, name: string, kind: string): string | null =>
-    known[kind]?.includes(name) ? null : unknownWord(what, name, known[kind] ?? []);
-  const nic = (at: NicRef): string | null => among('NIC', `${at.node}.${at.nic}`, 'NICs');
+    known[kind]?.includes(name) ? null : unknownNameMessage(what, name, known[kind] ?? []);
+  const nic = (at: NicRef): string | null => among('interface', `${at.node}.${at.nic}`, 'interfaces');
   const arbiter = arbiterKind(cluster);
   if (isArbiterFault(fault)) {
     if (arbiter === null) return 'this cluster has no arbiter';
-    if (isDiskOnly(fault) && arbiter !== 'disk') return `${fault.fault} is for disks: the arbiter is an etcd`;
-    if ('member' in fault) return 'the arbiter is taken as one; name no member';
+    if (isDiskOnlyFault(fault) && arbiter !== 'disk')
+      return `the fault ${fault.fault} needs a disk arbiter, but this cluster uses etcd`;
+    if ('member' in fault) return 'what-if treats all members of the arbiter as one. Leave out the member.';
   }
   if (fault.fault.startsWith('serial-') && !known['serial line']) return 'this cluster has no serial line';
   const ends = 'groups' in fault ? fault.groups.flat() : fault.fault === 'block' ? [fault.from, fault.to] : [];
-  const stranger = ends.find((end) => end !== 'arbiter' && !known['nodes']!.includes(end));
-  if (stranger !== undefined) return unknownWord('node', stranger, [...known['nodes']!, 'arbiter']);
+  const unknownNode = ends.find((end) => end !== 'arbiter' && !known['nodes']!.includes(end));
+  if (unknownNode !== undefined) return unknownNameMessage('node', unknownNode, [...known['nodes']!, 'arbiter']);
   if (ends.includes('arbiter') && arbiter === null) return 'this cluster has no arbiter';
   if (fault.fault === 'service-off' && !known['packages with checks']?.includes(fault.package))
     return known['packages with checks']
-      ? unknownWord('package with checks', fault.package, known['packages with checks'])
-      : 'no package of this cluster has checks';
+      ? unknownNameMessage('package with checks', fault.package, known['packages with checks'])
+      : 'no package in this cluster has health checks';
+  if (fault.fault === 'service-off' && fault.nth !== undefined) {
+    const { checks = [] } = cluster.packages.find(({ name }) => name === fault.package)!;
+    if (fault.nth > checks.length) return `package ${fault.package} has no health check number ${fault.nth}`;
+  }
   if ('at' in fault && fault.at !== undefined) return nic(fault.at);
   if ('node' in fault) return among('node', fault.node, 'nodes');
   if ('switch' in fault) return among('switch', fault.switch, 'switches');
   if ('trunk' in fault && !(fault.trunk in wiring.trunks))
     return known['trunks']
-      ? unknownWord('trunk', fault.trunk, known['trunks'])
-      : 'no net here has more than one switch, as far as is known';
+      ? unknownNameMessage('trunk', fault.trunk, known['trunks'])
+      : 'this cluster has no trunk between switches, because no network is known to have more than one switch';
   if ('client' in fault) return among('target', fault.client, 'targets');
   if ('device' in fault) return among('fence device', fault.device, 'fence devices');
   return null;
 }
 
-/** What it is in the lab: a switch that carries several nets is several bridges there. `targets`: as in `Model`. */
-export function inLab({ cluster, wiring }: Situation, targets: Record<string, string>, text: string): string[] {
+/**
+ * Translates a user's fault to the faults to inject. There may be several, because a switch that carries several
+ * networks is simulated as several bridges. `targets` maps each ping target's address to the simulated client that
+ * answers for it.
+ */
+export function toLabFaults(
+  { cluster, wiring }: WhatIfClusterInput,
+  targets: Record<string, string>,
+  text: string,
+): string[] {
   const fault = parseFault(text);
   if ('switch' in fault) return wiring.switches[fault.switch]!.bridges.map((bridge) => `${fault.fault} ${bridge}`);
   if ('trunk' in fault) return wiring.trunks[fault.trunk]!.map((trunk) => `${fault.fault} ${trunk}`);
   if (fault.fault === 'client-off') return [`client-off ${targets[fault.client]!}`];
-  if (fault.fault === 'power-off' && nodesWithArbiter(cluster).includes(fault.node)) return [text, 'arbiter-off'];
+  if (fault.fault === 'power-off' && nodesHostingArbiter(cluster).includes(fault.node)) return [text, 'arbiter-off'];
   return [text];
 }
 
-/** How long the world goes on to be at odds by the fault itself. */
-export function lastsMs(fault: Fault): Ms {
+/** Returns how long a fault that ends by itself keeps disturbing the cluster. */
+export function transientFaultDurationMs(fault: Fault): Ms {
   if (fault.fault === 'flap') return fault.times * (fault.downMs + fault.upMs);
   return fault.fault === 'freeze-for' || fault.fault === 'slow-restart' ? fault.forMs : 0;
 }

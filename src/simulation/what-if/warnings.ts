@@ -1,17 +1,18 @@
-/** What an audit notes beside single points of failure: plans and numbers that do not go together. */
+/** Collects the warnings of an audit other than single points of failure: failover plans and settings that conflict. */
 import type { Cluster, Package } from '../../config/cluster.js';
-import { showDuration } from '../../config/duration.js';
-import { packagesWithPrograms, programsOf } from '../../package/programs.js';
-import { cardOf } from './part.js';
-import type { Situation } from './situation.js';
-import type { Trial } from './trial.js';
+import { formatConfigDuration } from '../../config/values/duration.js';
+import { packagesWithPrograms, programsInStartOrder } from '../../core/placement/programs.js';
+import { physicalNicName } from './components.js';
+import type { FailingCheck, WhatIfClusterInput } from './situation.js';
+import type { AuditCaseResult } from './audit-case.js';
 
-export function cautionsOf(situation: Situation, singles: readonly Trial[]): string[] {
+export function collectAuditWarnings(situation: WhatIfClusterInput, singles: readonly AuditCaseResult[]): string[] {
   const { cluster } = situation;
   return [
     ...downNow(situation),
-    ...checksOf(situation),
-    ...packagesWithPrograms(cluster).flatMap(unwatched),
+    ...healthCheckWarnings(situation),
+    ...recentFailures(situation),
+    ...packagesWithPrograms(cluster).flatMap(unmonitoredWarnings),
     ...cyclicPlans(cluster),
     ...sharedByHeartbeats(situation),
     ...timeouts(cluster),
@@ -20,110 +21,148 @@ export function cautionsOf(situation: Situation, singles: readonly Trial[]): str
   ];
 }
 
-/** A lab's clients ask for addresses: what stands behind them no trial can judge. */
-function checksOf({ cluster, standing }: Situation): string[] {
+/**
+ * Returns warnings about health checks. The simulated clients only ping addresses, so no simulation can assess the
+ * services behind them.
+ */
+function healthCheckWarnings({ cluster, standing }: WhatIfClusterInput): string[] {
   return cluster.packages.flatMap(({ name, nodes, checks }) => {
     if (checks === undefined) return [];
-    const off = nodes.filter((node) => standing.servicesOff.includes(`${node} ${name}`));
-    if (off.length > 0) return [`checks of ${name} fail on ${off.join(', ')}: it is of no use there now`];
-    return nodes.length > 1 ? [] : [`${name} has checks and one node: what they find out moves it nowhere`];
+    const failing = (kind: FailingCheck['kind']): string =>
+      standing.failingChecks.flatMap((it) => (it.package === name && it.kind === kind ? [it.node] : [])).join(', ');
+    const [required, optional] = [failing('required'), failing('optional')];
+    return [
+      required !== '' &&
+        `A required health check of package ${name} is failing on ${required}, so the package cannot run there now.`,
+      optional !== '' &&
+        `A health check of package ${name} is failing on ${optional}, so the package fails over there only as a last resort.`,
+      checks.some(({ leader }) => leader) &&
+        `Package ${name} runs on the node that other software, such as Patroni, elects as its leader. If the leader's node or its batond fails, ${name} is down until that node returns or another leader is elected.`,
+      nodes.length === 1 &&
+        `Package ${name} has health checks but only one node, so a failed check cannot cause a failover.`,
+    ].filter((text) => text !== false);
   });
 }
 
-function unwatched(one: Package): string[] {
-  return programsOf(one).some(({ kind, commands }) => kind === 'service' || commands.monitor !== undefined)
-    ? []
-    : [`no program of ${one.name} has a monitor: if one dies, nothing is restarted and nothing moves`];
+function recentFailures({ cluster, standing }: WhatIfClusterInput): string[] {
+  return cluster.packages.flatMap(({ name, stopAfterMoves = Infinity }) => {
+    const banned = standing.bans.flatMap((it) => (it.package === name ? [it.node] : [])).join(', ');
+    const advice = `To clear this, run: baton package reset-failed ${name}`;
+    return [
+      banned !== '' &&
+        `A program of package ${name} has failed on ${banned}, so the package fails over there only as a last resort. ${advice}`,
+      (standing.failovers[name] ?? 0) >= stopAfterMoves &&
+        `Package ${name} will not fail over, because it has reached its limit of failovers (stopAfterMoves: ${stopAfterMoves}). ${advice}`,
+    ].filter((text) => text !== false);
+  });
 }
 
-/** First backup of each node's packages, followed from node to node: a circle means that each death burdens the next one. */
+function unmonitoredWarnings(one: Package): string[] {
+  return programsInStartOrder(one).some(({ kind, commands }) => kind === 'service' || commands.monitor !== undefined)
+    ? []
+    : [
+        `No program of package ${one.name} has a monitor command. If a program dies, baton will neither restart it nor move the package.`,
+      ];
+}
+
+/**
+ * Warns about circular failover plans, by following the first standby of each node's packages from node to node. A
+ * cycle means that each node failure adds load to the next node.
+ */
 function cyclicPlans({ packages, nodes }: Cluster): string[] {
   const backupOf = new Map<string, string[]>();
   for (const { nodes: order } of packages)
     if (order.length > 1) backupOf.set(order[0]!, [...(backupOf.get(order[0]!) ?? []), order[1]!]);
-  const told = new Set<string>();
+  const reported = new Set<string>();
   return nodes.flatMap(({ name }) => {
-    const circle = circleFrom(name, backupOf);
+    const circle = findCycle(name, backupOf);
     const key = [...circle].sort().join(' ');
-    if (circle.length === 0 || told.has(key)) return [];
-    told.add(key);
+    if (circle.length === 0 || reported.has(key)) return [];
+    reported.add(key);
     const ring = [...circle, circle[0]!].join(' → ');
     return [
-      `backup plans go round (${ring}): a node that takes over is itself backed by those whose packages it takes; each must be able to carry them all`,
+      `These nodes are standbys for each other (${ring}). Make sure that each one has enough capacity for its own packages and those that can fail over to it.`,
     ];
   });
 }
 
-function circleFrom(start: string, backupOf: ReadonlyMap<string, readonly string[]>): string[] {
-  const ways: string[][] = [[start]];
-  for (let way = ways.shift(); way !== undefined; way = ways.shift()) {
-    for (const next of backupOf.get(way.at(-1)!) ?? []) {
-      if (next === start) return way;
-      if (!way.includes(next)) ways.push([...way, next]);
+function findCycle(start: string, backupOf: ReadonlyMap<string, readonly string[]>): string[] {
+  const paths: string[][] = [[start]];
+  for (let path = paths.shift(); path !== undefined; path = paths.shift()) {
+    for (const next of backupOf.get(path.at(-1)!) ?? []) {
+      if (next === start) return path;
+      if (!path.includes(next)) paths.push([...path, next]);
     }
   }
   return [];
 }
 
-/** Nets that carry heartbeats and fail together. A switch that is only assumed is none to tell of. */
-function sharedByHeartbeats({ cluster, wiring }: Situation): string[] {
+/**
+ * Warns about heartbeat networks that would fail together. A shared switch is not reported if the audit only assumed
+ * it, because the wiring is unknown.
+ */
+function sharedByHeartbeats({ cluster, wiring }: WhatIfClusterInput): string[] {
   const carrying = cluster.nets.filter(({ heartbeat }) => heartbeat !== undefined).map(({ name }) => name);
   const switches = Object.entries(wiring.switches).flatMap(([name, { nets }]) => {
     const both = nets.filter((net) => carrying.includes(net));
     return both.length > 1 && cluster.switches?.[name] !== undefined
-      ? [`heartbeat nets ${both.join(' and ')} share switch ${name}: it takes both down`]
+      ? [
+          `The heartbeat networks ${both.join(' and ')} share the switch ${name}, so they fail together if that switch fails.`,
+        ]
       : [];
   });
   const nics = cluster.nodes.flatMap((node) =>
     node.nets.flatMap((one, i) =>
       node.nets.slice(i + 1).flatMap((other) => {
         if (![one, other].every(({ net }) => carrying.includes(net))) return [];
-        const cards = [other.primary, ...other.standby].map(cardOf);
-        const shared = [one.primary, ...one.standby].map(cardOf).find((card) => cards.includes(card));
+        const cards = [other.primary, ...other.standby].map(physicalNicName);
+        const shared = [one.primary, ...one.standby].map(physicalNicName).find((card) => cards.includes(card));
         return shared === undefined
           ? []
-          : [`heartbeat nets ${one.net} and ${other.net} share the card ${node.name}.${shared}`];
+          : [
+              `The heartbeat networks ${one.net} and ${other.net} share the physical interface ${node.name}.${shared}, so they fail together if that interface fails.`,
+            ];
       }),
     ),
   );
   return [...switches, ...nics];
 }
 
-/** Numbers that are each allowed, and work against each other. */
+/** Warns about timing settings that are valid individually but conflict with each other. */
 function timeouts({ timing, nets, nodes, packages, quorum, fenceAgents }: Cluster): string[] {
   const { pollMs, pollMisses, nodeTimeoutMs } = timing;
-  const show = showDuration;
-  // The poll that is missed, then a window of full polls at four times the rate.
+  const show = formatConfigDuration;
+  // Detecting a failed NIC takes one missed poll, followed by `pollMisses` polls at four times the normal rate.
   const foundMs = pollMs + (pollMisses * pollMs) / 4;
   const found: string[] = [];
   const onlyPublic = nets.filter(({ heartbeat }) => heartbeat === 'private').length === 0;
   if (packages.length > 0 && nodes.length > 1 && onlyPublic && foundMs > nodeTimeoutMs)
     found.push(
-      `a silent NIC is found after ${show(foundMs)} (poll, pollMisses), a node counts as lost after ${show(nodeTimeoutMs)} (nodeTimeout): packages move before the standby is tried`,
+      `Detecting an interface that drops traffic takes ${show(foundMs)} (poll, pollMisses), but a node is declared offline after ${show(nodeTimeoutMs)} (nodeTimeout). Packages will move to another node before the standby interface is tried. Increase nodeTimeout or reduce poll.`,
     );
   for (const { name, upDelayMs, flapWindowMs } of nets) {
     if (upDelayMs < foundMs)
       found.push(
-        `net ${name}: upDelay ${show(upDelayMs)} is shorter than what finding a dead NIC takes (${show(foundMs)}): addresses go back to a NIC before it is known to be well`,
+        `On network ${name}, upDelay (${show(upDelayMs)}) is shorter than the time needed to detect a failed interface (${show(foundMs)}). Addresses can move back to an interface that is still faulty. Increase upDelay.`,
       );
     if (flapWindowMs <= upDelayMs)
       found.push(
-        `net ${name}: flapWindow ${show(flapWindowMs)} is not longer than upDelay ${show(upDelayMs)}: flapping is never seen`,
+        `On network ${name}, flapWindow (${show(flapWindowMs)}) is not longer than upDelay (${show(upDelayMs)}), so baton can never detect a flapping link. Increase flapWindow.`,
       );
   }
   if (typeof quorum === 'object' && quorum.arbiter !== undefined && quorum.startWaitMs < 2 * nodeTimeoutMs)
     found.push(
-      `startWait ${show(quorum.startWaitMs)} is less than two nodeTimeouts (${show(2 * nodeTimeoutMs)}): a node that boots a little earlier goes alone`,
+      `startWait (${show(quorum.startWaitMs)}) is less than twice nodeTimeout (${show(2 * nodeTimeoutMs)}), so a node that boots slightly earlier than the others forms the cluster without them. Increase startWait.`,
     );
   for (const { timeoutMs } of fenceAgents)
     if (timeoutMs < nodeTimeoutMs)
       found.push(
-        `a fence agent has ${show(timeoutMs)}, less than nodeTimeout (${show(nodeTimeoutMs)}): it is given up before a slow device answers`,
+        `The timeout of a fence agent (${show(timeoutMs)}) is shorter than nodeTimeout (${show(nodeTimeoutMs)}), so baton may give up before a slow fence device answers. Increase the agent's timeout.`,
       );
   for (const { name, movesWindowMs } of packages)
     if (movesWindowMs < 10 * nodeTimeoutMs)
       found.push(
-        `package ${name}: movesWindow ${show(movesWindowMs)} is less than ten nodeTimeouts (${show(10 * nodeTimeoutMs)}): movesMax never holds it`,
+        `The movesWindow of package ${name} (${show(movesWindowMs)}) is less than ten times nodeTimeout (${show(10 * nodeTimeoutMs)}). That is too short for the movesMax limit to stop repeated failbacks, and the delay between repeated failovers is at most ${show(movesWindowMs)}. Increase movesWindow.`,
       );
   return found;
 }
@@ -131,11 +170,13 @@ function timeouts({ timing, nets, nodes, packages, quorum, fenceAgents }: Cluste
 function evenHalves({ nodes, packages, quorum }: Cluster): string[] {
   const hasArbiter = typeof quorum === 'object' && quorum.arbiter !== undefined;
   if (packages.length === 0 || nodes.length < 4 || nodes.length % 2 !== 0 || hasArbiter) return [];
-  return [`${nodes.length} nodes without arbiter: cut in two halves, neither serves; an arbiter decides`];
+  return [
+    `The cluster has ${nodes.length} nodes and no arbiter (tie-breaker). If a network partition splits it into equal halves, neither half has quorum and all packages stop. Add an arbiter.`,
+  ];
 }
 
-/** The node is well, and its package goes all the same, for want of a standby. */
-function movesForNic({ cluster }: Situation, singles: readonly Trial[]): string[] {
+/** Warns where a NIC failure moves a package off a healthy node because the node has no standby NIC. */
+function movesForNic({ cluster }: WhatIfClusterInput, singles: readonly AuditCaseResult[]): string[] {
   const nics = singles.flatMap(({ parts: [part], effects }) =>
     part!.kind === 'NIC' &&
     effects.some(
@@ -147,19 +188,24 @@ function movesForNic({ cluster }: Situation, singles: readonly Trial[]): string[
   return [...new Set(nics)].flatMap((nic) => {
     const [node] = nic.split('.');
     const nets = cluster.nodes.find(({ name }) => name === node)?.nets ?? [];
-    // One with standbys lost them before: that they are down now is told, and no plan is at fault.
+    // Skip a NIC that has standbys. They must already be down, which is reported separately and is not a flaw in the
+    // configuration.
     const own = nets.find(({ primary, standby }) => nic === `${node}.${primary}` && standby.length === 0);
     return own === undefined
       ? []
       : [
-          `packages leave ${node!} when ${nic} fails, the only NIC it has on net ${own.net}: a standby NIC spares them the move`,
+          `If ${nic} fails, packages must move to another node, because ${node!} has no other interface on network ${own.net}. Add a standby interface to avoid this failover.`,
         ];
   });
 }
 
-/** All that follows is what remains without it. */
-function downNow({ standing }: Situation): string[] {
+/** Warns about components that are down now, because the rest of the audit assumes that they stay down. */
+function downNow({ standing }: WhatIfClusterInput): string[] {
   const down = [...[...standing.lost, ...standing.left].map((name) => `node ${name}`), ...Object.keys(standing.nics)];
   if (standing.arbiterDead) down.push('the arbiter');
-  return down.length === 0 ? [] : [`down now: ${down.join(', ')}; repair that first, and ask again`];
+  return down.length === 0
+    ? []
+    : [
+        `These components are down now: ${down.join(', ')}. The audit assumes that they stay down. Repair them, then run the audit again.`,
+      ];
 }

@@ -1,52 +1,55 @@
 /**
- * Which NIC hangs on which switch. The cluster file's `switches:` says it; where it is silent, NICs that do not hear each
- * other hang on switches of their own, and all others of a net on one. Where a net has several switches, each has an
- * uplink to a core beyond them, where clients, targets and the arbiter are.
+ * Infers which switch each NIC is connected to. The `switches:` section of the configuration file takes precedence.
+ * Otherwise, NICs that cannot reach each other are put on separate switches, and all other NICs of a network on one. If
+ * a network has several switches, each has an uplink to a core switch with the clients, ping targets and arbiter.
  *
  *     clients, targets, arbiter            clients, targets, arbiter
  *              │                                     │
  *        ┌─────┴─────┐                         ┌─────┴─────┐
  *        │  public   │                   ┌─────┤   core    ├─────┐
  *        └─┬───────┬─┘                   │     └───────────┘     │
- *       all NICs of the net            left                    right
+ *     all NICs of the network          left                    right
  *
- * A switch may carry several nets, each by itself (VLANs): in the simulator it is one bridge a net.
+ * A switch may carry several separate networks (VLANs). The simulator then uses one bridge per network.
  */
 import type { Cluster } from '../../config/cluster.js';
-import type { NodeStatus } from '../../status.js';
+import type { NodeStatus } from '../../core/status.js';
 
-/** `alpha/eth0` was heard by `beta/eth0`. */
-export type Hearing = Pick<NodeStatus['nets'][number]['hearing'][number], 'from' | 'to'>;
+/** An entry of the connectivity matrix, such as that frames from `alpha/eth0` were received by `beta/eth0`. */
+export type ConnectivityEntry = Pick<NodeStatus['nets'][number]['hearing'][number], 'from' | 'to'>;
 
-/** A bridged net: NICs that reach each other. */
-export interface Segment {
-  /** Nets of the cluster file that lie on it: several, if they share a standby. */
+/** A layer 2 segment: a set of NICs that can reach each other. */
+export interface NetworkSegment {
+  /** The configured networks on this segment. There are several if they share a standby NIC. */
   nets: string[];
   bridges: { bridge: string; switch: string; nics: string[] }[];
-  /** Bridge at which clients, targets and the arbiter are. */
+  /** The bridge to which the clients, ping targets and arbiter are connected. */
   hub: string;
 }
 
-export interface Wiring {
-  segments: Segment[];
-  /** Switch → what it is made of, and the NICs that hang on it, `alpha.eth0`. */
+export interface InferredWiring {
+  segments: NetworkSegment[];
+  /** Maps each switch to its bridges, its networks and the NICs that are connected to it, such as `alpha.eth0`. */
   switches: Record<string, { bridges: string[]; nics: string[]; nets: string[] }>;
-  /** `left-core` → cables between bridges, `left-core`. */
+  /** Maps each uplink, such as `left-core`, to the cables between bridges that model it. */
   trunks: Record<string, string[]>;
-  /** What nobody said, in words. */
+  /** Descriptions of the assumptions that were made where information was missing. */
   assumed: string[];
 }
 
 const CORE = 'core';
 
-export function wiringOf(cluster: Cluster, hearing: readonly Hearing[] = []): Wiring {
+export function inferWiring(cluster: Cluster, connectivity: readonly ConnectivityEntry[] = []): InferredWiring {
   const assumed: string[] = [];
-  const laid = segmentsOf(cluster).map((nets) => ({ nets, places: placesOf(cluster, nets, hearing, assumed) }));
+  const laid = segmentsOf(cluster).map((nets) => ({
+    nets,
+    places: assignSwitches(cluster, nets, connectivity, assumed),
+  }));
   const carriers = new Map<string, number>();
   for (const { places } of laid) for (const name of places.keys()) carriers.set(name, (carriers.get(name) ?? 0) + 1);
   const core = freeName(CORE, [...carriers.keys()]);
   const trunked = laid.filter(({ places }) => places.size > 1).length;
-  const wiring: Wiring = { segments: [], switches: {}, trunks: {}, assumed };
+  const wiring: InferredWiring = { segments: [], switches: {}, trunks: {}, assumed };
   for (const { nets, places } of laid) {
     const bridges = [...places].map(([name, nics]) => ({
       bridge: carriers.get(name)! > 1 ? `${name}/${nets[0]!}` : name,
@@ -66,12 +69,15 @@ export function wiringOf(cluster: Cluster, hearing: readonly Hearing[] = []): Wi
   const uplinks = Object.keys(wiring.trunks);
   if (uplinks.length > 0)
     assumed.push(
-      `each switch of a net with several has one uplink (${uplinks.join(', ')}) to where clients and targets are`,
+      `on a network with several switches, each switch is assumed to reach the clients and ping targets through one uplink (${uplinks.join(', ')})`,
     );
   return wiring;
 }
 
-/** Nets that share a standby are one: NICs are told apart by net nowhere but in the file. */
+/**
+ * Groups networks into segments. Networks that share a standby NIC are one segment, because only the configuration file
+ * distinguishes them.
+ */
 function segmentsOf(cluster: Cluster): string[][] {
   const segments = cluster.nets.map(({ name }) => [name]);
   for (const { nets } of cluster.nodes)
@@ -90,37 +96,37 @@ function merge(groups: string[][], one: string, other: string): void {
   groups.splice(groups.indexOf(from), 1);
 }
 
-/** Switch → NICs of that bridged net. */
-function placesOf(
+/** Maps each switch to the NICs of this segment that are connected to it. */
+function assignSwitches(
   cluster: Cluster,
   nets: readonly string[],
-  hearing: readonly Hearing[],
+  connectivity: readonly ConnectivityEntry[],
   assumed: string[],
 ): Map<string, string[]> {
   const hints = Object.entries(cluster.switches ?? {});
   const places = new Map<string, string[]>();
   const put = (name: string, nic: string): void => void places.set(name, [...(places.get(name) ?? []), nic]);
   const silent: string[] = [];
-  for (const nic of nicsOf(cluster, nets)) {
+  for (const nic of nicsOnNets(cluster, nets)) {
     const hint = hints.find(([, nics]) => nics.includes(nic));
     if (hint) put(hint[0], nic);
     else silent.push(nic);
   }
   if (silent.length === 0) return places;
-  const groups = groupsOf(silent, hearing);
+  const groups = connectedGroups(silent, connectivity);
   const taken = hints.map(([name]) => name);
   groups.forEach((group, i) => {
     const name = freeName(groups.length > 1 ? `${nets[0]!}${i + 1}` : nets[0]!, taken);
     for (const nic of group) put(name, nic);
   });
-  const where = groups.length > 1 ? `${groups.length} switches, by who hears whom` : `one switch`;
+  const where = groups.length > 1 ? `${groups.length} switches, judging by the connectivity matrix` : 'one switch';
   assumed.push(
-    `${silent.join(', ')} hang on ${where} (${[...places.keys()].filter((name) => !taken.includes(name)).join(', ')}): switches: says nothing of them`,
+    `${silent.join(', ')} ${silent.length === 1 ? 'is' : 'are'} assumed to be connected to ${where} (${[...places.keys()].filter((name) => !taken.includes(name)).join(', ')}), because the configuration file has no "switches" entry for ${silent.length === 1 ? 'it' : 'them'}`,
   );
   return places;
 }
 
-export function nicsOf(cluster: Cluster, nets: readonly string[]): string[] {
+export function nicsOnNets(cluster: Cluster, nets: readonly string[]): string[] {
   const nics = cluster.nodes.flatMap(({ name, nets: own }) =>
     own
       .filter(({ net }) => nets.includes(net))
@@ -130,14 +136,17 @@ export function nicsOf(cluster: Cluster, nets: readonly string[]): string[] {
   return [...new Set(nics)];
 }
 
-/** Those that are linked by hearing, either way. A NIC that nobody hears and that hears nobody tells nothing of its switch. */
-function groupsOf(nics: readonly string[], hearing: readonly Hearing[]): string[][] {
-  const pairs = hearing.map(({ from, to }) => [from.replace('/', '.'), to.replace('/', '.')] as const);
-  const heard = nics.filter((nic) => pairs.some((pair) => pair.includes(nic)));
-  const groups = heard.map((nic) => [nic]);
-  for (const [from, to] of pairs) if (heard.includes(from) && heard.includes(to)) merge(groups, from, to);
+/**
+ * Groups the NICs that reach each other in either direction. A NIC with no connectivity at all reveals nothing about
+ * its switch.
+ */
+function connectedGroups(nics: readonly string[], connectivity: readonly ConnectivityEntry[]): string[][] {
+  const pairs = connectivity.map(({ from, to }) => [from.replace('/', '.'), to.replace('/', '.')] as const);
+  const connected = nics.filter((nic) => pairs.some((pair) => pair.includes(nic)));
+  const groups = connected.map((nic) => [nic]);
+  for (const [from, to] of pairs) if (connected.includes(from) && connected.includes(to)) merge(groups, from, to);
   if (groups.length < 2) return [[...nics]];
-  groups[0]!.push(...nics.filter((nic) => !heard.includes(nic)));
+  groups[0]!.push(...nics.filter((nic) => !connected.includes(nic)));
   return groups;
 }
 

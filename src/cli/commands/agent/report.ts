@@ -1,38 +1,40 @@
 import { Args, Flags } from '@oclif/core';
-import { REPORTED_STATES, type ReportedState } from '../../../request.js';
+import { REPORTED_STATES, type ReportedState } from '../../../core/request.js';
 import { BatonCommand } from '../../command.js';
-import { operate, type Operated } from '../../operate.js';
+import { sendOperatorRequest, type OperatorResult } from '../../operator-request.js';
 
 export default class AgentReport extends BatonCommand {
-  static override summary = 'tell how a program of a package is on this node';
+  static override summary = 'Report the health of a program that runs on this node';
   static override description =
-    'For programs with reportsWithin in the cluster file. failed, or silence for so long, restarts the program or moves the package; degraded raises an alarm.';
+    'A program that is configured with reportsWithin must call this command regularly. If it reports "failed", or does not report within that time, baton restarts the program or moves the package. Reporting "degraded" raises an alarm.';
   static override examples = [
     '<%= config.bin %> <%= command.id %> db ok',
     '<%= config.bin %> <%= command.id %> db degraded --text "the archive is 5 minutes behind"',
   ];
   static override enableJsonFlag = true;
   static override args = {
-    name: Args.string({ description: 'the package', required: true }),
-    state: Args.string({ description: 'how it is', options: [...REPORTED_STATES], required: true }),
+    name: Args.string({ description: 'Name of the package', required: true }),
+    state: Args.string({ description: 'Health of the program', options: [...REPORTED_STATES], required: true }),
   };
   static override flags = {
-    program: Flags.string({ description: 'which program, if several of the package report' }),
-    text: Flags.string({ description: 'a line for alarm and journal' }),
+    program: Flags.string({
+      description: 'Name of the program, required if several programs of the package send reports',
+    }),
+    text: Flags.string({ description: 'One line of text for the alarm and the event log' }),
   };
 
-  async run(): Promise<Operated> {
+  async run(): Promise<OperatorResult> {
     const { args, flags } = await this.parse(AgentReport);
     const { program, text } = flags;
-    const words = {
+    const report = {
       package: args.name,
       state: args.state as ReportedState,
       ...(program && { program }),
       ...(text && { text }),
     };
-    // It prints nothing: what a program says every few seconds fills the journal.
+    // Print nothing, because output from a command that runs every few seconds would flood the log.
     return this.withDaemon(flags['run-dir'], (control) =>
-      operate(control, undefined, { ask: 'agent-report', ...words }),
+      sendOperatorRequest(control, undefined, { ask: 'agent-report', ...report }),
     );
   }
 }

@@ -1,14 +1,16 @@
 import { Flags } from '@oclif/core';
-import { arbiterOf } from '../../../config/arbiter.js';
+import { configuredArbiter } from '../../../config/model/arbiter.js';
 import { readClusterFile } from '../../../config/parse.js';
-import { clearArbiter, Uncleared, type Cleared } from '../../../daemon/arbiter-clearing.js';
-import { BatonCommand, EXIT, Failure } from '../../command.js';
-import { span } from '../../output/words.js';
+import { clearArbiter, ArbiterNotClearedError, type ClearArbiterResult } from '../../../daemon/arbiter-clearing.js';
+import { BatonCommand, EXIT, CommandFailure } from '../../command.js';
+import { formatTimeSpan } from '../../../render/text/words.js';
 
 export default class ArbiterClear extends BatonCommand {
-  static override summary = 'let the arbiter forget a cluster that is gone';
-  static override description =
-    'Servers that were set up anew under an old name find the former cluster at their arbiter, and wait. This deletes its key from the etcd of the cluster file, or makes its disks blank (then: baton arbiter init). It refuses while a cluster may still use it: a disk is watched for some seconds, of an etcd the time of the last write tells. Also the last step when baton is removed from all hosts.';
+  static override summary = "Erase the arbiter's record of a cluster that no longer exists";
+  static override description = [
+    'If you reinstall the servers and reuse the cluster name, the new nodes find the old cluster on the arbiter (tie-breaker) and wait for it. This command deletes the record from etcd, or erases the arbiter disks. After erasing disks, run "baton arbiter init". It is also the last step when you remove baton from all hosts.',
+    'The command is refused if a cluster may still be using the arbiter. To find out, it watches a disk for writes for several seconds, or checks the time of the last write to etcd.',
+  ].join('\n\n');
   static override examples = [
     '<%= config.bin %> <%= command.id %> --dry-run',
     '<%= config.bin %> <%= command.id %>',
@@ -17,41 +19,55 @@ export default class ArbiterClear extends BatonCommand {
   static override enableJsonFlag = true;
   static override flags = {
     force: Flags.boolean({
-      description: 'whoever may still use it: batond is stopped on all its nodes',
+      description: 'Erase the record even if it may be in use. Stop batond on all nodes first',
       default: false,
     }),
-    'dry-run': Flags.boolean({ description: 'say what is there, and whether it would be cleared', default: false }),
+    'dry-run': Flags.boolean({
+      description: 'Show what the arbiter holds and whether it would be erased',
+      default: false,
+    }),
   };
 
-  async run(): Promise<Cleared> {
+  async run(): Promise<ClearArbiterResult> {
     const { flags } = await this.parse(ArbiterClear);
     const { cluster } = readClusterFile(flags.config);
-    const arbiter = arbiterOf(cluster);
-    if (arbiter === undefined) throw new Failure(`${flags.config}: quorum names no arbiter`, EXIT.usage);
+    const arbiter = configuredArbiter(cluster);
+    if (arbiter === undefined)
+      throw new CommandFailure(
+        `${flags.config} does not configure an arbiter under "quorum", so there is nothing to clear`,
+        EXIT.usage,
+      );
     const cleared = await this.#clear(() =>
       clearArbiter(cluster, arbiter, {
         force: flags.force,
         dryRun: flags['dry-run'],
-        watching: (path, forMs) => this.log(`watching ${path} for ${span(forMs)}: does anybody write to it?`),
+        watching: (path, forMs) =>
+          this.log(`Watching ${path} for ${formatTimeSpan(forMs)} to see whether any node still writes to it.`),
       }),
     );
     for (const { place, nodes, writtenAt } of cleared.found) {
-      const of = nodes.length === 0 ? 'something that is not of baton' : `the cluster of ${nodes.join(', ')}`;
+      const of =
+        nodes.length === 0
+          ? 'data that baton did not write'
+          : `the record of a cluster with the nodes ${nodes.join(', ')}`;
       const when = writtenAt === null ? '' : `, last written at ${writtenAt}`;
       this.log(`${place} ${cleared.did === 'cleared' ? 'held' : 'holds'} ${of}${when}`);
     }
-    if (cleared.found.length === 0) this.log(`the arbiter knows no cluster ${cluster.name}, nothing is to be done`);
-    else if (flags['dry-run']) this.log('it would be cleared');
-    else if (arbiter.kind === 'disk') this.log('cleared; for a new cluster do: baton arbiter init');
-    else this.log(`cleared; a new cluster ${cluster.name} is formed as soon as all its nodes are there`);
+    if (cleared.found.length === 0)
+      this.log(`The arbiter has no record of cluster ${cluster.name}, so there is nothing to clear.`);
+    else if (flags['dry-run']) this.log('The arbiter would be cleared.');
+    else if (arbiter.kind === 'disk')
+      this.log('The arbiter was cleared. To use it for a new cluster, run: baton arbiter init');
+    else
+      this.log(`The arbiter was cleared. A new cluster ${cluster.name} will form as soon as all its nodes are online.`);
     return cleared;
   }
 
-  async #clear(act: () => Promise<Cleared>): Promise<Cleared> {
+  async #clear(act: () => Promise<ClearArbiterResult>): Promise<ClearArbiterResult> {
     try {
       return await act();
     } catch (error) {
-      if (error instanceof Uncleared) throw new Failure(error.message);
+      if (error instanceof ArbiterNotClearedError) throw new CommandFailure(error.message);
       throw error;
     }
   }

@@ -1,24 +1,28 @@
 import { Flags } from '@oclif/core';
-import { ClusterCommand, dryRunFlag } from '../../cluster-command.js';
-import type { Operated } from '../../operate.js';
+import { ClusterOperationCommand, dryRunFlag } from '../../cluster-command.js';
+import type { OperatorResult } from '../../operator-request.js';
 
-export default class ClusterRun extends ClusterCommand {
-  static override summary = 'let the cluster run its packages again';
+export default class ClusterRun extends ClusterOperationCommand {
+  static override summary = 'Start the packages again after "baton cluster halt", or leave maintenance mode';
   static override description =
-    'With --force a cluster is formed of the nodes that this one reaches now. Whoever forces it vouches that all other nodes are off: one that still runs somewhere may serve the same addresses.';
+    'With --force, this node forms a cluster with the nodes that it can reach now, even if they are not a quorum. Make sure first that all other nodes are powered off. A node that is still running may serve the same virtual IPs, which is a split brain.';
+  static override aliases = ['cluster:start'];
   static override examples = [
     '<%= config.bin %> <%= command.id %>',
     '<%= config.bin %> <%= command.id %> --force --dry-run',
   ];
   static override enableJsonFlag = true;
   static override flags = {
-    force: Flags.boolean({ description: 'without the nodes that cannot be reached: they are off', default: false }),
+    force: Flags.boolean({
+      description: 'Form a cluster without the unreachable nodes, which you have confirmed to be powered off',
+      default: false,
+    }),
     ...dryRunFlag,
   };
 
-  async run(): Promise<Operated> {
+  async run(): Promise<OperatorResult> {
     const { flags } = await this.parse(ClusterRun);
     const { force } = flags;
-    return this.steer(flags['run-dir'], { ask: 'cluster-run', force, dryRun: flags['dry-run'] });
+    return this.sendAdminRequest(flags['run-dir'], { ask: 'cluster-run', force, dryRun: flags['dry-run'] });
   }
 }

@@ -1,19 +1,19 @@
-import { choiceFlags, CopyCommand, packageArg, type Copies } from '../../copy-command.js';
+import { copySelectionFlags, FileReplicationCommand, packageArg, type CopyResults } from '../../copy-command.js';
 
-export default class CopyDrift extends CopyCommand {
-  static override summary = "list how a package's files on its other nodes differ from those here";
+export default class CopyDrift extends FileReplicationCommand {
+  static override summary = "Compare a package's replicated files on this node with those on its standby nodes";
   static override description =
-    'Run it on the node that runs the package. It changes nothing. It names files that only the other node has, too, and says whether that node has changes of its own. The exit code is 1 unless all are the same.';
+    'Run this command as root on the node where the package is running. It changes nothing. It lists the files that differ, including those that exist only on a standby node, and reports whether files were modified on that node. The exit code is 0 if all files are identical, and 1 otherwise.';
   static override examples = [
     '<%= config.bin %> <%= command.id %> web',
     '<%= config.bin %> <%= command.id %> web --to beta --json',
   ];
   static override enableJsonFlag = true;
   static override args = packageArg;
-  static override flags = choiceFlags;
+  static override flags = copySelectionFlags;
 
-  async run(): Promise<Copies> {
+  async run(): Promise<CopyResults> {
     const { args, flags } = await this.parse(CopyDrift);
-    return this.rounds(args.package, flags, { does: 'compare', isRecorded: false });
+    return this.runCopyJobs(args.package, flags, { does: 'compare', isRecorded: false });
   }
 }

@@ -1,10 +1,10 @@
 import { Flags } from '@oclif/core';
-import { choiceFlags, CopyCommand, packageArg, type Copies } from '../../copy-command.js';
+import { copySelectionFlags, FileReplicationCommand, packageArg, type CopyResults } from '../../copy-command.js';
 
-export default class CopyRun extends CopyCommand {
-  static override summary = "copy a package's files to its other nodes now";
+export default class CopyRun extends FileReplicationCommand {
+  static override summary = "Copy a package's replicated files to its standby nodes now";
   static override description =
-    'Run it on the node that runs the package. A node that has changes which never came here is refused: look at them with "baton copy drift", and decide with --overwrite. The exit code is 1 unless all nodes got the files.';
+    'Run this command as root on the node where the package is running. baton refuses to overwrite files that were changed on a standby node. Review those changes with "baton copy drift", and use --overwrite to replace them. The exit code is 0 if every standby node is up to date afterwards, and 1 otherwise.';
   static override examples = [
     '<%= config.bin %> <%= command.id %> web',
     '<%= config.bin %> <%= command.id %> web --dry-run',
@@ -13,21 +13,26 @@ export default class CopyRun extends CopyCommand {
   static override enableJsonFlag = true;
   static override args = packageArg;
   static override flags = {
-    ...choiceFlags,
-    'dry-run': Flags.boolean({ description: 'list what would be copied and deleted', default: false }),
+    ...copySelectionFlags,
+    'dry-run': Flags.boolean({
+      description: 'List the files that would be copied or deleted, without changing anything',
+      default: false,
+    }),
     overwrite: Flags.boolean({
-      description: 'the files here are the right ones; the node of --to keeps its own in .baton-kept',
+      description:
+        'Overwrite conflicting changes on the node given by --to, and save the replaced files there in .baton-kept',
       dependsOn: ['to'],
     }),
     'trust-source': Flags.boolean({
-      description: 'although the folder of --path is empty here, or on another file system than before',
+      description:
+        'Copy even if the directory given by --path has become empty on this node, or has moved to a different file system',
       dependsOn: ['path'],
     }),
   };
 
-  async run(): Promise<Copies> {
+  async run(): Promise<CopyResults> {
     const { args, flags } = await this.parse(CopyRun);
-    return this.rounds(args.package, flags, {
+    return this.runCopyJobs(args.package, flags, {
       does: flags['dry-run'] ? 'dry-run' : 'copy',
       overwrite: flags.overwrite,
       trustSource: flags['trust-source'],

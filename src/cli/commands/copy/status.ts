@@ -1,29 +1,32 @@
-import { visible } from '../../../config/characters.js';
+import { escapeControlCharacters } from '../../../config/reading/characters.js';
 import { parseCluster } from '../../../config/parse.js';
-import { resultsOf, type Result } from '../../../copy/results.js';
-import { tasksOf, type Task } from '../../../copy/task.js';
-import { tenureIn } from '../../../copy/tenure.js';
-import type { NodeStatus } from '../../../status.js';
-import { BatonCommand, Failure } from '../../command.js';
-import { scheduleText } from '../../output/copy-text.js';
-import { paintFor } from '../../output/paint.js';
-import { table } from '../../output/table.js';
-import { span } from '../../output/words.js';
+import { readCopyResults, type StoredCopyResult } from '../../../companion/copy/results.js';
+import { copyTasksForNode, type CopyTask } from '../../../companion/copy/task.js';
+import { localPackageOwnershipPeriod } from '../../../companion/copy/ownership.js';
+import type { NodeStatus } from '../../../core/status.js';
+import { BatonCommand, CommandFailure } from '../../command.js';
+import { copyScheduleText } from '../../output/copy-text.js';
+import { colorizerFor } from '../../../render/text/colors.js';
+import { formatTable } from '../../../render/text/table.js';
+import { formatTimeSpan } from '../../../render/text/words.js';
 
-interface Row extends Partial<Pick<Result, 'result' | 'triedAt' | 'goodAt'>> {
+interface Row extends Partial<Pick<StoredCopyResult, 'result' | 'triedAt' | 'goodAt'>> {
   package: string;
   path: string;
   schedule: string;
-  /** Absent: this node does not copy now, and `text` says why. */
+  /** The node to which files are copied. It is absent if this node is not copying now, and `text` then gives the reason. */
   to?: string;
   text: string;
 }
 
-const COLUMNS = ['PACKAGE', 'PATH', 'SCHEDULE', 'TO', 'UP TO DATE', 'TRIED', ''].map((title) => ({ title }));
+const COLUMNS = ['PACKAGE', 'PATH', 'SCHEDULE', 'TO', 'LAST IN SYNC', 'LAST ATTEMPT', 'RESULT'].map((title) => ({
+  title,
+}));
 
 export default class CopyStatus extends BatonCommand {
-  static override summary = 'list the copy jobs of this node, and what came of each lately';
-  static override description = 'The node that runs a package knows how its copies went. No other node is asked.';
+  static override summary = 'List the file replication jobs of this node and their latest results';
+  static override description =
+    'Results are available only on the node where the package is running. This command does not contact other nodes.';
   static override examples = ['<%= config.bin %> <%= command.id %>', '<%= config.bin %> <%= command.id %> --json'];
   static override enableJsonFlag = true;
 
@@ -32,35 +35,39 @@ export default class CopyStatus extends BatonCommand {
     const jobs = await this.withDaemon(flags['run-dir'], async (control) => {
       const { status } = await control.status();
       const cluster = parseCluster((await control.clusterFile()).text);
-      return tasksOf(cluster, status.node, flags['state-dir']).flatMap((task) => rowsOf(task, status));
+      return copyTasksForNode(cluster, status.node, flags['state-dir']).flatMap((task) => rowsForTask(task, status));
     });
-    const ago = (time?: string): string => (time === undefined ? '-' : `${span(Date.now() - Date.parse(time))} ago`);
+    const ago = (time?: string): string =>
+      time === undefined ? '-' : `${formatTimeSpan(Date.now() - Date.parse(time))} ago`;
     const cells = jobs.map((it) =>
-      [it.package, it.path, it.schedule, it.to ?? '-', ago(it.goodAt), ago(it.triedAt), it.text].map(visible),
+      [it.package, it.path, it.schedule, it.to ?? '-', ago(it.goodAt), ago(it.triedAt), it.text].map(
+        escapeControlCharacters,
+      ),
     );
-    for (const line of table(COLUMNS, cells, paintFor(process.stdout).dim)) this.log(line);
-    if (jobs.length === 0) this.log('no package of this node has a copy job');
+    for (const line of formatTable(COLUMNS, cells, colorizerFor(process.stdout).dim)) this.log(line);
+    if (jobs.length === 0) this.log('No package on this node has a copy job.');
     return { jobs };
   }
 }
 
-function rowsOf(task: Task, status: NodeStatus): Row[] {
-  const job = { package: task.package, path: task.job.path, schedule: scheduleText(task.job) };
-  const held = tenureIn(status, task.package);
+function rowsForTask(task: CopyTask, status: NodeStatus): Row[] {
+  const job = { package: task.package, path: task.job.path, schedule: copyScheduleText(task.job) };
+  const held = localPackageOwnershipPeriod(status, task.package);
   if (held.tenure === null) return [{ ...job, text: held.why }];
-  const results = readable(task).filter(({ tenure }) => tenure === held.tenure);
+  const results = readResults(task).filter(({ tenure }) => tenure === held.tenure);
   return task.targets.map(({ node: to }) => {
     const last = results.find((it) => it.to === to);
-    if (last === undefined) return { ...job, to, text: 'was not tried since the package came here' };
+    if (last === undefined)
+      return { ...job, to, text: 'has had no copy attempt since the package started on this node' };
     const { result, text, triedAt, goodAt } = last;
     return { ...job, to, result, text, triedAt, ...(goodAt && { goodAt }) };
   });
 }
 
-function readable(task: Task): Result[] {
+function readResults(task: CopyTask): StoredCopyResult[] {
   try {
-    return resultsOf(task);
+    return readCopyResults(task);
   } catch {
-    throw new Failure(`${task.stateFolder} may not be read by this user\nrun this as root`);
+    throw new CommandFailure(`this user has no permission to read ${task.stateFolder}\nRun this command as root.`);
   }
 }

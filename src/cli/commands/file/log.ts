@@ -1,26 +1,26 @@
-import type { Logged } from '../../../daemon/file-record.js';
+import type { RevisionLogEntry } from '../../../core/revision-record.js';
 import { BatonCommand } from '../../command.js';
-import { History } from '../../history.js';
-import { originText } from '../../output/file-text.js';
-import { paintFor } from '../../output/paint.js';
-import { table } from '../../output/table.js';
+import { RevisionHistory } from '../../history.js';
+import { revisionOriginText } from '../../output/config-status-text.js';
+import { colorizerFor } from '../../../render/text/colors.js';
+import { formatTable } from '../../../render/text/table.js';
 
 export default class FileLog extends BatonCommand {
-  static override summary = 'list the last 20 revisions of the cluster file that this node has taken';
+  static override summary = 'List the last 20 configuration revisions on this node';
   static override examples = ['<%= config.bin %> <%= command.id %>'];
   static override enableJsonFlag = true;
 
-  async run(): Promise<{ revisions: Logged[] }> {
+  async run(): Promise<{ revisions: RevisionLogEntry[] }> {
     const { flags } = await this.parse(FileLog);
-    const revisions = [...new History(flags['state-dir']).revisions].reverse();
+    const revisions = [...new RevisionHistory(flags['state-dir']).revisions].reverse();
     const rows = revisions.map((it) => [
       `${it.number}`,
       it.time?.replace(/\.\d+/, '') ?? '',
-      it.number === 1 ? 'the first file' : originText(it),
+      it.number === 1 ? 'the initial configuration' : revisionOriginText(it),
     ]);
-    const columns = [{ title: 'REVISION', align: 'right' as const }, { title: 'TAKEN' }, { title: '' }];
-    for (const line of table(columns, rows, paintFor(process.stdout).dim)) this.log(line);
-    if (rows.length === 0) this.log('no cluster file was applied yet');
+    const columns = [{ title: 'REVISION', align: 'right' as const }, { title: 'ACTIVATED' }, { title: 'ORIGIN' }];
+    for (const line of formatTable(columns, rows, colorizerFor(process.stdout).dim)) this.log(line);
+    if (rows.length === 0) this.log('There are no revisions, because no configuration has been applied yet.');
     return { revisions };
   }
 }

@@ -1,26 +1,31 @@
 import { Args, Flags } from '@oclif/core';
 import { BatonCommand } from '../../command.js';
-import { nodeAndNic, operate, type Operated } from '../../operate.js';
+import { parseNodeAndNicArgs, sendOperatorRequest, type OperatorResult } from '../../operator-request.js';
 
 export default class LinkUnlock extends BatonCommand {
-  static override summary = 'take the lock off a NIC';
+  static override summary = 'Include a locked interface in automatic failover again';
   static override examples = [
     '<%= config.bin %> <%= command.id %> eth1',
     '<%= config.bin %> <%= command.id %> alpha eth1',
   ];
   static override enableJsonFlag = true;
   static override args = {
-    node: Args.string({ description: 'the NIC, or this node (any other refuses) and then its NIC', required: true }),
-    nic: Args.string({ description: 'the NIC' }),
+    node: Args.string({
+      description: "Name of the interface. If two arguments are given, the first is this node's name, as a safeguard",
+      required: true,
+    }),
+    nic: Args.string({ description: 'Name of the interface, when the command is given as NODE NIC' }),
   };
   static override usage = '<%= command.id %> [NODE] NIC [--dry-run]';
-  static override flags = { 'dry-run': Flags.boolean({ description: 'say what would be done', default: false }) };
+  static override flags = {
+    'dry-run': Flags.boolean({ description: 'Show what would be done, without doing it', default: false }),
+  };
 
-  async run(): Promise<Operated> {
+  async run(): Promise<OperatorResult> {
     const { args, flags } = await this.parse(LinkUnlock);
-    const { node, nic } = nodeAndNic(args.node, args.nic);
+    const { node, nic } = parseNodeAndNicArgs(args.node, args.nic);
     const request = { ask: 'link-unlock' as const, nic, dryRun: flags['dry-run'] };
-    const done = await this.withDaemon(flags['run-dir'], (control) => operate(control, node, request));
+    const done = await this.withDaemon(flags['run-dir'], (control) => sendOperatorRequest(control, node, request));
     this.log(done.text);
     return done;
   }

@@ -1,18 +1,18 @@
 import { Args } from '@oclif/core';
-import { ClusterCommand, dryRunFlag } from '../../cluster-command.js';
-import type { Operated } from '../../operate.js';
+import { ClusterOperationCommand, dryRunFlag } from '../../cluster-command.js';
+import type { OperatorResult } from '../../operator-request.js';
 
-export default class NodeFenced extends ClusterCommand {
-  static override summary = 'vouch that a lost node is off, where no fence agent could shut it';
+export default class NodeFenced extends ClusterOperationCommand {
+  static override summary = 'Confirm manually that an offline node is powered off';
   static override description =
-    'Its packages then start elsewhere. Look first: if the node lives, two nodes answer for one address, and write to one disk. It is refused while the node is heard.';
+    'Use this command when no fence agent could fence the node. Its packages then start on other nodes. Check the node first: if it is still running, two nodes may answer for the same virtual IP and write to the same disk. The command is refused while heartbeats still arrive from the node.';
   static override examples = ['<%= config.bin %> <%= command.id %> gamma'];
   static override enableJsonFlag = true;
-  static override args = { node: Args.string({ description: 'the node', required: true }) };
+  static override args = { node: Args.string({ description: 'Name of the node', required: true }) };
   static override flags = dryRunFlag;
 
-  async run(): Promise<Operated> {
+  async run(): Promise<OperatorResult> {
     const { args, flags } = await this.parse(NodeFenced);
-    return this.steer(flags['run-dir'], { ask: 'node-fenced', node: args.node, dryRun: flags['dry-run'] });
+    return this.sendAdminRequest(flags['run-dir'], { ask: 'node-fenced', node: args.node, dryRun: flags['dry-run'] });
   }
 }

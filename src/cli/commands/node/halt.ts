@@ -1,20 +1,22 @@
 import { Args } from '@oclif/core';
-import { ClusterCommand, dryRunFlag } from '../../cluster-command.js';
-import type { Operated } from '../../operate.js';
+import { ClusterOperationCommand, dryRunFlag } from '../../cluster-command.js';
+import type { OperatorResult } from '../../operator-request.js';
 
-export default class NodeHalt extends ClusterCommand {
-  static override summary = 'move all packages away from a node, and let none come there';
-  static override description = 'Where nobody else can receive a package, it is halted.';
+export default class NodeHalt extends ClusterOperationCommand {
+  static override summary = 'Take a node out of service by moving all its packages to other nodes';
+  static override description =
+    'Use this command before maintenance on a node. The server is not shut down, and batond keeps running on it. A package that no other node can run is stopped. To let the node run packages again, use "baton node run".';
+  static override aliases = ['node:standby', 'node:drain'];
   static override examples = [
     '<%= config.bin %> <%= command.id %> beta',
     '<%= config.bin %> <%= command.id %> beta --dry-run',
   ];
   static override enableJsonFlag = true;
-  static override args = { node: Args.string({ description: 'the node', required: true }) };
+  static override args = { node: Args.string({ description: 'Name of the node', required: true }) };
   static override flags = dryRunFlag;
 
-  async run(): Promise<Operated> {
+  async run(): Promise<OperatorResult> {
     const { args, flags } = await this.parse(NodeHalt);
-    return this.steer(flags['run-dir'], { ask: 'node-halt', node: args.node, dryRun: flags['dry-run'] });
+    return this.sendAdminRequest(flags['run-dir'], { ask: 'node-halt', node: args.node, dryRun: flags['dry-run'] });
   }
 }

@@ -1,21 +1,21 @@
 import { Args } from '@oclif/core';
-import { ClusterCommand, dryRunFlag } from '../../cluster-command.js';
-import type { Operated } from '../../operate.js';
+import { ClusterOperationCommand, dryRunFlag } from '../../cluster-command.js';
+import type { OperatorResult } from '../../operator-request.js';
 
-export default class NodeRemove extends ClusterCommand {
-  static override summary = 'give up a node: it loses its vote, and nobody waits for it';
+export default class NodeRemove extends ClusterOperationCommand {
+  static override summary = "Remove a node's vote, so that the cluster no longer waits for it";
   static override description =
-    'A node that lives has to be halted first, and is stopped last: docs/voters.md. baton node run takes it back.';
+    'Use this command for a node that will not return. If the node is still online, first run "baton node halt", then remove the node, and only then stop batond on it. To add the node back, use "baton node run". See docs/operating/changing-configuration.md.';
   static override examples = [
     '<%= config.bin %> <%= command.id %> gamma',
     '<%= config.bin %> node halt gamma && <%= config.bin %> <%= command.id %> gamma',
   ];
   static override enableJsonFlag = true;
-  static override args = { node: Args.string({ description: 'the node', required: true }) };
+  static override args = { node: Args.string({ description: 'Name of the node', required: true }) };
   static override flags = dryRunFlag;
 
-  async run(): Promise<Operated> {
+  async run(): Promise<OperatorResult> {
     const { args, flags } = await this.parse(NodeRemove);
-    return this.steer(flags['run-dir'], { ask: 'node-remove', node: args.node, dryRun: flags['dry-run'] });
+    return this.sendAdminRequest(flags['run-dir'], { ask: 'node-remove', node: args.node, dryRun: flags['dry-run'] });
   }
 }

@@ -1,16 +1,17 @@
 import { Args } from '@oclif/core';
-import { ClusterCommand, dryRunFlag } from '../../cluster-command.js';
-import type { Operated } from '../../operate.js';
+import { ClusterOperationCommand, dryRunFlag } from '../../cluster-command.js';
+import type { OperatorResult } from '../../operator-request.js';
 
-export default class NodeRun extends ClusterCommand {
-  static override summary = 'let a node run packages again';
+export default class NodeRun extends ClusterOperationCommand {
+  static override summary = 'Return a node to service after "baton node halt" or "baton node remove"';
+  static override aliases = ['node:unstandby', 'node:online'];
   static override examples = ['<%= config.bin %> <%= command.id %> beta'];
   static override enableJsonFlag = true;
-  static override args = { node: Args.string({ description: 'the node', required: true }) };
+  static override args = { node: Args.string({ description: 'Name of the node', required: true }) };
   static override flags = dryRunFlag;
 
-  async run(): Promise<Operated> {
+  async run(): Promise<OperatorResult> {
     const { args, flags } = await this.parse(NodeRun);
-    return this.steer(flags['run-dir'], { ask: 'node-run', node: args.node, dryRun: flags['dry-run'] });
+    return this.sendAdminRequest(flags['run-dir'], { ask: 'node-run', node: args.node, dryRun: flags['dry-run'] });
   }
 }

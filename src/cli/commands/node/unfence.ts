@@ -1,18 +1,18 @@
 import { Args } from '@oclif/core';
-import { ClusterCommand, dryRunFlag } from '../../cluster-command.js';
-import type { Operated } from '../../operate.js';
+import { ClusterOperationCommand, dryRunFlag } from '../../cluster-command.js';
+import type { OperatorResult } from '../../operator-request.js';
 
-export default class NodeUnfence extends ClusterCommand {
-  static override summary = 'let the fence agents open again what they have shut';
+export default class NodeUnfence extends ClusterOperationCommand {
+  static override summary = 'Undo the fencing of a node';
   static override description =
-    'Runs the action on of each agent of the node whose action is off. That happens by itself once the node is heard and has let go of its packages; a node behind closed ports only is never heard.';
+    'Restores the access that fencing cut off, by running the "on" action of each fence agent for the node that has "action: off". By default, baton does this automatically once heartbeats arrive from the node and it has released its packages. You need this command if the node cannot send heartbeats, for example because all its switch ports were disabled.';
   static override examples = ['<%= config.bin %> <%= command.id %> gamma'];
   static override enableJsonFlag = true;
-  static override args = { node: Args.string({ description: 'the node', required: true }) };
+  static override args = { node: Args.string({ description: 'Name of the node', required: true }) };
   static override flags = dryRunFlag;
 
-  async run(): Promise<Operated> {
+  async run(): Promise<OperatorResult> {
     const { args, flags } = await this.parse(NodeUnfence);
-    return this.steer(flags['run-dir'], { ask: 'node-unfence', node: args.node, dryRun: flags['dry-run'] });
+    return this.sendAdminRequest(flags['run-dir'], { ask: 'node-unfence', node: args.node, dryRun: flags['dry-run'] });
   }
 }

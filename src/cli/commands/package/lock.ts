@@ -1,19 +1,23 @@
 import { Args } from '@oclif/core';
-import { ClusterCommand } from '../../cluster-command.js';
-import { lockFlags, lockWords } from '../../lock-flags.js';
-import type { Operated } from '../../operate.js';
+import { ClusterOperationCommand } from '../../cluster-command.js';
+import { lockFlags, parseLockFlags } from '../../lock-flags.js';
+import type { OperatorResult } from '../../operator-request.js';
 
-export default class PackageLock extends ClusterCommand {
-  static override summary = 'leave a package alone while somebody works on it';
+export default class PackageLock extends ClusterOperationCommand {
+  static override summary = 'Suspend the monitoring of a package during maintenance';
   static override description =
-    'Its programs are neither watched nor restarted, and nobody can move or halt it. It still leaves a node that is lost or stopped, or whose net is down.';
+    'While a package is locked, baton does not monitor or restart its programs, and refuses commands that would move or stop it. The package still fails over if its node goes offline or is stopped, or if its network goes down on that node.';
   static override examples = ['<%= config.bin %> <%= command.id %> db --for 2h --reason "new index"'];
   static override enableJsonFlag = true;
-  static override args = { name: Args.string({ description: 'the package', required: true }) };
+  static override args = { name: Args.string({ description: 'Name of the package', required: true }) };
   static override flags = lockFlags;
 
-  async run(): Promise<Operated> {
+  async run(): Promise<OperatorResult> {
     const { args, flags } = await this.parse(PackageLock);
-    return this.steer(flags['run-dir'], { ask: 'package-lock', package: args.name, ...lockWords(flags) });
+    return this.sendAdminRequest(flags['run-dir'], {
+      ask: 'package-lock',
+      package: args.name,
+      ...parseLockFlags(flags),
+    });
   }
 }

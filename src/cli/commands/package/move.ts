@@ -1,27 +1,28 @@
 import { Args, Flags } from '@oclif/core';
-import { ClusterCommand, dryRunFlag } from '../../cluster-command.js';
-import type { Operated } from '../../operate.js';
+import { ClusterOperationCommand, dryRunFlag } from '../../cluster-command.js';
+import type { OperatorResult } from '../../operator-request.js';
 
-export default class PackageMove extends ClusterCommand {
-  static override summary = 'move a running package to another node';
+export default class PackageMove extends ClusterOperationCommand {
+  static override summary = 'Move a running package to another node';
   static override description =
-    'It is halted first, and started there once that is done. It stays there, also with failback: automatic.';
+    'The package is stopped on its current node, and then started on the new node. It stays on the new node even if it is configured with "failback: automatic".';
+  static override aliases = ['package:failover'];
   static override examples = [
     '<%= config.bin %> <%= command.id %> web',
     '<%= config.bin %> <%= command.id %> web --to beta',
     '<%= config.bin %> <%= command.id %> web --to beta --dry-run',
   ];
   static override enableJsonFlag = true;
-  static override args = { name: Args.string({ description: 'the package', required: true }) };
+  static override args = { name: Args.string({ description: 'Name of the package', required: true }) };
   static override flags = {
-    to: Flags.string({ description: 'the node to move it to (default: the best other one)' }),
+    to: Flags.string({ description: 'Node to move the package to (default: the best available node)' }),
     ...dryRunFlag,
   };
 
-  async run(): Promise<Operated> {
+  async run(): Promise<OperatorResult> {
     const { args, flags } = await this.parse(PackageMove);
     const to = flags.to === undefined ? {} : { to: flags.to };
-    return this.steer(flags['run-dir'], {
+    return this.sendAdminRequest(flags['run-dir'], {
       ask: 'package-move',
       package: args.name,
       ...to,

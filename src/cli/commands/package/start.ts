@@ -1,22 +1,23 @@
 import { Args, Flags } from '@oclif/core';
-import { ClusterCommand, dryRunFlag } from '../../cluster-command.js';
-import type { Operated } from '../../operate.js';
+import { ClusterOperationCommand, dryRunFlag } from '../../cluster-command.js';
+import type { OperatorResult } from '../../operator-request.js';
 
-export default class PackageStart extends ClusterCommand {
-  static override summary = 'start a package that was halted, or is disabled';
-  static override description = 'It starts where it was last, else on the first node of its list that can run it.';
+export default class PackageStart extends ClusterOperationCommand {
+  static override summary = 'Start a stopped or disabled package';
+  static override description =
+    'The package starts on the node where it last ran. If that is not possible, it starts on the first node in its "nodes" list that can run it.';
   static override examples = [
     '<%= config.bin %> <%= command.id %> web',
     '<%= config.bin %> <%= command.id %> web --to beta',
   ];
   static override enableJsonFlag = true;
-  static override args = { name: Args.string({ description: 'the package', required: true }) };
-  static override flags = { to: Flags.string({ description: 'the node to start it on' }), ...dryRunFlag };
+  static override args = { name: Args.string({ description: 'Name of the package', required: true }) };
+  static override flags = { to: Flags.string({ description: 'Node to start the package on' }), ...dryRunFlag };
 
-  async run(): Promise<Operated> {
+  async run(): Promise<OperatorResult> {
     const { args, flags } = await this.parse(PackageStart);
     const to = flags.to === undefined ? {} : { to: flags.to };
-    return this.steer(flags['run-dir'], {
+    return this.sendAdminRequest(flags['run-dir'], {
       ask: 'package-start',
       package: args.name,
       ...to,

@@ -1,8 +1,8 @@
-import { listScenarios, loadScenario } from '../../../drill/load.js';
+import { listScenarios, loadScenario } from '../../../simulation/load.js';
 import { BatonCommand } from '../../command.js';
-import { table } from '../../output/table.js';
+import { formatTable } from '../../../render/text/table.js';
 
-interface Listed {
+interface ScenarioSummary {
   name: string;
   title: string;
   labs: string[];
@@ -10,13 +10,13 @@ interface Listed {
 }
 
 export default class ScenarioList extends BatonCommand {
-  static override summary = 'show the scenarios that come with baton';
+  static override summary = 'List the failure scenarios that are included with baton';
   static override examples = ['<%= config.bin %> <%= command.id %>'];
   static override enableJsonFlag = true;
 
-  async run(): Promise<Listed[]> {
+  async run(): Promise<ScenarioSummary[]> {
     await this.parse(ScenarioList);
-    const all = listScenarios().map((name): Listed => {
+    const all = listScenarios().map((name): ScenarioSummary => {
       const { title, labs, why } = loadScenario(name);
       return { name, title, labs, ...(why === undefined ? {} : { why }) };
     });
@@ -25,7 +25,7 @@ export default class ScenarioList extends BatonCommand {
       labs.join(', '),
       why === undefined ? title : `${title} (${why})`,
     ]);
-    for (const line of table([{ title: 'NAME' }, { title: 'LABS' }, { title: 'STORY' }], rows)) this.log(line);
+    for (const line of formatTable([{ title: 'NAME' }, { title: 'LABS' }, { title: 'STORY' }], rows)) this.log(line);
     return all;
   }
 }

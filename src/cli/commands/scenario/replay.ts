@@ -1,17 +1,20 @@
 import { Args, Flags } from '@oclif/core';
-import { duration } from '../../../drill/fault-argument.js';
-import type { ReplayReport } from '../../../drill/replay/replay.js';
-import { BatonCommand, EXIT, Failure } from '../../command.js';
-import { checkWritable, writePage } from '../../drill-files.js';
-import { paintFor } from '../../output/paint.js';
+import { duration } from '../../../../drivers/scenario/fault-argument.js';
+import type { ReplayReport } from '../../../simulation/replay/replay.js';
+import { BatonCommand, EXIT, CommandFailure } from '../../command.js';
+import { checkWritable, writeHtmlPage } from '../../report-files.js';
+import { colorizerFor } from '../../../render/text/colors.js';
 import { ProgressLine } from '../../progress-line.js';
-import { replayLineText, replayVerdictText } from '../../output/replay-text.js';
+import { replayLineText, replayVerdictText, simulationEndText } from '../../output/replay-text.js';
 
 export default class ScenarioReplay extends BatonCommand {
-  static override summary = 'play flight recordings again: the same journal, byte for byte, and what must hold held';
+  static override summary = 'Show the events in recordings, and check them by simulation';
   static override description =
-    'A daemon whose cluster file says record: true writes recordings to its state directory; scenario run writes them with ' +
-    '--record. Recordings of several nodes of a cluster are merged by one clock. It stops where an invariant breaks.';
+    'batond writes recordings to its state directory if the configuration file sets "record: true". ' +
+    '"baton scenario run --record" also writes them. This command merges the recordings of one or more nodes into one ' +
+    'timeline and prints the recorded events. It also simulates each node and checks the invariants, for as long as the ' +
+    'simulation agrees with the recordings. The replay stops if an invariant is violated. The exit code is 1 if the ' +
+    'simulation differs from a recording or an invariant is violated.';
   static override examples = [
     '<%= config.bin %> <%= command.id %> /var/lib/baton/recording-000001.jsonl',
     '<%= config.bin %> <%= command.id %> alpha-*.jsonl beta-*.jsonl --node beta --explain',
@@ -21,26 +24,31 @@ export default class ScenarioReplay extends BatonCommand {
   static override enableJsonFlag = true;
   static override strict = false;
   static override args = {
-    file: Args.string({ description: 'recordings, of one node or of several', required: true }),
+    file: Args.string({ description: 'Recording files from one or more nodes of a cluster', required: true }),
   };
   static override flags = {
-    until: Flags.string({ description: 'play to this time after the first start: 12.5s, 300ms, 2m' }),
-    node: Flags.string({ description: "show this node's lines only; all are played" }),
-    explain: Flags.boolean({ description: 'each transition with its evidence', default: false }),
-    html: Flags.string({ description: 'a picture of it, as one HTML page that needs no other', helpValue: '<file>' }),
-    quiet: Flags.boolean({ char: 'q', description: 'only how it ended', default: false }),
+    until: Flags.string({
+      description: 'Stop at this time after the start of the earliest recording, such as 12.5s, 300ms or 2m',
+    }),
+    node: Flags.string({ description: 'Show only the events of this node (all nodes are still checked)' }),
+    explain: Flags.boolean({
+      description: 'Show the evidence for each event, and how the simulation differs from a recording',
+      default: false,
+    }),
+    html: Flags.string({ description: 'Write a self-contained HTML report to this file', helpValue: '<file>' }),
+    quiet: Flags.boolean({ char: 'q', description: 'Print only the summary, without the events', default: false }),
   };
 
   async run(): Promise<ReplayReport> {
     const { argv, flags } = await this.parse(ScenarioReplay);
     await checkWritable(flags.html);
-    const { recordedNodes, replay } = await import('../../../drill/replay/replay.js');
-    const paint = paintFor(process.stdout);
-    const untilMs = flags.until === undefined ? Infinity : timeOf(flags.until);
+    const { recordedNodes, replayRecordings: replay } = await import('../../../simulation/replay/replay.js');
+    const paint = colorizerFor(process.stdout);
+    const untilMs = flags.until === undefined ? Infinity : parseUntilFlag(flags.until);
     const progress = new ProgressLine();
     let report: ReplayReport;
     try {
-      if (flags.node !== undefined) mustKnow(await recordedNodes(argv as string[]), flags.node);
+      if (flags.node !== undefined) requireRecordedNode(await recordedNodes(argv as string[]), flags.node);
       report = await replay(argv as string[], {
         untilMs,
         onLine: (line) => {
@@ -48,18 +56,23 @@ export default class ScenarioReplay extends BatonCommand {
           progress.end();
           for (const text of replayLineText(line, paint, flags.explain)) this.log(text);
         },
+        onSimulationEnd: (at) => {
+          if (flags.quiet) return;
+          progress.end();
+          this.log(simulationEndText(at, paint));
+        },
         onProgress: (inputs, what) =>
-          progress.show(what === 'clocks' ? `${inputs} inputs read to set the clocks` : `${inputs} inputs replayed`),
+          progress.show(what === 'clocks' ? `Aligning the clocks: ${inputs} inputs read` : `${inputs} inputs replayed`),
       });
     } catch (error) {
-      throw failureOf(error);
+      throw toCommandFailure(error);
     } finally {
       progress.end();
     }
-    for (const line of replayVerdictText(report, paint)) this.log(line);
+    for (const line of replayVerdictText(report, paint, flags.explain)) this.log(line);
     if (flags.html !== undefined) {
-      const { pictureOfReplay } = await import('../../../drill/picture/replay-page.js');
-      this.log(`picture: ${await writePage(pictureOfReplay(report), flags.html, 'replay.html')}`);
+      const { renderReplayReport: pictureOfReplay } = await import('../../../simulation/pages/replay-page.js');
+      this.log(`HTML report: ${await writeHtmlPage(pictureOfReplay(report), flags.html, 'replay.html')}`);
     }
     if (report.violation !== undefined || report.recordings.some(({ differs }) => differs !== undefined))
       process.exitCode = EXIT.refused;
@@ -68,21 +81,33 @@ export default class ScenarioReplay extends BatonCommand {
   }
 }
 
-function mustKnow(nodes: readonly string[], node: string): void {
-  if (!nodes.includes(node)) throw new Failure(`--node ${node}: the recordings are of ${nodes.join(', ')}`, EXIT.usage);
+function requireRecordedNode(nodes: readonly string[], node: string): void {
+  if (!nodes.includes(node))
+    throw new CommandFailure(
+      `--node ${node}: there is no recording of this node. The files contain recordings of ${nodes.join(', ')}.`,
+      EXIT.usage,
+    );
 }
 
-function timeOf(text: string): number {
+function parseUntilFlag(text: string): number {
   const time = duration.safeParse(/\d$/.test(text) ? `${text}s` : text);
-  if (!time.success) throw new Failure(`--until ${text} is no time; write 12.5s, 300ms or 2m`, EXIT.usage);
+  if (!time.success)
+    throw new CommandFailure(
+      `--until ${text} is not a valid time. Use a value such as 12.5s, 300ms or 2m.`,
+      EXIT.usage,
+    );
   return time.data;
 }
 
-function failureOf(error: unknown): unknown {
+function toCommandFailure(error: unknown): unknown {
   const { name, code, message, path } = error as NodeJS.ErrnoException;
-  if (name === 'RecordingError') return new Failure(message, EXIT.usage);
+  if (name === 'RecordingError') return new CommandFailure(message, EXIT.usage);
   if (code === undefined || path === undefined) return error;
   const why =
-    code === 'ENOENT' ? 'there is no such file' : code === 'EISDIR' ? 'it is a directory; name the files in it' : code;
-  return new Failure(`cannot read the recording ${path}: ${why}`, EXIT.usage);
+    code === 'ENOENT'
+      ? 'there is no such file'
+      : code === 'EISDIR'
+        ? 'it is a directory. Specify the files in it instead.'
+        : code;
+  return new CommandFailure(`cannot read the recording ${path}: ${why}`, EXIT.usage);
 }

@@ -1,20 +1,26 @@
 import { Args, Flags } from '@oclif/core';
 import { join } from 'node:path';
-import { runDrill, type DrillOptions } from '../../../drill/drill.js';
-import { skipped, type DrillReport } from '../../../drill/report.js';
-import type { LabName } from '../../../drill/labs.js';
-import { listScenarios, loadScenario } from '../../../drill/load.js';
-import type { Scenario } from '../../../drill/scenario.js';
-import { BatonCommand, EXIT, Failure } from '../../command.js';
-import { checkWritable, HTML_HELP, prepareFolder, writeJunit, writePictures } from '../../drill-files.js';
-import { interruptible } from '../../interruption.js';
-import { lineText, summaryText, verdictText } from '../../output/drill-text.js';
-import { paintFor, type Paint } from '../../output/paint.js';
+import { runScenario, type ScenarioRunOptions } from '../../../simulation/scenario-run.js';
+import { skippedReport, type ScenarioReport } from '../../../simulation/report.js';
+import type { ScenarioBackendName } from '../../../simulation/labs.js';
+import { listScenarios, loadScenario } from '../../../simulation/load.js';
+import type { Scenario } from '../../../../drivers/scenario/scenario.js';
+import { BatonCommand, EXIT, CommandFailure } from '../../command.js';
+import {
+  checkWritable,
+  HTML_FLAG_DESCRIPTION,
+  ensureWritableDirectory,
+  writeJunit,
+  writeHtmlReports,
+} from '../../report-files.js';
+import { runInterruptible } from '../../interruption.js';
+import { timelineLineText, scenarioSummaryText, scenarioVerdictText } from '../../output/scenario-text.js';
+import { colorizerFor, type Colorizer } from '../../../render/text/colors.js';
 
 export default class ScenarioRun extends BatonCommand {
-  static override summary = 'run scenarios on the simulator or on this kernel, and judge them';
+  static override summary = 'Run failure scenarios in the simulator or in network namespaces, and check the results';
   static override description =
-    'The kernel lab needs root; it builds network namespaces of its own and touches nothing else.';
+    'A scenario is a YAML file that describes a test cluster, a sequence of faults and the expected results. With --on kernel, the scenario runs real daemons in temporary network namespaces. This needs root, and does not affect the network of the host.';
   static override examples = [
     '<%= config.bin %> <%= command.id %> cable-pulled',
     '<%= config.bin %> <%= command.id %> --all --on simulator',
@@ -24,79 +30,88 @@ export default class ScenarioRun extends BatonCommand {
   ];
   static override enableJsonFlag = true;
   static override strict = false;
-  static override args = { scenario: Args.string({ description: 'names or files' }) };
+  static override args = {
+    scenario: Args.string({ description: 'Names of included scenarios, or paths of scenario files' }),
+  };
   static override flags = {
     on: Flags.option({
       options: ['simulator', 'kernel'] as const,
-      description: 'the lab',
+      description: 'Where to run the scenarios: in the simulator, or on this kernel in network namespaces',
       default: 'simulator' as const,
     })(),
-    all: Flags.boolean({ description: 'every scenario that comes with baton', default: false }),
-    times: Flags.integer({ description: 'so many times in a row', default: 1, min: 1 }),
-    html: Flags.string({ description: HTML_HELP, helpValue: '<file>' }),
-    junit: Flags.string({ description: 'the verdicts as JUnit XML', helpValue: '<file>' }),
+    all: Flags.boolean({ description: 'Run every scenario that is included with baton', default: false }),
+    times: Flags.integer({ description: 'Run each scenario this many times', default: 1, min: 1 }),
+    html: Flags.string({ description: HTML_FLAG_DESCRIPTION, helpValue: '<file>' }),
+    junit: Flags.string({ description: 'Write the results to this file as JUnit XML', helpValue: '<file>' }),
     record: Flags.string({
-      description: 'flight recordings of all daemons into this directory, for scenario replay',
+      description: 'Save recordings of all daemons in this directory, for use with "baton scenario replay"',
       helpValue: '<directory>',
     }),
-    quiet: Flags.boolean({ char: 'q', description: 'only the verdicts', default: false }),
+    quiet: Flags.boolean({ char: 'q', description: 'Print only whether each scenario passed', default: false }),
   };
 
-  async run(): Promise<DrillReport[]> {
+  async run(): Promise<ScenarioReport[]> {
     const { argv, flags } = await this.parse(ScenarioRun);
     const names = flags.all ? listScenarios() : (argv as string[]);
     if (names.length === 0)
-      throw new Failure('which scenario? name one, or say --all; baton scenario list shows them', EXIT.usage);
+      throw new CommandFailure(
+        'no scenario was specified. Give a name or a file, or use --all. To see the names, run: baton scenario list',
+        EXIT.usage,
+      );
     const scenarios = names.map((name) => loadScenario(name));
     for (const path of [flags.html, flags.junit]) await checkWritable(path);
-    if (flags.record !== undefined) await prepareFolder(flags.record);
-    const paint = paintFor(process.stdout);
-    const reports: DrillReport[] = [];
-    const isWhole = await interruptible(async (signal) => {
+    if (flags.record !== undefined) await ensureWritableDirectory(flags.record);
+    const paint = colorizerFor(process.stdout);
+    const reports: ScenarioReport[] = [];
+    const isComplete = await runInterruptible(async (signal) => {
       for (let round = 0; round < flags.times; round++) {
         for (const scenario of scenarios) {
           if (signal.aborted) return false;
           const isOne = flags.times * scenarios.length === 1;
           const record = flags.record && (isOne ? flags.record : join(flags.record, `${scenario.name}-${round + 1}`));
-          reports.push(await this.one(scenario, flags.on, flags.quiet, paint, { signal, ...(record && { record }) }));
+          reports.push(
+            await this.runAndPrint(scenario, flags.on, flags.quiet, paint, { signal, ...(record && { record }) }),
+          );
         }
       }
       return true;
     });
-    if (reports.length > 1) for (const line of summaryText(reports, paint)) this.log(line);
-    if (flags.html !== undefined) this.log(`picture: ${await writePictures(reports, flags.html)}`);
-    if (flags.junit !== undefined) this.log(`JUnit: ${await writeJunit(reports, flags.junit)}`);
+    if (reports.length > 1) for (const line of scenarioSummaryText(reports, paint)) this.log(line);
+    if (flags.html !== undefined) this.log(`HTML report: ${await writeHtmlReports(reports, flags.html)}`);
+    if (flags.junit !== undefined) this.log(`JUnit report: ${await writeJunit(reports, flags.junit)}`);
     const nothingRan = reports.every(({ verdict }) => verdict === 'skipped');
-    if (!isWhole || nothingRan || reports.some(({ verdict }) => verdict === 'failed')) process.exitCode = EXIT.refused;
+    if (!isComplete || nothingRan || reports.some(({ verdict }) => verdict === 'failed'))
+      process.exitCode = EXIT.refused;
     return reports;
   }
 
-  private async one(
+  private async runAndPrint(
     scenario: Scenario,
-    on: LabName,
+    on: ScenarioBackendName,
     quiet: boolean,
-    paint: Paint,
-    options: Pick<DrillOptions, 'signal' | 'record'>,
-  ): Promise<DrillReport> {
-    const report = await this.drill(scenario, on, quiet, paint, options);
-    for (const line of verdictText(report, paint, quiet)) this.log(line);
+    paint: Colorizer,
+    options: Pick<ScenarioRunOptions, 'signal' | 'record'>,
+  ): Promise<ScenarioReport> {
+    const report = await this.runInLab(scenario, on, quiet, paint, options);
+    for (const line of scenarioVerdictText(report, paint, quiet)) this.log(line);
     return report;
   }
 
-  private async drill(
+  private async runInLab(
     scenario: Scenario,
-    on: LabName,
+    on: ScenarioBackendName,
     quiet: boolean,
-    paint: Paint,
-    options: Pick<DrillOptions, 'signal' | 'record'>,
-  ): Promise<DrillReport> {
-    if (!scenario.labs.includes(on)) return skipped(scenario, on, scenario.why ?? `not for the ${on} lab`);
-    const { openLab } = await import('../../../drill/labs.js');
+    paint: Colorizer,
+    options: Pick<ScenarioRunOptions, 'signal' | 'record'>,
+  ): Promise<ScenarioReport> {
+    if (!scenario.labs.includes(on))
+      return skippedReport(scenario, on, scenario.why ?? `this scenario does not support --on ${on}`);
+    const { openScenarioBackend: openLab } = await import('../../../simulation/labs.js');
     const lab = await openLab(on, scenario);
-    if (typeof lab === 'string') return skipped(scenario, on, lab);
+    if (typeof lab === 'string') return skippedReport(scenario, on, lab);
     if (!quiet) this.log(paint.bold(`${scenario.name}: ${scenario.title} (${on})`));
-    return runDrill(scenario, lab, {
-      ...(quiet ? {} : { onLine: (line) => this.log(lineText(line, paint)) }),
+    return runScenario(scenario, lab, {
+      ...(quiet ? {} : { onLine: (line) => this.log(timelineLineText(line, paint)) }),
       ...options,
     });
   }

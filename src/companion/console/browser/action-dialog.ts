@@ -1,84 +1,93 @@
-/** The dialog that steers: it shows the dry run of what its fields say, and only that can be confirmed. */
-import type { Deed, Outcome } from '../wire.js';
-import { element, field } from './element.js';
-import { ask, reasonOf, Refusal } from './server.js';
+/**
+ * The dialog for admin commands. It shows a dry run of the values in its fields, and only that dry run can be
+ * confirmed.
+ */
+import type { AdminActionRequest, ActionResult } from '../protocol.js';
+import { elementById, inputById } from './dom.js';
+import { postJson, requestErrorText, ServerError } from './api.js';
 
-const TYPING_MS = 300;
+const TYPING_DELAY_MS = 300;
 
-const dialog = element<HTMLDialogElement>('deed');
-const confirmButton = element<HTMLButtonElement>('confirm');
+const dialog = elementById<HTMLDialogElement>('deed');
+const confirmButton = elementById<HTMLButtonElement>('confirm');
 const FIELDS = ['by', 'to', 'reason', 'lasts'] as const;
 
-let subject: Pick<Deed, 'kind' | 'name'>;
+let subject: Pick<AdminActionRequest, 'kind' | 'name'>;
 let confirmation: string | undefined;
-/** Rises with each question, so that the answer to an earlier one is not shown. */
-let turn = 0;
+/** A counter that increases with each request, so that the response to an earlier request is not shown. */
+let requestCounter = 0;
 let typing: number | undefined;
 
-export function openDeed(button: HTMLElement): void {
+export function openActionDialog(button: HTMLElement): void {
   const { deed, name = '', choices = '' } = button.dataset;
-  subject = { kind: deed as Deed['kind'], name };
-  element('deed-head').textContent = confirmButton.textContent = button.ariaLabel ?? '';
+  subject = { kind: deed as AdminActionRequest['kind'], name };
+  elementById('deed-head').textContent = confirmButton.textContent = button.ariaLabel ?? '';
   const options = choices.split(' ').flatMap((choice) => (choice === '' ? [] : new Option(choice)));
-  element('to').replaceChildren(new Option('the best one', ''), ...options);
+  elementById('to').replaceChildren(new Option('Let baton choose', ''), ...options);
   const isLock = subject.kind.endsWith('-lock');
   const isShown = { by: true, to: options.length > 0, reason: isLock, lasts: isLock };
   for (const id of FIELDS) {
-    Object.assign(field(id), { value: id === 'by' ? field('name').value : '', disabled: false });
-    field(id).parentElement!.hidden = !isShown[id];
+    Object.assign(inputById(id), { value: id === 'by' ? inputById('name').value : '', disabled: false });
+    inputById(id).parentElement!.hidden = !isShown[id];
   }
-  element('cancel').textContent = 'Cancel';
+  elementById('cancel').textContent = 'Cancel';
   confirmButton.hidden = false;
   dialog.showModal();
-  dryRunIn(0);
+  scheduleDryRun(0);
 }
 
 function show(step: string, text: string, tone: string, confirmable?: string): void {
-  element('step').textContent = step;
-  Object.assign(element('outcome'), { textContent: text, className: tone });
+  elementById('step').textContent = step;
+  Object.assign(elementById('outcome'), { textContent: text, className: tone });
   confirmation = confirmable;
   confirmButton.disabled = confirmable === undefined;
 }
 
-function dryRunIn(ms: number): void {
-  const mine = ++turn;
+function scheduleDryRun(ms: number): void {
+  const requestNumber = ++requestCounter;
   clearTimeout(typing);
-  if (field('by').value.trim() === '')
-    return show('Dry run', 'Give your name first: the journal says who did what.', 'quiet');
-  show('Dry run', 'Asking …', 'quiet');
-  const deed = { ...subject, ...Object.fromEntries(FIELDS.map((id) => [id, field(id).value])) };
+  if (inputById('by').value.trim() === '')
+    return show('Dry run', 'Enter your name first. The event log records who made each change.', 'quiet');
+  show('Dry run', 'Checking …', 'quiet');
+  const deed = { ...subject, ...Object.fromEntries(FIELDS.map((id) => [id, inputById(id).value])) };
   const run = async (): Promise<void> => {
-    const outcome = await ask<Outcome>('dry-run', deed).catch((error: unknown): Outcome => ({
+    const outcome = await postJson<ActionResult>('dry-run', deed).catch((error: unknown): ActionResult => ({
       ok: false,
-      text: reasonOf(error),
+      text: requestErrorText(error),
     }));
-    if (mine === turn) show('Dry run', outcome.text, outcome.ok ? 'quiet' : 'bad', outcome.confirmation);
+    if (requestNumber === requestCounter)
+      show('Dry run', outcome.text, outcome.ok ? 'quiet' : 'bad', outcome.confirmation);
   };
   typing = setTimeout(() => void run(), ms);
 }
 
 async function confirm(): Promise<void> {
-  const mine = ++turn;
-  const asked = ask<Outcome>('confirm', { confirmation });
-  show('Under way', 'It goes on if you close this; the events tell what becomes of it.', 'warn');
-  for (const id of FIELDS) field(id).disabled = true;
+  const requestNumber = ++requestCounter;
+  const asked = postJson<ActionResult>('confirm', { confirmation });
+  show(
+    'In progress',
+    'The action continues if you close this dialog. Its result will appear in the event list.',
+    'warn',
+  );
+  for (const id of FIELDS) inputById(id).disabled = true;
   confirmButton.hidden = true;
-  element('cancel').textContent = 'Close';
-  element('cancel').focus();
+  elementById('cancel').textContent = 'Close';
+  elementById('cancel').focus();
   try {
     const { ok, text } = await asked;
-    if (mine === turn) show(ok ? 'Done' : 'Failed', text, ok ? 'good' : 'bad');
+    if (requestNumber === requestCounter) show(ok ? 'Done' : 'Failed', text, ok ? 'good' : 'bad');
   } catch (error) {
-    const isRefused = error instanceof Refusal && error.status < 500;
-    if (mine === turn) show(isRefused ? 'Refused' : 'Not known whether it was done', reasonOf(error), 'bad');
+    const isRefused = error instanceof ServerError && error.status < 500;
+    if (requestNumber === requestCounter)
+      show(isRefused ? 'Refused' : 'Result unknown', requestErrorText(error), 'bad');
   }
 }
 
-/** `onName`: the watcher has given a name here. */
-export function wireDeed(onName: (name: string) => void): void {
-  element('deed-form').addEventListener('input', () => dryRunIn(TYPING_MS));
-  element('deed-form').addEventListener('submit', (event) => event.preventDefault());
-  element('by').addEventListener('change', () => onName(field('by').value));
-  element('cancel').addEventListener('click', () => dialog.close());
+/** Attaches the dialog's event listeners. `onName` is called when the user enters a name in the dialog. */
+export function initActionDialog(onName: (name: string) => void): void {
+  elementById('deed-form').addEventListener('input', () => scheduleDryRun(TYPING_DELAY_MS));
+  elementById('deed-form').addEventListener('submit', (event) => event.preventDefault());
+  elementById('by').addEventListener('change', () => onName(inputById('by').value));
+  elementById('cancel').addEventListener('click', () => dialog.close());
   confirmButton.addEventListener('click', () => void confirm());
 }

@@ -1,8 +1,11 @@
-/** Requests to the node. The token stays in this tab's storage, and leaves the address bar at once. */
-import type { Frame } from '../wire.js';
+/**
+ * Sends requests to the node. The token is kept in this tab's session storage, and is removed from the address bar
+ * immediately.
+ */
+import type { LiveUpdate } from '../protocol.js';
 
-/** The server said no; the message is its own. */
-export class Refusal extends Error {
+/** An error response from the server, with the server's own message. */
+export class ServerError extends Error {
   constructor(
     readonly status: number,
     message: string,
@@ -13,39 +16,39 @@ export class Refusal extends Error {
 
 export function hasToken(): boolean {
   if (location.hash.length > 1) {
-    keepToken(location.hash);
+    storeToken(location.hash);
     history.replaceState(null, '', location.pathname);
   }
   return sessionStorage.getItem('token') !== null;
 }
 
-/** `text`: a token, or a whole address with one. */
-export function keepToken(text: string): void {
+/** Stores the access token. `text` is either the token or a whole URL that contains it. */
+export function storeToken(text: string): void {
   sessionStorage.setItem('token', encodeURIComponent(text.trim().split('#').at(-1)!));
 }
 
 async function post(path: string, body: object, signal?: AbortSignal): Promise<Response> {
   const headers = { authorization: `Bearer ${sessionStorage.getItem('token')}`, 'content-type': 'application/json' };
   const response = await fetch(path, { method: 'POST', headers, body: JSON.stringify(body), signal: signal ?? null });
-  if (!response.ok) throw new Refusal(response.status, (await response.text()).trim());
+  if (!response.ok) throw new ServerError(response.status, (await response.text()).trim());
   return response;
 }
 
-export async function ask<Answer>(path: string, body: object, signal?: AbortSignal): Promise<Answer> {
-  return (await (await post(path, body, signal)).json()) as Answer;
+export async function postJson<Result>(path: string, body: object, signal?: AbortSignal): Promise<Result> {
+  return (await (await post(path, body, signal)).json()) as Result;
 }
 
-/** Ends, or throws, when the connection does. */
-export async function* frames(name: string, signal: AbortSignal): AsyncIterable<Frame> {
+/** Yields the live updates from the server. It ends when the connection closes, and throws if the connection fails. */
+export async function* streamLiveUpdates(name: string, signal: AbortSignal): AsyncIterable<LiveUpdate> {
   const reader = (await post('live', { name }, signal)).body!.pipeThrough(new TextDecoderStream()).getReader();
   let rest = '';
   for (let read = await reader.read(); !read.done; read = await reader.read()) {
     const lines = (rest + read.value).split('\n');
     rest = lines.pop()!;
-    for (const line of lines) yield JSON.parse(line) as Frame;
+    for (const line of lines) yield JSON.parse(line) as LiveUpdate;
   }
 }
 
-export function reasonOf(error: unknown): string {
-  return error instanceof Refusal ? error.message : 'The connection to this node is lost.';
+export function requestErrorText(error: unknown): string {
+  return error instanceof ServerError ? error.message : 'The connection to this node was lost.';
 }

@@ -1,69 +1,75 @@
-/** Keeps the present on the page, and says so at once when it cannot. */
-import type { Frame } from '../wire.js';
-import { element, field, fill, time, writeTimes } from './element.js';
-import { followPast } from './past.js';
-import { frames, hasToken, reasonOf, Refusal } from './server.js';
+/** Keeps the page up to date, and tells the user immediately when it cannot. */
+import type { LiveUpdate } from '../protocol.js';
+import { elementById, inputById, patchHtml, serverTime, refreshDisplayedTimestamps } from './dom.js';
+import { updateTimeline } from './timeline.js';
+import { streamLiveUpdates, hasToken, requestErrorText, ServerError } from './api.js';
 
-/** A node that has lost its power closes no connection. */
-const CUT_OFF_AFTER_MS = 3000;
-const AGAIN_MS = 1000;
+/** A timeout is needed because a node that loses power does not close its connections. */
+const DISCONNECT_TIMEOUT_MS = 3000;
+const RECONNECT_DELAY_MS = 1000;
 
 let connection = new AbortController();
 let timer: number | undefined;
 
-function become(state: 'waiting' | 'login' | 'live' | 'silent' | 'cut-off', title: string): void {
+function setPageState(state: 'waiting' | 'login' | 'live' | 'silent' | 'cut-off', title: string): void {
   document.body.dataset['state'] = state;
   document.title = title;
 }
 
-/** Ends the former connection. A tab that nobody sees has none, since a browser opens only six to one server. */
-export function connect(): void {
+/**
+ * Closes the previous connection and opens a new one. A hidden tab gets none, because a browser allows only six
+ * connections to one server.
+ */
+export function connectLiveUpdates(): void {
   connection.abort();
   clearTimeout(timer);
-  if (!hasToken()) return become('login', 'baton');
-  if (document.hidden) return become('waiting', 'baton');
+  if (!hasToken()) return setPageState('login', 'baton');
+  if (document.hidden) return setPageState('waiting', 'baton');
   connection = new AbortController();
   void watch(connection.signal);
 }
 
 async function watch(signal: AbortSignal): Promise<void> {
-  const expect = (): void => {
+  const resetTimeout = (): void => {
     clearTimeout(timer);
-    timer = setTimeout(() => cutOff('It has fallen silent.'), CUT_OFF_AFTER_MS);
+    timer = setTimeout(() => showDisconnected('The node has stopped responding.'), DISCONNECT_TIMEOUT_MS);
   };
   try {
-    expect();
-    for await (const frame of frames(field('name').value, signal)) {
+    resetTimeout();
+    for await (const update of streamLiveUpdates(inputById('name').value, signal)) {
       if (signal.aborted) return;
-      show(frame);
-      expect();
+      applyUpdate(update);
+      resetTimeout();
     }
-    cutOff('It has closed the connection.');
+    showDisconnected('The node closed the connection.');
   } catch (error) {
     if (signal.aborted) return;
-    if (!(error instanceof Refusal && error.status === 401)) return cutOff(reasonOf(error));
+    if (!(error instanceof ServerError && error.status === 401)) return showDisconnected(requestErrorText(error));
     clearTimeout(timer);
-    element('refused').textContent = 'That is no token of this cluster, or its key was replaced.';
-    become('login', 'baton');
+    elementById('refused').textContent =
+      'This token is not valid. It belongs to another cluster, or the cluster key has been replaced.';
+    setPageState('login', 'baton');
   }
 }
 
-function cutOff(why: string): void {
+function showDisconnected(why: string): void {
   connection.abort();
   clearTimeout(timer);
   const last =
-    time.wallMs === 0 ? '' : ` What stands below is from ${new Date(time.wallMs).toTimeString().slice(0, 8)}.`;
-  element('why').textContent = why + last;
-  become('cut-off', 'No word · baton');
-  timer = setTimeout(connect, AGAIN_MS);
+    serverTime.wallMs === 0
+      ? ''
+      : ` The information below is from ${new Date(serverTime.wallMs).toTimeString().slice(0, 8)}.`;
+  elementById('why').textContent = why + last;
+  setPageState('cut-off', 'Disconnected · baton');
+  timer = setTimeout(connectLiveUpdates, RECONNECT_DELAY_MS);
 }
 
-function show({ now, wallMs, title, isSilent, isLarge, maySteer, pastVersion, regions }: Frame): void {
-  Object.assign(time, { now, wallMs });
-  for (const [name, html] of Object.entries(regions)) fill(element(name), html);
-  writeTimes(document);
+function applyUpdate({ now, wallMs, title, isSilent, isLarge, maySteer, pastVersion, regions }: LiveUpdate): void {
+  Object.assign(serverTime, { now, wallMs });
+  for (const [name, html] of Object.entries(regions)) patchHtml(elementById(name), html);
+  refreshDisplayedTimestamps(document);
   document.body.classList.toggle('large', isLarge);
   document.body.classList.toggle('may-steer', maySteer);
-  become(isSilent ? 'silent' : 'live', title);
-  followPast(pastVersion);
+  setPageState(isSilent ? 'silent' : 'live', title);
+  updateTimeline(pastVersion);
 }

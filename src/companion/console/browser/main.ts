@@ -1,14 +1,17 @@
-/** The page in the browser: what its buttons and keys do. The server draws; nothing here knows a cluster. */
-import { showAnswer, showQuestion } from './answer.js';
-import { openDeed, wireDeed } from './deed.js';
-import { element, field } from './element.js';
-import { connect } from './live.js';
-import { scrollBy, scrollTo, wirePast } from './past.js';
-import { keepToken } from './server.js';
+/**
+ * The browser's entry point, which handles buttons and keyboard shortcuts. The server renders the content, so this code
+ * knows nothing about the cluster.
+ */
+import { showDialog, showQueryResult } from './query-dialog.js';
+import { openActionDialog, initActionDialog } from './action-dialog.js';
+import { elementById, inputById } from './dom.js';
+import { connectLiveUpdates } from './live.js';
+import { scrollTimelineBy, scrollTimelineTo, initTimeline } from './timeline.js';
+import { storeToken } from './api.js';
 
 function setName(name: string): void {
-  localStorage.setItem('name', (field('name').value = name.trim()));
-  connect();
+  localStorage.setItem('name', (inputById('name').value = name.trim()));
+  connectLiveUpdates();
 }
 
 function changeTheme(): void {
@@ -18,31 +21,36 @@ function changeTheme(): void {
 }
 
 function whatIf(faults: string): void {
-  void showQuestion(`What if: ${faults}`, 'Rehearsing in the simulator …', 'what-if', { faults });
+  void showQueryResult(`What if: ${faults}`, 'Simulating the fault …', 'what-if', { faults });
 }
 
 function showKeys(): void {
-  showAnswer('Keys', element<HTMLTemplateElement>('key-list').content.cloneNode(true));
+  showDialog('Keyboard shortcuts', elementById<HTMLTemplateElement>('key-list').content.cloneNode(true));
 }
 
 const BUTTONS: Readonly<Record<string, () => void>> = {
   theme: changeTheme,
   keys: showKeys,
-  poll: () => void showQuestion('Who hears whom', 'Every NIC sends poll frames …', 'hearing', {}),
+  poll: () => void showQueryResult('Connectivity matrix', 'Testing all interfaces …', 'hearing', {}),
   audit: () =>
-    void showQuestion('Audit', 'Trying every single fault in the simulator. That may take minutes …', 'audit', {}),
+    void showQueryResult(
+      'Audit',
+      'Simulating each possible fault in turn. This can take several minutes …',
+      'audit',
+      {},
+    ),
 };
 
 const FORMS: Readonly<Record<string, () => void>> = {
-  'what-if': () => whatIf(field('fault').value),
+  'what-if': () => whatIf(inputById('fault').value),
   login: () => {
-    keepToken(field('token').value);
-    field('token').value = '';
-    connect();
+    storeToken(inputById('token').value);
+    inputById('token').value = '';
+    connectLiveUpdates();
   },
 };
 
-const focusOn = (id: string) => () => element(id).focus();
+const focusOn = (id: string) => () => elementById(id).focus();
 
 const KEYS: Readonly<Record<string, () => void>> = {
   n: focusOn('cluster-head'),
@@ -51,9 +59,9 @@ const KEYS: Readonly<Record<string, () => void>> = {
   l: focusOn('past-head'),
   w: focusOn('fault'),
   '/': focusOn('find'),
-  '[': () => scrollBy(-1),
-  ']': () => scrollBy(1),
-  '.': () => scrollTo(Infinity),
+  '[': () => scrollTimelineBy(-1),
+  ']': () => scrollTimelineBy(1),
+  '.': () => scrollTimelineTo(Infinity),
   t: changeTheme,
   '?': showKeys,
 };
@@ -62,8 +70,8 @@ document.addEventListener('click', ({ target }) => {
   const button = (target as Element).closest('button');
   if (button === null) return;
   const { deed, event, faults } = button.dataset;
-  if (deed !== undefined) openDeed(button);
-  else if (event !== undefined) void showQuestion('Why', 'Asking …', 'cause', { id: Number(event) });
+  if (deed !== undefined) openActionDialog(button);
+  else if (event !== undefined) void showQueryResult('Event details', 'Loading …', 'cause', { id: Number(event) });
   else if (faults !== undefined) whatIf(faults);
   else BUTTONS[button.id]?.();
 });
@@ -79,17 +87,17 @@ document.addEventListener('keydown', (event) => {
 });
 
 for (const [id, act] of Object.entries(FORMS))
-  element(id).addEventListener('submit', (event) => {
+  elementById(id).addEventListener('submit', (event) => {
     event.preventDefault();
     act();
   });
 
 const theme = localStorage.getItem('theme');
 if (theme !== null) document.documentElement.dataset['theme'] = theme;
-field('name').value = localStorage.getItem('name') ?? '';
-element('name').addEventListener('change', () => setName(field('name').value));
-document.addEventListener('visibilitychange', connect);
-addEventListener('hashchange', connect);
-wirePast();
-wireDeed(setName);
-connect();
+inputById('name').value = localStorage.getItem('name') ?? '';
+elementById('name').addEventListener('change', () => setName(inputById('name').value));
+document.addEventListener('visibilitychange', connectLiveUpdates);
+addEventListener('hashchange', connectLiveUpdates);
+initTimeline();
+initActionDialog(setName);
+connectLiveUpdates();

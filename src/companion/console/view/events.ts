@@ -1,57 +1,60 @@
-/** What happened as a list, and behind each line its cause, its evidence and what came just before it. */
-import { evidenceText } from '../../cli/output/events-text.js';
-import { markup, type Markup } from '../../drill/picture/markup.js';
-import { STANDS } from '../../drill/replay/standing.js';
-import type { Ms } from '../../input.js';
-import type { Happening } from '../past.js';
-import type { Stretch } from '../wire.js';
-import { causeText } from './cause.js';
-import { clock, row, sign } from './piece.js';
-import { sentenceOf } from './sentence.js';
+/** Renders the list of events, and the details of one event: its cause, its evidence and the events just before it. */
+import { evidenceText } from '../../../render/text/events-text.js';
+import { markup, type Markup } from '../../../render/html/markup.js';
+import { INITIAL_STATE_CAUSE } from '../../../simulation/replay/initial-events.js';
+import { explainCause } from '../../../render/events/causes.js';
+import type { Ms } from '../../../core/input.js';
+import type { HistoryEvent } from '../event-history.js';
+import type { TimelineRequest } from '../protocol.js';
+import { timeOfDay, detailRow, statusIcon } from './widgets.js';
+import { summarizeEvent } from './event-summary.js';
 
 const LINES_MAX = 200;
-/** What led to an event is looked for so far back. */
-const BEFORE_MS = 10_000;
-const BEFORE_MAX = 8;
+/** How far back to look for the events that led to an event. */
+const PRECEDING_WINDOW_MS = 10_000;
+const MAX_PRECEDING_EVENTS = 8;
 
-/** Between these times, the newest first. */
-function between(all: readonly Happening[], fromMs: Ms, toMs: Ms): Happening[] {
-  return all.filter(({ at, cause }) => at >= fromMs && at <= toMs && cause !== STANDS).reverse();
+/** Returns the events between the two times, newest first. */
+function eventsBetween(all: readonly HistoryEvent[], fromMs: Ms, toMs: Ms): HistoryEvent[] {
+  return all.filter(({ at, cause }) => at >= fromMs && at <= toMs && cause !== INITIAL_STATE_CAUSE).reverse();
 }
 
-/** A search looks at minor events, too. */
-export function eventsView(all: readonly Happening[], { spanMs, isAll, find }: Stretch, until: Ms): Markup {
+/** Renders the list of events in the time range. A search also includes minor events. */
+export function eventsView(all: readonly HistoryEvent[], { spanMs, isAll, find }: TimelineRequest, until: Ms): Markup {
   const words = find.toLowerCase().split(/\s+/).filter(Boolean);
-  const shown = between(all, until - spanMs, until).filter((one) => {
-    const { text, isMinor } = sentenceOf(one);
+  const shown = eventsBetween(all, until - spanMs, until).filter((one) => {
+    const { text, isMinor } = summarizeEvent(one);
     if (words.length === 0) return isAll || !isMinor;
-    return words.every((word) => `${text} ${one.event} ${one.cause}`.toLowerCase().includes(word));
+    return words.every((term) => `${text} ${one.event} ${one.cause}`.toLowerCase().includes(term));
   });
   if (shown.length === 0)
-    return markup`<p class="muted">${words.length === 0 ? 'Nothing happened in this time.' : 'No event of this time has these words.'}</p>`;
+    return markup`<p class="muted">${words.length === 0 ? 'There are no events in this time range.' : 'No event in this time range matches the search.'}</p>`;
   const more = shown.length - LINES_MAX;
-  return markup`${list(shown.slice(0, LINES_MAX))}${more > 0 ? markup`<p class="muted">${more} earlier ones: scroll back, or search.</p>` : null}`;
+  return markup`${list(shown.slice(0, LINES_MAX))}${more > 0 ? markup`<p class="muted">Older events are not shown (${more} more). Scroll back or search to see them.</p>` : null}`;
 }
 
-function list(happenings: readonly Happening[]): Markup {
-  return markup`<ol class="events">${happenings.map((one) => {
-    const { tone, text } = sentenceOf(one);
-    return markup`<li data-key="${one.id}"><button type="button" data-event="${one.id}">${clock(one.at)}${sign(tone)}<span>${text}</span></button></li>`;
+function list(events: readonly HistoryEvent[]): Markup {
+  return markup`<ol class="events">${events.map((one) => {
+    const { tone, text } = summarizeEvent(one);
+    return markup`<li data-key="${one.id}"><button type="button" data-event="${one.id}">${timeOfDay(one.at)}${statusIcon(tone)}<span>${text}</span></button></li>`;
   })}</ol>`;
 }
 
-export function causeView(all: readonly Happening[], id: number): Markup {
+export function eventDetailView(all: readonly HistoryEvent[], id: number): Markup {
   const place = all.findIndex((one) => one.id === id);
   const one = all[place];
-  if (one === undefined) return markup`<p>This event is no longer kept; <code>baton events</code> may have it.</p>`;
-  const { tone, text } = sentenceOf(one);
-  const words = causeText(one.cause);
+  if (one === undefined)
+    return markup`<p>The web console no longer has this event. To look for it in the event log, run <code>baton events</code>.</p>`;
+  const { tone, text } = summarizeEvent(one);
+  const words = explainCause(one.cause);
   const evidence = Object.entries(one.evidence ?? {}).map(([name, value]) =>
-    row(name, [evidenceText({ '': value }).trim()]),
+    detailRow(name, [evidenceText({ '': value }).trim()]),
   );
-  const before = between(all.slice(0, place), one.at - BEFORE_MS, one.at).filter((other) => !sentenceOf(other).isMinor);
-  return markup`<p class="sentence">${sign(tone)}<b>${text}</b></p>
-<dl>${row('cause', [words === one.cause ? null : `${words} `, markup`<code>${one.cause}</code>`])}${row('when', [markup`<time data-at="${Math.round(one.at)}" data-exact></time>`])}
-${row('before', one.from === undefined ? [] : [one.from])}${evidence}</dl>
-${before.length === 0 ? null : markup`<h3>Just before</h3>${list(before.slice(0, BEFORE_MAX))}`}`;
+  const before = eventsBetween(all.slice(0, place), one.at - PRECEDING_WINDOW_MS, one.at).filter(
+    (other) => !summarizeEvent(other).isMinor,
+  );
+  return markup`<p class="sentence">${statusIcon(tone)}<b>${text}</b></p>
+<dl>${detailRow('Cause', [words === undefined ? null : `${words} `, markup`<code>${one.cause}</code>`])}${detailRow('Time', [markup`<time data-at="${Math.round(one.at)}" data-exact></time>`])}
+${detailRow('Previously', one.from === undefined ? [] : [one.from])}${evidence}</dl>
+${before.length === 0 ? null : markup`<h3>Preceding events</h3>${list(before.slice(0, MAX_PRECEDING_EVENTS))}`}`;
 }

@@ -1,50 +1,55 @@
-/** All regions of the page that show the present. */
-import { arbiterOf } from '../../config/arbiter.js';
-import { markup } from '../../drill/picture/markup.js';
-import type { Sight } from '../sight.js';
-import type { RegionName } from '../wire.js';
-import { drawingView } from './drawing.js';
-import { hearingView } from './hearing.js';
+/** Renders all regions of the page that show the current state. */
+import { pluralize } from '../../../render/text/words.js';
+import { configuredArbiter } from '../../../config/model/arbiter.js';
+import { markup } from '../../../render/html/markup.js';
+import { packageAvailabilityForConsole } from '../services.js';
+import type { ConsoleSnapshot } from '../snapshot.js';
+import type { PageRegionId } from '../protocol.js';
+import { topologyView } from './topology.js';
+import { connectivityView } from './connectivity.js';
 import { nodesView } from './nodes.js';
 import { packagesView } from './packages.js';
-import { nicsOf } from './setting.js';
-import { factsView, silenceView, verdictOf, verdictView } from './verdict.js';
+import { topologyNics } from './topology-model.js';
+import { summaryTilesView } from './tiles.js';
+import { unresponsiveBannerView, computeHealthBanner, healthBannerView } from './banner.js';
 
 export interface LiveView {
   title: string;
-  regions: Record<RegionName, string>;
+  regions: Record<PageRegionId, string>;
 }
 
-/** `watchers`: their names, empty where one has given none. */
-export function liveView(sight: Sight, isSilent: boolean, watchers: readonly string[]): LiveView {
-  const { cluster, daemon } = sight;
-  const verdict = verdictOf(sight);
-  const names = [...new Set(watchers)].filter((name) => name !== '');
+/** Renders the live regions. `viewers` lists the viewers' names, with an empty string for a viewer who has given none. */
+export function liveView(snapshot: ConsoleSnapshot, isSilent: boolean, viewers: readonly string[]): LiveView {
+  const { cluster, daemon } = snapshot;
+  const services = packageAvailabilityForConsole(snapshot);
+  const verdict = computeHealthBanner(snapshot, services);
+  const names = [...new Set(viewers)].filter((name) => name !== '');
   return {
-    title: `${isSilent ? 'No answer' : verdict.text} · ${cluster.name}`,
+    title: `${isSilent ? 'Not responding' : verdict.text} · ${cluster.name}`,
     regions: {
       title:
-        markup`${cluster.name} <small>as ${daemon.status.node} sees it${daemon.shadow ? ', a shadow that only watches' : ''}</small>`
+        markup`${cluster.name} <small>as seen from ${daemon.status.node}${daemon.shadow ? ' (shadow mode: baton changes nothing)' : ''}</small>`
           .source,
-      watchers: markup`${watchers.length} watching${names.length === 0 ? '' : `: ${names.join(', ')}`}`.source,
-      verdict: (isSilent ? silenceView(sight) : verdictView(verdict)).source,
-      facts: factsView(sight).source,
-      drawing: drawingView(sight).source,
-      nodes: nodesView(sight).source,
-      packages: packagesView(sight).source,
-      hearing: hearingView(sight.matrices).source,
-      faults: markup`${faultsOf(sight).map((fault) => markup`<option value="${fault}"></option>`)}`.source,
+      watchers: markup`${pluralize(viewers.length, 'viewer')}${names.length === 0 ? '' : `: ${names.join(', ')}`}`
+        .source,
+      verdict: (isSilent ? unresponsiveBannerView(snapshot) : healthBannerView(verdict)).source,
+      facts: summaryTilesView(snapshot, services).source,
+      drawing: topologyView(snapshot).source,
+      nodes: nodesView(snapshot).source,
+      packages: packagesView(snapshot, services).source,
+      hearing: connectivityView(snapshot.matrices).source,
+      faults: markup`${suggestedFaults(snapshot).map((fault) => markup`<option value="${fault}"></option>`)}`.source,
     },
   };
 }
 
-/** What the field of what-if suggests. */
-function faultsOf(sight: Sight): string[] {
-  const { nodes, switches = {} } = sight.cluster;
+/** Returns the faults that the what-if input field suggests. */
+function suggestedFaults(snapshot: ConsoleSnapshot): string[] {
+  const { nodes, switches = {} } = snapshot.cluster;
   return [
     ...nodes.flatMap(({ name }) => [`power-off ${name}`, `kill ${name}`]),
-    ...nodes.flatMap((node) => nicsOf(sight, node).map((nic) => `cut ${node.name}.${nic.name}`)),
+    ...nodes.flatMap((node) => topologyNics(snapshot, node).map((nic) => `cut ${node.name}.${nic.name}`)),
     ...Object.keys(switches).map((name) => `switch-off ${name}`),
-    ...(arbiterOf(sight.cluster) ? ['arbiter-off'] : []),
+    ...(configuredArbiter(snapshot.cluster) ? ['arbiter-off'] : []),
   ];
 }

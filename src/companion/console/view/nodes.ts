@@ -1,88 +1,120 @@
-/** A card for each node: its alarms, its NICs with health and reason, lease and gate, and the paths of the heartbeats to it. */
-import { plural } from '../../cli/output/words.js';
-import type { ClusterNode } from '../../config/cluster.js';
-import { markup, type Content, type Markup } from '../../drill/picture/markup.js';
-import type { SettingNic } from '../../drill/setting.js';
-import type { NicStatus, NodeStatus } from '../../status.js';
+/**
+ * Renders a card for each node, with its alarms, the health of its NICs, its lease, its gate (the nftables rules that
+ * block virtual IPs without a lease), and the heartbeat paths to it.
+ */
+import { describeAlarms } from '../../../core/alarm/describe.js';
+import { pluralize } from '../../../render/text/words.js';
+import type { ClusterNode } from '../../../config/cluster.js';
+import { markup, type MarkupContent, type Markup } from '../../../render/html/markup.js';
+import type { ScenarioLayoutNic } from '../../../../drivers/scenario/scenario-layout.js';
+import type { MembershipStatus, NicStatus, NodeStatus } from '../../../core/status.js';
+import { colorForSeverity } from '../services.js';
 import {
   hasFewNodes,
-  isClusterWide,
-  nicState,
-  nicVerdict,
-  nodeState,
-  statusOf,
-  troubleOf,
-  type Sight,
-} from '../sight.js';
-import { chip, deedButton, lockButton, lockRow, nodeTone, openIf, row, since } from './piece.js';
-import { nicsOf } from './setting.js';
+  healthDisplayState,
+  isClusterWideAlarm,
+  nicDisplayState,
+  nicHealthAndReason,
+  nodeDisplayState,
+  statusReportedBy,
+  whyPeerStatusIsMissing,
+  type ConsoleSnapshot,
+} from '../snapshot.js';
+import {
+  statusChip,
+  actionButton,
+  lockButton,
+  renderLockStatusRow,
+  nodeDisplayColor,
+  htmlOpenAttribute,
+  detailRow,
+  elapsedTime,
+  renderBackquotesAsCode,
+} from './widgets.js';
+import { topologyNics } from './topology-model.js';
 
-export function nodesView(sight: Sight): Markup {
-  return markup`${sight.cluster.nodes.map((node) => card(sight, node))}`;
+const FENCE_STATES: Readonly<Record<MembershipStatus['fences'][number]['state'], string>> = {
+  due: 'pending',
+  'under-way': 'in progress',
+  failed: 'failed',
+  shut: 'fenced',
+  opening: 'being unfenced',
+};
+
+const GATE_STATES: Readonly<Record<NodeStatus['gate'], string>> = {
+  open: 'virtual IPs allowed',
+  closed: 'no active virtual IPs',
+  off: 'not enforced',
+};
+
+export function nodesView(snapshot: ConsoleSnapshot): Markup {
+  return markup`${snapshot.cluster.nodes.map((node) => card(snapshot, node))}`;
 }
 
-function card(sight: Sight, node: ClusterNode): Markup {
-  const { status } = sight.daemon;
+function card(snapshot: ConsoleSnapshot, node: ClusterNode): Markup {
+  const { status } = snapshot.daemon;
   const { name } = node;
-  const state = nodeState(status, name);
-  const nics = nicsOf(sight, node);
+  const state = nodeDisplayState(status, name);
+  const nics = topologyNics(snapshot, node);
   const peer = status.peers.find((one) => one.node === name);
   const isLocked = status.locks?.some((lock) => lock.what === 'node' && lock.name === name) ?? false;
   const held = status.packages.filter((one) => one.node === name && one.state !== 'halted').length;
-  const said = statusOf(sight, name);
-  const trouble = troubleOf(sight, name);
-  const alarms = said?.alarms.filter(({ what }) => !isClusterWide(what)) ?? [];
-  const worries = [
-    trouble === undefined ? null : chip({ tone: 'warn', text: 'no answer' }),
-    alarms.length === 0 ? null : chip({ tone: 'warn', text: plural(alarms.length, 'alarm') }),
+  const reported = statusReportedBy(snapshot, name);
+  const reportError = whyPeerStatusIsMissing(snapshot, name);
+  const alarms = (reported ? describeAlarms(reported) : []).filter(({ code }) => !isClusterWideAlarm(code));
+  const warningChips = [
+    reportError === undefined ? null : statusChip({ tone: 'warn', text: 'no details' }),
+    alarms.length === 0
+      ? null
+      : statusChip({ tone: colorForSeverity(alarms[0]!.severity), text: pluralize(alarms.length, 'alarm') }),
   ];
-  const tone = state.tone === 'good' && worries.some(Boolean) ? 'warn' : state.tone;
+  const tone = state.tone === 'good' && warningChips.some(Boolean) ? 'warn' : state.tone;
   const notes = [
     name === status.node && 'this node',
-    status.membership?.coordinator === name && 'coordinates',
-    status.membership !== null && plural(held, 'package'),
+    status.membership?.coordinator === name && 'coordinator',
+    status.membership !== null && pluralize(held, 'package'),
     isLocked && 'locked',
   ];
   const glance = nics.map((nic) => {
-    const { tone, text, short } = nicState(nicVerdict(status, name, nic.name));
-    return chip({ tone, text: tone === 'bad' || tone === 'warn' ? `${nic.name} ${short}` : nic.name }, text);
+    const { tone, text, short } = nicDisplayState(nicHealthAndReason(status, name, nic.name));
+    return statusChip({ tone, text: tone === 'bad' || tone === 'warn' ? `${nic.name} ${short}` : nic.name }, text);
   });
   const paths = status.paths
     .filter((path) => path.peer === name)
     .map(({ net, state: up, rerouted }) =>
-      chip({
+      statusChip({
         tone: up === 'down' ? 'bad' : rerouted ? 'warn' : 'good',
         text: `${net}${up === 'down' ? ' down' : rerouted ? ' rerouted' : ''}`,
       }),
     );
   const fence = status.membership?.fences.filter((one) => one.node === name) ?? [];
-  return markup`<details class="card ${nodeTone(sight, name)} is-${tone}" data-key="${name}"${openIf(hasFewNodes(sight.cluster))}>
-<summary><span class="head"><b>${name}</b>${chip(state)}</span><span class="note">${notes.filter(Boolean).join(' · ')}</span><span class="glance">${worries}${glance}</span></summary>
-<dl>${row('no answer', trouble === undefined ? [] : [trouble])}${alarms.map(({ what, text }) => row('alarm', [chip({ tone: 'warn', text: what }), markup`<small>${text}</small>`]))}
-${nics.map((nic) => row(nic.name, nicLine(sight, name, nic)))}${row('lease', said ? leaseLine(said) : [])}${row('paths', paths)}
-${row('since', peer === undefined || peer.health === 'unheard' ? [] : [markup`${peer.health} for ${since(peer.since)}`])}
-${row(
-  'fence',
-  fence.map(({ state: step, text }) => `${step}${text === undefined ? '' : `: ${text}`}`),
-)}${lockRow(sight, 'node', name)}</dl>
-<div class="buttons"><button type="button" data-faults="power-off ${name}">What if it dies?</button>${status.membership === null ? null : lockButton('node', name, isLocked)}${name === status.node ? linkButtons(node, status.nics) : null}</div></details>`;
+  return markup`<details class="card ${nodeDisplayColor(snapshot, name)} is-${tone}" data-key="${name}"${htmlOpenAttribute(hasFewNodes(snapshot.cluster))}>
+<summary><span class="head"><b>${name}</b>${statusChip(state)}</span><span class="note">${notes.filter(Boolean).join(' · ')}</span><span class="glance">${warningChips}${glance}</span></summary>
+<dl>${detailRow('No details', reportError === undefined ? [] : [renderBackquotesAsCode(reportError)])}${alarms.map(({ code, severity, title, problem }) => detailRow('Alarm', [statusChip({ tone: colorForSeverity(severity), text: title }, code), markup`<small>${problem}</small>`]))}
+${nics.map((nic) => detailRow(nic.name, nicLine(snapshot, name, nic)))}${detailRow('Lease', reported ? leaseLine(reported) : [])}${detailRow('Heartbeat', paths)}
+${detailRow('State', peer === undefined || peer.health === 'unheard' ? [] : [markup`${healthDisplayState(peer.health).text} for ${elapsedTime(peer.since)}`])}
+${detailRow(
+  'Fencing',
+  fence.map(({ state: step, text }) => `${FENCE_STATES[step]}${text === undefined ? '' : `: ${text}`}`),
+)}${renderLockStatusRow(snapshot, 'node', name)}</dl>
+<div class="buttons"><button type="button" data-faults="power-off ${name}">Simulate failure</button>${status.membership === null ? null : lockButton('node', name, isLocked)}${name === status.node ? linkButtons(node, status.nics) : null}</div></details>`;
 }
 
-function leaseLine({ membership, gate }: NodeStatus): Content[] {
+function leaseLine({ membership, gate }: NodeStatus): MarkupContent[] {
   if (membership === null) return [];
   const isValid = (membership.leaseLeftMs ?? 0) > 0;
   return [
-    chip(isValid ? { tone: 'good', text: 'valid' } : { tone: 'quiet', text: 'none' }),
-    markup`<span class="muted">gate ${gate}</span>`,
+    statusChip(isValid ? { tone: 'good', text: 'valid' } : { tone: 'quiet', text: 'none' }),
+    markup`<span class="muted" title="The nftables gate is ${gate}">${GATE_STATES[gate]}</span>`,
   ];
 }
 
-function nicLine(sight: Sight, node: string, { name, net, role }: SettingNic): Content[] {
-  const { status } = sight.daemon;
-  const own = statusOf(sight, node)?.nics.find((nic) => nic.name === name);
+function nicLine(snapshot: ConsoleSnapshot, node: string, { name, net, role }: ScenarioLayoutNic): MarkupContent[] {
+  const { status } = snapshot.daemon;
+  const own = statusReportedBy(snapshot, node)?.nics.find((nic) => nic.name === name);
   const remarks = [
     own?.carrying.length
-      ? `carries ${own.carrying
+      ? `${own.carrying
           .map((address) => address.split('/')[0])
           .slice(0, 4)
           .join(', ')}${own.carrying.length > 4 ? ', …' : ''}`
@@ -92,19 +124,25 @@ function nicLine(sight: Sight, node: string, { name, net, role }: SettingNic): C
     ...(own?.ports ?? []).map(({ nic, state }) => `port ${nic} ${state}`),
   ];
   return [
-    chip(nicState(nicVerdict(status, node, name))),
-    markup`<span class="muted">${net} ${role}</span>`,
+    statusChip(nicDisplayState(nicHealthAndReason(status, node, name))),
+    markup`<span class="muted">${net}, ${role}</span>`,
     remarks.filter((text) => text !== '').map((text) => markup`<small>${text}</small>`),
   ];
 }
 
-/** A daemon steers the NICs of its own node only. */
-function linkButtons({ nets }: ClusterNode, nics: readonly NicStatus[]): Content {
+/**
+ * Renders the buttons for NIC commands. They appear only on the local node, because a daemon controls only its own
+ * NICs.
+ */
+function linkButtons({ nets }: ClusterNode, nics: readonly NicStatus[]): MarkupContent {
   const switchable = nets.filter(({ standby }) => standby.length > 0);
   const names = new Set(switchable.flatMap(({ primary, standby }) => [primary, ...standby]));
   return [
     switchable.map(({ net, primary, standby }) =>
-      deedButton('link-switch', net, `Switch ${net}`, `Switch ${net} to another NIC`, [primary, ...standby]),
+      actionButton('link-switch', net, `Switch interface (${net})`, `Switch interface (${net}) on this node`, [
+        primary,
+        ...standby,
+      ]),
     ),
     nics
       .filter(({ name }) => names.has(name))

@@ -1,13 +1,28 @@
-/** A card for each package: where it runs and why, its programs and checks, and whether another node could take it. */
-import { plural } from '../../cli/output/words.js';
-import { isHeard } from '../../client/heard.js';
-import { markup, type Markup } from '../../drill/picture/markup.js';
-import type { PackageStatus, ProgramStatus } from '../../status.js';
-import { isLarge, packageState, statusOf, type Sight, type State } from '../sight.js';
-import { causeText } from './cause.js';
-import { chip, deedButton, lockButton, lockRow, nodeTone, openIf, row, sign, since } from './piece.js';
+/**
+ * Renders a card for each package: where it runs and why, its programs and health checks, and whether another node
+ * could take over.
+ */
+import { serviceSentence, type ServiceState } from '../../../core/alarm/service-state.js';
+import { pluralize } from '../../../render/text/words.js';
+import { isNodeOnline } from '../../../core/alarm/heard.js';
+import { markup, type Markup } from '../../../render/html/markup.js';
+import { explainCause } from '../../../render/events/causes.js';
+import type { PackageStatus, ProgramStatus } from '../../../core/status.js';
+import { colorForSeverity } from '../services.js';
+import { isLargeCluster, stateLabel, statusReportedBy, type ConsoleSnapshot, type DisplayState } from '../snapshot.js';
+import {
+  statusChip,
+  actionButton,
+  lockButton,
+  renderLockStatusRow,
+  nodeDisplayColor,
+  htmlOpenAttribute,
+  detailRow,
+  statusIcon,
+  elapsedTime,
+} from './widgets.js';
 
-const PROGRAM_TONES: Readonly<Record<ProgramStatus['state'], State['tone']>> = {
+const PROGRAM_TONES: Readonly<Record<ProgramStatus['state'], DisplayState['tone']>> = {
   running: 'good',
   halted: 'quiet',
   starting: 'warn',
@@ -18,46 +33,52 @@ const PROGRAM_TONES: Readonly<Record<ProgramStatus['state'], State['tone']>> = {
 };
 const ADDRESSES_SHOWN = 8;
 
-export function packagesView(sight: Sight): Markup {
-  const { packages } = sight.daemon.status;
-  if (packages.length === 0) return markup`<p class="muted">The cluster file has no packages.</p>`;
-  return markup`${packages.map((one) => card(sight, one))}`;
+export function packagesView(snapshot: ConsoleSnapshot, services: readonly ServiceState[]): Markup {
+  const { packages } = snapshot.daemon.status;
+  if (packages.length === 0) return markup`<p class="muted">No packages are configured.</p>`;
+  return markup`${packages.map((one, i) => card(snapshot, one, services[i]!))}`;
 }
 
-function card(sight: Sight, one: PackageStatus): Markup {
+function card(snapshot: ConsoleSnapshot, one: PackageStatus, service: ServiceState): Markup {
   const { name, node, addresses, ready, checks = {}, reasons = [], barred = [] } = one;
-  const state = packageState(sight.daemon.status, one);
-  const programs = programsOf(sight, one);
-  const worry = worryOf(one, programs ?? []);
-  const { tone, text } = state.tone === 'good' && worry !== null ? ({ tone: 'warn', text: worry } as const) : state;
-  const others = sight.cluster.packages.find((it) => it.name === name)?.nodes.filter((it) => it !== node) ?? [];
+  const programs = reportedPrograms(snapshot, one);
+  const isUp = service.state === 'up';
+  const caveat = isUp ? runningPackageWarning(one) : null;
+  const defaultTone = caveat !== null ? 'warn' : isUp ? 'good' : 'quiet';
+  const tone = service.severity === null ? defaultTone : colorForSeverity(service.severity);
+  // Show the uptime only if the service is really up. `since` dates the package's internal state, which can be
+  // `running` while clients are not served.
+  const note = isUp ? markup`up for ${elapsedTime(one.since)}${caveat === null ? null : `, ${caveat}`}` : service.state;
+  const others = snapshot.cluster.packages.find((it) => it.name === name)?.nodes.filter((it) => it !== node) ?? [];
   const more = addresses.length > ADDRESSES_SHOWN ? ` and ${addresses.length - ADDRESSES_SHOWN} more` : '';
-  const checked = Object.entries(checks).map(([where, { passes, fails }]) =>
-    chip(
-      passes === null || !isHeard(sight.daemon.status, where)
-        ? { tone: 'quiet', text: `${where} not known` }
+  const checked = Object.entries(checks).map(([where, { passes, fails, isReplica }]) =>
+    statusChip(
+      passes === null || !isNodeOnline(snapshot.daemon.status, where)
+        ? { tone: 'quiet', text: `${where}: unknown` }
         : passes
           ? { tone: 'good', text: where }
-          : { tone: 'bad', text: `${where} fails ${fails ?? ''}` },
+          : isReplica
+            ? { tone: 'quiet', text: `${where} is a replica` }
+            : { tone: 'bad', text: `${where}: failing${fails === undefined ? '' : ` (${fails})`}` },
     ),
   );
   const standby =
     ready === undefined
       ? []
-      : ready.ok
-        ? [chip({ tone: 'good', text: 'ready' })]
-        : [chip({ tone: 'warn', text: 'none' }), ready.why.join(', ')];
+      : ready.why.length === 0
+        ? [statusChip({ tone: 'good', text: 'ready' })]
+        : [statusChip({ tone: 'warn', text: ready.ok ? 'unhealthy' : 'not ready' }), ready.why.join(', ')];
   const moves =
     others.length === 0
       ? null
       : [
-          deedButton('package-move', name, 'Move', `Move ${name}`, others),
-          deedButton('drill', name, 'Drill', `Drill ${name}`),
+          actionButton('package-move', name, 'Move', `Move ${name}`, others),
+          actionButton('drill', name, 'Drill', `Drill ${name}`),
         ];
-  return markup`<details class="card package is-${tone}" data-key="${name}"${openIf(!isLarge(sight.cluster))}>
-<summary><span class="head">${sign(tone)}<b>${name}</b>${node === null ? null : markup`<span class="holder ${nodeTone(sight, node)}">${node}</span>`}</span><span class="note">${text === state.text ? markup`${text} for ${since(one.since)}` : `${state.text}, ${text}`}</span></summary>
-<dl>${row(
-    'addresses',
+  return markup`<details class="card package is-${tone}" data-key="${name}"${htmlOpenAttribute(!isLargeCluster(snapshot.cluster))}>
+<summary><span class="head">${statusIcon(tone)}<b>${name}</b>${node === null ? null : markup`<span class="holder ${nodeDisplayColor(snapshot, node)}">${node}</span>`}</span><span class="note">${note}</span></summary>
+<dl>${detailRow('State', isUp ? [] : [serviceSentence(service)])}${detailRow(
+    addresses.length === 1 ? 'Virtual IP' : 'Virtual IPs',
     addresses.length === 0
       ? []
       : [
@@ -67,41 +88,48 @@ function card(sight: Sight, one: PackageStatus): Markup {
             .join(', ') + more,
         ],
   )}
-${row('programs', programChips(one, programs))}${row('checks', checked)}${row('standby', standby)}
-${row(
-  'barred on',
-  barred.map((where) => chip({ tone: 'warn', text: where })),
-)}${lockRow(sight, 'package', name)}
-${row(
-  'because',
-  reasons.slice(0, 1).map((reason) => reason.text || causeText(reason.cause)),
-)}</dl>
+${detailRow('Programs', programChips(one, programs))}${detailRow('Health checks', checked)}${detailRow('Standby', standby)}
+${detailRow(
+  'Banned from',
+  barred.map((where) => statusChip({ tone: 'warn', text: where })),
+)}${renderLockStatusRow(snapshot, 'package', name)}
+${detailRow('Reason', reasons.slice(0, 1).map(reasonText))}</dl>
 <div class="buttons">${moves}${lockButton('package', name, one.locked)}</div></details>`;
 }
 
-/** What is amiss with a package that runs. */
-function worryOf(
-  { locked, ready, checks = {}, node }: PackageStatus,
-  programs: readonly ProgramStatus[],
-): string | null {
-  if (node !== null && checks[node]?.passes === false) return 'its check fails';
-  if (programs.some(({ state }) => state === 'degraded' || state === 'failed')) return 'degraded';
-  if (ready?.ok === false) return 'no standby';
+function reasonText({ cause, text }: NonNullable<PackageStatus['reasons']>[number]): string {
+  if (cause === 'first-placement') return 'initial placement';
+  return text || (explainCause(cause) ?? cause);
+}
+
+/** Returns a short warning about a running package, or null if there is none. */
+function runningPackageWarning({ locked, ready }: PackageStatus): string | null {
+  if (ready !== undefined && ready.why.length > 0) return ready.ok ? 'no healthy standby' : 'no standby';
   return locked ? 'locked' : null;
 }
 
-/** As its holder says; without a holder, as they are on this node. Undefined: the holder has not said. */
-function programsOf(sight: Sight, { name, node, programs }: PackageStatus): ProgramStatus[] | undefined {
-  return node === null ? programs : statusOf(sight, node)?.packages.find((one) => one.name === name)?.programs;
+/**
+ * Returns the package's programs as its active node reports them, or as they are on this node if it has no active node.
+ * Returns undefined if the active node has not reported.
+ */
+function reportedPrograms(
+  snapshot: ConsoleSnapshot,
+  { name, node, programs }: PackageStatus,
+): ProgramStatus[] | undefined {
+  return node === null
+    ? programs
+    : statusReportedBy(snapshot, node)?.packages.find((one) => one.name === name)?.programs;
 }
 
 function programChips({ programs = [], node }: PackageStatus, known: readonly ProgramStatus[] | undefined): Markup[] {
   if (known === undefined)
-    return programs.map(({ name }) => chip({ tone: 'quiet', text: `${name} not known` }, `${node} has not said`));
+    return programs.map(({ name }) =>
+      statusChip({ tone: 'quiet', text: `${name}: unknown` }, `${node} has not reported the state of this program`),
+    );
   return known.map(({ name, state, restarts }) =>
-    chip({
+    statusChip({
       tone: PROGRAM_TONES[state],
-      text: `${name} ${state}${restarts > 0 ? `, ${plural(restarts, 'restart')}` : ''}`,
+      text: `${name} ${stateLabel(state)}${restarts > 0 ? `, ${pluralize(restarts, 'restart')}` : ''}`,
     }),
   );
 }

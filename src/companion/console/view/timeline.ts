@@ -1,52 +1,64 @@
-/** The lanes of the drills' pictures, over a stretch of the last hour. */
-import { plural } from '../../cli/output/words.js';
-import type { Absence, Told } from '../../drill/picture/absence.js';
-import { chart } from '../../drill/picture/chart.js';
-import { Track, type Lane, type LaneGroup, type State } from '../../drill/picture/lane.js';
-import { markup, type Markup } from '../../drill/picture/markup.js';
-import { nodeGroup } from '../../drill/picture/node-lanes.js';
-import type { Tone } from '../../drill/picture/palette.js';
-import { clockAxis } from '../../drill/picture/time-axis.js';
-import type { Ms } from '../../input.js';
-import { healthState, NOT_KNOWN, type Sight } from '../sight.js';
-import type { Stretch } from '../wire.js';
-import { nodeTone } from './piece.js';
-import { settingOf } from './setting.js';
+/** Renders the same timeline lanes as the HTML reports, for a time range within the last hour. */
+import { catalogEntry } from '../../../core/alarm/catalog.js';
+import { pluralize } from '../../../render/text/words.js';
+import type { DaemonDowntimePeriod, NodeLogEntry } from '../../../simulation/pages/absence.js';
+import { renderChart } from '../../../simulation/pages/chart.js';
+import {
+  LaneSegmentBuilder,
+  type TimelineLane,
+  type LaneGroup,
+  type LaneSegment,
+  type LaneState,
+} from '../../../simulation/pages/lane.js';
+import { markup, type Markup } from '../../../render/html/markup.js';
+import { buildNodeLaneGroup } from '../../../simulation/pages/node-lanes.js';
+import type { PaletteColorName } from '../../../render/html/palette.js';
+import { timeOfDayAxis } from '../../../simulation/pages/time-axis.js';
+import type { Ms } from '../../../core/input.js';
+import { healthDisplayState, UNKNOWN_STATE, stateLabel, type ConsoleSnapshot } from '../snapshot.js';
+import type { TimelineRequest } from '../protocol.js';
+import { nodeDisplayColor } from './widgets.js';
+import { isCriticalAlarmCode } from './event-summary.js';
+import { buildTopologyModel } from './topology-model.js';
 
-/** Of more lanes only those are drawn in which something happened. */
+/** If there are more lanes than this, only lanes with activity are shown. */
 const LANES_MAX = 30;
 
-export function lanesView(sight: Sight, past: readonly Told[], stretch: Stretch & { until: Ms }): Markup {
-  const { until: toMs, spanMs, widthPx, zoneMs, isAll } = stretch;
+export function timelineView(
+  snapshot: ConsoleSnapshot,
+  events: readonly NodeLogEntry[],
+  range: TimelineRequest & { until: Ms },
+): Markup {
+  const { until: toMs, spanMs, widthPx, zoneMs, isAll } = range;
   const fromMs = toMs - spanMs;
-  const all = groupsOf(sight, past);
+  const all = buildTimelineLaneGroups(snapshot, events);
   const count = (groups: LaneGroup[]): number => groups.reduce((sum, { lanes }) => sum + lanes.length, 0);
-  const isEventful = ({ segments }: Lane): boolean => {
-    const seen = segments.filter((segment) => segment.toMs > fromMs && segment.fromMs < toMs);
-    return seen.length > 1 || seen.some(({ tone }) => tone === 'bad' || tone === 'warn');
+  const isEventful = ({ segments }: TimelineLane): boolean => {
+    const visible = segments.filter((segment) => segment.toMs > fromMs && segment.fromMs < toMs);
+    return visible.length > 1 || visible.some(({ tone }) => tone === 'bad' || tone === 'warn');
   };
   const groups = all
     .map((group) => (isAll || count(all) <= LANES_MAX ? group : { ...group, lanes: group.lanes.filter(isEventful) }))
     .filter(({ lanes }) => lanes.length > 0);
-  const axis = clockAxis(fromMs, toMs, widthPx, sight.wallMs - sight.daemon.status.now + zoneMs);
+  const axis = timeOfDayAxis(fromMs, toMs, widthPx, snapshot.wallMs - snapshot.daemon.status.now + zoneMs);
   const hidden = count(all) - count(groups);
-  return markup`${chart({ title: 'Who held what, and when', fromMs, toMs, groups, acts: [], axis })}${hidden === 0 ? null : markup`<p class="muted">Nothing happened in ${plural(hidden, 'other lane')}.</p>`}`;
+  return markup`${renderChart({ title: 'Timeline of packages, nodes and interfaces', fromMs, toMs, groups, acts: [], axis })}${hidden === 0 ? null : markup`<p class="muted">Not shown: ${pluralize(hidden, 'row')} without changes.</p>`}`;
 }
 
-export function groupsOf(sight: Sight, past: readonly Told[]): LaneGroup[] {
-  const { node: self, now, packages, membership } = sight.daemon.status;
-  const setting = settingOf(sight);
-  const toneOf = (node: string): Tone => nodeTone(sight, node);
-  const away = absences(past, self);
-  const lines = past.filter(({ event }) => event === 'package' || event === 'peer-health' || event === 'coordinator');
-  /** `stateOf` undefined: that line changes nothing. */
-  const lane = (label: string, stateOf: (line: Told) => State | null | undefined): Lane => {
+export function buildTimelineLaneGroups(snapshot: ConsoleSnapshot, events: readonly NodeLogEntry[]): LaneGroup[] {
+  const { node: self, now, packages, membership } = snapshot.daemon.status;
+  const setting = buildTopologyModel(snapshot);
+  const toneOf = (node: string): PaletteColorName => nodeDisplayColor(snapshot, node);
+  const away = daemonDowntimes(events, self);
+  const lines = events.filter(({ event }) => event === 'package' || event === 'peer-health' || event === 'coordinator');
+  /** Builds one lane. If `stateAfter` returns undefined for an event, that event does not change the lane. */
+  const lane = (label: string, stateAfter: (line: NodeLogEntry) => LaneState | null | undefined): TimelineLane => {
     const changes = lines
-      .map((line) => ({ at: line.at, state: stateOf(line) }))
+      .map((line) => ({ at: line.at, state: stateAfter(line) }))
       .filter(({ state }) => state !== undefined);
-    // What this node knew ends with its daemon.
+    // Every state becomes unknown when this node's daemon stops.
     changes.push(...away.map(({ fromMs }) => ({ at: fromMs, state: null })));
-    const track = new Track();
+    const track = new LaneSegmentBuilder();
     for (const { at, state } of changes.sort((a, b) => a.at - b.at)) track.set(at, state ?? null);
     return { label, segments: track.segments(now) };
   };
@@ -61,58 +73,86 @@ export function groupsOf(sight: Sight, past: readonly Told[]): LaneGroup[] {
     const isSelf = node.name === self;
     const gone = isSelf
       ? away
-      : [...away.map((one) => ({ ...one, toMs: one.fromMs })), ...silences(lines, node.name, now)];
-    const group = nodeGroup(
+      : [...away.map((one) => ({ ...one, toMs: one.fromMs })), ...offlinePeriods(lines, node.name, now)];
+    const group = buildNodeLaneGroup(
       setting,
       node,
-      past,
+      events,
       gone.sort((a, b) => a.fromMs - b.fromMs),
       toneOf,
       now,
     );
-    // Packages, nodes and the coordinator have lanes of their own.
-    const lanes = group.lanes.filter(({ label }) => !/^(?:runs |hears |role$)/.test(label));
+    // Omit this node's timeline rows for the packages that it runs, its view of peers and its election role, because
+    // packages, nodes and the coordinator have rows of their own.
+    const lanes = group.lanes.filter(({ label }) => !/^(?:runs |view of |role$)/.test(label)).map(withAlarmTitles);
     if (isSelf) return { ...group, lanes };
     const health = lane('heartbeats', ({ event, peer, to }) =>
-      event === 'peer-health' && peer === node.name && to !== undefined ? healthState(to) : undefined,
+      event === 'peer-health' && peer === node.name && to !== undefined ? healthDisplayState(to) : undefined,
     );
     return { ...group, lanes: [health, ...lanes], away: [] };
   });
-  const holders = packages.map(({ name }) => lane(name, holderOf(name, toneOf)));
+  const packageLanes = packages.map(({ name }) => lane(name, packageLaneState(name, toneOf)));
   return [
-    { title: 'Packages', lanes: holders, away: [] },
+    { title: 'Packages', lanes: packageLanes, away: [] },
     { title: 'Cluster', lanes: membership === null ? [] : [coordinator], away: [] },
     ...nodes,
   ];
 }
 
-/** That a package has halted on one node says nothing once another one has it. */
-function holderOf(name: string, toneOf: (node: string) => Tone): (line: Told) => State | undefined {
-  let holder: string | null = null;
-  let said: State | undefined;
+/** Labels the bars of the alarms row with titles instead of codes. As in the list of events, only critical alarms are red. */
+function withAlarmTitles(lane: TimelineLane): TimelineLane {
+  if (lane.label !== 'alarms') return lane;
+  const segments = lane.segments.map((segment): LaneSegment => {
+    const codes = segment.text.split(', ');
+    const text = codes.map((code) => catalogEntry(code).title).join(', ');
+    return { ...segment, text, tone: codes.some(isCriticalAlarmCode) ? 'bad' : 'warn' };
+  });
+  return { ...lane, segments };
+}
+
+/**
+ * Returns a function that maps each event to the state of the package's lane. A stop on one node is ignored once
+ * another node owns the package.
+ */
+function packageLaneState(
+  name: string,
+  toneOf: (node: string) => PaletteColorName,
+): (line: NodeLogEntry) => LaneState | undefined {
+  let owner: string | null = null;
+  let lastState: LaneState | undefined;
   return ({ event, package: about, node, peer, to = '' }) => {
-    if (event === 'peer-health' && peer === holder)
-      return to === 'lost' ? { tone: 'bad', text: NOT_KNOWN, detail: `${peer} is lost` } : said;
-    if (about !== name || (to === 'halted' && holder !== null && holder !== node)) return undefined;
-    holder = to === 'halted' ? null : node;
-    const isBad = to === 'failed' || to === 'unclean' || to === NOT_KNOWN;
+    if (event === 'peer-health' && peer === owner)
+      return to === 'lost' ? { tone: 'bad', text: UNKNOWN_STATE, detail: `${peer} is offline` } : lastState;
+    if (about !== name || (to === 'halted' && owner !== null && owner !== node)) return undefined;
+    owner = to === 'halted' ? null : node;
+    const isBad = to === 'failed' || to === 'unclean' || to === UNKNOWN_STATE;
     const tone = to === 'running' ? toneOf(node) : isBad ? 'bad' : to === 'halted' ? 'quiet' : 'warn';
-    said = { tone, text: to === 'running' ? node : to, detail: `${name} is ${to} on ${node}` };
-    return said;
+    lastState = {
+      tone,
+      text: to === 'running' ? node : stateLabel(to),
+      detail: `${name} is ${stateLabel(to)} on ${node}`,
+    };
+    return lastState;
   };
 }
 
-/** A daemon that was killed has not said when, so nothing is vouched for after its last line. */
-function absences(past: readonly Told[], node: string): Absence[] {
-  return past.flatMap((line, i): Absence[] => {
-    const last = past[i - 1];
+/**
+ * Returns the periods in which this node's daemon was not running. A killed daemon logs no stop time, so each period
+ * begins at its last event.
+ */
+function daemonDowntimes(events: readonly NodeLogEntry[], node: string): DaemonDowntimePeriod[] {
+  return events.flatMap((line, i): DaemonDowntimePeriod[] => {
+    const last = events[i - 1];
     if (line.event !== 'node-started' || last === undefined || last.at >= line.at) return [];
     return [{ node, fromMs: last.at, toMs: line.at, text: 'nothing recorded' }];
   });
 }
 
-/** What another node said of its NICs holds until it falls silent. */
-function silences(lines: readonly Told[], node: string, now: Ms): Absence[] {
+/**
+ * Returns the periods in which another node's NIC states are unknown. Its last report is valid only until it goes
+ * offline.
+ */
+function offlinePeriods(lines: readonly NodeLogEntry[], node: string, now: Ms): DaemonDowntimePeriod[] {
   return lines
     .filter(({ event, peer, to }) => event === 'peer-health' && peer === node && (to === 'lost' || to === 'left'))
     .map(({ at }) => ({ node, fromMs: at, toMs: now, text: 'nothing recorded' }));

@@ -1,29 +1,29 @@
-/** The running cluster in the terms of the drills' pictures. */
-import { arbiterOf } from '../../config/arbiter.js';
-import type { ClusterNode } from '../../config/cluster.js';
-import type { Setting, SettingNic } from '../../drill/setting.js';
-import type { Sight } from '../sight.js';
+/** Converts the running cluster into the topology model that the HTML reports use. */
+import { configuredArbiter } from '../../../config/model/arbiter.js';
+import type { ClusterNode } from '../../../config/cluster.js';
+import type { ScenarioLayout, ScenarioLayoutNic } from '../../../../drivers/scenario/scenario-layout.js';
+import type { ConsoleSnapshot } from '../snapshot.js';
 
-export function settingOf(sight: Sight): Setting {
-  const { cluster, wiring, daemon } = sight;
-  const arbiter = arbiterOf(cluster);
+export function buildTopologyModel(snapshot: ConsoleSnapshot): ScenarioLayout {
+  const { cluster, wiring, daemon } = snapshot;
+  const arbiter = configuredArbiter(cluster);
   const switches = Object.entries(wiring.switches).map(([name, { nets }]) => ({
     name,
-    private: nets.every((net) => isPrivate(sight, net)),
+    private: nets.every((net) => isPrivate(snapshot, net)),
   }));
   const targets = cluster.nets.flatMap(({ name, targets: all }) =>
-    all.map(({ address }) => targetOf(sight, name, address)),
+    all.map(({ address }) => pingTargetHost(snapshot, name, address)),
   );
   const front = switches.find((one) => !one.private)?.name ?? '';
   const etcd = arbiter?.kind === 'etcd' ? arbiter.endpoints.map((url) => new URL(url).hostname) : null;
-  // That switches of one net are joined is known, but not how.
+  // The switches of one network are known to be connected, but not how, so they are shown as a chain.
   const trunks = wiring.segments.flatMap(({ bridges }) =>
     bridges.slice(1).map((one, i): [string, string] => [bridges[i]!.switch, one.switch]),
   );
   return {
     switches,
     trunks: trunks.map((ends) => ({ name: ends.join('-'), ends })),
-    nodes: cluster.nodes.map((node) => ({ name: node.name, nics: nicsOf(sight, node), addresses: [] })),
+    nodes: cluster.nodes.map((node) => ({ name: node.name, nics: topologyNics(snapshot, node), addresses: [] })),
     serial: cluster.nodes.filter(({ serial }) => serial !== undefined).map(({ name }) => name),
     clients: [...targets, ...(etcd ? [{ name: 'arbiter', switch: front, addresses: etcd, arbiter: true }] : [])],
     disks: arbiter?.kind === 'disk' ? arbiter.paths.length : 0,
@@ -35,36 +35,36 @@ export function settingOf(sight: Sight): Setting {
   };
 }
 
-function isPrivate({ cluster }: Sight, net: string): boolean {
+function isPrivate({ cluster }: ConsoleSnapshot, net: string): boolean {
   return cluster.nets.some(({ name, heartbeat }) => name === net && heartbeat === 'private');
 }
 
-function switchOf({ wiring }: Sight, node: string, nic: string): string {
+function switchForNic({ wiring }: ConsoleSnapshot, node: string, nic: string): string {
   return Object.entries(wiring.switches).find(([, { nics }]) => nics.includes(`${node}.${nic}`))?.[0] ?? '';
 }
 
-/** A standby of several nets is there once. */
-export function nicsOf(sight: Sight, { name: node, nets }: ClusterNode): SettingNic[] {
+/** Returns the NICs of a node. A NIC that is a standby for several networks is listed once. */
+export function topologyNics(snapshot: ConsoleSnapshot, { name: node, nets }: ClusterNode): ScenarioLayoutNic[] {
   const all = nets.flatMap(({ net, primary, standby }) =>
-    [primary, ...standby].map((name): SettingNic => ({
+    [primary, ...standby].map((name): ScenarioLayoutNic => ({
       name,
-      cables: [{ card: name, switch: switchOf(sight, node, name) }],
+      cables: [{ card: name, switch: switchForNic(snapshot, node, name) }],
       net,
       role: name === primary ? 'primary' : 'standby',
-      private: isPrivate(sight, net),
+      private: isPrivate(snapshot, net),
     })),
   );
   return all.filter(({ name }, i) => all.findIndex((one) => one.name === name) === i);
 }
 
-/** It is drawn at the switch of a NIC that it answers. */
-function targetOf(sight: Sight, net: string, address: string): Setting['clients'][number] {
-  const { node, nics } = sight.daemon.status;
+/** Places a ping target at the switch of a NIC to which it replies. */
+function pingTargetHost(snapshot: ConsoleSnapshot, net: string, address: string): ScenarioLayout['clients'][number] {
+  const { node, nics } = snapshot.daemon.status;
   const near = nics.find(({ targets }) => targets[address]?.answers);
-  const first = sight.wiring.segments.find(({ nets }) => nets.includes(net))?.bridges[0]?.switch ?? '';
+  const first = snapshot.wiring.segments.find(({ nets }) => nets.includes(net))?.bridges[0]?.switch ?? '';
   return {
-    name: 'target',
-    switch: near ? switchOf(sight, node, near.name) : first,
+    name: 'ping target',
+    switch: near ? switchForNic(snapshot, node, near.name) : first,
     addresses: [address],
     arbiter: false,
   };

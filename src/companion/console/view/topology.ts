@@ -1,68 +1,94 @@
-/** The topology of the drills' pictures, with marks on what is broken now. */
-import { plural } from '../../cli/output/words.js';
-import { isHeard } from '../../client/heard.js';
-import { markup, type Markup } from '../../drill/picture/markup.js';
-import { partKey, type Part, type PartMark } from '../../drill/picture/part.js';
-import { topology } from '../../drill/picture/topology.js';
-import type { Setting } from '../../drill/setting.js';
-import { hasFewNodes, nicState, nicVerdict, nodeState, type Sight } from '../sight.js';
-import { chip, nodeTone } from './piece.js';
-import { settingOf } from './setting.js';
+/** Renders the same topology diagram as the HTML reports, with marks on the parts that are currently broken. */
+import { pluralize } from '../../../render/text/words.js';
+import { isNodeOnline } from '../../../core/alarm/heard.js';
+import { markup, type Markup } from '../../../render/html/markup.js';
+import {
+  diagramElementKey,
+  type TopologyDiagramElement,
+  type DiagramElementMark,
+} from '../../../simulation/pages/part.js';
+import { renderTopology, type TopologyData } from '../../../simulation/pages/topology.js';
+import type { ScenarioLayout } from '../../../../drivers/scenario/scenario-layout.js';
+import {
+  hasFewNodes,
+  nicDisplayState,
+  nicHealthAndReason,
+  nodeDisplayState,
+  type ConsoleSnapshot,
+} from '../snapshot.js';
+import { statusChip, nodeDisplayColor } from './widgets.js';
+import { buildTopologyModel } from './topology-model.js';
 
-/** Reasons for which the cable is as likely to blame as the NIC. */
-const ON_THE_WAY = /^down (?:carrier|silent|deaf|mute)$/;
+/** The NIC states for which the cable is as likely to be at fault as the NIC. */
+const POSSIBLE_CABLE_FAULT = /^down (?:carrier|silent|deaf|mute)$/;
 
-export function drawingView(sight: Sight): Markup {
-  const { status } = sight.daemon;
-  const setting = settingOf(sight);
-  const drawing = topology({
-    title: 'Switches, nodes and their NICs',
+export function topologyView(snapshot: ConsoleSnapshot): Markup {
+  const { status } = snapshot.daemon;
+  const setting = buildTopologyModel(snapshot);
+  const data: TopologyData = {
+    title: 'Topology of switches, nodes and interfaces',
     setting,
-    marks: marksOf(sight, setting),
-    toneOf: (node) => (isHeard(status, node) ? nodeTone(sight, node) : 'quiet'),
-    notes: Object.fromEntries(setting.nodes.map(({ name }) => [name, noteOf(sight, name)])),
+    marks: faultMarks(snapshot, setting),
+    toneOf: (node) => (isNodeOnline(status, node) ? nodeDisplayColor(snapshot, node) : 'quiet'),
+    // A node that is not online has its state in a badge, and needs no note.
+    notes: Object.fromEntries(
+      setting.nodes
+        .filter(({ name }) => isNodeOnline(status, name))
+        .map(({ name }) => [name, nodeNote(snapshot, name)]),
+    ),
     nicState: (node, { name, role }) => {
-      const { tone, short } = nicState(nicVerdict(status, node, name));
+      const { tone, short } = nicDisplayState(nicHealthAndReason(status, node, name));
       return { tone, text: tone === 'good' ? (role ?? short) : short };
     },
-  });
-  if (hasFewNodes(sight.cluster)) return drawing;
-  return markup`<details class="cabling"><summary>${switchChips(sight)} <span class="muted">all cables</span></summary>${drawing}</details>`;
+  };
+  // The style sheet shows whichever of the two fits the screen.
+  const drawing = markup`<div class="wide">${renderTopology(data)}</div><div class="narrow">${renderTopology(data, 'narrow')}</div>`;
+  if (hasFewNodes(snapshot.cluster)) return drawing;
+  return markup`<details class="cabling"><summary>${switchChips(snapshot)} <span class="muted">Show the topology</span></summary>${drawing}</details>`;
 }
 
-function noteOf({ daemon: { status } }: Sight, node: string): string {
-  if (!isHeard(status, node)) return nodeState(status, node).text;
+function nodeNote({ daemon: { status } }: ConsoleSnapshot, node: string): string {
   const held = status.packages.filter((one) => one.node === node && one.state === 'running').map(({ name }) => name);
-  if (held.length === 0) return 'holds nothing';
-  return `holds ${held.join(', ').length > 16 ? plural(held.length, 'package') : held.join(', ')}`;
+  if (held.length === 0) return 'no packages';
+  return `runs ${held.join(', ').length > 16 ? pluralize(held.length, 'package') : held.join(', ')}`;
 }
 
-/** In a large cluster each switch is one figure. */
-function switchChips({ wiring, daemon: { status } }: Sight): Markup[] {
+/**
+ * Summarizes each switch as a count of its interfaces that are up, for clusters that are too large to show the diagram
+ * by default.
+ */
+function switchChips({ wiring, daemon: { status } }: ConsoleSnapshot): Markup[] {
   return Object.entries(wiring.switches).map(([name, { nics }]) => {
     const up = nics.filter((nic) => {
       const dot = nic.indexOf('.');
-      return nicVerdict(status, nic.slice(0, dot), nic.slice(dot + 1)).startsWith('up');
+      return nicHealthAndReason(status, nic.slice(0, dot), nic.slice(dot + 1)).startsWith('up');
     }).length;
-    return chip({
+    return statusChip({
       tone: up === nics.length ? 'good' : up === 0 ? 'bad' : 'warn',
-      text: `switch ${name}: ${up} of ${nics.length} NICs up`,
+      text: `switch ${name}: ${up} of ${nics.length} interfaces up`,
     });
   });
 }
 
-function marksOf({ daemon: { status }, matrices, wiring }: Sight, setting: Setting): Map<string, PartMark> {
-  const marks = new Map<string, PartMark>();
-  const mark = (part: Part, text: string, badges: string[] = [], state: PartMark['state'] = 'broken'): void =>
-    void marks.set(partKey(part), { state, badges, text });
+function faultMarks(
+  { daemon: { status }, matrices, wiring }: ConsoleSnapshot,
+  setting: ScenarioLayout,
+): Map<string, DiagramElementMark> {
+  const marks = new Map<string, DiagramElementMark>();
+  const mark = (
+    part: TopologyDiagramElement,
+    text: string,
+    badges: string[] = [],
+    state: DiagramElementMark['state'] = 'broken',
+  ): void => void marks.set(diagramElementKey(part), { state, badges, text });
   for (const { name: node, nics } of setting.nodes) {
-    const { tone, text } = nodeState(status, node);
+    const { tone, text } = nodeDisplayState(status, node);
     if (tone !== 'good') mark({ kind: 'node', name: node }, text, [text], tone === 'bad' ? 'broken' : 'noted');
     for (const { name: nic } of nics) {
-      const verdict = nicVerdict(status, node, nic);
-      const state = nicState(verdict);
+      const verdict = nicHealthAndReason(status, node, nic);
+      const state = nicDisplayState(verdict);
       mark({ kind: 'nic', node, nic }, state.text, [], state.tone === 'bad' ? 'broken' : 'noted');
-      if (ON_THE_WAY.test(verdict)) mark({ kind: 'cable', node, nic }, state.text);
+      if (POSSIBLE_CABLE_FAULT.test(verdict)) mark({ kind: 'cable', node, nic }, state.text);
     }
   }
   for (const { net, suspicions, heard } of matrices) {
@@ -78,7 +104,8 @@ function marksOf({ daemon: { status }, matrices, wiring }: Sight, setting: Setti
         mark({ kind: 'trunk', name }, split.text);
   }
   const arbiter = status.membership?.arbiter;
-  if (arbiter?.reachable === false) mark({ kind: 'arbiter' }, arbiter.trouble ?? 'does not answer', ['silent']);
+  if (arbiter?.reachable === false)
+    mark({ kind: 'arbiter' }, arbiter.trouble ?? 'the arbiter is unreachable', ['unreachable']);
   if (status.paths.some(({ kind, state }) => kind === 'serial' && state === 'down'))
     mark({ kind: 'serial' }, 'no heartbeats');
   return marks;

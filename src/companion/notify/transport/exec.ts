@@ -1,15 +1,22 @@
-/** A message for a command: as JSON on its standard input, and its main fields in the environment. */
-import type { Exec } from '../../config/notification.js';
-import { CommandFailed, runToEnd } from '../../daemon/notify-command.js';
-import { headline, shortened, type Message } from '../message.js';
-import { Rejected } from './rejected.js';
+/** Delivers a message to a command, as JSON on stdin and with its main fields in environment variables. */
+import type { ExecDestination } from '../../../config/model/notification.js';
+import { NotifyCommandError, runNotifyCommand } from '../../../host/notify-command.js';
+import { messageHeadline, truncateText, type NotificationMessage } from '../message.js';
+import { MessageRejectedError } from './rejected.js';
 
-/** EX_DATAERR of sysexits.h. */
+/** A command rejects a message with this exit code, which is EX_DATAERR in sysexits.h. */
 const BAD_MESSAGE = 65;
-/** The kernel refuses a variable of more than 128 kB, which a long digest could reach. */
+/**
+ * The text is truncated because the kernel rejects an environment variable of more than 128 kB, which a long digest
+ * could reach.
+ */
 const TEXT_MAX = 4000;
 
-export async function send({ command }: Exec, message: Message, signal: AbortSignal): Promise<void> {
+export async function send(
+  { command, user }: ExecDestination,
+  message: NotificationMessage,
+  signal: AbortSignal,
+): Promise<void> {
   const environment = {
     BATON_ID: message.id,
     BATON_CLUSTER: message.cluster,
@@ -18,11 +25,13 @@ export async function send({ command }: Exec, message: Message, signal: AbortSig
     BATON_STATE: message.state,
     BATON_NODE: message.node ?? '',
     BATON_PACKAGE: message.package ?? '',
-    BATON_TEXT: shortened(headline(message), TEXT_MAX),
+    BATON_TEXT: truncateText(messageHeadline(message), TEXT_MAX),
   };
   try {
-    await runToEnd(command, `${JSON.stringify(message)}\n`, environment, signal);
+    await runNotifyCommand(command, `${JSON.stringify(message)}\n`, environment, signal, user);
   } catch (error) {
-    throw error instanceof CommandFailed && error.code === BAD_MESSAGE ? new Rejected(error.message) : error;
+    throw error instanceof NotifyCommandError && error.code === BAD_MESSAGE
+      ? new MessageRejectedError(error.message)
+      : error;
   }
 }

@@ -1,4 +1,4 @@
-/** The receiver works, but will never take this message: to try it again would hold up all that follow. */
-export class Rejected extends Error {
-  override readonly name = 'Rejected';
+/** The receiver works but will never accept this message. Retrying it would block all later messages. */
+export class MessageRejectedError extends Error {
+  override readonly name = 'MessageRejectedError';
 }

@@ -1,53 +1,64 @@
 /**
- * Tells the net where an address lives now: a burst of gratuitous ARP or unsolicited neighbour advertisements.
+ * Announces an address's new location with a burst of gratuitous ARP or unsolicited neighbor advertisements.
  *
- *   announce ──▶ burst of rounds at 0, 0.2, 1.2, 2.3, 3.4 s ──still ours?──▶ frame out of the NIC
+ *   start ──▶ rounds at 0, 0.2, 1.2, 2.3 and 3.4 s ──still ours?──▶ frame sent on the NIC
  *
- * Before every single frame stands the question whether the address is still ours on that NIC, and a newer burst of
- * the same address takes the place of the older one: so the last word on the wire is the holder's.
- * Where the net limits announcements, first rounds go before repeats, and the longest waiting goes first.
+ * Ownership of the address on that NIC is checked before every frame, and a newer burst for the same address replaces
+ * an older one, so the last announcement on the wire always comes from the current owner. If the network limits the
+ * announcement rate, first rounds go before repeats, and the longest-waiting burst goes first.
  */
 import type { Cause } from '../../cause.js';
 import type { Action } from '../../action.js';
-import { computedOnce } from '../../computed-once.js';
-import { gratuitousReply, gratuitousRequest } from '../../frame/arp.js';
-import { ipFamily } from '../../frame/ip.js';
-import { unsolicitedAdvertisement } from '../../frame/ndp.js';
+import { memoizeByObject } from '../../computed-once.js';
+import { gratuitousArpReply, gratuitousArpRequest } from '../../wire/arp.js';
+import { ipFamily } from '../../wire/ip.js';
+import { unsolicitedAdvertisement } from '../../wire/ndp.js';
 import type { Ms } from '../../input.js';
-import type { World } from '../../world.js';
-import { burstKey, BurstOrder } from './burst-order.js';
-import type { AnnouncerState, Burst, Bursts } from './state.js';
+import type { NodeContext } from '../../world.js';
+import { burstKey, BurstScheduler } from './burst-order.js';
+import type { AnnouncerState, AnnouncementBurst, AnnouncementBursts } from './state.js';
 
-/** Pauses before each round, milliseconds after the one before it: 0, 0.2, 1.2, 2.3 and 3.4 s after the first. */
+/** The pause before each round, in milliseconds. The rounds thus start 0, 0.2, 1.2, 2.3 and 3.4 s after the first. */
 const PAUSES: readonly Ms[] = [0, 200, 1000, 1100, 1100];
 
-/** More would keep the engine from the lease and from what peers say: to send one takes the kernel some microseconds. */
+/**
+ * The maximum number of frames sent in one step. Each takes the kernel some microseconds, and more would keep the
+ * engine from lease renewals and heartbeats.
+ */
 const FRAMES_AT_ONCE = 128;
-/** Then all else that waits has its turn. */
+/** The pause after a full batch of frames, in which all other pending work gets its turn. */
 const PAUSE_BETWEEN: Ms = 1;
 
-/** Moments of the rounds of a burst that nothing holds up. */
-export const ROUNDS: readonly Ms[] = PAUSES.map((_, i) => PAUSES.slice(0, i + 1).reduce((sum, pause) => sum + pause));
+/** The start of each round relative to the first, if nothing delays the burst. */
+export const ANNOUNCEMENT_ROUND_OFFSETS_MS: readonly Ms[] = PAUSES.map((_, i) =>
+  PAUSES.slice(0, i + 1).reduce((sum, pause) => sum + pause),
+);
 
 export interface Announcement {
   net: string;
   nic: string;
-  /** Canonical text without prefix length. */
+  /** The address in canonical form, without a prefix length. */
   address: string;
-  /** The named cause of the move, for the journal. */
+  /** The cause code of the move, for the event log. */
   cause: Cause;
 }
 
-export type AnnounceDrop = 'announcement-not-ours' | 'announcement-nic-missing' | 'announcement-superseded';
+export type AnnounceDropReason = 'announcement-not-ours' | 'announcement-nic-missing' | 'announcement-superseded';
 
-/** Is the address on that NIC of this host, and may this node serve it? A moment: until then. */
-export type StillOurs = (nic: string, address: string) => boolean | Ms;
+/**
+ * Returns whether the address is on that NIC and this node may serve it. If the result is a time, the node may serve
+ * the address until then.
+ */
+export type AddressOwnershipPredicate = (nic: string, address: string) => boolean | Ms;
 
-/** Under which MAC that address is known on that NIC; absent: under the NIC's own. */
-export type MacOf = (nic: string, address: string) => string | undefined;
+/** Returns the MAC with which an address is announced on a NIC, or undefined for the NIC's own MAC. */
+export type AnnouncedMacLookup = (nic: string, address: string) => string | undefined;
 
-/** Begins a burst; the frames leave by `takeAnnouncements`, the first with the next one. Replaces any burst of that address. */
-export function announce(state: AnnouncerState, now: Ms, what: Announcement): void {
+/**
+ * Starts a burst of announcements for an address, replacing any burst in progress for it. `sendDueAnnouncements` sends
+ * the frames, the first on its next call.
+ */
+export function startAnnouncementBurst(state: AnnouncerState, now: Ms, what: Announcement): void {
   const key = burstKey(what.net, what.address);
   if (key in state.bursts) {
     delete state.bursts[key];
@@ -56,7 +67,7 @@ export function announce(state: AnnouncerState, now: Ms, what: Announcement): vo
   begin(state, now, what, PAUSES.length);
 }
 
-/** One round, unless a burst of that address is under way. */
+/** Starts a single round of announcements for an address, unless a burst for it is already in progress. */
 export function announceOnce(state: AnnouncerState, now: Ms, what: Announcement): void {
   if (!(burstKey(what.net, what.address) in state.bursts)) begin(state, now, what, 1);
 }
@@ -68,36 +79,39 @@ function begin(state: AnnouncerState, now: Ms, { net, nic, address, cause }: Ann
   order.add(state.bursts[key]);
 }
 
-/** The address is leaving: not one more frame. */
-export function withdraw(state: AnnouncerState, net: string, address: string): void {
+/** Cancels the announcements of an address that is leaving, so that no further frame is sent. */
+export function cancelAnnouncements(state: AnnouncerState, net: string, address: string): void {
   delete state.bursts[burstKey(net, address)];
 }
 
-/** When a frame of it last left; -Infinity: none did. */
-export function announcedAt(state: AnnouncerState, net: string, address: string): Ms {
+/** Returns the time at which the address was last announced, or -Infinity if it never was. */
+export function lastAnnouncedAt(state: AnnouncerState, net: string, address: string): Ms {
   return state.lastAt[burstKey(net, address)] ?? -Infinity;
 }
 
-/** When `takeAnnouncements` next has something to send; Infinity: never. */
-export function announceDeadline(world: World, state: AnnouncerState): Ms {
+/** Returns the time at which `sendDueAnnouncements` next has a frame to send, or Infinity if there is none. */
+export function announceDeadline(world: NodeContext, state: AnnouncerState): Ms {
   const restUntil = state.restUntil ?? -Infinity;
   return orderOf(state.bursts).deadline((net) => Math.max(allowedAt(world, state, net), restUntil));
 }
 
-/** Sends what is due, as far as the rate of each net allows, and not more at once than leaves time for everything else. */
-export function takeAnnouncements(
-  world: World,
+/**
+ * Sends the announcements that are due, within each network's rate limit and in batches small enough to leave time for
+ * other work.
+ */
+export function sendDueAnnouncements(
+  world: NodeContext,
   state: AnnouncerState,
   now: Ms,
-  stillOurs: StillOurs,
+  stillOurs: AddressOwnershipPredicate,
   out: Action[],
-  macOf: MacOf = () => undefined,
+  macOf: AnnouncedMacLookup = () => undefined,
 ): void {
   if (now < (state.restUntil ?? -Infinity)) return;
   const order = orderOf(state.bursts);
-  const takesOne = (net: string): boolean => allowedAt(world, state, net) <= now;
+  const netAllowsFrame = (net: string): boolean => allowedAt(world, state, net) <= now;
   for (let sent = 0; ;) {
-    const burst = order.take(now, takesOne);
+    const burst = order.popNextDue(now, netAllowsFrame);
     if (burst === undefined) return;
     if (sent === FRAMES_AT_ONCE) {
       state.restUntil = now + PAUSE_BETWEEN;
@@ -109,9 +123,9 @@ export function takeAnnouncements(
     else if (ours === false) end(state, burst, 'announcement-not-ours');
     else {
       const mac = macOf(burst.nic, burst.address) ?? nic.mac;
-      if (burst.rounds > 1 && burst.round === 0 && burst.form === 0) journal(burst, mac, now, out);
+      if (burst.rounds > 1 && burst.round === 0 && burst.form === 0) logAnnouncement(burst, mac, now, out);
       const router = nic.settings['ipv6/conf/{nic}/forwarding'] === '1';
-      const bytes = frameOf(burst.address, burst.form, mac, router);
+      const bytes = buildFrame(burst.address, burst.form, mac, router);
       out.push({ kind: 'send-frame', nic: burst.nic, bytes, ...(ours === true ? {} : { until: ours }) });
       sent++;
       countSent(world, state, burst.net, now);
@@ -121,19 +135,19 @@ export function takeAnnouncements(
   }
 }
 
-const orderOf = computedOnce((bursts: Bursts) => new BurstOrder(bursts));
+const orderOf = memoizeByObject((bursts: AnnouncementBursts) => new BurstScheduler(bursts));
 
 function formCount(address: string): number {
   return ipFamily(address) === 4 ? 2 : 1;
 }
 
-function frameOf(address: string, form: number, mac: string, router: boolean): Uint8Array {
+function buildFrame(address: string, form: number, mac: string, router: boolean): Uint8Array {
   if (ipFamily(address) === 6) return unsolicitedAdvertisement(mac, address, router);
-  return form === 0 ? gratuitousRequest(mac, address) : gratuitousReply(mac, address);
+  return form === 0 ? gratuitousArpRequest(mac, address) : gratuitousArpReply(mac, address);
 }
 
-/** False: that was its last frame. */
-function advance(state: AnnouncerState, burst: Burst, now: Ms): boolean {
+/** Advances a burst to its next frame. Returns false if the burst has sent its last one. */
+function advance(state: AnnouncerState, burst: AnnouncementBurst, now: Ms): boolean {
   burst.form++;
   if (burst.form < formCount(burst.address)) return true;
   burst.form = 0;
@@ -145,32 +159,38 @@ function advance(state: AnnouncerState, burst: Burst, now: Ms): boolean {
   return goesOn;
 }
 
-function end(state: AnnouncerState, burst: Burst, reason: AnnounceDrop): void {
+function end(state: AnnouncerState, burst: AnnouncementBurst, reason: AnnounceDropReason): void {
   delete state.bursts[burstKey(burst.net, burst.address)];
   drop(state, reason);
 }
 
-function drop(state: AnnouncerState, reason: AnnounceDrop): void {
+function drop(state: AnnouncerState, reason: AnnounceDropReason): void {
   state.dropped[reason] = (state.dropped[reason] ?? 0) + 1;
 }
 
-/** Frames that may leave in any window, and its length: 0.5 a second is one in two seconds. */
-function limitOf(world: World, net: string): { frames: number; windowMs: Ms } | null {
+/**
+ * Returns the network's rate limit as a number of frames per window, or null if it has none. A rate of 0.5 per second
+ * becomes one frame in two seconds.
+ */
+function limitOf(world: NodeContext, net: string): { frames: number; windowMs: Ms } | null {
   const rate = world.cluster.nets.find((candidate) => candidate.name === net)?.announceRate;
   if (rate === undefined) return null;
   const frames = Math.max(1, Math.floor(rate));
   return { frames, windowMs: (frames / rate) * 1000 };
 }
 
-/** Earliest moment of the next frame: a switch that inspects ARP counts frames a second, both forms. */
-function allowedAt(world: World, state: AnnouncerState, net: string): Ms {
+/**
+ * Returns the earliest time at which the network's rate limit allows the next frame. Both ARP forms count, because a
+ * switch with ARP inspection counts all frames per second.
+ */
+function allowedAt(world: NodeContext, state: AnnouncerState, net: string): Ms {
   const limit = limitOf(world, net);
   const sentAt = state.sentAt[net];
   if (limit === null || sentAt === undefined || sentAt.length < limit.frames) return -Infinity;
   return (sentAt[sentAt.length - limit.frames] ?? -Infinity) + limit.windowMs;
 }
 
-function countSent(world: World, state: AnnouncerState, net: string, now: Ms): void {
+function countSent(world: NodeContext, state: AnnouncerState, net: string, now: Ms): void {
   const limit = limitOf(world, net);
   if (limit === null) return;
   const sentAt = (state.sentAt[net] ??= []);
@@ -178,7 +198,7 @@ function countSent(world: World, state: AnnouncerState, net: string, now: Ms): v
   if (sentAt.length > limit.frames) sentAt.shift();
 }
 
-function journal(burst: Burst, mac: string, now: Ms, out: Action[]): void {
+function logAnnouncement(burst: AnnouncementBurst, mac: string, now: Ms, out: Action[]): void {
   const { net, nic, address, cause } = burst;
   out.push({
     kind: 'journal',

@@ -1,82 +1,139 @@
 /**
- * Which announcement leaves next. After a takeover hundreds of addresses are announced for seconds, and every input asks when
- * the next frame is due: so the bursts are kept in order, and none is looked at before its turn.
+ * Orders the pending announcements. After a failover, hundreds of addresses are announced for seconds and every input
+ * asks when the next frame is due, so the bursts are kept in priority queues and none is examined before its turn.
  *
- * The order follows from the bursts alone and is no part of the state: one that came out of a snapshot is ordered anew.
+ * The order is derived from the bursts and is not part of the state, so it is rebuilt after a snapshot is restored. A
+ * priority queue finds the first item cheaply, however many are queued.
  */
 import type { Ms } from '../../input.js';
-import { Queue } from './queue.js';
-import type { Burst, Bursts } from './state.js';
+import type { AnnouncementBurst, AnnouncementBursts } from './state.js';
+
+/** A priority queue based on a binary heap. The fields that `before` compares must not change while an item is queued. */
+class PriorityQueue<T> {
+  readonly #items: T[] = [];
+  readonly #before: (one: T, other: T) => boolean;
+
+  constructor(before: (one: T, other: T) => boolean) {
+    this.#before = before;
+  }
+
+  get first(): T | undefined {
+    return this.#items[0];
+  }
+
+  add(item: T): void {
+    const items = this.#items;
+    let at = items.push(item) - 1;
+    while (at > 0) {
+      const above = (at - 1) >> 1;
+      if (!this.#before(item, items[above]!)) break;
+      items[at] = items[above]!;
+      at = above;
+    }
+    items[at] = item;
+  }
+
+  pop(): T | undefined {
+    const items = this.#items;
+    const first = items[0];
+    const last = items.pop();
+    if (last === undefined || items.length === 0) return first;
+    let at = 0;
+    for (;;) {
+      let below = 2 * at + 1;
+      if (below >= items.length) break;
+      if (below + 1 < items.length && this.#before(items[below + 1]!, items[below]!)) below++;
+      if (!this.#before(items[below]!, last)) break;
+      items[at] = items[below]!;
+      at = below;
+    }
+    items[at] = last;
+    return first;
+  }
+}
 
 export function burstKey(net: string, address: string): string {
   return `${net} ${address}`;
 }
 
-/** Those of one net, which may limit how many frames leave. */
-interface Line {
+/** The bursts of one network, which may have its own rate limit. */
+interface NetQueues {
   readonly net: string;
-  /** Due at the last look. */
-  readonly due: Queue<Burst>;
-  readonly later: Queue<Burst>;
+  /** The bursts that were due at the last check. */
+  readonly due: PriorityQueue<AnnouncementBurst>;
+  readonly later: PriorityQueue<AnnouncementBurst>;
 }
 
-/** First rounds go before repeats, request forms before reply forms, and the longest waiting goes first. */
-function leavesBefore(one: Burst, other: Burst): boolean {
+/**
+ * Returns whether the announcement `one` is sent before `other`. First rounds go before repeats, gratuitous ARP
+ * requests before replies, and otherwise the longest-waiting announcement goes first.
+ */
+function isSentBefore(one: AnnouncementBurst, other: AnnouncementBurst): boolean {
   const rank = one.round - other.round || one.form - other.form || one.dueAt - other.dueAt || one.order - other.order;
   return rank < 0;
 }
 
-export class BurstOrder {
-  readonly #bursts: Bursts;
-  readonly #lines: Line[] = [];
+export class BurstScheduler {
+  readonly #bursts: AnnouncementBursts;
+  readonly #queuesByNet: NetQueues[] = [];
 
-  constructor(bursts: Bursts) {
+  constructor(bursts: AnnouncementBursts) {
     this.#bursts = bursts;
     for (const key in bursts) this.add(bursts[key]!);
   }
 
-  /** A new one, or one that waits for its next frame. */
-  add(burst: Burst): void {
-    let line = this.#lines.find(({ net }) => net === burst.net);
-    if (line === undefined) {
-      line = { net: burst.net, due: new Queue(leavesBefore), later: new Queue((a, b) => a.dueAt < b.dueAt) };
-      this.#lines.push(line);
+  /** Adds a new burst, or one that is waiting for its next frame. */
+  add(burst: AnnouncementBurst): void {
+    let queues = this.#queuesByNet.find(({ net }) => net === burst.net);
+    if (queues === undefined) {
+      queues = {
+        net: burst.net,
+        due: new PriorityQueue(isSentBefore),
+        later: new PriorityQueue((a, b) => a.dueAt < b.dueAt),
+      };
+      this.#queuesByNet.push(queues);
     }
-    line.later.add(burst);
+    queues.later.add(burst);
   }
 
-  /** The one whose frame leaves next, of the nets that take one now; it is to be added again if it goes on. */
-  take(now: Ms, takesOne: (net: string) => boolean): Burst | undefined {
-    let next: Line | undefined;
-    for (const line of this.#lines) {
-      const first = this.#firstDue(line, now);
-      if (first === undefined || !takesOne(line.net)) continue;
-      if (next === undefined || leavesBefore(first, next.due.first!)) next = line;
+  /**
+   * Removes and returns the burst whose frame is next, among the networks that allow a frame now. The caller must add
+   * it again if it has more frames.
+   */
+  popNextDue(now: Ms, netAllowsFrame: (net: string) => boolean): AnnouncementBurst | undefined {
+    let next: NetQueues | undefined;
+    for (const queues of this.#queuesByNet) {
+      const first = this.#firstDue(queues, now);
+      if (first === undefined || !netAllowsFrame(queues.net)) continue;
+      if (next === undefined || isSentBefore(first, next.due.first!)) next = queues;
     }
-    return next?.due.takeFirst();
+    return next?.due.pop();
   }
 
-  /** When the first frame is due, if its net takes one from `opensAt` on; Infinity: there is none. */
+  /**
+   * Returns the time at which the first frame can be sent, given that its network allows frames from `opensAt` on.
+   * Returns Infinity if there is none.
+   */
   deadline(opensAt: (net: string) => Ms): Ms {
     let at = Infinity;
-    for (const { net, due, later } of this.#lines) {
-      const first = this.#present(due) ?? this.#present(later);
+    for (const { net, due, later } of this.#queuesByNet) {
+      const first = this.#peekActive(due) ?? this.#peekActive(later);
       if (first !== undefined) at = Math.min(at, Math.max(first.dueAt, opensAt(net)));
     }
     return at;
   }
 
-  #firstDue({ due, later }: Line, now: Ms): Burst | undefined {
-    for (let next = this.#present(later); next !== undefined && next.dueAt <= now; next = this.#present(later))
-      due.add(later.takeFirst()!);
-    return this.#present(due);
+  #firstDue({ due, later }: NetQueues, now: Ms): AnnouncementBurst | undefined {
+    for (let next = this.#peekActive(later); next !== undefined && next.dueAt <= now; next = this.#peekActive(later))
+      due.add(later.pop()!);
+    return this.#peekActive(due);
   }
 
-  /** Those that were withdrawn, or replaced, are passed over when their turn comes. */
-  #present(queue: Queue<Burst>): Burst | undefined {
+  /** Returns the first active burst in the queue. Canceled and replaced bursts are discarded when they reach the front. */
+  #peekActive(queue: PriorityQueue<AnnouncementBurst>): AnnouncementBurst | undefined {
     for (let first = queue.first; first !== undefined; first = queue.first) {
       if (this.#bursts[burstKey(first.net, first.address)] === first) return first;
-      queue.takeFirst();
+      queue.pop();
     }
     return undefined;
   }

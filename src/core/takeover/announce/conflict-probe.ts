@@ -1,58 +1,61 @@
 /**
- * A stranger that has an address of ours and only answers is heard by nobody but those whom it answers: new clients all go to
- * it. So who serves an address asks the net for it now and then, in a way that tells nobody anything (RFC 5227 section 1.1:
- * the probe). Whoever answers is a rival, and is met as one.
+ * Probes for conflicting hosts. A host that has one of our addresses and only answers requests is noticed by nobody but
+ * the clients that it answers, and it attracts all new clients. The owner of an address therefore probes for it
+ * periodically, in a way that changes no neighbor cache (RFC 5227 section 1.1). Any host that answers is handled as a
+ * conflict.
  *
- * A question goes out of the NIC that has the address, under that NIC's own MAC: the answer comes to it, whatever MAC the
- * address has.
+ * A probe is sent from the NIC that holds the address, with that NIC's own MAC, so that the reply reaches it whichever
+ * MAC the address has.
  */
-import { questionFrame } from '../../health/target.js';
+import { buildAddressProbeFrame } from '../../health/target.js';
 import type { Ms } from '../../input.js';
-import type { Context } from '../context.js';
+import type { TakeoverContext } from '../context.js';
 import type { FloatingAddress } from '../floating-address.js';
-import { nicFor } from '../net-nic.js';
-import { netOf } from '../own-nets.js';
-import { runningOn } from './refresh.js';
+import { activeNicForNet, findNetConfig } from '../own-nets.js';
+import { runningAddressesOnNet } from './refresh.js';
 
-/** For one address, where they are few. */
-const ASK_EVERY: Ms = 10_000;
-/** Between two questions on one net, however many addresses there are. */
+/** The interval between probes for one address, if there are only a few. */
+const PROBE_INTERVAL_MS: Ms = 10_000;
+/** The minimum interval between two probes on one network, however many addresses it has. */
 const PAUSE_MIN: Ms = 250;
-/** Where announcements are limited, this part of the rate is for these questions. */
-const RATE_PART = 1 / 10;
+/** The share of a network's announcement rate limit that these probes may use. */
+const RATE_SHARE = 1 / 10;
 
-export function seekStrangers(context: Context): void {
+export function probeForConflicts(context: TakeoverContext): void {
   const { world, state, now } = context;
   const seeking = (state.floating.seeking ??= {});
   for (const { net } of world.self.nets) {
     const known = seeking[net];
     if (known !== undefined && known.dueAt > now) continue;
-    const running = runningOn(context, net);
+    const running = runningAddressesOnNet(context, net);
     if (running.length === 0) {
       delete seeking[net];
       continue;
     }
-    if (known !== undefined) ask(context, net, nextOf(context, running, known.next));
+    if (known !== undefined) sendProbe(context, net, nextAddressToProbe(context, running, known.next));
     seeking[net] = { dueAt: now + pauseMs(context, net, running.length), next: (known?.next ?? -1) + 1 };
   }
 }
 
-function pauseMs({ world }: Context, net: string, addresses: number): Ms {
-  const rate = netOf(world, net)?.announceRate;
-  return Math.max(ASK_EVERY / addresses, PAUSE_MIN, rate === undefined ? 0 : 1000 / (rate * RATE_PART));
+function pauseMs({ world }: TakeoverContext, net: string, addresses: number): Ms {
+  const rate = findNetConfig(world, net)?.announceRate;
+  return Math.max(PROBE_INTERVAL_MS / addresses, PAUSE_MIN, rate === undefined ? 0 : 1000 / (rate * RATE_SHARE));
 }
 
-/** They take turns. Of many each comes seldom, so every second question is for one that has a rival: has it gone? */
-function nextOf({ state }: Context, running: FloatingAddress[], next: number): FloatingAddress {
+/**
+ * Returns the next address to probe, in rotation. With many addresses each is probed rarely, so every second probe
+ * checks whether a known conflict has ended.
+ */
+function nextAddressToProbe({ state }: TakeoverContext, running: FloatingAddress[], next: number): FloatingAddress {
   const claimed = running.filter(({ prefix }) => prefix.address in state.floating.rivals);
   if (claimed.length === 0) return running[next % running.length]!;
   const list = next % 2 === 0 ? running : claimed;
   return list[Math.floor(next / 2) % list.length]!;
 }
 
-function ask(context: Context, net: string, { prefix }: FloatingAddress): void {
-  const nic = nicFor(context, net);
-  const seen = nic === null ? undefined : context.world.host[nic];
-  if (nic === null || !seen?.carrier) return;
-  context.out.push({ kind: 'send-frame', nic, bytes: questionFrame(seen, prefix.family, prefix.address) });
+function sendProbe(context: TakeoverContext, net: string, { prefix }: FloatingAddress): void {
+  const nic = activeNicForNet(context, net);
+  const observed = nic === null ? undefined : context.world.host[nic];
+  if (nic === null || !observed?.carrier) return;
+  context.out.push({ kind: 'send-frame', nic, bytes: buildAddressProbeFrame(observed, prefix.family, prefix.address) });
 }

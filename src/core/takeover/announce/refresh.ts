@@ -1,24 +1,26 @@
-/** Every running address is announced again now and then, spread evenly over `announceEvery`, so that no cache forgets or is wrong for long. */
+/**
+ * Announces every running address periodically, spread evenly over `announceEvery`, so that no neighbor cache forgets
+ * it or stays wrong for long.
+ */
 import type { Ms } from '../../input.js';
-import type { Context } from '../context.js';
+import type { TakeoverContext } from '../context.js';
 import { type FloatingAddress, floatingAddresses } from '../floating-address.js';
-import { nicFor } from '../net-nic.js';
-import { netOf } from '../own-nets.js';
+import { activeNicForNet, findNetConfig } from '../own-nets.js';
 import { announceOnce } from './announce.js';
-import type { Refresh } from './state.js';
+import type { PeriodicAnnouncementSchedule } from './state.js';
 
-export function runningOn({ world }: Context, net: string): FloatingAddress[] {
+export function runningAddressesOnNet({ world }: TakeoverContext, net: string): FloatingAddress[] {
   return floatingAddresses(world.cluster).filter((x) => x.net === net && world.jobs[x.package]?.state === 'running');
 }
 
-export function takeRefresh(context: Context): void {
+export function refreshAnnouncements(context: TakeoverContext): void {
   const { world, state, now } = context;
   const { refresh } = state.floating;
   for (const { net } of world.self.nets) {
     const known = refresh[net];
     if (known !== undefined && known.dueAt > now) continue;
-    const running = runningOn(context, net);
-    const everyMs = netOf(world, net)?.announceEveryMs;
+    const running = runningAddressesOnNet(context, net);
+    const everyMs = findNetConfig(world, net)?.announceEveryMs;
     if (running.length === 0 || everyMs === undefined) {
       delete refresh[net];
       continue;
@@ -29,7 +31,7 @@ export function takeRefresh(context: Context): void {
       continue;
     }
     const floating = running[known.next % running.length];
-    const nic = nicFor(context, net);
+    const nic = activeNicForNet(context, net);
     if (floating && nic !== null)
       announceOnce(state.announcer, now, { net, nic, address: floating.prefix.address, cause: 'refresh' });
     refresh[net] = {
@@ -39,7 +41,7 @@ export function takeRefresh(context: Context): void {
   }
 }
 
-export function refreshDeadline(refresh: Readonly<Record<string, Refresh>>): Ms {
+export function nextPeriodicAnnouncementAt(refresh: Readonly<Record<string, PeriodicAnnouncementSchedule>>): Ms {
   let at = Infinity;
   for (const key in refresh) at = Math.min(at, refresh[key]!.dueAt);
   return at;

@@ -1,80 +1,84 @@
-/**
- * State of what is said to a net about addresses and what is asked of it: announcements, inquiries, rivals. Plain data.
- */
+/** Defines the state of address announcements, verification probes and address conflicts, as plain data. */
 import type { Cause } from '../../cause.js';
 import type { Ms } from '../../input.js';
 
-/** One address that is being announced. */
-export interface Burst {
+/** A burst of announcements for one address. */
+export interface AnnouncementBurst {
   net: string;
   nic: string;
-  /** Canonical text without prefix length. */
+  /** The address in canonical form, without a prefix length. */
   address: string;
-  /** The named cause of the move, for the journal. */
+  /** The cause code of the move, for the event log. */
   cause: Cause;
   round: number;
-  /** Frames of this round that are out: ARP has two forms. */
+  /**
+   * The number of frames already sent in this round. An ARP announcement is sent twice per round, as a request and as a
+   * reply.
+   */
   form: number;
   dueAt: Ms;
-  /** How many in all; a single one is a refresh, which is nothing new to tell. */
+  /** The total number of rounds. A burst with a single round is only a refresh, and is not logged. */
   rounds: number;
-  /** Rises with each burst: of two that are equal otherwise the older goes first. */
+  /** A counter that increases with each burst, so that the older of two otherwise equal bursts goes first. */
   order: number;
 }
 
-/** By net and address: an address is announced from one NIC at a time. */
-export type Bursts = Record<string, Burst>;
+/** The bursts in progress, keyed by network and address. An address is announced from only one NIC at a time. */
+export type AnnouncementBursts = Record<string, AnnouncementBurst>;
 export interface AnnouncerState {
-  bursts: Bursts;
-  /** Net → moments of the latest frames, as many as its rate allows in a second. */
+  bursts: AnnouncementBursts;
+  /**
+   * For each network, the send times of the latest announcement frames. As many are kept as the network's rate limit
+   * allows per second.
+   */
   sentAt: Record<string, Ms[]>;
-  /** By net and address: when the last frame of it left. */
+  /** The time of the last frame for each network and address. */
   lastAt: Record<string, Ms>;
   order: number;
-  /** Not one frame before: the last ones were as many as leave at once. Absent: none were. */
+  /** The time before which no frame is sent, because the last batch reached the maximum size. It is absent if none has. */
   restUntil?: Ms;
   dropped: Record<string, number>;
 }
 
-export function startAnnouncer(): AnnouncerState {
+export function initialAnnouncerState(): AnnouncerState {
   return { bursts: {}, sentAt: {}, lastAt: {}, order: 0, dropped: {} };
 }
 
-/** Where a net's round of refreshes stands. */
-export interface Refresh {
+/** The progress of a network's cycle of periodic announcements. */
+export interface PeriodicAnnouncementSchedule {
   dueAt: Ms;
-  /** How many of the running ones are behind it in this round. */
+  /** The index of the running address that is next in this cycle. */
   next: number;
 }
 
-/** One address that is not confirmed. */
-export interface Unconfirmed {
+/** An announced address that no peer has confirmed yet. */
+export interface UnconfirmedAddress {
   package: string;
-  /** When it was announced. */
+  /** The time at which the address was announced. */
   since: Ms;
   tries: number;
   askAt: Ms;
-  /** MACs that answered instead. */
+  /** The other MAC addresses that answered for it. */
   others: string[];
 }
 
-export interface Round {
+export interface AnnouncementVerificationRound {
   token: number;
   until: Ms;
   waiting: string[];
-  /** Somebody said what was seen, be it nothing. */
+  /** Whether any peer has reported a result, even an empty one. */
   isAnswered?: true;
 }
 
-export interface VerificationState {
-  /** By address. */
-  unconfirmed: Record<string, Unconfirmed>;
-  /** Net → the inquiry under way. */
-  rounds: Record<string, Round>;
+export interface AnnouncementVerificationState {
+  /** The unconfirmed addresses, keyed by address. */
+  unconfirmed: Record<string, UnconfirmedAddress>;
+  /** The verification round in progress on each network. */
+  rounds: Record<string, AnnouncementVerificationRound>;
   token: number;
 }
 
-export interface Inquest {
+export interface AddressProbeForPeer {
   node: string;
   token: number;
   addresses: string[];
@@ -82,19 +86,25 @@ export interface Inquest {
   endAt: Ms;
 }
 
-export interface InquestState {
-  open: Inquest[];
-  /** Net → moments of the latest probes, as many as its rate allows in a second. */
+export interface AddressProbesForPeersState {
+  open: AddressProbeForPeer[];
+  /**
+   * For each network, the send times of the latest probes. As many are kept as the network's rate limit allows per
+   * second.
+   */
   probedAt: Record<string, Ms[]>;
 }
 
-export interface Rival {
+export interface AddressConflict {
   mac: string;
   lastAt: Ms;
-  /** When the net was last told because of it. */
+  /** The last time at which the address was announced because of this conflict. */
   toldAt: Ms;
-  /** When the holder has its last word after a stranger's, should that say no more; null: no word is due. */
+  /**
+   * The time at which the owner sends a final announcement if the conflicting host stays silent. It is null if none is
+   * due.
+   */
   lastWordDue: Ms | null;
-  /** When it had it last; null: never. */
+  /** The time of the last final announcement, or null if there has been none. */
   lastWordAt: Ms | null;
 }

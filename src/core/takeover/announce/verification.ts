@@ -1,89 +1,102 @@
 /**
- * Did the net learn where an address lives now? The holder asks peers, who ask the net, and tell which MAC answered.
+ * Verifies that the network has learned an address's new location. The owner asks peers to probe for the address and
+ * report which MAC answered.
  *
- *   holder ──inquiry──▶ peer ──ARP probe, solicitation from ::──▶ net ──answers──▶ peer ──sighting──▶ holder
+ *   owner ──request──▶ peer ──ARP probe, solicitation from ::──▶ network ──replies──▶ peer ──result──▶ owner
  *
- * The package runs meanwhile. If the wrong MAC answers, or none, the address is announced again and the peers are asked again.
- * After some tries an alarm is raised, and the questions go on.
+ * The package runs in the meantime. If the wrong MAC answers, or none does, the address is announced and verified
+ * again. After several attempts an alarm is raised, and the attempts continue.
  */
-import { computedOnce } from '../../computed-once.js';
-import { PART } from '../../frame/part.js';
-import { encodeInquiry, INQUIRED_MAX, type Sighting } from '../../frame/sighting.js';
+import { memoizeByObject } from '../../computed-once.js';
+import { PART_KIND } from '../../wire/part.js';
+import { encodeProbeRequest, PROBE_ADDRESSES_MAX, type AddressProbeResult } from '../../wire/address-probe.js';
 import type { Ms } from '../../input.js';
-import { clear, journal, raise } from '../account.js';
-import { pauseAfter } from '../back-off.js';
+import { clearTakeoverAlarm, logEvent, raiseTakeoverAlarm } from '../alarms.js';
+import { backOffDelayMs } from '../back-off.js';
 import { isOwnMac, ownMacs } from '../claim.js';
-import type { Context } from '../context.js';
-import { addressesOf, floatingNets, floatingOf } from '../floating-address.js';
-import { macAt } from '../mac/macvlan.js';
-import { rightPlaceOf } from '../mac/right-place.js';
-import { nicFor } from '../net-nic.js';
-import { netOf } from '../own-nets.js';
-import { announce, announceOnce } from './announce.js';
-import { defend } from './rival.js';
-import type { Round, Unconfirmed, VerificationState } from './state.js';
+import type { TakeoverContext } from '../context.js';
+import { floatingAddressesOfPackage, floatingNets, findFloatingAddress } from '../floating-address.js';
+import { macOfInterface } from '../mac/macvlan.js';
+import { targetInterfaceFor } from '../mac/target-interface.js';
+import { activeNicForNet, findNetConfig } from '../own-nets.js';
+import { startAnnouncementBurst, announceOnce } from './announce.js';
+import { defendAddress } from './address-conflict.js';
+import type { AnnouncementVerificationRound, UnconfirmedAddress, AnnouncementVerificationState } from './state.js';
 
-/** Peers that are asked: one may have a deaf NIC. */
+/** The number of peers that are asked to probe, because one of them may have a NIC that receives nothing. */
 const ASKED_PEERS = 2;
-/** Where announcements are limited, this part of the rate is for questions: the holder's answers are counted as well. */
-const QUESTIONS_PART = 1 / 3;
+/**
+ * The share of a network's announcement rate limit that probes may use. The owner's replies count against the limit
+ * too.
+ */
+const PROBE_RATE_SHARE = 1 / 3;
 const ANSWER_WITHIN: Ms = 500;
 const TRIES_UNTIL_ALARM = 3;
-const ASK_ON: Ms = 5000;
-/** Twice as long each time, up to this: a switch that drops probes will go on doing so. */
-const ASK_ON_LONGEST: Ms = 60_000;
+const RETRY_DELAY_MS: Ms = 5000;
+/** The upper limit of the retry delay, which doubles each time, because a switch that drops probes will keep doing so. */
+const RETRY_DELAY_MAX_MS: Ms = 60_000;
 
-/** The package has just been announced. */
-export function verifyPackage({ world, state, now }: Context, name: string): void {
+/** Starts verifying the addresses of a package that has just been announced. */
+export function startAddressVerification({ world, state, now }: TakeoverContext, name: string): void {
   const { unconfirmed } = state.floating.verification;
   const counts = countsOf(unconfirmed);
-  for (const { prefix } of addressesOf(world.cluster, name)) {
+  for (const { prefix } of floatingAddressesOfPackage(world.cluster, name)) {
     if (!(prefix.address in unconfirmed)) counts.set(name, (counts.get(name) ?? 0) + 1);
     unconfirmed[prefix.address] = { package: name, since: now, tries: 0, askAt: now, others: [] };
   }
 }
 
-/** Package → how many of its addresses are not confirmed: every input asks, and there may be hundreds of them. */
-const countsOf = computedOnce((unconfirmed: Readonly<Record<string, Unconfirmed>>) => {
+/**
+ * Counts the unconfirmed addresses of each package. The counts are cached, because every input needs them and there may
+ * be hundreds of addresses.
+ */
+const countsOf = memoizeByObject((unconfirmed: Readonly<Record<string, UnconfirmedAddress>>) => {
   const counts = new Map<string, number>();
   for (const each of Object.values(unconfirmed)) counts.set(each.package, (counts.get(each.package) ?? 0) + 1);
   return counts;
 });
 
-export function takeVerification(context: Context): void {
+export function advanceAddressVerification(context: TakeoverContext): void {
   const { world, state } = context;
   const { unconfirmed } = state.floating.verification;
   const isOver = (name: string): boolean => world.jobs[name]?.state !== 'running';
   if ([...countsOf(unconfirmed).keys()].some(isOver)) {
-    for (const [address, { package: name }] of Object.entries(unconfirmed)) if (isOver(name)) letGo(context, address);
+    for (const [address, { package: name }] of Object.entries(unconfirmed))
+      if (isOver(name)) stopVerifying(context, address);
   }
-  for (const { net } of world.self.nets) inquire(context, net);
+  for (const { net } of world.self.nets) requestProbes(context, net);
 }
 
-/** The next inquiry of that net: one at a time, so that hundreds of addresses are no storm of probes. */
-function inquire(context: Context, net: string): void {
+/**
+ * Sends the network's next probe request. Only one is open at a time, so that hundreds of addresses do not cause a
+ * storm of probes.
+ */
+function requestProbes(context: TakeoverContext, net: string): void {
   const { world, state, now, peers } = context;
   const { verification } = state.floating;
   const round = verification.rounds[net];
   if (round !== undefined) {
     if (now < round.until) return;
     delete verification.rounds[net];
-    for (const address of round.waiting) missed(context, address, round);
+    for (const address of round.waiting) handleUnconfirmed(context, address, round);
   }
   const due = Object.entries(verification.unconfirmed).filter(
-    ([address, { askAt }]) => askAt <= now && floatingOf(world.cluster, address)?.net === net,
+    ([address, { askAt }]) => askAt <= now && findFloatingAddress(world.cluster, address)?.net === net,
   );
   if (due.length === 0) return;
-  const limit = netOf(world, net)?.announceRate;
-  const rate = limit === undefined ? Infinity : limit * QUESTIONS_PART;
+  const limit = findNetConfig(world, net)?.announceRate;
+  const rate = limit === undefined ? Infinity : limit * PROBE_RATE_SHARE;
   const asked = peers.askable(net).slice(0, limit === undefined ? ASKED_PEERS : 1);
   if (asked.length === 0) {
-    // Nobody is there to ask, and nobody who could be wrong.
-    for (const [address, { tries }] of due) if (tries === 0) letGo(context, address);
-    for (const [, each] of due) each.askAt = now + ASK_ON;
+    // No peer can be asked to probe, and none could hold the address by mistake, so stop verifying the addresses for
+    // which no probe has been requested yet.
+    for (const [address, { tries }] of due) if (tries === 0) stopVerifying(context, address);
+    for (const [, each] of due) each.askAt = now + RETRY_DELAY_MS;
     return;
   }
-  const addresses = due.slice(0, Math.max(1, Math.min(INQUIRED_MAX, Math.floor(rate)))).map(([address]) => address);
+  const addresses = due
+    .slice(0, Math.max(1, Math.min(PROBE_ADDRESSES_MAX, Math.floor(rate))))
+    .map(([address]) => address);
   verification.token = (verification.token + 1) % 2 ** 32;
   const { token } = verification;
   const withinMs = rate === Infinity ? ANSWER_WITHIN : Math.max(ANSWER_WITHIN, (addresses.length / rate) * 1000);
@@ -92,11 +105,11 @@ function inquire(context: Context, net: string): void {
     const each = verification.unconfirmed[address];
     if (each) each.tries++;
   }
-  const bytes = encodeInquiry({ token, macs: ownMacs(context), addresses });
-  for (const node of asked) peers.tell(node, { kind: PART.inquiry, bytes });
+  const bytes = encodeProbeRequest({ token, macs: ownMacs(context), addresses });
+  for (const node of asked) peers.tell(node, { kind: PART_KIND.inquiry, bytes });
 }
 
-export function sighted(context: Context, node: string, { token, seen }: Sighting): void {
+export function handleProbeResult(context: TakeoverContext, node: string, { token, seen }: AddressProbeResult): void {
   const { world, state } = context;
   const { verification } = state.floating;
   const net = Object.keys(verification.rounds).find((each) => verification.rounds[each]?.token === token);
@@ -104,53 +117,63 @@ export function sighted(context: Context, node: string, { token, seen }: Sightin
   if (net === undefined || round === undefined) return;
   round.isAnswered = true;
   for (const { address, mac } of seen) {
-    const floating = floatingOf(world.cluster, address);
+    const floating = findFloatingAddress(world.cluster, address);
     const open = verification.unconfirmed[address];
     if (floating === undefined || open === undefined || !round.waiting.includes(address)) continue;
-    const nic = nicFor(context, net);
-    if (mac === macAt(context, rightPlaceOf(context, floating))) confirm(context, address, node);
+    const nic = activeNicForNet(context, net);
+    if (mac === macOfInterface(context, targetInterfaceFor(context, floating))) confirm(context, address, node);
     else if (!isOwnMac(world, mac)) {
       if (!open.others.includes(mac)) open.others = [...open.others, mac].slice(-4);
-      if (nic !== null) defend(context, floating, mac, nic);
+      if (nic !== null) defendAddress(context, floating, mac, nic);
     }
   }
   round.waiting = round.waiting.filter((address) => address in verification.unconfirmed);
   if (round.waiting.length === 0) round.until = context.now;
 }
 
-function confirm(context: Context, address: string, by: string): void {
+function confirm(context: TakeoverContext, address: string, by: string): void {
   const { world, state, now } = context;
   const { unconfirmed } = state.floating.verification;
   const open = unconfirmed[address];
   if (open === undefined) return;
-  letGo(context, address);
+  stopVerifying(context, address);
   if (countsOf(unconfirmed).has(open.package)) return;
-  const addresses = addressesOf(world.cluster, open.package).length;
+  const addresses = floatingAddressesOfPackage(world.cluster, open.package).length;
   const evidence = { by, addresses, lastMs: Math.round((now - open.since) * 1000) / 1000, tries: open.tries };
-  journal(context, { event: 'announce-confirmed', package: open.package, cause: 'sighted', evidence });
+  logEvent(context, { event: 'announce-confirmed', package: open.package, cause: 'sighted', evidence });
 }
 
-function missed(context: Context, address: string, { isAnswered }: Round): void {
+function handleUnconfirmed(
+  context: TakeoverContext,
+  address: string,
+  { isAnswered }: AnnouncementVerificationRound,
+): void {
   const { world, state, now } = context;
   const open = state.floating.verification.unconfirmed[address];
-  const floating = floatingOf(world.cluster, address);
+  const floating = findFloatingAddress(world.cluster, address);
   if (open === undefined || floating === undefined) return;
   const over = open.tries - TRIES_UNTIL_ALARM;
-  open.askAt = over < 0 ? now : now + pauseAfter(over, ASK_ON, ASK_ON_LONGEST);
-  const nic = nicFor(context, floating.net);
-  const tell = over > 0 ? announceOnce : announce;
-  if (nic !== null) tell(state.announcer, now, { net: floating.net, nic, address, cause: 'unconfirmed' });
+  open.askAt = over < 0 ? now : now + backOffDelayMs(over, RETRY_DELAY_MS, RETRY_DELAY_MAX_MS);
+  const nic = activeNicForNet(context, floating.net);
+  const reannounce = over > 0 ? announceOnce : startAnnouncementBurst;
+  if (nic !== null) reannounce(state.announcer, now, { net: floating.net, nic, address, cause: 'unconfirmed' });
   if (over < 0) return;
-  const who = open.others.length > 0 ? open.others.join(', ') : 'nobody';
-  // Where questions or answers are lost, the address may well be seen.
+  const who = open.others.length > 0 ? open.others.join(', ') : 'no host';
+  // Word the alarm differently if no peer reported, because the address may still be reachable if only the probe
+  // requests or results were lost.
   const why =
     isAnswered || open.others.length > 0
-      ? `${who} answers for it, as other nodes see`
-      : 'the other nodes do not say whether they see it there';
-  raise(context, `unconfirmed ${address}`, 'announce-unconfirmed', `${address} on ${nic ?? 'no NIC'}: ${why}`);
+      ? `the other nodes report that ${who} answers for it`
+      : 'the other nodes did not report whether they can reach it';
+  raiseTakeoverAlarm(
+    context,
+    `unconfirmed ${address}`,
+    'announce-unconfirmed',
+    `${address} was announced on ${nic ?? 'this node'}, but ${why}`,
+  );
 }
 
-function letGo(context: Context, address: string): void {
+function stopVerifying(context: TakeoverContext, address: string): void {
   const { unconfirmed } = context.state.floating.verification;
   const owner = unconfirmed[address]?.package;
   if (owner !== undefined) {
@@ -160,16 +183,20 @@ function letGo(context: Context, address: string): void {
     else counts.delete(owner);
   }
   delete unconfirmed[address];
-  clear(context, `unconfirmed ${address}`);
+  clearTakeoverAlarm(context, `unconfirmed ${address}`);
 }
 
-export function verificationDeadline({ rounds, unconfirmed }: VerificationState, world: Context['world']): Ms {
+export function verificationDeadline(
+  { rounds, unconfirmed }: AnnouncementVerificationState,
+  world: TakeoverContext['world'],
+): Ms {
   let at = Infinity;
   for (const { until } of Object.values(rounds)) at = Math.min(at, until);
-  // While a net is asked none of its addresses waits for anything else, which is most of the time that there are any.
+  // Return early if every network has a round of probes in progress, because an unconfirmed address has no deadline of
+  // its own during a round. This is the usual case while addresses are unconfirmed.
   if (floatingNets(world.cluster).every((net) => net in rounds)) return at;
   for (const address in unconfirmed) {
-    const net = floatingOf(world.cluster, address)?.net ?? '';
+    const net = findFloatingAddress(world.cluster, address)?.net ?? '';
     if (!(net in rounds)) at = Math.min(at, unconfirmed[address]!.askAt);
   }
   return at;

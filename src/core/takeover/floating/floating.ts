@@ -1,193 +1,227 @@
 /**
- * Floating addresses of this node: takeover and surrender (rules N3 to N7).
+ * Manages this node's floating addresses as packages arrive and leave (rules N3 to N7).
  *
- *   membership ──may serve, lease──▶ job ──▶ gate-order ──▶ write-gate
- *                                     │                       │
- *   local switch ──active NIC─────────┴──▶ placing ──▶ change-host ──both done──▶ running, announced
+ *   membership ──may serve, lease──▶ job ──▶ gate request ──▶ write-gate
+ *                                     │                        │
+ *   NIC failover ──active NIC─────────┴──▶ placing ──▶ change-host ──both done──▶ running, announced
  *
- * Each look compares what should be with what is. The lease is looked at first, at every input.
+ * Each evaluation compares the desired state with the actual one. The lease is checked first, on every input.
  */
-import { type Facts, isSame } from '../../equality.js';
-import { PART } from '../../frame/part.js';
-import { decodeInquiry, decodeSighting } from '../../frame/sighting.js';
+import { type DecisionInputs, isDeepEqual } from '../../equality.js';
+import { PART_KIND } from '../../wire/part.js';
+import { decodeProbeRequest, decodeProbeResult } from '../../wire/address-probe.js';
 import type { Input, Ms } from '../../input.js';
-import { barredIn } from '../../membership/cluster-file.js';
-import { RESTART_MS } from '../../membership/restart.js';
-import type { World } from '../../world.js';
-import { announce } from '../announce/announce.js';
-import { beginInquest, endInquests, inquestDeadline, noteClaim } from '../announce/inquest.js';
-import { refreshDeadline, takeRefresh } from '../announce/refresh.js';
-import { outlastHolders, outlastRivals, rivalsDeadline, watchRival } from '../announce/rival.js';
-import { seekStrangers } from '../announce/stranger.js';
-import { sighted, takeVerification, verificationDeadline } from '../announce/verification.js';
-import { claimIn } from '../claim.js';
-import type { Context } from '../context.js';
+import { addressesBlockedByConfigChange } from '../../membership/lease-config.js';
+import { DAEMON_RESTART_GRACE_MS } from '../../membership/restart.js';
+import type { NodeContext } from '../../world.js';
+import { startAnnouncementBurst } from '../announce/announce.js';
 import {
-  addressesOf,
+  startAddressProbeForPeer,
+  finishAddressProbesForPeers,
+  peerProbeDeadline,
+  recordProbeReply,
+} from '../announce/peer-probe.js';
+import { nextPeriodicAnnouncementAt, refreshAnnouncements } from '../announce/refresh.js';
+import {
+  reannounceAfterSplitBrain,
+  reannounceAfterConflictEnds,
+  addressConflictDeadline,
+  checkForAddressConflict,
+} from '../announce/address-conflict.js';
+import { probeForConflicts } from '../announce/conflict-probe.js';
+import { handleProbeResult, advanceAddressVerification, verificationDeadline } from '../announce/verification.js';
+import { parseAddressClaim } from '../claim.js';
+import type { TakeoverContext } from '../context.js';
+import {
+  floatingAddressesOfPackage,
   type FloatingAddress,
   floatingAddresses,
-  floatingOf,
-  isRaisedByUs,
-  placeKey,
+  findFloatingAddress,
+  isAddedByBaton,
+  nicAddressKey,
 } from '../floating-address.js';
-import { forgetMacvlan, macvlansDeadline, tendMacvlans } from '../mac/macvlan.js';
-import { rightPlaceOf } from '../mac/right-place.js';
-import { followMacTests, takeMacTests, macTestsDeadline } from '../mac/mac-test.js';
-import { allowed, hasLease, isPlacedHere } from '../mandate.js';
-import { nicFor } from '../net-nic.js';
-import { isAwaited } from '../pending-changes.js';
-import { macvlansOf, placesOf } from '../places.js';
-import { advancePrograms, programMoments } from '../program/course.js';
-import { reviewPrograms, takeOffHalted } from '../program/review.js';
-import { areProgramsSettled, mayAnswer, withheldAddresses } from '../program/turns.js';
-import { drop } from '../state.js';
+import { forgetMacvlan, macvlansDeadline, reconcileMacvlans } from '../mac/macvlan.js';
+import { targetInterfaceFor } from '../mac/target-interface.js';
+import { startOrEndMacReachabilityTests, advanceMacTests, macTestsDeadline } from '../mac/mac-test.js';
+import { packageEpochIfAllowedToServe, hasValidLease, isPlacedHere } from '../serving-permission.js';
+import { activeNicForNet } from '../own-nets.js';
+import { hasPendingChange } from '../pending-changes.js';
+import { requiredMacvlans, floatingInterfaceNames } from '../floating-interfaces.js';
+import { advancePrograms, programDeadlines } from '../program/lifecycle.js';
+import { handleFinishedProgramCommands, forgetStoppedPrograms } from '../program/review.js';
+import { areProgramsReadyForDaemonExit, mayAnswerClients, addressesAwaitingTheirTurn } from '../program/start-order.js';
+import { countDroppedInput } from '../state.js';
+import { isWaitingForHostScripts } from '../switch/host-scripts.js';
 import {
-  CLOSED,
+  CLOSED_GATE,
   endGateAlarm,
   gateDeadline,
-  gateLost,
-  gateWritten,
-  hasGate,
-  isUnwritten,
-  lets,
-  orderGate,
-} from './gate-order.js';
+  handleGateRulesFlushed,
+  handleGateWritten,
+  usesGate,
+  isGateAwaitingFirstWrite,
+  addressListsGateMayAllow,
+  requestGateState,
+} from './gate-request.js';
 import {
-  areReady,
-  awaitsStart,
-  followKernel,
-  followMandate,
-  hasAddresses,
-  hasJob,
-  isServed,
-  isShutOut,
-  tellNewcomers,
-  tellWhenUp,
+  areAddressesReady,
+  hasPackageAwaitingStart,
+  updatePackageStatesFromKernel,
+  startOrStopPackagesAsPermitted,
+  jobNeedsAddresses,
+  hasMatchingPackageJob,
+  isJobServing,
+  isBlockedByClosedGate,
+  announceNewAddresses,
+  reannounceWhenNicsUp,
 } from './job.js';
-import { noteLeased } from './leased.js';
-import { endAsSeen, lifetimeDeadline } from './lifetime.js';
+import { markPackagesStoppingAtLeaseEnd } from './leased.js';
+import { observedAddressExpiresAt, nextAddressRenewalAt } from './lifetime.js';
 import {
-  isThere,
-  mayBeThere,
-  type Place,
-  placeAddresses,
-  placed,
-  placesDeadline,
-  placesSeen,
-  watchPlaces,
+  isAddressOnNic,
+  mayKernelHaveAnyAddress,
+  type AddressLocation,
+  reconcileAddresses,
+  recordAddressChangeResult,
+  addressChangeDeadline,
+  handleInterfacesObserved,
+  requestOverdueNicObservations,
 } from './placing.js';
-import { lastMandateOf } from './last-mandate.js';
-import type { FloatingState } from './state.js';
-import { forgetTampering, noteUnlit, tamperingDeadline } from './tampering.js';
+import { snapshotPermissionToServe } from './last-permission.js';
+import { nextReplyRouteAlarmAt, raiseMissingReplyRouteAlarms } from './reply-route.js';
+import type { FloatingAddressesState } from './state.js';
+import { expireAddressTamperingRecords, recordLinkLoss, addressRepairBackOffDeadline } from './tampering.js';
 
-/** Before anything else: no lease, no service. */
-export function guardLease(context: Context): void {
+/** Stops serving all addresses if the lease has expired. It runs before any address is handled in a step. */
+export function stopServingIfLeaseExpired(context: TakeoverContext): void {
   if (context.world.cluster.packages.length === 0) return;
-  context.state.floating.leaseEnd = context.mandate.leaseEnd;
-  if (!hasLease(context) && context.state.ready && hasJob(context.world, hasAddresses)) lookAtAll(context);
+  context.state.floating.leaseEnd = context.servingPermission.leaseEnd;
+  if (!hasValidLease(context) && context.state.ready && hasMatchingPackageJob(context.world, jobNeedsAddresses))
+    reconcileAll(context);
 }
 
-/** What an input says of it. */
-export function absorbFloating(context: Context, input: Input): void {
+/**
+ * Updates the state of the floating addresses, and of the gate (the nftables rules that block them without a lease),
+ * from one input.
+ */
+export function applyInputToFloatingAddresses(context: TakeoverContext, input: Input): void {
   if (context.world.cluster.packages.length === 0) return;
-  if (context.world.heard.length > 0) listen(context);
+  if (context.world.heard.length > 0) handleProbeParts(context);
   switch (input.kind) {
     case 'gate-written':
-      return gateWritten(context, input.id, input.outcome, input.tookMs);
+      return handleGateWritten(context, input.id, input.outcome, input.tookMs);
     case 'gate-lost':
-      return gateLost(context, input.text);
+      return handleGateRulesFlushed(context, input.text);
     case 'frame-received':
-      return hear(context, input.nic, input.bytes);
+      return handleFrame(context, input.nic, input.bytes);
     case 'carrier-changed':
-      return input.state === 'up' ? undefined : noteUnlit(context, input.nic);
+      return input.state === 'up' ? undefined : recordLinkLoss(context, input.nic);
     case 'host-observed':
-      for (const nic of input.missing) forgetNic(context, nic);
-      return placesSeen(context, [...input.nics.map(({ nic }) => nic), ...input.missing]);
+      for (const nic of input.missing) forgetFloatingAddressesOnNic(context, nic);
+      return handleInterfacesObserved(context, [...input.nics.map(({ nic }) => nic), ...input.missing]);
     default:
       return;
   }
 }
 
-/** Frames are many: only those that may concern an address are opened. */
-function hear(context: Context, nic: string, bytes: Uint8Array): void {
+/**
+ * Handles an address claim in a frame. Frames are frequent, so they are parsed only while a package runs or a probe is
+ * open.
+ */
+function handleFrame(context: TakeoverContext, nic: string, bytes: Uint8Array): void {
   const { world, state } = context;
-  const isServing = hasJob(world, (job) => job.state === 'running');
-  if (!isServing && state.floating.inquests.open.length === 0) return;
-  const claim = claimIn(bytes);
+  const isServing = hasMatchingPackageJob(world, (job) => job.state === 'running');
+  if (!isServing && state.floating.peerProbes.open.length === 0) return;
+  const claim = parseAddressClaim(bytes);
   if (claim === null) return;
-  noteClaim(context, claim);
-  if (isServing) watchRival(context, nic, claim);
+  recordProbeReply(context, claim);
+  if (isServing) checkForAddressConflict(context, nic, claim);
 }
 
-/** Parts of beats that came with this input. */
-function listen(context: Context): void {
+/**
+ * Handles the peers' requests to probe who answers for an address, and their probe results, in the heartbeats that came
+ * with this input.
+ */
+function handleProbeParts(context: TakeoverContext): void {
   const { world, state } = context;
   for (const { node, parts } of world.heard) {
     for (const { kind, bytes } of parts) {
-      if (kind !== PART.inquiry && kind !== PART.sighting) continue;
-      const told = kind === PART.inquiry ? decodeInquiry(bytes) : decodeSighting(bytes);
-      if (told === null) {
-        drop(state, kind === PART.inquiry ? 'inquiry-damaged' : 'sighting-damaged');
+      if (kind !== PART_KIND.inquiry && kind !== PART_KIND.probeResult) continue;
+      const decoded = kind === PART_KIND.inquiry ? decodeProbeRequest(bytes) : decodeProbeResult(bytes);
+      if (decoded === null) {
+        countDroppedInput(state, kind === PART_KIND.inquiry ? 'inquiry-damaged' : 'sighting-damaged');
         continue;
       }
-      state.floating.macs[node] = told.macs;
-      if ('addresses' in told) beginInquest(context, node, told);
-      else sighted(context, node, told);
+      state.floating.macs[node] = decoded.macs;
+      if ('addresses' in decoded) startAddressProbeForPeer(context, node, decoded);
+      else handleProbeResult(context, node, decoded);
     }
   }
 }
 
-/** The kernel has answered. */
-export function floatingChanged(context: Context, { id, failed }: Input & { kind: 'host-changed' }): void {
-  for (const place of placed(context, id, failed)) tellMoved(context, place);
+/** Handles the kernel's response to a change of floating addresses. */
+export function handleFloatingChangeResult(
+  context: TakeoverContext,
+  { id, failed }: Input & { kind: 'host-changed' },
+): void {
+  for (const place of recordAddressChangeResult(context, id, failed)) announceMovedAddress(context, place);
 }
 
-/** An address of a running package that lies elsewhere now, or again. */
-function tellMoved({ world, state, now }: Context, { nic, address: { local: address } }: Place): void {
-  const floating = floatingOf(world.cluster, address);
+/** Announces an address of a running package that has moved to another NIC or has been restored. */
+function announceMovedAddress(
+  { world, state, now }: TakeoverContext,
+  { nic, address: { local: address } }: AddressLocation,
+): void {
+  const floating = findFloatingAddress(world.cluster, address);
   if (floating === undefined || world.jobs[floating.package]?.state !== 'running') return;
   if (state.floating.newcomers?.includes(address)) return;
   const cause = address in state.floating.tampering ? 'removed-by-other' : 'local-switch';
-  announce(state.announcer, now, { net: floating.net, nic: world.host[nic]?.below ?? nic, address, cause });
+  startAnnouncementBurst(state.announcer, now, {
+    net: floating.net,
+    nic: world.host[nic]?.below ?? nic,
+    address,
+    cause,
+  });
 }
 
-/** Of a card that is gone, or another one by now. */
-export function forgetNic(context: Context, nic: string): void {
+/** Discards the floating address records of a NIC that has disappeared or been replaced. */
+export function forgetFloatingAddressesOnNic(context: TakeoverContext, nic: string): void {
   const { until } = context.state.floating;
   for (const key of Object.keys(until)) if (key.startsWith(`${nic} `)) delete until[key];
   forgetMacvlan(context, nic);
 }
 
-/** After the local switch, whose active NICs the addresses follow. */
-export function lookAtFloating(context: Context, input: Input): void {
+/** Evaluates the floating addresses. It runs after the interface failover, because the addresses follow the active NICs. */
+export function advanceFloatingAddresses(context: TakeoverContext, input: Input): void {
   const { state, now } = context;
   if (!state.ready) return;
   if (context.world.cluster.packages.length === 0) {
-    // A former cluster file may have left programs.
-    reviewPrograms(context);
-    takeOffHalted(context);
-    return takeProgramsOn(context);
+    // Even without packages, an earlier configuration may have left programs running.
+    handleFinishedProgramCommands(context);
+    forgetStoppedPrograms(context);
+    return advanceAllPrograms(context);
   }
   const { floating } = state;
-  const facts = factsOf(context);
+  const facts = decisionInputs(context);
   const isDue = floating.lookAt !== null && floating.lookAt <= now;
-  if (isDue || TELLING.has(input.kind) || !isSame(facts, floating.facts)) lookAtAll(context);
-  else if (input.kind === 'gate-written' || floating.lastMandate?.leaseEnd !== context.mandate.leaseEnd)
-    prolong(context);
-  // The stages before this one learn with the next input that a halt is done, and nothing else may come for a while.
+  if (isDue || INPUTS_FORCING_EVALUATION.has(input.kind) || !isDeepEqual(facts, floating.facts)) reconcileAll(context);
+  else if (input.kind === 'gate-written' || floating.lastPermission?.leaseEnd !== context.servingPermission.leaseEnd)
+    handleLeaseExtension(context);
+  // Schedule another step now. The stages that run before this one learn that the package has stopped only with the
+  // next input, and none may come for a while.
   if (input.kind === 'program-changed' && context.world.jobs[input.run.package]?.held === false) floating.lookAt = now;
-  noteLeased(context);
+  markPackagesStoppingAtLeaseEnd(context);
   floating.facts = facts;
-  floating.lastMandate = lastMandateOf(context.mandate);
-  tellWhenUp(context);
-  if (floating.newcomers !== undefined) tellNewcomers(context, floating.newcomers);
-  takeRefresh(context);
-  seekStrangers(context);
-  takeVerification(context);
-  endInquests(context);
+  floating.lastPermission = snapshotPermissionToServe(context.servingPermission);
+  reannounceWhenNicsUp(context);
+  if (floating.newcomers !== undefined) announceNewAddresses(context, floating.newcomers);
+  refreshAnnouncements(context);
+  probeForConflicts(context);
+  advanceAddressVerification(context);
+  finishAddressProbesForPeers(context);
 }
 
-const TELLING: ReadonlySet<Input['kind']> = new Set([
+const INPUTS_FORCING_EVALUATION: ReadonlySet<Input['kind']> = new Set([
   'host-observed',
   'host-changed',
   'gate-lost',
@@ -198,183 +232,227 @@ const TELLING: ReadonlySet<Input['kind']> = new Set([
 ]);
 
 /**
- * Every value that decides where floating addresses belong, but for what the inputs in `TELLING` tell. To look at them at every input takes
- * a tenth more CPU (`scenario explore`, 12 seeds).
+ * Returns every value that determines where the floating addresses belong, apart from what `INPUTS_FORCING_EVALUATION`
+ * reports. Evaluating on every input instead takes a tenth more CPU (measured with `scenario explore` over 12 seeds).
  */
-function factsOf(context: Context): Facts {
-  const { world, state, mandate } = context;
+function decisionInputs(context: TakeoverContext): DecisionInputs {
+  const { world, state, servingPermission } = context;
   const { gate, macTests: tests } = state.floating;
-  const facts: Facts = [
+  const facts: DecisionInputs = [
     state.stopping?.phase ?? null,
-    mandate.document?.version ?? null,
-    mandate.may,
-    hasLease(context),
-    mandate.isKept === true,
+    servingPermission.document?.version ?? null,
+    servingPermission.may,
+    hasValidLease(context),
+    servingPermission.isKept === true,
   ];
-  for (const { net } of world.self.nets) facts.push(nicFor(context, net));
+  for (const { net } of world.self.nets)
+    facts.push(activeNicForNet(context, net), isWaitingForHostScripts(state.nets[net]!, context.now));
   for (const name in tests.own) facts.push(name, tests.own[name]!.use);
-  facts.push(gate.known === null, lets(gate));
-  // A longer lease is the gate's affair alone, unless something waits for it.
-  if (!hasGate(world.cluster) || hasJob(world, ({ state: is }) => is === 'starting'))
-    facts.push(mandate.leaseEnd, gate.known?.leaseEnd ?? null);
+  facts.push(gate.known === null, addressListsGateMayAllow(gate));
+  // Include the end of the lease only if no gate (nftables rules) is used or a package is starting. Otherwise a lease
+  // extension only updates the gate and needs no full evaluation.
+  if (!usesGate(world.cluster) || hasMatchingPackageJob(world, ({ state: is }) => is === 'starting'))
+    facts.push(servingPermission.leaseEnd, gate.known?.leaseEnd ?? null);
   return facts;
 }
 
-/** All is as it was, but the lease ends later, or the gate knows that by now. */
-function prolong(context: Context): void {
+/**
+ * Handles a step in which nothing happened except that the lease was extended, or that the extension was written to the
+ * gate (baton's nftables rules).
+ */
+function handleLeaseExtension(context: TakeoverContext): void {
   const { jobs } = context.world;
-  if (hasJob(context.world, (job) => isShutOut(context, job))) return lookAtAll(context);
-  // The kernel's lifetimes are prolonged along with the lease; what an earlier run left open is not closed while it waits.
-  if (lifetimeDeadline(context) <= context.now || context.state.floating.adopting.length > 0) return lookAtAll(context);
-  // N7: nor may a longer lease be the first write, by which the gate forgets addresses that the hands are still removing.
-  if (hasGate(context.world.cluster) && isUnwritten(context.state.floating.gate)) return lookAtAll(context);
-  tellGate(
+  if (hasMatchingPackageJob(context.world, (job) => isBlockedByClosedGate(context, job))) return reconcileAll(context);
+  // Do a full evaluation if the addresses' kernel lifetimes are due for renewal. Also do one while addresses left by
+  // the previous daemon await adoption, because its nftables rules must keep allowing them.
+  if (nextAddressRenewalAt(context) <= context.now || context.state.floating.adopting.length > 0)
+    return reconcileAll(context);
+  // Rule N7: a lease extension must not trigger this daemon's first write of the gate (its nftables rules) either,
+  // because the new rules would no longer block old addresses that are still being removed.
+  if (usesGate(context.world.cluster) && isGateAwaitingFirstWrite(context.state.floating.gate))
+    return reconcileAll(context);
+  updateGate(
     context,
-    Object.keys(jobs).filter((name) => hasAddresses(jobs[name]!)),
+    Object.keys(jobs).filter((name) => jobNeedsAddresses(jobs[name]!)),
   );
-  outlastHolders(context);
-  context.state.floating.lookAt = nextLook(context);
+  reannounceAfterSplitBrain(context);
+  context.state.floating.lookAt = nextEvaluationAt(context);
 }
 
-/** The first look: what an earlier run left lies there by our doing, and stays until it is known whether it may (N7). */
-export function adoptFloating({ world, state, now }: Context): void {
+/**
+ * Adopts the floating addresses that an earlier daemon left, when the NICs are first read. They stay in place until it
+ * is known whether this node may still serve them (rule N7).
+ */
+export function adoptLeftoverFloatingAddresses({ world, state, now }: TakeoverContext): void {
   const { floating } = state;
   const left = new Set<string>();
-  for (const nic of placesOf(world)) {
+  for (const nic of floatingInterfaceNames(world)) {
     for (const address of world.host[nic]?.addresses ?? []) {
-      const known = floatingOf(world.cluster, address.local);
-      if (known === undefined || !isRaisedByUs(address)) continue;
+      const known = findFloatingAddress(world.cluster, address.local);
+      if (known === undefined || !isAddedByBaton(address)) continue;
       left.add(known.package);
-      floating.until[placeKey(nic, address)] = endAsSeen(state.seenAt[nic] ?? now, address);
+      floating.until[nicAddressKey(nic, address)] = observedAddressExpiresAt(state.seenAt[nic] ?? now, address);
     }
   }
   floating.adopting = [...left];
 }
 
-/** The open gate of the run before is closed by then, and its addresses speak no more. */
-function adoptionEnd({ world, state, mandate: { document } }: Context): Ms {
+/**
+ * Returns the time by which the previous daemon's lease has run out, so that its nftables rules block the addresses
+ * that it left.
+ */
+function adoptionEnd({ world, state, servingPermission: { document } }: TakeoverContext): Ms {
   const { nodeTimeoutMs, marginMs } = world.cluster.timing;
   const wasGivenTime = document?.restarts?.[world.self.name] !== undefined && document.digest === world.cluster.digest;
-  return state.floating.startedAt + nodeTimeoutMs - marginMs + (wasGivenTime ? RESTART_MS : 0);
+  return state.floating.startedAt + nodeTimeoutMs - marginMs + (wasGivenTime ? DAEMON_RESTART_GRACE_MS : 0);
 }
 
-function lookAtAll(context: Context): void {
+function reconcileAll(context: TakeoverContext): void {
   const { world, state, now } = context;
   const { floating } = state;
-  // No grant is usable before the document that it needs is stored (N2), but a coordinator may have its lease before that is on
-  // its own disk: what is placed here may be allowed in a moment.
+  // Keep the previous daemon's addresses of a package that is placed on this node, because serving it may be allowed in
+  // a moment. A lease is usable only once its cluster state is stored (rule N2), and a coordinator may have its lease
+  // before that state is on its own disk.
   const mayWait = now < adoptionEnd(context) && state.stopping === null;
   floating.adopting = floating.adopting.filter((name) =>
-    hasLease(context) ? allowed(context, name) !== null || (mayWait && isPlacedHere(context, name)) : mayWait,
+    hasValidLease(context)
+      ? packageEpochIfAllowedToServe(context, name) !== null || (mayWait && isPlacedHere(context, name))
+      : mayWait,
   );
-  reviewPrograms(context);
-  followMandate(context);
-  takeOffHalted(context);
-  const served = Object.keys(world.jobs).filter((name) => hasAddresses(world.jobs[name]!));
+  handleFinishedProgramCommands(context);
+  startOrStopPackagesAsPermitted(context);
+  forgetStoppedPrograms(context);
+  const served = Object.keys(world.jobs).filter((name) => jobNeedsAddresses(world.jobs[name]!));
   const spared = floating.adopting.filter((name) => !served.includes(name));
-  const waits = isUnwritten(floating.gate);
-  if (!waits) tellGate(context, served);
-  followMacTests(context, new Set(served));
-  takeMacTests(context);
-  placeAddresses(context, new Set(served.flatMap((name) => addressesDue(context, name))), new Set(spared));
-  // N7: what is not allowed is gone before the gate that an earlier run left is written.
-  if (waits && !isLeaving(context) && spared.length === 0) tellGate(context, served);
-  tendMacvlans(context, wantedPlaces(context, served));
-  followKernel(context);
-  takeProgramsOn(context);
-  watchPlaces(context);
-  forgetTampering(context);
-  outlastRivals(context);
-  outlastHolders(context);
+  const waits = isGateAwaitingFirstWrite(floating.gate);
+  if (!waits) updateGate(context, served);
+  startOrEndMacReachabilityTests(context, new Set(served));
+  advanceMacTests(context);
+  reconcileAddresses(context, new Set(served.flatMap((name) => addressesDue(context, name))), new Set(spared));
+  // Rule N7: addresses that this node may not serve must be removed before the previous daemon's gate (its nftables
+  // rules) is rewritten.
+  if (waits && !isLeaving(context) && spared.length === 0) updateGate(context, served);
+  reconcileMacvlans(context, wantedInterfaces(context, served));
+  updatePackageStatesFromKernel(context);
+  advanceAllPrograms(context);
+  requestOverdueNicObservations(context);
+  expireAddressTamperingRecords(context);
+  raiseMissingReplyRouteAlarms(context);
+  reannounceAfterConflictEnds(context);
+  reannounceAfterSplitBrain(context);
   endGateAlarm(context);
-  floating.lookAt = awaitsStart(context) ? context.now : nextLook(context);
+  floating.lookAt = hasPackageAwaitingStart(context) ? context.now : nextEvaluationAt(context);
 }
 
-function takeProgramsOn(context: Context): void {
+function advanceAllPrograms(context: TakeoverContext): void {
   advancePrograms(context, {
-    areReady: (name, addresses) => areReady(context, name, addresses),
-    mayBeThere: (addresses) => mayBeThere(context, addresses),
+    areReady: (name, addresses) => areAddressesReady(context, name, addresses),
+    mayBeThere: (addresses) => mayKernelHaveAnyAddress(context, addresses),
   });
 }
 
-/** Those of the package that belong on this node now. */
-function addressesDue(context: Context, name: string): readonly FloatingAddress[] {
-  const all = addressesOf(context.world.cluster, name);
-  const withheld = new Set(withheldAddresses(context, name));
-  const barred = barredIn(context.world, context.mandate.document);
+/** Returns the package's addresses that belong on this node now. */
+function addressesDue(context: TakeoverContext, name: string): readonly FloatingAddress[] {
+  const all = floatingAddressesOfPackage(context.world.cluster, name);
+  const withheld = new Set(addressesAwaitingTheirTurn(context, name));
+  const barred = addressesBlockedByConfigChange(context.world, context.servingPermission.document);
   if (withheld.size === 0 && barred.length === 0) return all;
   return all.filter((floating) => !withheld.has(floating) && !barred.includes(floating.prefix.address));
 }
 
-function isLeaving({ state }: Context): boolean {
-  if (isAwaited(state, (asker) => asker.for === 'leftovers' && asker.of !== 'unnamed-nics')) return true;
+function isLeaving({ state }: TakeoverContext): boolean {
+  if (hasPendingChange(state, (requester) => requester.for === 'leftovers' && requester.of !== 'unnamed-nics'))
+    return true;
   return Object.values(state.floating.ordered).some(({ does, outcome }) => does === 'delete' && outcome === null);
 }
 
-function wantedPlaces(context: Context, served: readonly string[]): Set<string> {
-  const mine = served.flatMap((name) => addressesOf(context.world.cluster, name));
-  return new Set(mine.flatMap((floating) => rightPlaceOf(context, floating) ?? []));
+function wantedInterfaces(context: TakeoverContext, served: readonly string[]): Set<string> {
+  const mine = served.flatMap((name) => floatingAddressesOfPackage(context.world.cluster, name));
+  return new Set(mine.flatMap((floating) => targetInterfaceFor(context, floating) ?? []));
 }
 
-function tellGate(context: Context, served: readonly string[]): void {
-  if (!hasGate(context.world.cluster)) return;
-  const answering = served.filter((name) => mayAnswer(context, name));
+function updateGate(context: TakeoverContext, served: readonly string[]): void {
+  if (!usesGate(context.world.cluster)) return;
+  const answering = served.filter((name) => mayAnswerClients(context, name));
   const held = answering.flatMap((name) => addressesDue(context, name).map(({ prefix }) => prefix.address));
-  const { leaseEnd } = context.mandate;
-  orderGate(context, held.length === 0 || leaseEnd === null ? CLOSED : { held: held.sort(), leaseEnd });
+  const { leaseEnd } = context.servingPermission;
+  requestGateState(context, held.length === 0 || leaseEnd === null ? CLOSED_GATE : { held: held.sort(), leaseEnd });
 }
 
-function nextLook(context: Context): Ms | null {
-  const { world, state, now, mandate } = context;
+function nextEvaluationAt(context: TakeoverContext): Ms | null {
+  const { world, state, now, servingPermission } = context;
   const { adopting, gate } = state.floating;
   let next = Infinity;
   const wait = (at: Ms): void => {
     if (at > now && at < next) next = at;
   };
-  if (mandate.leaseEnd !== null && hasJob(world, hasAddresses)) wait(mandate.leaseEnd);
+  if (servingPermission.leaseEnd !== null && hasMatchingPackageJob(world, jobNeedsAddresses))
+    wait(servingPermission.leaseEnd);
   if (adopting.length > 0) wait(adoptionEnd(context));
-  for (const at of programMoments(context)) wait(at);
-  wait(placesDeadline(context));
+  for (const at of programDeadlines(context)) wait(at);
+  wait(addressChangeDeadline(context));
   wait(macvlansDeadline(context));
-  wait(lifetimeDeadline(context));
-  wait(tamperingDeadline(context));
-  wait(rivalsDeadline(context));
+  wait(nextAddressRenewalAt(context));
+  wait(addressRepairBackOffDeadline(context));
+  wait(nextReplyRouteAlarmAt(context));
+  wait(addressConflictDeadline(context));
   wait(gateDeadline(gate, now));
   return next === Infinity ? null : next;
 }
 
-export function floatingDeadline(world: World, floating: FloatingState): Ms {
+export function nextFloatingAddressWorkAt(world: NodeContext, floating: FloatingAddressesState): Ms {
   return Math.min(
     floating.lookAt ?? Infinity,
-    refreshDeadline(floating.refresh),
-    refreshDeadline(floating.seeking ?? {}),
+    nextPeriodicAnnouncementAt(floating.refresh),
+    nextPeriodicAnnouncementAt(floating.seeking ?? {}),
     verificationDeadline(floating.verification, world),
-    inquestDeadline(floating.inquests),
+    peerProbeDeadline(floating.peerProbes),
     macTestsDeadline(floating.macTests),
   );
 }
 
-/** S9: before every single frame. */
-export function mayAnnounce(context: Context, nic: string, address: string): boolean {
-  const floating = floatingOf(context.world.cluster, address);
-  if (floating === undefined || barredIn(context.world, context.mandate.document).includes(address)) return false;
+/**
+ * Returns whether this node may announce the floating address on that NIC. It is checked before every frame, because
+ * only the active node with a valid lease may announce (invariant S9).
+ */
+export function mayAnnounce(context: TakeoverContext, nic: string, address: string): boolean {
+  const floating = findFloatingAddress(context.world.cluster, address);
+  if (
+    floating === undefined ||
+    addressesBlockedByConfigChange(context.world, context.servingPermission.document).includes(address)
+  )
+    return false;
   const job = context.world.jobs[floating.package];
-  if (job?.state !== 'running' || allowed(context, floating.package) === null) return false;
-  const place = rightPlaceOf(context, floating);
-  return nicFor(context, floating.net) === nic && place !== null && isThere(context, place, floating);
+  if (job?.state !== 'running' || packageEpochIfAllowedToServe(context, floating.package) === null) return false;
+  const place = targetInterfaceFor(context, floating);
+  return activeNicForNet(context, floating.net) === nic && place !== null && isAddressOnNic(context, place, floating);
 }
 
-/** Nothing of any package is here any more but what is unclean, and the gate is closed. */
-export function hasSurrendered(context: Context): boolean {
+/**
+ * Returns whether the gate (baton's nftables rules) blocks all floating addresses and nothing of any package is left on
+ * this node, except what failed to stop cleanly.
+ */
+export function hasReleasedAllPackages(context: TakeoverContext): boolean {
   const { world, state } = context;
-  if (hasJob(world, (job) => (job.held && !job.isDark) || isServed(job)) || !areProgramsSettled(context)) return false;
-  return !hasGate(world.cluster) || state.floating.gate.known?.leaseEnd === null;
+  if (
+    hasMatchingPackageJob(world, (job) => (job.held && !job.isUnreachable) || isJobServing(job)) ||
+    !areProgramsReadyForDaemonExit(context)
+  )
+    return false;
+  return !usesGate(world.cluster) || state.floating.gate.known?.leaseEnd === null;
 }
 
-/** Whether it is on this host, or about to be: for status. */
-export function carriedOn({ world }: Pick<Context, 'world'>, nic: string, nets: readonly string[]): string[] {
+/** Returns the floating addresses of these networks that are on the NIC or its macvlans, for the status output. */
+export function floatingAddressesOnNic(
+  { world }: Pick<TakeoverContext, 'world'>,
+  nic: string,
+  nets: readonly string[],
+): string[] {
   const mine = floatingAddresses(world.cluster).filter(({ net }) => nets.includes(net));
-  const places = [nic, ...macvlansOf(world.cluster, world.self).flatMap((one) => (one.nic === nic ? one.name : []))];
+  const places = [
+    nic,
+    ...requiredMacvlans(world.cluster, world.self).flatMap((one) => (one.nic === nic ? one.name : [])),
+  ];
   const there = new Set(places.flatMap((place) => world.host[place]?.addresses.map(({ local }) => local) ?? []));
   return mine.flatMap(({ prefix }) => (there.has(prefix.address) ? `${prefix.address}/${prefix.prefixLength}` : []));
 }

@@ -1,73 +1,80 @@
 /**
- * What the gate is told. Each look compares the newest wish with what was last ordered.
+ * Keeps the gate in its desired state. Each evaluation compares that state with the last one requested.
  *
- *   jobs, lease ──wish──▶ same as last ordered? ──no──▶ write-gate ──▶ gate-written ──▶ known
+ *   jobs, lease ──desired state──▶ same as last requested? ──no──▶ write-gate ──▶ gate-written ──▶ known
  *
- * Only one write is under way at a time, so that a thread that was held up finds one write to do and not twenty. But a write
- * that takes a right away does not wait for an answer.
+ * Only one write is in flight at a time, so that a delayed thread finds one write to do rather than twenty. A write
+ * that revokes a permission does not wait, however.
  */
-import { computedOnce } from '../../computed-once.js';
-import type { Cluster } from '../../config/cluster.js';
-import { isSame } from '../../equality.js';
+import { memoizeByObject } from '../../computed-once.js';
+import type { Cluster } from '../../../config/cluster.js';
+import { isDeepEqual } from '../../equality.js';
 import type { GateOutcome, Ms } from '../../input.js';
-import { clear, journal, raise } from '../account.js';
-import { pauseAfter } from '../back-off.js';
-import type { Context } from '../context.js';
-import type { GateState, GateWish } from './state.js';
+import { clearTakeoverAlarm, logEvent, raiseTakeoverAlarm } from '../alarms.js';
+import { backOffDelayMs } from '../back-off.js';
+import type { TakeoverContext } from '../context.js';
+import type { GateState, DesiredGateState } from './state.js';
 
 const RETRY_FIRST: Ms = 5;
 const RETRY_LONGEST: Ms = 1000;
 const REFUSALS_UNTIL_ALARM = 3;
-/** So long an alarm tells of rules that somebody flushed. */
-const LOST_TOLD: Ms = 60_000;
+/** How long the alarm stays raised after another program has flushed the gate's rules. */
+const FLUSH_ALARM_MS: Ms = 60_000;
 
-export function hasGate(cluster: Cluster): boolean {
+export function usesGate(cluster: Cluster): boolean {
   return cluster.packages.length > 0 && cluster.fence === 'gate';
 }
 
-export const CLOSED: GateWish = { held: [], leaseEnd: null };
+export const CLOSED_GATE: DesiredGateState = { held: [], leaseEnd: null };
 
-/** Nothing was ordered since the start, or under this cluster file. With the first write the gate forgets a former file's addresses. */
-export function isUnwritten({ known, pending }: GateState): boolean {
+/**
+ * Returns whether the gate (baton's nftables rules) has not been written since startup or under this configuration.
+ * After the first write, it no longer blocks an earlier configuration's addresses.
+ */
+export function isGateAwaitingFirstWrite({ known, pending }: GateState): boolean {
   return known === null && pending.length === 0;
 }
 
-/** Orders what is wished, if it is not ordered already. */
-export function orderGate(context: Context, wish: GateWish): void {
+/**
+ * Asks the driver to update the gate (baton's nftables rules) to the desired addresses and lease end, unless that has
+ * already been requested.
+ */
+export function requestGateState(context: TakeoverContext, desired: DesiredGateState): void {
   const { state, now, out } = context;
   const { gate } = state.floating;
   const newest = gate.pending.at(-1) ?? gate.known;
   const isSure = !gate.again && (gate.doubtful.length === 0 || gate.pending.length > 0);
-  if (newest !== null && isSure && isSameWish(newest, wish)) {
-    // What was refused may be wished no more: no write will come to end its alarm.
+  if (newest !== null && isSure && isSameGateState(newest, desired)) {
+    // Clear the alarm about refused nftables writes here, because the refused rules may no longer be wanted, and then
+    // no successful write would follow to clear it.
     if (gate.pending.length === 0) endRefusals(context);
     return;
   }
-  if (now < gate.retryAt && gate.refused === shape(wish)) return;
-  if (gate.pending.length > 0 && !(newest !== null && narrows(newest, wish))) return;
+  if (now < gate.retryAt && gate.refused === shape(desired)) return;
+  if (gate.pending.length > 0 && !(newest !== null && narrows(newest, desired))) return;
   const id = state.nextId++;
-  gate.pending.push({ id, ...wish });
+  gate.pending.push({ id, ...desired });
   gate.again = false;
-  out.push({ kind: 'write-gate', id, held: wish.held, leaseEnd: wish.leaseEnd });
+  out.push({ kind: 'write-gate', id, held: desired.held, leaseEnd: desired.leaseEnd });
 }
 
-function isSameWish(a: GateWish, b: GateWish): boolean {
-  return a.leaseEnd === b.leaseEnd && (a.leaseEnd === null || isSame(a.held, b.held));
+function isSameGateState(a: DesiredGateState, b: DesiredGateState): boolean {
+  return a.leaseEnd === b.leaseEnd && (a.leaseEnd === null || isDeepEqual(a.held, b.held));
 }
 
-function shape({ held, leaseEnd }: GateWish): string {
+function shape({ held, leaseEnd }: DesiredGateState): string {
   return leaseEnd === null ? 'closed' : held.join(' ');
 }
 
-/** Does `wish` take away what `before` gave? */
-function narrows(before: GateWish, wish: GateWish): boolean {
+/** Returns whether `desired` revokes anything that `before` allowed. */
+function narrows(before: DesiredGateState, desired: DesiredGateState): boolean {
   if (before.leaseEnd === null) return false;
-  if (wish.leaseEnd === null) return true;
-  const held = new Set(wish.held);
+  if (desired.leaseEnd === null) return true;
+  const held = new Set(desired.held);
   return before.held.some((address) => !held.has(address));
 }
 
-export function gateWritten(context: Context, id: number, outcome: GateOutcome, tookMs: Ms): void {
+export function handleGateWritten(context: TakeoverContext, id: number, outcome: GateOutcome, tookMs: Ms): void {
   const { state, now } = context;
   const { gate } = state.floating;
   const written = gate.pending.find((order) => order.id === id);
@@ -75,37 +82,45 @@ export function gateWritten(context: Context, id: number, outcome: GateOutcome, 
   gate.pending = gate.pending.filter((order) => order.id > id);
   const { held, leaseEnd } = written;
   if (outcome.ok) {
-    tellChange(context, gate.known, written);
+    logChange(context, gate.known, written);
     gate.known = { held, leaseEnd };
     gate.doubtful = [];
     endRefusals(context);
     return;
   }
-  // The kernel's answer may be what failed. One that is late changed nothing.
+  // Assume that a failed write may have unblocked its addresses, because only the kernel's reply may have failed. A
+  // write that was rejected as too late changed nothing.
   if (outcome.why === 'failed') gate.doubtful = [...new Set([...gate.doubtful, ...held])];
   gate.refused = shape(written);
-  // At once the first time: a fresh element and a fresh check may well be in time.
-  gate.retryAt = gate.refusals === 0 ? now : now + pauseAfter(gate.refusals, RETRY_FIRST, RETRY_LONGEST);
+  // Retry immediately after the first refusal, because a write that missed its deadline may well be in time on a fresh
+  // attempt.
+  gate.retryAt = gate.refusals === 0 ? now : now + backOffDelayMs(gate.refusals, RETRY_FIRST, RETRY_LONGEST);
   gate.refusals++;
-  const text = outcome.why === 'failed' ? outcome.text : 'later than renewLateMax';
+  const text =
+    outcome.why === 'failed' ? outcome.text : 'the update took longer than the timing.renewLateMax setting allows';
   const evidence = { text, tookMs: Math.round(tookMs * 1000) / 1000, times: gate.refusals, addresses: held.length };
-  journal(context, { event: 'gate', cause: outcome.why, evidence });
+  logEvent(context, { event: 'gate', cause: outcome.why, evidence });
   if (gate.refusals >= REFUSALS_UNTIL_ALARM)
-    raise(context, 'gate refused', 'gate-refused', `the gate is not written: ${text}`);
+    raiseTakeoverAlarm(
+      context,
+      'gate refused',
+      'gate-refused',
+      `the nftables rules that guard the virtual IPs (the gate) cannot be updated: ${text}`,
+    );
 }
 
-function endRefusals(context: Context): void {
+function endRefusals(context: TakeoverContext): void {
   const { gate } = context.state.floating;
   gate.refusals = 0;
   gate.retryAt = 0;
-  clear(context, 'gate refused');
+  clearTakeoverAlarm(context, 'gate refused');
 }
 
-function tellChange(context: Context, before: GateWish | null, after: GateWish): void {
+function logChange(context: TakeoverContext, before: DesiredGateState | null, after: DesiredGateState): void {
   const from = before === null ? undefined : stateOf(before);
   const to = stateOf(after);
   if (from === to && before !== null && shape(before) === shape(after)) return;
-  journal(context, {
+  logEvent(context, {
     event: 'gate',
     ...(from === undefined ? {} : { from }),
     to,
@@ -114,62 +129,85 @@ function tellChange(context: Context, before: GateWish | null, after: GateWish):
   });
 }
 
-function stateOf({ held, leaseEnd }: GateWish): 'open' | 'closed' {
+function stateOf({ held, leaseEnd }: DesiredGateState): 'open' | 'closed' {
   return leaseEnd === null || held.length === 0 ? 'closed' : 'open';
 }
 
-/** Somebody flushed the rules; they are there again, closed. */
-export function gateLost(context: Context, text: string): void {
+/**
+ * Handles the report that another program flushed baton's nftables rules. They have been restored with all floating
+ * addresses blocked.
+ */
+export function handleGateRulesFlushed(context: TakeoverContext, text: string): void {
   const { gate } = context.state.floating;
-  // N7: the first write goes on waiting for what the hands remove.
-  if (!isUnwritten(gate)) gate.known = { ...CLOSED };
+  // Record that the restored rules block everything, unless this daemon has never written them: its first write must
+  // still wait until disallowed addresses are removed (rule N7).
+  if (!isGateAwaitingFirstWrite(gate)) gate.known = { ...CLOSED_GATE };
   gate.doubtful = [];
   gate.again = gate.pending.length > 0;
   gate.lostAt = context.now;
-  journal(context, { event: 'gate', to: 'closed', cause: 'flushed', evidence: { text } });
-  raise(context, 'gate flushed', 'gate-flushed', `somebody removed the gate, it was put back: ${text}`);
+  logEvent(context, { event: 'gate', to: 'closed', cause: 'flushed', evidence: { text } });
+  raiseTakeoverAlarm(
+    context,
+    'gate flushed',
+    'gate-flushed',
+    `another program removed the nftables rules that guard the virtual IPs (the gate), and baton restored them: ${text}`,
+  );
 }
 
-/** Lists of addresses that the gate may let speak, by anything that was ever ordered; each once, however long. */
-export function lets({ known, pending, doubtful }: GateState): readonly (readonly string[])[] {
+/**
+ * Returns the distinct lists of addresses that the gate (baton's nftables rules) may be letting through, according to
+ * acknowledged, pending and failed writes.
+ */
+export function addressListsGateMayAllow({ known, pending, doubtful }: GateState): readonly (readonly string[])[] {
   const lists: (readonly string[])[] = [doubtful];
-  for (const wish of known === null ? pending : [known, ...pending])
-    if (wish.leaseEnd !== null && !lists.some((list) => isSame(list, wish.held))) lists.push(wish.held);
+  for (const desired of known === null ? pending : [known, ...pending])
+    if (desired.leaseEnd !== null && !lists.some((list) => isDeepEqual(list, desired.held))) lists.push(desired.held);
   return lists;
 }
 
-/** Might the gate let that address speak, by anything that was ever ordered? A gate not yet known lets nothing new in. */
-export function mayPass(gate: GateState, address: string): boolean {
-  const lets = ({ held, leaseEnd }: GateWish): boolean => leaseEnd !== null && setOf(held).has(address);
-  return (gate.known !== null && lets(gate.known)) || gate.pending.some(lets) || setOf(gate.doubtful).has(address);
+/**
+ * Returns whether the gate (baton's nftables rules) might let the address through, according to any write that may be
+ * in effect. A gate whose state is not known yet allows nothing new.
+ */
+export function mayPassGate(gate: GateState, address: string): boolean {
+  const allowedByGate = ({ held, leaseEnd }: DesiredGateState): boolean =>
+    leaseEnd !== null && setOf(held).has(address);
+  return (
+    (gate.known !== null && allowedByGate(gate.known)) ||
+    gate.pending.some(allowedByGate) ||
+    setOf(gate.doubtful).has(address)
+  );
 }
 
-/** Asked for each address of each package. */
-const setOf = computedOnce((addresses: readonly string[]): ReadonlySet<string> => new Set(addresses));
+/** Caches each address list as a set, because it is queried for every address of every package. */
+const setOf = memoizeByObject((addresses: readonly string[]): ReadonlySet<string> => new Set(addresses));
 
-/** Does it surely let all of them speak now? */
-export function isOpenFor(gate: GateState, now: Ms, addresses: readonly string[]): boolean {
+/** Returns whether the gate (baton's nftables rules) certainly lets all of these addresses through now. */
+export function isGateOpenFor(gate: GateState, now: Ms, addresses: readonly string[]): boolean {
   const { known } = gate;
   if (known === null || known.leaseEnd === null || known.leaseEnd <= now) return false;
   return addresses.every((address) => setOf(known.held).has(address));
 }
 
-export function gateStatus(context: Pick<Context, 'world' | 'state'>, now: Ms): 'open' | 'closed' | 'off' {
-  if (!hasGate(context.world.cluster)) return 'off';
+export function gateStatus(context: Pick<TakeoverContext, 'world' | 'state'>, now: Ms): 'open' | 'closed' | 'off' {
+  if (!usesGate(context.world.cluster)) return 'off';
   const { known } = context.state.floating.gate;
   if (known === null || known.leaseEnd === null || known.leaseEnd <= now) return 'closed';
   return known.held.length > 0 ? 'open' : 'closed';
 }
 
-export function endGateAlarm(context: Context): void {
+export function endGateAlarm(context: TakeoverContext): void {
   const { gate } = context.state.floating;
-  if (gate.lostAt === null || context.now < gate.lostAt + LOST_TOLD) return;
+  if (gate.lostAt === null || context.now < gate.lostAt + FLUSH_ALARM_MS) return;
   gate.lostAt = null;
-  clear(context, 'gate flushed');
+  clearTakeoverAlarm(context, 'gate flushed');
 }
 
-/** When time alone matters to it; Infinity: never. */
+/**
+ * Returns the next time at which the gate (baton's nftables rules) must be evaluated even without new input, or
+ * Infinity if there is none.
+ */
 export function gateDeadline(gate: GateState, now: Ms): Ms {
   const retry = gate.retryAt > now ? gate.retryAt : Infinity;
-  return Math.min(retry, gate.lostAt === null ? Infinity : gate.lostAt + LOST_TOLD);
+  return Math.min(retry, gate.lostAt === null ? Infinity : gate.lostAt + FLUSH_ALARM_MS);
 }

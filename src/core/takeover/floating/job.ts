@@ -1,6 +1,6 @@
 /**
- * What this node does with each package, level-triggered: the document and the lease say what should be, kernel and gate
- * what is.
+ * Runs the state machine of each package on this node. It is level-triggered: the cluster state and the lease give the
+ * desired state, and the kernel and the gate give the actual one.
  *
  *            allowed (N3)          addresses there, gate open
  *   halted ──────────────▶ starting ──────────────────────▶ running
@@ -9,108 +9,141 @@
  *     │ nor gate               └──allowed── suspended             ▼
  *     └───────────────────────────────────────────────────── halting
  *
- * Programs take their turns while it starts and halts (../program/).
+ * The package's programs run their steps while it is starting or halting (see ../program/).
  */
 import type { Cause } from '../../cause.js';
-import { compareVersions, showVersion, type Version } from '../../membership/document.js';
-import type { Job } from '../../world.js';
-import { journal, record } from '../account.js';
-import { announce, withdraw } from '../announce/announce.js';
-import { verifyPackage } from '../announce/verification.js';
-import type { Context } from '../context.js';
-import { addressesOf, floatingOf, type FloatingAddress } from '../floating-address.js';
-import { allowed, hasLease, isPlacedHere, isSurrendering } from '../mandate.js';
-import { nicFor } from '../net-nic.js';
-import { areProgramsUp, haltsInOrder, holdsPrograms, mayAnswer } from '../program/turns.js';
-import { hasGate, isOpenFor, mayPass } from './gate-order.js';
-import { areThere, mayBeThere } from './placing.js';
+import { compareVersions, formatStateVersion, type StateVersion } from '../../membership/cluster-state.js';
+import type { LocalPackageState } from '../../world.js';
+import { logEvent, recordDecision } from '../alarms.js';
+import { startAnnouncementBurst, cancelAnnouncements } from '../announce/announce.js';
+import { startAddressVerification } from '../announce/verification.js';
+import type { TakeoverContext } from '../context.js';
+import { floatingAddressesOfPackage, findFloatingAddress, type FloatingAddress } from '../floating-address.js';
+import {
+  packageEpochIfAllowedToServe,
+  hasValidLease,
+  isPlacedHere,
+  hasShutdownHandoverEnded,
+} from '../serving-permission.js';
+import { activeNicForNet } from '../own-nets.js';
+import {
+  areProgramsUp,
+  hasProgramsToStopInOrder,
+  mayPackageHaveProgramsRunning,
+  mayAnswerClients,
+} from '../program/start-order.js';
+import { usesGate, isGateOpenFor, mayPassGate } from './gate-request.js';
+import { areAddressesInPlace, mayKernelHaveAnyAddress } from './placing.js';
 
-export function startJobs({ cluster, jobs }: Context['world'], now: number): void {
+export function initializePackageJobs({ cluster, jobs }: TakeoverContext['world'], now: number): void {
   for (const { name } of cluster.packages) jobs[name] ??= { state: 'halted', epoch: null, since: now, held: true };
 }
 
-/** Is there one like that? Asked for every frame, too. */
-export function hasJob({ jobs }: Context['world'], isSo: (job: Job) => boolean): boolean {
-  for (const name in jobs) if (isSo(jobs[name]!)) return true;
+/**
+ * Returns whether the local state of any package matches the predicate. It is called for every frame, so it must be
+ * cheap.
+ */
+export function hasMatchingPackageJob(
+  { jobs }: TakeoverContext['world'],
+  matches: (job: LocalPackageState) => boolean,
+): boolean {
+  for (const name in jobs) if (matches(jobs[name]!)) return true;
   return false;
 }
 
-export function isServed({ state }: Job): boolean {
+export function isJobServing({ state }: LocalPackageState): boolean {
   return state === 'starting' || state === 'running';
 }
 
-/** Do addresses of it belong on this node? */
-export function hasAddresses(job: Job): boolean {
-  return isServed(job) || job.draining !== undefined;
+/** Returns whether a package in this local state needs its floating addresses on this node. */
+export function jobNeedsAddresses(job: LocalPackageState): boolean {
+  return isJobServing(job) || job.draining !== undefined;
 }
 
-/** What each job should do now. */
-export function followMandate(context: Context): void {
+/**
+ * Starts, suspends or stops each package on this node, according to whether its placement and the lease allow the node
+ * to serve it.
+ */
+export function startOrStopPackagesAsPermitted(context: TakeoverContext): void {
   for (const [name, job] of Object.entries(context.world.jobs)) {
-    const epoch = allowed(context, name);
-    // S11: what was begun to be halted is halted first.
+    const epoch = packageEpochIfAllowedToServe(context, name);
+    // A package that has begun to stop must finish stopping before it starts again (invariant S11).
     if (epoch !== null && job.state !== 'halting') serve(context, name, job, epoch);
-    else if (isServed(job)) {
-      const waits = isPlacedHere(context, name) && !isSurrendering(context) && job.failure === undefined;
-      if (!waits && mayDrain(context, name, job)) job.draining = mayAnswer(context, name) ? 'answering' : 'mute';
-      for (const { net, prefix } of addressesOf(context.world.cluster, name))
-        withdraw(context.state.announcer, net, prefix.address);
-      become(context, name, waits ? 'suspended' : 'halting', causeOfEnd(context, name));
-    } else if (job.state === 'suspended' && (isSurrendering(context) || !isPlacedHere(context, name) || job.failure)) {
-      become(context, name, 'halting', causeOfEnd(context, name));
+    else if (isJobServing(job)) {
+      const waits = isPlacedHere(context, name) && !hasShutdownHandoverEnded(context) && job.failure === undefined;
+      if (!waits && mayDrain(context, name, job)) job.draining = mayAnswerClients(context, name) ? 'answering' : 'mute';
+      for (const { net, prefix } of floatingAddressesOfPackage(context.world.cluster, name))
+        cancelAnnouncements(context.state.announcer, net, prefix.address);
+      setJobState(context, name, waits ? 'suspended' : 'halting', causeOfEnd(context, name));
+    } else if (
+      job.state === 'suspended' &&
+      (hasShutdownHandoverEnded(context) || !isPlacedHere(context, name) || job.failure)
+    ) {
+      setJobState(context, name, 'halting', causeOfEnd(context, name));
     } else if (job.draining !== undefined && !mayDrain(context, name, job)) delete job.draining;
   }
 }
 
-/** R3: addresses wait for their turn in a halt only while no other node can have them. */
-function mayDrain(context: Context, name: string, { epoch }: Job): boolean {
-  const placement = context.mandate.document?.placements[name];
+/**
+ * Returns whether a stopping package may keep each address until its turn in the stop order. That is allowed only while
+ * this node still has the lease and the placement, so that no other node can have the address (rule R3).
+ */
+function mayDrain(context: TakeoverContext, name: string, { epoch }: LocalPackageState): boolean {
+  const placement = context.servingPermission.document?.placements[name];
   const isOurs = placement?.node === context.world.self.name && compareVersions(placement.epoch, epoch!) === 0;
-  return isOurs && hasLease(context) && haltsInOrder(context, name);
+  return isOurs && hasValidLease(context) && hasProgramsToStopInOrder(context, name);
 }
 
-/** It was allowed again while it was being halted. */
-export function awaitsStart(context: Context): boolean {
+/** Returns whether a stopped package may be served, because it was allowed again while it was stopping. */
+export function hasPackageAwaitingStart(context: TakeoverContext): boolean {
   const { jobs } = context.world;
-  return Object.keys(jobs).some((name) => jobs[name]!.state === 'halted' && allowed(context, name) !== null);
+  return Object.keys(jobs).some(
+    (name) => jobs[name]!.state === 'halted' && packageEpochIfAllowedToServe(context, name) !== null,
+  );
 }
 
-function serve(context: Context, name: string, job: Job, epoch: Version): void {
+function serve(context: TakeoverContext, name: string, job: LocalPackageState, epoch: StateVersion): void {
   const isNew = job.epoch === null || compareVersions(job.epoch, epoch) !== 0;
-  if (isServed(job) && !isNew) return;
+  if (isJobServing(job) && !isNew) return;
   const adopted = context.state.floating.adopting.includes(name);
   const cause = adopted ? 'adopted' : isNew ? 'placed' : 'lease-back';
   job.epoch = epoch;
-  if (isServed(job))
-    journal(context, {
+  if (isJobServing(job))
+    logEvent(context, {
       event: 'package',
       package: name,
       to: job.state,
       cause,
-      evidence: { epoch: showVersion(epoch) },
+      evidence: { epoch: formatStateVersion(epoch) },
     });
-  else become(context, name, 'starting', cause);
+  else setJobState(context, name, 'starting', cause);
 }
 
-function causeOfEnd(context: Context, name: string): Cause {
-  if (isSurrendering(context)) return 'stop';
+function causeOfEnd(context: TakeoverContext, name: string): Cause {
+  if (hasShutdownHandoverEnded(context)) return 'stop';
   if (context.world.jobs[name]?.failure) return 'program-failed';
-  if (isPlacedHere(context, name)) return hasLease(context) ? 'not-allowed' : 'lease-over';
-  const placement = context.mandate.document?.placements[name];
+  if (isPlacedHere(context, name)) return hasValidLease(context) ? 'not-allowed' : 'lease-over';
+  const placement = context.servingPermission.document?.placements[name];
   return placement?.node === context.world.self.name ? 'halt' : 'placed-elsewhere';
 }
 
-/** What programs are told as their reason. For all else the coordinator's reason says more. */
+/**
+ * The reasons for a start or stop that arise on this node and are passed on to the package's programs. In any other
+ * case they get the coordinator's reason, which is more informative.
+ */
 const OWN_CAUSES: readonly Cause[] = ['stop', 'program-failed', 'lease-over', 'lease-back'];
 
-function become(context: Context, name: string, state: Job['state'], cause: Cause): void {
+function setJobState(context: TakeoverContext, name: string, state: LocalPackageState['state'], cause: Cause): void {
   const { world, now } = context;
   const job = world.jobs[name];
   if (job === undefined) return;
-  const epoch = job.epoch === null ? null : showVersion(job.epoch);
-  const evidence = { epoch, leftMs: context.mandate.leaseEnd === null ? null : context.mandate.leaseEnd - now };
-  journal(context, { event: 'package', package: name, from: job.state, to: state, cause, evidence });
-  record(context, name, `${job.state} → ${state}`, cause, evidence);
+  const epoch = job.epoch === null ? null : formatStateVersion(job.epoch);
+  const evidence = {
+    epoch,
+    leftMs: context.servingPermission.leaseEnd === null ? null : context.servingPermission.leaseEnd - now,
+  };
+  logEvent(context, { event: 'package', package: name, from: job.state, to: state, cause, evidence });
+  recordDecision(context, name, `${job.state} → ${state}`, cause, evidence);
   job.state = state;
   job.since = now;
   if (state === 'halted' && job.draining) delete job.draining;
@@ -119,84 +152,110 @@ function become(context: Context, name: string, state: Job['state'], cause: Caus
     course.cause = OWN_CAUSES.includes(cause) ? cause : null;
 }
 
-/** What kernel and gate say by now. */
-export function followKernel(context: Context): void {
+/**
+ * Updates each package's local state from the addresses that the kernel has and that the gate (baton's nftables rules)
+ * allows.
+ */
+export function updatePackageStatesFromKernel(context: TakeoverContext): void {
   const { world, state } = context;
   for (const [name, job] of Object.entries(world.jobs)) {
-    // What is served comes back by itself, with its NIC if with nothing else.
-    const hasAny = isServed(job) || isHeld(context, name);
-    job.held = hasAny || holdsPrograms(context, name);
-    if (job.held && !hasAny) job.isDark = true;
-    else if (job.isDark) delete job.isDark;
-    if (job.state === 'halting' && !job.held) become(context, name, 'halted', 'done');
+    // A package that is being served always counts as present on this node, because baton restores its missing
+    // addresses, at the latest when their NIC returns.
+    const hasAny = isJobServing(job) || isHeld(context, name);
+    job.held = hasAny || mayPackageHaveProgramsRunning(context, name);
+    if (job.held && !hasAny) job.isUnreachable = true;
+    else if (job.isUnreachable) delete job.isUnreachable;
+    if (job.state === 'halting' && !job.held) setJobState(context, name, 'halted', 'done');
     else if (job.state === 'starting' && isReady(context, name)) {
       const cause = state.floating.adopting.includes(name) ? 'adopted' : 'takeover';
       state.floating.adopting = state.floating.adopting.filter((x) => x !== name);
-      become(context, name, 'running', cause);
-      tell(context, name, cause);
-      verifyPackage(context, name);
-    } else if (isShutOut(context, job)) become(context, name, 'suspended', 'gate-shut');
+      setJobState(context, name, 'running', cause);
+      announcePackage(context, name, cause);
+      startAddressVerification(context, name);
+    } else if (isBlockedByClosedGate(context, job)) setJobState(context, name, 'suspended', 'gate-shut');
   }
 }
 
 /**
- * There is a lease, but no write of the gate gets through in time, so it has closed by itself: the package runs in name only. As one
- * that does not start it is given to another node.
+ * Returns whether the node has a lease but the gate (baton's nftables rules) blocks the addresses anyway, because no
+ * lease extension was written in time. The package then answers no client, and is given to another node like one that
+ * fails to start.
  */
-export function isShutOut({ world, state, now, mandate }: Context, job: Job): boolean {
+export function isBlockedByClosedGate(
+  { world, state, now, servingPermission }: TakeoverContext,
+  job: LocalPackageState,
+): boolean {
   const { known } = state.floating.gate;
-  if (job.state !== 'running' || !hasGate(world.cluster) || known === null || known.leaseEnd === null) return false;
-  const hasLonger = mandate.leaseEnd !== null && mandate.leaseEnd > now;
+  if (job.state !== 'running' || !usesGate(world.cluster) || known === null || known.leaseEnd === null) return false;
+  const hasLonger = servingPermission.leaseEnd !== null && servingPermission.leaseEnd > now;
   return hasLonger && now - known.leaseEnd >= world.cluster.timing.nodeTimeoutMs / 2;
 }
 
-/** Rule N5: by what the kernel shows and the gate was told, not by what was meant. */
-function isHeld(context: Context, name: string): boolean {
+/**
+ * Returns whether anything of the package may still be on this node. Rule N5 requires judging this from the kernel's
+ * addresses and the nftables writes that were sent, rather than from what was intended.
+ */
+function isHeld(context: TakeoverContext, name: string): boolean {
   const { world, state } = context;
-  if (!state.ready || mayBeThere(context, addressesOf(world.cluster, name))) return true;
+  if (!state.ready || mayKernelHaveAnyAddress(context, floatingAddressesOfPackage(world.cluster, name))) return true;
   return (
-    hasGate(world.cluster) &&
-    addressesOf(world.cluster, name).some(({ prefix }) => mayPass(state.floating.gate, prefix.address))
+    usesGate(world.cluster) &&
+    floatingAddressesOfPackage(world.cluster, name).some(({ prefix }) =>
+      mayPassGate(state.floating.gate, prefix.address),
+    )
   );
 }
 
-function isReady(context: Context, name: string): boolean {
-  const mine = addressesOf(context.world.cluster, name);
-  return hasLease(context) && areProgramsUp(context, name) && areReady(context, name, mine);
+function isReady(context: TakeoverContext, name: string): boolean {
+  const mine = floatingAddressesOfPackage(context.world.cluster, name);
+  return hasValidLease(context) && areProgramsUp(context, name) && areAddressesReady(context, name, mine);
 }
 
-/** Do these addresses of the package lie where they belong, with the gate open if its start is to open it by now? */
-export function areReady(context: Context, name: string, addresses: readonly FloatingAddress[]): boolean {
+/**
+ * Returns whether these addresses of the package are on their interfaces and, if the starting package should answer
+ * clients by now, whether the gate (baton's nftables rules) lets them through.
+ */
+export function areAddressesReady(
+  context: TakeoverContext,
+  name: string,
+  addresses: readonly FloatingAddress[],
+): boolean {
   const { world, state, now } = context;
-  if (!areThere(context, addresses)) return false;
-  const opens = world.jobs[name]!.state === 'starting' && mayAnswer(context, name);
-  if (!opens || !hasGate(world.cluster) || addresses.length === 0) return true;
+  if (!areAddressesInPlace(context, addresses)) return false;
+  const opens = world.jobs[name]!.state === 'starting' && mayAnswerClients(context, name);
+  if (!opens || !usesGate(world.cluster) || addresses.length === 0) return true;
   const texts = addresses.map(({ prefix }) => prefix.address);
-  return isOpenFor(state.floating.gate, now, texts);
+  return isGateOpenFor(state.floating.gate, now, texts);
 }
 
-/** Announces all addresses of the package where they lie. */
-function tell(context: Context, name: string, cause: Cause): void {
+/** Announces all of the package's addresses on their active NICs. */
+function announcePackage(context: TakeoverContext, name: string, cause: Cause): void {
   const { world, state, now } = context;
-  for (const { net, prefix } of addressesOf(world.cluster, name)) {
-    const nic = nicFor(context, net);
-    if (nic !== null) announce(state.announcer, now, { net, nic, address: prefix.address, cause });
+  for (const { net, prefix } of floatingAddressesOfPackage(world.cluster, name)) {
+    const nic = activeNicForNet(context, net);
+    if (nic !== null) startAnnouncementBurst(state.announcer, now, { net, nic, address: prefix.address, cause });
     if (nic !== null && context.verdict(nic).health === 'down') world.jobs[name]!.isUntold = true;
   }
 }
 
-/** Announces the addresses that a new cluster file has given to running packages, each once it is there and the gate lets it speak. */
-export function tellNewcomers(context: Context, newcomers: readonly string[]): void {
+/**
+ * Announces the addresses that a new configuration has added to running packages, each once it is on its interface and
+ * baton's nftables rules let it through.
+ */
+export function announceNewAddresses(context: TakeoverContext, addresses: readonly string[]): void {
   const { world, state, now } = context;
-  const waiting = newcomers.filter((address) => {
-    const floating = floatingOf(world.cluster, address)!;
-    // A package that starts anew announces all.
+  const waiting = addresses.filter((address) => {
+    const floating = findFloatingAddress(world.cluster, address)!;
+    // Skip a package that is not running, because it announces all of its addresses when it starts.
     if (world.jobs[floating.package]!.state !== 'running') return false;
-    if (!areThere(context, [floating]) || (hasGate(world.cluster) && !isOpenFor(state.floating.gate, now, [address])))
+    if (
+      !areAddressesInPlace(context, [floating]) ||
+      (usesGate(world.cluster) && !isGateOpenFor(state.floating.gate, now, [address]))
+    )
       return true;
-    announce(state.announcer, now, {
+    startAnnouncementBurst(state.announcer, now, {
       net: floating.net,
-      nic: nicFor(context, floating.net)!,
+      nic: activeNicForNet(context, floating.net)!,
       address,
       cause: 'new-file',
     });
@@ -206,14 +265,21 @@ export function tellNewcomers(context: Context, newcomers: readonly string[]): v
   else delete state.floating.newcomers;
 }
 
-/** Announces again what nobody could hear, once its NICs are up: clients still send to the holder before. */
-export function tellWhenUp(context: Context): void {
+/**
+ * Repeats the announcements that were sent on a NIC that was down, once it is up, because clients still send to the
+ * previous owner.
+ */
+export function reannounceWhenNicsUp(context: TakeoverContext): void {
   const { cluster, jobs } = context.world;
   const isUp = (nic: string | null): boolean => nic === null || context.verdict(nic).health === 'up';
   for (const name in jobs) {
     const job = jobs[name]!;
-    if (!job.isUntold || !addressesOf(cluster, name).every(({ net }) => isUp(nicFor(context, net)))) continue;
+    if (
+      !job.isUntold ||
+      !floatingAddressesOfPackage(cluster, name).every(({ net }) => isUp(activeNicForNet(context, net)))
+    )
+      continue;
     delete job.isUntold;
-    if (job.state === 'running') tell(context, name, 'takeover');
+    if (job.state === 'running') announcePackage(context, name, 'takeover');
   }
 }

@@ -1,19 +1,29 @@
-/** The mandate at the last look at floating addresses: if the membership says the same now, there is no need to look again. */
+/**
+ * Remembers which packages this node was allowed to serve, and until when, at the last evaluation of the floating
+ * addresses. While that stays the same, no new evaluation is needed.
+ */
 import type { Ms } from '../../input.js';
-import { compareVersions, type Version } from '../../membership/document.js';
-import type { Mandate } from '../context.js';
-import type { LastMandate } from './state.js';
+import { compareVersions, type StateVersion } from '../../membership/cluster-state.js';
+import type { PermissionToServePackages } from '../context.js';
+import type { PermissionToServeSnapshot } from './state.js';
 
-export function lastMandateOf({ leaseEnd, may, document }: Mandate): LastMandate {
+export function snapshotPermissionToServe({
+  leaseEnd,
+  may,
+  document,
+}: PermissionToServePackages): PermissionToServeSnapshot {
   return { leaseEnd, may, version: document?.version ?? null };
 }
 
-/** Until its lease ends nothing of it changes by time. */
-export function isInForce({ leaseEnd }: LastMandate, now: Ms): boolean {
+/** Returns whether the saved permission to serve packages is still valid, which it is until its lease ends. */
+export function isPermissionToServeUnexpired({ leaseEnd }: PermissionToServeSnapshot, now: Ms): boolean {
   return leaseEnd === null || now < leaseEnd;
 }
 
-export function isSameMandate({ leaseEnd, may, version }: LastMandate, now: Mandate): boolean {
+export function isSamePermissionToServe(
+  { leaseEnd, may, version }: PermissionToServeSnapshot,
+  now: PermissionToServePackages,
+): boolean {
   if ((leaseEnd === null) !== (now.leaseEnd === null) || !isSame(version, now.document?.version ?? null)) return false;
   let isIdle = true;
   for (const name in may) {
@@ -21,10 +31,10 @@ export function isSameMandate({ leaseEnd, may, version }: LastMandate, now: Mand
     if (!isSame(may[name]!, now.may[name] ?? null)) return false;
   }
   for (const name in now.may) if (may[name] === undefined) return false;
-  // How long a lease lasts under which nothing may be served is nobody's concern.
+  // Compare the lease ends only if a package may be served, because otherwise a lease extension changes nothing.
   return isIdle || leaseEnd === now.leaseEnd;
 }
 
-function isSame(one: Version | null, other: Version | null): boolean {
+function isSame(one: StateVersion | null, other: StateVersion | null): boolean {
   return one === null || other === null ? one === other : compareVersions(one, other) === 0;
 }

@@ -1,13 +1,19 @@
-/** After a maintenance or a restart: does this node fall silent again when its lease ends (rules K3, U3)? */
-import { speaksOfLongGate } from '../../membership/maintenance.js';
-import type { Context } from '../context.js';
-import { holdsAnyExclusive } from '../program/remains.js';
-import { hasWatchdog } from '../program/watchdog.js';
-import { isFarAway } from './lifetime.js';
+/**
+ * Maintenance mode and a daemon restart let a node serve beyond its lease. This file records when the node is bound by
+ * its lease again, which the coordinator waits for (rules K3, U3).
+ */
+import { mayNodeGateBeOpenPastLease } from '../../membership/maintenance.js';
+import type { TakeoverContext } from '../context.js';
+import { mayAnyExclusiveProgramBeRunning } from '../program/leftovers.js';
+import { usesWatchdog } from '../program/watchdog.js';
+import { isExpirySetByMaintenanceMode } from './lifetime.js';
 
-export function noteLeased(context: Context): void {
-  const { world, mandate } = context;
-  const isLeased = speaksOfLongGate(mandate.document, world.self.name) && !mandate.isKept && goesByLease(context);
+export function markPackagesStoppingAtLeaseEnd(context: TakeoverContext): void {
+  const { world, servingPermission } = context;
+  const isLeased =
+    mayNodeGateBeOpenPastLease(servingPermission.document, world.self.name) &&
+    !servingPermission.isKept &&
+    isBoundByLease(context);
   for (const name in world.jobs) {
     const job = world.jobs[name]!;
     if (isLeased) job.isLeased = true;
@@ -15,11 +21,11 @@ export function noteLeased(context: Context): void {
   }
 }
 
-function goesByLease({ world, state, now }: Context): boolean {
+function isBoundByLease({ world, state, now }: TakeoverContext): boolean {
   const { gate, until } = state.floating;
   if (gate.known === null || gate.doubtful.length > 0) return false;
-  if (hasWatchdog(world) && holdsAnyExclusive(state.programs) && !state.watchdog.isArmed) return false;
-  if (Object.values(until).some((end) => isFarAway(end, now))) return false;
+  if (usesWatchdog(world) && mayAnyExclusiveProgramBeRunning(state.programs) && !state.watchdog.isArmed) return false;
+  if (Object.values(until).some((end) => isExpirySetByMaintenanceMode(end, now))) return false;
   const latest = now + world.cluster.timing.nodeTimeoutMs;
   return [gate.known, ...gate.pending].every(({ leaseEnd }) => (leaseEnd ?? now) <= latest);
 }

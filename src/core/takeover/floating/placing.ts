@@ -1,164 +1,218 @@
 /**
- * Floating addresses in the kernel: where each should lie, where it lies or is about to, and the steps between.
+ * Reconciles the floating addresses in the kernel: where each should be, where it is or is about to be, and the steps
+ * in between.
  *
- *   wanted place ─┐
- *   ordered ───────┼──difference──▶ change-host ──▶ ordered, until the NIC was looked at after the answer
- *   host ─────────┘
+ *   desired ───┐
+ *   requested ─┼──difference──▶ change-host ──▶ counts as requested until the NIC is observed after the result
+ *   observed ──┘
  *
- * What was ordered counts as done for the next difference, since the hands work in order; and as not undone for the
- * question whether the kernel may have the address (rule N5).
+ * A requested change counts as done when computing the next difference, because the netlink worker applies changes in
+ * order. A requested removal does not count as done when asking whether the kernel may have the address (rule N5).
  */
 import type { ErrorCode } from '../../cause.js';
-import type { Step } from '../../action.js';
-import { computedOnce } from '../../computed-once.js';
-import type { Address, Ms, NicObservation, SwitchFailure } from '../../input.js';
-import { clear, journal, raise } from '../account.js';
-import { pauseAfter } from '../back-off.js';
-import type { Context } from '../context.js';
-import { type FloatingAddress, floatingAddresses, floatingOf, placeKey, raisedFloating } from '../floating-address.js';
-import { keepRoutes, keepSecondaries, mayHaveTakenAlong } from '../heirs.js';
-import { isDead } from '../identity.js';
-import { rightPlaceOf } from '../mac/right-place.js';
-import { askKernel } from '../pending-changes.js';
-import { placesOf } from '../places.js';
-import { drop } from '../state.js';
-import { hasExpired, lifetimeS, mustRenew } from './lifetime.js';
-import type { Ordered } from './state.js';
-import { isHeldOff, tampered, wentWithLink } from './tampering.js';
+import type { KernelNetworkChange } from '../../action.js';
+import { memoizeByObject } from '../../computed-once.js';
+import { samePrefix } from '../../wire/ip.js';
+import type { Address, Ms, NicObservation, KernelStepFailure } from '../../input.js';
+import { clearTakeoverAlarm, logEvent, raiseTakeoverAlarm } from '../alarms.js';
+import { backOffDelayMs } from '../back-off.js';
+import type { TakeoverContext } from '../context.js';
+import {
+  type FloatingAddress,
+  floatingAddresses,
+  findFloatingAddress,
+  nicAddressKey,
+  floatingKernelAddress,
+} from '../floating-address.js';
+import {
+  detachRoutesFromLeavingSources,
+  enablePromoteSecondaries,
+  markSecondariesRemoved,
+} from '../dependent-addresses.js';
+import { hasFailedDad } from '../identity.js';
+import { targetInterfaceFor } from '../mac/target-interface.js';
+import { requestKernelChange } from '../pending-changes.js';
+import { floatingInterfaceNames } from '../floating-interfaces.js';
+import { countDroppedInput } from '../state.js';
+import { isWaitingForHostScripts } from '../switch/host-scripts.js';
+import { hasAddressExpired, addressLifetimeS, mustRenewAddress } from './lifetime.js';
+import { withPrefixLengthForReplies } from './reply-route.js';
+import type { RequestedAddressChange } from './state.js';
+import { isRepairDelayed, recordTampering, wasLostWithLink } from './tampering.js';
 
 const RETRY_FIRST: Ms = 50;
 const RETRY_LONGEST: Ms = 10_000;
-/** A look that was promised and does not come is asked for. */
-const LOOK_LATE: Ms = 1000;
+/** If the kernel's state of a changed NIC has not been reported within this time, it is read explicitly. */
+const OBSERVATION_TIMEOUT_MS: Ms = 1000;
 
-/** Of the alarm that the kernel refuses something of that address. */
+/** Returns the key of the alarm about the kernel refusing a change to that address. */
 function refusalKey(address: string): string {
   return `floating refused ${address}`;
 }
 
-export interface Place {
+export interface AddressLocation {
   nic: string;
   address: Address;
 }
 
-/** Address → where it lies once all that was ordered is done. */
-function places({ world, state }: Context): Map<string, Place[]> {
-  const found = new Map<string, Place[]>();
-  const put = (place: Place): void => {
-    const known = found.get(place.address.local);
-    if (known) known.push(place);
-    else found.set(place.address.local, [place]);
+/** Returns where each floating address will be once all requested changes are done. */
+function expectedLocations({ world, state }: TakeoverContext): Map<string, AddressLocation[]> {
+  const found = new Map<string, AddressLocation[]>();
+  const put = (location: AddressLocation): void => {
+    const known = found.get(location.address.local);
+    if (known) known.push(location);
+    else found.set(location.address.local, [location]);
   };
   const { ordered } = state.floating;
-  for (const nic of placesOf(world)) {
+  for (const nic of floatingInterfaceNames(world)) {
     for (const address of world.host[nic]?.addresses ?? []) {
-      if (floatingOf(world.cluster, address.local) && !(placeKey(nic, address) in ordered)) put({ nic, address });
+      if (findFloatingAddress(world.cluster, address.local) && !(nicAddressKey(nic, address) in ordered))
+        put({ nic, address });
     }
   }
   for (const { nic, address, does } of Object.values(ordered)) if (does === 'add') put({ nic, address });
   return found;
 }
 
-/** Puts each of the `served` addresses where it belongs, and takes all others off, but for those of `spared` packages. */
-export function placeAddresses(
-  context: Context,
+/**
+ * Puts each of the `served` addresses on its interface and removes all others, except the addresses of the `spared`
+ * packages.
+ */
+export function reconcileAddresses(
+  context: TakeoverContext,
   served: ReadonlySet<FloatingAddress>,
   spared: ReadonlySet<string>,
 ): void {
-  const there = places(context);
-  const adds: Step[] = [];
-  const first: Step[] = [];
-  const deletes: Step[] = [];
+  const there = expectedLocations(context);
+  const adds: KernelNetworkChange[] = [];
+  const first: KernelNetworkChange[] = [];
+  const deletes: KernelNetworkChange[] = [];
   const used = new Set<string>();
   const leaving = new Set<string>();
   for (const floating of floatingAddresses(context.world.cluster)) {
     if (spared.has(floating.package)) continue;
     const found = there.get(floating.prefix.address) ?? [];
     const isServed = served.has(floating);
-    const nic = isServed ? rightPlaceOf(context, floating) : null;
-    const home = isServed ? rightPlaceOf(context, floating, true) : null;
-    const kept = found.find((place) => home !== null && isAt(place, home, floating));
-    for (const place of found) {
-      keepSecondaries(context, place.nic, place.address);
-      if (place === kept && !isDead(place.address)) continue;
-      if (!takeOff(context, floating, place)) continue;
-      if (!isServed) leaving.add(place.address.local);
-      (place === kept ? first : deletes).push({ do: 'delete-address', nic: place.nic, address: place.address });
+    const isPlaced = isServed && !waitsForHost(context, floating, found);
+    const nic = isPlaced ? targetInterfaceFor(context, floating) : null;
+    const intendedNic = isPlaced ? targetInterfaceFor(context, floating, true) : null;
+    const kept = found.find((location) => intendedNic !== null && isAt(location, intendedNic, floating));
+    for (const location of found) {
+      enablePromoteSecondaries(context, location.nic, location.address);
+      if (location === kept && !hasFailedDad(location.address)) continue;
+      if (!mayRemove(context, floating, location)) continue;
+      if (!isServed) leaving.add(location.address.local);
+      (location === kept ? first : deletes).push({
+        do: 'delete-address',
+        nic: location.nic,
+        address: location.address,
+      });
     }
     if (nic === null) {
-      if (found.length === 0) clear(context, refusalKey(floating.prefix.address));
+      if (found.length === 0) clearTakeoverAlarm(context, refusalKey(floating.prefix.address));
       continue;
     }
     used.add(nic);
-    const step = kept && !isDead(kept.address) ? renewal(context, floating, kept) : addition(context, floating, nic);
+    const step =
+      kept && !hasFailedDad(kept.address) ? renewal(context, floating, kept) : addition(context, floating, nic);
     if (step !== null) adds.push(step);
   }
-  keepRoutes(context, leaving);
-  order(context, [...first, ...raised(context, used), ...adds, ...deletes]);
+  detachRoutesFromLeavingSources(context, leaving);
+  requestSteps(context, [...first, ...macvlanUpSteps(context, used), ...adds, ...deletes]);
 }
 
-/** Macvlans are down until they are needed. */
-function raised({ world }: Context, used: ReadonlySet<string>): Step[] {
+/**
+ * Returns whether the address must wait while a network script reconfigures the NIC. An address that the script flushed
+ * stays off, and that does not count as tampering. An IPv4 address that came back before the node's own would become
+ * the primary address of their subnet, which would then have no route.
+ */
+function waitsForHost(context: TakeoverContext, floating: FloatingAddress, found: readonly AddressLocation[]): boolean {
+  const { world, state, now } = context;
+  const net = state.nets[floating.net];
+  if (net === undefined || !isWaitingForHostScripts(net, now) || targetInterfaceFor(context, floating) !== net.active)
+    return false;
+  const { family, address, prefixLength } = floating.prefix;
+  const sharesSubnet = net.portfolio.addresses.some(
+    (own) => family === 4 && own.prefixLength === prefixLength && samePrefix(own.local, address, prefixLength),
+  );
+  if (found.some(({ nic }) => nic === net.active)) return sharesSubnet && !world.host[net.active]!.admin;
+  delete state.floating.until[nicAddressKey(net.active, { family, local: address, prefixLength, scope: 0, flags: 0 })];
+  return sharesSubnet || world.jobs[floating.package]?.state === 'running';
+}
+
+/** Returns the steps that bring up the macvlans in use. Macvlans stay down until they are needed. */
+function macvlanUpSteps({ world }: TakeoverContext, used: ReadonlySet<string>): KernelNetworkChange[] {
   return [...used]
     .filter((nic) => world.host[nic]?.below !== undefined && !world.host[nic].admin && !(nic in world.moving))
     .map((nic) => ({ do: 'set-link', nic, up: true }));
 }
 
-function isAt({ nic, address }: Place, wanted: string, { prefix }: FloatingAddress): boolean {
+function isAt({ nic, address }: AddressLocation, wanted: string, { prefix }: FloatingAddress): boolean {
   if (nic !== wanted || address.local !== prefix.address) return false;
   return address.family === 6 || address.prefixLength === prefix.prefixLength;
 }
 
-/** False: not now. */
-function takeOff(context: Context, floating: FloatingAddress, { nic, address }: Place): boolean {
+/**
+ * Returns whether the address may be removed from the interface now. One that another program added is recorded as
+ * tampering.
+ */
+function mayRemove(context: TakeoverContext, floating: FloatingAddress, { nic, address }: AddressLocation): boolean {
   const { state, now } = context;
-  const key = placeKey(nic, address);
+  const key = nicAddressKey(nic, address);
   const refusal = state.floating.refusals[key];
   if (refusal !== undefined) return now >= refusal.until;
   if (key in state.floating.until || key in state.floating.ordered) return true;
-  if (isHeldOff(context, floating)) return false;
-  tampered(context, floating, nic, 'put-by-other');
+  if (isRepairDelayed(context, floating)) return false;
+  recordTampering(context, floating, nic, 'put-by-other');
   return true;
 }
 
-function stationaryOn({ state }: Context, { net }: FloatingAddress): readonly Address[] {
+function stationaryOn({ state }: TakeoverContext, { net }: FloatingAddress): readonly Address[] {
   return state.nets[net]?.portfolio.addresses ?? [];
 }
 
-function addition(context: Context, floating: FloatingAddress, nic: string): Step | null {
+function addition(context: TakeoverContext, floating: FloatingAddress, nic: string): KernelNetworkChange | null {
   const { state, now } = context;
-  const validS = lifetimeS(context);
+  const validS = addressLifetimeS(context);
   if (validS <= 0) return null;
-  const address = raisedFloating(floating, validS, stationaryOn(context, floating));
-  const key = placeKey(nic, address);
+  const address = floatingKernelAddress(
+    withPrefixLengthForReplies(context, floating),
+    validS,
+    stationaryOn(context, floating),
+  );
+  const key = nicAddressKey(nic, address);
   if ((state.floating.refusals[key]?.until ?? 0) > now) return null;
   const until = state.floating.until[key];
-  // It was there by our doing, and neither we nor the kernel took it off.
-  if (until !== undefined && !hasExpired(until, now)) {
-    if (isHeldOff(context, floating)) return null;
-    tampered(context, floating, nic, 'removed-by-other');
+  // baton added the address, did not remove it, and it has not expired, so another program must have removed it.
+  if (until !== undefined && !hasAddressExpired(until, now)) {
+    if (isRepairDelayed(context, floating)) return null;
+    recordTampering(context, floating, nic, 'removed-by-other');
   }
   delete state.floating.until[key];
   return { do: 'add-address', nic, address };
 }
 
-function renewal(context: Context, floating: FloatingAddress, { nic, address }: Place): Step | null {
-  const key = placeKey(nic, address);
+function renewal(
+  context: TakeoverContext,
+  floating: FloatingAddress,
+  { nic, address }: AddressLocation,
+): KernelNetworkChange | null {
+  const key = nicAddressKey(nic, address);
   const { refusals, ordered } = context.state.floating;
-  // What is under way is judged when it is done, and what was not done is not there.
+  // Do not renew an address whose change is still pending or has failed, because it may not be there.
   if ((ordered[key] !== undefined && ordered[key].outcome !== 'done') || (refusals[key]?.until ?? 0) > context.now)
     return null;
-  if (!mustRenew(context, key, nic, address)) return null;
-  const renewed = raisedFloating(floating, lifetimeS(context), stationaryOn(context, floating));
-  // IPv6 tells addresses apart without their prefix length: it keeps the one that it has.
+  if (!mustRenewAddress(context, key, nic, address)) return null;
+  const renewed = floatingKernelAddress(floating, addressLifetimeS(context), stationaryOn(context, floating));
+  // Keep the existing prefix length, because IPv6 identifies an address without it and does not change it on renewal.
   return { do: 'add-address', nic, address: { ...renewed, prefixLength: address.prefixLength }, renew: true };
 }
 
-function order(context: Context, steps: Step[]): void {
+function requestSteps(context: TakeoverContext, steps: KernelNetworkChange[]): void {
   if (steps.length === 0) return;
   const { state, now } = context;
   const { floating } = state;
-  const id = askKernel(
+  const id = requestKernelChange(
     context,
     { for: 'floating' },
     { steps },
@@ -167,7 +221,7 @@ function order(context: Context, steps: Step[]): void {
   steps.forEach((step, i) => {
     if (step.do !== 'add-address' && step.do !== 'delete-address') return;
     const { nic, address } = step;
-    const key = placeKey(nic, address);
+    const key = nicAddressKey(nic, address);
     const does = step.do === 'add-address' ? 'add' : 'delete';
     const renew = step.do === 'add-address' && step.renew === true;
     floating.ordered[key] = { change: id, step: i, nic, address, does, renew, outcome: null, at: now };
@@ -175,17 +229,25 @@ function order(context: Context, steps: Step[]): void {
   });
 }
 
-/** It reaches nobody there, and its MAC is tried elsewhere only after this: it comes before the steps of the switch. */
-function isOffDeadMacvlan({ world, verdict }: Context, step: Step): boolean {
+/**
+ * Returns whether the step removes an address from a macvlan whose NIC has no carrier. Such a step runs ahead of the
+ * interface failover, because the address is useless there, and its MAC can be tested on another NIC only after the
+ * removal.
+ */
+function isOffDeadMacvlan({ world, verdict }: TakeoverContext, step: KernelNetworkChange): boolean {
   const below = step.do === 'delete-address' ? world.host[step.nic]?.below : undefined;
   return below !== undefined && verdict(below).reason === 'carrier';
 }
 
-/** The kernel has answered. Returns what lies where it belongs by it. */
-export function placed(context: Context, id: number, failed: SwitchFailure | undefined): Place[] {
+/** Records the kernel's response to an address change. Returns the addresses that it newly added. */
+export function recordAddressChangeResult(
+  context: TakeoverContext,
+  id: number,
+  failed: KernelStepFailure | undefined,
+): AddressLocation[] {
   const { state, now } = context;
   const { floating } = state;
-  const added: Place[] = [];
+  const added: AddressLocation[] = [];
   for (const [key, ordered] of Object.entries(floating.ordered)) {
     if (ordered.change !== id) continue;
     const isDone = failed === undefined || ordered.step < failed.step;
@@ -193,28 +255,28 @@ export function placed(context: Context, id: number, failed: SwitchFailure | und
       floating.until[key] = ordered.at + (ordered.address.validS ?? 0) * 1000;
       if (!ordered.renew) added.push(ordered);
     } else if (!isDone && ordered.does === 'delete') floating.until[key] = ordered.at;
-    if (isDone && ordered.does === 'delete') mayHaveTakenAlong(context, ordered.nic, ordered.address);
+    if (isDone && ordered.does === 'delete') markSecondariesRemoved(context, ordered.nic, ordered.address);
     ordered.outcome = isDone ? 'done' : 'failed';
     ordered.at = now;
     if (!isDone) continue;
     delete floating.refusals[key];
-    clear(context, refusalKey(ordered.address.local));
+    clearTakeoverAlarm(context, refusalKey(ordered.address.local));
   }
   if (failed !== undefined) refuse(context, id, failed);
   return added;
 }
 
-/** The refused step is tried again by itself, later each time, and those behind it at once. */
-function refuse(context: Context, id: number, failed: SwitchFailure): void {
+/** Schedules a retry of the refused step with increasing delay. The steps after it are retried immediately. */
+function refuse(context: TakeoverContext, id: number, failed: KernelStepFailure): void {
   const { state, now, world } = context;
   const left = Object.entries(state.floating.ordered).filter(([, x]) => x.change === id && x.outcome === 'failed');
-  const guilty = left.filter(([, { step }]) => step === failed.step);
-  for (const [key, { nic, address, does }] of guilty.length > 0 ? guilty : left) {
+  const refused = left.filter(([, { step }]) => step === failed.step);
+  for (const [key, { nic, address, does }] of refused.length > 0 ? refused : left) {
     const times = (state.floating.refusals[key]?.times ?? 0) + 1;
-    state.floating.refusals[key] = { times, until: now + pauseAfter(times - 1, RETRY_FIRST, RETRY_LONGEST) };
-    const owner = floatingOf(world.cluster, address.local)?.package ?? '';
+    state.floating.refusals[key] = { times, until: now + backOffDelayMs(times - 1, RETRY_FIRST, RETRY_LONGEST) };
+    const owner = findFloatingAddress(world.cluster, address.local)?.package ?? '';
     const evidence = { does, text: failed.text, times };
-    journal(context, {
+    logEvent(context, {
       event: 'switch-failed',
       nic,
       address: address.local,
@@ -222,95 +284,109 @@ function refuse(context: Context, id: number, failed: SwitchFailure): void {
       cause: failed.code as ErrorCode,
       evidence,
     });
-    const text = `${does} ${address.local} on ${nic}: ${failed.code} ${failed.text}`.trim();
-    raise(context, refusalKey(address.local), 'switch-failed', text);
+    const text =
+      `the kernel refused to ${does} the virtual IP ${address.local} on ${nic}: ${failed.code} ${failed.text}`.trim();
+    raiseTakeoverAlarm(context, refusalKey(address.local), 'switch-failed', text);
   }
 }
 
-/** These NICs were looked at: what was answered before is seen now, and what ended by itself is forgotten, wherever it belongs by now. */
-export function placesSeen(context: Context, nics: readonly string[]): void {
+/**
+ * Handles new observations of these interfaces. Completed changes are now visible and no longer tracked, and addresses
+ * that expired or were lost with the link are forgotten.
+ */
+export function handleInterfacesObserved(context: TakeoverContext, nics: readonly string[]): void {
   const { world, state, now } = context;
   const { ordered, until, unlit } = state.floating;
-  const looked = new Set(nics);
+  const observedNics = new Set(nics);
   for (const [key, { nic, outcome }] of Object.entries(ordered)) {
-    if (outcome !== null && looked.has(nic)) delete ordered[key];
+    if (outcome !== null && observedNics.has(nic)) delete ordered[key];
   }
   for (const nic of nics) {
-    const seen = world.host[nic];
+    const observed = world.host[nic];
     const ended = Object.keys(until).filter(
       (key) =>
         key.startsWith(`${nic} `) &&
         !(key in ordered) &&
-        (hasExpired(until[key]!, now) || wentWithLink(context, seen, key)),
+        (hasAddressExpired(until[key]!, now) || wasLostWithLink(context, observed, key)),
     );
-    const kept = new Set(ended.length === 0 ? [] : seen?.addresses.map((address) => placeKey(nic, address)));
+    const kept = new Set(ended.length === 0 ? [] : observed?.addresses.map((address) => nicAddressKey(nic, address)));
     for (const key of ended) if (!kept.has(key)) delete until[key];
-    if (unlit?.includes(nic) && (seen === undefined || (seen.admin && seen.carrier)))
+    if (unlit?.includes(nic) && (observed === undefined || (observed.admin && observed.carrier)))
       state.floating.unlit = state.floating.unlit!.filter((other) => other !== nic);
   }
 }
 
-export function watchPlaces({ state, now, out }: Context): void {
+export function requestOverdueNicObservations({ state, now, out }: TakeoverContext): void {
   const late = new Set<string>();
   for (const ordered of Object.values(state.floating.ordered)) {
-    if (ordered.outcome === null || now - ordered.at < LOOK_LATE) continue;
+    if (ordered.outcome === null || now - ordered.at < OBSERVATION_TIMEOUT_MS) continue;
     ordered.at = now;
     late.add(ordered.nic);
   }
   if (late.size === 0) return;
   out.push({ kind: 'observe', nics: [...late] });
-  drop(state, 'look-late');
+  countDroppedInput(state, 'look-late');
 }
 
 /**
- * Has the kernel one of them, or may it have? A deletion that it acknowledged is as good as a look (N5): all looks until the
- * next one of that NIC are older. Whoever puts the address back after that is found as at any other time, and meets a gate
- * that does not know it.
+ * Returns whether the kernel has, or may have, any of these addresses. An address counts as gone once the kernel
+ * acknowledges its deletion (rule N5), because the last reading of that NIC is older. If another program adds the
+ * address back afterwards, that is detected as usual, and baton's nftables rules block it.
  */
-export function mayBeThere(
-  { world, state }: Pick<Context, 'world' | 'state'>,
+export function mayKernelHaveAnyAddress(
+  { world, state }: Pick<TakeoverContext, 'world' | 'state'>,
   addresses: readonly FloatingAddress[],
 ): boolean {
   const mine = new Set(addresses.map(({ prefix }) => prefix.address));
   const { ordered } = state.floating;
-  const isGone = (known: Ordered | undefined): boolean => known?.does === 'delete' && known.outcome === 'done';
+  const isGone = (known: RequestedAddressChange | undefined): boolean =>
+    known?.does === 'delete' && known.outcome === 'done';
   if (Object.values(ordered).some((known) => mine.has(known.address.local) && !isGone(known))) return true;
-  return placesOf(world).some((nic) =>
-    world.host[nic]?.addresses.some((address) => mine.has(address.local) && !isGone(ordered[placeKey(nic, address)])),
+  return floatingInterfaceNames(world).some((nic) =>
+    world.host[nic]?.addresses.some(
+      (address) => mine.has(address.local) && !isGone(ordered[nicAddressKey(nic, address)]),
+    ),
   );
 }
 
-/** Does each lie where it belongs? */
-export function areThere(context: Context, addresses: readonly FloatingAddress[]): boolean {
+/** Returns whether each address is on the interface where it belongs. */
+export function areAddressesInPlace(context: TakeoverContext, addresses: readonly FloatingAddress[]): boolean {
   return addresses.every((floating) => {
-    const place = rightPlaceOf(context, floating);
-    return place !== null && isThere(context, place, floating);
+    const location = targetInterfaceFor(context, floating);
+    return location !== null && isAddressOnNic(context, location, floating);
   });
 }
 
-/** Is the address on that NIC, by the newest truth there is? Until a NIC was looked at again that is the outcome of the change. */
-export function isThere({ world, state }: Context, nic: string, floating: FloatingAddress): boolean {
+/**
+ * Returns whether the address is on that NIC, by the latest information. Until the NIC is observed again, that is the
+ * result of the last change.
+ */
+export function isAddressOnNic({ world, state }: TakeoverContext, nic: string, floating: FloatingAddress): boolean {
   const { address, prefixLength, family } = floating.prefix;
-  const key = placeKey(nic, { family, local: address, prefixLength, scope: 0, flags: 0 });
+  const key = nicAddressKey(nic, { family, local: address, prefixLength, scope: 0, flags: 0 });
   const ordered = state.floating.ordered[key];
   if (ordered !== undefined) {
     return ordered.does === 'add' && (ordered.outcome === 'done' || ordered.renew);
   }
-  const seen = world.host[nic];
-  return seen !== undefined && alivePlaces(seen).has(key);
+  const observed = world.host[nic];
+  return observed !== undefined && usableAddressKeys(observed).has(key);
 }
 
-/** Asked for each address of a package, and before each frame that announces one. */
-const alivePlaces = computedOnce(
+/**
+ * Caches the keys of a NIC's usable addresses, because they are queried for every address of a package and before every
+ * announcement.
+ */
+const usableAddressKeys = memoizeByObject(
   ({ nic, addresses }: NicObservation): ReadonlySet<string> =>
-    new Set(addresses.filter((address) => !isDead(address)).map((address) => placeKey(nic, address))),
+    new Set(addresses.filter((address) => !hasFailedDad(address)).map((address) => nicAddressKey(nic, address))),
 );
 
-/** When time alone matters; Infinity: never. */
-export function placesDeadline({ state, now }: Context): Ms {
+/** Returns the next time at which a retry or an observation is due, or Infinity if none is. */
+export function addressChangeDeadline({ state, now }: TakeoverContext): Ms {
   const { refusals, ordered } = state.floating;
   let at = Infinity;
   for (const { until } of Object.values(refusals)) if (until > now) at = Math.min(at, until);
-  for (const each of Object.values(ordered)) if (each.outcome !== null) at = Math.min(at, each.at + LOOK_LATE);
+  for (const each of Object.values(ordered))
+    if (each.outcome !== null) at = Math.min(at, each.at + OBSERVATION_TIMEOUT_MS);
   return at;
 }

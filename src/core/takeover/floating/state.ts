@@ -1,102 +1,127 @@
-/** State of this node's floating addresses, plain data. */
-import type { Facts } from '../../equality.js';
+/** Defines the state of this node's floating addresses, as plain data. */
+import type { DecisionInputs } from '../../equality.js';
 import type { Address, Ms } from '../../input.js';
-import type { Version } from '../../membership/document.js';
-import type { InquestState, Refresh, Rival, VerificationState } from '../announce/state.js';
-import { type MacvlanState, startMacTests, type MacTestState } from '../mac/state.js';
+import type { StateVersion } from '../../membership/cluster-state.js';
+import type {
+  AddressProbesForPeersState,
+  PeriodicAnnouncementSchedule,
+  AddressConflict,
+  AnnouncementVerificationState,
+} from '../announce/state.js';
+import { type MacvlanState, initialMacTestState, type MacReachabilityTestsState } from '../mac/state.js';
 
-/** What the gate lets speak; `leaseEnd` null: it is closed. */
-export interface GateWish {
+/**
+ * The addresses that the gate (baton's nftables rules) lets through, and until when. It blocks all floating addresses
+ * if `leaseEnd` is null.
+ */
+export interface DesiredGateState {
   held: string[];
   leaseEnd: Ms | null;
 }
 
 export interface GateState {
-  /** As last acknowledged; null: not since the daemon's start. */
-  known: GateWish | null;
-  /** Asked for and not answered; a later one's answer stands for those before it. */
-  pending: (GateWish & { id: number })[];
-  /** Addresses that a failed write may have let through all the same, since the last acknowledged one. */
+  /**
+   * The last nftables write that the kernel acknowledged. It is null if there has been no write since the daemon
+   * started.
+   */
+  known: DesiredGateState | null;
+  /** The nftables writes that are not answered yet. The answer to a later write also covers the earlier ones. */
+  pending: (DesiredGateState & { id: number })[];
+  /** The addresses that a failed nftables write may have unblocked anyway, since the last acknowledged write. */
   doubtful: string[];
-  /** The last ones in a row were refused. */
+  /** The number of consecutive nftables writes that were refused. */
   refusals: number;
   retryAt: Ms;
-  /** Held addresses of the refused write: another wish need not wait. */
+  /** The addresses of the refused nftables write. A write with different addresses need not wait for the retry delay. */
   refused: string;
-  /** The rules were lost while a write was under way: what came of it is unknown. */
+  /** Whether the rules were flushed while a write was in flight, so that its effect is unknown and it must be repeated. */
   again: boolean;
   lostAt: Ms | null;
 }
 
-/** The newest change of one address on one NIC, until it was seen. */
-export interface Ordered {
+/** The latest requested change of one address on one NIC, kept until its effect has been observed. */
+export interface RequestedAddressChange {
   change: number;
-  /** Index of its step there. */
+  /** The index of this address's step in the batch of kernel changes that was requested. */
   step: number;
   nic: string;
   address: Address;
   does: 'add' | 'delete';
-  /** It was there already. */
+  /** Whether the address was already there and only its lifetime is renewed. */
   renew: boolean;
-  /** Null: not answered. */
+  /** The result of the change. It is null until the kernel has answered. */
   outcome: 'done' | 'failed' | null;
-  /** Of posting, then of the answer. */
+  /** The time of the request, and later the time of the answer. */
   at: Ms;
 }
 
-export interface Refusal {
+export interface RefusedAddressChangeBackOff {
   times: number;
   until: Ms;
 }
 
-export interface Tampering {
+export interface AddressTamperingRecord {
   times: number;
   holdUntil: Ms;
 }
 
-export interface FloatingState {
+export interface FloatingAddressesState {
+  /**
+   * Maps each floating address that could not answer clients on this node, for example for lack of a route, to the time
+   * at which that began.
+   */
+  unanswerable?: Record<string, Ms>;
   startedAt: Ms;
-  /** Packages whose addresses an earlier run left: they stay until there is a lease, or can be none of that run any more. */
+  /**
+   * The packages whose addresses an earlier daemon left. They stay until there is a lease, or until that daemon's lease
+   * must have expired.
+   */
   adopting: string[];
-  /** As last told: the deadline needs it. */
+  /** The last reported end of the lease, which is needed to compute the deadline. */
   leaseEnd: Ms | null;
   gate: GateState;
-  /** By place (NIC and address). */
-  ordered: Record<string, Ordered>;
-  /** By place: until when the kernel keeps it, by our own doing. */
+  /** The requested address changes, keyed by NIC and address. */
+  ordered: Record<string, RequestedAddressChange>;
+  /** The expiry time that baton has set for each address, keyed by NIC and address. */
   until: Record<string, Ms>;
-  /** Addresses that a new cluster file has given to a package, until they were announced. */
+  /** The addresses that a new configuration has added to a package, until they have been announced. */
   newcomers?: string[];
-  /** NICs that lost their link, until they were looked at with one. */
+  /** The NICs that have lost their link, until they are observed with a link again. */
   unlit?: string[];
-  /** By place: the kernel refused. */
-  refusals: Record<string, Refusal>;
-  /** By address: somebody else adds or removes it. */
-  tampering: Record<string, Tampering>;
-  /** By net. */
-  refresh: Record<string, Refresh>;
-  /** By net: whose turn it is to be asked for. Absent in recordings of older versions. */
-  seeking?: Record<string, Refresh>;
-  verification: VerificationState;
-  inquests: InquestState;
-  /** By address. */
-  rivals: Record<string, Rival>;
-  /** Packages that run here, and that another node may have served, too. */
+  /** The changes that the kernel has refused, keyed by NIC and address. */
+  refusals: Record<string, RefusedAddressChangeBackOff>;
+  /** The addresses that another program keeps adding or removing, keyed by address. */
+  tampering: Record<string, AddressTamperingRecord>;
+  /** The schedule of periodic announcements for each network. */
+  refresh: Record<string, PeriodicAnnouncementSchedule>;
+  /** The schedule of conflict probes for each network. It is absent in recordings from older versions. */
+  seeking?: Record<string, PeriodicAnnouncementSchedule>;
+  verification: AnnouncementVerificationState;
+  peerProbes: AddressProbesForPeersState;
+  /** The current address conflicts, keyed by address. */
+  rivals: Record<string, AddressConflict>;
+  /** The packages that run on this node and that another node may have been serving at the same time (split brain). */
   shared: string[];
-  /** Node → MACs of its NICs, as it said. */
+  /** The MAC addresses that each node has reported for its NICs. */
   macs: Record<string, string[]>;
-  /** By name. */
+  /** The state of each macvlan, by name. */
   macvlans: Record<string, MacvlanState>;
-  macTests: MacTestState;
-  /** What the last look stood on. */
-  facts: Facts;
-  /** And the mandate of the last turn that compared it; null: it is another one by now. */
-  lastMandate: LastMandate | null;
-  /** When time alone changes something; null: never. */
+  macTests: MacReachabilityTestsState;
+  /**
+   * The values on which the last evaluation of the floating addresses was based. They are compared to skip needless
+   * evaluations.
+   */
+  facts: DecisionInputs;
+  /**
+   * The packages and lease that this node was allowed to serve under when that was last checked. It is null if the
+   * permission has changed since.
+   */
+  lastPermission: PermissionToServeSnapshot | null;
+  /** The time at which the next evaluation is due without any input, or null if none is. */
   lookAt: Ms | null;
 }
 
-export function startFloating(now: Ms): FloatingState {
+export function initialFloatingState(now: Ms): FloatingAddressesState {
   return {
     startedAt: now,
     adopting: [],
@@ -108,21 +133,21 @@ export function startFloating(now: Ms): FloatingState {
     tampering: {},
     refresh: {},
     verification: { unconfirmed: {}, rounds: {}, token: 0 },
-    inquests: { open: [], probedAt: {} },
+    peerProbes: { open: [], probedAt: {} },
     rivals: {},
     shared: [],
     macs: {},
     macvlans: {},
-    macTests: startMacTests(),
+    macTests: initialMacTestState(),
     facts: [],
-    lastMandate: null,
+    lastPermission: null,
     lookAt: null,
   };
 }
 
-export interface LastMandate {
+export interface PermissionToServeSnapshot {
   leaseEnd: Ms | null;
-  may: Readonly<Record<string, Version>>;
-  /** Of the document; null: there was none. */
-  version: Version | null;
+  may: Readonly<Record<string, StateVersion>>;
+  /** The version of the cluster state, or null if there was none. */
+  version: StateVersion | null;
 }

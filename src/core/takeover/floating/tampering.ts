@@ -1,61 +1,66 @@
 /**
- * Somebody else adds or removes floating addresses of this host. Baton puts that right at once, and waits longer each time if it
- * happens again and again.
+ * Returns whether the repair of an address must wait. When another program adds or removes a floating address on this
+ * host, baton repairs that immediately, and waits longer each time if it keeps happening.
  */
 import type { Cause } from '../../cause.js';
 import type { Ms, NicObservation } from '../../input.js';
-import { clear, journal, raise } from '../account.js';
-import { holdOff, QUIET } from '../back-off.js';
-import type { Context } from '../context.js';
+import { clearTakeoverAlarm, logEvent, raiseTakeoverAlarm } from '../alarms.js';
+import { repairBackOff, REPAIR_BACK_OFF_RESET_MS } from '../back-off.js';
+import type { TakeoverContext } from '../context.js';
 import type { FloatingAddress } from '../floating-address.js';
 
-export function isHeldOff({ state, now }: Context, { prefix }: FloatingAddress): boolean {
+export function isRepairDelayed({ state, now }: TakeoverContext, { prefix }: FloatingAddress): boolean {
   return (state.floating.tampering[prefix.address]?.holdUntil ?? now) > now;
 }
 
-/** It is being put right: told and counted. */
-export function tampered(context: Context, floating: FloatingAddress, nic: string, cause: Cause): void {
+/** Logs and counts the repair of an address that another program added or removed. */
+export function recordTampering(context: TakeoverContext, floating: FloatingAddress, nic: string, cause: Cause): void {
   const { state, now } = context;
   const { address } = floating.prefix;
   const times = (state.floating.tampering[address]?.times ?? 0) + 1;
-  const { holdUntil, isAlarming } = holdOff(times, now);
+  const { holdUntil, isAlarming } = repairBackOff(times, now);
   state.floating.tampering[address] = { times, holdUntil };
   const evidence = { times };
-  journal(context, { event: 'mended', net: floating.net, nic, address, package: floating.package, cause, evidence });
+  logEvent(context, { event: 'mended', net: floating.net, nic, address, package: floating.package, cause, evidence });
   if (!isAlarming) return;
-  const text = `something else keeps ${cause === 'removed-by-other' ? 'removing' : 'adding'} ${address} on ${nic}`;
-  raise(context, `tampering ${address}`, 'rival-manager', text);
+  const text = `another program keeps ${cause === 'removed-by-other' ? 'removing' : 'adding'} ${address} on ${nic}`;
+  raiseTakeoverAlarm(context, `tampering ${address}`, 'rival-manager', text);
 }
 
 /**
- * A NIC that is set down loses all IPv6 addresses that have an end, whatever `keep_addr_on_down` says: nobody took them. It may be up
- * again before anybody has looked at it. `place`: one on it.
+ * Returns whether the address was lost because its NIC was set down, rather than removed by another program. That
+ * happens to all IPv6 addresses with a finite lifetime regardless of `keep_addr_on_down`, and the NIC may be up again
+ * before it is observed.
  */
-export function wentWithLink({ state }: Context, seen: NicObservation | undefined, place: string): boolean {
-  if (seen === undefined || !place.includes(':', seen.nic.length)) return false;
-  return !seen.admin || state.floating.unlit?.includes(seen.nic) === true;
+export function wasLostWithLink(
+  { state }: TakeoverContext,
+  observed: NicObservation | undefined,
+  key: string,
+): boolean {
+  if (observed === undefined || !key.includes(':', observed.nic.length)) return false;
+  return !observed.admin || state.floating.unlit?.includes(observed.nic) === true;
 }
 
-/** It lost its link. */
-export function noteUnlit({ state: { floating } }: Context, nic: string): void {
+/** Records that the NIC has lost its link. */
+export function recordLinkLoss({ state: { floating } }: TakeoverContext, nic: string): void {
   if (floating.unlit?.includes(nic) !== true) floating.unlit = [...(floating.unlit ?? []), nic];
 }
 
-/** Quiet for so long that nobody tampers any more. */
-export function forgetTampering(context: Context): void {
+/** Clears the tampering records and alarms of the addresses that have been left alone for long enough. */
+export function expireAddressTamperingRecords(context: TakeoverContext): void {
   const { tampering } = context.state.floating;
   for (const [address, { holdUntil }] of Object.entries(tampering)) {
-    if (context.now < holdUntil + QUIET) continue;
+    if (context.now < holdUntil + REPAIR_BACK_OFF_RESET_MS) continue;
     delete tampering[address];
-    clear(context, `tampering ${address}`);
+    clearTakeoverAlarm(context, `tampering ${address}`);
   }
 }
 
-/** When a hold or the quiet time after it ends; Infinity: there is none. */
-export function tamperingDeadline({ state, now }: Context): Ms {
+/** Returns the time at which a repair delay, or the quiet period after it, ends. Returns Infinity if there is none. */
+export function addressRepairBackOffDeadline({ state, now }: TakeoverContext): Ms {
   let at = Infinity;
   for (const { holdUntil } of Object.values(state.floating.tampering)) {
-    at = Math.min(at, holdUntil > now ? holdUntil : holdUntil + QUIET);
+    at = Math.min(at, holdUntil > now ? holdUntil : holdUntil + REPAIR_BACK_OFF_RESET_MS);
   }
   return at;
 }

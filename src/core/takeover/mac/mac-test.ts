@@ -1,80 +1,86 @@
 /**
- * May this node speak under the MAC of a floating address? Switches with port security and hypervisors take frames under
- * one MAC a port only. Before an address is put on its macvlan a test frame goes out, and peers tell whether they heard it.
+ * Tests whether this node can send from a floating address's own MAC. Switches with port security and some hypervisors
+ * allow only one MAC per port. Before an address is put on its macvlan, a test frame is sent and the peers report
+ * whether they received it.
  *
- *   holder ──test────────────────────────▶ peer
- *          ──ARP probe, solicitation from ::─▶ net ──▶ peer ──heard──▶ holder
+ *   owner ──test request─────────────────────────────▶ peer
+ *         ──ARP probe, solicitation from ::──▶ network ──▶ peer ──report──▶ owner
  *
- *   wait ──heard──▶ mac        no answer from anybody, nobody to ask ──▶ mac, asked again later
- *     └──heard nothing──▶ plain: on the NIC itself, under its MAC, with an alarm; asked again later
+ *   wait ──received──▶ mac        no report, or no peer to ask ──▶ mac, tested again later
+ *     └──not received──▶ plain: the address uses the NIC and its MAC, with an alarm; tested again later
  *
- * With nobody to ask the MAC is used: clients believe in it, and what speaks against it is a guess.
+ * If no peer can be asked, the MAC is used, because clients expect it and there is no evidence against it.
  */
 import type { Cause } from '../../cause.js';
-import { arpProbe } from '../../frame/arp.js';
-import { ipFamily } from '../../frame/ip.js';
-import { readMac } from '../../frame/mac.js';
-import { macvlanName } from '../../frame/macvlan.js';
-import { neighbourProbe } from '../../frame/ndp.js';
-import { PART } from '../../frame/part.js';
-import { decodeMacTest, encodeMacTest, type MacTest as TestWords } from '../../frame/mac-test.js';
+import { arpProbe } from '../../wire/arp.js';
+import { ipFamily } from '../../wire/ip.js';
+import { readMac } from '../../wire/mac.js';
+import { macvlanName } from '../../wire/macvlan.js';
+import { neighborProbeFrame } from '../../wire/ndp.js';
+import { PART_KIND } from '../../wire/part.js';
+import { decodeMacTest, encodeMacTest, type MacTestMessage as TestWords } from '../../wire/mac-test.js';
 import type { Input, Ms } from '../../input.js';
-import { barredIn } from '../../membership/cluster-file.js';
-import { clear, journal, raise, record } from '../account.js';
-import { claimIn } from '../claim.js';
-import type { Context } from '../context.js';
+import { addressesBlockedByConfigChange } from '../../membership/lease-config.js';
+import { clearTakeoverAlarm, logEvent, raiseTakeoverAlarm, recordDecision } from '../alarms.js';
+import { parseAddressClaim } from '../claim.js';
+import type { TakeoverContext } from '../context.js';
 import {
   type FloatingAddress,
   floatingAddresses,
   floatingMacs,
-  floatingOf,
-  isRaisedByUs,
+  findFloatingAddress,
+  isAddedByBaton,
 } from '../floating-address.js';
-import { nicFor } from '../net-nic.js';
-import { placesOf } from '../places.js';
-import { netOf } from '../own-nets.js';
-import { drop } from '../state.js';
-import { isInUse, isSilentElsewhere } from './macvlan.js';
-import type { MacTest, MacTestState } from './state.js';
-import { beginListening, endListening, noteTest } from './test-listener.js';
+import { activeNicForNet, findNetConfig } from '../own-nets.js';
+import { floatingInterfaceNames } from '../floating-interfaces.js';
+import { countDroppedInput } from '../state.js';
+import { isMacvlanInUse, isMacUnusedOnOtherNics } from './macvlan.js';
+import type { MacReachabilityTest, MacReachabilityTestsState } from './state.js';
+import { handleMacTestRequest, answerMacTestRequests, recordMacTestFrame } from './test-listener.js';
 
-/** Test frames after the first question: one may be lost. */
+/** The times at which test frames are sent after the start of an attempt. There are several because one may be lost. */
 const ROUNDS: readonly Ms[] = [0, 50, 150];
 const ANSWER_WITHIN: Ms = 400;
 const ASK_AGAIN: Ms = 30_000;
 const ASK_SOON: Ms = 5000;
-/** Targets and nodes that a test frame asks. */
-const ASKED_NEIGHBOURS = 4;
+/** The maximum number of ping targets and nodes to which test frames are addressed. */
+const PROBED_NEIGHBORS_MAX = 4;
 
-/** Begins and ends tests, as the addresses of `served` packages come and go. */
-export function followMacTests(context: Context, served: ReadonlySet<string>): void {
+/**
+ * Starts and ends the tests of whether the network accepts a floating address's own MAC, as the addresses of the
+ * `served` packages come and go.
+ */
+export function startOrEndMacReachabilityTests(context: TakeoverContext, served: ReadonlySet<string>): void {
   const { world, state } = context;
   if (floatingMacs(world.cluster).size === 0) return;
   const { own } = state.floating.macTests;
   const wanted = new Map<string, FloatingAddress>();
-  const barred = barredIn(world, context.mandate.document);
+  const barred = addressesBlockedByConfigChange(world, context.servingPermission.document);
   for (const floating of floatingAddresses(world.cluster)) {
-    // F4: its MAC may still be in use on another node.
+    // Skip an address that a configuration change has put on hold (rule F4), because its MAC may still be in use on
+    // another node.
     if (barred.includes(floating.prefix.address)) continue;
-    const nic = served.has(floating.package) && floating.mac !== undefined ? nicFor(context, floating.net) : null;
+    const nic =
+      served.has(floating.package) && floating.mac !== undefined ? activeNicForNet(context, floating.net) : null;
     const name = nic === null ? null : macvlanName(nic, floating.mac ?? '');
-    // A package runs on for a moment where a new cluster file does not want it, and has no macvlan there.
-    if (name !== null && placesOf(world).includes(name)) wanted.set(name, floating);
+    // Skip a package that briefly keeps running on a node that a new configuration excludes, where it has no macvlan.
+    if (name !== null && floatingInterfaceNames(world).includes(name)) wanted.set(name, floating);
   }
   for (const [name, test] of Object.entries(own)) {
     if (test.of === 'follow' || wanted.has(name)) continue;
     delete own[name];
-    clear(context, alarmOf(test));
+    clearTakeoverAlarm(context, macTestAlarmKey(test));
   }
   for (const [name, { net, mac, prefix }] of wanted) {
-    const nic = nicFor(context, net);
-    if (name in own || nic === null || mac === undefined || !isSilentElsewhere(context, mac, name)) continue;
+    const nic = activeNicForNet(context, net);
+    if (name in own || nic === null || mac === undefined || !isMacUnusedOnOtherNics(context, mac, name)) continue;
     const use = usedBefore(context, name, nic, mac);
-    const { address } = probedOf(context, mac, net) ?? prefix;
-    // S13: its addresses stay where they are for as long as the lease of that run may last.
+    const { address } = probeAddressFor(context, mac, net) ?? prefix;
+    // If the previous daemon fell back to the NIC's own MAC (`plain`), delay the retest for as long as its lease may
+    // last, because a daemon restart must not disturb clients (invariant S13).
     const nextAt = use === 'plain' ? context.now + Math.max(ASK_SOON, world.cluster.timing.nodeTimeoutMs) : context.now;
     own[name] = { of: 'floating', net, nic, mac, address, use, asking: null, nextAt };
-    journal(context, {
+    logEvent(context, {
       event: 'mac-taken',
       net,
       nic,
@@ -84,66 +90,77 @@ export function followMacTests(context: Context, served: ReadonlySet<string>): v
   }
 }
 
-/** What an earlier run left on the macvlan was proven then; what it left on the NIC itself was not. */
-function usedBefore(context: Context, name: string, nic: string, mac: string): MacTest['use'] {
-  if (isInUse(context, name)) return 'mac';
+/**
+ * Infers the previous daemon's MAC test result from where it left the address. An address on the macvlan means that the
+ * network accepted the MAC, and one on the NIC itself that it did not.
+ */
+function usedBefore(context: TakeoverContext, name: string, nic: string, mac: string): MacReachabilityTest['use'] {
+  if (isMacvlanInUse(context, name)) return 'mac';
   const { cluster, host } = context.world;
   const isLeft = host[nic]?.addresses.some(
-    (address) => isRaisedByUs(address) && floatingOf(cluster, address.local)?.mac === mac,
+    (address) => isAddedByBaton(address) && findFloatingAddress(cluster, address.local)?.mac === mac,
   );
   return isLeft === true ? 'plain' : 'wait';
 }
 
-/** One of IPv4 if there is one. */
-function probedOf({ world }: Context, mac: string, net: string): FloatingAddress['prefix'] | undefined {
+/** Returns an IPv4 floating address with that MAC to probe for, if there is one. */
+function probeAddressFor({ world }: TakeoverContext, mac: string, net: string): FloatingAddress['prefix'] | undefined {
   const mine = floatingAddresses(world.cluster).filter((x) => x.mac === mac && x.net === net);
   return mine.find(({ prefix }) => prefix.family === 4)?.prefix;
 }
 
-/** The primary's MAC on a standby that takes its place, and has it already. */
+/**
+ * Starts testing whether the network accepts the primary NIC's MAC from the standby NIC that replaces it. The standby
+ * already has that MAC.
+ */
 export function beginMacTest(
-  context: Context,
+  context: TakeoverContext,
   key: string,
-  { net, nic, mac }: Pick<MacTest, 'net' | 'nic' | 'mac'>,
+  { net, nic, mac }: Pick<MacReachabilityTest, 'net' | 'nic' | 'mac'>,
 ): void {
   const { own } = context.state.floating.macTests;
   own[key] = { of: 'follow', net, nic, mac, address: '', use: 'wait', asking: null, nextAt: context.now };
-  takeMacTests(context);
+  advanceMacTests(context);
 }
 
-/** Its outcome is taken over. The alarm of one that failed stays until the MAC moves. */
-export function endMacTest(context: Context, key: string): void {
+/** Removes a MAC test whose result has been applied. The alarm of a failed test stays until the MAC does move. */
+export function endMacTest(context: TakeoverContext, key: string): void {
   delete context.state.floating.macTests.own[key];
 }
 
-export function alarmOf({ of, net, mac, nic }: Pick<MacTest, 'of' | 'net' | 'mac' | 'nic'>): string {
+export function macTestAlarmKey({
+  of,
+  net,
+  mac,
+  nic,
+}: Pick<MacReachabilityTest, 'of' | 'net' | 'mac' | 'nic'>): string {
   return of === 'follow' ? `mac ${net}` : `mac ${mac} ${nic}`;
 }
 
-export function isTested({ state }: Context, name: string): boolean {
+export function hasMacReachabilityTest({ state }: TakeoverContext, name: string): boolean {
   return name in state.floating.macTests.own;
 }
 
-/** Null: not yet. */
-export function macUseOf({ state }: Context, name: string): 'mac' | 'plain' | null {
+/** Returns whether to use the address's own MAC (`mac`) or the NIC's (`plain`), or null while the test is still running. */
+export function macTestResult({ state }: TakeoverContext, name: string): 'mac' | 'plain' | null {
   const use = state.floating.macTests.own[name]?.use;
   return use === undefined || use === 'wait' ? null : use;
 }
 
-/** What is due: test frames, questions, and their ends. */
-export function takeMacTests(context: Context): void {
+/** Starts the due tests, sends their requests and frames, and ends the ones that have timed out. */
+export function advanceMacTests(context: TakeoverContext): void {
   const { state, now } = context;
   for (const [name, test] of Object.entries(state.floating.macTests.own)) {
-    if (test.asking === null && test.nextAt !== null && test.nextAt <= now) ask(context, name, test);
-    if (test.asking !== null) goOn(context, name, test, test.asking);
+    if (test.asking === null && test.nextAt !== null && test.nextAt <= now) startAttempt(context, name, test);
+    if (test.asking !== null) advanceAttempt(context, name, test, test.asking);
   }
-  endListening(context);
+  answerMacTestRequests(context);
 }
 
-function ask(context: Context, name: string, test: MacTest): void {
+function startAttempt(context: TakeoverContext, name: string, test: MacReachabilityTest): void {
   const { state, now, peers } = context;
   const asked = peers.askable(test.net);
-  if (asked.length === 0 && (test.of === 'floating' || neighboursOf(context, test.net).length === 0)) {
+  if (asked.length === 0 && (test.of === 'floating' || probeTargets(context, test.net).length === 0)) {
     test.nextAt = now + ASK_SOON;
     if (test.use === 'wait') settle(context, name, test, 'mac', 'nobody-to-ask', {});
     return;
@@ -153,9 +170,9 @@ function ask(context: Context, name: string, test: MacTest): void {
   test.asking = { token: macTests.token, since: now, sent: 0, deafTo: [], asked };
 }
 
-type Asking = NonNullable<MacTest['asking']>;
+type Asking = NonNullable<MacReachabilityTest['asking']>;
 
-function goOn(context: Context, name: string, test: MacTest, asking: Asking): void {
+function advanceAttempt(context: TakeoverContext, name: string, test: MacReachabilityTest, asking: Asking): void {
   const { now } = context;
   if (asking.deafTo.length > 0 && asking.deafTo.length === asking.asked.length)
     return refuse(context, name, test, asking);
@@ -170,73 +187,86 @@ function goOn(context: Context, name: string, test: MacTest, asking: Asking): vo
   if (due === undefined || now < asking.since + due) return;
   asking.sent++;
   const bytes = encodeMacTest({ token: asking.token, macs: [test.mac] });
-  for (const node of asking.asked) context.peers.tell(node, { kind: PART.macTest, bytes });
+  for (const node of asking.asked) context.peers.tell(node, { kind: PART_KIND.macTest, bytes });
   sendTest(context, test);
 }
 
-/** A probe for one of the addresses: it enters no cache, and a fabric that carries addresses carries it. */
-function sendTest(context: Context, { of, nic, mac, net, address }: MacTest): void {
-  const { mandate, out } = context;
+/**
+ * Sends a test frame. It is a probe for one of the addresses, so it changes no neighbor cache, and any fabric that
+ * carries the addresses forwards it.
+ */
+function sendTest(context: TakeoverContext, { of, nic, mac, net, address }: MacReachabilityTest): void {
+  const { servingPermission, out } = context;
   if (of === 'follow') {
-    for (const one of neighboursOf(context, net)) out.push({ kind: 'send-frame', nic, bytes: probeFor(mac, one) });
+    for (const one of probeTargets(context, net)) out.push({ kind: 'send-frame', nic, bytes: probeFor(mac, one) });
     return;
   }
-  const until = mandate.leaseEnd;
+  const until = servingPermission.leaseEnd;
   out.push({ kind: 'send-frame', nic, bytes: probeFor(mac, address), ...(until !== null && { until }) });
 }
 
 function probeFor(mac: string, address: string): Uint8Array {
-  return ipFamily(address) === 4 ? arpProbe(mac, address) : neighbourProbe(mac, address);
+  return ipFamily(address) === 4 ? arpProbe(mac, address) : neighborProbeFrame(mac, address);
 }
 
-/** Who can answer a test frame itself, to the MAC that it came from: other nodes and targets. Of a dead NIC no heartbeat asks. */
-function neighboursOf({ world }: Context, net: string): string[] {
+/**
+ * Returns the hosts that can answer a test frame directly at its source MAC: ping targets and other nodes. They are
+ * needed because a request by heartbeat cannot be sent over a dead NIC.
+ */
+function probeTargets({ world }: TakeoverContext, net: string): string[] {
   const others = world.cluster.nodes.filter(({ name }) => name !== world.self.name);
   const nodes = others.flatMap(({ nets }) => nets.filter((own) => own.net === net).flatMap((own) => own.addresses));
-  const known = [...(netOf(world, net)?.targets ?? []), ...nodes];
+  const known = [...(findNetConfig(world, net)?.targets ?? []), ...nodes];
   const sorted = [...known.filter(({ family }) => family === 4), ...known.filter(({ family }) => family === 6)];
-  return sorted.slice(0, ASKED_NEIGHBOURS).map(({ address }) => address);
+  return sorted.slice(0, PROBED_NEIGHBORS_MAX).map(({ address }) => address);
 }
 
-/** An answer to a test frame came in on that NIC. */
-function noteAnswer(context: Context, nic: string, bytes: Uint8Array): void {
+/** Handles a frame on that NIC that may be the reply to a test frame. */
+function handleProbeReply(context: TakeoverContext, nic: string, bytes: Uint8Array): void {
   const own = Object.entries(context.state.floating.macTests.own);
   const found = own.find(([, { of, asking, nic: tested }]) => of === 'follow' && asking !== null && tested === nic);
-  const claim = found && claimIn(bytes);
-  if (!found || !claim?.answers || !neighboursOf(context, found[1].net).includes(claim.address)) return;
+  const claim = found && parseAddressClaim(bytes);
+  if (!found || !claim?.answers || !probeTargets(context, found[1].net).includes(claim.address)) return;
   const [name, test] = found;
-  // A neighbour answers a solicitation from :: to all nodes (RFC 4861 section 7.2.4).
+  // A neighbor answers a solicitation from :: to all nodes, so an IPv6 reply is not addressed to the test MAC (RFC 4861
+  // section 7.2.4).
   const isMine = readMac(bytes, 0) === test.mac || ipFamily(claim.address) === 6;
   if (isMine) pass(context, name, test, { address: claim.address });
 }
 
-function refuse(context: Context, name: string, test: MacTest, asking: Asking): void {
+function refuse(context: TakeoverContext, name: string, test: MacReachabilityTest, asking: Asking): void {
   const { mac, nic, net } = test;
   test.asking = null;
   test.nextAt = context.now + ASK_AGAIN;
-  const who = asking.deafTo.length > 0 ? asking.deafTo.join(', ') : 'nobody';
-  const heard = asking.deafTo.length > 0 ? 'did not hear' : 'answered';
-  const text = `${who} ${heard} ${mac} from ${nic} on ${net}: announced is the NIC's own MAC; does a switch or hypervisor bind the port to one MAC?`;
-  raise(context, alarmOf(test), 'mac-refused', text);
+  const who = asking.deafTo.length > 0 ? asking.deafTo.join(', ') : 'no node';
+  const heard = asking.deafTo.length > 0 ? 'did not receive' : 'confirmed';
+  const text = `${nic} sent a test frame from the MAC address ${mac} on network ${net}, but ${who} ${heard} it, so baton announces the interface's own MAC address instead. Check whether the switch or hypervisor allows only one MAC address per port`;
+  raiseTakeoverAlarm(context, macTestAlarmKey(test), 'mac-refused', text);
   if (test.use !== 'plain') settle(context, name, test, 'plain', 'unheard', { by: asking.deafTo });
 }
 
 function settle(
-  context: Context,
+  context: TakeoverContext,
   name: string,
-  test: MacTest,
+  test: MacReachabilityTest,
   use: 'mac' | 'plain',
   cause: Cause,
   evidence: Record<string, unknown>,
 ): void {
   const { net, nic, mac } = test;
   test.use = use;
-  journal(context, { event: 'mac-tested', net, nic, to: use, cause, evidence: { mac, macvlan: name, ...evidence } });
-  record(context, nic, use === 'mac' ? `speaks under ${mac}` : `does not speak under ${mac}`, cause, evidence);
+  logEvent(context, { event: 'mac-tested', net, nic, to: use, cause, evidence: { mac, macvlan: name, ...evidence } });
+  recordDecision(
+    context,
+    nic,
+    use === 'mac' ? `uses the MAC address ${mac}` : `cannot use the MAC address ${mac}`,
+    cause,
+    evidence,
+  );
 }
 
-/** A peer's answer. */
-function heardBy(context: Context, node: string, { token, macs }: TestWords): void {
+/** Handles a peer's report of whether it received the test frame. */
+function handlePeerReport(context: TakeoverContext, node: string, { token, macs }: TestWords): void {
   const found = Object.entries(context.state.floating.macTests.own).find(([, { asking }]) => asking?.token === token);
   if (found === undefined) return;
   const [name, test] = found;
@@ -249,34 +279,39 @@ function heardBy(context: Context, node: string, { token, macs }: TestWords): vo
   pass(context, name, test, { by: node });
 }
 
-function pass(context: Context, name: string, test: MacTest, evidence: Record<string, unknown>): void {
+function pass(
+  context: TakeoverContext,
+  name: string,
+  test: MacReachabilityTest,
+  evidence: Record<string, unknown>,
+): void {
   const tookMs = Math.round((context.now - (test.asking?.since ?? context.now)) * 1000) / 1000;
   test.asking = null;
   test.nextAt = null;
-  clear(context, alarmOf(test));
+  clearTakeoverAlarm(context, macTestAlarmKey(test));
   settle(context, name, test, 'mac', 'heard', { ...evidence, tookMs });
 }
 
-/** Parts of beats that came with this input, and test frames. */
-export function absorbMacTests(context: Context, input: Input): void {
+/** Handles the test frames and the MAC test messages that came with this input. */
+export function applyInputToMacTests(context: TakeoverContext, input: Input): void {
   const { world, state } = context;
   if (input.kind === 'frame-received') {
-    noteTest(context, input.nic, input.bytes);
-    noteAnswer(context, input.nic, input.bytes);
+    recordMacTestFrame(context, input.nic, input.bytes);
+    handleProbeReply(context, input.nic, input.bytes);
   }
   for (const { node, parts } of world.heard) {
     for (const { kind, bytes } of parts) {
-      if (kind !== PART.macTest && kind !== PART.heard) continue;
-      const told = decodeMacTest(bytes);
-      if (told === null) drop(state, 'trial-damaged');
-      else if (kind === PART.macTest) beginListening(context, node, told);
-      else heardBy(context, node, told);
+      if (kind !== PART_KIND.macTest && kind !== PART_KIND.heard) continue;
+      const decoded = decodeMacTest(bytes);
+      if (decoded === null) countDroppedInput(state, 'trial-damaged');
+      else if (kind === PART_KIND.macTest) handleMacTestRequest(context, node, decoded);
+      else handlePeerReport(context, node, decoded);
     }
   }
-  takeMacTests(context);
+  advanceMacTests(context);
 }
 
-export function macTestsDeadline({ own, listening }: MacTestState): Ms {
+export function macTestsDeadline({ own, listening }: MacReachabilityTestsState): Ms {
   let at = listening.reduce((earliest, { endAt }) => Math.min(earliest, endAt), Infinity);
   for (const { asking, nextAt } of Object.values(own)) {
     if (asking === null) at = Math.min(at, nextAt ?? Infinity);

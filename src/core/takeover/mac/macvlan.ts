@@ -1,102 +1,115 @@
 /**
- * Macvlans: a floating address with a MAC of its own lies on one, on the active NIC of its net. They are made at start,
- * set down, on every NIC that may ever need one: down they are not on the wire, and a takeover only sets one up.
+ * Manages the macvlans that hold floating addresses with their own MAC, on the active NIC of their network. They are
+ * created at startup, in the down state, on every NIC that may ever need one. While down they are invisible on the
+ * wire, and a failover only has to bring one up.
  *
  *   missing ──add-macvlan, settings──▶ down ──set-link up, add-address──▶ up ──delete-address, set-link down──▶ down
  *
- * Mode `bridge`: macvlans of containers on the same NIC reach the address; `private` and `vepa` keep them from it, and
- * `passthru` takes the whole NIC. Answers leave by the routes of the net, under the NIC's own MAC: that needs no second
- * table of routes, and uses the neighbours that the NIC knows already. The net learns the MAC from ARP, neighbour
- * discovery and announcements, which leave under it.
+ * The mode is `bridge`, so that containers' macvlans on the same NIC can reach the address. `private` and `vepa` would
+ * prevent that, and `passthru` takes the whole NIC. Replies leave through the network's routes with the NIC's own MAC,
+ * which needs no second routing table and reuses the NIC's neighbor entries. The network learns the address's MAC from
+ * ARP, neighbor discovery and announcements, which are sent from it.
  */
-import type { Step } from '../../action.js';
-import { isMacvlanName, macvlanAlias, macvlanName } from '../../frame/macvlan.js';
-import { hasNic, nicNames } from '../../health/place.js';
+import type { KernelNetworkChange } from '../../action.js';
+import { isMacvlanName, macvlanAlias, macvlanName } from '../../wire/macvlan.js';
+import { hasConfiguredNic, configuredNicNames } from '../../health/nic-index.js';
 import type { Ms, NicObservation } from '../../input.js';
-import { clear, journal, raise } from '../account.js';
-import { pauseAfter } from '../back-off.js';
-import type { Context } from '../context.js';
-import { floatingOf, placeKey } from '../floating-address.js';
-import type { Ordered } from '../floating/state.js';
-import { askKernel } from '../pending-changes.js';
-import { type Macvlan, macvlansOf } from '../places.js';
+import { clearTakeoverAlarm, logEvent, raiseTakeoverAlarm } from '../alarms.js';
+import { backOffDelayMs } from '../back-off.js';
+import type { TakeoverContext } from '../context.js';
+import { findFloatingAddress, nicAddressKey } from '../floating-address.js';
+import type { RequestedAddressChange } from '../floating/state.js';
+import { requestKernelChange } from '../pending-changes.js';
+import { type MacvlanSpec, requiredMacvlans } from '../floating-interfaces.js';
 import type { MacvlanState } from './state.js';
 
 const RETRY_FIRST: Ms = 100;
 const RETRY_LONGEST: Ms = 60_000;
 
-/** Is it there as it should be, made by this run or known to it? */
-export function isPrepared({ world, state }: Context, name: string): boolean {
-  const one = macvlansOf(world.cluster, world.self).find((known) => known.name === name);
-  const seen = world.host[name];
-  if (one === undefined || seen === undefined || !isInPlace(one, seen)) return false;
-  return state.floating.macvlans[name]?.settled === seen.ifindex;
-}
-
-/** Is it on its NIC, under its MAC? The name of that NIC may have passed to another card since it was made. */
-function isInPlace({ nic, mac }: Macvlan, seen: NicObservation): boolean {
-  return seen.below === nic && seen.mac === mac;
-}
-
-/** Does it carry a floating address, or is it about to? */
-export function isInUse({ world, state }: Context, name: string): boolean {
-  const { ordered } = state.floating;
-  // A deletion that the kernel acknowledged is as good as a look.
-  const isGone = (known: Ordered | undefined): boolean => known?.does === 'delete' && known.outcome === 'done';
-  if (Object.values(ordered).some((known) => known.nic === name && !isGone(known))) return true;
-  const there = world.host[name]?.addresses.filter(({ local }) => floatingOf(world.cluster, local)) ?? [];
-  return there.some((address) => !isGone(ordered[placeKey(name, address)]));
+/** Returns whether the macvlan exists on the right NIC with the right MAC, and this daemon has applied its settings. */
+export function isMacvlanPrepared({ world, state }: TakeoverContext, name: string): boolean {
+  const one = requiredMacvlans(world.cluster, world.self).find((known) => known.name === name);
+  const observed = world.host[name];
+  if (one === undefined || observed === undefined || !isInPlace(one, observed)) return false;
+  return state.floating.macvlans[name]?.settled === observed.ifindex;
 }
 
 /**
- * No NIC of this node but the one of `name` sends under that MAC: none has an address to speak from. One without carrier
- * counts too: that may be back at any moment, before the poll sees it. So does one that has left the cluster file, until its
- * macvlan is gone.
+ * Returns whether the macvlan is on its NIC and has its MAC. The NIC's name may have passed to another device since the
+ * macvlan was created.
  */
-export function isSilentElsewhere(context: Context, mac: string, name: string): boolean {
-  const { cluster, self } = context.world;
-  const { places } = context.state.former;
-  if (places.some((nic) => !hasNic(self, nic) && places.includes(macvlanName(nic, mac)))) return false;
-  const others = macvlansOf(cluster, self).filter((one) => one.mac === mac && one.name !== name);
-  return !others.some((one) => isInUse(context, one.name));
+function isInPlace({ nic, mac }: MacvlanSpec, observed: NicObservation): boolean {
+  return observed.below === nic && observed.mac === mac;
 }
 
-/** Makes those that are missing, and sets down those that nobody needs. `wanted`: on which floating addresses belong now. */
-export function tendMacvlans(context: Context, wanted: ReadonlySet<string>): void {
+/** Returns whether the macvlan holds a floating address or is about to. */
+export function isMacvlanInUse({ world, state }: TakeoverContext, name: string): boolean {
+  const { ordered } = state.floating;
+  // An address counts as gone once the kernel has acknowledged its deletion, even before the interface is read again.
+  const isGone = (known: RequestedAddressChange | undefined): boolean =>
+    known?.does === 'delete' && known.outcome === 'done';
+  if (Object.values(ordered).some((known) => known.nic === name && !isGone(known))) return true;
+  const there = world.host[name]?.addresses.filter(({ local }) => findFloatingAddress(world.cluster, local)) ?? [];
+  return there.some((address) => !isGone(ordered[nicAddressKey(name, address)]));
+}
+
+/**
+ * Returns whether no macvlan of this node other than `name` has an address with which it could send from that MAC. One
+ * on a NIC without carrier counts too, because carrier may return before the poll notices. So does one on a NIC that is
+ * no longer configured, until that macvlan is gone.
+ */
+export function isMacUnusedOnOtherNics(context: TakeoverContext, mac: string, name: string): boolean {
+  const { cluster, self } = context.world;
+  const { places } = context.state.former;
+  if (places.some((nic) => !hasConfiguredNic(self, nic) && places.includes(macvlanName(nic, mac)))) return false;
+  const others = requiredMacvlans(cluster, self).filter((one) => one.mac === mac && one.name !== name);
+  return !others.some((one) => isMacvlanInUse(context, one.name));
+}
+
+/**
+ * Creates the missing macvlans and sets the unused ones down. `wanted` lists the interfaces on which floating addresses
+ * belong now.
+ */
+export function reconcileMacvlans(context: TakeoverContext, wanted: ReadonlySet<string>): void {
   const { world, state, now } = context;
-  for (const one of macvlansOf(world.cluster, world.self)) {
+  for (const one of requiredMacvlans(world.cluster, world.self)) {
     const below = world.host[one.nic];
     if (below === undefined) continue;
-    const known = (state.floating.macvlans[one.name] ??= unknown());
-    const seen = world.host[one.name];
+    const known = (state.floating.macvlans[one.name] ??= initialMacvlanState());
+    const observed = world.host[one.name];
     if (known.isChanging || now < known.retryAt) continue;
-    const isThere = seen !== undefined && isInPlace(one, seen);
+    const isThere = observed !== undefined && isInPlace(one, observed);
     if (isThere && known.fresh) {
       known.fresh = false;
-      known.settled = seen.ifindex;
+      known.settled = observed.ifindex;
     }
-    // What was made and not looked at since is waited for.
-    const isAwaited = seen === undefined ? known.fresh : one.name in world.moving;
-    const isDue = isThere ? known.settled !== seen.ifindex : !isAwaited;
-    if (state.stopping === null && isDue) order(context, one, preparation(one, below, seen));
-    else if (seen?.admin === true && !wanted.has(one.name) && !isInUse(context, one.name))
-      order(context, one, [{ do: 'set-link', nic: one.name, up: false }]);
+    // Wait for a macvlan that was created but has not been observed yet.
+    const isAwaited = observed === undefined ? known.fresh : one.name in world.moving;
+    const isDue = isThere ? known.settled !== observed.ifindex : !isAwaited;
+    if (state.stopping === null && isDue) requestChange(context, one, preparationSteps(one, below, observed));
+    else if (observed?.admin === true && !wanted.has(one.name) && !isMacvlanInUse(context, one.name))
+      requestChange(context, one, [{ do: 'set-link', nic: one.name, up: false }]);
   }
 }
 
-function unknown(): MacvlanState {
+function initialMacvlanState(): MacvlanState {
   return { isChanging: false, fresh: false, settled: 0, refusals: 0, retryAt: 0 };
 }
 
-function order(context: Context, { name }: Macvlan, steps: Step[]): void {
+function requestChange(context: TakeoverContext, { name }: MacvlanSpec, steps: KernelNetworkChange[]): void {
   const known = context.state.floating.macvlans[name];
   if (known) known.isChanging = true;
-  askKernel(context, { for: 'macvlan', name }, { steps });
+  requestKernelChange(context, { for: 'macvlan', name }, { steps });
 }
 
-function preparation({ name, nic, mac, v6 }: Macvlan, below: NicObservation, seen: NicObservation | undefined): Step[] {
-  const steps: Step[] = [];
-  if (seen !== undefined && (seen.mac !== mac || seen.below !== nic)) steps.push({ do: 'delete-macvlan', nic: name });
+function preparationSteps(
+  { name, nic, mac, v6 }: MacvlanSpec,
+  below: NicObservation,
+  observed: NicObservation | undefined,
+): KernelNetworkChange[] {
+  const steps: KernelNetworkChange[] = [];
+  if (observed !== undefined && (observed.mac !== mac || observed.below !== nic))
+    steps.push({ do: 'delete-macvlan', nic: name });
   steps.push({ do: 'add-macvlan', nic: name, below: nic, mac, alias: macvlanAlias(nic, mac) });
   const hasV6 = below.settings['ipv6/conf/{nic}/disable_ipv6'] !== undefined;
   for (const [setting, value] of [...SETTINGS_V4, ...(hasV6 ? settingsV6(v6) : [])])
@@ -104,7 +117,10 @@ function preparation({ name, nic, mac, v6 }: Macvlan, below: NicObservation, see
   return steps;
 }
 
-/** Without `arp_ignore` it answers for every address of the host; `rp_filter` 2 beats `all` = 1, which 0 does not. */
+/**
+ * The IPv4 sysctls of a macvlan. Without `arp_ignore` it would answer for every address of the host. `rp_filter` is 2
+ * because that overrides `all` = 1, which 0 does not.
+ */
 const SETTINGS_V4: readonly [string, string][] = [
   ['ipv4/conf/{nic}/arp_ignore', '1'],
   ['ipv4/conf/{nic}/arp_announce', '2'],
@@ -112,9 +128,10 @@ const SETTINGS_V4: readonly [string, string][] = [
 ];
 
 /**
- * No address by itself, neither link-local nor autoconfigured, so that nothing speaks under the MAC but what answers for
- * floating addresses. Without an IPv6 address to carry, no IPv6 at all. MLDv1 says once that a group is left (RFC 2710
- * section 4), MLDv2 again up to a second later (RFC 3810 section 6.1), when another node may speak under the MAC.
+ * Returns the IPv6 sysctls of a macvlan. It gets no link-local or autoconfigured address, so that only the floating
+ * addresses send from its MAC, and IPv6 is disabled if it has no IPv6 address to hold. MLDv1 is forced because it
+ * reports leaving a group once (RFC 2710 section 4). MLDv2 repeats that up to a second later (RFC 3810 section 6.1),
+ * when another node may be using the MAC.
  */
 function settingsV6(wanted: boolean): [string, string][] {
   return [
@@ -128,66 +145,81 @@ function settingsV6(wanted: boolean): [string, string][] {
   ];
 }
 
-/** The kernel has answered. */
-export function macvlanChanged(context: Context, name: string, failure: string | null): void {
+/** Handles the kernel's response to a macvlan change. */
+export function handleMacvlanChangeResult(context: TakeoverContext, name: string, failure: string | null): void {
   const { state, now } = context;
   const known = state.floating.macvlans[name];
   if (known === undefined) return;
   known.isChanging = false;
   if (failure === null) {
-    // Setting one down settles nothing; what is settled stays so.
+    // Mark the macvlan as newly configured (`fresh`) only if its settings had not been applied to this device before.
+    // Merely setting it down does not count.
     known.fresh = known.settled === 0 || context.world.host[name]?.ifindex !== known.settled;
     known.refusals = 0;
     known.retryAt = 0;
-    clear(context, `macvlan ${name}`);
+    clearTakeoverAlarm(context, `macvlan ${name}`);
     return;
   }
-  known.retryAt = now + pauseAfter(known.refusals, RETRY_FIRST, RETRY_LONGEST);
+  known.retryAt = now + backOffDelayMs(known.refusals, RETRY_FIRST, RETRY_LONGEST);
   known.refusals++;
   state.floating.lookAt = Math.min(state.floating.lookAt ?? Infinity, known.retryAt);
-  journal(context, {
+  logEvent(context, {
     event: 'switch-failed',
     nic: name,
     cause: 'macvlan',
     evidence: { failure, times: known.refusals },
   });
-  raise(context, `macvlan ${name}`, 'switch-failed', `the macvlan ${name}: ${failure}`);
+  raiseTakeoverAlarm(
+    context,
+    `macvlan ${name}`,
+    'switch-failed',
+    `the macvlan interface ${name} could not be changed: ${failure}`,
+  );
 }
 
-/** It is gone, or its NIC is. */
-export function forgetMacvlan({ state }: Context, name: string): void {
+/** Discards the state of a macvlan that has disappeared, or whose NIC has. */
+export function forgetMacvlan({ state }: TakeoverContext, name: string): void {
   const known = state.floating.macvlans[name];
   if (known?.isChanging === false) delete state.floating.macvlans[name];
 }
 
-/** Those that an earlier run left and that this cluster file does not know. */
-export function clearMacvlans(context: Context): void {
-  const steps = superfluous(context, false);
+/** Deletes the macvlans that an earlier daemon left and this configuration does not need. */
+export function removeStaleMacvlans(context: TakeoverContext): void {
+  const steps = macvlanDeletionSteps(context, false);
   if (steps.length === 0) return;
-  journal(context, {
+  logEvent(context, {
     event: 'mended',
     cause: 'left-by-earlier-run',
     evidence: { macvlans: steps.map(({ nic }) => nic) },
   });
-  askKernel(context, { for: 'leftovers', of: 'macvlans' }, { steps });
+  requestKernelChange(context, { for: 'leftovers', of: 'macvlans' }, { steps });
 }
 
-/** Macvlans of baton's on NICs of this node that no address of the file needs, and with `all` the others too. */
-export function superfluous({ world }: Context, all: boolean): (Step & { do: 'delete-macvlan' })[] {
-  const needed = new Set(all ? [] : macvlansOf(world.cluster, world.self).map(({ name }) => name));
-  const there = nicNames(world.self).flatMap((nic) => world.host[nic]?.children ?? []);
+/**
+ * Returns the steps that delete baton's macvlans on this node's NICs: the ones that no configured address needs or,
+ * with `all`, every one.
+ */
+export function macvlanDeletionSteps(
+  { world }: TakeoverContext,
+  all: boolean,
+): (KernelNetworkChange & { do: 'delete-macvlan' })[] {
+  const needed = new Set(all ? [] : requiredMacvlans(world.cluster, world.self).map(({ name }) => name));
+  const there = configuredNicNames(world.self).flatMap((nic) => world.host[nic]?.children ?? []);
   return [...new Set(there)]
     .filter((name) => isMacvlanName(name) && !needed.has(name))
     .map((nic) => ({ do: 'delete-macvlan', nic }));
 }
 
-export function macvlansDeadline({ state, now }: Context): Ms {
+export function macvlansDeadline({ state, now }: TakeoverContext): Ms {
   let at = Infinity;
   for (const { retryAt } of Object.values(state.floating.macvlans)) if (retryAt > now) at = Math.min(at, retryAt);
   return at;
 }
 
-/** The MAC under which the address is to be known while it lies on `place`; null: that place is not there. */
-export function macAt({ world }: Context, place: string | null): string | null {
-  return place === null ? null : (world.host[place]?.mac ?? null);
+/**
+ * Returns the MAC under which an address is known while it is on that interface, or null if the interface does not
+ * exist.
+ */
+export function macOfInterface({ world }: TakeoverContext, interfaceName: string | null): string | null {
+  return interfaceName === null ? null : (world.host[interfaceName]?.mac ?? null);
 }

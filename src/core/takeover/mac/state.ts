@@ -1,43 +1,49 @@
-/** State of MACs that move with addresses: the macvlans that have them, and the tests whether the net takes them. Plain data. */
+/**
+ * Defines the state of the MACs that move with addresses, as plain data: their macvlans, and the tests of whether the
+ * network accepts them.
+ */
 import type { Ms } from '../../input.js';
 
-/** One MAC on one NIC. */
-export interface MacTest {
-  /** Of a floating address, or of the primary's MAC in a local switch. */
+/** The test of one MAC address on one NIC. */
+export interface MacReachabilityTest {
+  /**
+   * Whether the test is for a floating address's MAC (`floating`), or for the primary's MAC in an interface failover
+   * (`follow`).
+   */
   of: 'floating' | 'follow';
   net: string;
   nic: string;
   mac: string;
-  /** An address of this node that it is to carry: the test asks whether somebody has that. */
+  /** An address that will use the MAC on this node. The test frame is a probe for that address. */
   address: string;
   use: 'wait' | 'mac' | 'plain';
-  /** Null: nothing is asked now. */
+  /** The attempt in progress, or null if there is none. */
   asking: { token: number; since: Ms; sent: number; deafTo: string[]; asked: string[] } | null;
-  /** When it is asked again; null: it is proven. */
+  /** The time of the next attempt. It is null once the MAC has passed the test. */
   nextAt: Ms | null;
 }
 
-export interface MacTestState {
-  /** By name of the macvlan. */
-  own: Record<string, MacTest>;
+export interface MacReachabilityTestsState {
+  /** This node's tests, by macvlan name. */
+  own: Record<string, MacReachabilityTest>;
   token: number;
-  /** MAC → when a test frame under it was heard last. */
+  /** The time at which a test frame from each MAC address was last received. */
   heardAt: Record<string, Ms>;
-  /** Questions of peers that are open. */
+  /** The open test requests from peers. */
   listening: { node: string; token: number; macs: string[]; endAt: Ms }[];
 }
 
-export function startMacTests(): MacTestState {
+export function initialMacTestState(): MacReachabilityTestsState {
   return { own: {}, token: 0, heardAt: {}, listening: [] };
 }
 
-/** What is known of one, beside what is seen. */
+/** The state of one macvlan, beyond what the kernel's observation shows. */
 export interface MacvlanState {
-  /** The kernel was asked to change it, and has not answered yet. */
+  /** Whether a change has been requested and the kernel has not answered yet. */
   isChanging: boolean;
-  /** It was made and set, and not looked at since. */
+  /** Whether the macvlan has been created and configured, but not observed since. */
   fresh: boolean;
-  /** Ifindex under which its settings were made; 0: never. */
+  /** The ifindex that the macvlan had when its settings were applied, or 0 if they never were. */
   settled: number;
   refusals: number;
   retryAt: Ms;

@@ -1,51 +1,61 @@
-/** This node as a peer in the test of another node's MAC (`mac-test.ts`): it tells which test frames it heard. */
-import { decodeArp } from '../../frame/arp.js';
-import { decodeEthernet, ETHERTYPE_ARP, ETHERTYPE_IPV6 } from '../../frame/ethernet.js';
-import { UNSPECIFIED_V4, UNSPECIFIED_V6 } from '../../frame/ip.js';
-import { readMac } from '../../frame/mac.js';
-import { decodeNdp } from '../../frame/ndp.js';
-import { PART } from '../../frame/part.js';
-import { encodeMacTest, type MacTest as TestWords } from '../../frame/mac-test.js';
+/**
+ * Implements the peer's side of another node's MAC test (`mac-test.ts`), in which it reports which test frames it
+ * received.
+ */
+import { decodeArp } from '../../wire/arp.js';
+import { decodeEthernet, ETHERTYPE_ARP, ETHERTYPE_IPV6 } from '../../wire/ethernet.js';
+import { UNSPECIFIED_V4, UNSPECIFIED_V6 } from '../../wire/ip.js';
+import { readMac } from '../../wire/mac.js';
+import { decodeNdp } from '../../wire/ndp.js';
+import { PART_KIND } from '../../wire/part.js';
+import { encodeMacTest, type MacTestMessage as TestWords } from '../../wire/mac-test.js';
 import type { Ms } from '../../input.js';
-import type { Context } from '../context.js';
+import type { TakeoverContext } from '../context.js';
 import { floatingMacs } from '../floating-address.js';
-import { netOf, netsOfNic } from '../own-nets.js';
-import { drop } from '../state.js';
-import type { MacTestState } from './state.js';
+import { findNetConfig, netsOfNic } from '../own-nets.js';
+import { countDroppedInput } from '../state.js';
+import type { MacReachabilityTestsState } from './state.js';
 
-/** So long a peer listens before it says that it heard nothing. */
-const LISTENS: Ms = 250;
-/** A frame may overtake the question about it. */
-const HEARD_BEFORE: Ms = 200;
-/** MACs of probes that are kept in mind. */
-const HEARD_MAX = 64;
-/** Of all askers together. */
+/** How long a peer listens before it reports that it received nothing. */
+const LISTEN_MS: Ms = 250;
+/** How long before the request a test frame may arrive, because it can overtake the request. */
+const EARLY_FRAME_MS: Ms = 200;
+/** The maximum number of source MACs of probes that are remembered. */
+const RECORDED_MACS_MAX = 64;
+/** The maximum number of open test requests from all nodes together. */
 const LISTENING_MAX = 64;
 
-/** A peer asks whether frames under these MACs are heard here. */
-export function beginListening(context: Context, node: string, { token, macs }: TestWords): void {
+/** Handles a peer's request to report whether frames from these MACs arrive here. */
+export function handleMacTestRequest(context: TakeoverContext, node: string, { token, macs }: TestWords): void {
   const { state, now } = context;
   const { macTests } = state.floating;
   if (macTests.listening.some((x) => x.node === node && x.token === token)) return;
-  if (macTests.listening.length >= LISTENING_MAX) return drop(state, 'trial-too-many');
-  macTests.listening.push({ node, token, macs, endAt: now + LISTENS });
-  endListening(context);
+  if (macTests.listening.length >= LISTENING_MAX) return countDroppedInput(state, 'trial-too-many');
+  macTests.listening.push({ node, token, macs, endAt: now + LISTEN_MS });
+  answerMacTestRequests(context);
 }
 
-/** May a MAC move along with the addresses of a net that this NIC belongs to? */
-function mayTest(world: Context['world'], nic: string): boolean {
-  return netsOfNic(world.self, nic).some(({ net }) => netOf(world, net)?.mac === 'follow');
+/**
+ * Returns whether the NIC belongs to a network on which the primary NIC's MAC moves with the addresses in a failover
+ * (`mac: follow`).
+ */
+function mayTest(world: TakeoverContext['world'], nic: string): boolean {
+  return netsOfNic(world.self, nic).some(({ net }) => findNetConfig(world, net)?.mac === 'follow');
 }
 
-/** May frames that come in there be tests, or answers to own ones? */
-export function awaitsTests(world: Context['world'], { own }: MacTestState, nic: string): boolean {
+/** Returns whether frames on the NIC may be other nodes' MAC tests, or replies to this node's. */
+export function mayReceiveMacTests(
+  world: TakeoverContext['world'],
+  { own }: MacReachabilityTestsState,
+  nic: string,
+): boolean {
   if (floatingMacs(world.cluster).size > 0 || mayTest(world, nic)) return true;
   for (const _ in own) return true;
   return false;
 }
 
-/** A frame came in: a test of another node's? */
-export function noteTest(context: Context, nic: string, bytes: Uint8Array): void {
+/** Records a received frame if it may be another node's MAC test. */
+export function recordMacTestFrame(context: TakeoverContext, nic: string, bytes: Uint8Array): void {
   const { world, state, now } = context;
   const macs = floatingMacs(world.cluster);
   const mayFollow = mayTest(world, nic);
@@ -53,13 +63,16 @@ export function noteTest(context: Context, nic: string, bytes: Uint8Array): void
   const mac = readMac(bytes, 6);
   if (!(mayFollow || macs.has(mac)) || !isProbe(bytes)) return;
   const { heardAt } = state.floating.macTests;
-  // Whoever probes may be anybody: only the newest are of use.
-  for (const [known, at] of Object.entries(heardAt)) if (now - at > HEARD_BEFORE + LISTENS) delete heardAt[known];
-  if (mac in heardAt || Object.keys(heardAt).length < HEARD_MAX) heardAt[mac] = now;
-  endListening(context);
+  // Keep only recent entries, because probes may come from any host.
+  for (const [known, at] of Object.entries(heardAt)) if (now - at > EARLY_FRAME_MS + LISTEN_MS) delete heardAt[known];
+  if (mac in heardAt || Object.keys(heardAt).length < RECORDED_MACS_MAX) heardAt[mac] = now;
+  answerMacTestRequests(context);
 }
 
-/** What a holder sends in service is no test: it may be the one before. */
+/**
+ * Returns whether the frame is an ARP or NDP probe. Normal traffic from the MAC does not count as a test, because it
+ * may come from the previous owner.
+ */
 function isProbe(bytes: Uint8Array): boolean {
   const frame = decodeEthernet(bytes);
   if (typeof frame === 'string') return false;
@@ -72,15 +85,15 @@ function isProbe(bytes: Uint8Array): boolean {
   return typeof ndp !== 'string' && ndp.type === 'neighbour-solicitation' && ndp.source === UNSPECIFIED_V6;
 }
 
-/** Answers those whose time is over, or of whom all was heard. */
-export function endListening(context: Context): void {
+/** Answers the test requests that have timed out, or whose MACs have all been received. */
+export function answerMacTestRequests(context: TakeoverContext): void {
   const { state, now, peers } = context;
   const { macTests } = state.floating;
   macTests.listening = macTests.listening.filter(({ node, token, macs, endAt }) => {
-    const since = endAt - LISTENS - HEARD_BEFORE;
-    const heard = macs.filter((mac) => (macTests.heardAt[mac] ?? -Infinity) >= since);
-    if (heard.length < macs.length && now < endAt) return true;
-    peers.tell(node, { kind: PART.heard, bytes: encodeMacTest({ token, macs: heard }) });
+    const since = endAt - LISTEN_MS - EARLY_FRAME_MS;
+    const received = macs.filter((mac) => (macTests.heardAt[mac] ?? -Infinity) >= since);
+    if (received.length < macs.length && now < endAt) return true;
+    peers.tell(node, { kind: PART_KIND.heard, bytes: encodeMacTest({ token, macs: received }) });
     return false;
   });
 }

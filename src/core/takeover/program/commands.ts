@@ -1,133 +1,234 @@
-/** Asks the keeper to run, end and forget commands. */
+/** Sends requests to run, terminate and forget commands to the keeper, the separate process that supervises programs. */
 import type { Cause } from '../../cause.js';
-import type { Program } from '../../config/cluster.js';
-import type { Ms, ProgramRun } from '../../input.js';
-import { showVersion } from '../../membership/document.js';
-import { reasonsOf } from '../../membership/reasons.js';
-import { ocfEnvironment } from '../../package/ocf.js';
+import type { PackageProgram } from '../../../config/cluster.js';
+import type { ProgramRun } from '../../input.js';
+import { formatStateVersion } from '../../membership/cluster-state.js';
+import { placementReasons } from '../../membership/reasons.js';
+import { ocfEnvironment } from '../../placement/ocf.js';
+import { programTimeoutMs, type ProgramTimeouts } from '../../placement/programs.js';
 import type { ProgramStatus } from '../../status.js';
-import { clear, journal } from '../account.js';
-import type { Context } from '../context.js';
-import { addressesOf } from '../floating-address.js';
-import { isBroken, packageNamed, programOf, runBeside, stackOf } from './stack.js';
-import type { Course, Run } from './state.js';
+import { clearTakeoverAlarm, logEvent } from '../alarms.js';
+import type { TakeoverContext } from '../context.js';
+import { floatingAddressesOfPackage } from '../floating-address.js';
+import {
+  hasProgramFailedOrExited,
+  findPackage,
+  findProgramOfRun,
+  findRunForProgram,
+  programStartRunsOldestFirst,
+} from './stack.js';
+import { addRun, removeRun, type PackageProgramState, type TrackedProgramRun } from './state.js';
 
 type Subject = Pick<
-  ProgramRun,
-  'package' | 'program' | 'name' | 'kind' | 'rank' | 'timeoutMs' | 'isCleanUp' | 'exclusive'
->;
+  TrackedProgramRun,
+  'package' | 'program' | 'name' | 'kind' | 'rank' | 'isCleanUp' | 'exclusive' | 'isProbe'
+> &
+  ProgramTimeouts;
 
-function subjectOf(owner: string, course: Course, { id, name, kind, timeoutMs }: Program): Subject {
-  return { package: owner, program: id, name, kind, rank: stackOf(course).length, timeoutMs, isCleanUp: false };
+function subjectOf(owner: string, programState: PackageProgramState, program: PackageProgram): Subject {
+  const { id, name, kind } = program;
+  const rank = programStartRunsOldestFirst(programState).length;
+  return { package: owner, program: id, name, kind, rank, ...timeoutsOf(program), isCleanUp: false };
 }
 
-export function startProgram(context: Context, name: string, course: Course, program: Program): void {
+/**
+ * Returns the program's timeouts, which are stored with each command that is run, because the program may have been
+ * removed from the configuration by the time it is stopped.
+ */
+function timeoutsOf({ timeoutMs, startTimeoutMs, stopTimeoutMs, monitorTimeoutMs }: ProgramTimeouts): ProgramTimeouts {
+  return {
+    timeoutMs,
+    ...(startTimeoutMs && { startTimeoutMs }),
+    ...(stopTimeoutMs && { stopTimeoutMs }),
+    ...(monitorTimeoutMs && { monitorTimeoutMs }),
+  };
+}
+
+export function startProgram(
+  context: TakeoverContext,
+  name: string,
+  programState: PackageProgramState,
+  program: PackageProgram,
+): void {
   const { cluster, jobs } = context.world;
-  const subject = subjectOf(name, course, program);
-  if (packageNamed(cluster, name)!.exclusive && !program.warm)
+  const subject = subjectOf(name, programState, program);
+  if (findPackage(cluster, name)!.exclusive && !program.warm)
     subject.exclusive = { epoch: jobs[name]!.epoch!, hasMonitor: program.commands.monitor !== undefined };
-  clear(context, `halt ${name}`);
-  ask(context, course, subject, 'start');
+  clearTakeoverAlarm(context, `halt ${name}`);
+  requestRun(context, programState, subject, 'start');
 }
 
-/** For a program that was not started. */
-export function lookForProgram(context: Context, name: string, course: Course, program: Program): void {
-  ask(context, course, subjectOf(name, course, program), 'look');
+/** Runs the monitor command of a program that baton has not started, to check whether it is running. */
+export function probeUnstartedProgram(
+  context: TakeoverContext,
+  name: string,
+  programState: PackageProgramState,
+  program: PackageProgram,
+): void {
+  requestRun(context, programState, subjectOf(name, programState, program), 'look');
 }
 
-/** For a program that was started. `depth`: of a monitor. */
-export function runCommand(
-  context: Context,
-  course: Course,
-  start: Run,
-  does: Exclude<Run['does'], 'start'>,
+export function probeStandbyProgram(
+  context: TakeoverContext,
+  name: string,
+  programState: PackageProgramState,
+  program: PackageProgram,
+): void {
+  requestRun(context, programState, { ...subjectOf(name, programState, program), isProbe: true }, 'look');
+}
+
+/** Stops a program that baton did not start. It is probed again as soon as the command has ended. */
+export function stopStrayProgram(
+  context: TakeoverContext,
+  name: string,
+  programState: PackageProgramState,
+  program: PackageProgram,
+  does: 'halt' | 'kill',
+): void {
+  requestRun(context, programState, { ...subjectOf(name, programState, program), isCleanUp: true }, does);
+  programState.looks[program.id]!.isOutdated = true;
+}
+
+/** Runs a command for a program that baton has started. For a monitor command, `depth` is the OCF check level. */
+export function runProgramCommand(
+  context: TakeoverContext,
+  programState: PackageProgramState,
+  start: TrackedProgramRun,
+  does: Exclude<TrackedProgramRun['does'], 'start'>,
   depth?: number,
 ): void {
   const { package: owner, program, name, kind, rank } = start;
-  const isCleanUp = start.hasFailed ?? start.isDoomed ?? isBroken(start);
-  const subject = { package: owner, program, name, kind, rank, timeoutMs: timeoutOf(context, start), isCleanUp };
-  ask(context, course, subject, does, depth);
+  const isCleanUp = start.hasFailed ?? start.isDoomed ?? hasProgramFailedOrExited(start);
+  const subject = { package: owner, program, name, kind, rank, ...currentTimeouts(context, start), isCleanUp };
+  requestRun(context, programState, subject, does, depth);
 }
 
-function ask(context: Context, course: Course, subject: Subject, does: Run['does'], depth?: number): void {
-  const { world, state, mandate, out } = context;
+function requestRun(
+  context: TakeoverContext,
+  programState: PackageProgramState,
+  subject: Subject,
+  does: TrackedProgramRun['does'],
+  depth?: number,
+): void {
+  const { world, state, servingPermission, out } = context;
   const id = `${world.incarnation}-${state.nextId++}`;
   const run: ProgramRun = { id, ...subject, does, isBegun: false, outcome: null, isGone: false };
-  if (does === 'halt' && !run.isCleanUp && isHaltedWell(context, course, run.package))
-    run.decidesIn = showVersion(world.jobs[run.package]!.epoch!);
-  const program = programOf(world.cluster, run);
+  if (does === 'halt' && !run.isCleanUp && isHealthyStop(context, programState, run.package))
+    run.decidesIn = formatStateVersion(world.jobs[run.package]!.epoch!);
+  const program = findProgramOfRun(world.cluster, run);
+  const device = program?.ocf?.parameters['device'];
   const isService = run.kind === 'service';
-  const onlyLooks = does === 'monitor' || does === 'look';
-  course.runs.push({ ...run });
-  const start = runBeside(course, run, 'start');
+  const isReadOnly = does === 'monitor' || does === 'look';
+  addRun(programState, { ...run });
+  const start = findRunForProgram(programState, run, 'start');
   out.push({
     kind: 'run-program',
     run,
-    command: program?.commands[onlyLooks ? 'monitor' : does] ?? null,
+    command: program?.commands[isReadOnly ? 'monitor' : does] ?? null,
     environment: {
-      ...environmentOf(context, course, run),
-      ...(program && ocfEnvironment(run.package, program, depth)),
+      ...environmentOf(context, programState, run),
+      ...(program && ocfEnvironment(run.package, program, does, depth)),
     },
-    withinMs: isService ? null : run.timeoutMs,
+    withinMs: isService ? null : programTimeoutMs(subject, does),
     leaves: does === 'start' && !isService,
-    ...(start?.exclusive && !onlyLooks && { awaitsStuck: true }),
-    ...(run.exclusive && mandate.leaseEnd !== null && { until: mandate.leaseEnd }),
+    ...(start?.exclusive && !isReadOnly && { awaitsStuck: true }),
+    ...(run.exclusive && servingPermission.leaseEnd !== null && { until: servingPermission.leaseEnd }),
     ...(does === 'start' && program && { undo: program.commands }),
+    ...(program?.user !== undefined && does !== 'force' && { user: program.user }),
+    ...(program?.mountPoint !== undefined && { mount: { point: program.mountPoint, ...(device && { device }) } }),
   });
-  if (onlyLooks) return;
-  if (does !== 'force') delete course.looks[run.program];
-  tell(context, start!, does === 'start' ? 'starting' : 'halting', causeOf(context, course, run.package));
+  if (isReadOnly || start === undefined) return;
+  if (does !== 'force') delete programState.looks[run.program];
+  logProgramState(
+    context,
+    start,
+    does === 'start' ? 'starting' : 'halting',
+    causeOf(context, programState, run.package),
+  );
 }
 
-/** Many halts end with 1 when what they are to stop is dead, or its address is gone: that must not disable the package. */
-function isHaltedWell(context: Context, course: Course, name: string): boolean {
+/**
+ * Returns whether a healthy package is being stopped in an orderly way. Many stop commands exit with 1 if their program
+ * is already dead or its address is gone, and that must not disable the package.
+ */
+function isHealthyStop(context: TakeoverContext, programState: PackageProgramState, name: string): boolean {
   const job = context.world.jobs[name];
-  return job?.draining !== undefined && job.failure === undefined && causeOf(context, course, name) !== 'check-failed';
+  return (
+    job?.draining !== undefined && job.failure === undefined && causeOf(context, programState, name) !== 'check-failed'
+  );
 }
 
-function timeoutOf({ world }: Context, run: Run): Ms {
-  return (programOf(world.cluster, run) ?? run).timeoutMs;
+function currentTimeouts({ world }: TakeoverContext, run: TrackedProgramRun): ProgramTimeouts {
+  return timeoutsOf(findProgramOfRun(world.cluster, run) ?? run);
 }
 
-/** The coordinator's reason, unless this node has one of its own. */
-function causeOf({ mandate: { document } }: Context, course: Course, name: string): Cause {
-  const [reason] = document === null ? [] : reasonsOf(document, name);
-  return course.cause ?? (reason?.cause as Cause | undefined) ?? 'placed';
+/** Returns the cause of the current start or stop. It is the coordinator's reason, unless this node has its own. */
+function causeOf(
+  { servingPermission: { document } }: TakeoverContext,
+  programState: PackageProgramState,
+  name: string,
+): Cause {
+  const [reason] = document === null ? [] : placementReasons(document, name);
+  return programState.cause ?? (reason?.cause as Cause | undefined) ?? 'placed';
 }
 
-function environmentOf(context: Context, course: Course, run: ProgramRun): Record<string, string> {
-  const { world, mandate } = context;
+function environmentOf(
+  context: TakeoverContext,
+  programState: PackageProgramState,
+  run: ProgramRun,
+): Record<string, string> {
+  const { world, servingPermission } = context;
   const epoch = world.jobs[run.package]?.epoch ?? null;
-  const came = mandate.document === null ? undefined : reasonsOf(mandate.document, run.package).at(-1);
-  const addresses = addressesOf(world.cluster, run.package).map(({ prefix }) => prefix.address);
+  const arrivalReason =
+    servingPermission.document === null ? undefined : placementReasons(servingPermission.document, run.package).at(-1);
+  const addresses = floatingAddressesOfPackage(world.cluster, run.package).map(({ prefix }) => prefix.address);
   return {
     BATON_PACKAGE: run.package,
     BATON_PROGRAM: run.name,
     BATON_ACTION: run.does === 'look' ? 'monitor' : run.does,
     BATON_NODE: world.self.name,
-    BATON_EPOCH: epoch === null ? '' : showVersion(epoch),
+    BATON_EPOCH: epoch === null ? '' : formatStateVersion(epoch),
     BATON_ADDRESSES: addresses.join(' '),
-    BATON_REASON: causeOf(context, course, run.package),
-    BATON_PREVIOUS_NODE: came?.from ?? '',
-    BATON_LAST_FAILURE: course.lastFailure,
+    BATON_REASON: programState.strays?.[run.program] ? 'unclean' : causeOf(context, programState, run.package),
+    BATON_PREVIOUS_NODE: arrivalReason?.from ?? '',
+    BATON_LAST_FAILURE: programState.lastFailure,
   };
 }
 
-/** Ends all its processes. `gently`: TERM now, and KILL at the program's time-out. */
-export function endRun(context: Context, course: Course, run: Run, how: NonNullable<Run['ending']>): void {
+/** Terminates all processes of a run. With `gently`, they get SIGTERM now and SIGKILL at the program's stop timeout. */
+export function terminateRun(
+  context: TakeoverContext,
+  programState: PackageProgramState,
+  run: TrackedProgramRun,
+  how: NonNullable<TrackedProgramRun['ending']>,
+): void {
   if (run.isGone || run.ending === how || run.ending === 'at-once') return;
   run.ending = how;
-  context.out.push({ kind: 'end-program', id: run.id, graceMs: how === 'gently' ? timeoutOf(context, run) : 0 });
-  if (run.does === 'start') tell(context, run, 'halting', causeOf(context, course, run.package));
+  const graceMs = how === 'gently' ? programTimeoutMs(currentTimeouts(context, run), 'halt') : 0;
+  context.out.push({ kind: 'end-program', id: run.id, graceMs });
+  if (run.does === 'start') logProgramState(context, run, 'halting', causeOf(context, programState, run.package));
 }
 
-export function forget({ out }: Context, course: Course, run: Run): void {
-  course.runs = course.runs.filter((other) => other !== run);
+export function discardProgramRunRecord(
+  { out }: TakeoverContext,
+  programState: PackageProgramState,
+  run: TrackedProgramRun,
+): void {
+  removeRun(programState, run.id);
   out.push({ kind: 'forget-program', id: run.id });
 }
 
-/** Journals what the program of that start becomes, with the time since its last change. */
-export function tell(context: Context, start: Run, to: ProgramStatus['state'], cause: Cause, text?: string): void {
+/**
+ * Logs a state change of a program, with the time since its previous change. `start` is the record of the program's
+ * start command.
+ */
+export function logProgramState(
+  context: TakeoverContext,
+  start: TrackedProgramRun,
+  to: ProgramStatus['state'],
+  cause: Cause,
+  text?: string,
+): void {
   const { told } = start;
   if (told?.state === to) return;
   start.told = { state: to, at: context.now };
@@ -137,5 +238,5 @@ export function tell(context: Context, start: Run, to: ProgramStatus['state'], c
     ...(told && { afterMs: Math.round(context.now - told.at) }),
     ...(text !== undefined && { text }),
   };
-  journal(context, { event: 'program', package: start.package, ...(from && { from }), to, cause, evidence });
+  logEvent(context, { event: 'program', package: start.package, ...(from && { from }), to, cause, evidence });
 }

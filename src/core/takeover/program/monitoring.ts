@@ -1,35 +1,54 @@
-/** Watches programs that run: by their monitors, and by what they report themselves. */
-import type { Program } from '../../config/cluster.js';
-import { clear, raise } from '../account.js';
-import type { Context } from '../context.js';
-import { runCommand } from './commands.js';
-import { endText, findingOf } from './result.js';
-import { stackOf } from './stack.js';
-import type { Course, Run } from './state.js';
+/**
+ * Monitors running programs, both through their monitor commands and through the reports that the programs send
+ * themselves.
+ */
+import type { PackageProgram } from '../../../config/cluster.js';
+import type { Ms } from '../../input.js';
+import { clearTakeoverAlarm, raiseTakeoverAlarm } from '../alarms.js';
+import type { TakeoverContext } from '../context.js';
+import { runProgramCommand } from './commands.js';
+import { describeRunEnd, monitorResult } from './result.js';
+import { isRunInProgress, findRunForProgram, programStartRunsOldestFirst } from './stack.js';
+import type { PackageProgramState, TrackedProgramRun } from './state.js';
+import { packageLabelByName } from '../../placement/wording.js';
 
-/** One monitor that hangs may be a busy host. */
-const SILENCES_UNTIL_FAILED = 2;
+/** A single monitor timeout does not count as a failure, because the host may only be busy. */
+const MONITOR_TIMEOUTS_UNTIL_FAILED = 2;
+/**
+ * Monitors normally run one after another, so that a failure is attributed to the program that the others depend on. A monitor
+ * that takes longer than this no longer holds up the others.
+ */
+export const MONITOR_QUEUE_WAIT_MAX_MS: Ms = 1000;
 
-/** When all of `programs` run. Of the monitors that are due it runs the one that has waited longest. */
-export function watch(context: Context, course: Course, programs: readonly Program[]): void {
+/** Runs the monitor command that has been due for the longest time. Call it only when all of `programs` are running. */
+export function runDueMonitor(
+  context: TakeoverContext,
+  programState: PackageProgramState,
+  programs: readonly PackageProgram[],
+): void {
   const { now } = context;
-  const stack = stackOf(course);
+  const busy = programState.runs.filter(isRunInProgress);
+  if (busy.some(({ does }) => does !== 'monitor')) return;
+  if (busy.length > 0 && now < (programState.monitorsWaitUntil ?? 0)) return;
+  delete programState.monitorsWaitUntil;
+  const stack = programStartRunsOldestFirst(programState);
   for (const start of stack) {
     const { commands, everyMs, reportsWithinMs } = programs[start.rank]!;
     if (commands.monitor !== undefined) start.monitorAt ??= now + everyMs;
     if (reportsWithinMs !== undefined) start.reportBy ??= now + reportsWithinMs;
   }
   const [first] = stack
-    .filter(({ monitorAt = Infinity }) => monitorAt <= now)
+    .filter((start) => (start.monitorAt ?? Infinity) <= now && !findRunForProgram(programState, start, 'monitor'))
     .sort((a, b) => a.monitorAt! - b.monitorAt!);
   if (first === undefined) return;
   const program = programs[first.rank]!;
   first.monitorAt = now + program.everyMs;
-  runCommand(context, course, first, 'monitor', nextDepth(context, first, program));
+  programState.monitorsWaitUntil = now + MONITOR_QUEUE_WAIT_MAX_MS;
+  runProgramCommand(context, programState, first, 'monitor', nextCheckLevel(context, first, program));
 }
 
-/** The deepest check level that is due. */
-function nextDepth({ now }: Context, start: Run, { ocf }: Program): number {
+/** Returns the deepest OCF check level that is due. */
+function nextCheckLevel({ now }: TakeoverContext, start: TrackedProgramRun, { ocf }: PackageProgram): number {
   const deepestFirst = Object.entries(ocf?.depths ?? {}).reverse();
   for (const [depth, everyMs] of deepestFirst) {
     const deepAt = (start.deepAt ??= {});
@@ -38,39 +57,57 @@ function nextDepth({ now }: Context, start: Run, { ocf }: Program): number {
     deepAt[depth] = now + everyMs;
     return start.depth;
   }
-  // A deep monitor that hung is run again: a shallow one in between would hide that.
+  // A deep check that timed out is repeated at the same level, because a successful shallow check in between would hide
+  // the hang.
   if (!start.silences) delete start.depth;
   return start.depth ?? 0;
 }
 
-/** How the program has failed, in words; null: it has not. `monitor`: one that has ended just now. */
-export function failureOf({ now }: Context, start: Run, monitor: Run | undefined): string | null {
+/**
+ * Returns a description of how the program has failed, or null if it has not failed. `monitor` is the monitor command
+ * that has just ended, if there is one.
+ */
+export function detectProgramFailure(
+  { now }: TakeoverContext,
+  start: TrackedProgramRun,
+  monitor: TrackedProgramRun | undefined,
+): string | null {
   if (start.reportedFailure !== undefined) return start.reportedFailure;
-  if (now >= (start.reportBy ?? Infinity)) return `${start.name} has not reported in time`;
+  if (now >= (start.reportBy ?? Infinity))
+    return `${start.name} did not send a report within the time set by reportsWithin`;
   if (!monitor?.isGone || monitor.endedBy === 'order') return null;
-  const finding = findingOf(monitor);
+  const finding = monitorResult(monitor);
   start.silences = finding === 'silent' ? (start.silences ?? 0) + 1 : 0;
-  noteDegraded(start, 'monitor', finding === 'degraded' ? endText(monitor) : null);
-  return finding === 'ill' || start.silences >= SILENCES_UNTIL_FAILED ? endText(monitor) : null;
+  setDegradedReason(start, 'monitor', finding === 'degraded' ? describeRunEnd(monitor) : null);
+  return finding === 'ill' || start.silences >= MONITOR_TIMEOUTS_UNTIL_FAILED ? describeRunEnd(monitor) : null;
 }
 
-/** While it is left alone its silence does not count, and neither does what it said. */
-export function forgive(start: Run): void {
+/**
+ * Clears the program's report deadline and any failure that it reported. Neither counts while baton is not monitoring
+ * the program.
+ */
+export function clearProgramHealthReportState(start: TrackedProgramRun): void {
   delete start.reportBy;
   delete start.reportedFailure;
 }
 
-export function noteDegraded(start: Run, by: 'monitor' | 'report', text: string | null): void {
+export function setDegradedReason(start: TrackedProgramRun, by: 'monitor' | 'report', text: string | null): void {
   if (text !== null) (start.degraded ??= {})[by] = text;
   else delete start.degraded?.[by];
 }
 
-export function degradedText({ degraded }: Run): string | undefined {
+export function degradedReason({ degraded }: TrackedProgramRun): string | undefined {
   return degraded?.report ?? degraded?.monitor;
 }
 
-export function tellDegraded(context: Context, name: string, course: Course): void {
-  const texts = course.runs.flatMap((run) => degradedText(run) ?? []);
-  if (texts.length === 0) clear(context, `degraded ${name}`);
-  else raise(context, `degraded ${name}`, 'program-degraded', `${name} is degraded: ${texts.join('; ')}`);
+export function updateDegradedAlarm(context: TakeoverContext, name: string, programState: PackageProgramState): void {
+  const texts = programState.runs.flatMap((run) => degradedReason(run) ?? []);
+  if (texts.length === 0) clearTakeoverAlarm(context, `degraded ${name}`);
+  else
+    raiseTakeoverAlarm(
+      context,
+      `degraded ${name}`,
+      'program-degraded',
+      `${packageLabelByName(context.world.cluster, name)} is degraded: ${texts.join('; ')}`,
+    );
 }

@@ -1,50 +1,65 @@
-/** What the end of a command means (docs/programs.md has the table). */
+/** Interprets how a program's command ended (see the table in docs/configuring/services.md). */
 import type { ProgramRun } from '../../input.js';
-import { lastLine, outcomeText } from '../../journal.js';
-import { OCF, OCF_DEGRADED, OCF_MEANINGS } from '../../package/ocf.js';
-import type { Sight } from './state.js';
+import { lastOutputLineAsErrorSuffix, describeAgentOutcome } from '../../journal.js';
+import { OCF_EXIT_CODE, OCF_DEGRADED_CODES, OCF_EXIT_CODE_TEXTS } from '../../placement/ocf.js';
+import type { ProgramProbeResult } from './state.js';
 
-/** "Not running", as LSB init scripts and OCF agents say it. */
-const NOT_RUNNING: readonly number[] = [3, OCF.notRunning];
-/** From here on an exit code is the shell's: it could not run the command, or that was killed. */
-const OF_THE_SHELL = 126;
+/** The exit codes with which LSB init scripts and OCF agents report "not running". */
+const NOT_RUNNING: readonly number[] = [3, OCF_EXIT_CODE.notRunning];
+/**
+ * The exit code of a unit's monitor that got no answer from systemd and found no sign of a failure
+ * (drivers/keeper/systemd-unit.sh).
+ */
+const SYSTEMD_UNREACHABLE = 75;
+/** Exit codes from this one up come from the shell, which could not run the command or saw it killed. */
+const FIRST_SHELL_EXIT_CODE = 126;
 
-/** `everywhere`: no other node is to try it. `here`: another node may. */
-export type Result = 'done' | 'everywhere' | 'here';
+/**
+ * The result of a start or stop command. After the failure `everywhere`, no other node may try the package. After
+ * `here`, another node may.
+ */
+export type CommandResult = 'done' | 'everywhere' | 'here';
 
-/** Of a start or a halt that has ended. systemctl ends with 1 whatever went wrong, so that says nothing of other nodes. */
-export function resultOf({ kind, outcome }: ProgramRun): Result {
+/**
+ * Interprets a finished start or stop command. systemctl exits with 1 for any failure, so its exit code says nothing
+ * about other nodes.
+ */
+export function commandResult({ kind, outcome }: ProgramRun): CommandResult {
   if (outcome?.how !== 'exited') return 'here';
   if (outcome.code === 0) return 'done';
-  if (kind === 'ocf') return outcome.code === OCF.notConfigured ? 'everywhere' : 'here';
+  if (kind === 'ocf') return outcome.code === OCF_EXIT_CODE.notConfigured ? 'everywhere' : 'here';
   return outcome.code === 1 && (kind === 'exec' || kind === 'script') ? 'everywhere' : 'here';
 }
 
-/** Of a monitor that has ended. One that hung or was killed has said nothing of the program. */
-export function findingOf({ kind, outcome }: ProgramRun): 'well' | 'degraded' | 'ill' | 'silent' {
+/** Interprets a finished monitor command. One that hung or was killed says nothing about the program. */
+export function monitorResult({ kind, outcome }: ProgramRun): 'well' | 'degraded' | 'ill' | 'silent' {
   if (outcome?.how !== 'exited') return 'silent';
-  if (kind === 'ocf' && OCF_DEGRADED.includes(outcome.code)) return 'degraded';
-  return outcome.code === 0 || (kind === 'ocf' && outcome.code === OCF.promoted) ? 'well' : 'ill';
+  if (kind === 'ocf' && OCF_DEGRADED_CODES.includes(outcome.code)) return 'degraded';
+  if (kind === 'systemd' && outcome.code === SYSTEMD_UNREACHABLE) return 'degraded';
+  return outcome.code === 0 || (kind === 'ocf' && outcome.code === OCF_EXIT_CODE.promoted) ? 'well' : 'ill';
 }
 
-/** Of a look that has ended. A monitor may be missing because it lies on the file system that is not mounted here. */
-export function sightOf(look: ProgramRun): Sight {
-  const { kind, outcome, lastLine: said = '' } = look;
+/**
+ * Interprets a finished probe of whether a program is still running. The monitor command may be missing because it is
+ * on a file system that is not mounted here.
+ */
+export function interpretProgramProbe(run: ProgramRun): ProgramProbeResult {
+  const { kind, outcome, lastLine: output = '' } = run;
   if (outcome?.how === 'refused' && outcome.text.endsWith('ENOENT')) return 'unwell';
   if (outcome?.how !== 'exited') return 'unknown';
-  if (findingOf(look) !== 'ill') return 'there';
+  if (monitorResult(run) !== 'ill') return 'there';
   const { code } = outcome;
-  // systemctl ends with 3 for a unit that is still deactivating, too.
-  if (kind === 'systemd') return said === 'inactive' || said === 'failed' ? 'gone' : 'unknown';
-  if (kind !== 'ocf') return NOT_RUNNING.includes(code) ? 'gone' : code < OF_THE_SHELL ? 'unwell' : 'unknown';
-  if (code === OCF.notRunning) return 'gone';
-  return code === OCF.notInstalled || code === OCF.wrongArguments ? 'unwell' : 'unknown';
+  // Any other output is an error message of systemctl, which proves nothing.
+  if (kind === 'systemd') return output === 'inactive' || output === 'failed' ? 'gone' : 'unknown';
+  if (kind !== 'ocf') return NOT_RUNNING.includes(code) ? 'gone' : code < FIRST_SHELL_EXIT_CODE ? 'unwell' : 'unknown';
+  if (code === OCF_EXIT_CODE.notRunning) return 'gone';
+  return code === OCF_EXIT_CODE.notInstalled || code === OCF_EXIT_CODE.wrongArguments ? 'unwell' : 'unknown';
 }
 
-/** `the start of nginx ended with exit code 2: no such file` */
-export function endText({ name, kind, does, outcome, endedBy, lastLine: said = '' }: ProgramRun): string {
-  if (endedBy === 'loss') return `${name} was ended with its keeper`;
-  const what = kind === 'service' ? name : `the ${does === 'look' ? 'monitor' : does} of ${name}`;
-  const meaning = kind === 'ocf' && outcome?.how === 'exited' ? OCF_MEANINGS[outcome.code] : undefined;
-  return `${what} ${outcome === null ? 'runs' : outcomeText(outcome)}${meaning ? ` (${meaning})` : ''}${lastLine(said)}`;
+/** Describes how a run ended, such as `the start command of nginx exited with code 2: no such file`. */
+export function describeRunEnd({ name, kind, does, outcome, endedBy, lastLine: output = '' }: ProgramRun): string {
+  if (endedBy === 'loss') return `${name} was terminated because the keeper process died`;
+  const what = kind === 'service' ? name : `the ${does === 'look' ? 'monitor' : does} command of ${name}`;
+  const meaning = kind === 'ocf' && outcome?.how === 'exited' ? OCF_EXIT_CODE_TEXTS[outcome.code] : undefined;
+  return `${what} ${outcome === null ? 'runs' : describeAgentOutcome(outcome)}${meaning ? ` (${meaning})` : ''}${lastOutputLineAsErrorSuffix(output)}`;
 }

@@ -1,150 +1,207 @@
-/** Judges the commands that have ended: a program that fails is restarted here, or its package is given up (rule R6). */
+/**
+ * Evaluates the commands that have ended. A failed program is restarted on this node, or the node gives up its package
+ * (rule R6).
+ */
 import type { Ms } from '../../input.js';
-import { compareVersions, showVersion } from '../../membership/document.js';
-import type { Job } from '../../world.js';
-import { clear, raise, record } from '../account.js';
-import { pauseAfter } from '../back-off.js';
-import type { Context } from '../context.js';
-import { allowed, isLeftAlone } from '../mandate.js';
-import { forget, tell } from './commands.js';
-import { sparedUntil } from './course.js';
-import { markStale, reviewLooks } from './looking.js';
-import { isSeenGone } from './remains.js';
-import { endText, resultOf } from './result.js';
+import { compareVersions, formatStateVersion } from '../../membership/cluster-state.js';
+import type { LocalPackageState } from '../../world.js';
+import { clearTakeoverAlarm, raiseTakeoverAlarm, recordDecision } from '../alarms.js';
+import { backOffDelayMs } from '../back-off.js';
+import type { TakeoverContext } from '../context.js';
+import { packageEpochIfAllowedToServe, isMonitoringSuspended } from '../serving-permission.js';
+import { discardProgramRunRecord, logProgramState } from './commands.js';
+import { programStopDeferredUntil } from './lifecycle.js';
+import { markProgramsOfMovedAwayPackage, handleFinishedStopProbes } from './stop-verification.js';
+import { isConfirmedStopped } from './leftovers.js';
+import { describeRunEnd, commandResult } from './result.js';
 import {
-  hasRun,
-  isBroken,
-  isHalted,
-  isHalting,
-  movingStarts,
-  packageNamed,
-  programOf,
-  runBeside,
-  stackOf,
+  hasStartedSuccessfully,
+  hasProgramFailedOrExited,
+  hasStopCompleted,
+  isProgramStopping,
+  startRunsOfMovingPrograms,
+  findPackage,
+  findProgramOfRun,
+  findRunForProgram,
+  programStartRunsOldestFirst,
 } from './stack.js';
-import type { Course, Run } from './state.js';
-import { failureOf, forgive } from './watching.js';
+import type { PackageProgramState, TrackedProgramRun } from './state.js';
+import { detectProgramFailure, clearProgramHealthReportState } from './monitoring.js';
+import { packageLabelByName } from '../../placement/wording.js';
 
-/** The first restart comes at once, each further one within the window later. */
+/**
+ * The back-off between restarts. The first restart is immediate, and each further one within the window is delayed
+ * more.
+ */
 const PAUSE_FIRST: Ms = 100;
 const PAUSE_LONGEST: Ms = 5000;
 
-export function reviewPrograms(context: Context): void {
-  for (const [name, course] of Object.entries(context.state.programs)) {
-    endFailure(context, name, course);
-    reviewLooks(context, course);
-    markStale(context, name, course);
-    for (const start of stackOf(course)) reviewProgram(context, course, start);
+export function handleFinishedProgramCommands(context: TakeoverContext): void {
+  for (const [name, programState] of Object.entries(context.state.programs)) {
+    endFailure(context, name, programState);
+    handleFinishedStopProbes(context, programState);
+    markProgramsOfMovedAwayPackage(context, name, programState);
+    for (const start of programStartRunsOldestFirst(programState)) reviewProgram(context, programState, start);
   }
 }
 
-function reviewProgram(context: Context, course: Course, start: Run): void {
-  const monitor = runBeside(course, start, 'monitor');
-  if (monitor?.isGone) forget(context, course, monitor);
-  if (start.hasFailed || isHalting(course, start)) return;
-  if (isLeftAlone(context, start.package)) return forgive(start);
-  const isHere = allowed(context, start.package) !== null;
-  // What fails while the package may not run here is judged when it may again, if it is still there by then.
+function reviewProgram(context: TakeoverContext, programState: PackageProgramState, start: TrackedProgramRun): void {
+  const monitor = findRunForProgram(programState, start, 'monitor');
+  if (monitor?.isGone) discardProgramRunRecord(context, programState, monitor);
+  if (start.hasFailed || isProgramStopping(programState, start)) return;
+  if (isMonitoringSuspended(context, start.package)) return clearProgramHealthReportState(start);
+  const isHere = packageEpochIfAllowedToServe(context, start.package) !== null;
+  // Do not evaluate a program's failure while this node may not serve the package, unless the program also runs on
+  // standby nodes. It is evaluated once the node may serve again, if the program is still there.
   if (!isHere && !isKeptWarm(context, start)) return;
-  const text = isBroken(start) ? endText(start) : failureOf(context, start, monitor);
+  const text = hasProgramFailedOrExited(start) ? describeRunEnd(start) : detectProgramFailure(context, start, monitor);
   if (text === null) return;
   start.hasFailed = true;
-  if (!isHere) warmUpAgain(context, course, start, text);
-  else if (hasRun(start)) restartOrGiveUp(context, course, start, text);
-  else giveUp(context, course, start, resultOf(start) === 'everywhere' ? 'everywhere' : 'here', text);
+  if (!isHere) retryWarmProgram(context, programState, start, text);
+  else if (hasStartedSuccessfully(start)) restartOrGiveUp(context, programState, start, text);
+  else giveUp(context, programState, start, commandResult(start) === 'everywhere' ? 'everywhere' : 'here', text);
 }
 
-function isKeptWarm({ world }: Context, start: Run): boolean {
+function isKeptWarm({ world }: TakeoverContext, start: TrackedProgramRun): boolean {
   return (
-    programOf(world.cluster, start)?.warm === true &&
+    findProgramOfRun(world.cluster, start)?.warm === true &&
     !['starting', 'running'].includes(world.jobs[start.package]!.state)
   );
 }
 
-/** Nobody is served by it here, so it is tried for ever, at leisure. */
-function warmUpAgain(context: Context, course: Course, start: Run, text: string): void {
-  tell(context, start, 'failed', 'failed', text);
-  course.startAt = context.now + PAUSE_LONGEST;
-  course.lastFailure = text;
+/**
+ * Schedules a restart of a failed warm program (one that also runs on standby nodes). It serves no client on this node,
+ * so it is retried indefinitely at a slow pace.
+ */
+function retryWarmProgram(
+  context: TakeoverContext,
+  programState: PackageProgramState,
+  start: TrackedProgramRun,
+  text: string,
+): void {
+  logProgramState(context, start, 'failed', 'failed', text);
+  programState.startAt = context.now + PAUSE_LONGEST;
+  programState.lastFailure = text;
 }
 
-function restartOrGiveUp(context: Context, course: Course, start: Run, text: string): void {
+function restartOrGiveUp(
+  context: TakeoverContext,
+  programState: PackageProgramState,
+  start: TrackedProgramRun,
+  text: string,
+): void {
   const { world, now } = context;
-  tell(context, start, 'failed', 'failed', text);
-  const program = programOf(world.cluster, start);
+  logProgramState(context, start, 'failed', 'failed', text);
+  const program = findProgramOfRun(world.cluster, start);
   if (program === undefined) return;
-  const lately = (course.restarts[program.id] ?? []).filter((at) => now - at < program.restartWindowMs);
-  if (lately.length >= program.restarts) {
-    if (packageNamed(world.cluster, start.package)?.onFailure === 'kill')
-      for (const each of movingStarts(world.cluster, course)) each.isDoomed = true;
-    return giveUp(context, course, start, 'here', text);
+  const recentRestarts = (programState.restarts[program.id] ?? []).filter((at) => now - at < program.restartWindowMs);
+  if (recentRestarts.length >= program.restarts) {
+    if (findPackage(world.cluster, start.package)?.onFailure === 'kill')
+      for (const each of startRunsOfMovingPrograms(world.cluster, programState)) each.isDoomed = true;
+    return giveUp(context, programState, start, 'here', text);
   }
-  course.restarts[program.id] = [...lately, now];
-  course.startAt = lately.length === 0 ? now : now + pauseAfter(lately.length - 1, PAUSE_FIRST, PAUSE_LONGEST);
-  course.cause = 'restart';
-  course.lastFailure = text;
-  const evidence = { restart: `${lately.length + 1} of ${program.restarts}` };
-  record(context, start.package, `${text}; it is started again here`, 'restart', evidence);
+  programState.restarts[program.id] = [...recentRestarts, now];
+  programState.startAt =
+    recentRestarts.length === 0 ? now : now + backOffDelayMs(recentRestarts.length - 1, PAUSE_FIRST, PAUSE_LONGEST);
+  programState.cause = 'restart';
+  programState.lastFailure = text;
+  const evidence = { restart: `${recentRestarts.length + 1} of ${program.restarts}` };
+  recordDecision(context, start.package, `${text}. baton restarts the program on this node`, 'restart', evidence);
 }
 
-/** From now on this node does not serve the package in its present epoch, and says so with every beat. */
-function giveUp(context: Context, course: Course, run: Run, failure: NonNullable<Job['failure']>, text: string): void {
-  const { world, mandate, now } = context;
+/**
+ * Marks the package as failed. This node no longer serves it until the coordinator places it here again, and reports
+ * the failure in every heartbeat.
+ */
+function giveUp(
+  context: TakeoverContext,
+  programState: PackageProgramState,
+  run: TrackedProgramRun,
+  failure: NonNullable<LocalPackageState['failure']>,
+  text: string,
+): void {
+  const { world, servingPermission, now } = context;
   const name = run.package;
   const job = world.jobs[name];
-  const placement = mandate.document?.placements[name];
+  const placement = servingPermission.document?.placements[name];
   if (job === undefined || placement?.node !== world.self.name) return;
   job.epoch = placement.epoch;
   job.failure = failure;
-  course.cause = 'program-failed';
-  course.lastFailure = text;
-  course.barredUntil = now + packageNamed(world.cluster, name)!.movesWindowMs;
-  record(context, name, text, 'program-failed', {});
-  raise(context, `program ${name}`, 'program-failed', `${name} has failed on ${world.self.name}: ${text}`);
+  programState.cause = 'program-failed';
+  programState.lastFailure = text;
+  programState.barredUntil = now + findPackage(world.cluster, name)!.movesWindowMs;
+  programState.resetsAtFailure = servingPermission.document?.orders.packages[name]?.resets ?? 0;
+  recordDecision(context, name, text, 'program-failed', {});
+  raiseTakeoverAlarm(
+    context,
+    `program ${name}`,
+    'program-failed',
+    `${packageLabelByName(world.cluster, name)} has failed on ${world.self.name}: ${text}`,
+  );
 }
 
-/** A failure is over when the package is placed here anew, and a bar when its time is up. */
-function endFailure(context: Context, name: string, course: Course): void {
-  const { world, mandate, now } = context;
+/**
+ * Clears a package's failure when it is placed on this node again. The package's ban from this node also ends when its
+ * time is up, or with `package reset-failed`.
+ */
+function endFailure(context: TakeoverContext, name: string, programState: PackageProgramState): void {
+  const { world, servingPermission, now } = context;
   const job = world.jobs[name];
   if (job?.failure === undefined) return;
-  const placement = mandate.document?.placements[name];
-  const isPlacedAnew = placement !== undefined && compareVersions(placement.epoch, job.epoch!) !== 0;
-  const isBackHere = isPlacedAnew && placement.node === world.self.name;
-  if (job.failure === 'here' ? !isBackHere && now < course.barredUntil : !isPlacedAnew) return;
+  const placement = servingPermission.document?.placements[name];
+  const hasNewPlacement = placement !== undefined && compareVersions(placement.epoch, job.epoch!) !== 0;
+  const isBackHere = hasNewPlacement && placement.node === world.self.name;
+  const isReset =
+    (servingPermission.document?.orders.packages[name]?.resets ?? 0) !== (programState.resetsAtFailure ?? 0);
+  if (job.failure === 'here' ? !isBackHere && !isReset && now < programState.barredUntil : !hasNewPlacement) return;
   delete job.failure;
-  course.restarts = {};
-  clear(context, `program ${name}`);
+  programState.restarts = {};
+  clearTakeoverAlarm(context, `program ${name}`);
 }
 
-/** Forgets the programs that are halted. */
-export function takeOffHalted(context: Context): void {
-  for (const [name, course] of Object.entries(context.state.programs)) {
-    // A halt that was cut short by the death of its keeper is run again.
-    for (const run of course.runs)
-      if (run.does !== 'start' && run.isGone && run.endedBy === 'loss') forget(context, course, run);
-    for (const start of stackOf(course).reverse()) {
+/** Discards the command records of the programs that have stopped. */
+export function forgetStoppedPrograms(context: TakeoverContext): void {
+  for (const [name, programState] of Object.entries(context.state.programs)) {
+    // Forget a stop command that was cut short because the process supervisor (keeper) died, so that it is run again.
+    for (const run of programState.runs)
+      if (run.does !== 'start' && run.isGone && run.endedBy === 'loss')
+        discardProgramRunRecord(context, programState, run);
+    for (const start of programStartRunsOldestFirst(programState).reverse()) {
       const awaitsVerdict =
-        !isHalting(course, start) && (context.now < sparedUntil(context, name) || isLeftAlone(context, name));
-      if (awaitsVerdict || !isHalted(course, start) || !isSeenGone(course, start)) break;
-      reviewHalt(context, course, start);
-      forget(context, course, start);
+        !isProgramStopping(programState, start) &&
+        (context.now < programStopDeferredUntil(context, name) || isMonitoringSuspended(context, name));
+      if (awaitsVerdict || !hasStopCompleted(programState, start) || !isConfirmedStopped(programState, start)) break;
+      reviewHalt(context, programState, start);
+      discardProgramRunRecord(context, programState, start);
     }
-    // The start is forgotten first: a daemon that dies in between must not take the program for running.
-    for (const run of course.runs) if (run.isGone && !runBeside(course, run, 'start')) forget(context, course, run);
+    // Discard the records of a program's other commands only after that of its start command. If the daemon died in
+    // between, a start record alone would make the program look as if it were running.
+    for (const run of programState.runs)
+      if (run.isGone && !findRunForProgram(programState, run, 'start'))
+        discardProgramRunRecord(context, programState, run);
   }
 }
 
-function reviewHalt(context: Context, course: Course, start: Run): void {
-  const halt = runBeside(course, start, 'halt');
-  if (halt === undefined || resultOf(halt) === 'done') return tell(context, start, 'halted', 'done');
-  const text = endText(halt);
-  tell(context, start, 'halted', 'failed', text);
+function reviewHalt(context: TakeoverContext, programState: PackageProgramState, start: TrackedProgramRun): void {
+  const halt = findRunForProgram(programState, start, 'halt');
+  if (halt === undefined || commandResult(halt) === 'done') return logProgramState(context, start, 'halted', 'done');
+  const text = describeRunEnd(halt);
+  logProgramState(context, start, 'halted', 'failed', text);
   if (start.isBegun && !halt.isBegun)
-    raise(context, `halt ${start.package}`, 'program-failed', `${start.package} may have left something here: ${text}`);
-  // It was killed, or went with its keeper, and its halt found nothing to stop then.
+    raiseTakeoverAlarm(
+      context,
+      `halt ${start.package}`,
+      'program-failed',
+      `${packageLabelByName(context.world.cluster, start.package)} may not have stopped completely on this node: ${text}`,
+    );
+  // Ignore the failed stop command of a program that was killed or died with the process supervisor (keeper), because
+  // the command found nothing to stop.
   if (start.isDoomed || start.endedBy === 'loss') return;
-  const placement = context.mandate.document?.placements[start.package];
-  if (resultOf(halt) === 'everywhere' && placement !== undefined && halt.decidesIn === showVersion(placement.epoch))
-    giveUp(context, course, halt, 'everywhere', text);
+  const placement = context.servingPermission.document?.placements[start.package];
+  if (
+    commandResult(halt) === 'everywhere' &&
+    placement !== undefined &&
+    halt.decidesIn === formatStateVersion(placement.epoch)
+  )
+    giveUp(context, programState, halt, 'everywhere', text);
 }

@@ -1,104 +1,135 @@
 /**
- * The started programs of a package are a stack: the next one goes on top, and only the top one is halted. This file reads from the
- * runs how the stack is now. No plan is remembered, so a restarted daemon sees the same.
+ * Derives the stack of a package's started programs from the records of their commands. The next program goes on top,
+ * and only the top one is stopped. No plan is stored, so a restarted daemon sees the same stack.
  */
-import { computedOnce } from '../../computed-once.js';
-import type { Cluster, Package, Program } from '../../config/cluster.js';
+import { memoizeByObject } from '../../computed-once.js';
+import type { Cluster, Package, PackageProgram } from '../../../config/cluster.js';
 import type { ProgramRun } from '../../input.js';
-import { programsOf } from '../../package/programs.js';
-import { resultOf } from './result.js';
-import type { Course, Courses, Run } from './state.js';
+import { programsInStartOrder } from '../../placement/programs.js';
+import { commandResult } from './result.js';
+import type { PackageProgramState, ProgramStatesByPackage, TrackedProgramRun } from './state.js';
 
-const packagesIn = computedOnce(({ packages }: Cluster) => new Map(packages.map((one) => [one.name, one])));
+const packagesIn = memoizeByObject(({ packages }: Cluster) => new Map(packages.map((one) => [one.name, one])));
 
-/** Undefined: it has left the cluster file. */
-export function packageNamed(cluster: Cluster, name: string): Package | undefined {
+/** Returns the named package, or undefined if it has been removed from the configuration. */
+export function findPackage(cluster: Cluster, name: string): Package | undefined {
   return packagesIn(cluster).get(name);
 }
 
-export function programsIn(cluster: Cluster, name: string): readonly Program[] {
-  const one = packageNamed(cluster, name);
-  return one === undefined ? [] : programsOf(one);
+export function programsOfPackage(cluster: Cluster, name: string): readonly PackageProgram[] {
+  const one = findPackage(cluster, name);
+  return one === undefined ? [] : programsInStartOrder(one);
 }
 
-/** Undefined: it has left the cluster file. */
-export function programOf(cluster: Cluster, run: ProgramRun): Program | undefined {
-  return programsIn(cluster, run.package).find(({ id }) => id === run.program);
+/** Returns the program that a run belongs to, or undefined if it has been removed from the configuration. */
+export function findProgramOfRun(cluster: Cluster, run: ProgramRun): PackageProgram | undefined {
+  return programsOfPackage(cluster, run.package).find(({ id }) => id === run.program);
 }
 
-/** The runs of programs that have left the cluster file. */
-export function formerRuns(cluster: Cluster, courses: Courses): Run[] {
-  return Object.values(courses).flatMap(({ runs }) => runs.filter((run) => programOf(cluster, run) === undefined));
+/** Returns the runs of programs that have been removed from the configuration. */
+export function runsOfRemovedPrograms(cluster: Cluster, programStates: ProgramStatesByPackage): TrackedProgramRun[] {
+  return Object.values(programStates).flatMap(({ runs }) =>
+    runs.filter((run) => findProgramOfRun(cluster, run) === undefined),
+  );
 }
 
-/** The starts of what moves with the package: all but the warm ones. */
-export function movingStarts(cluster: Cluster, course: Course): Run[] {
-  return stackOf(course).filter((start) => !programOf(cluster, start)?.warm);
+/**
+ * Returns the start records of the programs that move with the package. These are all but the warm programs, which also
+ * run on standby nodes.
+ */
+export function startRunsOfMovingPrograms(cluster: Cluster, programState: PackageProgramState): TrackedProgramRun[] {
+  return programStartRunsOldestFirst(programState).filter((start) => !findProgramOfRun(cluster, start)?.warm);
 }
 
-/** The starts, the oldest first. */
-export function stackOf({ runs }: Course): Run[] {
+/** Returns the records of the package's start commands, oldest first. */
+export function programStartRunsOldestFirst({ runs }: PackageProgramState): TrackedProgramRun[] {
   return runs.filter(({ does }) => does === 'start').sort((a, b) => a.rank - b.rank);
 }
 
-/** The run of that kind for the same program. */
-export function runBeside({ runs }: Course, { program }: Run, does: Run['does']): Run | undefined {
+/** Returns the record of the given command (such as start or stop) for the same program, if there is one. */
+export function findRunForProgram(
+  { runs }: PackageProgramState,
+  { program }: TrackedProgramRun,
+  does: TrackedProgramRun['does'],
+): TrackedProgramRun | undefined {
   return runs.find((run) => run.program === program && run.does === does);
 }
 
-/** Is it a command that has yet to end? A service counts as one only until its process runs. */
-export function isUnderWay({ does, kind, outcome, isBegun, isGone }: Run): boolean {
+/**
+ * Returns whether the run is a command that has yet to end. The start of a service counts only until its process is
+ * running.
+ */
+export function isRunInProgress({ does, kind, outcome, isBegun, isGone }: TrackedProgramRun): boolean {
   if (does !== 'start') return !isGone;
   return outcome === null && !(kind === 'service' && isBegun);
 }
 
-export function isHalting(course: Course, start: Run): boolean {
+export function isProgramStopping(programState: PackageProgramState, start: TrackedProgramRun): boolean {
   if (start.ending !== undefined || start.endedBy === 'order' || start.isStale) return true;
-  return runBeside(course, start, 'halt') !== undefined || runBeside(course, start, 'kill') !== undefined;
+  return (
+    findRunForProgram(programState, start, 'halt') !== undefined ||
+    findRunForProgram(programState, start, 'kill') !== undefined
+  );
 }
 
-/** Did it come up, whatever has become of it since? */
-export function hasRun(start: Run): boolean {
-  return start.kind === 'service' ? start.isBegun : resultOf(start) === 'done';
+/** Returns whether the program started successfully, whatever has happened to it since. */
+export function hasStartedSuccessfully(start: TrackedProgramRun): boolean {
+  return start.kind === 'service' ? start.isBegun : commandResult(start) === 'done';
 }
 
-/** Did the start fail, the service end, or its processes go with their keeper? */
-export function isBroken(start: Run): boolean {
+/**
+ * Returns whether the start command failed, the service exited, or its processes died with the process supervisor
+ * (keeper).
+ */
+export function hasProgramFailedOrExited(start: TrackedProgramRun): boolean {
   if (start.outcome === null) return false;
-  return start.kind === 'service' || start.endedBy === 'loss' || resultOf(start) !== 'done';
+  return start.kind === 'service' || start.endedBy === 'loss' || commandResult(start) !== 'done';
 }
 
-/** How many from the bottom are what the cluster file wants there, and start or run well. All above them have to be halted. */
-export function soundCount(course: Course, programs: readonly Program[]): number {
-  const stack = stackOf(course);
-  const isSound = (start: Run, i: number): boolean =>
+/**
+ * Returns how many programs, counted from the first one started, match the configuration and are starting or running
+ * correctly. All later ones must be stopped.
+ */
+export function healthyProgramCount(programState: PackageProgramState, programs: readonly PackageProgram[]): number {
+  const stack = programStartRunsOldestFirst(programState);
+  const isHealthy = (start: TrackedProgramRun, i: number): boolean =>
     start.program === programs[i]?.id &&
-    !(start.hasFailed || start.isDoomed || isBroken(start) || isHalting(course, start));
-  const first = stack.findIndex((start, i) => !isSound(start, i));
+    !(start.hasFailed || start.isDoomed || hasProgramFailedOrExited(start) || isProgramStopping(programState, start));
+  const first = stack.findIndex((start, i) => !isHealthy(start, i));
   return first < 0 ? stack.length : first;
 }
 
-/** How many from the bottom run well. */
-export function upCount(course: Course, programs: readonly Program[]): number {
-  return stackOf(course)
-    .slice(0, soundCount(course, programs))
-    .filter((start) => !isUnderWay(start)).length;
+/** Returns how many programs, counted from the first one started, are running correctly. */
+export function runningProgramCount(programState: PackageProgramState, programs: readonly PackageProgram[]): number {
+  return programStartRunsOldestFirst(programState)
+    .slice(0, healthyProgramCount(programState, programs))
+    .filter((start) => !isRunInProgress(start)).length;
 }
 
-/** systemd has the processes of a unit, and is asked to kill them if they do not stop. */
-export function needsKill(course: Course, start: Run): boolean {
+/** Returns whether systemd must be asked to kill a unit's processes, because they are to be killed or did not stop. */
+export function mustKillSystemdUnit(programState: PackageProgramState, start: TrackedProgramRun): boolean {
   if (start.kind !== 'systemd') return false;
-  const halt = runBeside(course, start, 'halt');
-  return start.isDoomed === true || (halt?.isGone === true && resultOf(halt) !== 'done');
+  const halt = findRunForProgram(programState, start, 'halt');
+  return start.isDoomed === true || (halt?.isGone === true && commandResult(halt) !== 'done');
 }
 
-/** Is none of its processes left, of those that can be known? */
-export function isDead(course: Course, start: Run): boolean {
-  return start.isGone && (!needsKill(course, start) || runBeside(course, start, 'kill')?.isGone === true);
+/** Returns whether all known processes of the program are gone. */
+export function areProcessesGone(programState: PackageProgramState, start: TrackedProgramRun): boolean {
+  return (
+    start.isGone &&
+    (!mustKillSystemdUnit(programState, start) || findRunForProgram(programState, start, 'kill')?.isGone === true)
+  );
 }
 
-/** Has all run that halts it? A service has no command for that, and none is run for what is stale. */
-export function isHalted(course: Course, start: Run): boolean {
-  if (!isDead(course, start)) return false;
-  return start.kind === 'service' || start.isStale === true || runBeside(course, start, 'halt')?.isGone === true;
+/**
+ * Returns whether every step of stopping the program has run. A supervised service has no stop command, and none is run
+ * if the package has already moved to another node.
+ */
+export function hasStopCompleted(programState: PackageProgramState, start: TrackedProgramRun): boolean {
+  if (!areProcessesGone(programState, start)) return false;
+  return (
+    start.kind === 'service' ||
+    start.isStale === true ||
+    findRunForProgram(programState, start, 'halt')?.isGone === true
+  );
 }

@@ -1,42 +1,95 @@
-/** What this node knows of the programs that it runs, plain data. */
+/** Defines the state of the programs that this node runs, as plain data. */
 import type { Cause } from '../../cause.js';
 import type { Ms, ProgramRun } from '../../input.js';
 import type { ProgramStatus } from '../../status.js';
 
-/** A run as the keeper told of it last, and what this daemon has made of it. */
-export interface Run extends ProgramRun {
-  /** Of a start: what the journal says of its program, and since when. Absent: an earlier daemon started it. */
+/**
+ * One execution of a program's command, as the process supervisor (keeper) last reported it, with this daemon's own
+ * tracking data.
+ */
+export interface TrackedProgramRun extends ProgramRun {
+  /**
+   * Whether this monitor command is a standby node's periodic check that the program is not running there (rule X8).
+   * The process supervisor stores the flag with the command.
+   */
+  isProbe?: true;
+  /**
+   * On the record of a start command: the program's last logged state and the time of that log entry. It is absent if
+   * an earlier daemon started the program.
+   */
   told?: { state: ProgramStatus['state']; at: Ms };
-  /** Its processes were told to end; `at-once`: without TERM. */
+  /** Set once the run's processes have been told to terminate. `at-once` means SIGKILL without a preceding SIGTERM. */
   ending?: 'gently' | 'at-once';
-  /** Of a start: the program has failed, and that was counted. */
+  /** On the record of a start command: whether the program has failed and that failure has been counted. */
   hasFailed?: true;
-  /** Of a start: the program is killed before it is halted (`onFailure: kill`). */
+  /**
+   * On the record of a start command: whether the program must be killed before its stop command runs (`onFailure:
+   * kill`).
+   */
   isDoomed?: true;
-  /** Of a start: when its monitor is due, and how often in a row that gave no answer. */
+  /**
+   * On the record of a start command: the time at which the program's monitor is next due, and how many monitors in a
+   * row gave no answer.
+   */
   monitorAt?: Ms;
   silences?: number;
-  /** Of a start: check level → when its monitor is to go so deep again; and the level of its last monitor. */
+  /**
+   * On the record of a start command: the time at which the program's monitor is next due at each OCF check level, and
+   * the level of its last monitor.
+   */
   deepAt?: Record<string, Ms>;
   depth?: number;
-  /** Of a start: by when the program has to report, and what it said when it reported a failure. */
+  /**
+   * On the record of a start command: the time by which the program must report its health, and its message if it
+   * reported a failure.
+   */
   reportBy?: Ms;
   reportedFailure?: string;
-  /** Of a start: who says that the program is degraded → in which words. */
+  /**
+   * On the record of a start command: the messages with which the monitor or the program itself has reported the
+   * program as degraded.
+   */
   degraded?: { monitor?: string; report?: string };
-  /** Of a start: its halt is run again, now that the users of its file system were ended. */
+  /**
+   * On the record of a start command: whether the program's stop command is being run again after the processes that
+   * used its file system were killed.
+   */
   isForced?: true;
-  /** Of a start: its package was given to another node while this one had it (rule X6). */
+  /**
+   * On the record of a start command: whether the package was given to another node while the program still ran here,
+   * so that it must be killed without a stop command (rule X6).
+   */
   isStale?: true;
+  /**
+   * On the record of a start command: the latest check of whether the program's block device is free after the program
+   * has stopped.
+   */
+  deviceCheck?: ProgramProbeRecord;
 }
 
-/** `unwell`: it does not work, which does not say that it is gone. `unknown`: the monitor gave no answer that says anything. */
-export type Sight = 'gone' | 'unwell' | 'there' | 'unknown';
+/**
+ * The result of probing whether a program is still running. `unwell` means that it does not work, which does not prove
+ * that it is gone. `unknown` means that the monitor gave no usable answer.
+ */
+export type ProgramProbeResult = 'gone' | 'unwell' | 'there' | 'unknown';
 
-export interface Look {
-  sight: Sight;
+export interface ProgramProbeRecord {
+  sight: ProgramProbeResult;
   text: string;
   at: Ms;
+  /**
+   * Whether this probe result is out of date, because baton has since stopped an instance of the program that it had
+   * not started.
+   */
+  isOutdated?: true;
+}
+
+/** An instance of an exclusive program that baton did not start (rule X8). */
+export interface StrayInstance {
+  since: Ms;
+  /** How often baton has tried to stop the instance, and when it last did. */
+  stops: number;
+  stoppedAt?: Ms;
 }
 
 export interface WatchdogState {
@@ -44,31 +97,66 @@ export interface WatchdogState {
   feedAt: Ms;
 }
 
-/** Of one package. */
-export interface Course {
-  /** The starts of its programs that are not halted yet, and the commands that run for them. */
-  runs: Run[];
-  /** Program's id → when it was restarted, within its `restartWindow`. */
+/** The state of one package's programs on this node. */
+export interface PackageProgramState {
+  /**
+   * The records of the start commands of programs that have not stopped yet, and of the other commands that run for
+   * these programs.
+   */
+  runs: TrackedProgramRun[];
+  /** The times at which each program, by ID, was restarted within its `restartWindow`. */
   restarts: Record<string, Ms[]>;
-  /** No program starts before: one that dies at once must not keep the host busy. */
+  /** The time before which no program is started, so that a program that dies immediately does not keep the host busy. */
   startAt: Ms;
-  /** Why programs are started or halted now; null: because of the placement. */
+  /** The reason why programs are being started or stopped now. It is null if the reason is the package's placement. */
   cause: Cause | null;
-  /** How a program failed last, in words; empty: none did since the daemon's start. */
+  /** A description of the last program failure. It is empty if there has been none since the daemon started. */
   lastFailure: string;
-  /** Until then a failure keeps the package from this node. */
+  /** The time until which a failure bans the package from this node. */
   barredUntil: Ms;
-  /** Ids of exclusive programs of which there is no record, and which this daemon has not seen gone yet (rule X4). */
+  /**
+   * The value that the package's reset counter (`resets` in the cluster state) had when the package last failed on this
+   * node.
+   */
+  resetsAtFailure?: number;
+  /**
+   * The IDs of the exclusive programs that have no start record and that this daemon has not yet confirmed to be gone
+   * (rule X4).
+   */
   unseen: string[];
-  /** Program's id → the last look at it since its last command. */
-  looks: Record<string, Look>;
+  /** The latest probe of each program, by ID, since its last command. */
+  looks: Record<string, ProgramProbeRecord>;
+  /** The time until which the next monitor command waits for the one in progress to finish. */
+  monitorsWaitUntil?: Ms;
+  /** On a standby, the probes in progress and the time at which the next ones are due. */
+  probes?: TrackedProgramRun[];
+  probeAt?: Ms;
+  /**
+   * The running instances that baton did not start, by program ID. Each is also listed in `unseen`, as not confirmed to
+   * be gone.
+   */
+  strays?: Record<string, StrayInstance>;
+  /**
+   * The programs that an operator has declared stopped. Probes do not report them as running until they have been seen
+   * gone once.
+   */
+  dismissed?: Record<string, true>;
 }
 
-/** By package, those of a former cluster file among them. */
-export type Courses = Record<string, Course>;
+/** The program state of each package, including the packages of an earlier configuration. */
+export type ProgramStatesByPackage = Record<string, PackageProgramState>;
 
-export function courseIn(courses: Courses, name: string): Course {
-  return (courses[name] ??= {
+export function addRun(programState: PackageProgramState, run: TrackedProgramRun): void {
+  (run.isProbe ? (programState.probes ??= []) : programState.runs).push(run);
+}
+
+export function removeRun(programState: PackageProgramState, id: string): void {
+  programState.runs = programState.runs.filter((run) => run.id !== id);
+  programState.probes &&= programState.probes.filter((run) => run.id !== id);
+}
+
+export function ensureProgramState(programStates: ProgramStatesByPackage, name: string): PackageProgramState {
+  return (programStates[name] ??= {
     runs: [],
     restarts: {},
     startAt: 0,

@@ -1,32 +1,36 @@
-/** What `status` and `why` say of the programs on this node. */
+/** Builds the status of this node's programs for `baton status` and `baton why`. */
 import type { Ms } from '../../input.js';
-import { packagesWithPrograms, programsOf } from '../../package/programs.js';
+import { packagesWithPrograms, programsInStartOrder } from '../../placement/programs.js';
 import type { ProgramStatus } from '../../status.js';
-import type { World } from '../../world.js';
-import { remainsOf } from './remains.js';
-import { isBroken, isHalting, isUnderWay, stackOf } from './stack.js';
-import type { Course, Courses, Run } from './state.js';
-import { degradedText } from './watching.js';
+import type { NodeContext } from '../../world.js';
+import { findLeftoverProgram } from './leftovers.js';
+import { hasProgramFailedOrExited, isProgramStopping, isRunInProgress, programStartRunsOldestFirst } from './stack.js';
+import type { PackageProgramState, ProgramStatesByPackage, TrackedProgramRun } from './state.js';
+import { degradedReason } from './monitoring.js';
 
-/** By package, in the order in which they start. */
-export function programsStatus({ cluster }: World, courses: Courses, now: Ms): Record<string, ProgramStatus[]> {
+/** Returns the status of each package's programs, in start order. */
+export function buildProgramStatuses(
+  { cluster }: NodeContext,
+  programStates: ProgramStatesByPackage,
+  now: Ms,
+): Record<string, ProgramStatus[]> {
   const status: Record<string, ProgramStatus[]> = {};
   for (const one of packagesWithPrograms(cluster)) {
-    const course = courses[one.name]!;
-    const remains = remainsOf(cluster, one.name, course);
-    status[one.name] = programsOf(one).map(({ id, name, kind, restartWindowMs }) => {
-      const start = stackOf(course).find(({ program }) => program === id);
-      const restarts = (course.restarts[id] ?? []).filter((at) => now - at < restartWindowMs).length;
-      return { name, kind, state: remains?.program === id ? 'unclean' : stateOf(course, start), restarts };
+    const programState = programStates[one.name]!;
+    const leftover = findLeftoverProgram(cluster, one.name, programState);
+    status[one.name] = programsInStartOrder(one).map(({ id, name, kind, restartWindowMs }) => {
+      const start = programStartRunsOldestFirst(programState).find(({ program }) => program === id);
+      const restarts = (programState.restarts[id] ?? []).filter((at) => now - at < restartWindowMs).length;
+      return { name, kind, state: leftover?.program === id ? 'unclean' : stateOf(programState, start), restarts };
     });
   }
   return status;
 }
 
-function stateOf(course: Course, start: Run | undefined): ProgramStatus['state'] {
+function stateOf(programState: PackageProgramState, start: TrackedProgramRun | undefined): ProgramStatus['state'] {
   if (start === undefined) return 'halted';
-  if (isHalting(course, start)) return 'halting';
-  if (start.hasFailed || isBroken(start)) return 'failed';
-  if (isUnderWay(start)) return 'starting';
-  return degradedText(start) === undefined ? 'running' : 'degraded';
+  if (isProgramStopping(programState, start)) return 'halting';
+  if (start.hasFailed || hasProgramFailedOrExited(start)) return 'failed';
+  if (isRunInProgress(start)) return 'starting';
+  return degradedReason(start) === undefined ? 'running' : 'degraded';
 }

@@ -1,38 +1,48 @@
-/** Feeds the watchdog while this node has a lease, or nothing of any exclusive package (rule X7). */
+/** Rule X7: feeds the watchdog while this node has a lease, or while it holds no resource of any exclusive package. */
 import type { Ms } from '../../input.js';
-import type { World } from '../../world.js';
-import { clear, raise } from '../account.js';
-import type { Context } from '../context.js';
-import { hasLease } from '../mandate.js';
-import { holdsAnyExclusive } from './remains.js';
+import type { NodeContext } from '../../world.js';
+import { clearTakeoverAlarm, raiseTakeoverAlarm } from '../alarms.js';
+import type { TakeoverContext } from '../context.js';
+import { hasValidLease } from '../serving-permission.js';
+import { mayAnyExclusiveProgramBeRunning } from './leftovers.js';
 
-/** Often, so that nearly the whole time-out is left for a halt when the lease ends. */
-const FEED_EACH_MS: Ms = 1000;
+/** The watchdog is fed often, so that nearly its whole timeout is left for stopping the packages when the lease ends. */
+const FEED_INTERVAL_MS: Ms = 1000;
 
-export function hasWatchdog({ cluster, self }: World): boolean {
+export function usesWatchdog({ cluster, self }: NodeContext): boolean {
   if (cluster.watchdog === undefined) return false;
   return cluster.packages.some(({ onLeaseLoss, nodes }) => onLeaseLoss === 'reboot' && nodes.includes(self.name));
 }
 
-export function feedWatchdog(context: Context): void {
-  // The time for a restart is the gate's alone: whoever waits for the watchdog counts from the end of the ordinary lease (X1).
-  if (context.mandate.restart?.until != null) return;
-  const { world, state, now, mandate, out } = context;
-  if (!hasWatchdog(world) || now < state.watchdog.feedAt) return;
-  const holds = holdsAnyExclusive(state.programs);
-  if (holds && !hasLease(context)) return;
-  state.watchdog.feedAt = now + Math.min(FEED_EACH_MS, world.cluster.watchdog!.timeoutMs / 4);
-  out.push({ kind: 'feed-watchdog', until: holds ? mandate.leaseEnd : null });
+export function feedWatchdog(context: TakeoverContext): void {
+  // Do not feed the watchdog during the grace period of a daemon restart, which extends only the nftables rules. A node
+  // that waits for this node's watchdog counts from the end of the ordinary lease (rule X1).
+  if (context.servingPermission.restart?.until != null) return;
+  const { world, state, now, servingPermission, out } = context;
+  if (!usesWatchdog(world) || now < state.watchdog.feedAt) return;
+  const holds = mayAnyExclusiveProgramBeRunning(state.programs);
+  if (holds && !hasValidLease(context)) return;
+  state.watchdog.feedAt = now + Math.min(FEED_INTERVAL_MS, world.cluster.watchdog!.timeoutMs / 4);
+  out.push({ kind: 'feed-watchdog', until: holds ? servingPermission.leaseEnd : null });
 }
 
-/** As the daemon ends. If it leaves storage behind, the next daemon has to come in time. */
-export function leaveWatchdog({ world, state, mandate, out }: Context): void {
-  if (hasWatchdog(world) && (mandate.isKept || !holdsAnyExclusive(state.programs)))
+/**
+ * Disarms the watchdog when the daemon exits, if that is safe. If the daemon leaves exclusive storage in use, the
+ * watchdog stays armed and the next daemon must start before it fires.
+ */
+export function disarmWatchdogOnExit({ world, state, servingPermission, out }: TakeoverContext): void {
+  if (usesWatchdog(world) && (servingPermission.isKept || !mayAnyExclusiveProgramBeRunning(state.programs)))
     out.push({ kind: 'disarm-watchdog' });
 }
 
-export function watchdogChanged(context: Context, trouble: string | null): void {
+export function handleWatchdogStatus(context: TakeoverContext, trouble: string | null): void {
   context.state.watchdog.isArmed = trouble === null;
-  if (trouble === null) clear(context, 'watchdog');
-  else raise(context, 'watchdog', 'watchdog', `no package with onLeaseLoss: reboot can start here: ${trouble}`);
+  if (trouble === null) clearTakeoverAlarm(context, 'watchdog');
+  else
+    raiseTakeoverAlarm(
+      context,
+      'watchdog',
+      'watchdog',
+      `the watchdog is not available, so packages with "onLeaseLoss: reboot" cannot start on this node: ${trouble}`,
+    );
 }

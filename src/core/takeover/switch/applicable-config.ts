@@ -1,18 +1,24 @@
-/** The part of a portfolio that a NIC can take. The rest stays where it is, so that it does not make the whole move fail. */
-import { ipFamily, samePrefix } from '../../frame/ip.js';
+/**
+ * Computes the part of an interface configuration that a target interface can accept. The rest is not moved, so that it
+ * cannot make the whole move fail.
+ */
+import { ipFamily, samePrefix } from '../../wire/ip.js';
 import type { NicObservation, Route } from '../../input.js';
-import type { Portfolio } from '../portfolio.js';
+import type { NicConfig } from '../nic-config.js';
 
-/** RTNH_F_ONLINK (linux/rtnetlink.h): whoever made the route vouches for its gateway. */
+/**
+ * The flag `RTNH_F_ONLINK` (linux/rtnetlink.h), with which the creator of a route asserts that its gateway is directly
+ * reachable.
+ */
 const ONLINK = 4;
 
-export function fitting(portfolio: Portfolio, target: NicObservation): Portfolio {
+export function nicConfigApplicableToTarget(portfolio: NicConfig, target: NicObservation): NicConfig {
   // A kernel without IPv6 does not have the setting.
   const takesIpv6 = (target.settings['ipv6/conf/{nic}/disable_ipv6'] ?? '1') !== '1';
-  return withoutUnreachable(takesIpv6 ? portfolio : withoutIpv6(portfolio), target);
+  return withoutUnreachableRoutes(takesIpv6 ? portfolio : withoutIpv6(portfolio), target);
 }
 
-function withoutIpv6(portfolio: Portfolio): Portfolio {
+function withoutIpv6(portfolio: NicConfig): NicConfig {
   return {
     ...portfolio,
     addresses: portfolio.addresses.filter((x) => x.family === 4),
@@ -22,9 +28,14 @@ function withoutIpv6(portfolio: Portfolio): Portfolio {
   };
 }
 
-/** The kernel keeps a route whose gateway it reaches no more, as after its address went; but it takes none anew (ENETUNREACH). */
-function withoutUnreachable(portfolio: Portfolio, target: NicObservation): Portfolio {
-  const links = [...portfolio.routes, ...target.routes].filter(isLink).map(({ destination }) => destination.split('/'));
+/**
+ * Removes the routes whose gateway is unreachable. The kernel keeps an existing route whose gateway has become
+ * unreachable, for example after an address was removed, but it refuses to add such a route (ENETUNREACH).
+ */
+function withoutUnreachableRoutes(portfolio: NicConfig, target: NicObservation): NicConfig {
+  const links = [...portfolio.routes, ...target.routes]
+    .filter(isOnLinkRoute)
+    .map(({ destination }) => destination.split('/'));
   const near = portfolio.addresses.map(({ local, peer, prefixLength }) => [peer ?? local, prefixLength] as const);
   const known = new Map<string, boolean>();
   const isReached = (gateway: string): boolean => {
@@ -45,6 +56,6 @@ function withoutUnreachable(portfolio: Portfolio, target: NicObservation): Portf
   return routes.length === portfolio.routes.length ? portfolio : { ...portfolio, routes };
 }
 
-function isLink({ gateway, nextHops, nextHopId }: Route): boolean {
+function isOnLinkRoute({ gateway, nextHops, nextHopId }: Route): boolean {
   return gateway === undefined && nextHops === undefined && nextHopId === undefined;
 }

@@ -1,57 +1,81 @@
 /**
- * The local switch: on this node the addresses of each net lie on one NIC, and it is one that works.
+ * Implements interface failover: on this node, the addresses of each network are kept on one interface, and that
+ * interface works.
  *
- *   host-observed ──learn──▶ portfolio ─┐
- *   verdicts ──choose──▶ NIC ───────────┴─plan──▶ change-host ──▶ host-changed ──▶ announce
- *                                        ▲
- *            mend what others undo ──────┘
+ *   host-observed ──learn──▶ configuration ─┐
+ *   verdicts ──choose──▶ interface ─────────┴─plan──▶ change-host ──▶ host-changed ──▶ announce
+ *                                             ▲
+ *                  repair outside changes ────┘
  *
- * A net is looked at after every input that may concern it, and each look compares what should be with what is seen. What is
- * most urgent comes first, and each of these ends the look: finish what a crash cut short, leave a dead NIC, mend, learn.
+ * A network is evaluated after every input that may affect it, and each evaluation compares the desired state with the
+ * observed state. The most urgent action comes first, and each action ends the evaluation: complete a move that a crash
+ * interrupted, leave a failed interface, repair, learn.
  */
 import type { Cause } from '../../cause.js';
-import type { NodeNet } from '../../config/cluster.js';
-import type { Verdict } from '../../health/nic-state.js';
+import type { NodeNet } from '../../../config/cluster.js';
+import type { NicHealthVerdict } from '../../health/nic-state.js';
 import type { Ms } from '../../input.js';
-import { clear, journal, raise, record } from '../account.js';
-import { QUIET } from '../back-off.js';
-import type { Context } from '../context.js';
+import { clearTakeoverAlarm, logEvent, raiseTakeoverAlarm, recordDecision } from '../alarms.js';
+import { REPAIR_BACK_OFF_RESET_MS } from '../back-off.js';
+import type { TakeoverContext } from '../context.js';
 import { addressKey } from '../identity.js';
-import { enslavement } from '../net-nic.js';
-import { nicsOf } from '../own-nets.js';
-import { begin, CHANGE_LATE, LOOK_LATE, watch } from './change.js';
-import { type Choice, choose, homeKnownAt, RETRY_IN_NEED, startGraceMs, words } from './choice.js';
-import { configuredAt } from './latecomers.js';
-import { dhcpAddressOn, learn, learnOtherLegs, settleAt } from './learning.js';
-import { followed, hasStrayMac, litAt, reconsider } from './mac-follow.js';
-import { mend } from './mending.js';
-import { refusedOn } from './refused-routes.js';
-import { linkLost, putBack, putBackAt } from './set-down.js';
+import { describePortMembership, primaryAndStandbyNics } from '../own-nets.js';
+import {
+  beginNetChange,
+  NET_CHANGE_TIMEOUT_MS,
+  NIC_OBSERVATION_TIMEOUT_MS,
+  checkNetChangeTimeouts,
+} from './net-change.js';
+import {
+  type ActiveNicDecision,
+  chooseActiveNic,
+  earliestFailbackAt,
+  FAILED_NIC_RETRY_DELAY_MS,
+  startupGraceMs,
+  healthWithReason,
+} from './nic-selection.js';
+import { hostScriptsWaitUntil, detectIfdownOnPrimaryNic } from './host-scripts.js';
+import { hostConfigurationEndsAt } from './late-config.js';
+import { dhcpAddressOn, learnNicConfig, learnNextHopsViaOtherNets, nextNicConfigRemovalSettlesAt } from './learning.js';
+import {
+  popFailoverRequestAfterMacTest,
+  hasMisplacedMac,
+  standbyCarrierDeadline,
+  cancelFailoverIfStandbyFailed,
+} from './mac-follow.js';
+import { repairNicConfigIfNeeded } from './repair.js';
+import { routesRefusedOn } from './refused-routes.js';
+import { markLinkLost, restoreAfterLinkLoss, linkLossRestoreAt, removeRestoredAddresses } from './link-loss.js';
 import type { NetState } from './state.js';
 
-const FAILURE_TOLD: Ms = 600_000;
+const FAILURE_ALARM_DURATION_MS: Ms = 600_000;
 
 /**
- * Nothing about this net is different from the last look: most inputs find most nets so. To look all the same takes a seventh more CPU
- * (`scenario explore`, 12 seeds).
+ * Returns whether nothing about the network has changed since its last evaluation, which is true of most networks for
+ * most inputs. Evaluating them anyway costs a seventh more CPU time (measured with `scenario explore`, 12 seeds).
  */
-export function isQuiet(now: Ms, own: NodeNet, net: NetState, { health, reason }: Verdict): boolean {
+export function canSkipNetEvaluation(
+  now: Ms,
+  own: NodeNet,
+  net: NetState,
+  { health, reason }: NicHealthVerdict,
+): boolean {
   if (net.dirty || net.change !== null || net.following !== null || net.unseen.length > 0 || net.active !== own.primary)
     return false;
   if (net.lookAt !== null && net.lookAt <= now) return false;
   return health !== 'down' && health === net.health && (reason ?? '') === net.reason;
 }
 
-export function lookAtNet(context: Context, own: NodeNet, net: NetState): void {
-  watch(context, net);
-  reconsider(context, own, net);
+export function failOverOrRepairNetIfNeeded(context: TakeoverContext, own: NodeNet, net: NetState): void {
+  checkNetChangeTimeouts(context, net);
+  cancelFailoverIfStandbyFailed(context, own, net);
   if (net.following) {
-    const wish = followed(context, own, net);
-    if (wish) begin(context, own, net, wish);
+    const request = popFailoverRequestAfterMacTest(context, own, net);
+    if (request) beginNetChange(context, own, net, request);
   }
   if (!net.change && !net.following && net.unseen.length === 0) {
-    judgeSuitability(context, own, net);
-    if (net.dirty) learnOtherLegs(context, own, net);
+    checkSuitability(context, own, net);
+    if (net.dirty) learnNextHopsViaOtherNets(context, own, net);
     const { health, reason } = context.verdict(net.active);
     if (health !== 'down' && context.world.host[net.active]?.carrier) net.wasUp = true;
     if (net.unsuitable === null) act(context, own, net);
@@ -59,38 +83,44 @@ export function lookAtNet(context: Context, own: NodeNet, net: NetState): void {
     net.health = health;
     net.reason = reason ?? '';
   }
-  net.lookAt = nextLook(context, own, net);
+  net.lookAt = nextEvaluationAt(context, own, net);
 }
 
-function act(context: Context, own: NodeNet, net: NetState): void {
+function act(context: TakeoverContext, own: NodeNet, net: NetState): void {
   const { world, state, now } = context;
   const verdict = context.verdict(net.active);
-  // A mending that failed is no reason to stay on a NIC that has died since.
+  detectIfdownOnPrimaryNic(context, own, net);
+  // The retry delay after a failed repair must not keep the network on an interface that has failed since then.
   const hasDied = verdict.health === 'down' && net.health !== 'down';
   if (now < net.retryAt && !hasDied) return;
-  // A new card is set up by whoever manages it; until then it takes no routes.
-  const isSetDown = net.unfinished === net.active && world.host[net.active]?.admin === false;
+  const active = world.host[net.active];
+  if (active?.admin === false) markLinkLost(context, net);
+  // Postpone configuring the active interface while it is set down, because it accepts no routes then, and while `ifup`
+  // may still be configuring it.
+  const isAwaited = active?.admin === false || (net.active === own.primary && net.expectsIfup && net.linkLost !== null);
+  const isSetDown = net.unfinished === net.active && isAwaited;
   const inGrace = verdict.health === 'down' && now < graceUntil(context, net);
-  const choice: Choice = state.stopping || inGrace ? { do: 'stay' } : choose(context, own, net);
-  // What the active NIC lacks is no reason to stay on it when it is dead.
-  const isLeft = net.unfinished === net.active && verdict.health === 'down' && choice.do === 'switch';
-  if (net.unfinished !== null && !isSetDown && !isLeft) return complete(context, own, net, net.unfinished);
+  const choice: ActiveNicDecision = state.stopping || inGrace ? { do: 'stay' } : chooseActiveNic(context, own, net);
+  // Allow a failover away from an active interface that has failed, even if baton has not finished configuring it.
+  const isLeaving = net.unfinished === net.active && verdict.health === 'down' && choice.do === 'switch';
+  if (net.unfinished !== null && !isSetDown && !isLeaving)
+    return completeUnfinishedMove(context, own, net, net.unfinished);
   if (inGrace) return;
   if (choice.do === 'switch') return switchTo(context, own, net, choice.to, choice.cause, choice.evidence);
-  refuse(context, net, choice);
-  const active = world.host[net.active];
+  reportRefusal(context, net, choice);
   const hasLink = active?.carrier === true && active.admin;
-  if (!hasLink) linkLost(context, net);
+  if (!hasLink) markLinkLost(context, net);
+  if (active?.admin === false) removeRestoredAddresses(context, own, net, active);
   if (!hasLink || verdict.health === 'down') {
     net.missingSince = {};
     return;
   }
-  if (hasStrayMac(context, own, net)) return complete(context, own, net, net.active);
-  if (putBack(context, own, net, active)) return;
-  if (mend(context, own, net, active)) return;
-  if ((failureToldUntil(context, net) ?? Infinity) <= now) clear(context, `switch-failed ${net.net}`);
+  if (hasMisplacedMac(context, own, net)) return completeUnfinishedMove(context, own, net, net.active);
+  if (restoreAfterLinkLoss(context, own, net, active)) return;
+  if (repairNicConfigIfNeeded(context, own, net, active)) return;
+  if ((failureAlarmExpiresAt(context, net) ?? Infinity) <= now) clearTakeoverAlarm(context, `switch-failed ${net.net}`);
   if (verdict.health === 'up') {
-    if (net.dirty || (settleAt(net) ?? now) <= now) learn(context, own, net, active);
+    if (net.dirty || (nextNicConfigRemovalSettlesAt(net) ?? now) <= now) learnNicConfig(context, own, net, active);
     net.dirty = false;
   } else {
     net.missingSince = {};
@@ -98,7 +128,7 @@ function act(context: Context, own: NodeNet, net: NetState): void {
 }
 
 function switchTo(
-  context: Context,
+  context: TakeoverContext,
   own: NodeNet,
   net: NetState,
   to: string,
@@ -107,12 +137,22 @@ function switchTo(
 ): void {
   const target = context.world.host[to];
   if (!target) return;
-  clear(context, `refused ${net.net}`);
-  begin(context, own, net, { kind: 'switch', to: target, cause, portfolio: net.portfolio, evidence, operator: null });
+  clearTakeoverAlarm(context, `refused ${net.net}`);
+  beginNetChange(context, own, net, {
+    kind: 'switch',
+    to: target,
+    cause,
+    portfolio: net.portfolio,
+    evidence,
+    operator: null,
+  });
 }
 
-/** The whole portfolio, foreign addresses too: they were taken off by our own doing or with the card. */
-function complete(context: Context, own: NodeNet, net: NetState, to: string): void {
+/**
+ * Applies the network's whole configuration to the interface `to`. That includes addresses that baton does not manage,
+ * because baton itself removed them or they were lost with the interface.
+ */
+function completeUnfinishedMove(context: TakeoverContext, own: NodeNet, net: NetState, to: string): void {
   const target = context.world.host[to];
   if (!target) {
     net.unfinished = null;
@@ -120,10 +160,10 @@ function complete(context: Context, own: NodeNet, net: NetState, to: string): vo
     return;
   }
   const kind = to === net.active ? 'mend' : 'switch';
-  // Refused as a whole: what is defended goes first.
+  // If the kernel rejected the whole configuration, the addresses that baton manages are restored first.
   const isAlive = target.carrier && context.verdict(to).health !== 'down';
-  if (kind === 'mend' && net.retries > 0 && isAlive && mend(context, own, net, target)) return;
-  const wish = {
+  if (kind === 'mend' && net.retries > 0 && isAlive && repairNicConfigIfNeeded(context, own, net, target)) return;
+  const request = {
     kind,
     to: target,
     cause: 'unfinished',
@@ -131,44 +171,49 @@ function complete(context: Context, own: NodeNet, net: NetState, to: string): vo
     evidence: {},
     operator: null,
   } as const;
-  if (!begin(context, own, net, wish)) net.unfinished = null;
+  if (!beginNetChange(context, own, net, request)) net.unfinished = null;
 }
 
-function refuse(context: Context, net: NetState, choice: Choice): void {
+function reportRefusal(context: TakeoverContext, net: NetState, choice: ActiveNicDecision): void {
   if (choice.do !== 'refuse') {
     net.refused = null;
-    clear(context, `refused ${net.net}`);
+    clearTakeoverAlarm(context, `refused ${net.net}`);
     return;
   }
-  const text = `${net.net} stays on ${net.active}: ${choice.why.join('; ')}`;
-  raise(context, `refused ${net.net}`, choice.cause === 'locked' ? 'locked' : 'standby-unfit', text);
+  const text = `network ${net.net} cannot fail over from ${net.active} to another interface: ${choice.why.join('; ')}`;
+  raiseTakeoverAlarm(context, `refused ${net.net}`, choice.cause === 'locked' ? 'locked' : 'standby-unfit', text);
   if (net.refused === choice.cause) return;
   net.refused = choice.cause;
-  const evidence = { health: words(context.verdict(net.active)), why: choice.why };
-  journal(context, { event: 'switch-refused', net: net.net, nic: net.active, cause: choice.cause, evidence });
-  record(context, net.net, `stays on ${net.active}`, choice.cause, evidence);
+  const evidence = { health: healthWithReason(context.verdict(net.active)), why: choice.why };
+  logEvent(context, { event: 'switch-refused', net: net.net, nic: net.active, cause: choice.cause, evidence });
+  recordDecision(context, net.net, `the addresses stay on ${net.active}`, choice.cause, evidence);
 }
 
-function judgeSuitability(context: Context, own: NodeNet, net: NetState): void {
+function checkSuitability(context: TakeoverContext, own: NodeNet, net: NetState): void {
   const { world, state } = context;
-  const reasons = nicsOf(own).flatMap((nic) => {
-    const seen = world.host[nic];
-    if (!seen || (nic !== own.primary && nic !== net.active)) return [];
-    const slave = enslavement(seen);
+  const reasons = primaryAndStandbyNics(own).flatMap((nic) => {
+    const observed = world.host[nic];
+    if (!observed || (nic !== own.primary && nic !== net.active)) return [];
+    const slave = describePortMembership(observed);
     if (slave !== null) return [`${nic} ${slave}`];
-    // Where nothing can move the client may do as it likes.
-    const lease = own.standby.length > 0 ? dhcpAddressOn(context, seen) : undefined;
+    // A DHCP address is a problem only if the network has a standby interface, because otherwise no address ever moves.
+    const lease = own.standby.length > 0 ? dhcpAddressOn(context, observed) : undefined;
     const ours =
       lease && state.ledger.addresses.some((x) => x.nic === nic && addressKey(x.address) === addressKey(lease));
-    return lease && !ours ? [`${lease.local} on ${nic} has a DHCP lifetime`] : [];
+    return lease && !ours ? [`${lease.local} on ${nic} was assigned by DHCP`] : [];
   });
   const unsuitable = reasons.length > 0 ? reasons.join('; ') : null;
   if (unsuitable === net.unsuitable) return;
   net.unsuitable = unsuitable;
   net.dirty = true;
-  if (unsuitable === null) return clear(context, `unsuitable ${net.net}`);
-  raise(context, `unsuitable ${net.net}`, 'unsuitable', `${net.net} is not served: ${unsuitable}`);
-  journal(context, {
+  if (unsuitable === null) return clearTakeoverAlarm(context, `unsuitable ${net.net}`);
+  raiseTakeoverAlarm(
+    context,
+    `unsuitable ${net.net}`,
+    'unsuitable',
+    `baton cannot manage network ${net.net}: ${unsuitable}`,
+  );
+  logEvent(context, {
     event: 'switch-refused',
     net: net.net,
     nic: net.active,
@@ -177,40 +222,51 @@ function judgeSuitability(context: Context, own: NodeNet, net: NetState): void {
   });
 }
 
-/** An active NIC that was down from the start may only be slow to come up; one that was up is known to have failed. */
-function graceUntil({ world, state }: Context, net: NetState): Ms {
-  return net.wasUp || state.run?.nets[net.net] ? 0 : state.startedAt + startGraceMs(world);
+/**
+ * Returns the time until which an active interface that is down does not cause a failover. An interface that has been
+ * down since startup may only be slow to come up. One that was up before is known to have failed and gets no grace
+ * period.
+ */
+function graceUntil({ world, state }: TakeoverContext, net: NetState): Ms {
+  return net.wasUp || state.run?.nets[net.net] ? 0 : state.startedAt + startupGraceMs(world);
 }
 
-/** All is well where it is, but the next switch may fail as the last one did: the alarm is left for somebody to read. */
-function failureToldUntil({ state }: Context, net: NetState): Ms | null {
+/**
+ * Returns the time at which the alarm for a failed interface failover is cleared, or null if there is no such time. The
+ * alarm stays for a while even though the network works, so that an operator sees it: the next failover may fail in the
+ * same way.
+ */
+function failureAlarmExpiresAt({ state }: TakeoverContext, net: NetState): Ms | null {
   const alarm = state.alarms[`switch-failed ${net.net}`];
-  return alarm === undefined || refusedOn(net, net.active).length > 0 ? null : alarm.since + FAILURE_TOLD;
+  return alarm === undefined || routesRefusedOn(net, net.active).length > 0
+    ? null
+    : alarm.since + FAILURE_ALARM_DURATION_MS;
 }
 
-/** The next moment at which time alone may change something. */
-function nextLook(context: Context, own: NodeNet, net: NetState): Ms | null {
+/** Returns the next time at which the network must be evaluated even without new input, or null if there is none. */
+function nextEvaluationAt(context: TakeoverContext, own: NodeNet, net: NetState): Ms | null {
   const { state, now, verdict } = context;
-  const { change, mending } = net;
+  const { change, repairs } = net;
   const times = [
-    change && !change.late ? change.at + CHANGE_LATE : null,
-    !change && net.unseen.length > 0 ? net.unseenSince + LOOK_LATE : null,
-    litAt(net),
-    settleAt(net),
-    putBackAt(net),
-    configuredAt(net),
+    change && !change.late ? change.at + NET_CHANGE_TIMEOUT_MS : null,
+    !change && net.unseen.length > 0 ? net.unseenSince + NIC_OBSERVATION_TIMEOUT_MS : null,
+    standbyCarrierDeadline(net),
+    nextNicConfigRemovalSettlesAt(net),
+    linkLossRestoreAt(net),
+    hostScriptsWaitUntil(net),
+    hostConfigurationEndsAt(net),
     net.retryAt,
     net.askAgainAt,
     graceUntil(context, net),
-    failureToldUntil(context, net),
-    ...refusedOn(net, net.active).map(({ until }) => until),
-    ...(mending.times > 0 ? [mending.holdUntil, mending.holdUntil + QUIET] : []),
-    ...nicsOf(own).flatMap((nic) => {
+    failureAlarmExpiresAt(context, net),
+    ...routesRefusedOn(net, net.active).map(({ until }) => until),
+    ...(repairs.times > 0 ? [repairs.holdUntil, repairs.holdUntil + REPAIR_BACK_OFF_RESET_MS] : []),
+    ...primaryAndStandbyNics(own).flatMap((nic) => {
       const unfit = state.unfit[nic];
-      return unfit ? [unfit.since + RETRY_IN_NEED, unfit.until] : [];
+      return unfit ? [unfit.since + FAILED_NIC_RETRY_DELAY_MS, unfit.until] : [];
     }),
-    ...(net.active === own.primary ? [] : [verdict(own.primary).holdUntil, homeKnownAt(context, own)]),
+    ...(net.active === own.primary ? [] : [verdict(own.primary).holdUntil, earliestFailbackAt(context, own)]),
   ];
-  const ahead = times.filter((at): at is Ms => at !== null && at > now);
+  const ahead = times.filter((at): at is Ms => at !== null && at > now && at < Infinity);
   return ahead.length === 0 ? null : Math.min(...ahead);
 }

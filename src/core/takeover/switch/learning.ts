@@ -1,135 +1,174 @@
 /**
- * The portfolio of a net follows what the administrator changes on its active NIC. A loss changes nothing in it: baton
- * learns only while that NIC has a link and nothing is suspected. What is new counts at once. What is gone counts only after a
- * settle time, for a network manager may strip a NIC that lost its link before the loss is noticed here.
+ * Keeps a network's recorded configuration in step with what the administrator changes on its active interface. A
+ * failure never changes the record, because baton learns only while the interface has a link and is not suspect. An
+ * addition is recorded at once. A removal is recorded only after a settle time, because a network manager may strip an
+ * interface that lost its link before baton notices the loss.
  */
-import type { NodeNet, Prefix } from '../../config/cluster.js';
-import { isMacvlanName } from '../../frame/macvlan.js';
-import { PACKAGE_ROUTE, type Address, type Ms, type NicObservation, type Route } from '../../input.js';
-import { journal, record } from '../account.js';
-import { isAdvertised, routeThere } from '../advertised.js';
-import type { Context } from '../context.js';
-import { floatingOf } from '../floating-address.js';
-import { isOfFormerFile, stationary } from '../former-address.js';
+import type { NodeNet, IpPrefix } from '../../../config/cluster.js';
+import { isMacvlanName } from '../../wire/macvlan.js';
+import { PACKAGE_ROUTE_PROTOCOL, type Address, type Ms, type NicObservation, type Route } from '../../input.js';
+import { logEvent, recordDecision } from '../alarms.js';
+import { isFromRouterAdvertisement, routeForNic } from '../advertised-routes.js';
+import type { TakeoverContext } from '../context.js';
+import { findFloatingAddress } from '../floating-address.js';
+import { isFormerFloatingAddress, withoutFloatingAddresses } from '../former-address.js';
 import {
-  ADDRESS_PROTOCOL,
+  BATON_ADDRESS_PROTOCOL,
   addressKey,
-  neighbourKey,
+  neighborKey,
   routeKey,
   routeOnNic,
-  routeText,
+  canonicalRouteText,
   sortedJson,
 } from '../identity.js';
-import { netsOfNic, nicsOf } from '../own-nets.js';
-import { aged, fateOf, gist, isSamePortfolio, type Portfolio, readPortfolio } from '../portfolio.js';
-import { persist } from '../run-record.js';
-import { refusedOn } from './refused-routes.js';
-import { residentsIn, withoutResidents } from './residents.js';
-import type { NetState, Residents } from './state.js';
+import { netsOfNic, primaryAndStandbyNics } from '../own-nets.js';
+import {
+  withAgedLifetimes,
+  routeHandlingOnFailover,
+  nicConfigFingerprint,
+  isSameNicConfig,
+  type NicConfig,
+  readNicConfig,
+} from '../nic-config.js';
+import { saveRunDirectoryRecord } from '../run-record.js';
+import { routesRefusedOn } from './refused-routes.js';
+import { findPreexistingNicConfig, withoutPreexistingNicConfig } from './preexisting.js';
+import type { NetState, PreexistingNicConfigKeys } from './state.js';
 
-const SETTLE: Ms = 1000;
-/** Routes of one kind that are named; of the others, how many. */
-const NAMED_MAX = 5;
+const SETTLE_MS: Ms = 1000;
+/** The maximum number of routes of one kind that an event lists. The remaining routes are only counted. */
+const LISTED_ROUTES_MAX = 5;
 const IFA_F_PERMANENT = 0x80;
 
-/** An address of the cluster file as it is raised where it is not there. */
-function raised({ family, address, prefixLength }: Prefix): Address {
-  return { family, local: address, prefixLength, scope: 0, flags: family === 6 ? 0x02 : 0, protocol: ADDRESS_PROTOCOL };
+/** Converts an address from the configuration file to the form in which baton adds it to an interface that lacks it. */
+function addressFromPrefix({ family, address, prefixLength }: IpPrefix): Address {
+  return {
+    family,
+    local: address,
+    prefixLength,
+    scope: 0,
+    flags: family === 6 ? 0x02 : 0,
+    protocol: BATON_ADDRESS_PROTOCOL,
+  };
 }
 
-/** Addresses that are defended: those of the cluster file and those that baton moved. */
-export function ownedKeys({ state }: Context, own: NodeNet): Set<string> {
-  const mine = nicsOf(own);
+/**
+ * Returns the keys of the addresses that baton restores if they disappear: the ones in the configuration file and the
+ * ones that baton moved.
+ */
+export function managedAddressKeys({ state }: TakeoverContext, own: NodeNet): Set<string> {
+  const mine = primaryAndStandbyNics(own);
   const moved = state.ledger.addresses.filter((x) => mine.includes(x.nic)).map((x) => addressKey(x.address));
-  return new Set([...own.addresses.map((prefix) => addressKey(raised(prefix))), ...moved]);
+  return new Set([...own.addresses.map((prefix) => addressKey(addressFromPrefix(prefix))), ...moved]);
 }
 
-/** The portfolio with every address of the cluster file in it. */
-export function withFile(portfolio: Portfolio, own: NodeNet): Portfolio {
+/** Returns the interface configuration with every address from the configuration file added to it. */
+export function withConfiguredAddresses(portfolio: NicConfig, own: NodeNet): NicConfig {
   const known = new Set(portfolio.addresses.map(addressKey));
-  const lacking = own.addresses.map(raised).filter((address) => !known.has(addressKey(address)));
+  const lacking = own.addresses.map(addressFromPrefix).filter((address) => !known.has(addressKey(address)));
   return lacking.length === 0 ? portfolio : { ...portfolio, addresses: [...portfolio.addresses, ...lacking] };
 }
 
 /**
- * Two nets may share a standby: what belongs to the other one's portfolio is not this one's, also while that is still on its
- * way here, or not yet seen to be gone.
+ * Reads a network's configuration from the observed interface. Two networks may share a standby interface, so the other
+ * network's items are left out, even while they are still being moved there or have not yet been observed to be gone.
  */
-export function readCarrier(context: Context, own: NodeNet, net: NetState, seen: NicObservation): Portfolio {
+export function readNetConfigFromNic(
+  context: TakeoverContext,
+  own: NodeNet,
+  net: NetState,
+  seen: NicObservation,
+): NicConfig {
   const read = readNet(context, own, net, seen);
-  return seen.nic === net.active ? withoutResidents(read, net.residents) : read;
+  return seen.nic === net.active ? withoutPreexistingNicConfig(read, net.residents) : read;
 }
 
-/** What that standby has already beside the net that is about to come to it. */
-export function residentsOf(context: Context, own: NodeNet, net: NetState, standby: NicObservation): Residents {
-  return residentsIn(readNet(context, own, net, standby), net.portfolio);
+/**
+ * Returns the addresses and routes that a standby interface already has, apart from the network that is about to move
+ * to it.
+ */
+export function existingAddressesAndRoutesOnStandby(
+  context: TakeoverContext,
+  own: NodeNet,
+  net: NetState,
+  standby: NicObservation,
+): PreexistingNicConfigKeys {
+  return findPreexistingNicConfig(readNet(context, own, net, standby), net.portfolio);
 }
 
-function readNet(context: Context, own: NodeNet, net: NetState, seen: NicObservation): Portfolio {
+function readNet(context: TakeoverContext, own: NodeNet, net: NetState, seen: NicObservation): NicConfig {
   const { world, state, now } = context;
-  const read = stationary(context, readPortfolio(seen, own.primary, state.seenAt[seen.nic] ?? now));
+  const read = withoutFloatingAddresses(context, readNicConfig(seen, own.primary, state.seenAt[seen.nic] ?? now));
   const sharing = netsOfNic(world.self, seen.nic);
   if (sharing.length < 2) return read;
-  const strangers = sharing.flatMap((other) => (other.net === net.net ? [] : (state.nets[other.net] ?? [])));
-  const addresses = new Set(strangers.flatMap((x) => x.portfolio.addresses.map(addressKey)));
+  const otherNets = sharing.flatMap((other) => (other.net === net.net ? [] : (state.nets[other.net] ?? [])));
+  const addresses = new Set(otherNets.flatMap((x) => x.portfolio.addresses.map(addressKey)));
   const keyOf = (route: Route): string => `${route.destination} ${route.table} ${route.metric ?? ''}`;
-  const theirs = strangers.flatMap((x) => x.portfolio.routes.filter((route) => !isAdvertised(route)));
+  const theirs = otherNets.flatMap((x) => x.portfolio.routes.filter((route) => !isFromRouterAdvertisement(route)));
   const routes = new Set(theirs.map(keyOf));
   return {
     ...read,
     addresses: read.addresses.filter((address) => !addresses.has(addressKey(address))),
-    // All nets of one standby have the same routers.
-    routes: read.routes.filter((route) => isAdvertised(route) || !routes.has(keyOf(route))),
+    // Routes from router advertisements are kept, because all networks on one standby interface have the same routers.
+    routes: read.routes.filter((route) => isFromRouterAdvertisement(route) || !routes.has(keyOf(route))),
   };
 }
 
-/** Takes over what is on the active NIC. Call only while that is up, and nothing is under way. */
-export function learn(context: Context, own: NodeNet, net: NetState, seen: NicObservation): void {
+/**
+ * Updates the network's recorded configuration from its active interface. Call it only while that interface is up and
+ * no change is in progress.
+ */
+export function learnNicConfig(context: TakeoverContext, own: NodeNet, net: NetState, seen: NicObservation): void {
   const { now } = context;
-  const before = aged(net.portfolio, now);
-  const fresh = readCarrier(context, own, net, seen);
-  // Mostly a NIC was looked at for the sake of another one, or of a neighbour of no concern.
-  if (isSamePortfolio(before, fresh)) {
+  const before = withAgedLifetimes(net.portfolio, now);
+  const fresh = readNetConfigFromNic(context, own, net, seen);
+  // Usually nothing has changed, because the interface was read again only due to a change on another interface or in
+  // an irrelevant neighbor entry.
+  if (isSameNicConfig(before, fresh)) {
     net.missingSince = {};
     net.portfolio = { ...before, at: fresh.at };
-    nameUnmoved(context, net, seen);
+    logUnmovableItems(context, net, seen);
     return;
   }
-  const owned = ownedKeys(context, own);
+  const owned = managedAddressKeys(context, own);
   const away = net.active !== own.primary;
-  const refused = refusedOn(net, net.active).map(({ route }) => route);
+  const refused = routesRefusedOn(net, net.active).map(({ route }) => route);
   const isRefused = (x: Route): boolean =>
-    refused.length > 0 && refused.includes(routeText(routeThere(x, own.primary, net.active)));
-  // While an address of ours is gone, the kernel or a rival took its routes along: that is no wish of anybody's.
+    refused.length > 0 && refused.includes(canonicalRouteText(routeForNic(x, own.primary, net.active)));
+  // While an address that baton manages is missing, missing routes do not count as deliberate removals. The kernel or a
+  // competing network manager removed them along with the address.
   const there = new Set(fresh.addresses.map(addressKey));
-  const robbed = before.addresses.some((address) => owned.has(addressKey(address)) && !there.has(addressKey(address)));
+  const lostManagedAddress = before.addresses.some(
+    (address) => owned.has(addressKey(address)) && !there.has(addressKey(address)),
+  );
   const missing: Record<string, Ms> = {};
   const keep = (kind: string, name: string, isOwned: boolean): boolean => {
     if (isOwned || net.linkLost !== null) return true;
     const key = `${kind} ${name}`;
-    const since = robbed ? now : (net.missingSince[key] ?? now);
-    if (now - since >= SETTLE) return false;
+    const since = lostManagedAddress ? now : (net.missingSince[key] ?? now);
+    if (now - since >= SETTLE_MS) return false;
     missing[key] = since;
     return true;
   };
-  const merged: Portfolio = {
+  const merged: NicConfig = {
     at: fresh.at,
     addresses: merge(
       before.addresses,
       fresh.addresses,
       addressKey,
       (x) => keep('address', addressKey(x), owned.has(addressKey(x))),
-      away ? asKnown : undefined,
+      away ? withFreshLifetimes : undefined,
     ),
-    // The route of a package is gone because it was halted; if not, its monitor brings it back.
+    // A missing route that a package added is forgotten at once. Either the package was stopped, or the package's own
+    // monitor restores the route.
     routes: merge(
       before.routes,
       fresh.routes,
-      routeText,
-      (x) => x.protocol !== PACKAGE_ROUTE && keep('route', routeText(x), isRefused(x)),
+      canonicalRouteText,
+      (x) => x.protocol !== PACKAGE_ROUTE_PROTOCOL && keep('route', canonicalRouteText(x), isRefused(x)),
     ),
-    neighbours: merge(before.neighbours, fresh.neighbours, neighbourKey, (x) =>
-      keep('neighbour', neighbourKey(x), false),
+    neighbours: merge(before.neighbours, fresh.neighbours, neighborKey, (x) =>
+      keep('neighbour', neighborKey(x), false),
     ),
     groups: merge(
       before.groups,
@@ -139,45 +178,55 @@ export function learn(context: Context, own: NodeNet, net: NetState, seen: NicOb
     ),
   };
   net.missingSince = missing;
-  const changed = gist(net.portfolio) !== gist(merged);
+  const changed = nicConfigFingerprint(net.portfolio) !== nicConfigFingerprint(merged);
   net.portfolio = merged;
-  nameUnmoved(context, net, seen);
+  logUnmovableItems(context, net, seen);
   if (changed) {
-    record(context, net.net, `portfolio as on ${seen.nic}`, 'observed', {
-      addresses: merged.addresses.map((x) => x.local),
-      routes: merged.routes.length,
-    });
-    persist(context);
+    recordDecision(
+      context,
+      net.net,
+      `baton recorded the addresses and routes of ${seen.nic}, to move them in an interface failover`,
+      'observed',
+      {
+        addresses: merged.addresses.map((x) => x.local),
+        routes: merged.routes.length,
+      },
+    );
+    saveRunDirectoryRecord(context);
   }
 }
 
 /**
- * Legs of a multipath route that lead over other nets are learnt whatever is wrong here: they move with those nets, and the
- * kernel takes none over a NIC that was left.
+ * Updates the next hops of multipath routes that go through other networks, regardless of this network's health. Those
+ * next hops move with their own networks, and the kernel rejects a next hop through an interface that a network has
+ * left.
  */
-export function learnOtherLegs({ world }: Context, own: NodeNet, net: NetState): void {
+export function learnNextHopsViaOtherNets({ world }: TakeoverContext, own: NodeNet, net: NetState): void {
   const { routes } = net.portfolio;
   if (!routes.some((route) => isShared(route, own.primary))) return;
-  const seen = nicsOf(own).flatMap((nic) => {
+  const seen = primaryAndStandbyNics(own).flatMap((nic) => {
     const there = world.host[nic]?.routes.filter((route) => isShared(route, nic)) ?? [];
     return there.map((route) => routeOnNic(route, nic, own.primary));
   });
   const keyOf = (route: Route): string =>
-    `${routeKey(route)} ${sortedJson(route.nextHops?.filter((leg) => leg.nic === own.primary))}`;
+    `${routeKey(route)} ${sortedJson(route.nextHops?.filter((hop) => hop.nic === own.primary))}`;
   const known = new Map(seen.map((route) => [keyOf(route), route]));
   const present = routes.map((route) => (isShared(route, own.primary) && known.get(keyOf(route))) || route);
   net.portfolio = {
     ...net.portfolio,
-    routes: [...new Map(present.map((route) => [routeText(route), route])).values()],
+    routes: [...new Map(present.map((route) => [canonicalRouteText(route), route])).values()],
   };
 }
 
 function isShared({ nextHops }: Route, nic: string): boolean {
-  return nextHops?.some((leg) => leg.nic !== nic) ?? false;
+  return nextHops?.some((hop) => hop.nic !== nic) ?? false;
 }
 
-/** On a standby an address wears baton's tag and flags: what it is at home stays known, only its lifetimes go on. */
-function asKnown(before: Address, fresh: Address): Address {
+/**
+ * Returns the recorded address with only its lifetimes updated. On a standby interface an address carries baton's
+ * protocol tag and flags, so the attributes that it had on the primary must be preserved.
+ */
+function withFreshLifetimes(before: Address, fresh: Address): Address {
   const known: Address = { ...before };
   delete known.validS;
   delete known.preferredS;
@@ -186,13 +235,19 @@ function asKnown(before: Address, fresh: Address): Address {
   return known;
 }
 
-/** A group that baton joined for receivers bound to the old NIC stays wanted though no socket shows it. */
-function isJoinedByUs({ state }: Context, own: NodeNet, group: string): boolean {
-  const mine = nicsOf(own);
+/**
+ * Returns whether baton joined the multicast group on behalf of receivers that are bound to the old interface. Such a
+ * group stays in the configuration even if no socket shows it.
+ */
+function isJoinedByUs({ state }: TakeoverContext, own: NodeNet, group: string): boolean {
+  const mine = primaryAndStandbyNics(own);
   return state.ledger.groups.some((x) => x.group === group && mine.includes(x.nic));
 }
 
-/** In the order seen, as long as nothing that is kept is missing; else the known order with what is new behind it. */
+/**
+ * Merges the recorded items with the freshly observed ones. The result is in the observed order if no kept item is
+ * missing. Otherwise it is in the recorded order, followed by the new items.
+ */
 function merge<T>(
   before: readonly T[],
   fresh: readonly T[],
@@ -214,51 +269,55 @@ function merge<T>(
   return [...known.map(([name, item]) => latest(name, seen.get(name) ?? item)), ...added.map(([, item]) => item)];
 }
 
-/** A routing daemon may have a whole table of routes here, another one each second: it is named again only when the kinds change. */
-function nameUnmoved(context: Context, net: NetState, seen: NicObservation): void {
+/**
+ * Logs the routes and stacked devices that an interface failover would not move. It logs again only when their kinds
+ * change, because a routing daemon may keep a whole table on the interface and change it every second.
+ */
+function logUnmovableItems(context: TakeoverContext, net: NetState, seen: NicObservation): void {
   const routes = new Map<string, string[]>();
   for (const route of seen.routes) {
-    const fate = fateOf(route, seen.addresses);
+    const fate = routeHandlingOnFailover(route, seen.addresses);
     if (typeof fate !== 'object') continue;
     const known = routes.get(fate.stays);
     if (known) known.push(route.destination);
     else routes.set(fate.stays, [route.destination]);
   }
-  const strange = seen.children.filter((child) => !isMacvlanName(child));
-  const children = strange.map((child) => `device ${child} on top of it`);
+  const foreignDevices = seen.children.filter((child) => !isMacvlanName(child));
+  const children = foreignDevices.map((child) => `device ${child} on top of it`);
   const text = [...routes.keys(), ...children].sort().join(', ');
   if (text === net.notMoved) return;
   net.notMoved = text;
   if (text === '') return;
-  const kinds = [...routes].map(([why, destinations]) => `${some(destinations)} (${why})`);
+  const kinds = [...routes].map(([why, destinations]) => `${summarizeRoutes(destinations)} (${why})`);
   const what = [...kinds, ...children].sort();
-  journal(context, { event: 'not-moved', net: net.net, nic: seen.nic, cause: 'not-ours', evidence: { what } });
+  logEvent(context, { event: 'not-moved', net: net.net, nic: seen.nic, cause: 'not-ours', evidence: { what } });
 }
 
-function some(destinations: readonly string[]): string {
-  const shown = destinations.slice(0, NAMED_MAX).sort();
+function summarizeRoutes(destinations: readonly string[]): string {
+  const shown = destinations.slice(0, LISTED_ROUTES_MAX).sort();
   const more = destinations.length - shown.length;
   return `route ${shown.join(', ')}${more > 0 ? ` and ${more} more` : ''}`;
 }
 
 /**
- * An IPv4 address with a lifetime is a DHCP client's: it would be taken off the NIC on which that client does not look for it.
- * Or it is a floating address, be it one that the present cluster file does not have any more.
+ * Returns an address on the interface that a DHCP client assigned, if there is one. Moving it would take it away from
+ * the interface where the client expects it. An IPv4 address with a lifetime counts as a DHCP address unless it is a
+ * floating address, including one that the configuration file no longer lists.
  */
-export function dhcpAddressOn(context: Context, seen: NicObservation): Address | undefined {
+export function dhcpAddressOn(context: TakeoverContext, seen: NicObservation): Address | undefined {
   return seen.addresses.find(
     (x) =>
       x.family === 4 &&
       x.validS !== undefined &&
       (x.flags & IFA_F_PERMANENT) === 0 &&
-      x.protocol !== ADDRESS_PROTOCOL &&
-      !floatingOf(context.world.cluster, x.local) &&
-      !isOfFormerFile(context, x),
+      x.protocol !== BATON_ADDRESS_PROTOCOL &&
+      !findFloatingAddress(context.world.cluster, x.local) &&
+      !isFormerFloatingAddress(context, x),
   );
 }
 
-/** When a settling removal is due; null: none. */
-export function settleAt(net: NetState): Ms | null {
+/** Returns the time at which the next observed removal has settled and can be recorded, or null if none is pending. */
+export function nextNicConfigRemovalSettlesAt(net: NetState): Ms | null {
   const times = Object.values(net.missingSince);
-  return times.length === 0 ? null : Math.min(...times) + SETTLE;
+  return times.length === 0 ? null : Math.min(...times) + SETTLE_MS;
 }

@@ -1,145 +1,195 @@
 /**
- * `mac: follow`: in a local switch the MAC of the primary moves along with the addresses, so that no neighbour notices.
+ * Implements `mac: follow`. In an interface failover, the primary's MAC address moves with the IP addresses, so that no
+ * neighbor notices the change.
  *
- *   switch away:  old NIC gets a spare MAC, the standby the primary's ──▶ test frames out of the standby ──answered──▶
- *                 the plan; unanswered: the standby gets its own back, a plain switch, and an alarm;
- *                 the standby fails meanwhile: all get theirs back, and it is decided anew
- *   switch back:  the standby gets its own MAC, then the primary its own: no test, it is the card's
+ * Failover: the old interface gets a spare MAC address and the standby gets the primary's. Test frames are then sent
+ * from the standby.
+ * - If they are answered, the plan is carried out.
+ * - If they are not, the standby gets its own MAC address back, a plain failover follows, and an alarm is raised.
+ * - If the standby fails meanwhile, every interface gets its MAC address back and the decision is made again.
  *
- * What each card had at first is in switch.json: a run that was killed half-way is finished or undone by it.
+ * Failback: the standby and then the primary get their own MAC addresses back. No test is needed for an interface's own
+ * address.
+ *
+ * The original MAC address of each interface is saved in switch.json, so that a change interrupted by a crash can be
+ * completed or undone.
  */
-import type { Step } from '../../action.js';
-import type { NodeNet } from '../../config/cluster.js';
-import { spareMac } from '../../frame/mac.js';
+import type { KernelNetworkChange } from '../../action.js';
+import { describeNicHealth } from '../../health/verdict.js';
+import type { NodeNet } from '../../../config/cluster.js';
+import { derivePlaceholderMac } from '../../wire/mac.js';
 import type { Ms } from '../../input.js';
-import { clear, journal, raise, record } from '../account.js';
-import type { Context } from '../context.js';
-import { beginMacTest, endMacTest, isTested, macUseOf } from '../mac/mac-test.js';
-import { netOf, nicsOf } from '../own-nets.js';
-import { askKernel } from '../pending-changes.js';
-import { runRecord } from '../run-record.js';
-import { hindrance, isJudged, words } from './choice.js';
-import type { Plan } from './plan-draft.js';
-import type { Following, MacChange, NetState, Wish } from './state.js';
+import { clearTakeoverAlarm, logEvent, raiseTakeoverAlarm, recordDecision } from '../alarms.js';
+import type { TakeoverContext } from '../context.js';
+import { beginMacTest, endMacTest, hasMacReachabilityTest, macTestResult } from '../mac/mac-test.js';
+import { findNetConfig, primaryAndStandbyNics } from '../own-nets.js';
+import { requestKernelChange } from '../pending-changes.js';
+import { buildRunDirectoryRecord } from '../run-record.js';
+import { reasonNicCannotTakeAddresses, isDownByPolling } from './nic-selection.js';
+import type { KernelChangePlan } from './plan-draft.js';
+import type { PendingMacMove, MacChange, NetState, NetChangeRequest } from './state.js';
 
-/** A card that is set down for its new MAC has its carrier again so soon. */
-const LIT_WITHIN: Ms = 10_000;
+/** An interface that was set down to change its MAC address must regain carrier within this time. */
+const CARRIER_TIMEOUT_MS: Ms = 10_000;
 
-function follows({ world }: Pick<Context, 'world'>, net: string): boolean {
-  return netOf(world, net)?.mac === 'follow';
+function usesMacFollow({ world }: Pick<TakeoverContext, 'world'>, net: string): boolean {
+  return findNetConfig(world, net)?.mac === 'follow';
 }
 
-function homeMac(own: NodeNet, net: NetState): string | undefined {
+function primaryMac(own: NodeNet, net: NetState): string | undefined {
   return net.macs[own.primary]?.mac;
 }
 
-/** Cards just seen. What another program sets while all is at home becomes the card's own. */
-export function learnMacs(context: Context): void {
+/**
+ * Records the original MAC address of each interface that was just observed. An address that another program sets while
+ * the network is on its primary interface becomes that interface's original address.
+ */
+export function learnOriginalMacs(context: TakeoverContext): void {
   const { world, state } = context;
   state.remade = state.remade.filter((nic) => nic in world.moving);
   for (const own of world.self.nets) {
     const net = state.nets[own.net];
-    if (!net || !follows(context, own.net)) continue;
-    for (const nic of nicsOf(own)) {
-      const seen = world.host[nic];
-      if (seen === undefined) continue;
+    if (!net || !usesMacFollow(context, own.net)) continue;
+    for (const nic of primaryAndStandbyNics(own)) {
+      const observed = world.host[nic];
+      if (observed === undefined) continue;
       const known = net.macs[nic];
-      const isNew = known?.ifindex !== seen.ifindex;
-      const home = homeMac(own, net);
-      const isOurs = home !== undefined && (seen.mac === home || seen.mac === spareMac(home));
-      const isAtHome = net.active === own.primary && net.change === null && net.following === null;
-      if (isNew || (isAtHome && !isOurs && net.unseen.length === 0))
-        net.macs[nic] = { mac: seen.mac, ifindex: seen.ifindex };
+      const isNew = known?.ifindex !== observed.ifindex;
+      const home = primaryMac(own, net);
+      const isOurs = home !== undefined && (observed.mac === home || observed.mac === derivePlaceholderMac(home));
+      const isIdleOnPrimary = net.active === own.primary && net.change === null && net.following === null;
+      if (isNew || (isIdleOnPrimary && !isOurs && net.unseen.length === 0))
+        net.macs[nic] = { mac: observed.mac, ifindex: observed.ifindex };
     }
   }
 }
 
-/** Some card has a MAC that it should not have, with no switch under way. */
-export function hasStrayMac(context: Context, own: NodeNet, net: NetState): boolean {
-  return follows(context, own.net) && strayMacs(context, own, net).length > 0;
+/** Returns whether an interface has a MAC address that it should not have while no failover is in progress. */
+export function hasMisplacedMac(context: TakeoverContext, own: NodeNet, net: NetState): boolean {
+  return usesMacFollow(context, own.net) && misplacedMacFixes(context, own, net).length > 0;
 }
 
-/** At home each card has its own. Away nobody else has the active NIC's: a primary that was out comes back with it. */
-function strayMacs(context: Context, own: NodeNet, net: NetState): MacChange[] {
-  if (net.active === own.primary) return homeward(context, own, net);
-  return context.world.host[net.active]?.mac === homeMac(own, net) ? away(context, own, net, net.active) : [];
+/**
+ * Returns the changes that correct misplaced MAC addresses. While the network is on its primary, each interface must
+ * have its own MAC. While it is on a standby, no other interface may have the standby's current MAC, as a primary does
+ * that is plugged in again.
+ */
+function misplacedMacFixes(context: TakeoverContext, own: NodeNet, net: NetState): MacChange[] {
+  if (net.active === own.primary) return changesToOriginalMacs(context, own, net);
+  return context.world.host[net.active]?.mac === primaryMac(own, net)
+    ? changesToMoveMac(context, own, net, net.active)
+    : [];
 }
 
-/** All cards to their own MACs, the primary last. */
-function homeward({ world }: Context, own: NodeNet, net: NetState): MacChange[] {
+/** Returns the changes that give every interface its original MAC address, with the primary last. */
+function changesToOriginalMacs({ world }: TakeoverContext, own: NodeNet, net: NetState): MacChange[] {
   return [...own.standby, own.primary].flatMap((nic) => {
-    const seen = world.host[nic];
-    const card = net.macs[nic];
-    return seen && card && seen.mac !== card.mac ? [{ nic, from: seen.mac, to: card.mac }] : [];
+    const observed = world.host[nic];
+    const original = net.macs[nic];
+    return observed && original && observed.mac !== original.mac ? [{ nic, from: observed.mac, to: original.mac }] : [];
   });
 }
 
-/** The primary's MAC to that standby; whoever has it gets another one first. */
-function away({ world }: Context, own: NodeNet, net: NetState, to: string): MacChange[] {
-  const mac = homeMac(own, net);
-  const seen = world.host[to];
-  if (mac === undefined || seen === undefined) return [];
-  const holders = nicsOf(own).flatMap((nic): MacChange[] => {
+/**
+ * Returns the changes that give the primary's MAC address to the standby `to`. Any interface that currently has that
+ * address gets a different one first.
+ */
+function changesToMoveMac({ world }: TakeoverContext, own: NodeNet, net: NetState, to: string): MacChange[] {
+  const mac = primaryMac(own, net);
+  const observed = world.host[to];
+  if (mac === undefined || observed === undefined) return [];
+  const holders = primaryAndStandbyNics(own).flatMap((nic): MacChange[] => {
     const other = world.host[nic];
     if (nic === to || other?.mac !== mac) return [];
-    return [{ nic, from: mac, to: nic === own.primary ? spareMac(mac) : (net.macs[nic]?.mac ?? spareMac(mac)) }];
+    return [
+      {
+        nic,
+        from: mac,
+        to: nic === own.primary ? derivePlaceholderMac(mac) : (net.macs[nic]?.mac ?? derivePlaceholderMac(mac)),
+      },
+    ];
   });
-  return seen.mac === mac ? holders : [...holders, { nic: to, from: seen.mac, to: mac }];
+  return observed.mac === mac ? holders : [...holders, { nic: to, from: observed.mac, to: mac }];
 }
 
-function stepsOf(changes: readonly MacChange[]): { steps: Step[]; undo: Step[] } {
+function stepsOf(changes: readonly MacChange[]): { steps: KernelNetworkChange[]; undo: KernelNetworkChange[] } {
   return {
     steps: changes.map(({ nic, to }) => ({ do: 'set-mac', nic, mac: to })),
     undo: changes.map(({ nic, from }) => ({ do: 'set-mac', nic, mac: from })),
   };
 }
 
-/** Before the steps of the plan: a new MAC makes the kernel forget the neighbours of the NIC. */
-export function withMacs(context: Context, own: NodeNet, net: NetState, wish: Wish, plan: Plan): void {
-  if (!follows(context, own.net)) return;
-  const to = wish.to.nic;
-  const goesHome = to === own.primary;
-  const changes = changesFor(context, own, net, wish);
-  if (!goesHome && (wish.kind === 'mend' ? changes.length === 0 : wish.mac === undefined)) return;
+/**
+ * Inserts the MAC address changes before the other steps of the plan, because a new MAC address makes the kernel flush
+ * the interface's neighbor entries.
+ */
+export function prependMacSteps(
+  context: TakeoverContext,
+  own: NodeNet,
+  net: NetState,
+  request: NetChangeRequest,
+  plan: KernelChangePlan,
+): void {
+  if (!usesMacFollow(context, own.net)) return;
+  const to = request.to.nic;
+  const isFailback = to === own.primary;
+  const changes = changesFor(context, own, net, request);
+  if (!isFailback && (request.kind === 'mend' ? changes.length === 0 : request.mac === undefined)) return;
   const { steps, undo } = stepsOf(changes);
   plan.steps.unshift(...steps);
   plan.undo.unshift(...undo);
-  remake(context, changes);
+  markMacChanged(context, changes);
   net.macSet = changes.find(({ nic }) => nic === to)?.to ?? null;
-  const mac = homeMac(own, net);
-  if (goesHome) clear(context, `mac ${net.net}`);
-  if (goesHome && mac !== undefined && net.macSet === mac)
-    journal(context, { event: 'mac-taken', net: net.net, nic: to, cause: wish.cause, evidence: { mac } });
+  const mac = primaryMac(own, net);
+  if (isFailback) clearTakeoverAlarm(context, `mac ${net.net}`);
+  if (isFailback && mac !== undefined && net.macSet === mac)
+    logEvent(context, { event: 'mac-taken', net: net.net, nic: to, cause: request.cause, evidence: { mac } });
 }
 
-function changesFor(context: Context, own: NodeNet, net: NetState, { kind, to, mac }: Wish): MacChange[] {
-  if (kind === 'mend') return strayMacs(context, own, net);
-  if (to.nic === own.primary) return homeward(context, own, net);
+function changesFor(
+  context: TakeoverContext,
+  own: NodeNet,
+  net: NetState,
+  { kind, to, mac }: NetChangeRequest,
+): MacChange[] {
+  if (kind === 'mend') return misplacedMacFixes(context, own, net);
+  if (to.nic === own.primary) return changesToOriginalMacs(context, own, net);
   if (mac === undefined) return [];
-  return mac === 'mac' ? away(context, own, net, to.nic) : ownMac(context, net, to.nic);
+  return mac === 'mac' ? changesToMoveMac(context, own, net, to.nic) : changeToOriginalMac(context, net, to.nic);
 }
 
-/** What is seen of them is out of date until they are looked at. */
-function remake({ state }: Context, changes: readonly MacChange[]): void {
+/**
+ * Marks the interfaces whose MAC address is being changed, because their observed state is out of date until they are
+ * observed again.
+ */
+function markMacChanged({ state }: TakeoverContext, changes: readonly MacChange[]): void {
   state.remade = [...new Set([...state.remade, ...changes.map(({ nic }) => nic)])];
 }
 
-function ownMac({ world }: Context, net: NetState, nic: string): MacChange[] {
-  const seen = world.host[nic];
-  const card = net.macs[nic];
-  return seen && card && seen.mac !== card.mac ? [{ nic, from: seen.mac, to: card.mac }] : [];
+function changeToOriginalMac({ world }: TakeoverContext, net: NetState, nic: string): MacChange[] {
+  const observed = world.host[nic];
+  const original = net.macs[nic];
+  return observed && original && observed.mac !== original.mac ? [{ nic, from: observed.mac, to: original.mac }] : [];
 }
 
-/** True: the switch waits until it is known whether the MAC may move. */
-export function mustTry(context: Context, own: NodeNet, net: NetState, wish: Wish): boolean {
-  const { kind, to } = wish;
-  const mac = homeMac(own, net);
-  if (kind !== 'switch' || wish.mac !== undefined || !follows(context, own.net)) return false;
+/**
+ * Moves the primary's MAC address to the standby for a test, if the failover needs one. Returns true if the failover
+ * must wait until the test shows whether the MAC address can move.
+ */
+export function startStandbyMacTestIfNeeded(
+  context: TakeoverContext,
+  own: NodeNet,
+  net: NetState,
+  request: NetChangeRequest,
+): boolean {
+  const { kind, to } = request;
+  const mac = primaryMac(own, net);
+  if (kind !== 'switch' || request.mac !== undefined || !usesMacFollow(context, own.net)) return false;
   if (to.nic === own.primary || mac === undefined || to.mac === mac) return false;
-  const { cause, portfolio, evidence, operator } = wish;
-  const changes = away(context, own, net, to.nic);
+  const { cause, portfolio, evidence, operator } = request;
+  const changes = changesToMoveMac(context, own, net, to.nic);
   net.following = {
-    wish: { kind, cause, portfolio, evidence, operator },
+    request: { kind, cause, portfolio, evidence, operator },
     to: to.nic,
     isMoving: true,
     movedAt: context.now,
@@ -147,14 +197,23 @@ export function mustTry(context: Context, own: NodeNet, net: NetState, wish: Wis
     back: changes.map(({ nic, from, to: given }) => ({ nic, from: given, to: from })).reverse(),
     isOff: false,
   };
-  journal(context, { event: 'mac-taken', net: net.net, nic: to.nic, cause: wish.cause, evidence: { mac } });
-  remake(context, changes);
-  askKernel(context, { for: 'mac', net: net.net }, { ...stepsOf(changes), record: runRecord(context) });
+  logEvent(context, { event: 'mac-taken', net: net.net, nic: to.nic, cause: request.cause, evidence: { mac } });
+  markMacChanged(context, changes);
+  requestKernelChange(
+    context,
+    { for: 'mac', net: net.net },
+    { ...stepsOf(changes), record: buildRunDirectoryRecord(context) },
+  );
   return true;
 }
 
-/** The kernel has answered. */
-export function macMoved(context: Context, own: NodeNet, net: NetState, failure: string | null): void {
+/** Handles the kernel's result for a change that moved a MAC address or moved it back. */
+export function handleMacMoveResult(
+  context: TakeoverContext,
+  own: NodeNet,
+  net: NetState,
+  failure: string | null,
+): void {
   const { world } = context;
   const { following } = net;
   if (following === null) return;
@@ -165,26 +224,36 @@ export function macMoved(context: Context, own: NodeNet, net: NetState, failure:
     net.unseen = following.back.map(({ nic }) => nic).filter((nic) => nic in world.host);
     net.unseenSince = context.now;
     if (failure !== null)
-      raise(context, `mac ${net.net}`, 'mac-refused', `the MAC of ${net.net} cannot leave ${following.to}: ${failure}`);
+      raiseTakeoverAlarm(
+        context,
+        `mac ${net.net}`,
+        'mac-refused',
+        `the MAC address of network ${net.net} could not be removed from ${following.to}: ${failure}`,
+      );
     return;
   }
   following.movedAt = context.now;
-  if (failure !== null) refuse(context, net, following, failure);
-  else test(context, own, net, following);
+  if (failure !== null) fallBackToPlainFailover(context, net, following, failure);
+  else startMacTest(context, own, net, following);
 }
 
-function test(context: Context, own: NodeNet, net: NetState, following: Following): void {
-  const mac = homeMac(own, net);
+function startMacTest(context: TakeoverContext, own: NodeNet, net: NetState, following: PendingMacMove): void {
+  const mac = primaryMac(own, net);
   if (mac !== undefined) beginMacTest(context, keyOf(own, following), { net: own.net, nic: following.to, mac });
 }
 
-function keyOf(own: NodeNet, { to }: Following): string {
+function keyOf(own: NodeNet, { to }: PendingMacMove): string {
   return `follow ${own.net} ${to}`;
 }
 
-function refuse(context: Context, net: NetState, following: Following, failure: string): void {
-  const { to, wish } = following;
-  journal(context, {
+function fallBackToPlainFailover(
+  context: TakeoverContext,
+  net: NetState,
+  following: PendingMacMove,
+  failure: string,
+): void {
+  const { to, request } = following;
+  logEvent(context, {
     event: 'mac-tested',
     net: net.net,
     nic: to,
@@ -192,74 +261,99 @@ function refuse(context: Context, net: NetState, following: Following, failure: 
     cause: 'refused',
     evidence: { failure },
   });
-  raise(context, `mac ${net.net}`, 'mac-refused', `the MAC of ${net.net} cannot go to ${to}: ${failure}`);
-  wish.mac = 'plain';
-  // The hands have taken back what they had done.
+  raiseTakeoverAlarm(
+    context,
+    `mac ${net.net}`,
+    'mac-refused',
+    `the MAC address of network ${net.net} could not be moved to ${to}: ${failure}`,
+  );
+  request.mac = 'plain';
+  // The MAC change failed, but no MAC addresses need restoring, because the netlink worker has already rolled back its
+  // steps.
   following.back = [];
 }
 
 /**
- * A test takes long enough for its standby to fail: then the switch is off. A card that is set down for a new MAC has no
- * carrier by our own doing: it is waited for, and tested then. One that is not heard under that MAC is what the test is for.
+ * Cancels a pending failover if its standby interface fails during the MAC address test. An interface that lost carrier
+ * because baton set it down to change the address is waited for, and tested afterward. An interface that is merely not
+ * heard under the new address does not cancel the failover, because the test exists to detect that.
  */
-export function reconsider(context: Context, own: NodeNet, net: NetState): void {
+export function cancelFailoverIfStandbyFailed(context: TakeoverContext, own: NodeNet, net: NetState): void {
   const { world, state } = context;
   const { following } = net;
-  // What is seen of a NIC that is being changed is out of date.
+  // The observed state of an interface is out of date while the interface is being changed.
   if (following === null || following.isMoving || following.to in world.moving) return;
   const key = keyOf(own, following);
   const verdict = context.verdict(following.to);
-  const isLost = verdict.health === 'down' && !isJudged(verdict);
-  const why = hindrance(context, own, following.to, 0) ?? (isLost ? `is ${words(verdict)}` : null);
+  const isLost = verdict.health === 'down' && !isDownByPolling(verdict);
+  const why =
+    reasonNicCannotTakeAddresses(context, own, following.to, 0) ?? (isLost ? `is ${describeNicHealth(verdict)}` : null);
   if (why === null) {
     following.wasFit = true;
-    if (following.wish.mac === undefined && !isTested(context, key)) test(context, own, net, following);
+    if (following.request.mac === undefined && !hasMacReachabilityTest(context, key))
+      startMacTest(context, own, net, following);
     return;
   }
   endMacTest(context, key);
   const isNeeded = state.stopping === null && context.verdict(net.active).health === 'down';
-  const isSetDown = verdict.reason === 'carrier' && context.now < (litAt(net) ?? 0);
-  if (!(isNeeded && isSetDown)) callOff(context, own, net, following, `${following.to} ${why}`);
+  const isSetDown = verdict.reason === 'carrier' && context.now < (standbyCarrierDeadline(net) ?? 0);
+  if (!(isNeeded && isSetDown)) cancelFailover(context, own, net, following, `${following.to} ${why}`);
 }
 
-/** When the standby must have its carrier at the latest; null: it had it, or nothing waits. */
-export function litAt({ following }: NetState): Ms | null {
+/**
+ * Returns the time by which the standby must regain carrier after its MAC address was changed. It is null if the
+ * standby already had carrier, or if no failover is waiting.
+ */
+export function standbyCarrierDeadline({ following }: NetState): Ms | null {
   if (following === null || following.isMoving || following.wasFit) return null;
-  return following.movedAt + LIT_WITHIN;
+  return following.movedAt + CARRIER_TIMEOUT_MS;
 }
 
-function callOff(context: Context, own: NodeNet, net: NetState, following: Following, why: string): void {
+function cancelFailover(
+  context: TakeoverContext,
+  own: NodeNet,
+  net: NetState,
+  following: PendingMacMove,
+  why: string,
+): void {
   const { world, out } = context;
-  const { wish, back } = following;
+  const { request, back } = following;
   const cause = 'standby-lost';
-  const home = homeMac(own, net);
-  journal(context, { event: 'switch-refused', net: net.net, nic: net.active, cause, evidence: { why: [why] } });
-  record(context, net.net, `stays on ${net.active}`, cause, { why: [why] });
-  if (wish.operator !== null) {
-    const answer = { ok: false, text: `${net.net} stays on ${net.active}: ${why}` } as const;
-    out.push({ kind: 'answer-operator', id: wish.operator, answer });
+  const home = primaryMac(own, net);
+  logEvent(context, { event: 'switch-refused', net: net.net, nic: net.active, cause, evidence: { why: [why] } });
+  recordDecision(context, net.net, `the addresses stay on ${net.active}`, cause, { why: [why] });
+  if (request.operator !== null) {
+    const answer = { ok: false, text: `network ${net.net} stays on ${net.active}: ${why}` } as const;
+    out.push({ kind: 'answer-operator', id: request.operator, answer });
   }
   following.back = back.filter(({ nic }) => nic in world.host);
   for (const { nic, to: mac } of following.back)
-    if (mac === home) journal(context, { event: 'mac-taken', net: net.net, nic, cause, evidence: { mac } });
+    if (mac === home) logEvent(context, { event: 'mac-taken', net: net.net, nic, cause, evidence: { mac } });
   following.isOff = true;
   following.isMoving = true;
-  remake(context, following.back);
+  markMacChanged(context, following.back);
   const { steps } = stepsOf(following.back);
-  askKernel(context, { for: 'mac', net: net.net }, { steps, record: runRecord(context) });
+  requestKernelChange(context, { for: 'mac', net: net.net }, { steps, record: buildRunDirectoryRecord(context) });
 }
 
-/** The wish with what is known of its MAC by now; null: not yet. */
-export function followed(context: Context, own: NodeNet, net: NetState): Wish | null {
+/**
+ * Returns the pending failover request together with the result of its MAC address test, and ends the test. Returns
+ * null if the result is not known yet.
+ */
+export function popFailoverRequestAfterMacTest(
+  context: TakeoverContext,
+  own: NodeNet,
+  net: NetState,
+): NetChangeRequest | null {
   const { world } = context;
   const { following } = net;
   if (following === null || following.isMoving || following.to in world.moving) return null;
-  const { to, wish } = following;
+  const { to, request } = following;
   const key = keyOf(own, following);
-  const seen = world.host[to];
-  const use = wish.mac ?? macUseOf(context, key);
-  if (use === null || seen === undefined) return null;
+  const observed = world.host[to];
+  const use = request.mac ?? macTestResult(context, key);
+  if (use === null || observed === undefined) return null;
   endMacTest(context, key);
   net.following = null;
-  return { ...wish, mac: use, to: seen };
+  return { ...request, mac: use, to: observed };
 }

@@ -1,124 +1,158 @@
 /**
- * One change of the kernel for one net, from the wish to the outcome.
+ * Carries out one kernel change for one network, from the request to the outcome.
  *
- *   begin ──change-host──▶ hands ──host-changed──▶ finish ──▶ look again at the NICs touched, then decide anew
+ *   `beginNetChange` ──change-host──▶ netlink worker ──host-changed──▶ `finishNetChange` ──▶ observe, decide again
  *
- * While it is under way nothing else is decided for that net; until its NICs were looked at again, nothing either.
+ * Nothing else is decided for the network while the change is in progress, or until the affected interfaces have been
+ * observed again.
  */
-import type { Step } from '../../action.js';
-import type { NodeNet } from '../../config/cluster.js';
-import type { Ms, NicObservation, SwitchFailure } from '../../input.js';
-import { clear, journal, raise, record } from '../account.js';
-import { isAdvertised, isCopy } from '../advertised.js';
-import { announce, withdraw } from '../announce/announce.js';
-import { pauseAfter } from '../back-off.js';
-import type { Context } from '../context.js';
-import { keepSecondaries } from '../heirs.js';
-import { neighbourKey } from '../identity.js';
-import { booked, type Ledger } from '../ledger.js';
-import { homesOf, netsOfNic, nicsOf, othersOf } from '../own-nets.js';
-import { askKernel } from '../pending-changes.js';
-import { aged, type Portfolio } from '../portfolio.js';
-import { persist, runRecord } from '../run-record.js';
-import { drop } from '../state.js';
-import { asksAgain, duplicatesOf } from './duplicate.js';
-import { fitting } from './fitting.js';
-import { residentsOf } from './learning.js';
-import { mustTry, withMacs } from './mac-follow.js';
-import type { Plan } from './plan-draft.js';
-import { planMove } from './plan.js';
-import { forgetTaken, refuseRoute, withoutRefused } from './refused-routes.js';
-import { type Change, type NetState, NO_RESIDENTS, type Wish } from './state.js';
+import type { KernelNetworkChange } from '../../action.js';
+import type { NodeNet } from '../../../config/cluster.js';
+import type { Ms, NicObservation, KernelStepFailure } from '../../input.js';
+import { clearTakeoverAlarm, logEvent, raiseTakeoverAlarm, recordDecision } from '../alarms.js';
+import { isFromRouterAdvertisement, isCopiedRaRoute } from '../advertised-routes.js';
+import { startAnnouncementBurst, cancelAnnouncements } from '../announce/announce.js';
+import { backOffDelayMs } from '../back-off.js';
+import type { TakeoverContext } from '../context.js';
+import { enablePromoteSecondaries } from '../dependent-addresses.js';
+import { neighborKey } from '../identity.js';
+import { ownedResourcesAfterSteps, type OwnedResources } from '../owned-resources.js';
+import { primaryNicNames, netsOfNic, primaryAndStandbyNics, otherObservedNics } from '../own-nets.js';
+import { requestKernelChange } from '../pending-changes.js';
+import { withAgedLifetimes, type NicConfig } from '../nic-config.js';
+import { saveRunDirectoryRecord, buildRunDirectoryRecord } from '../run-record.js';
+import { countDroppedInput } from '../state.js';
+import { isDadRetryDue, duplicateAddressesOfNet } from './duplicate.js';
+import { nicConfigApplicableToTarget } from './applicable-config.js';
+import { existingAddressesAndRoutesOnStandby } from './learning.js';
+import { startStandbyMacTestIfNeeded, prependMacSteps } from './mac-follow.js';
+import type { KernelChangePlan } from './plan-draft.js';
+import { planAddressMove } from './plan.js';
+import { pruneRefusedRoutes, recordRefusedRoute, withoutRefusedRoutes } from './refused-routes.js';
+import { type PendingNetChange, type NetState, NO_PREEXISTING_NIC_CONFIG, type NetChangeRequest } from './state.js';
 
-/** The hands answer within milliseconds, within a quarter of a second while the kernel holds its lock. */
-export const CHANGE_LATE: Ms = 5000;
-/** A look that was promised and does not come is asked for. */
-export const LOOK_LATE: Ms = 1000;
-const UNFIT_FIRST: Ms = 30_000;
-const UNFIT_LONGEST: Ms = 3_600_000;
-const RETRY_FIRST: Ms = 50;
-const RETRY_LONGEST: Ms = 10_000;
-/** For two minutes a new card is to get all that the old one had; after that, what is defended. */
-const WHOLE_TRIES = 20;
+/**
+ * A change that takes longer than this raises an alarm. The netlink worker normally answers within milliseconds, or
+ * within a quarter of a second while the kernel holds its lock.
+ */
+export const NET_CHANGE_TIMEOUT_MS: Ms = 5000;
+/** If an expected observation of an interface has not arrived after this time, it is requested explicitly. */
+export const NIC_OBSERVATION_TIMEOUT_MS: Ms = 1000;
+const UNFIT_INITIAL_MS: Ms = 30_000;
+const UNFIT_MAX_MS: Ms = 3_600_000;
+const RETRY_INITIAL_MS: Ms = 50;
+const RETRY_MAX_MS: Ms = 10_000;
+/**
+ * For this many attempts (about two minutes), baton tries to give a replacement interface the whole configuration of
+ * the old one. After that, it restores only the addresses that it manages.
+ */
+const FULL_CONFIG_ATTEMPTS = 20;
 
-export function planOf(context: Context, own: NodeNet, to: NicObservation, portfolio: Portfolio): Plan {
+export function planNetChange(
+  context: TakeoverContext,
+  own: NodeNet,
+  to: NicObservation,
+  portfolio: NicConfig,
+): KernelChangePlan {
   const { world, state, now } = context;
   const net = state.nets[own.net];
   const active = net?.active;
-  const mine = nicsOf(own);
-  const taken = net ? withoutRefused(portfolio, own, net, to.nic, now) : portfolio;
-  return planMove({
-    portfolio: fitting(aged(taken, now), to),
+  const mine = primaryAndStandbyNics(own);
+  const taken = net ? withoutRefusedRoutes(portfolio, own, net, to.nic, now) : portfolio;
+  return planAddressMove({
+    portfolio: nicConfigApplicableToTarget(withAgedLifetimes(taken, now), to),
     home: own.primary,
     target: to,
-    others: othersOf(world, own, to.nic),
+    others: otherObservedNics(world, own, to.nic),
     gone: active === undefined || active in world.host || active === to.nic ? [] : [active],
-    beside: Object.values(world.host).filter((seen) => !mine.includes(seen.nic)),
-    ledger: ledgerOf(context, own),
-    asksAgain: asksAgain(context, net),
+    beside: Object.values(world.host).filter((observed) => !mine.includes(observed.nic)),
+    ledger: ownedResourcesForNet(context, own),
+    asksAgain: isDadRetryDue(context, net),
+    expectsIfup: net?.expectsIfup === true,
   });
 }
 
-/** The ledger without what another net needs on a standby that it shares with this one. */
-function ledgerOf({ state }: Context, own: NodeNet): Ledger {
-  const needed = (nic: string): Portfolio[] =>
+/**
+ * Returns the addresses, routes and other objects that baton added, without the ones that another network needs on a
+ * standby interface that both networks share.
+ */
+function ownedResourcesForNet({ state }: TakeoverContext, own: NodeNet): OwnedResources {
+  const needed = (nic: string): NicConfig[] =>
     Object.values(state.nets).flatMap((net) => (net.net !== own.net && net.active === nic ? net.portfolio : []));
   const { ledger } = state;
   return {
     ...ledger,
     routes: ledger.routes.filter(
-      (route) => !isCopy(route) || !needed(route.nic).some((x) => x.routes.some(isAdvertised)),
+      (route) => !isCopiedRaRoute(route) || !needed(route.nic).some((x) => x.routes.some(isFromRouterAdvertisement)),
     ),
     groups: ledger.groups.filter(({ nic, group }) => !needed(nic).some((x) => x.groups.includes(group))),
     neighbours: ledger.neighbours.filter(
       ({ nic, neighbour }) =>
-        !needed(nic).some((x) => x.neighbours.some((y) => neighbourKey(y) === neighbourKey(neighbour))),
+        !needed(nic).some((x) => x.neighbours.some((y) => neighborKey(y) === neighborKey(neighbour))),
     ),
   };
 }
 
-/** False: nothing is to do. A switch is a change of its own even without a step, for another NIC becomes the active one. */
-export function begin(context: Context, own: NodeNet, net: NetState, wish: Wish): boolean {
+/**
+ * Starts a kernel change for the network, and returns false if there is nothing to do. An interface failover counts as
+ * a change even without any step, because another interface becomes active. `given` replaces the plan that would be
+ * computed to move the configuration to the interface.
+ */
+export function beginNetChange(
+  context: TakeoverContext,
+  own: NodeNet,
+  net: NetState,
+  request: NetChangeRequest,
+  given?: KernelChangePlan,
+): boolean {
   const { state, now } = context;
-  if (mustTry(context, own, net, wish)) return true;
-  const plan = planOf(context, own, wish.to, wish.portfolio);
-  withMacs(context, own, net, wish, plan);
-  if (wish.kind === 'mend' && plan.steps.length === 0) return false;
-  const { kind, cause, operator } = wish;
+  if (given === undefined && startStandbyMacTestIfNeeded(context, own, net, request)) return true;
+  const plan = given ?? planNetChange(context, own, request.to, request.portfolio);
+  if (given === undefined) prependMacSteps(context, own, net, request, plan);
+  if (request.kind === 'mend' && plan.steps.length === 0) return false;
+  const { kind, cause, operator } = request;
   const from = net.active;
-  const to = wish.to.nic;
-  // While another NIC had it, too, somebody may have learnt that it lives there.
-  const added = [...addedTo(to, plan.steps), ...takenFromOthers(to, plan.steps)];
-  const duplicate = duplicatesOf(context, own);
-  const all = kind === 'switch' ? fitting(wish.portfolio, wish.to).addresses.map((x) => x.local) : added;
+  const to = request.to.nic;
+  // An address that is removed from another interface is also announced, because a neighbor may have learned that
+  // interface's MAC address for it.
+  const added = [...addressesAddedTo(to, plan.steps), ...addressesRemovedFromOthers(to, plan.steps)];
+  const duplicate = duplicateAddressesOfNet(context, own);
+  const all =
+    kind === 'switch'
+      ? nicConfigApplicableToTarget(request.portfolio, request.to).addresses.map((x) => x.local)
+      : added;
   const addresses = all.filter((local) => !duplicate.includes(local));
-  const residents = kind === 'switch' && to !== own.primary ? residentsOf(context, own, net, wish.to) : NO_RESIDENTS;
+  const residents =
+    kind === 'switch' && to !== own.primary
+      ? existingAddressesAndRoutesOnStandby(context, own, net, request.to)
+      : NO_PREEXISTING_NIC_CONFIG;
   const { steps, undo } = plan;
-  // On a standby that nets share the kernel would take the other's addresses along, if both are of one subnet.
+  // Set `promote_secondaries` before deleting an address on a standby that several networks share. Otherwise the kernel
+  // would also delete another network's addresses in the same subnet.
   for (const step of steps)
     if (step.do === 'delete-address' && netsOfNic(context.world.self, step.nic).length > 1)
-      keepSecondaries(context, step.nic, step.address);
+      enablePromoteSecondaries(context, step.nic, step.address);
   net.change = {
     ...{ kind, from, to, cause, at: now, steps, residents, operator, late: false },
     addresses: [...new Set(addresses)],
   };
   net.missingSince = {};
   if (kind === 'switch') {
-    for (const { local } of net.portfolio.addresses) withdraw(state.announcer, net.net, local);
-    const evidence = { ...wish.evidence, addresses: net.change.addresses, steps: steps.length };
-    journal(context, { event: 'switch-started', net: net.net, from, to, cause, evidence });
-    record(context, net.net, `switch from ${from} to ${to}`, cause, evidence);
+    for (const { local } of net.portfolio.addresses) cancelAnnouncements(state.announcer, net.net, local);
+    const evidence = { ...request.evidence, addresses: net.change.addresses, steps: steps.length };
+    logEvent(context, { event: 'switch-started', net: net.net, from, to, cause, evidence });
+    recordDecision(context, net.net, `the addresses move from ${from} to ${to}`, cause, evidence);
   }
-  askKernel(context, { for: 'net', net: net.net }, { steps, undo, record: runRecord(context) });
+  requestKernelChange(context, { for: 'net', net: net.net }, { steps, undo, record: buildRunDirectoryRecord(context) });
   return true;
 }
 
-/** The kernel has answered. */
-export function finish(
-  context: Context,
+/** Handles the kernel's result for the network's pending change. */
+export function finishNetChange(
+  context: TakeoverContext,
   own: NodeNet,
   net: NetState,
-  failed: SwitchFailure | undefined,
+  failed: KernelStepFailure | undefined,
   undone: boolean,
 ): void {
   const { world, now } = context;
@@ -126,38 +160,42 @@ export function finish(
   if (change === null) return;
   net.change = null;
   if (failed) net.macSet = null;
-  net.unseen = touched(change.steps).filter((nic) => nicsOf(own).includes(nic) && nic in world.host);
+  net.unseen = touchedNics(change.steps).filter((nic) => primaryAndStandbyNics(own).includes(nic) && nic in world.host);
   net.unseenSince = now;
   if (failed) fail(context, net, change, failed, undone);
   else succeed(context, own, net, change);
-  clear(context, `late ${net.net}`);
-  persist(context);
+  clearTakeoverAlarm(context, `late ${net.net}`);
+  saveRunDirectoryRecord(context);
 }
 
-function succeed(context: Context, own: NodeNet, net: NetState, change: Change): void {
+function succeed(context: TakeoverContext, own: NodeNet, net: NetState, change: PendingNetChange): void {
   const { world, state, now, out } = context;
   const { from, to, cause } = change;
-  state.ledger = booked(state.ledger, change.steps, homesOf(world.self));
+  state.ledger = ownedResourcesAfterSteps(state.ledger, change.steps, primaryNicNames(world.self));
   net.active = to;
   net.leftOn = null;
-  // What is defended alone is not the whole.
+  // A repair that restores only the addresses that baton manages does not complete an unfinished move of the whole
+  // configuration.
   if (change.kind === 'switch' || cause === 'unfinished' || cause === 'lost-with-link') net.unfinished = null;
   net.dirty = true;
   net.retries = 0;
   delete state.unfit[to];
-  forgetTaken(context, own, net, to, change.at);
+  pruneRefusedRoutes(context, own, net, to, change.at);
   const evidence = { addresses: change.addresses, steps: change.steps.length, tookMs: round(now - change.at) };
   if (change.kind === 'switch') {
     net.residents = change.residents;
     net.linkLost = null;
     net.configuredFrom = null;
+    delete net.strippedAt;
+    delete net.restored;
     net.switches++;
     net.manual = cause === 'operator' && to !== own.primary;
     net.refused = null;
-    journal(context, { event: 'switch-done', net: net.net, from, to, cause, evidence });
+    logEvent(context, { event: 'switch-done', net: net.net, from, to, cause, evidence });
   } else {
+    if (cause === 'removed-by-other') net.restored = { at: now, addresses: addressesAddedTo(to, change.steps) };
     const what = change.steps.map(({ do: verb }) => verb);
-    journal(context, {
+    logEvent(context, {
       event: 'mended',
       net: net.net,
       nic: to,
@@ -165,85 +203,102 @@ function succeed(context: Context, own: NodeNet, net: NetState, change: Change):
       evidence: { ...evidence, what: [...new Set(what)] },
     });
   }
-  for (const address of change.addresses) announce(state.announcer, now, { net: net.net, nic: to, address, cause });
+  for (const address of change.addresses)
+    startAnnouncementBurst(state.announcer, now, { net: net.net, nic: to, address, cause });
   if (change.operator !== null) {
-    const kept = net.manual ? '; it stays there until you switch it back or the NIC fails' : '';
-    const text = `${net.net} is on ${to} now: ${change.addresses.join(', ') || 'no addresses'}${kept}`;
+    const kept = net.manual ? '. It stays there until you switch it back or the interface fails' : '';
+    const text = `network ${net.net} is now on ${to} (${change.addresses.join(', ') || 'no addresses'})${kept}`;
     out.push({ kind: 'answer-operator', id: change.operator, answer: { ok: true, text, data: evidence } });
   }
 }
 
-function fail(context: Context, net: NetState, change: Change, failed: SwitchFailure, undone: boolean): void {
+function fail(
+  context: TakeoverContext,
+  net: NetState,
+  change: PendingNetChange,
+  failed: KernelStepFailure,
+  undone: boolean,
+): void {
   const { world, state, now, out } = context;
   const { from, to, cause, kind, steps, operator } = change;
   const step = steps[failed.step];
-  const text = `${step ? `${step.do} on ${nicOf(step)}: ` : ''}${failed.code} ${failed.text}`.trim();
+  const text = `${step ? `${step.do} on ${nicOfStep(step)} failed with ` : ''}${failed.code} ${failed.text}`.trim();
   const evidence = { step: failed.step, what: step ?? null, code: failed.code, text: failed.text, undone, kind };
-  journal(context, { event: 'switch-failed', net: net.net, from, to, cause, evidence });
-  raise(context, `switch-failed ${net.net}`, 'switch-failed', `${net.net} to ${to}: ${text}`);
-  record(context, net.net, `${kind} to ${to} failed`, failed.code, evidence);
-  if (kind === 'switch' || net.retries >= WHOLE_TRIES) net.unfinished = null;
+  logEvent(context, { event: 'switch-failed', net: net.net, from, to, cause, evidence });
+  raiseTakeoverAlarm(
+    context,
+    `switch-failed ${net.net}`,
+    'switch-failed',
+    `the addresses of network ${net.net} could not be set up on ${to}: ${text}`,
+  );
+  recordDecision(context, net.net, `the addresses could not be set up on ${to}`, failed.code, evidence);
+  if (kind === 'switch' || net.retries >= FULL_CONFIG_ATTEMPTS) net.unfinished = null;
   net.dirty = true;
-  // What was not taken back may lie on the target: the next mending takes it off.
+  // Steps that were not rolled back may have left items on the target interface. The next repair removes them.
   if (!undone) net.leftOn = to;
-  if (!undone) state.ledger = booked(state.ledger, steps.slice(0, failed.step), homesOf(world.self));
-  // While they were there somebody may have learnt that they live there.
-  for (const address of addedTo(to, steps.slice(0, failed.step)))
-    announce(state.announcer, now, { net: net.net, nic: from, address, cause: 'rolled-back' });
-  // A net that is well where it is stays there with all its routes.
+  if (!undone)
+    state.ledger = ownedResourcesAfterSteps(state.ledger, steps.slice(0, failed.step), primaryNicNames(world.self));
+  // The addresses are announced again from the old interface, because a neighbor may have learned the target's MAC
+  // address while they were on the target.
+  for (const address of addressesAddedTo(to, steps.slice(0, failed.step)))
+    startAnnouncementBurst(state.announcer, now, { net: net.net, nic: from, address, cause: 'rolled-back' });
+  // Go on without a route that the kernel rejected only if the change must happen: it is a repair, an operator or a
+  // shutdown requires it, or the current interface is down. Otherwise the network stays where it is with all its
+  // routes.
   const isOrdered = operator !== null || state.stopping !== null;
-  const mustGo = kind === 'mend' || isOrdered || context.verdict(from).health === 'down';
-  const isOfRoute = mustGo && step !== undefined && refuseRoute(context, net, to, step, failed);
-  if (isOfRoute) {
-    // Planned anew without it as soon as the NICs were looked at.
+  const mustProceed = kind === 'mend' || isOrdered || context.verdict(from).health === 'down';
+  const wasRouteRejected = mustProceed && step !== undefined && recordRefusedRoute(context, net, to, step, failed);
+  if (wasRouteRejected) {
+    // Let a stopping daemon attempt this failback again. It is planned without the rejected route as soon as the
+    // interfaces have been read again.
     if (state.stopping) state.stopping.asked = state.stopping.asked.filter((name) => name !== net.net);
-  } else if (kind === 'switch' && step && nicOf(step) === to) {
+  } else if (kind === 'switch' && step && nicOfStep(step) === to) {
     const times = (state.unfit[to]?.times ?? 0) + 1;
-    state.unfit[to] = { since: now, until: now + pauseAfter(times - 1, UNFIT_FIRST, UNFIT_LONGEST), times };
+    state.unfit[to] = { since: now, until: now + backOffDelayMs(times - 1, UNFIT_INITIAL_MS, UNFIT_MAX_MS), times };
   } else {
-    net.retryAt = now + pauseAfter(net.retries, RETRY_FIRST, RETRY_LONGEST);
+    net.retryAt = now + backOffDelayMs(net.retries, RETRY_INITIAL_MS, RETRY_MAX_MS);
     net.retries++;
   }
   if (operator !== null) {
-    const hint = isOfRoute ? '; ask again, and it goes without that route' : '';
-    const answer = { ok: false, text: `${net.net} stays on ${from}: ${text}${hint}` } as const;
+    const hint = wasRouteRejected ? '. Repeat the command to switch without that route' : '';
+    const answer = { ok: false, text: `network ${net.net} stays on ${from}: ${text}${hint}` } as const;
     out.push({ kind: 'answer-operator', id: operator, answer });
   }
 }
 
-/** Tells a change that the hands are late with, and asks for a look that did not come. */
-export function watch(context: Context, net: NetState): void {
+/** Raises an alarm if the netlink worker is late with a change, and requests an observation that has not arrived. */
+export function checkNetChangeTimeouts(context: TakeoverContext, net: NetState): void {
   const { now, out } = context;
   const { change } = net;
-  if (change && !change.late && now - change.at >= CHANGE_LATE) {
+  if (change && !change.late && now - change.at >= NET_CHANGE_TIMEOUT_MS) {
     change.late = true;
-    raise(
+    raiseTakeoverAlarm(
       context,
       `late ${net.net}`,
       'switch-failed',
-      `${net.net} to ${change.to}: the kernel has not answered for ${CHANGE_LATE / 1000} s`,
+      `the addresses of network ${net.net} are being set up on ${change.to}, but the kernel has not answered for ${NET_CHANGE_TIMEOUT_MS / 1000} s`,
     );
   }
-  if (!change && net.unseen.length > 0 && now - net.unseenSince >= LOOK_LATE) {
+  if (!change && net.unseen.length > 0 && now - net.unseenSince >= NIC_OBSERVATION_TIMEOUT_MS) {
     net.unseenSince = now;
     out.push({ kind: 'observe', nics: net.unseen });
-    drop(context.state, 'look-late');
+    countDroppedInput(context.state, 'look-late');
   }
 }
 
-function addedTo(nic: string, steps: readonly Step[]): string[] {
+function addressesAddedTo(nic: string, steps: readonly KernelNetworkChange[]): string[] {
   return steps.flatMap((step) => (step.do === 'add-address' && step.nic === nic ? step.address.local : []));
 }
 
-function takenFromOthers(nic: string, steps: readonly Step[]): string[] {
+function addressesRemovedFromOthers(nic: string, steps: readonly KernelNetworkChange[]): string[] {
   return steps.flatMap((step) => (step.do === 'delete-address' && step.nic !== nic ? step.address.local : []));
 }
 
-function touched(steps: readonly Step[]): string[] {
-  return [...new Set(steps.map(nicOf))];
+function touchedNics(steps: readonly KernelNetworkChange[]): string[] {
+  return [...new Set(steps.map(nicOfStep))];
 }
 
-export function nicOf(step: Step): string {
+export function nicOfStep(step: KernelNetworkChange): string {
   return 'route' in step ? step.route.nic : step.nic;
 }
 

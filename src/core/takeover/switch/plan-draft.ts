@@ -1,31 +1,42 @@
-/** A plan while it is made: what it starts from, and its steps so far, each with the step that undoes it. */
-import type { Step } from '../../action.js';
+/**
+ * Defines the input for planning an address move, and the plan under construction: its steps so far, each with the step
+ * that undoes it.
+ */
+import type { KernelNetworkChange } from '../../action.js';
 import type { NicObservation } from '../../input.js';
-import type { Ledger } from '../ledger.js';
-import type { Portfolio } from '../portfolio.js';
+import type { OwnedResources } from '../owned-resources.js';
+import type { NicConfig } from '../nic-config.js';
 
-export interface PlanInput {
-  /** With lifetimes as of now. */
-  portfolio: Portfolio;
-  /** The primary, in whose terms the portfolio is written. */
+export interface AddressMovePlanInput {
+  /** The interface configuration to apply, with address and route lifetimes as of now. */
+  portfolio: NicConfig;
+  /** The primary interface. The routes and labels in `portfolio` are written as they would be on this interface. */
   home: string;
   target: NicObservation;
-  /** The other NICs of the net on this node, as far as they exist. */
+  /** The network's other interfaces on this node that currently exist. */
   others: readonly NicObservation[];
-  /** NICs of the net that are gone, perhaps only by that name: what they may still have is deleted where the hands find them. */
+  /**
+   * The network's interfaces that have disappeared, or were perhaps only renamed. The netlink worker deletes their
+   * remaining addresses if it can still find them.
+   */
   gone: readonly string[];
-  /** All other NICs seen, of whatever net: their routes must not be hit. */
+  /** All other observed interfaces, of any network. The plan must not affect their routes. */
   beside: readonly NicObservation[];
-  ledger: Ledger;
-  /** Does the kernel ask once more for IPv6 addresses that another machine had, too? */
+  ledger: OwnedResources;
+  /** Whether the kernel should repeat duplicate address detection for IPv6 addresses that another host also used. */
   asksAgain: boolean;
+  /**
+   * Whether `ifup` may run on the primary. A standby then gets its routes with a higher metric, so that the script's
+   * `ip route add` does not fail.
+   */
+  expectsIfup?: boolean;
 }
 
-export class Plan {
-  readonly steps: Step[] = [];
-  readonly undo: Step[] = [];
+export class KernelChangePlan {
+  readonly steps: KernelNetworkChange[] = [];
+  readonly undo: KernelNetworkChange[] = [];
 
-  push(step: Step, undo: Step): void {
+  push(step: KernelNetworkChange, undo: KernelNetworkChange): void {
     this.steps.push(step);
     this.undo.push(undo);
   }

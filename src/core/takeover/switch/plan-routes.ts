@@ -1,44 +1,58 @@
 /**
- * Routes of a portfolio to the target NIC. The kernel's two families differ:
+ * Plans the move of a network's routes to the target interface. The kernel treats the two address families differently:
  *
- *   IPv4  replace hits the first route of its key whatever its NIC, so it is used only where that is ours alone;
- *         else append (behind those of its key) and delete. Routes of one key keep their order.
- *   IPv6  append makes a multipath over the dead NIC, so replace, then delete what is left.
+ * - IPv4: a replace affects the first route with the same key on any interface, so it is used only if baton's route is
+ *   the only one with that key. Otherwise the new route is appended behind the others and the old one is deleted.
+ *   Routes with the same key keep their order.
+ * - IPv6: an append would create a multipath route that includes the failed interface, so the route is replaced and any
+ *   leftover is deleted.
  *
- * Routes without a gateway go first in either family, by append, and are deleted last: the kernel takes a gateway only
- * while a route says that it is on-link, on the way there and on the way of an undo. They make no multipath.
+ * In both families, routes without a gateway are appended first and deleted last. The kernel accepts a gateway only
+ * while a route says that it is on-link, both during the move and during an undo. Such routes never form a multipath
+ * route.
  */
 import type { Route } from '../../input.js';
-import { isAdvertised, isCopy, readAdvertised, routeThere } from '../advertised.js';
-import { routeKey, routeOnNic, routeText } from '../identity.js';
-import type { Plan, PlanInput } from './plan-draft.js';
+import { isFromRouterAdvertisement, isCopiedRaRoute, readAdvertisedRoutes, routeForNic } from '../advertised-routes.js';
+import { routeKey, routeOnNic, canonicalRouteText } from '../identity.js';
+import type { KernelChangePlan, AddressMovePlanInput } from './plan-draft.js';
+import { wouldBreakIfup, isSubstituteRoute, originalRoute, substituteRouteFor } from './substitute-routes.js';
 
-/** Adds the steps that make; gives back what adds the steps that break, for later. */
-export function moveRoutes4(plan: Plan, input: PlanInput): () => void {
-  const left: Route[] = [];
-  for (const { want, here, olds } of moves(input, 4)) {
+/**
+ * Adds the steps that create the IPv4 routes on the target. Returns a function, to be called later, that adds the steps
+ * that delete the old routes.
+ */
+export function planIpv4RouteMoves(plan: KernelChangePlan, input: AddressMovePlanInput): () => void {
+  const toDelete: Route[] = [];
+  for (const { want, here, olds } of routeMoves(input, 4)) {
     const [old] = olds;
-    if (here) left.push(...olds);
-    else if (old && olds.length === 1 && joins(want) && isAlone(old, input)) {
+    if (here) toDelete.push(...olds);
+    else if (
+      old &&
+      olds.length === 1 &&
+      hasGateway(want) &&
+      routeKey(old) === routeKey(want) &&
+      hasUniqueKey(old, input)
+    ) {
       plan.push({ do: 'replace-route', route: want }, { do: 'replace-route', route: old });
     } else {
       plan.push({ do: 'append-route', route: want }, { do: 'delete-route', route: want });
-      left.push(...olds);
+      toDelete.push(...olds);
     }
   }
-  // Backwards, so that the undo, which runs in reverse, appends them in their old order.
+  // The routes are deleted in reverse order, so that the undo, which runs backward, appends them in their original
+  // order.
   return () => {
-    for (const route of left.reverse()) plan.push({ do: 'delete-route', route }, { do: 'append-route', route });
+    for (const route of toDelete.reverse()) plan.push({ do: 'delete-route', route }, { do: 'append-route', route });
   };
 }
 
-export function moveRoutes6(plan: Plan, input: PlanInput): () => void {
-  const left: Route[] = [];
-  for (const { want, here, olds } of moves(input, 6)) {
-    left.push(...olds);
+export function planIpv6RouteMoves(plan: KernelChangePlan, input: AddressMovePlanInput): () => void {
+  const toDelete: Route[] = [];
+  for (const { want, here, olds } of routeMoves(input, 6)) {
+    toDelete.push(...olds);
     if (here) continue;
-    const taken = allRoutes(input).find((route) => routeKey(route) === routeKey(want) && joins(route));
-    if (!joins(want)) {
+    const taken = allRoutes(input).find((route) => routeKey(route) === routeKey(want) && hasGateway(route));
+    if (!hasGateway(want)) {
       plan.push({ do: 'append-route', route: want }, { do: 'delete-route', route: want });
     } else {
       plan.push(
@@ -48,78 +62,105 @@ export function moveRoutes6(plan: Plan, input: PlanInput): () => void {
     }
   }
   return () => {
-    for (const route of left.reverse()) {
-      plan.push({ do: 'delete-route', route }, { do: joins(route) ? 'replace-route' : 'append-route', route });
+    for (const route of toDelete.reverse()) {
+      plan.push({ do: 'delete-route', route }, { do: hasGateway(route) ? 'replace-route' : 'append-route', route });
     }
   };
 }
 
-interface Move {
+interface RouteMove {
   want: Route;
-  /** Is it on the target already? */
+  /** Whether the route is already on the target interface. */
   here: boolean;
-  /** The same route where it is on other NICs of the net. */
+  /**
+   * The existing copies of this route that must go: on the network's other interfaces, and also on the target if a
+   * substitute with a higher metric replaces it there.
+   */
   olds: Route[];
 }
 
-function moves({ portfolio, home, target, others }: PlanInput, family: 4 | 6): Move[] {
-  const here = new Set(target.routes.map(routeText));
+function routeMoves(
+  { portfolio, home, target, others, expectsIfup }: AddressMovePlanInput,
+  family: 4 | 6,
+): RouteMove[] {
+  const here = new Set(target.routes.map(canonicalRouteText));
   const olds = new Map<string, Route[]>();
   for (const { nic, routes } of others) {
     for (const route of routes) {
       if (route.family !== family) continue;
-      const text = routeText(routeOnNic(route, nic, target.nic));
+      const text = canonicalRouteText(originalRoute(routeOnNic(route, nic, target.nic)));
       olds.set(text, [...(olds.get(text) ?? []), route]);
     }
   }
-  const moving = portfolio.routes.filter((route) => route.family === family && !isAdvertised(route));
+  const moving = portfolio.routes.filter((route) => route.family === family && !isFromRouterAdvertisement(route));
   return gatewaysLast(moving).map((route) => {
     const want = routeOnNic(route, home, target.nic);
-    const text = routeText(want);
-    return { want, here: here.has(text), olds: olds.get(text) ?? [] };
+    const text = canonicalRouteText(want);
+    const elsewhere = olds.get(text) ?? [];
+    if (target.nic === home || !wouldBreakIfup(want)) return { want, here: here.has(text), olds: elsewhere };
+    const substitute = substituteRouteFor(want);
+    const hasSubstitute = here.has(canonicalRouteText(substitute));
+    if (!expectsIfup && !hasSubstitute && !elsewhere.some(isSubstituteRoute))
+      return { want, here: here.has(text), olds: elsewhere };
+    return { want: substitute, here: hasSubstitute, olds: here.has(text) ? [want, ...elsewhere] : elsewhere };
   });
 }
 
-/** Routes of one key stay together and in order, for the first of them is the one in use. */
+/**
+ * Sorts the routes that have a gateway last. Routes with the same key stay together and in order, because the kernel
+ * uses the first of them.
+ */
 function gatewaysLast(routes: readonly Route[]): Route[] {
   const groups = new Map<string, Route[]>();
   for (const route of routes) groups.set(routeKey(route), [...(groups.get(routeKey(route)) ?? []), route]);
-  const place = (group: Route[]): number => (group.every(joins) ? 2 : group.some(joins) ? 1 : 0);
+  const place = (group: Route[]): number => (group.every(hasGateway) ? 2 : group.some(hasGateway) ? 1 : 0);
   return [...groups.values()].sort((a, b) => place(a) - place(b)).flat();
 }
 
-/** Does it have a gateway? IPv6 routes that do join others of their key to a multipath. */
-function joins(route: Route): boolean {
+/**
+ * Returns whether the route has a gateway. The kernel merges IPv6 routes that have a gateway and the same key into a
+ * multipath route.
+ */
+function hasGateway(route: Route): boolean {
   return route.gateway !== undefined || (route.nextHops?.some((hop) => hop.gateway !== undefined) ?? false);
 }
 
-function allRoutes({ target, others, beside }: PlanInput): Route[] {
-  return [target, ...others, ...beside].flatMap((seen) => seen.routes);
+function allRoutes({ target, others, beside }: AddressMovePlanInput): Route[] {
+  return [target, ...others, ...beside].flatMap((observed) => observed.routes);
 }
 
-/** Does no other route known to us share its key? */
-function isAlone(route: Route, input: PlanInput): boolean {
+/** Returns whether no other observed route has the same key. */
+function hasUniqueKey(route: Route, input: AddressMovePlanInput): boolean {
   const key = routeKey(route);
   return (
     new Set(
       allRoutes(input)
         .filter((x) => routeKey(x) === key)
-        .map(routeText),
+        .map(canonicalRouteText),
     ).size === 1
   );
 }
 
-/** Adds the steps that make the copies; gives back what adds those that take away the copies on other NICs. */
-export function copyAdvertised(plan: Plan, { portfolio, home, target, others, ledger }: PlanInput): () => void {
-  const there = new Set(readAdvertised(target, home).map(({ destination, gateway }) => `${destination} ${gateway}`));
+/**
+ * Adds the steps that copy the routes learned from router advertisements to the target. Returns a function that adds
+ * the steps that delete such copies from the other interfaces.
+ */
+export function planAdvertisedRouteCopies(
+  plan: KernelChangePlan,
+  { portfolio, home, target, others, ledger }: AddressMovePlanInput,
+): () => void {
+  const there = new Set(
+    readAdvertisedRoutes(target, home).map(({ destination, gateway }) => `${destination} ${gateway}`),
+  );
   for (const route of portfolio.routes) {
-    if (target.nic === home || !isAdvertised(route) || there.has(`${route.destination} ${route.gateway}`)) continue;
-    const copy = routeThere(route, home, target.nic);
+    if (target.nic === home || !isFromRouterAdvertisement(route) || there.has(`${route.destination} ${route.gateway}`))
+      continue;
+    const copy = routeForNic(route, home, target.nic);
     plan.push({ do: 'append-route', route: copy }, { do: 'delete-route', route: copy });
   }
   return () => {
     for (const route of ledger.routes) {
-      if (!isCopy(route) || !others.some(({ nic }) => nic === route.nic)) continue;
+      if (!isCopiedRaRoute(route) || !others.some(({ nic }) => nic === route.nic)) continue;
       plan.push({ do: 'delete-route', route }, { do: 'append-route', route });
     }
   };

@@ -1,35 +1,39 @@
-/** What a standby had of its own before a net came to it: it is not learnt as the net's, and stays where it is. */
-import { addressKey, neighbourKey, routeText } from '../identity.js';
-import type { Portfolio } from '../portfolio.js';
-import type { Residents } from './state.js';
+/**
+ * Tracks the addresses, routes, neighbor entries and multicast groups that a standby interface had before a network
+ * moved to it. They are not recorded as part of the network, and they never move.
+ */
+import { addressKey, neighborKey, canonicalRouteText } from '../identity.js';
+import type { NicConfig } from '../nic-config.js';
+import type { PreexistingNicConfigKeys } from './state.js';
 
-/** Of what was read on the standby that which is not of the net. */
-export function residentsIn(read: Portfolio, net: Portfolio): Residents {
+/** Returns the keys of the items that were read on the standby interface and do not belong to the network. */
+export function findPreexistingNicConfig(read: NicConfig, net: NicConfig): PreexistingNicConfigKeys {
   const known = keysOf(net);
-  const beside = (what: keyof Residents): string[] => keysOf(read)[what].filter((key) => !known[what].includes(key));
+  const extraKeys = (what: keyof PreexistingNicConfigKeys): string[] =>
+    keysOf(read)[what].filter((key) => !known[what].includes(key));
   return {
-    addresses: beside('addresses'),
-    routes: beside('routes'),
-    neighbours: beside('neighbours'),
-    groups: beside('groups'),
+    addresses: extraKeys('addresses'),
+    routes: extraKeys('routes'),
+    neighbours: extraKeys('neighbours'),
+    groups: extraKeys('groups'),
   };
 }
 
-export function withoutResidents(read: Portfolio, residents: Residents): Portfolio {
+export function withoutPreexistingNicConfig(read: NicConfig, residents: PreexistingNicConfigKeys): NicConfig {
   return {
     at: read.at,
     addresses: read.addresses.filter((x) => !residents.addresses.includes(addressKey(x))),
-    routes: read.routes.filter((x) => !residents.routes.includes(routeText(x))),
-    neighbours: read.neighbours.filter((x) => !residents.neighbours.includes(neighbourKey(x))),
+    routes: read.routes.filter((x) => !residents.routes.includes(canonicalRouteText(x))),
+    neighbours: read.neighbours.filter((x) => !residents.neighbours.includes(neighborKey(x))),
     groups: read.groups.filter((x) => !residents.groups.includes(x)),
   };
 }
 
-function keysOf({ addresses, routes, neighbours, groups }: Portfolio): Residents {
+function keysOf({ addresses, routes, neighbours, groups }: NicConfig): PreexistingNicConfigKeys {
   return {
     addresses: addresses.map(addressKey),
-    routes: routes.map(routeText),
-    neighbours: neighbours.map(neighbourKey),
+    routes: routes.map(canonicalRouteText),
+    neighbours: neighbours.map(neighborKey),
     groups,
   };
 }

@@ -1,101 +1,137 @@
-/** State of the local switch: what is known of each net of this node. Plain data. */
+/** Defines the state of interface failover: what is known about each network of this node. The state is plain data. */
 import type { Cause } from '../../cause.js';
-import type { Step } from '../../action.js';
+import type { KernelNetworkChange } from '../../action.js';
 import type { Ms, NicObservation } from '../../input.js';
 import type { NicHealth } from '../../status.js';
-import { emptyPortfolio, type Portfolio } from '../portfolio.js';
+import { emptyNicConfig, type NicConfig } from '../nic-config.js';
 
-/** `switch`: another NIC becomes the active one. `mend`: it stays, and what is missing or astray is put right. */
-export interface Change {
+/**
+ * A kernel change that is in progress for one network. With the kind `switch`, another interface becomes active. With
+ * `mend`, the active interface stays the same, and missing or misplaced items are repaired.
+ */
+export interface PendingNetChange {
   kind: 'switch' | 'mend';
   from: string;
   to: string;
   cause: Cause;
   at: Ms;
-  steps: Step[];
-  /** Addresses to announce once it is done. */
+  steps: KernelNetworkChange[];
+  /** The addresses to announce once the change is done. */
   addresses: string[];
-  /** Of `to`. */
-  residents: Residents;
-  /** The operator who waits for the outcome. */
+  /** The items that the interface `to` already had before the network moved to it. */
+  residents: PreexistingNicConfigKeys;
+  /** The ID of the operator request that waits for the outcome, or null if there is none. */
   operator: number | null;
-  /** Has its lateness been told? */
+  /** Whether the alarm that the change is overdue has been raised. */
   late: boolean;
 }
 
-export interface Mending {
-  /** In a row, without a quiet time between. */
+export interface RepairBackOffState {
+  /** The number of consecutive repairs without a quiet period between them. */
   times: number;
   lastAt: Ms;
-  /** Not again before. */
+  /** The time before which no further repair is made. */
   holdUntil: Ms;
 }
 
 export interface NetState {
   net: string;
-  /** NIC that has, or should have, the portfolio. */
+  /** The interface that has, or should have, the network's addresses and routes. */
   active: string;
-  portfolio: Portfolio;
-  /** Of the active NIC, if that is a standby. */
-  residents: Residents;
-  /** Thing of the portfolio → since when it is missing on the active NIC. */
+  portfolio: NicConfig;
+  /** The items that the active interface already had before the network moved to it, if it is a standby. */
+  residents: PreexistingNicConfigKeys;
+  /**
+   * Maps each recorded address, route or other item that is missing from the active interface to the time since which
+   * it has been missing.
+   */
   missingSince: Record<string, Ms>;
   /**
-   * The active NIC lost its link; `backAt`: since when it has that again; `looked`: it was looked at since. Null: what is missing since
-   * was settled.
+   * The state of a link loss on the active interface. `backAt` is the time at which the link returned, and `looked` is
+   * whether the interface has been observed since. It is null once everything that went missing has been dealt with.
    */
   linkLost: { backAt: Ms | null; looked: boolean } | null;
-  /** Away from home: since when the host's own configuration comes to the primary for the first time. */
+  /**
+   * The time at which the host began to configure the primary interface for the first time, while the network is on a
+   * standby.
+   */
   configuredFrom: Ms | null;
-  change: Change | null;
-  /** A change is done, and these NICs were not looked at since. */
+  /** The time since which the primary interface, while active, has lacked some of the network's permanent addresses. */
+  strippedAt?: Ms;
+  /** The addresses that baton last restored after something else removed them. */
+  restored?: { at: Ms; addresses: string[] };
+  /** Whether the primary interface was set down, in which case a network script may configure it again. */
+  expectsIfup?: true;
+  change: PendingNetChange | null;
+  /** The interfaces that a completed change affected and that have not been observed since. */
   unseen: string[];
   unseenSince: Ms;
-  /** NIC that must get the whole portfolio whatever the health: a plan to it was cut short, or it is a new card. */
+  /**
+   * The interface that must get the network's whole configuration regardless of its health, because a move to it was
+   * interrupted or its hardware was replaced. It is null if there is none.
+   */
   unfinished: string | null;
-  /** `mac: follow`: the cards' own MACs. */
-  macs: Record<string, CardMac>;
-  /** `mac: follow`: a switch that waits for its MAC. */
-  following: Following | null;
-  /** MAC that the last change gave the active NIC, until that was looked at; null: none. */
+  /**
+   * The original MAC address of each interface, recorded if the primary's MAC moves with the addresses in a failover
+   * (`mac: follow`).
+   */
+  macs: Record<string, OriginalMac>;
+  /** The interface failover that is waiting for its MAC address to be moved and tested (`mac: follow`), or null. */
+  following: PendingMacMove | null;
+  /**
+   * The MAC address that the last change gave the active interface. It is kept until that interface has been observed,
+   * and is null otherwise.
+   */
   macSet: string | null;
-  /** The operator put it where it is: no switch back by itself. */
+  /** Whether an operator moved the network to its current interface, in which case it does not fail back automatically. */
   manual: boolean;
   switches: number;
-  /** The last refusal journalled, null if there is no reason to switch. */
+  /**
+   * The cause of the last logged failover that was needed but could not be done. It is null if there is no reason to
+   * fail over.
+   */
   refused: string | null;
-  /** Why this net is not served at all. */
+  /** The reason why baton cannot manage this network at all, or null if it can. */
   unsuitable: string | null;
-  /** What is on the active NIC and does not move, as last named. */
+  /** The kinds of routes and devices on the active interface that a failover would not move, as last logged. */
   notMoved: string;
-  mending: Mending;
-  /** NIC to which a change failed half-way, and was not taken back whole: what lies there is baton's own doing. */
+  repairs: RepairBackOffState;
+  /**
+   * The target interface of a change that failed halfway and was not fully rolled back. Anything left on it was put
+   * there by baton, not by another program.
+   */
   leftOn?: string | null;
-  /** After a failure that was not the standby's. */
+  /** The earliest time to retry after a failed change that was not the standby interface's fault. */
   retryAt: Ms;
   retries: number;
   refusedRoutes: RefusedRoute[];
-  /** When to ask again for IPv6 addresses that another machine had, too; null: there is none. */
+  /**
+   * The time at which to repeat duplicate address detection for IPv6 addresses that another host also used. It is null
+   * if there is no such address.
+   */
   askAgainAt: Ms | null;
-  /** All defended addresses were on the active NIC at some moment of this run. */
+  /** Whether all managed addresses have been on the active interface at some time since the daemon started. */
   served: boolean;
-  /** The active NIC was seen working at some moment of this run. */
+  /** Whether the active interface has been seen working at some time since the daemon started. */
   wasUp: boolean;
-  /** A NIC of the net changed and that was not looked into yet. */
+  /** Whether an interface of the network has changed and the change has not been evaluated yet. */
   dirty: boolean;
-  /** Verdict of the active NIC at the last look; empty texts: there was none, or no reason. */
+  /**
+   * The health and reason of the active interface at the last evaluation. An empty string means that there was no
+   * verdict, or no reason.
+   */
   health: NicHealth | '';
   reason: string;
-  /** When time alone may change something; null: never. */
+  /** The next time at which the network must be evaluated even without new input, or null if there is none. */
   lookAt: Ms | null;
 }
 
-export function startNet(net: string, active: string, now: Ms): NetState {
+export function initialNetState(net: string, active: string, now: Ms): NetState {
   return {
     net,
     active,
-    portfolio: emptyPortfolio(now),
-    residents: NO_RESIDENTS,
+    portfolio: emptyNicConfig(now),
+    residents: NO_PREEXISTING_NIC_CONFIG,
     missingSince: {},
     linkLost: null,
     configuredFrom: null,
@@ -111,7 +147,7 @@ export function startNet(net: string, active: string, now: Ms): NetState {
     refused: null,
     unsuitable: null,
     notMoved: '',
-    mending: { times: 0, lastAt: 0, holdUntil: 0 },
+    repairs: { times: 0, lastAt: 0, holdUntil: 0 },
     retryAt: 0,
     retries: 0,
     refusedRoutes: [],
@@ -125,34 +161,37 @@ export function startNet(net: string, active: string, now: Ms): NetState {
   };
 }
 
-export interface Wish {
-  kind: Change['kind'];
+export interface NetChangeRequest {
+  kind: PendingNetChange['kind'];
   to: NicObservation;
   cause: Cause;
-  portfolio: Portfolio;
+  portfolio: NicConfig;
   evidence: Record<string, unknown>;
   operator: number | null;
-  /** `mac: follow`: may the MAC move? Absent: not known yet. */
+  /**
+   * The result of testing whether the primary's MAC can move with the IP addresses: `mac` if it can, and `plain` if the
+   * standby must keep its own. It is absent while the result is not known.
+   */
   mac?: 'mac' | 'plain';
 }
 
-/** A switch that waits for its MAC. */
-export interface Following {
-  wish: Omit<Wish, 'to'>;
+/** An interface failover that is waiting for the primary's MAC address to be moved to the standby and tested. */
+export interface PendingMacMove {
+  request: Omit<NetChangeRequest, 'to'>;
   to: string;
-  /** The kernel was asked to move the MAC, or to put it back, and has not answered yet. */
+  /** Whether the kernel has been asked to move or restore the MAC address and has not answered yet. */
   isMoving: boolean;
   movedAt: Ms;
-  /** The standby was fit at some moment since. */
+  /** Whether the standby interface has been usable at some time since the MAC address was moved. */
   wasFit: boolean;
-  /** What puts all MACs back, in this order. */
+  /** The changes that restore all MAC addresses, in the order in which to apply them. */
   back: MacChange[];
-  /** They are being put back: the switch is off. */
+  /** Whether the failover has been canceled and the MAC addresses are being restored. */
   isOff: boolean;
 }
 
-/** A card's own MAC. `ifindex` tells a new card of the same name. */
-export interface CardMac {
+/** The original MAC address of an interface. `ifindex` distinguishes a replacement interface that has the same name. */
+export interface OriginalMac {
   mac: string;
   ifindex: number;
 }
@@ -165,15 +204,23 @@ export interface MacChange {
 
 export interface RefusedRoute {
   nic: string;
-  /** As it would be there. */
+  /** The text of the route as it would be on the interface `nic`. */
   route: string;
   destination: string;
   why: string;
-  /** Not again before. */
+  /** The time before which the route is not retried. */
   until: Ms;
   times: number;
 }
 
-/** By their keys. */
-export type Residents = Record<'addresses' | 'routes' | 'neighbours' | 'groups', string[]>;
-export const NO_RESIDENTS: Residents = { addresses: [], routes: [], neighbours: [], groups: [] };
+/**
+ * The keys of the addresses, routes, neighbor entries and multicast groups that a standby interface had before a
+ * network moved to it.
+ */
+export type PreexistingNicConfigKeys = Record<'addresses' | 'routes' | 'neighbours' | 'groups', string[]>;
+export const NO_PREEXISTING_NIC_CONFIG: PreexistingNicConfigKeys = {
+  addresses: [],
+  routes: [],
+  neighbours: [],
+  groups: [],
+};

@@ -1,105 +1,117 @@
-/** Where an aim plays: a cluster as small as it can be, every detail of it chosen by the aim. */
+/**
+ * Builds the simulated cluster for a fault injection strategy. The cluster is as small as possible, and the strategy
+ * chooses every detail.
+ */
 import type { Random } from '../../../../drivers/simulator/random.js';
-import type { Ms } from '../../../input.js';
-import { scenarioSchema } from '../../scenario.js';
-import type { Blow } from '../blow.js';
-import type { Schedule } from '../schedule.js';
-import { fileStorage, wireStorage } from '../storage.js';
-import type { Drawn } from '../topology.js';
+import type { Ms } from '../../../core/input.js';
+import { scenarioSchema } from '../../../../drivers/scenario/scenario.js';
+import type { Injection } from '../injection.js';
+import type { InjectionSchedule } from '../schedule.js';
+import { addStorageNetToConfig, addStorageNetToTopology } from '../storage-network.js';
+import type { GeneratedCluster } from '../topology.js';
 
 const NODES = ['alpha', 'beta', 'gamma', 'delta', 'epsilon', 'zeta', 'eta', 'theta'];
-export const ROUTER = '10.77.0.254';
-/** So much is allowed that no alarm for too much of it outlives a run. */
-const MANY = 1000;
+export const ROUTER_ADDRESS = '10.77.0.254';
+/**
+ * The `flapMax` setting (the limit on failbacks to a primary NIC). It is so high that no alarm about a flapping
+ * interface remains at the end of a run.
+ */
+const FLAP_MAX = 1000;
 
-export interface Ground {
+export interface StrategyClusterSpec {
   nodes: number;
-  /** Each node has a second NIC in the public net, on a switch of its own. */
+  /** Whether each node has a second NIC in the public network, connected to a separate switch. */
   standby?: boolean;
-  /** Private nets. */
+  /** The number of private heartbeat networks. */
   privates?: number;
   arbiter?: 'etcd' | 'disk';
-  /** The etcd is on a net of its own, which carries nothing else. */
+  /** Whether etcd is on a dedicated network that carries nothing else. */
   beside?: boolean;
-  /** Of `quorum`, with an arbiter. */
+  /** Extra keys for the `quorum` section, if there is an arbiter. */
   quorum?: Record<string, unknown>;
-  /** Is the router a target of the public net? */
+  /** Whether the router is a ping target of the public network. */
   target?: boolean;
-  /** More of the public net. */
+  /** Extra configuration keys for the public network. */
   net?: Record<string, unknown>;
   timing?: unknown;
-  /** Name → what is more in it, `addresses` aside. */
+  /** Maps each package name to its `addresses` and any extra configuration keys. */
   packages?: Record<string, { addresses: unknown[] } & Record<string, unknown>>;
-  /** Of the topology. */
+  /** Extra keys for the topology. */
   topology?: Record<string, unknown>;
-  /** Of the cluster file. */
+  /** Extra top-level keys for the configuration file. */
   file?: Record<string, unknown>;
-  /** Of the scenario: `differs`, `later`. */
+  /** Extra top-level keys for the scenario, such as `differs` and `later`, which give nodes other configuration files. */
   story?: Record<string, unknown>;
 }
 
-export interface Aimed {
-  drawn: Drawn;
-  schedule: Schedule;
+export interface GeneratedClusterAndSchedule {
+  drawn: GeneratedCluster;
+  schedule: InjectionSchedule;
 }
 
-/** What an aim tries, in words, and how. */
-export interface Aim {
+/** A strategy: a description of what it tests, and a function that generates the cluster and schedule. */
+export interface FaultInjectionStrategy {
   tries: string;
-  /** It came later, and has its seeds by dice of its own: among the others it would change theirs. */
+  /**
+   * Marks a strategy that was added later. It selects its seeds with its own random stream, so that the seeds of older
+   * strategies stay the same.
+   */
   isLater?: true;
-  draw: (random: Random) => Aimed;
+  draw: (random: Random) => GeneratedClusterAndSchedule;
 }
 
-/** Elections are short against leases: what goes wrong between the two has room to show. */
-export const QUICK = { poll: '600ms', heartbeat: '50ms', nodeTimeout: '1s', margin: '30ms' };
+/**
+ * Timing settings in which elections are short compared with leases. Old leases are then still valid after an election,
+ * which gives bugs time to show.
+ */
+export const FAST_ELECTION_TIMING = { poll: '600ms', heartbeat: '50ms', nodeTimeout: '1s', margin: '30ms' };
 export const LEASE_MS: Ms = 970;
-/** By then a cluster with this timing has a coordinator, and its packages run. */
-export const FORMED_MS: Ms = 700;
-/** The first blow falls: what was moved before is where it was to go. */
-export const BLOW_MS: Ms = 1400;
-/** Only peace heals it. */
-export const LONG: Ms = Infinity;
+/** The time by which a cluster with this timing has a coordinator and runs its packages. */
+export const CLUSTER_FORMED_BY_MS: Ms = 700;
+/** The time of the first fault. Earlier package moves have completed by then. */
+export const FIRST_INJECTION_MS: Ms = 1400;
+/** The duration of a fault that is healed only in the final recovery phase. */
+export const FAULT_DURATION_UNTIL_RECOVERY_MS: Ms = Infinity;
 
-export const TWO = { web: { addresses: ['10.77.0.100', 'fd77::100'] }, mail: { addresses: ['10.77.0.110'] } };
-export const WEB = { web: { addresses: ['10.77.0.100'] } };
+export const TWO_PACKAGES = { web: { addresses: ['10.77.0.100', 'fd77::100'] }, mail: { addresses: ['10.77.0.110'] } };
+export const ONE_PACKAGE = { web: { addresses: ['10.77.0.100'] } };
 
-export function drawGround(name: string, ground: Ground): Drawn {
-  const nodes = NODES.slice(0, ground.nodes);
-  const privates = ground.privates ?? 0;
+export function buildClusterFromSpec(name: string, fixture: StrategyClusterSpec): GeneratedCluster {
+  const nodes = NODES.slice(0, fixture.nodes);
+  const privates = fixture.privates ?? 0;
   const colours = ['blue', 'green', 'red'].slice(0, privates);
-  const switches = ['left', ...(ground.standby ? ['right'] : []), ...colours];
+  const switches = ['left', ...(fixture.standby ? ['right'] : []), ...colours];
   const nicsOf = (): Record<string, string> => ({
     eth0: 'left',
-    ...(ground.standby && { eth1: 'right' }),
+    ...(fixture.standby && { eth1: 'right' }),
     ...Object.fromEntries(colours.map((to, i) => [`hb${i}`, to])),
   });
-  const packages = ground.packages ?? WEB;
+  const packages = fixture.packages ?? ONE_PACKAGE;
   const nics = Object.fromEntries(nodes.map((node) => [node, nicsOf()]));
-  const storage = ground.beside ? wireStorage(switches, nics) : null;
+  const storage = fixture.beside ? addStorageNetToTopology(switches, nics) : null;
   const cluster = {
-    timing: ground.timing ?? QUICK,
-    nets: netsOf(ground, privates),
-    nodes: Object.fromEntries(nodes.map((node, n) => [node, entryOf(n + 1, ground, privates)])),
-    ...(ground.arbiter && { quorum: quorumOf(ground) }),
+    timing: fixture.timing ?? FAST_ELECTION_TIMING,
+    nets: netsOf(fixture, privates),
+    nodes: Object.fromEntries(nodes.map((node, n) => [node, entryOf(n + 1, fixture, privates)])),
+    ...(fixture.arbiter && { quorum: quorumOf(fixture) }),
     packages: packagesOf(packages, nodes),
-    ...ground.file,
+    ...fixture.file,
   };
   const scenario = scenarioSchema.parse({
-    title: `aimed, ${name}`,
+    title: `explorer strategy ${name}`,
     topology: {
       switches: storage?.switches ?? switches,
-      trunks: ground.standby ? ['left-right'] : [],
+      trunks: fixture.standby ? ['left-right'] : [],
       nodes: storage?.nodes ?? nics,
       clients: {
-        router: { switch: 'left', addresses: [`${ROUTER}/24`] },
-        ...(ground.arbiter && { etcd: storage?.etcd ?? { switch: 'left', addresses: ['10.77.0.9/24'] } }),
+        router: { switch: 'left', addresses: [`${ROUTER_ADDRESS}/24`] },
+        ...(fixture.arbiter && { etcd: storage?.etcd ?? { switch: 'left', addresses: ['10.77.0.9/24'] } }),
       },
-      ...(ground.arbiter === 'etcd' && { arbiter: 'etcd' }),
-      ...ground.topology,
+      ...(fixture.arbiter === 'etcd' && { arbiter: 'etcd' }),
+      ...fixture.topology,
     },
-    cluster: storage ? fileStorage(cluster) : cluster,
-    ...ground.story,
+    cluster: storage ? addStorageNetToConfig(cluster) : cluster,
+    ...fixture.story,
     steps: [{ at: '0s', say: 'begin' }],
     until: '1m',
   });
@@ -109,29 +121,29 @@ export function drawGround(name: string, ground: Ground): Drawn {
     nics: nodes.flatMap((node) => Object.keys(nicsOf()).map((nic) => `${node}.${nic}`)),
     switches,
     packages: Object.keys(packages),
-    addresses: Object.values(packages).flatMap(({ addresses }) => addresses.map(textOf)),
-    hasArbiter: ground.arbiter !== undefined,
+    addresses: Object.values(packages).flatMap(({ addresses }) => addresses.map(addressText)),
+    hasArbiter: fixture.arbiter !== undefined,
     hasLine: false,
-    hasDisk: ground.arbiter === 'disk',
-    mayLose: Math.ceil((nodes.length + (ground.arbiter ? 1 : 0)) / 2) - 1,
+    hasDisk: fixture.arbiter === 'disk',
+    mayLose: Math.ceil((nodes.length + (fixture.arbiter ? 1 : 0)) / 2) - 1,
   };
 }
 
-function textOf(address: unknown): string {
+function addressText(address: unknown): string {
   return typeof address === 'string' ? address : (address as { address: string }).address;
 }
 
-function netsOf({ target, net }: Ground, privates: number): Record<string, unknown> {
-  const limits = { upDelay: '500ms', flapMax: MANY };
+function netsOf({ target, net }: StrategyClusterSpec, privates: number): Record<string, unknown> {
+  const limits = { upDelay: '500ms', flapMax: FLAP_MAX };
   return {
-    public: { heartbeat: 'public', ...limits, ...(target && { targets: [ROUTER] }), ...net },
+    public: { heartbeat: 'public', ...limits, ...(target && { targets: [ROUTER_ADDRESS] }), ...net },
     ...Object.fromEntries(
       Array.from({ length: privates }, (_, i) => [`private${i}`, { heartbeat: 'private', ...limits }]),
     ),
   };
 }
 
-function entryOf(n: number, { standby }: Ground, privates: number): Record<string, unknown> {
+function entryOf(n: number, { standby }: StrategyClusterSpec, privates: number): Record<string, unknown> {
   const entry: Record<string, unknown> = {
     public: {
       primary: 'eth0',
@@ -143,40 +155,38 @@ function entryOf(n: number, { standby }: Ground, privates: number): Record<strin
   return entry;
 }
 
-function quorumOf({ arbiter, quorum }: Ground): Record<string, unknown> {
+function quorumOf({ arbiter, quorum }: StrategyClusterSpec): Record<string, unknown> {
   const kind = arbiter === 'disk' ? { disk: '/dev/shared' } : { etcd: { endpoints: ['http://10.77.0.9:2379'] } };
   return { arbiter: kind, startWait: '200ms', ...quorum };
 }
 
-function packagesOf(packages: NonNullable<Ground['packages']>, nodes: readonly string[]): Record<string, unknown> {
+function packagesOf(
+  packages: NonNullable<StrategyClusterSpec['packages']>,
+  nodes: readonly string[],
+): Record<string, unknown> {
   return Object.fromEntries(
     Object.entries(packages).map(([name, { addresses, ...more }]) => {
       const resources = addresses.map((address) =>
         typeof address === 'string' ? { address, net: 'public' } : { net: 'public', ...(address as object) },
       );
-      return [name, { nodes, movesMax: MANY, resources, ...more }];
+      return [name, { nodes, resources, ...more }];
     }),
   );
 }
 
-export const NO_PAUSES = { chance: 0, maxMs: 0 };
+export const NO_PROCESS_PAUSES = { chance: 0, maxMs: 0 };
 
-/** A schedule of these blows, in their order. */
-export function schedule(blows: Blow[], more: Partial<Schedule> = {}): Schedule {
-  const sorted = [...blows].sort((a, b) => a.at - b.at);
+/** Builds a schedule from the given injections, sorted by time. */
+export function buildSchedule(injections: Injection[], more: Partial<InjectionSchedule> = {}): InjectionSchedule {
+  const sorted = [...injections].sort((a, b) => a.at - b.at);
   return {
     isMild: false,
-    blows: sorted,
-    endsAt: Math.max(BLOW_MS, ...sorted.map(({ at }) => at)) + 1700,
-    pauses: { effect: NO_PAUSES, gate: NO_PAUSES },
+    injections: sorted,
+    endsAt: Math.max(FIRST_INJECTION_MS, ...sorted.map(({ at }) => at)) + 1700,
+    pauses: { effect: NO_PROCESS_PAUSES, gate: NO_PROCESS_PAUSES },
     healsAll: true,
     startsTogether: true,
     driftPpm: {},
     ...more,
   };
-}
-
-/** Null: it ends by itself, or when all is healed. */
-export function strike(at: Ms, fault: string, healAfterMs: Ms | null = null): Blow {
-  return { at, do: 'inflict', fault, healAfterMs };
 }

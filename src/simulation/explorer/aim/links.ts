@@ -1,45 +1,85 @@
-/** Cards that come up in any order at a boot, or are set down and up: what the kernel drops then, nobody wished away. */
+/**
+ * Defines fault injection strategies for NICs that come up in any order at boot, or are set down and up. The kernel
+ * then drops addresses and routes, which baton must not mistake for a deliberate removal.
+ */
 import type { Random } from '../../../../drivers/simulator/random.js';
-import type { Aim } from './ground.js';
-import { chance, pick } from '../dice.js';
-import { withRoutes } from './blindness.js';
-import { BLOW_MS, drawGround, schedule, strike, type Aimed } from './ground.js';
+import type { FaultInjectionStrategy } from './fixture.js';
+import { chance, pick } from '../sampling.js';
+import { clusterSpecWithRoutes } from './link-detection.js';
+import { faultAt } from '../injection.js';
+import {
+  FIRST_INJECTION_MS,
+  buildClusterFromSpec,
+  buildSchedule,
+  type GeneratedClusterAndSchedule,
+} from './fixture.js';
 
-/** The network configuration comes with the carrier of the primary: before, between and after the daemon's start and its first switch. */
-function bootsInAnyOrder(random: Random): Aimed {
+/**
+ * Boots a node whose host configures its addresses only when the primary NIC gets a carrier. That happens before the
+ * daemon starts, before its first interface failover, or after that failover.
+ */
+function bootsInAnyOrder(random: Random): GeneratedClusterAndSchedule {
   const net = { upDelay: pick(random, ['500ms', '4s']) };
-  const drawn = drawGround('boots-in-any-order', { ...withRoutes(2), nodes: 2, standby: chance(random, 0.8), net });
+  const drawn = buildClusterFromSpec('boots-in-any-order', {
+    ...clusterSpecWithRoutes(2),
+    nodes: 2,
+    standby: chance(random, 0.8),
+    net,
+  });
   const offMs = Math.round(random.between(20, 400));
   const late = (): number => offMs + Math.round(random.between(0, pick(random, [700, 4000])));
-  const blows = [
-    strike(BLOW_MS, 'manager alpha.eth0', 12_000),
-    strike(BLOW_MS + 1, 'cut alpha.eth0', late()),
-    strike(BLOW_MS + 3, 'power-off alpha', offMs),
+  const injections = [
+    faultAt(FIRST_INJECTION_MS, 'manager alpha.eth0', 12_000),
+    faultAt(FIRST_INJECTION_MS + 1, 'cut alpha.eth0', late()),
+    faultAt(FIRST_INJECTION_MS + 3, 'power-off alpha', offMs),
   ];
-  if (drawn.switches.length > 1 && chance(random, 0.6)) blows.push(strike(BLOW_MS + 2, 'cut alpha.eth1', late()));
-  return { drawn, schedule: schedule(blows, { endsAt: BLOW_MS + 12_500 }) };
+  if (drawn.switches.length > 1 && chance(random, 0.6))
+    injections.push(faultAt(FIRST_INJECTION_MS + 2, 'cut alpha.eth1', late()));
+  return { drawn, schedule: buildSchedule(injections, { endsAt: FIRST_INJECTION_MS + 12_500 }) };
 }
 
-function setDownAndUp(random: Random): Aimed {
-  const drawn = drawGround('set-down-and-up', { ...withRoutes(2), nodes: 2, standby: chance(random, 0.4) });
-  const blows = Array.from({ length: pick(random, [1, 1, 2, 3]) }, (_, n) =>
-    strike(
-      BLOW_MS + n * 1500 + random.between(0, 600),
+function setDownAndUp(random: Random): GeneratedClusterAndSchedule {
+  const drawn = buildClusterFromSpec('set-down-and-up', {
+    ...clusterSpecWithRoutes(2),
+    nodes: 2,
+    standby: chance(random, 0.4),
+  });
+  const injections = Array.from({ length: pick(random, [1, 1, 2, 3]) }, (_, n) =>
+    faultAt(
+      FIRST_INJECTION_MS + n * 1500 + random.between(0, 600),
       'admin-down alpha.eth0',
       Math.round(pick(random, [1, random.between(1, 50), random.between(50, 800)])),
     ),
   );
-  return { drawn, schedule: schedule(blows, { endsAt: BLOW_MS + 7000 }) };
+  return { drawn, schedule: buildSchedule(injections, { endsAt: FIRST_INJECTION_MS + 7000 }) };
 }
 
-export const LINKS: Record<string, Aim> = {
+function networkRestart(random: Random): GeneratedClusterAndSchedule {
+  const net = { upDelay: pick(random, ['500ms', '4s']) };
+  const drawn = buildClusterFromSpec('network-restart', {
+    ...clusterSpecWithRoutes(2),
+    nodes: 2,
+    standby: chance(random, 0.5),
+    net,
+  });
+  const downMs = Math.round(random.between(20, pick(random, [100, 800, 4000])));
+  const injections = [faultAt(FIRST_INJECTION_MS + random.between(0, 600), 'ifdown alpha.eth0', downMs)];
+  return { drawn, schedule: buildSchedule(injections, { endsAt: FIRST_INJECTION_MS + 9000 }) };
+}
+
+export const LINK_STATE_STRATEGIES: Record<string, FaultInjectionStrategy> = {
   'boots-in-any-order': {
-    tries: 'a node boots, and its cards get their carrier and their configuration in any order',
+    tries: 'a node boots, and its interfaces get their carrier and their configuration in random order',
     isLater: true,
     draw: bootsInAnyOrder,
   },
+  'network-restart': {
+    tries: 'an administrator runs ifdown and ifup on a primary interface with many routes',
+    isLater: true,
+    draw: networkRestart,
+  },
   'set-down-and-up': {
-    tries: 'somebody sets a card with many routes down and up',
+    tries: 'an administrator sets an interface with many routes down and up again',
     isLater: true,
     draw: setDownAndUp,
   },

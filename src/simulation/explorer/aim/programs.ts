@@ -1,84 +1,140 @@
-/** Programs are started and halted while things go wrong with them, their daemon, and their node. */
+/** Defines strategies that start and stop programs while the programs, their daemon or their node fail. */
 import type { Random } from '../../../../drivers/simulator/random.js';
-import type { Ms } from '../../../input.js';
-import type { Blow } from '../blow.js';
-import { pick, spanOf } from '../dice.js';
-import { drawPrograms, drawTrouble } from '../programs.js';
-import type { Drawn } from '../topology.js';
-import { BLOW_MS, drawGround, LONG, schedule, strike, type Aim, type Aimed } from './ground.js';
+import type { Ms } from '../../../core/input.js';
+import { faultAt, type Injection } from '../injection.js';
+import { pick, randomDuration } from '../sampling.js';
+import { generatePrograms, generateProgramFault } from '../programs.js';
+import type { GeneratedCluster } from '../topology.js';
+import {
+  FIRST_INJECTION_MS,
+  buildClusterFromSpec,
+  FAULT_DURATION_UNTIL_RECOVERY_MS,
+  buildSchedule,
+  type FaultInjectionStrategy,
+  type GeneratedClusterAndSchedule,
+} from './fixture.js';
 
 const NODES = ['alpha', 'beta', 'gamma'];
 const ADDRESS = '10.77.0.100';
-/** Longer than three programs can take for a move, and than leases of the start last. */
+/** A wait that is longer than a move of three programs can take, and longer than the leases from startup last. */
 const CALM_MS: Ms = 24_000;
 
-const move = (at: Ms): Blow => ({ at, do: 'command', node: 'awake', command: 'package move web' });
+const move = (at: Ms): Injection => ({ at, do: 'command', node: 'awake', command: 'package move web' });
 const programs = (random: Random): Record<string, unknown> =>
-  drawPrograms(random, 'web', [{ address: ADDRESS, net: 'public' }]);
+  generatePrograms(random, 'web', [{ address: ADDRESS, net: 'public' }]);
 
-function groundOf(name: string, random: Random, more = {}): Drawn {
-  return drawGround(name, { nodes: 3, packages: { web: { addresses: [ADDRESS], ...programs(random) } }, ...more });
+function buildProgramFixture(name: string, random: Random, more = {}): GeneratedCluster {
+  return buildClusterFromSpec(name, {
+    nodes: 3,
+    packages: { web: { addresses: [ADDRESS], ...programs(random) } },
+    ...more,
+  });
 }
 
-function inAMove(random: Random): Aimed {
-  const drawn = groundOf('programs-in-a-move', random);
-  const blows = NODES.map((node) => strike(BLOW_MS, drawTrouble(random, `${node} web`), 5000));
-  for (const at of [BLOW_MS + 100, BLOW_MS + 3000]) {
+function inAMove(random: Random): GeneratedClusterAndSchedule {
+  const drawn = buildProgramFixture('programs-in-a-move', random);
+  const injections = NODES.map((node) =>
+    faultAt(FIRST_INJECTION_MS, generateProgramFault(random, `${node} web`), 5000),
+  );
+  for (const at of [FIRST_INJECTION_MS + 100, FIRST_INJECTION_MS + 3000]) {
     const how = pick(random, ['kill', 'kill', 'isolate', 'freeze', 'stop', 'power-off', 'keeper-kill']);
-    const lastsMs = how === 'keeper-kill' ? null : spanOf(random, [10, 4000]);
-    blows.push(move(at), strike(at + spanOf(random, [5, 1500]), `${how} ${pick(random, NODES.slice(0, 2))}`, lastsMs));
+    const lastsMs = how === 'keeper-kill' ? null : randomDuration(random, [10, 4000]);
+    injections.push(
+      move(at),
+      faultAt(at + randomDuration(random, [5, 1500]), `${how} ${pick(random, NODES.slice(0, 2))}`, lastsMs),
+    );
   }
-  return { drawn, schedule: schedule(blows) };
+  return { drawn, schedule: buildSchedule(injections) };
 }
 
-function calledOff(random: Random): Aimed {
-  const drawn = groundOf('start-called-off', random);
-  const blows = [strike(BLOW_MS, 'program-slow beta web start 170ms', 3000), move(BLOW_MS)];
-  const at = BLOW_MS + spanOf(random, [60, 500]);
-  blows.push(
-    strike(at, pick(random, ['stop beta', 'stop beta', 'isolate beta', 'kill beta']), spanOf(random, [10, 3000])),
+function calledOff(random: Random): GeneratedClusterAndSchedule {
+  const drawn = buildProgramFixture('start-called-off', random);
+  const injections = [faultAt(FIRST_INJECTION_MS, 'program-slow beta web start 170ms', 3000), move(FIRST_INJECTION_MS)];
+  const at = FIRST_INJECTION_MS + randomDuration(random, [60, 500]);
+  injections.push(
+    faultAt(
+      at,
+      pick(random, ['stop beta', 'stop beta', 'isolate beta', 'kill beta']),
+      randomDuration(random, [10, 3000]),
+    ),
   );
-  return { drawn, schedule: schedule(blows) };
+  return { drawn, schedule: buildSchedule(injections) };
 }
 
-function dying(random: Random): Aimed {
-  const drawn = groundOf('programs-die', random);
-  const apartMs = spanOf(random, [100, 1000]);
-  const blows = Array.from({ length: 8 }, (_, n) =>
-    strike(BLOW_MS + n * apartMs, pick(random, ['program-die holder web 1', 'program-die holder web 2'])),
+function dying(random: Random): GeneratedClusterAndSchedule {
+  const drawn = buildProgramFixture('programs-die', random);
+  const apartMs = randomDuration(random, [100, 1000]);
+  const injections = Array.from({ length: 8 }, (_, n) =>
+    faultAt(FIRST_INJECTION_MS + n * apartMs, pick(random, ['program-die holder web 1', 'program-die holder web 2'])),
   );
-  blows.push(strike(BLOW_MS + spanOf(random, [10, 6000]), 'restart holder'));
-  return { drawn, schedule: schedule(blows) };
+  injections.push(faultAt(FIRST_INJECTION_MS + randomDuration(random, [10, 6000]), 'restart holder'));
+  return { drawn, schedule: buildSchedule(injections) };
 }
 
-function cutOff(random: Random): Aimed {
-  const drawn = groundOf('halt-hangs', random);
-  const blows = [strike(BLOW_MS, 'program-hang alpha web halt', LONG), move(BLOW_MS + spanOf(random, [1, 400]))];
-  blows.push(strike(BLOW_MS + 200, `${pick(random, ['isolate', 'freeze'])} alpha`, spanOf(random, [900, 4000])));
-  return { drawn, schedule: schedule(blows, { endsAt: BLOW_MS + 5000 }) };
+function cutOff(random: Random): GeneratedClusterAndSchedule {
+  const drawn = buildProgramFixture('halt-hangs', random);
+  const injections = [
+    faultAt(FIRST_INJECTION_MS, 'program-hang alpha web halt', FAULT_DURATION_UNTIL_RECOVERY_MS),
+    move(FIRST_INJECTION_MS + randomDuration(random, [1, 400])),
+  ];
+  injections.push(
+    faultAt(
+      FIRST_INJECTION_MS + 200,
+      `${pick(random, ['isolate', 'freeze'])} alpha`,
+      randomDuration(random, [900, 4000]),
+    ),
+  );
+  return { drawn, schedule: buildSchedule(injections, { endsAt: FIRST_INJECTION_MS + 5000 }) };
 }
 
-function inPeace(random: Random): Aimed {
-  const drawn = groundOf('programs-in-peace', random, { timing: 'default' });
-  return { drawn, schedule: schedule([move(CALM_MS), strike(CALM_MS + 1000, 'restart holder')]) };
+function hungMonitor(random: Random): GeneratedClusterAndSchedule {
+  const commands = { start: '/lab/program', stop: '/lab/program', monitor: '/lab/program' };
+  const monitorTimeout = `${randomDuration(random, [3000, 12_000])}ms`;
+  const stalled = { exec: { ...commands, every: '500ms', timeout: '1s', monitorTimeout } };
+  const watched = { systemd: { unit: 'app.service', every: '500ms', timeout: '1s', restarts: pick(random, [0, 2]) } };
+  const drawnPrograms = programs(random);
+  const resources = [stalled, watched, ...(drawnPrograms['resources'] as unknown[])];
+  const web = { addresses: [ADDRESS], ...drawnPrograms, resources };
+  const drawn = buildClusterFromSpec('hung-monitor', { nodes: 3, packages: { web } });
+  const dies = FIRST_INJECTION_MS + randomDuration(random, [600, 8000]);
+  const injections = [
+    faultAt(FIRST_INJECTION_MS, 'program-monitor-hang alpha web 1', 9000),
+    faultAt(dies, `program-die alpha web ${pick(random, [2, 2, 3])}`),
+    ...pick(random, [[], [move(dies + randomDuration(random, [1, 900]))], [faultAt(dies + 100, 'restart alpha')]]),
+  ];
+  return { drawn, schedule: buildSchedule(injections, { endsAt: FIRST_INJECTION_MS + 9000, endsInSteadyState: true }) };
 }
 
-export const PROGRAMS: Record<string, Aim> = {
+function withoutFaults(random: Random): GeneratedClusterAndSchedule {
+  const drawn = buildProgramFixture('programs-in-peace', random, { timing: 'default' });
+  return { drawn, schedule: buildSchedule([move(CALM_MS), faultAt(CALM_MS + 1000, 'restart holder')]) };
+}
+
+export const PROGRAM_STRATEGIES: Record<string, FaultInjectionStrategy> = {
   'programs-in-a-move': {
-    tries: 'commands fail, hang or are slow in a move, and a daemon, keeper or node goes in the middle of it',
+    tries: 'program commands fail, hang or run slowly during a move, while a daemon, keeper or node also fails',
     isLater: true,
     draw: inAMove,
   },
   'start-called-off': {
-    tries: 'a node has to give a package up while its programs start',
+    tries: 'a node has to give up a package while its programs are starting',
     isLater: true,
     draw: calledOff,
   },
-  'programs-die': { tries: 'programs die again and again, wherever they run', isLater: true, draw: dying },
-  'halt-hangs': { tries: 'a holder whose halt hangs is cut off, and comes back', isLater: true, draw: cutOff },
-  'programs-in-peace': {
-    tries: 'programs move and their daemon restarts, and nothing else',
+  'programs-die': { tries: 'programs crash repeatedly on every node', isLater: true, draw: dying },
+  'halt-hangs': {
+    tries: 'the active node is isolated while a stop command hangs, and later returns',
     isLater: true,
-    draw: inPeace,
+    draw: cutOff,
+  },
+  'hung-monitor': {
+    tries: 'the monitor of one program hangs, and another program of the package dies',
+    isLater: true,
+    draw: hungMonitor,
+  },
+  'programs-in-peace': {
+    tries: 'packages with programs move and daemons restart, without any other fault',
+    isLater: true,
+    draw: withoutFaults,
   },
 };

@@ -1,12 +1,22 @@
-/** What stands behind an address dies, while all networks are well. */
+/** Defines a strategy in which the service behind an address fails while all networks are healthy. */
 import type { Random } from '../../../../drivers/simulator/random.js';
-import { chance, pick, shuffled } from '../dice.js';
-import { BLOW_MS, drawGround, schedule, strike, type Aim, type Aimed } from './ground.js';
+import { chance, pick, shuffled } from '../sampling.js';
+import { faultAt } from '../injection.js';
+import {
+  FIRST_INJECTION_MS,
+  buildClusterFromSpec,
+  buildSchedule,
+  type FaultInjectionStrategy,
+  type GeneratedClusterAndSchedule,
+} from './fixture.js';
 
-const PARTS = ['first', 'second', 'third'];
+const PLACEHOLDERS = ['first', 'second', 'third'];
 
-/** On one node after the other, or on all for the same reason; nodes fall silent in between. */
-function servicesDie(random: Random): Aimed {
+/**
+ * Makes the service fail on one node after another, or on all at once as from a common cause. Nodes may also go silent
+ * in between.
+ */
+function servicesDie(random: Random): GeneratedClusterAndSchedule {
   const check = {
     tcp: 80,
     every: '200ms',
@@ -15,21 +25,25 @@ function servicesDie(random: Random): Aimed {
     rise: pick(random, [1, 2]),
   };
   const packages = { web: { addresses: ['10.77.0.100'], checks: [check] } };
-  const drawn = drawGround('services-die', { nodes: 3, packages });
+  const drawn = buildClusterFromSpec('services-die', { nodes: 3, packages });
   const apartMs = pick(random, [20, 300, 1500]);
-  const blows = shuffled(random, PARTS).map((part, n) =>
-    strike(Math.round(BLOW_MS + n * apartMs * random.between(0.5, 1.5)), `service-off ${part} web`, 2000 + 500 * n),
+  const injections = shuffled(random, PLACEHOLDERS).map((part, n) =>
+    faultAt(
+      Math.round(FIRST_INJECTION_MS + n * apartMs * random.between(0.5, 1.5)),
+      `service-off ${part} web`,
+      2000 + 500 * n,
+    ),
   );
   if (chance(random, 0.4)) {
     const how = pick(random, ['isolate second', 'freeze second', 'kill second', 'delay 100ms']);
-    blows.push(strike(Math.round(BLOW_MS + random.between(0, 1500)), how, 1500));
+    injections.push(faultAt(Math.round(FIRST_INJECTION_MS + random.between(0, 1500)), how, 1500));
   }
-  return { drawn, schedule: schedule(blows, { endsAt: BLOW_MS + 6000 }) };
+  return { drawn, schedule: buildSchedule(injections, { endsAt: FIRST_INJECTION_MS + 6000 }) };
 }
 
-export const SERVICES: Record<string, Aim> = {
+export const SERVICE_STRATEGIES: Record<string, FaultInjectionStrategy> = {
   'services-die': {
-    tries: 'the service behind an address dies on one node after the other, or on all at once',
+    tries: 'the service behind a virtual IP fails on one node after another, or on all nodes at once',
     isLater: true,
     draw: servicesDie,
   },

@@ -1,0 +1,30 @@
+/** Decides whether a configured command may run, and wraps it in `baton-keeper --as` (drivers/keeper/user.c) if it has a user. */
+import type { AgentOutcome } from '../../src/core/input.js';
+import { keeperExecutablePath } from '../keeper/unit.js';
+import { whyProgramIsUnsafeToRun } from './trust.js';
+
+const REFUSED = 126;
+const REFUSAL_PREFIX = 'baton-keeper: ';
+
+/**
+ * Returns why the command must not run, or null if it may. If it has a user, its path is checked later by the wrapper
+ * `baton-keeper --as`.
+ */
+export function commandRefusalReason(command: readonly string[], user: string | undefined): string | null {
+  const [program = ''] = command;
+  if (program === keeperExecutablePath() || (user !== undefined && program !== '')) return null;
+  return whyProgramIsUnsafeToRun(program);
+}
+
+export function wrapCommandForUser(command: readonly string[], user: string | undefined): string[] {
+  return user === undefined ? [...command] : [keeperExecutablePath(), '--as', user, ...command];
+}
+
+/**
+ * Returns the reason if the user-switching wrapper (`baton-keeper --as`) refused to run the command, and null if the
+ * command itself ran.
+ */
+export function whyRunAsUserWasRefused(outcome: AgentOutcome | null, output = ''): string | null {
+  const isRefusal = outcome?.how === 'exited' && outcome.code === REFUSED && output.startsWith(REFUSAL_PREFIX);
+  return isRefusal ? output.slice(REFUSAL_PREFIX.length) : null;
+}

@@ -1,0 +1,41 @@
+/**
+ * Simulates the services that the health checks of packages test on a host. A fault stops all services of a package, or
+ * a single one.
+ */
+import type { Ms } from '../../src/core/input.js';
+
+export interface ServiceState {
+  isOn: boolean;
+  since: Ms;
+}
+
+const ALWAYS_ON: ServiceState = { isOn: true, since: -Infinity };
+
+/**
+ * Combines service states into one that is on only if all are on. `since` is the time at which the first went off, or
+ * the last came on.
+ */
+export function combineServiceStates(states: readonly ServiceState[]): ServiceState {
+  const off = states.filter(({ isOn }) => !isOn);
+  if (off.length > 0) return { isOn: false, since: Math.min(...off.map(({ since }) => since)) };
+  return { isOn: true, since: Math.max(...states.map(({ since }) => since)) };
+}
+
+export class SimulatedCheckedServices {
+  readonly #now: () => Ms;
+  /** The key is the name of a package, followed by the number of a check if only that check is affected. */
+  readonly #states = new Map<string, ServiceState>();
+
+  constructor(now: () => Ms) {
+    this.#now = now;
+  }
+
+  set(name: string, isOn: boolean, nth?: number): void {
+    this.#states.set(nth === undefined ? name : `${name} ${nth}`, { isOn, since: this.#now() });
+  }
+
+  /** Returns the state of the service behind the package's n-th check (from 1). */
+  stateForCheck(name: string, nth: number): ServiceState {
+    return combineServiceStates([name, `${name} ${nth}`].map((key) => this.#states.get(key) ?? ALWAYS_ON));
+  }
+}

@@ -1,0 +1,95 @@
+/** Generates the list of commands in docs/reference/commands.md from oclif's manifest, so that it says what `--help` says. */
+import type { Command } from '@oclif/core';
+import {
+  synopsisArguments,
+  exampleLines,
+  expandHelpTemplate,
+  describeParameter,
+  commandSummary,
+  commandName,
+  type CommandManifestEntry,
+} from './man-pages.js';
+
+/** The page is written by hand above this line, and generated below it. */
+export const GENERATED_MARK =
+  '<!-- The rest of this page is generated from src/cli/commands. To update it, run: npm run docs:commands -->';
+
+/** Returns `page` with everything after the mark replaced. */
+export function withCommandReference(page: string, commands: readonly CommandManifestEntry[]): string {
+  const written = page.indexOf(GENERATED_MARK);
+  if (written < 0) throw new Error(`the page lacks the line ${GENERATED_MARK}`);
+  const shown = commands.filter(({ hidden }) => !hidden).sort((a, b) => (commandName(a) < commandName(b) ? -1 : 1));
+  const index = shown.map((command) => [
+    `[\`baton ${commandName(command)}\`](#baton-${command.id.replaceAll(':', '-')})`,
+    aliasesOf(command).join(', '),
+    markdown(commandSummary(command).replace(/\.$/, '')),
+  ]);
+  const blocks = [
+    '## All commands',
+    table(['Command', 'Aliases', 'Purpose'], index),
+    ...shown.flatMap(commandBlocks),
+  ].filter((block) => block !== '');
+  return `${page.slice(0, written)}${GENERATED_MARK}\n\n${blocks.join('\n\n')}\n`;
+}
+
+function aliasesOf({ aliases = [] }: CommandManifestEntry): string[] {
+  return aliases.map((alias) => `\`baton ${alias.replaceAll(':', ' ')}\``);
+}
+
+function commandBlocks(command: CommandManifestEntry): string[] {
+  const text = (template: string): string => markdown(expandHelpTemplate(template, command));
+  const args = Object.values(command.args).filter(({ hidden }) => !hidden);
+  // The path flags, which every command has, are described once in the written part of the page.
+  const flags = Object.values(command.flags).filter(({ hidden, helpGroup }) => !hidden && helpGroup !== 'PATH');
+  const ordered = [...flags.filter((flag) => !flag.helpGroup), ...flags.filter((flag) => flag.helpGroup)];
+  const required = flags.filter((flag) => flag.required).map(flagHead);
+  const usage = ['baton', commandName(command), ...synopsisArguments(command), ...required, '[FLAGS]'].join(' ');
+  const aliases = aliasesOf(command);
+  const examples = exampleLines(command);
+  return [
+    `### baton ${commandName(command)}`,
+    `${text(commandSummary(command).replace(/\.$/, ''))}.`,
+    fenced('text', [
+      command.usage === undefined ? usage : `baton ${expandHelpTemplate([command.usage].flat()[0]!, command)}`,
+    ]),
+    ...(command.description ?? '').split(/\n\s*\n/).map((paragraph) =>
+      // A paragraph with line breaks of its own is a list that was laid out for the terminal.
+      paragraph.includes('\n') ? fenced('text', [expandHelpTemplate(paragraph, command)]) : text(paragraph),
+    ),
+    aliases.length === 0 ? '' : `${aliases.length === 1 ? 'Alias' : 'Aliases'}: ${aliases.join(', ')}.`,
+    table(
+      ['Argument or flag', 'Description'],
+      [
+        ...args.map((arg) => [`\`${arg.name.toUpperCase()}\``, text(describeParameter(arg))]),
+        ...ordered.map((flag) => [`\`${flagHead(flag)}\``, text(describeParameter(flag))]),
+      ],
+    ),
+    examples.length === 0 ? '' : fenced('sh', examples),
+  ];
+}
+
+function flagHead(flag: Command.Flag.Cached): string {
+  const names = [...(flag.char ? [`-${flag.char}`] : []), `--${flag.name}`];
+  if (flag.type === 'boolean') return [...names, ...(flag.allowNo ? [`--no-${flag.name}`] : [])].join(', ');
+  return `${names.join(', ')} ${[flag.helpValue ?? '<value>'].flat().join(' ')}`;
+}
+
+/** Sets quoted commands as code, and escapes the characters that Markdown would interpret in the remaining text. */
+function markdown(text: string): string {
+  return text
+    .replace(/"(baton [^"`]*)"/g, '`$1`')
+    .split(/(`[^`]*`)/)
+    .map((part, i) => (i % 2 === 1 ? part : part.replace(/[\\<*]/g, '\\$&')))
+    .join('');
+}
+
+function fenced(language: string, lines: readonly string[]): string {
+  return ['```' + language, ...lines, '```'].join('\n');
+}
+
+function table(titles: readonly string[], rows: readonly (readonly string[])[]): string {
+  if (rows.length === 0) return '';
+  const line = (cells: readonly string[]): string =>
+    `| ${cells.map((cell) => cell.replaceAll('|', '\\|').replaceAll('\n', ' ')).join(' | ')} |`;
+  return [titles, titles.map(() => '---'), ...rows].map(line).join('\n');
+}

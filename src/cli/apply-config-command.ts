@@ -1,0 +1,121 @@
+/**
+ * The base class of `baton apply` and `baton rollback`. It plans a configuration change, commits it, and waits out the
+ * probation period in which the change may be rolled back.
+ */
+import { Flags } from '@oclif/core';
+import type { Control } from '../client/control.js';
+import type { ConfigFileCommand } from '../client/protocol.js';
+import type { ClusterFile } from '../config/parse.js';
+import { BatonCommand, CommandFailure } from './command.js';
+import { sendOperatorRequest, throwIfRefused } from './operator-request.js';
+import { colorizerFor } from '../render/text/colors.js';
+import { changePlanText } from './output/plan-text.js';
+import { planConfigChange, whyConfigPlanIsBlocked, type ConfigChangePlan } from './plan.js';
+import { ProgressLine } from './progress-line.js';
+import { waitForConfigProbationEnd, type ConfigProbationOutcome } from './probation-wait.js';
+
+export interface ApplyResult {
+  revision: number;
+  state: ConfigProbationOutcome | 'committed';
+  /** The plan of the change. It is absent if nothing had to be applied. */
+  plan?: ConfigChangePlan;
+}
+
+export const applyConfigFlags = {
+  cold: Flags.boolean({ description: 'Allow a change that restarts batond on all nodes and may cause a short outage' }),
+  wait: Flags.boolean({ description: 'Wait until the probation period has ended', default: true, allowNo: true }),
+  rehearsal: Flags.boolean({
+    description: 'Use the simulator to predict the effect on clients',
+    default: true,
+    allowNo: true,
+  }),
+};
+
+interface ApplyFlags {
+  'run-dir': string;
+  'state-dir': string;
+  cold?: boolean;
+  force?: boolean;
+  wait: boolean;
+  rehearsal: boolean;
+}
+
+export abstract class ApplyConfigCommand extends BatonCommand {
+  protected async awaitOutcome(revision: number, flags: ApplyFlags): Promise<ApplyResult['state']> {
+    // Revision 1 is the cluster's initial configuration, so it is final at once, without a probation period in which it
+    // could be rolled back.
+    if (revision === 1) return 'settled';
+    if (!flags.wait) return 'committed';
+    const progress = new ProgressLine();
+    return waitForConfigProbationEnd(flags['run-dir'], revision, (text) => progress.show(text)).finally(() =>
+      progress.end(),
+    );
+  }
+
+  /** Computes and prints the plan. Throws `CommandFailure` if the configuration file cannot be applied. */
+  protected async plan(
+    control: Control,
+    flags: ApplyFlags,
+    { name, file }: { name: string; file: ClusterFile },
+  ): Promise<ConfigChangePlan> {
+    const progress = new ProgressLine();
+    progress.show('Checking the configuration on every node');
+    const plan = await planConfigChange(
+      control,
+      flags['run-dir'],
+      name,
+      file,
+      flags.rehearsal,
+      flags['state-dir'],
+    ).finally(() => progress.end());
+    for (const line of [...changePlanText(plan, colorizerFor(process.stdout)), '']) this.log(line);
+    const problems = whyConfigPlanIsBlocked(plan, flags.force);
+    if (plan.cold.length > 0 && !flags.cold)
+      problems.push(`changing ${plan.cold.join(', ')} restarts batond on all nodes. To allow that, add --cold`);
+    if (problems.length > 0) throw new CommandFailure([...problems, 'nothing was changed'].join('\n'));
+    return plan;
+  }
+
+  protected async apply(
+    control: Control,
+    flags: ApplyFlags,
+    chosen: { name: string; file: ClusterFile },
+    confirmMs?: number,
+  ): Promise<{ revision: number; plan: ConfigChangePlan }> {
+    const plan = await this.plan(control, flags, chosen);
+    for (const move of plan.moves) {
+      const { text } = await sendOperatorRequest(control, undefined, {
+        ask: 'package-move',
+        package: move.package,
+        ...(move.to !== null && { to: move.to }),
+      });
+      this.log(text);
+    }
+    const order = {
+      does: 'apply',
+      text: chosen.file.text,
+      cold: flags.cold === true,
+      ...(confirmMs !== undefined && { confirmMs }),
+    } as const;
+    return { revision: await this.order(control, flags, order), plan };
+  }
+
+  /** Sends the configuration request to the daemon and returns the resulting revision number. */
+  protected async order(control: Control, flags: ApplyFlags, order: ConfigFileCommand): Promise<number> {
+    const { data } = throwIfRefused(await control.file(flags['run-dir'], order));
+    return (data as { number: number }).number;
+  }
+}
+
+export function applyResultText(revision: number, state: ApplyResult['state']): string {
+  switch (state) {
+    case 'settled':
+      return `Configuration revision ${revision} is active.`;
+    case 'committed':
+      return `Configuration revision ${revision} is committed. To see whether it passes its probation period, run: baton status`;
+    case 'unconfirmed':
+      return `Configuration revision ${revision} is active, but will roll back unless you confirm it in time. Run: baton apply --keep`;
+    case 'left':
+      return `Configuration revision ${revision} is committed and has removed this node from the cluster. To see whether it passes its probation period, run on another node: baton status`;
+  }
+}

@@ -1,0 +1,96 @@
+/**
+ * The metrics of packages, their health checks and their programs. Every node reports all packages, but only its own
+ * programs.
+ */
+import { serviceStates } from '../../core/alarm/service-state.js';
+import type { PlacementCause } from '../../core/cause.js';
+import type { PackageStatus, ProgramStatus } from '../../core/status.js';
+import { stateSetSamples, type MetricLabels, type StatusMetric, type MetricSample } from './status-metric.js';
+
+const PACKAGE_STATES = ['running', 'starting', 'halting', 'halted', 'failed', 'unclean'] as const;
+const PROGRAM_STATES = [...PACKAGE_STATES, 'degraded'] as const;
+const DELIBERATE_STOP_CAUSES: readonly string[] = [
+  'package-halted',
+  'cluster-halted',
+  'locked',
+] satisfies PlacementCause[];
+
+function samplesPerPackage(
+  getSamples: (one: PackageStatus, labels: MetricLabels) => MetricSample[],
+): StatusMetric['samples'] {
+  return ({ status }) => status.packages.flatMap((one) => getSamples(one, { package: one.name }));
+}
+
+function samplesPerProgram(
+  getSamples: (program: ProgramStatus, labels: MetricLabels) => MetricSample[],
+): StatusMetric['samples'] {
+  return samplesPerPackage(({ programs = [] }, labels) =>
+    programs.flatMap((program) => getSamples(program, { ...labels, program: program.name })),
+  );
+}
+
+/**
+ * Returns whether the package should be running. That includes a package that baton disabled after it failed
+ * everywhere, because no operator wants it down.
+ */
+function isWanted({ state, enabled, reasons }: PackageStatus): boolean {
+  if (state === 'failed' || state === 'running') return true;
+  return enabled && !DELIBERATE_STOP_CAUSES.includes(reasons?.[0]?.cause ?? '');
+}
+
+export const PACKAGE_METRICS: readonly StatusMetric[] = [
+  {
+    name: 'baton_package_available',
+    help: '1 if clients can use the package, and 0 if they cannot, whatever the cause. Absent if it was stopped on purpose or this node cannot tell.',
+    samples: ({ status }) =>
+      serviceStates(status).map(({ name, state, severity }) => [
+        { package: name },
+        state === 'stopped' || state === 'unknown' ? null : severity !== 'critical',
+      ]),
+  },
+  {
+    name: 'baton_package_state',
+    help: 'The state of the package in the cluster: 1 for the current state, 0 for the others.',
+    samples: samplesPerPackage(({ state }, labels) => stateSetSamples(labels, 'state', PACKAGE_STATES, state)),
+  },
+  {
+    name: 'baton_package_held',
+    help: '1 if the package is running on this node.',
+    samples: ({ status }) =>
+      status.packages.map(({ name, node, state }) => [{ package: name }, node === status.node && state === 'running']),
+  },
+  {
+    name: 'baton_package_wanted',
+    help: '1 if the package should be running, and 0 if an operator stopped or disabled it.',
+    samples: samplesPerPackage((one, labels) => [[labels, isWanted(one)]]),
+  },
+  {
+    name: 'baton_package_locked',
+    help: '1 if an operator has locked the package.',
+    samples: samplesPerPackage(({ locked }, labels) => [[labels, locked]]),
+  },
+  {
+    name: 'baton_package_ready',
+    help: '1 if the package could fail over to a standby node now.',
+    samples: samplesPerPackage(({ ready }, labels) => [[labels, ready?.ok]]),
+  },
+  {
+    name: 'baton_package_checks_pass',
+    help: '1 if all health checks of the package pass on this node.',
+    samples: ({ status }) =>
+      status.packages.map(({ name, checks }) => {
+        const own = checks?.[status.node];
+        return [{ package: name }, own?.isReplica ? undefined : own?.passes];
+      }),
+  },
+  {
+    name: 'baton_program_state',
+    help: 'The state of the program on this node: 1 for the current state, 0 for the others.',
+    samples: samplesPerProgram(({ state }, labels) => stateSetSamples(labels, 'state', PROGRAM_STATES, state)),
+  },
+  {
+    name: 'baton_program_restarts',
+    help: 'Number of times that the program was restarted on this node within its restartWindow.',
+    samples: samplesPerProgram(({ restarts }, labels) => [[labels, restarts]]),
+  },
+];

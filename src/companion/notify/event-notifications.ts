@@ -1,0 +1,209 @@
+/**
+ * Selects the events that deserve a notification. Each of them is either logged on only one node, or names the node
+ * that must send the notification.
+ */
+import { serviceStates } from '../../core/alarm/service-state.js';
+import { packageNamedInAlarm } from '../../core/alarm/subject.js';
+import { moveKindOf } from '../../core/cause.js';
+import type { JournalLine } from '../../client/document.js';
+import { NOTIFY_EVENTS, type NotifyEvent } from '../../config/model/notify-events.js';
+import { nicStateLabel } from '../../render/events/states.js';
+import type { NodeStatus } from '../../core/status.js';
+import { clientImpactText } from './impact.js';
+import type { NotificationContent } from './message.js';
+
+/** The state that must be remembered from earlier events. */
+export interface StateFromEarlierEvents {
+  /**
+   * The last known state of batond, which is `stopped` after it logged that it is stopping. It is absent if batond has
+   * never run with `notify` configured.
+   */
+  daemon?: 'running' | 'stopped';
+  /** Maps each package to the epoch (the version of its placement) in which it last ran on this node. */
+  epochs: Record<string, string>;
+}
+
+/** The commands that move a package. They get no notification, because the package's new node reports the move. */
+const MOVE_COMMANDS = /^(?:package-(?:move|start)|takeover|surrender)$/;
+
+/**
+ * Returns the notification for an event, or null if none is needed, and updates `memory`. `status` is the newest
+ * status, which may be later than the event.
+ */
+export function notificationForEvent(
+  line: JournalLine,
+  status: NodeStatus,
+  memory: StateFromEarlierEvents,
+): NotificationContent | null {
+  const news = describeEvent(line, status, memory);
+  if (news === null) return null;
+  const { topic, severity } = NOTIFY_EVENTS[news.event];
+  // Decide whether to add a sentence about the impact on clients. It is omitted while the node starts or stops, when
+  // package states are unknown, and for commands, drills and copies, which describe their own result.
+  const hasImpact =
+    topic === 'packages' ||
+    topic === 'network' ||
+    (topic === 'cluster' && severity !== 'info') ||
+    news.event === 'node-fenced';
+  return {
+    ...news,
+    node: news.node ?? line.node,
+    ...(line.package && { package: line.package }),
+    ...(hasImpact && { impact: clientImpactText(status, serviceStates(status), line.package) }),
+  };
+}
+
+function describeEvent(
+  line: JournalLine,
+  status: NodeStatus,
+  memory: StateFromEarlierEvents,
+): NotificationContent | null {
+  const { event, node, cause, to } = line;
+  if (event === 'node-started') return describeNodeStart(line, memory);
+  if (event === 'node-stopping') return describeNodeStop(line, status, memory);
+  if (event === 'package' && to === 'running') return describePackageStart(line, status, memory);
+  if (event === 'program' && to === 'failed') return describeProgramFailure(line, status);
+  if (event === 'switch-done' && cause !== 'stop') return describeNicFailover(line);
+  if (event === 'file') return describeConfigChange(line);
+  if (event === 'fencing' && to === 'done' && line.peer !== undefined)
+    return { event: 'node-fenced', node: line.peer, text: `${line.peer} was fenced by a fence agent` };
+  if (event === 'operator' && line.evidence?.['done'] === true && !MOVE_COMMANDS.test(cause))
+    return {
+      event,
+      text: `An operator ran a command on ${evidenceField(line, 'asked') ?? node}: ${evidenceField(line, 'text') ?? cause}`,
+    };
+  if (event === 'link-locked' || event === 'link-unlocked')
+    return { event: 'operator', text: `An operator ${event.slice('link-'.length)} interface ${line.nic} on ${node}` };
+  if (event === 'console') return to === 'asked' ? null : describeConsoleAction(line);
+  // A copy job may succeed every minute, so success is reported only when it ends a problem.
+  if (event === 'copy' && cause === 'done' && evidenceField(line, 'ends') === undefined) return null;
+  if (event === 'drill' || event === 'copy') return describeServiceEvent(line, `${event}-${cause}`);
+  return null;
+}
+
+function evidenceField({ evidence }: JournalLine, key: string): string | undefined {
+  const value = evidence?.[key];
+  return typeof value === 'string' || typeof value === 'number' ? String(value) : undefined;
+}
+
+function describeNodeStart({ node }: JournalLine, memory: StateFromEarlierEvents): NotificationContent {
+  const hasCrashed = memory.daemon === 'running';
+  memory.daemon = 'running';
+  if (!hasCrashed) return { event: 'node-started', text: `batond started on ${node}` };
+  const text = `batond on ${node} has restarted after a crash, a kill signal or a power loss.`;
+  const action = `To find the cause, run \`journalctl -u batond\` on ${node}.`;
+  return { event: 'node-crashed', text, action };
+}
+
+/** Reports that this node is stopping, but only if it is the last one online. Otherwise the other nodes report it. */
+function describeNodeStop(
+  { node, cause }: JournalLine,
+  { peers }: NodeStatus,
+  memory: StateFromEarlierEvents,
+): NotificationContent | null {
+  memory.daemon = 'stopped';
+  if (cause !== 'stop' || peers.some(({ health }) => health === 'alive')) return null;
+  return { event: 'node-stopped', text: `batond is stopping on ${node}, and no other node of the cluster is online` };
+}
+
+/**
+ * Reports a start or move of a package. The new active node does this because it is known to be running and connected,
+ * unlike the coordinator that decided the move.
+ */
+function describePackageStart(
+  line: JournalLine,
+  { packages }: NodeStatus,
+  memory: StateFromEarlierEvents,
+): NotificationContent | null {
+  const { node, package: name = '', cause } = line;
+  const epoch = evidenceField(line, 'epoch') ?? '';
+  const isKnown = memory.epochs[name] === epoch || cause === 'adopted';
+  memory.epochs[name] = epoch;
+  if (isKnown) return null;
+  const reason = packages.find((it) => it.name === name && it.epoch === epoch)?.reasons?.at(-1);
+  if (reason === undefined) return { event: 'package-moved', text: `${name} moved to ${node}` };
+  const { from = node } = reason;
+  const why = reason.text === '' ? '' : ` (reason: ${reason.text})`;
+  if (from === node) return { event: 'package-started', text: `${name} started on ${node}${why}` };
+  return moveKindOf(reason.cause) !== 'failure'
+    ? { event: 'package-moved', text: `${name} moved from ${from} to ${node}${why}` }
+    : {
+        event: 'package-failed-over',
+        text: `${name} failed over from ${from} to ${node}${why}`,
+        action: `For details, run \`baton why ${name}\`.`,
+      };
+}
+
+/** Reports a failed program, unless the `program-failed` alarm already covers it because the program is not restarted. */
+function describeProgramFailure(line: JournalLine, status: NodeStatus): NotificationContent | null {
+  const { alarms } = status;
+  const { node, package: name } = line;
+  const text = evidenceField(line, 'text') ?? '';
+  if (
+    alarms.some(
+      (it) => it.what === 'program-failed' && packageNamedInAlarm(it, status) === name && it.text.includes(text),
+    )
+  )
+    return null;
+  const program = evidenceField(line, 'program');
+  const which = program === undefined || text.startsWith(program) ? 'A program' : `The program ${program}`;
+  const action = `To see its output, run \`baton events --package ${name}\` on ${node}, or \`journalctl -u UNIT\` if it is a systemd unit.`;
+  return { event: 'program-died', text: `${which} of ${name} failed on ${node}: ${text}`, action };
+}
+
+function describeNicFailover({ node, net, from, to, cause }: JournalLine): NotificationContent {
+  const text = `The addresses of network ${net} on ${node} moved from ${from} to ${to}`;
+  if (cause === 'operator') return { event: 'nic-switched', text: `${text} at an operator's request` };
+  if (cause === 'switch-back') return { event: 'nic-switched', text: `${text}, which is up again` };
+  return {
+    event: 'nic-failed-over',
+    text: `${text}, because ${from} went ${nicStateLabel(`down ${cause}`)}`,
+    action: `Check the cable and the switch port of ${from}. For details, run \`baton why ${from}\` on ${node}.`,
+  };
+}
+
+/**
+ * Reports a configuration change. Every node logs that it loads a revision, but only the node on which it was applied
+ * sends the notification.
+ */
+function describeConfigChange(line: JournalLine): NotificationContent | null {
+  const { node, to, cause } = line;
+  const action = 'Correct the configuration file, and check it with `baton plan` before you apply it again.';
+  if (to === 'going-back' && cause === 'no-coordinator')
+    return {
+      event: 'file-went-back',
+      text: `${node} rolled back to the previous configuration, because it could not reach a coordinator after loading the new one`,
+      action,
+    };
+  if (evidenceField(line, 'by') !== node) return null;
+  const revision = `revision ${evidenceField(line, 'number')}`;
+  if (cause === 'went-back')
+    return {
+      event: 'file-went-back',
+      text: `The configuration change was rolled back, and the previous configuration is now ${revision}. Reason: ${evidenceField(line, 'why')}`,
+      action,
+    };
+  return { event: 'file-applied', text: `A new configuration (${revision}) was applied from ${node}` };
+}
+
+/**
+ * Reports an action from the web console. The console logs each action twice: when it is requested, and again with its
+ * result.
+ */
+function describeConsoleAction(line: JournalLine): NotificationContent {
+  const by = evidenceField(line, 'by');
+  const who = by === undefined ? '' : `${by} used the web console on ${line.node}: `;
+  return { event: 'console-action', text: `${who}${evidenceField(line, 'text') ?? line.cause}` };
+}
+
+/**
+ * Reports an event from another service of this process, such as a drill or a file copy, whose log entry already
+ * contains the text.
+ */
+function describeServiceEvent(line: JournalLine, event: string): NotificationContent | null {
+  if (!Object.hasOwn(NOTIFY_EVENTS, event)) return null;
+  return {
+    event: event as NotifyEvent,
+    text: evidenceField(line, 'text') ?? `${line.event} on ${line.node}: ${line.cause}`,
+  };
+}

@@ -1,0 +1,213 @@
+/**
+ * Decides which messages each receiver gets: single events for programs, and incidents for people. This file has no clock and does no
+ * I/O, so that the tests can run it against the simulator.
+ */
+import type { JournalLine } from '../../client/document.js';
+import type { Notification } from '../../config/model/notification.js';
+import { NOTIFY_EVENTS, type NotifyEvent } from '../../config/model/notify-events.js';
+import type { Ms } from '../../core/input.js';
+import type { NodeStatus } from '../../core/status.js';
+import {
+  reportableProblems,
+  elapsedWallMs,
+  isRelatedToIncident,
+  activeProblems,
+  INCIDENT_QUIET_PERIOD_MS,
+  type Incident,
+} from './incident.js';
+import { GROUPING_DELAY_MS, IncidentTracker } from './incidents.js';
+import type { NotificationMessage, MessageOrigin } from './message.js';
+import { isSubscribedTo, withdrawMessage, type Outbox } from './outbox.js';
+import { detectFailovers, currentProblems, type LastKnownPlacements, type Problem } from './problem.js';
+import type { Receiver } from './receiver.js';
+import { nodeThatSendsNotifications, EventReporter, type ReporterState } from './event-reporter.js';
+
+/** The incident grouping state that is kept across restarts. Version 0.2.0 did not store it. */
+export interface IncidentGroupingState {
+  /** The kernel's boot ID when batond last started. */
+  boot?: string;
+  placements: LastKnownPlacements;
+  /**
+   * The events whose notification is delayed to see whether they are part of an incident. `ran` lists the packages that
+   * this node ran before it crashed.
+   */
+  held: { message: NotificationMessage; at: number; crash?: { hasRebooted: boolean; ran: string[] } }[];
+  /** The open incidents, keyed by receiver name. */
+  incidents: Record<string, Incident[]>;
+}
+
+export interface NotifierOptions {
+  origin: MessageOrigin;
+  receivers: readonly Receiver[];
+  nodeTimeoutMs: Ms;
+  boot: string;
+}
+
+/** Maps each receiver's name to its new messages. */
+export type MessagesByReceiver = Record<string, NotificationMessage[]>;
+
+/** The incoming webhooks of these chat services show the field `text` to people. */
+const CHAT_HOSTS = /^(?:hooks\.slack\.com|chat\.googleapis\.com|discord(?:app)?\.com|.+\.webhook\.office\.com)$/;
+
+/**
+ * These events may turn out to be part of an incident, which then covers them. Any other one-time event is sent as its
+ * own notification.
+ */
+const MAY_BE_EXPLAINED: readonly string[] = [
+  ...(['nic-failed-over', 'program-died', 'node-crashed', 'node-fenced'] as const),
+  ...(['package-moved', 'package-started', 'nic-switched'] as const),
+] satisfies NotifyEvent[];
+
+/** After a crash, the node needs this time to rejoin the cluster and learn what happened meanwhile. */
+const REJOINS_MS = 10_000;
+
+/**
+ * Returns whether a receiver gets grouped incidents. By default, mail and chat receivers do, because people read them,
+ * unless they subscribe to an event by name.
+ */
+export function wantsGroupedIncidents(to: Notification): boolean {
+  if (to.group !== undefined) return to.group;
+  if (to.events?.some((selector) => Object.hasOwn(NOTIFY_EVENTS, selector))) return false;
+  return to.kind === 'mail' || (to.kind === 'webhook' && CHAT_HOSTS.test(new URL(to.url).hostname));
+}
+
+export class Notifier {
+  readonly #reporter: EventReporter;
+  readonly #options: NotifierOptions;
+  readonly #grouping: IncidentGroupingState;
+  readonly #outboxes: Record<string, Outbox>;
+  readonly #groups = new Map<Receiver, IncidentTracker>();
+
+  /** The notifier modifies `state` in place. Each run of the companion process has one notifier. */
+  constructor(
+    state: { book: ReporterState; grouping?: IncidentGroupingState; outboxes: Record<string, Outbox> },
+    options: NotifierOptions,
+  ) {
+    const { origin, receivers, nodeTimeoutMs, boot } = options;
+    this.#options = options;
+    this.#outboxes = state.outboxes;
+    this.#reporter = new EventReporter(state.book, origin, nodeTimeoutMs);
+    this.#grouping = state.grouping ??= { boot, placements: {}, held: [], incidents: {} };
+    const stored = this.#grouping.incidents;
+    this.#grouping.incidents = {};
+    for (const to of receivers.filter(wantsGroupedIncidents)) {
+      const open = (this.#grouping.incidents[to.name] = stored[to.name] ?? []);
+      const takeBack = (id: string): boolean => withdrawMessage(this.#outboxes[to.name]!, id);
+      this.#groups.set(to, new IncidentTracker(open, origin, nodeTimeoutMs, takeBack));
+    }
+  }
+
+  get hasGroups(): boolean {
+    return this.#groups.size > 0;
+  }
+
+  isBusy(now: number): boolean {
+    const groups = [...this.#groups.values()];
+    return this.#reporter.isBusy || this.#grouping.held.length > 0 || groups.some((it) => it.isBusy(now));
+  }
+
+  /**
+   * Returns the new messages for each receiver. `lines` are the new event log entries. `isCurrent` is false if the
+   * daemon no longer answers and `status` is outdated.
+   */
+  update(lines: readonly JournalLine[], status: NodeStatus, now: number, isCurrent = true): MessagesByReceiver {
+    const events = lines.flatMap((line) => this.#reporter.read(line, status));
+    if (isCurrent) events.push(...this.#reporter.update(status, now));
+    const deliveries: MessagesByReceiver = Object.fromEntries(
+      this.#options.receivers.map(({ name }) => [name, events]),
+    );
+    if (!this.hasGroups) return deliveries;
+    const direct = events.filter((message) => this.#routeEvent(message, status, now));
+    for (const { name } of this.#groups.keys()) deliveries[name] = [...direct];
+    if (!isCurrent) return deliveries;
+    const due = this.#takeDue(status, now);
+    const known = Object.values(this.#grouping.incidents).flatMap((all) => all.flatMap(activeProblems));
+    const keys = known.map(({ key }) => key);
+    const problems = [...currentProblems(status, keys), ...detectFailovers(status, this.#grouping.placements)];
+    for (const [to, incidents] of this.#groups) {
+      const unexplained = due.filter((it) => !isExplained(this.#grouping.incidents[to.name]!, it, now));
+      const faults = unexplained.filter((it) => !isFinal(it)).map(({ message }) => toProblem(message));
+      // An unreachable receiver is not sent a notification about its own failure.
+      const isUnreachable = this.#outboxes[to.name]?.trouble != null;
+      const wanted = [...problems, ...faults].filter(
+        (it) =>
+          isSubscribedTo(to, { ...it, topic: NOTIFY_EVENTS[it.event].topic }) &&
+          !(it.event === 'notify' && isUnreachable),
+      );
+      const singles = unexplained.filter(isFinal).map(({ message }) => message);
+      deliveries[to.name]!.push(...incidents.update(wanted, status, now), ...singles);
+    }
+    return deliveries;
+  }
+
+  /**
+   * Returns whether this event is sent immediately to receivers that get grouped incidents. Otherwise it is either
+   * delayed in case an incident explains it, or already covered by a problem in the status.
+   */
+  #routeEvent(message: NotificationMessage, { node, peers }: NodeStatus, now: number): boolean {
+    const { event, topic, state } = message;
+    const grouping = this.#grouping;
+    if (event === 'node-started' || event === 'node-crashed') {
+      const ran = Object.keys(grouping.placements).filter((name) => grouping.placements[name]!.node === node);
+      const crash = { hasRebooted: grouping.boot !== this.#options.boot, ran };
+      Object.assign(grouping, { boot: this.#options.boot, placements: {} });
+      if (event === 'node-crashed') grouping.held.push({ message, at: now, crash });
+      // A node reports its own start only if it has no peers. Otherwise the node that notifies for the cluster reports
+      // that this node is back.
+      return event === 'node-started' && peers.length === 0;
+    }
+    if (topic === 'drills' || topic === 'copies') return true;
+    if (state !== 'happened' || event === 'package-failed-over') return false;
+    if (!MAY_BE_EXPLAINED.includes(event)) return true;
+    grouping.held.push({ message, at: now });
+    return false;
+  }
+
+  #takeDue(status: NodeStatus, now: number): IncidentGroupingState['held'] {
+    const { held } = this.#grouping;
+    const due = held.filter(({ at, crash }) => elapsedWallMs(at, now) >= (crash ? REJOINS_MS : GROUPING_DELAY_MS));
+    this.#grouping.held = held.filter((it) => !due.includes(it));
+    const { name: speaker, isLed } = nodeThatSendsNotifications(status);
+    // The other nodes have already reported the absence of a node that rebooted or lost its packages, unless they were
+    // down as well.
+    const wasNoticed = ({ hasRebooted, ran }: { hasRebooted: boolean; ran: string[] }): boolean =>
+      isLed &&
+      speaker !== status.node &&
+      (hasRebooted || status.packages.some(({ name, node }) => ran.includes(name) && node !== status.node));
+    return due.filter(({ crash }) => crash === undefined || !wasNoticed(crash));
+  }
+}
+
+/**
+ * Returns whether the event needs no later recovery message. A reboot is already over when it is reported, whereas a
+ * crash of batond may repeat.
+ */
+function isFinal({ message, crash }: IncidentGroupingState['held'][number]): boolean {
+  return message.severity === 'info' || crash?.hasRebooted === true;
+}
+
+/**
+ * Returns whether a current incident already covers the event, so that it needs no message of its own. For a fault,
+ * only an incident that the cluster's notifying node has certainly seen counts.
+ */
+function isExplained(
+  open: readonly Incident[],
+  { message, at }: IncidentGroupingState['held'][number],
+  now: number,
+): boolean {
+  const recent = open.filter(
+    (it) => reportableProblems(it).length > 0 && elapsedWallMs(it.changedAt, now) < INCIDENT_QUIET_PERIOD_MS,
+  );
+  if (message.severity === 'info') return recent.length > 0;
+  if (message.event === 'node-crashed') return false;
+  const isSeenByAll = (it: Incident): boolean =>
+    (it.report?.at ?? Infinity) < at ||
+    activeProblems(it).length > 0 ||
+    reportableProblems(it).some(({ event }) => event === 'package-failed-over');
+  return recent.some((it) => it.isShared && isRelatedToIncident(it, message) && isSeenByAll(it));
+}
+
+function toProblem({ event, severity, node, package: name, summary, text, action }: NotificationMessage): Problem {
+  const about = { key: `${event} ${name ?? node}`, event: event as NotifyEvent, node, package: name };
+  return { ...about, severity, isShared: false, text: summary ?? text, action };
+}

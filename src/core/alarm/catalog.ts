@@ -1,0 +1,40 @@
+/** The catalog of alarms: what each code means, how it affects clients, and what to do. docs/reference/alarms.md is generated from it. */
+import type { AlarmName } from '../cause.js';
+import { CONFIGURATION_ALARMS } from './catalog/configuration-alarms.js';
+import { DAEMON_ALARMS } from './catalog/daemon-alarms.js';
+import { NETWORK_ALARMS } from './catalog/network-alarms.js';
+import { NODE_ALARMS } from './catalog/node-alarms.js';
+import { PACKAGE_ALARMS } from './catalog/package-alarms.js';
+import { QUORUM_ALARMS } from './catalog/quorum-alarms.js';
+import type { AlarmEntries, AlarmEntry } from './entry.js';
+
+/** The alarms by topic, under the headings of the reference page. */
+export const ALARM_GROUPS: Readonly<Record<string, AlarmEntries>> = {
+  'Packages and programs': PACKAGE_ALARMS,
+  'Nodes and heartbeats': NODE_ALARMS,
+  'Quorum, arbiter and fencing': QUORUM_ALARMS,
+  'Interfaces and addresses': NETWORK_ALARMS,
+  Configuration: CONFIGURATION_ALARMS,
+  'The daemon and its auxiliary processes': DAEMON_ALARMS,
+};
+
+export const CATALOG: Readonly<Record<AlarmName, AlarmEntry>> = {
+  ...PACKAGE_ALARMS,
+  ...NODE_ALARMS,
+  ...QUORUM_ALARMS,
+  ...NETWORK_ALARMS,
+  ...CONFIGURATION_ALARMS,
+  ...DAEMON_ALARMS,
+};
+
+/** Returns the catalog entry for an alarm code, or a generic entry if only another version of baton knows the code. */
+export function catalogEntry(code: string): AlarmEntry {
+  if (Object.hasOwn(CATALOG, code)) return CATALOG[code as AlarmName];
+  return {
+    title: `Alarm ${code}`,
+    meaning: 'This alarm was raised by a different version of baton.',
+    effect: 'This version of baton does not know how the alarm affects clients.',
+    action: 'Run `baton doctor` on the node that raised the alarm, and see the manual of the version that runs there.',
+    page: 'docs/operating/troubleshooting.md',
+  };
+}

@@ -1,0 +1,49 @@
+/** The catalog entries of the alarms about the configuration. */
+import type { AlarmEntries } from '../entry.js';
+
+export const CONFIGURATION_ALARMS = {
+  'other-file': {
+    title: 'Configuration mismatch',
+    meaning:
+      'Another node runs with a different configuration, usually because its file was edited by hand. The two nodes ignore each other.',
+    effect: 'The other node counts as offline. Packages are down if that leaves the cluster without a quorum.',
+    action:
+      'Compare the digests that `baton check` prints on both nodes. Copy the correct file to the node that differs, and restart batond there.',
+    page: 'docs/operating/changing-configuration.md',
+    explains: ['node', 'quorum'],
+  },
+  'file-not-taken': {
+    title: 'Configuration not loaded',
+    meaning: 'This node cannot load the revision of the configuration that is active in the cluster.',
+    effect: 'This node serves no packages until it has loaded the revision. Other nodes take them over if they can.',
+    action:
+      'Fix the problem that the alarm names on this node, or apply a configuration that works on every node with `baton apply`.',
+    page: 'docs/operating/changing-configuration.md',
+    explains: ['node', 'quorum'],
+  },
+  'file-stays': {
+    title: 'Configuration not rolled back',
+    meaning: 'A new revision failed its probation period, but baton could not restore the previous configuration.',
+    effect: 'The problem that the new configuration caused may still affect clients.',
+    action:
+      'Remove the obstacle that the alarm names. Then run `baton rollback`, or apply a corrected file with `baton apply`.',
+    page: 'docs/operating/changing-configuration.md',
+    explains: ['node', 'quorum', 'network', 'check', 'program', 'other'],
+  },
+  'file-not-written': {
+    title: 'Configuration file not written',
+    meaning:
+      'A new revision is active, but batond could not write it to the configuration file on this node. batond still uses the revision after a restart.',
+    effect: 'Clients are not affected. The file on this node is out of date, so applying it would undo the change.',
+    action:
+      'Make the file and its directory writable, or free some disk space. `baton file show` prints the active configuration.',
+    page: 'docs/operating/changing-configuration.md',
+  },
+  'node-removed': {
+    title: 'Node removed from the cluster',
+    meaning: 'The active revision of the configuration no longer contains this node.',
+    effect: 'This node serves no packages. The remaining nodes are not affected.',
+    action: 'Stop and disable batond on this node with `systemctl disable --now batond`.',
+    page: 'docs/operating/changing-configuration.md',
+  },
+} satisfies AlarmEntries;

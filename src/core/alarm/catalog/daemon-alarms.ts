@@ -1,0 +1,90 @@
+/** The catalog entries of the alarms about batond and its auxiliary processes. */
+import type { AlarmEntries } from '../entry.js';
+
+export const DAEMON_ALARMS = {
+  'port-taken': {
+    title: 'Heartbeat port in use',
+    meaning: 'Another program uses the UDP port that batond needs for heartbeats.',
+    effect:
+      'This node cannot exchange heartbeats on the affected addresses. Packages are down if that leaves the cluster without a quorum.',
+    action: 'Find the program with `ss -ulpn` and stop it, or set a different `port` on all nodes.',
+    page: 'docs/operating/troubleshooting.md',
+    explains: ['node', 'quorum'],
+  },
+  keeper: {
+    title: 'Keeper process unavailable',
+    meaning: 'batond cannot start or reach the keeper, which is the process that supervises the programs of packages.',
+    effect: 'Packages with programs cannot start on this node, so they start on another node if there is one.',
+    action:
+      'Look for the cause with `journalctl -u batond`, and check that the node has free memory and can start processes.',
+    page: 'docs/configuring/services.md',
+    explains: ['program'],
+  },
+  'state-directory': {
+    title: 'Event log not writable',
+    meaning: 'batond cannot write the event log to its state directory, and keeps new events in memory.',
+    effect: 'Clients are not affected, but those events are lost if batond restarts.',
+    action: 'Free some space in the state directory (by default `/var/lib/baton`), or repair its file system.',
+    page: 'docs/operating/troubleshooting.md',
+  },
+  log: {
+    title: 'Log file not writable',
+    meaning: 'batond cannot write the log file that `log.file` names.',
+    effect: 'Clients are not affected.',
+    action: 'Check that the directory exists, is writable by batond and has free space.',
+    page: 'docs/operating/monitoring.md',
+  },
+  recording: {
+    title: 'Recording not writable',
+    meaning:
+      'batond cannot write its diagnostic recording, which `baton support` collects and `baton scenario replay` reads.',
+    effect: 'Clients are not affected.',
+    action: 'Free some space in the state directory (by default `/var/lib/baton`), or repair its file system.',
+    page: 'docs/operating/troubleshooting.md',
+  },
+  group: {
+    title: 'Control socket group not set',
+    meaning:
+      'batond cannot give the group that is named by the `group` key access to its control socket, so only root can run baton commands.',
+    effect: 'Clients are not affected, unless a program needs the socket to send its reports.',
+    action: 'Create the group with `groupadd`, or correct `group` in the configuration file.',
+    page: 'docs/operating/security.md',
+  },
+  companion: {
+    title: 'Companion process failed',
+    meaning:
+      'The companion process has exited. It runs the web console, metrics, notifications, scheduled drills and file replication. batond restarts it after 2 s, and the alarm ends when it has run for 10 s.',
+    effect: 'Clients and failover are not affected, but notifications from this node may be delayed.',
+    action: 'Look for the cause with `journalctl -u batond`.',
+    page: 'docs/operating/troubleshooting.md',
+  },
+  console: {
+    title: 'Web console unavailable',
+    meaning:
+      'The web console or the metrics endpoint cannot run, usually because its port is in use or its TLS certificate is unusable.',
+    effect: 'Clients and failover are not affected.',
+    action: 'Free the port or fix the certificate, as the alarm describes.',
+    page: 'docs/operating/web-console.md',
+  },
+  notify: {
+    title: 'Notifications not delivered',
+    meaning: 'A receiver of notifications has failed three times in a row, or has rejected a message.',
+    effect: 'Clients are not affected, but you may not be notified of other problems.',
+    action: 'Check the receiver and its settings, then run `baton notify test`.',
+    page: 'docs/operating/notifications.md',
+  },
+  drill: {
+    title: 'Scheduled drills not running',
+    meaning: 'The scheduler of failover drills has run into an error.',
+    effect: 'Clients are not affected, but failover is not being tested.',
+    action: 'Fix the cause that the alarm names. `baton events` shows the results of earlier drills.',
+    page: 'docs/operating/drills.md',
+  },
+  copy: {
+    title: 'File replication failed',
+    meaning: 'A replication job failed, was refused, or found that the files differ between nodes.',
+    effect: 'Clients are not affected now, but a standby node may serve outdated files after a failover.',
+    action: 'Run `baton copy status` for details. When you have fixed the cause, repeat the job with `baton copy run`.',
+    page: 'docs/configuring/replication.md',
+  },
+} satisfies AlarmEntries;

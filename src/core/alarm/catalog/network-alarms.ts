@@ -1,0 +1,137 @@
+/** The catalog entries of the alarms about interfaces and addresses. */
+import type { AlarmEntries } from '../entry.js';
+
+export const NETWORK_ALARMS = {
+  'standby-unfit': {
+    title: 'Standby interface not ready',
+    meaning:
+      'A standby interface is down or is set up differently from the primary, or the active interface has failed and no standby can replace it.',
+    effect:
+      'Clients are not affected while the active interface works. If it is down too, clients cannot reach this node on that network.',
+    action:
+      'Fix the cause that the alarm names, such as the cable, the switch port or the MTU. To see the state of every interface, run `baton links`.',
+    page: 'docs/configuring/networks.md',
+    explains: ['network'],
+  },
+  locked: {
+    title: 'Interface failover blocked by a lock',
+    meaning:
+      'The addresses of a network should move to another interface, but an operator has locked one of the interfaces.',
+    effect: 'If the active interface is down, clients cannot reach this node on that network.',
+    action: 'When the work on the interface is finished, unlock it with `baton link unlock NIC`.',
+    page: 'docs/operating/maintenance.md',
+    explains: ['network'],
+  },
+  flapping: {
+    title: 'Interface flapping',
+    meaning:
+      'An interface went down several times in a short period. baton does not move addresses back to it until it has been stable for a while.',
+    effect: 'Clients are not affected while another interface carries the addresses.',
+    action: 'Check the cable, the transceiver and the switch port of the interface.',
+    page: 'docs/configuring/networks.md',
+  },
+  cabling: {
+    title: 'Cabling error',
+    meaning:
+      'Poll frames from one network arrive on an interface of another network. Cables are swapped, a port is in the wrong VLAN, or two networks are connected.',
+    effect:
+      'Clients cannot reach an interface that is plugged into the wrong network, and a failover to it would not work.',
+    action: 'Correct the cables or the VLANs of the interfaces that the alarm names, then run `baton links`.',
+    page: 'docs/configuring/networks.md',
+    explains: ['network'],
+  },
+  'no-way-out': {
+    title: 'Default route lost',
+    meaning:
+      'A default route that this node had has disappeared, or its router does not answer. This does not cause a failover.',
+    effect:
+      'Clients in other subnets cannot reach this node or its packages. Clients in the same subnet are not affected.',
+    action:
+      'Check `ip route` and the router. To move the packages to other nodes in the meantime, run `baton surrender`. If you removed the route on purpose, restart batond.',
+    page: 'docs/configuring/host-network.md',
+    explains: ['route'],
+    withoutPackages: 'Clients in other subnets cannot reach this node.',
+  },
+  'switch-failed': {
+    title: 'Network change failed',
+    meaning:
+      "The kernel refused to add or remove an address, a route or a macvlan interface, or has not answered. The alarm text includes the kernel's error.",
+    effect:
+      'Clients cannot reach an address that could not be added, and a missing route cuts off the clients behind it.',
+    action: "Fix the cause of the kernel's error; `baton doctor` and `dmesg` may show it. baton retries automatically.",
+    page: 'docs/configuring/host-network.md',
+    isAboutPackage: true,
+    explains: ['network'],
+  },
+  unsuitable: {
+    title: 'Interface or address cannot be used',
+    meaning:
+      'baton cannot manage a network, for example because its address comes from DHCP or its interface is a port of a bond or bridge. The alarm is also raised if a virtual IP could not answer clients from this node.',
+    effect:
+      'That network has no interface failover, or the virtual IP is unreachable while its package runs on this node.',
+    action: 'Fix the cause that the alarm names, then run `baton check --host`.',
+    page: 'docs/configuring/networks.md',
+    isAboutPackage: true,
+    explains: ['network'],
+  },
+  'address-conflict': {
+    title: 'Address conflict',
+    meaning: "A host outside the cluster uses one of this node's addresses or one of its virtual IPs.",
+    effect: 'Some clients reach the other host instead of this node.',
+    action:
+      'Find the other host by its MAC address, and remove the address there. A keepalived that is still running is a common cause.',
+    page: 'docs/operating/troubleshooting.md',
+    isAboutPackage: true,
+    danger: 'Traffic for the address may go to the wrong host.',
+  },
+  'announce-unconfirmed': {
+    title: 'Virtual IP not confirmed by other nodes',
+    meaning:
+      'This node announced a virtual IP, but the other nodes could not confirm by ARP or neighbor discovery that the address now leads here. baton keeps announcing it.',
+    effect: 'Clients may be unable to reach the virtual IP, or may still be sending to the previous node.',
+    action:
+      'If there is also an alarm about heartbeats or an offline node, fix that first, because the other nodes may be unable to send their confirmation. Test the virtual IP from a client. If it does not answer, check the switch or hypervisor for ARP inspection, address filters and rate limits.',
+    page: 'docs/operating/troubleshooting.md',
+    isAboutPackage: true,
+  },
+  'mac-refused': {
+    title: 'MAC address refused',
+    meaning:
+      "The network or the interface does not accept a virtual or moved MAC address, so baton uses the interface's own MAC address.",
+    effect:
+      'Clients are still served. After a failover, those that ignore gratuitous ARP are cut off until their ARP entry expires.',
+    action:
+      'Allow more than one MAC address on the switch port or in the hypervisor, or remove `mac` from the configuration.',
+    page: 'docs/configuring/virtual-macs.md',
+  },
+  'rival-manager': {
+    title: 'Another program changes the addresses',
+    meaning:
+      'Another program repeatedly removes or adds addresses or routes that baton manages, and baton keeps correcting them.',
+    effect: 'Clients may see a short interruption each time.',
+    action:
+      'Run `baton doctor` to find the program, usually a network manager or a DHCP client, and stop it from managing those addresses.',
+    page: 'docs/configuring/host-network.md',
+  },
+  'gate-flushed': {
+    title: 'Gate rules removed',
+    meaning:
+      'Another program removed the gate, which is the set of nftables rules that blocks a virtual IP on a node without a lease. baton has restored the rules. The alarm ends after one minute.',
+    effect:
+      'Clients are normally not affected. While the rules were missing, the kernel did not protect against split brain.',
+    action:
+      'Change the firewall configuration so that it does not run `nft flush ruleset`, but flushes only its own tables.',
+    page: 'docs/configuring/gate.md',
+  },
+  'gate-refused': {
+    title: 'Gate cannot be updated',
+    meaning:
+      'baton repeatedly failed to update the gate, which is the set of nftables rules that blocks a virtual IP on a node without a lease.',
+    effect:
+      'The lease cannot be renewed in the kernel, so the virtual IPs on this node stop answering when it expires.',
+    action:
+      'Run `baton doctor` to check that nftables works on this node. To move the packages to other nodes in the meantime, run `baton surrender`.',
+    page: 'docs/configuring/gate.md',
+    explains: ['address'],
+  },
+} satisfies AlarmEntries;

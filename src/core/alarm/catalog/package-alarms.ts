@@ -1,0 +1,106 @@
+/** The catalog entries of the alarms about packages and their programs. */
+import type { AlarmEntries } from '../entry.js';
+
+export const PACKAGE_ALARMS = {
+  'package-down': {
+    title: 'Package down',
+    meaning:
+      'A package that should be running has not run on any node for more than twice `nodeTimeout`. The alarm text says why it cannot start.',
+    effect: 'Clients cannot reach the package.',
+    action: 'Fix the cause that the alarm names. For details, run `baton why PACKAGE`.',
+    page: 'docs/configuring/failover.md',
+    isAboutPackage: true,
+  },
+  'check-failed-nowhere-to-go': {
+    title: 'Health check fails, and failover is not possible',
+    meaning:
+      'A health check of the package fails on the active node, and no other node can take over. Usually the check fails on the other nodes too.',
+    effect:
+      'The service is down. The virtual IPs stay on the active node, unless the failing check is marked `required`.',
+    action:
+      "Repair the service on any of the package's nodes, or correct the check. To see the result on each node, run `baton why PACKAGE`.",
+    page: 'docs/configuring/health-checks.md',
+    isAboutPackage: true,
+  },
+  'net-down-nowhere-to-go': {
+    title: 'Network down, and failover is not possible',
+    meaning:
+      'The active node has no working interface on a network that the package needs, and no other node can take over.',
+    effect: 'Clients on that network cannot reach the package.',
+    action:
+      'Check the switch, the cables and the ping targets of that network. To see which links work, run `baton links`.',
+    page: 'docs/configuring/networks.md',
+    isAboutPackage: true,
+  },
+  'too-many-moves': {
+    title: 'Failover delayed',
+    meaning:
+      'The package has failed again soon after a failover, so baton waits before the next attempt. The delay doubles each time, up to 60 s. The alarm is also raised when the package has reached its `stopAfterMoves` limit.',
+    effect: 'The package is usually down until the next attempt.',
+    action:
+      'Find out why the package keeps failing with `baton events --package PACKAGE`. To retry at once, run `baton package reset-failed PACKAGE`.',
+    page: 'docs/configuring/failover.md',
+    isAboutPackage: true,
+  },
+  'program-failed': {
+    title: 'Program failed',
+    meaning:
+      'A program of the package did not start, or kept failing, on this node, so the package is banned from the node for a while. The alarm is also raised if a stop command could not be run at all.',
+    effect:
+      'Clients are interrupted until another node has started the package. If it fails on every node, the package is down.',
+    action:
+      'Read the output of the program with `journalctl -u UNIT` if it is a systemd unit, or otherwise with `baton events --package PACKAGE`. Fix the program, and then lift the ban with `baton package reset-failed PACKAGE`.',
+    page: 'docs/configuring/services.md',
+    isAboutPackage: true,
+  },
+  'program-degraded': {
+    title: 'Program degraded',
+    meaning:
+      'A program is running, but its OCF monitor or its own report says that it is degraded. baton does not restart or move it.',
+    effect: 'The package is still served, possibly more slowly or with less redundancy.',
+    action: "Check the program's own log. The alarm ends when the program reports that it is healthy.",
+    page: 'docs/configuring/services.md',
+    isAboutPackage: true,
+  },
+  unclean: {
+    title: 'Package not stopped completely',
+    meaning:
+      'baton cannot confirm that a program or the storage of an exclusive package has stopped on this node, or has found an instance that it did not start.',
+    effect:
+      'The package cannot start or fail over until the instance is gone. If the package is also running on another node, two instances can corrupt its data.',
+    action:
+      'Stop what the alarm names, or reboot the node. Only if you are certain that nothing is left, run `baton package clear PACKAGE` on that node.',
+    page: 'docs/configuring/storage.md',
+    isAboutPackage: true,
+    danger: 'A part of the package may still be running outside the control of baton.',
+  },
+  'stale-storage': {
+    title: 'Storage in use on the wrong node',
+    meaning:
+      'This node still has storage of a package that belongs to another node, for example because it was declared powered off and then resumed.',
+    effect: 'The package may still be served by the other node, but its data is at risk.',
+    action:
+      'If another node has had the storage mounted at the same time, do not unmount it, because unmounting writes to it. Reset this node without a shutdown, and check the file system.',
+    page: 'docs/configuring/storage.md',
+    isAboutPackage: true,
+    danger: 'Two nodes may write to the same storage, which corrupts it.',
+  },
+  'adoptive-not-ready': {
+    title: 'Node not ready to run a package',
+    meaning:
+      'A script, systemd unit, OCF agent, user or mount point that the package needs is missing on one of its nodes, or differs between nodes. Each node checks this every 30 s.',
+    effect: 'Clients are not affected now, but a failover to that node may fail.',
+    action: 'Install or copy what the alarm names. To compare all nodes, run `baton check --cluster`.',
+    page: 'docs/configuring/services.md',
+    isAboutPackage: true,
+  },
+  watchdog: {
+    title: 'Watchdog unavailable',
+    meaning:
+      'The watchdog device cannot be used on this node, so packages with `onLeaseLoss: reboot` cannot start here.',
+    effect: 'Clients are affected only if no other node can run those packages.',
+    action:
+      'Load the watchdog driver, and make sure that no other program, such as systemd, has the device open. Then run `baton check --host`.',
+    page: 'docs/configuring/storage.md',
+  },
+} satisfies AlarmEntries;

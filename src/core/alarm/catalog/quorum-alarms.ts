@@ -1,0 +1,103 @@
+/** The catalog entries of the alarms about quorum, the arbiter and fencing. */
+import type { AlarmEntries } from '../entry.js';
+
+export const QUORUM_ALARMS = {
+  'no-quorum': {
+    title: 'No quorum',
+    meaning:
+      'This node is not in contact with a coordinator, the node that a majority of the cluster elects to assign packages. The alarm text says what the node is waiting for.',
+    effect:
+      'This node serves no packages. If the nodes that it cannot reach have a quorum, they serve the packages. Otherwise all packages are down.',
+    action:
+      'Bring the missing nodes or the arbiter back online; `baton doctor` helps to find the cause. Only if you are certain that the missing nodes are powered off, run `baton cluster run --force`.',
+    page: 'docs/configuring/quorum.md',
+    explains: ['quorum'],
+  },
+  dual: {
+    title: 'Split brain',
+    meaning:
+      'In a cluster with `quorum: none`, both nodes acted as coordinator while they could not reach each other. One of them steps down when they are in contact again.',
+    effect: 'Clients may have reached different nodes, and data that was written during that time may have diverged.',
+    action: 'Check the data of your services on both nodes. To prevent split brain, add an arbiter or a third node.',
+    page: 'docs/configuring/quorum.md',
+    danger: 'Both nodes may have served the same virtual IPs and run the same programs at the same time.',
+  },
+  'arbiter-unreachable': {
+    title: 'Arbiter unreachable',
+    meaning:
+      'The etcd server or shared disk that acts as the arbiter (tie-breaker) does not answer, or cannot be written.',
+    effect:
+      'Clients are not affected while the nodes have a quorum without the arbiter. If a node fails as well, the cluster may lose its quorum.',
+    action: 'Check the etcd server and its certificates, or the arbiter disk, and the connection to it from this node.',
+    page: 'docs/configuring/quorum.md',
+    explains: ['quorum'],
+  },
+  'arbiter-foreign': {
+    title: 'Arbiter belongs to another cluster',
+    meaning:
+      'The arbiter holds the data of another cluster or of an earlier cluster with the same name, or its disk is not initialized. baton does not write to it.',
+    effect: "A new cluster cannot form. A running cluster continues without the arbiter's vote.",
+    action:
+      'Check that the configuration names the right arbiter. If the earlier cluster no longer exists, run `baton arbiter clear`. Initialize an arbiter disk with `baton arbiter init`.',
+    page: 'docs/configuring/quorum.md',
+    explains: ['quorum'],
+  },
+  'arbiter-lost': {
+    title: 'Arbiter lost its data',
+    meaning:
+      "The arbiter answers, but no longer has this cluster's data. It cannot vote until the coordinator has added it again.",
+    effect: 'Clients are not affected while the nodes have a quorum without the arbiter.',
+    action:
+      'Bring all nodes online, and the coordinator adds the arbiter again automatically. Then find out why the data was lost.',
+    page: 'docs/configuring/quorum.md',
+    explains: ['quorum'],
+  },
+  'arbiter-restored': {
+    title: 'Arbiter restored from a backup',
+    meaning:
+      'The etcd arbiter returns older data than it did before. It could vote twice in the same election, so baton does not count its vote.',
+    effect: 'Clients are not affected while the nodes have a quorum without the arbiter.',
+    action:
+      "Delete the cluster's key from etcd with the `etcdctl del` command that the alarm shows. The coordinator then adds the arbiter again.",
+    page: 'docs/configuring/etcd-arbiter.md',
+    explains: ['quorum'],
+  },
+  'state-lost': {
+    title: 'Node lost its saved state',
+    meaning:
+      'This node has lost the contents of its state directory, for example after a reinstallation. It can run packages, but cannot vote until the coordinator has added it again.',
+    effect: 'Clients are not affected while the other voters have a quorum.',
+    action:
+      'No action is normally needed. If the alarm stays, run `baton status` to check that the cluster has a quorum.',
+    page: 'docs/configuring/quorum.md',
+    explains: ['quorum'],
+  },
+  'state-not-stored': {
+    title: 'Cluster state cannot be saved',
+    meaning:
+      'batond cannot write the cluster state to its state directory, so this node cannot vote or accept packages.',
+    effect:
+      'The packages of this node fail over to other nodes. They are down if the other nodes have no quorum or cannot run them.',
+    action:
+      'Free some space in the state directory (by default `/var/lib/baton`), or repair its file system. batond retries automatically.',
+    page: 'docs/operating/troubleshooting.md',
+    explains: ['quorum'],
+  },
+  'fencing-failed': {
+    title: 'Fencing failed',
+    meaning:
+      'No fence agent succeeded in fencing an offline node. baton keeps retrying, at intervals that grow to one minute.',
+    effect: "Packages that require fencing stay down. Other packages fail over when the node's lease expires.",
+    action:
+      'Check the fence device and its credentials. Only if you are certain that NODE is powered off, run `baton node fenced NODE`.',
+    page: 'docs/configuring/fencing.md',
+    explains: ['node'],
+  },
+  'unfencing-failed': {
+    title: 'Unfencing failed',
+    meaning: 'A fence agent failed to restore the network or storage access of a node that was fenced.',
+    effect: 'Clients are not affected, but the node may be unable to run packages.',
+    action: 'Check the fence device, then run `baton node unfence NODE`.',
+    page: 'docs/configuring/fencing.md',
+  },
+} satisfies AlarmEntries;

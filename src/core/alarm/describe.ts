@@ -1,0 +1,122 @@
+/** Decides how severe an alarm is and what it means for clients at this moment. Status, console, metrics and notifications all use it. */
+import { findPeerKeyOrConfigMismatchAlarm } from '../health/foreign-heartbeats.js';
+import type { Alarm, NodeStatus } from '../status.js';
+import { catalogEntry } from './catalog.js';
+import type { AlarmEntry } from './entry.js';
+import { networksDown, serviceStates, servicesSummary, type ServiceState, type Severity } from './service-state.js';
+import { packageNamedInAlarm, alarmSubject, splitWords } from './subject.js';
+
+export interface AlarmDescription {
+  code: string;
+  severity: Severity;
+  /** A short title that is the same for every alarm with this code, such as "Node offline". */
+  title: string;
+  /** The description of the problem, which is the alarm's own text ending with a period. */
+  problem: string;
+  /** Full sentences that say what clients experience now, and which node serves them. */
+  effect: string;
+  /** Full sentences that say what to do. Commands are in backquotes. */
+  action: string;
+  /** The interface, network, package, other node or address that the alarm is about, or ''. */
+  subject: string;
+  /** The packages that `effect` refers to. */
+  services: ServiceState[];
+}
+
+/**
+ * Returns the severity, effect and remedy of an alarm. Pass `all` when you describe many alarms of one status, so that
+ * the package states are computed only once.
+ */
+export function describeAlarm(
+  alarm: Pick<Alarm, 'what' | 'text'>,
+  status: NodeStatus,
+  all: readonly ServiceState[] = serviceStates(status),
+): AlarmDescription {
+  const entry = catalogEntry(alarm.what);
+  const subject = alarmSubject(alarm, status);
+  const name = entry.isAboutPackage ? packageNamedInAlarm(alarm, status) : undefined;
+  const own = all.filter((one) => one.name === name);
+  const harmed = (own.length > 0 ? own : all).filter(
+    (one) => one.severity === 'critical' && (own.length > 0 || isExplainedBy(entry, one)),
+  );
+  // In a cluster without packages, clients use the node's own addresses, so an alarm about a network that is down
+  // affects them directly.
+  const cutOff = all.length === 0 && entry.explains?.includes('network') ? networksDown(status) : [];
+  const services = own.length > 0 ? own : harmed.length > 0 ? harmed : [...all];
+  const danger = entry.danger ?? (all.length === 0 ? entry.withoutPackages : undefined);
+  const sentences = [
+    ...(danger === undefined ? [] : [danger]),
+    ...cutOff.map((net) => `Clients cannot reach ${status.node} on network ${net}.`),
+    servicesSummary(services),
+  ].filter((text) => text !== '');
+  return {
+    code: alarm.what,
+    severity: danger !== undefined || harmed.length > 0 || cutOff.length > 0 ? 'critical' : 'warning',
+    title: entry.title,
+    problem: /[.?!]$/.test(alarm.text) || endsWithCommand(alarm.text) ? alarm.text : `${alarm.text}.`,
+    effect: sentences.length > 0 ? sentences.join(' ') : effectWithoutPackages(status),
+    action:
+      actionForCause(alarm.what, subject, status) ??
+      entry.action.replaceAll('PACKAGE', name ?? 'PACKAGE').replaceAll('NODE', nodeIn(subject, status)),
+    subject,
+    services,
+  };
+}
+
+/**
+ * Returns replacement advice for an alarm about a silent node if another alarm shows that the node is running, because
+ * the usual advice is then wrong. Returns undefined otherwise.
+ */
+function actionForCause(code: string, subject: string, { alarms }: NodeStatus): string | undefined {
+  if (code !== 'no-quorum' && code !== 'node-lost') return undefined;
+  const cause = findPeerKeyOrConfigMismatchAlarm(
+    alarms.filter(({ text }) => code === 'no-quorum' || splitWords(text).includes(subject)),
+  );
+  if (cause === undefined) return undefined;
+  const first = `Fix the cause of the alarm \`${cause.what}\` first.`;
+  return code === 'node-lost'
+    ? `${first} That alarm shows that ${subject} is running.`
+    : `${first} Do not force a quorum: another node is running, so that could cause split brain.`;
+}
+
+/**
+ * Describes all alarms of the status, the critical ones first. Within each severity, the alarms that explain why a running node seems
+ * offline come first, and otherwise the oldest.
+ */
+export function describeAlarms(status: NodeStatus): (AlarmDescription & Pick<Alarm, 'since'>)[] {
+  const all = serviceStates(status);
+  const isCause = (alarm: Alarm): boolean => findPeerKeyOrConfigMismatchAlarm([alarm]) !== undefined;
+  const ordered = [...status.alarms].sort((a, b) => Number(isCause(b)) - Number(isCause(a)));
+  const described = ordered.map((alarm) => ({ ...describeAlarm(alarm, status, all), since: alarm.since }));
+  return described.sort((a, b) => Number(b.severity === 'critical') - Number(a.severity === 'critical'));
+}
+
+/** Returns the worst severity among the packages, the alarms and the node's own networks, or null if none of them has one. */
+export function worstSeverity(status: NodeStatus): Severity | null {
+  const found = [...serviceStates(status), ...describeAlarms(status)].map(({ severity }) => severity);
+  if (found.includes('critical') || (status.packages.length === 0 && networksDown(status).length > 0))
+    return 'critical';
+  return found.includes('warning') ? 'warning' : null;
+}
+
+function isExplainedBy({ explains = [] }: AlarmEntry, { cause }: ServiceState): boolean {
+  return cause !== null && explains.includes(cause);
+}
+
+/**
+ * Returns whether the text ends with a shell command. No period is added there, because users would copy it with the
+ * command.
+ */
+function endsWithCommand(text: string): boolean {
+  return /: (?:baton|etcdctl|systemctl) [^:;]*$/.test(text);
+}
+
+function nodeIn(subject: string, { peers }: NodeStatus): string {
+  return peers.some(({ node }) => node === subject) ? subject : 'NODE';
+}
+
+function effectWithoutPackages(status: NodeStatus): string {
+  const down = networksDown(status);
+  if (down.length > 0) return `Clients cannot reach ${status.node} on network ${down.join(', ')}.`;
+  return `No network of ${status.node} is down.`;
+}

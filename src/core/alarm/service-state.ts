@@ -1,0 +1,241 @@
+/** Decides the state of each package as its clients see it, from the status of one node. */
+import type { AlarmName } from '../cause.js';
+import { isNodeOnline } from './heard.js';
+import type { Alarm, NodeStatus, PackageStatus } from '../status.js';
+import { packageNamedInAlarm } from './subject.js';
+import { formatPackageLabel } from '../placement/wording.js';
+
+/**
+ * `critical` means that clients are affected or that split brain is possible. `warning` means a fault that does not
+ * affect clients.
+ */
+export type Severity = 'critical' | 'warning';
+
+/**
+ * The state of a package as its clients see it. `degraded` means that it has a fault but is still served, `stopped`
+ * that an operator stopped it, and `unknown` that this node cannot tell.
+ */
+export type Availability = 'up' | 'degraded' | 'down' | 'stopped' | 'unknown';
+
+/** The kinds of reason why a package is not fully up. `changing` means that a start or stop is in progress. */
+export type PackageNotUpReason =
+  | 'quorum'
+  | 'node'
+  | 'network'
+  | 'route'
+  | 'address'
+  | 'check'
+  | 'program'
+  | 'changing'
+  | 'operator'
+  | 'maintenance'
+  | 'other';
+
+export interface ServiceState {
+  name: string;
+  state: Availability;
+  /** The severity of the problem. It is null if the package is up, or if an operator ordered its state. */
+  severity: Severity | null;
+  /** The node on which the package runs, last ran or is to run. */
+  node: string | null;
+  addresses: string[];
+  programs: string[];
+  /** The kind of reason why the package is not up. It is null if the package is up. */
+  cause: PackageNotUpReason | null;
+  /**
+   * The reason as a clause without a capital or a period, such as "its health check tcp 80 fails on beta". It is empty
+   * if the package is up.
+   */
+  reason: string;
+}
+
+type Finding = Pick<ServiceState, 'state' | 'severity' | 'cause' | 'reason'>;
+
+const down = (cause: PackageNotUpReason, reason: string): Finding => ({
+  state: 'down',
+  severity: 'critical',
+  cause,
+  reason,
+});
+
+/** The causes that mean that an operator deliberately took the package out of service. */
+const STOP_CAUSES: readonly string[] = ['package-halted', 'cluster-halted', 'disabled'];
+
+/** Above this number, a sentence counts packages instead of naming each one. */
+const NAMED_MAX = 3;
+
+/** Returns the state of every package, in the order of the configuration file. */
+export function serviceStates(status: NodeStatus): ServiceState[] {
+  const alarms = new Map<string | undefined, Alarm[]>();
+  for (const alarm of status.alarms) {
+    const name = packageNamedInAlarm(alarm, status);
+    alarms.set(name, [...(alarms.get(name) ?? []), alarm]);
+  }
+  return status.packages.map((one) => ({
+    name: one.name,
+    node: one.node,
+    addresses: one.addresses,
+    programs: one.programs?.map(({ name }) => name) ?? [],
+    ...assessPackage(status, one, (what) => alarms.get(one.name)?.find((alarm) => alarm.what === what)),
+  }));
+}
+
+/** Returns whether the package is down, or may be down because of a fault. */
+export function isPackagePossiblyDown({ state, severity }: ServiceState): boolean {
+  return severity === 'critical' && state !== 'degraded';
+}
+
+/** Returns the package's alarm with that code, if it is raised. */
+type AlarmLookup = (what: AlarmName) => Alarm | undefined;
+
+function assessPackage(status: NodeStatus, one: PackageStatus, alarm: AlarmLookup): Finding {
+  const { state, node } = one;
+  const isOnline = node !== null && isNodeOnline(status, node);
+  if (state === 'running' && isOnline) return assessRunningPackage(status, one, alarm);
+  if (isStoppedByOperator(status, one, alarm)) {
+    const reason = one.enabled ? 'an operator stopped it' : 'it is disabled';
+    return { state: 'stopped', severity: null, cause: 'operator', reason };
+  }
+  if (node !== null && !isOnline && status.maintenance) {
+    const reason = `the cluster is in maintenance mode, and batond on ${node} does not answer`;
+    return { state: 'unknown', severity: null, cause: 'maintenance', reason };
+  }
+  if (status.peers.some((peer) => peer.node === node && peer.isRestarting)) {
+    const reason = `batond on ${node} is restarting, which normally does not interrupt the service`;
+    return { state: 'unknown', severity: null, cause: 'maintenance', reason };
+  }
+  if (status.membership?.quorum === false) return assessWithoutQuorum(status);
+  if (state === 'unclean') return down('program', `it could not be stopped completely on ${node}`);
+  if (state === 'failed') return down('program', `one of its programs failed on ${node}`);
+  const detail = /^.*? is down: (.*?)\.?$/s.exec(alarm('package-down')?.text ?? '')?.[1];
+  if (node !== null && !isOnline) return down('node', detail ?? `its node ${node} is not online`);
+  if (detail !== undefined) return down('other', detail);
+  if (state === 'starting') return down('changing', `it is starting on ${node}`);
+  if (state === 'halting') return down('changing', `it is stopping on ${node}`);
+  if (node !== null) return down('changing', `it is not running on ${node}`);
+  return down('other', 'it has not been started on any node');
+}
+
+function isStoppedByOperator(status: NodeStatus, one: PackageStatus, alarm: AlarmLookup): boolean {
+  const { state, node, enabled, isStopped, reasons } = one;
+  if (state === 'failed' || state === 'unclean') return false;
+  if (isStopped) return true;
+  if (state === 'starting' || alarm('package-down')) return false;
+  if (!enabled && node === null) return true;
+  // A daemon of version 0.2.0 does not report `isStopped`.
+  const isClusterStopped = [status.node, ...status.peers.map((peer) => peer.node)].every((name) =>
+    status.halted.includes(name),
+  );
+  if (isClusterStopped || STOP_CAUSES.includes(reasons?.[0]?.cause ?? '')) return true;
+  return !enabled && state === 'halted' && isNodeOnline(status, node!) && status.membership?.quorum !== false;
+}
+
+/**
+ * Assesses a package while this node has no quorum. The nodes that it cannot reach may have a quorum of their own, and
+ * may be serving the package.
+ */
+function assessWithoutQuorum({ node, peers, membership }: NodeStatus): Finding {
+  const silent = peers.filter(({ health }) => health === 'lost' || health === 'unheard').map((peer) => peer.node);
+  const voters = membership?.voters ?? [];
+  const votes = voters.filter((name) => name === '@arbiter' || silent.includes(name)).length;
+  // With at most two voters, the unreachable node may be serving alone, which the setting `quorum: none` allows.
+  // Otherwise the unreachable nodes need a majority.
+  const mayServe = silent.length > 0 && (voters.length <= 2 || 2 * votes > voters.length);
+  if (!mayServe) return down('quorum', 'the cluster has no quorum');
+  const reason = `${node} has no quorum and cannot reach ${silent.join(', ')}`;
+  return { state: 'unknown', severity: 'critical', cause: 'quorum', reason };
+}
+
+function assessRunningPackage(status: NodeStatus, one: PackageStatus, alarm: AlarmLookup): Finding {
+  const node = one.node!;
+  const isHere = node === status.node;
+  if (one.netsDown !== undefined) return down('network', `network ${one.netsDown.join(', ')} is down on ${node}`);
+  if (alarm('net-down-nowhere-to-go')) return down('network', `its network is down on ${node}`);
+  const check = one.checks?.[node];
+  if (check?.passes === false || alarm('check-failed-nowhere-to-go'))
+    return down('check', `its health check ${check?.fails === undefined ? '' : `(${check.fails}) `}fails on ${node}`);
+  if (isHere && one.addresses.length > 0) {
+    if (status.gate === 'closed' && status.alarms.some(({ what }) => what === 'gate-refused'))
+      return down('address', `the gate on ${node} blocks its virtual IPs`);
+    if (alarm('unsuitable')) return down('address', `${node} cannot answer on its virtual IP`);
+  }
+  // The status contains only this node's program states, so use them only if the package is on this node.
+  const programs = isHere ? (one.programs ?? []) : [];
+  const broken = programs.find(({ state }) => state === 'failed' || state === 'starting');
+  if (broken) return down('program', `its program ${broken.name} is not running on ${node}`);
+  if (alarm('address-conflict')) {
+    const reason = 'another host also uses its virtual IP, so some clients may reach that host instead';
+    return { state: 'degraded', severity: 'critical', cause: 'address', reason };
+  }
+  if (isHere && lacksDefaultRoute(status, one)) {
+    const reason = 'only clients in the same subnet can reach it, because the default route does not work';
+    return { state: 'degraded', severity: 'critical', cause: 'route', reason };
+  }
+  const degraded = programs.find(({ state }) => state === 'degraded');
+  if (degraded) {
+    const reason = `its program ${degraded.name} is degraded`;
+    return { state: 'degraded', severity: 'warning', cause: 'program', reason };
+  }
+  if (isHere && alarm('announce-unconfirmed')) {
+    const reason = 'the other nodes have not confirmed that its virtual IP can be reached';
+    return { state: 'degraded', severity: 'warning', cause: 'address', reason };
+  }
+  return { state: 'up', severity: null, cause: null, reason: '' };
+}
+
+/** Only the default route of an address family that the package uses matters. */
+function lacksDefaultRoute({ alarms }: NodeStatus, { addresses }: PackageStatus): boolean {
+  const routes = addresses.map((address) => `IPv${address.includes(':') ? 6 : 4} default route`);
+  return alarms.some(({ what, text }) => what === 'no-way-out' && routes.some((route) => text.includes(route)));
+}
+
+/** Returns the name with the virtual IPs and programs: "web (10.0.0.100, haproxy.service)". */
+export function serviceLabel({
+  name,
+  addresses,
+  programs,
+}: Pick<ServiceState, 'name' | 'addresses' | 'programs'>): string {
+  return formatPackageLabel(name, addresses, programs);
+}
+
+/** Returns one full sentence: "web (10.0.0.100, haproxy.service) is being served by beta." */
+export function serviceSentence(service: ServiceState): string {
+  const { state, node, reason } = service;
+  const label = serviceLabel(service);
+  switch (state) {
+    case 'up':
+      return `${label} is being served by ${node}.`;
+    case 'degraded':
+      return `${label} is being served by ${node}, but ${reason}.`;
+    case 'down':
+      return `${label} is DOWN: ${reason}.`;
+    case 'stopped':
+      return `${label} is not running, because ${reason}.`;
+    case 'unknown':
+      return `The state of ${label} is unknown: ${reason}.`;
+  }
+}
+
+/** Returns a few sentences about any number of packages, the worst first. Returns '' if there are none. */
+export function servicesSummary(services: readonly ServiceState[]): string {
+  const states: Availability[] = ['down', 'unknown', 'degraded', 'up', 'stopped'];
+  const sentences = states.flatMap((state): string[] => {
+    const group = services.filter((one) => one.state === state);
+    if (group.length <= NAMED_MAX) return group.map(serviceSentence);
+    const nodes = [...new Set(group.map(({ node }) => node))].join(', ');
+    if (state === 'up') return [`${group.length} packages are being served by ${nodes}.`];
+    const named = group.slice(0, NAMED_MAX - 1).map(serviceSentence);
+    return [
+      ...named,
+      `${group.length - named.length} more packages are ${state === 'unknown' ? 'in an unknown state' : state}.`,
+    ];
+  });
+  return sentences.join(' ');
+}
+
+/** Returns the networks whose active interface on this node is down, which means that no standby interface has taken over. */
+export function networksDown({ nets, nics }: NodeStatus): string[] {
+  const isDown = (nic: string | undefined): boolean =>
+    nics.some(({ name, health }) => name === nic && health === 'down');
+  return nets.filter(({ carrier }) => isDown(carrier)).map(({ name }) => name);
+}

@@ -1,0 +1,119 @@
+/** Publishes this node's heartbeat header, and stores the headers that the peers send. */
+import { decodeCapabilities, encodeCapabilities, NO_CAPABILITIES } from '../wire/capabilities.js';
+import { decodeHealthFlags, encodeHealthFlags, NO_HEALTH_FLAGS } from '../wire/health-flags.js';
+import { decodeHeartbeatHeader, encodeHeartbeatHeader, type HeartbeatHeader } from '../wire/heartbeat-header.js';
+import { PART_KIND } from '../wire/part.js';
+import { isDeepEqual, type DecisionInputs } from '../equality.js';
+import { peerInfo as peerOf, setRecurringParts } from '../health/monitor.js';
+import { memoizeByObject } from '../computed-once.js';
+import type { HealthState } from '../health/state.js';
+import type { AcceptedHeartbeat } from '../world.js';
+import { mayActAsCoordinator } from './durable.js';
+import { localHealthFlags } from './node-fitness.js';
+import {
+  countDroppedInput,
+  NEVER,
+  otherNodeNames,
+  packageNames,
+  clusterStateVersionInRecord,
+  type MembershipState,
+  type MembershipContextWithoutActions,
+} from './state.js';
+
+/**
+ * Updates the header that this node sends with every heartbeat. Rule P1: it is built only from the state that is on
+ * disk.
+ */
+export function publishHeartbeatHeader(context: MembershipContextWithoutActions, health: HealthState): void {
+  const { world, state } = context;
+  const healthFlags = localHealthFlags(world, state);
+  if (state.durable === null) {
+    // A new voter whose disk cannot be written has no stored state, so it can report only its health flags.
+    if (healthFlags.cannotStore) setRecurringParts(health, encodeHealthFlags(healthFlags));
+    return;
+  }
+  const { storageId, term } = state.durable;
+  const role = mayActAsCoordinator(context) ? state.election.role : 'follower';
+  const version = clusterStateVersionInRecord(state.durable);
+  const { cannotStore, losesLease, outlastsLease = false, asksForTime = false } = healthFlags;
+  const facts: DecisionInputs = [storageId, term, role, version, state.leaving, cannotStore, losesLease, outlastsLease];
+  if (asksForTime) facts.push('restart');
+  for (const name in world.jobs) {
+    const { state: as, epoch, held, isBusy = false, isUnclean = false, failure = null } = world.jobs[name]!;
+    facts.push(name, as, epoch, held, isBusy, isUnclean, failure);
+  }
+  if (isDeepEqual(facts, state.words)) return;
+  state.words = facts;
+  const standing: HeartbeatHeader = { storageId, term, role, version, leaving: state.leaving, jobs: world.jobs };
+  setRecurringParts(health, [
+    encodeHeartbeatHeader(standing, packageNames(world)),
+    encodeCapabilities(world.version),
+    ...encodeHealthFlags(healthFlags),
+  ]);
+}
+
+export function initialMembershipPeer(): MembershipState['peers'][string] {
+  const never = { heardAt: NEVER, otherFileAt: NEVER, aliveAt: NEVER };
+  return {
+    health: 'unheard',
+    standing: null,
+    healthFlags: NO_HEALTH_FLAGS,
+    abilities: NO_CAPABILITIES,
+    incarnation: '',
+    ...never,
+  };
+}
+
+/** Copies the peers' health from the health stage. Returns the nodes that have just announced that they are stopping. */
+export function syncPeerHealthAndListLeaving(
+  { world, state }: MembershipContextWithoutActions,
+  health: HealthState,
+): string[] {
+  const gone: string[] = [];
+  for (const name of otherNodeNames(world)) {
+    const current = peerOf(health, name);
+    const known = (state.peers[name] ??= initialMembershipPeer());
+    if (current.health === 'left' && known.health !== 'left') gone.push(name);
+    const isBack = current.health === 'alive' && known.health !== 'alive' && known.health !== 'suspect';
+    if (isBack || current.incarnation !== known.incarnation) known.aliveAt = state.now;
+    known.health = current.health;
+    known.heardAt = current.heardAt;
+    known.otherFileAt = current.otherFileAt;
+    if (current.incarnation !== known.incarnation) {
+      known.incarnation = current.incarnation;
+      known.standing = null;
+      known.healthFlags = NO_HEALTH_FLAGS;
+      known.abilities = NO_CAPABILITIES;
+      delete state.pieces[name];
+    }
+  }
+  return gone;
+}
+
+/** Returns whether every peer's health is the same as in this stage's last step. */
+export function isPeerHealthUnchanged({ world, state }: MembershipContextWithoutActions, health: HealthState): boolean {
+  for (const name of otherNodeNames(world)) if (state.peers[name]?.health !== peerOf(health, name).health) return false;
+  return true;
+}
+
+/**
+ * Caches decoded heartbeat headers by object identity. Many heartbeats carry the same header, which arrives as the same
+ * object unless it was encrypted on the way.
+ */
+const decodeHeaderCached = memoizeByObject(decodeHeartbeatHeader);
+
+export function handleHeartbeatHeader(
+  { world, state }: MembershipContextWithoutActions,
+  heartbeat: AcceptedHeartbeat,
+): void {
+  const part = heartbeat.parts.find(({ kind }) => kind === PART_KIND.standing);
+  const peer = state.peers[heartbeat.node];
+  if (peer === undefined) return;
+  const healthFlags = decodeHealthFlags(heartbeat.parts);
+  if (part !== undefined || healthFlags !== NO_HEALTH_FLAGS) peer.healthFlags = healthFlags;
+  if (part === undefined) return;
+  peer.abilities = decodeCapabilities(heartbeat.parts);
+  const standing = decodeHeaderCached(part, packageNames(world));
+  if (standing === null) countDroppedInput(state, 'standing-malformed');
+  else peer.standing = standing;
+}

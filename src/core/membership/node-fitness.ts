@@ -1,0 +1,63 @@
+/**
+ * Detects two conditions that make this node unsuitable for packages and that only the node itself can see. A node that
+ * cannot write to disk cannot follow any order. A node that keeps losing its lease, because of slow messages or stalls,
+ * serves only intermittently. Both conditions are reported in every heartbeat.
+ */
+import type { NodeHealthFlags } from '../wire/health-flags.js';
+import type { Ms } from '../input.js';
+import type { NodeContext } from '../world.js';
+import { clearMembershipAlarm, raiseMembershipAlarm } from './alarm.js';
+import { mayOwnGateStayOpenPastLease } from './maintenance.js';
+import type { MembershipState, MembershipContext, MembershipContextWithoutActions } from './state.js';
+
+/** The number of lease losses that marks a node as slow. One may be due to an election, and two to a brief disturbance. */
+const LEASE_LOSS_LIMIT = 3;
+/**
+ * The window in which lease losses are counted, in multiples of `nodeTimeout`. The node must keep its lease for the
+ * same time to count as healthy again.
+ */
+const WINDOW_TIMEOUTS = 10;
+
+function windowMs({ cluster }: NodeContext): Ms {
+  return WINDOW_TIMEOUTS * cluster.timing.nodeTimeoutMs;
+}
+
+/** Records that this node's lease has just expired. */
+export function recordLeaseLoss({ world, state, now }: MembershipContextWithoutActions): void {
+  const counted = losesLease(world, state) ? state.lapses : state.lapses.filter((at) => now - at < windowMs(world));
+  state.lapses = [...counted, now].slice(-LEASE_LOSS_LIMIT);
+}
+
+/** Returns whether this node keeps losing its lease. It counts as healthy again after a whole window without a loss. */
+function losesLease(world: NodeContext, { lapses, now }: MembershipState): boolean {
+  return lapses.length === LEASE_LOSS_LIMIT && now - lapses.at(-1)! < windowMs(world);
+}
+
+/** Returns whether this node cannot write its durable record. A write that hangs counts as a failure. */
+function cannotStore({ cluster }: NodeContext, { alarms, storing, now }: MembershipState): boolean {
+  if (alarms['state-not-stored'] !== undefined) return true;
+  return storing.length > 0 && now - storing[0]!.at >= cluster.timing.nodeTimeoutMs / 2;
+}
+
+export function localHealthFlags(world: NodeContext, state: MembershipState): NodeHealthFlags {
+  const flags: NodeHealthFlags = { cannotStore: cannotStore(world, state), losesLease: losesLease(world, state) };
+  if (mayOwnGateStayOpenPastLease(world, state)) flags.outlastsLease = true;
+  if (state.restart !== undefined) flags.asksForTime = true;
+  return flags;
+}
+
+export function updateSlowNodeAlarm({ world, state, now, out }: MembershipContext): void {
+  if (!losesLease(world, state)) return clearMembershipAlarm(state, 'node-slow', now, out);
+  const seconds = Math.round(windowMs(world) / 1000);
+  const trip = state.grantTookMs === null ? '' : `; the last renewal took ${Math.round(state.grantTookMs)} ms`;
+  const text = `this node keeps losing its lease (at least ${LEASE_LOSS_LIMIT} times within ${seconds} s${trip}). The node or its network is too slow, so it gets no packages while another node is healthy`;
+  raiseMembershipAlarm(state, 'node-slow', text, now, out);
+}
+
+/** Returns the times at which the health flags can change without any input. */
+export function healthFlagDeadlines(world: NodeContext, { lapses, storing }: MembershipState): Ms[] {
+  const deadlines: Ms[] = [];
+  if (lapses.length === LEASE_LOSS_LIMIT) deadlines.push(lapses.at(-1)! + windowMs(world));
+  if (storing.length > 0) deadlines.push(storing[0]!.at + world.cluster.timing.nodeTimeoutMs / 2);
+  return deadlines;
+}

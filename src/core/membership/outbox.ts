@@ -1,0 +1,66 @@
+/** The outbox for all membership messages. No message leaves before the state that it depends on is on disk (rule P1). */
+import {
+  serializeClusterState,
+  encodeMembershipMessage,
+  INLINE_CLUSTER_STATE_MAX_BYTES,
+  splitIntoStateChunks,
+  type ClusterStateAttachment,
+  type MembershipMessage,
+} from '../wire/membership-message.js';
+import { sendToPeer } from '../health/monitor.js';
+import type { HealthState } from '../health/state.js';
+import type { ClusterState } from './cluster-state.js';
+import { packageNames, type MembershipState, type MembershipContext } from './state.js';
+
+/**
+ * The maximum number of messages that wait for the disk. The oldest are dropped, which is safe because any message can
+ * be lost.
+ */
+const WAITING_MAX = 256;
+
+export function enqueueMessage(state: MembershipState, to: string, message: MembershipMessage, isResend = false): void {
+  state.outbox.push({ after: state.storeId, to, message, again: isResend });
+}
+
+/**
+ * Queues a coordinator's message without waiting for pending writes. It depends only on the term and vote, which the
+ * caller knows to be on disk.
+ */
+export function enqueueCoordinatorMessage(
+  state: MembershipState,
+  to: string,
+  message: MembershipMessage,
+  isResend = false,
+): void {
+  state.outbox.push({ after: state.storedId, to, message, again: isResend });
+}
+
+/** Encloses the cluster state in a retransmission. Chunks are not sent again, because they are already in transit. */
+export function clusterStatePayloadForResend(document: ClusterState): ClusterStateAttachment {
+  const text = serializeClusterState(document);
+  return text.length <= INLINE_CLUSTER_STATE_MAX_BYTES ? { how: 'whole', text } : { how: 'pieces' };
+}
+
+/** Encloses the cluster state in an append or grant. If it is too large, it is queued in chunks ahead of that message. */
+export function inlineOrChunkClusterState(
+  state: MembershipState,
+  to: string,
+  document: ClusterState,
+  { founds, term }: { founds: boolean; term: number },
+): ClusterStateAttachment {
+  const text = serializeClusterState(document);
+  if (text.length <= INLINE_CLUSTER_STATE_MAX_BYTES && !founds) return { how: 'whole', text };
+  const send = founds ? enqueueMessage : enqueueCoordinatorMessage;
+  for (const piece of splitIntoStateChunks(text, { founds, term, version: document.version })) send(state, to, piece);
+  return { how: 'pieces' };
+}
+
+/** Sends the queued messages whose state has reached the disk. */
+export function flushOutbox({ world, state, now, out }: MembershipContext, health: HealthState): void {
+  const { outbox, storedId } = state;
+  if (outbox.length === 0) return;
+  state.outbox = outbox.filter(({ after }) => after > storedId).slice(-WAITING_MAX);
+  const packages = packageNames(world);
+  for (const { after, to, message, again } of outbox)
+    if (after <= storedId) sendToPeer(world, health, now, to, [encodeMembershipMessage(message, packages)], out, again);
+}

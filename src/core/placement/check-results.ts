@@ -1,0 +1,70 @@
+/** Interprets a package's health check results on the nodes that may run it. */
+import type { Package } from '../../config/cluster.js';
+import { describeCheck, passesRequiredChecks, type PackageCheckResult } from '../health/monitor.js';
+import type { PackageStatus } from '../status.js';
+import type { ClusterSnapshot } from './state.js';
+
+type Nodes = Pick<ClusterSnapshot, 'nodes'>;
+
+const verdictOf = ({ nodes }: Nodes, { name }: Package, node: string): PackageCheckResult | undefined =>
+  nodes[node]?.checks[name];
+
+/** Describes the health check that fails on the node. Returns null if none is known to fail. */
+export function describeCheckFailure(snapshot: Nodes, candidate: Package, node: string): string | null {
+  const failing = verdictOf(snapshot, candidate, node)?.failing ?? null;
+  if (failing === null) return null;
+  const { target, required, leader } = candidate.checks![failing]!;
+  if (leader) return `${node} is not the leader according to the health check ${describeCheck(target)}`;
+  return `the ${required ? 'required ' : ''}health check ${describeCheck(target)} fails on ${node}`;
+}
+
+/** Returns why the required checks keep the package off that node, or null if they all pass there. */
+export function unmetRequiredCheck(snapshot: Nodes, candidate: Package, node: string): string | null {
+  if (passesRequiredChecks(candidate, verdictOf(snapshot, candidate, node))) return null;
+  return describeCheckFailure(snapshot, candidate, node) ?? `${node} has not passed its required health checks yet`;
+}
+
+/** Returns whether the node passes all of the package's required health checks, but fails an optional one. */
+export function failsOnlyOptionalChecks(snapshot: Nodes, candidate: Package, node: string): boolean {
+  const verdict = verdictOf(snapshot, candidate, node);
+  return verdict?.passes === false && passesRequiredChecks(candidate, verdict);
+}
+
+export function hasLeaderCheck({ checks }: Package): boolean {
+  return checks?.some(({ leader }) => leader) ?? false;
+}
+
+/**
+ * Returns whether the node fails a leader check, a health check that passes only where the service is the leader.
+ * Failing it is normal for a standby.
+ */
+export function failsLeaderCheck(snapshot: Nodes, candidate: Package, node: string): boolean {
+  const failing = verdictOf(snapshot, candidate, node)?.failing ?? null;
+  return failing !== null && candidate.checks![failing]!.leader === true;
+}
+
+/**
+ * Returns whether the package has passed all checks on `node` since it was found to fail on `failedOn`. A node that
+ * passed only before that may be about to fail for the same reason.
+ */
+export function passedChecksSinceFailure(snapshot: Nodes, candidate: Package, node: string, failedOn: string): boolean {
+  const there = verdictOf(snapshot, candidate, node);
+  return there?.passes === true && there.failure >= (verdictOf(snapshot, candidate, failedOn)?.failure ?? Infinity);
+}
+
+export function packageChecksStatus({ nodes }: Nodes, candidate: Package): PackageStatus['checks'] {
+  const { checks } = candidate;
+  if (checks === undefined) return undefined;
+  const status: NonNullable<PackageStatus['checks']> = {};
+  for (const node of candidate.nodes) {
+    const { passes, failing } = verdictOf({ nodes }, candidate, node) ?? { passes: null, failing: null };
+    const failed = failing === null ? undefined : checks[failing]!;
+    status[node] = {
+      passes,
+      ...(failed && { fails: describeCheck(failed.target) }),
+      ...(failed?.required && { isRequired: true }),
+      ...(failed?.leader && { isReplica: true }),
+    };
+  }
+  return status;
+}

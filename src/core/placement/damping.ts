@@ -1,0 +1,164 @@
+/**
+ * Implements flap damping. A failover that closely follows another is delayed by an exponential back-off. Only
+ * `stopAfterMoves` ever prevents it.
+ *
+ * The count and the back-off are part of the cluster state, so they survive a change of coordinator. Clocks are not
+ * shared, so each node measures the back-off from the moment at which it first saw the current count.
+ */
+import { moveKindOf } from '../cause.js';
+import type { Package } from '../../config/cluster.js';
+import { retainEntries } from '../removed-names.js';
+import type { Ms } from '../input.js';
+import type { RecentFailoverSeries, OperatorOverrides } from '../membership/cluster-state.js';
+import { withPackageOverride, type Placements } from './eligibility.js';
+import { hasLeaderCheck } from './check-results.js';
+import { programsInStartOrder } from './programs.js';
+import type { PlacementStageContext, ClusterSnapshot } from './state.js';
+import {
+  countsTowardPackageMoveLimit,
+  type PackagePlacementInputs,
+  type PlacementVerdictCause,
+  type PlacementVerdict,
+} from './verdict.js';
+
+const BACK_OFF_FIRST_MS: Ms = 1000;
+export const FAILOVER_BACKOFF_MAX_MS: Ms = 60_000;
+/** The back-off starts again from its first step if no failover was needed for this long after it ended. */
+const STABLE_MS: Ms = 60_000;
+/**
+ * The time for which a failover must be delayed before an alarm is raised. A shorter delay would be over before anybody
+ * could react.
+ */
+const ALARM_AFTER_MS: Ms = 1000;
+
+const NODE_FAILURES: readonly PlacementVerdictCause[] = ['node-lost', 'no-answer', 'cannot-store', 'net-down'];
+
+/**
+ * Returns whether a move for this cause counts as a failover. A package whose health check tests for the service's
+ * leader follows that leader without any limit.
+ */
+function isFailover(candidate: Package, cause: PlacementVerdictCause): boolean {
+  if (hasLeaderCheck(candidate) && (cause === 'check-failed' || NODE_FAILURES.includes(cause))) return false;
+  return countsTowardPackageMoveLimit(cause) && cause !== 'failback';
+}
+
+/**
+ * Returns whether a failover counts toward the back-off for node failures or for service failures, or null if it is
+ * never delayed. The two back-offs are independent, so a package whose program crashed a few times still leaves a dead
+ * node at once.
+ */
+function dampedKind(candidate: Package, cause: PlacementVerdictCause): RecentFailoverSeries['kind'] | null {
+  if (!isFailover(candidate, cause) || moveKindOf(cause) === 'planned') return null;
+  if (!NODE_FAILURES.includes(cause)) return 'service';
+  // Delay failovers after repeated node failures only for a package with programs, because a program may be what
+  // crashes the nodes, and an address cannot.
+  return programsInStartOrder(candidate).length > 0 ? 'node' : null;
+}
+
+/** Returns the package's recent failovers and the time since the last one, or null if there was none within `movesWindow`. */
+function recentFailovers(
+  { memory, now }: ClusterSnapshot,
+  orders: OperatorOverrides,
+  { name, movesWindowMs }: Package,
+): (RecentFailoverSeries & { agoMs: Ms }) | null {
+  const failovers = orders.packages[name]?.failovers;
+  if (failovers === undefined) return null;
+  const noted = memory.failovers?.[name];
+  const agoMs = noted?.count === failovers.count ? now - noted.at : 0;
+  return agoMs < movesWindowMs ? { ...failovers, agoMs } : null;
+}
+
+const retryAdvice = (name: string): string => `To retry now, run: baton package reset-failed ${name}`;
+
+/** Returns why `stopAfterMoves` forbids a failover for this cause, or null if it does not. */
+export function whyMoveLimitForbidsFailover(
+  snapshot: ClusterSnapshot,
+  orders: OperatorOverrides,
+  candidate: Package,
+  cause: PlacementVerdictCause,
+): string | null {
+  const { stopAfterMoves = Infinity } = candidate;
+  const count = recentFailovers(snapshot, orders, candidate)?.count ?? 0;
+  if (count < stopAfterMoves || !isFailover(candidate, cause)) return null;
+  return `automatic failover has stopped, because the package has reached its limit of failovers (stopAfterMoves: ${stopAfterMoves})`;
+}
+
+/** Returns the fields of a verdict that explain why the failover has to wait, or null if it may happen now. */
+export function explainFailoverDelay(
+  one: Omit<PackagePlacementInputs, 'allowed'>,
+  cause: PlacementVerdictCause,
+  to: string,
+): Pick<PlacementVerdict, 'alarm' | 'delay'> | null {
+  const { picture, orders, candidate } = one;
+  const { name, movesWindowMs } = candidate;
+  const recent = recentFailovers(picture, orders, candidate);
+  if (recent === null) return null;
+  const stopped = whyMoveLimitForbidsFailover(picture, orders, candidate, cause);
+  const backOffMs = dampedKind(candidate, cause) === recent.kind ? recent.backOffMs : 0;
+  const leftMs = (stopped === null ? Math.min(backOffMs, movesWindowMs) : movesWindowMs) - recent.agoMs;
+  if (leftMs <= 0) return null;
+  const leftSeconds = Math.ceil(leftMs / 1000);
+  // The alarm's text shows the seconds left until the failover, so evaluate the package again at each full second.
+  picture.wakeAt(picture.now + Math.max(1, leftMs - 1000 * (leftSeconds - 1)));
+  const reason = stopped ?? `failover is delayed after ${recent.count} ${recent.count === 1 ? 'attempt' : 'attempts'}`;
+  const delay = `${reason}. The next attempt, on ${to}, is in ${leftSeconds} s. ${retryAdvice(name)}`;
+  const isAlarming = stopped !== null || picture.lasts(`delayed ${name}`, ALARM_AFTER_MS);
+  return { delay, ...(isAlarming && { alarm: 'too-many-moves' }) };
+}
+
+/**
+ * Returns the operator overrides, which also hold each package's failover count, with the failovers in `change` added
+ * and the expired counts removed.
+ */
+export function withUpdatedFailoverCounts(
+  snapshot: ClusterSnapshot,
+  orders: OperatorOverrides,
+  verdicts: Record<string, PlacementVerdict>,
+  change: Placements,
+): OperatorOverrides {
+  for (const candidate of snapshot.packages) {
+    const { name } = candidate;
+    const cause = change[name]?.state === 'run' ? verdicts[name]!.cause : null;
+    const recent = cause === 'operator' ? null : recentFailovers(snapshot, orders, candidate);
+    const isAttempt = cause === 'program-failed' || change[name]?.node !== snapshot.document.placements[name]?.node;
+    const counted = cause !== null && isAttempt ? nextFailovers(candidate, cause, recent) : null;
+    if (counted !== null) orders = withPackageOverride(orders, name, { failovers: counted });
+    else if (recent !== null) snapshot.wakeAt(snapshot.now + Math.max(1, candidate.movesWindowMs - recent.agoMs));
+    else if (orders.packages[name]?.failovers) orders = withPackageOverride(orders, name, { failovers: undefined });
+  }
+  return orders;
+}
+
+/** Returns the package's failover record after a move for this cause, or null if the move is not counted. */
+function nextFailovers(
+  candidate: Package,
+  cause: PlacementVerdictCause,
+  recent: ReturnType<typeof recentFailovers>,
+): RecentFailoverSeries | null {
+  const kind = dampedKind(candidate, cause);
+  const count = (recent?.count ?? 0) + 1;
+  if (kind === null)
+    return candidate.stopAfterMoves && isFailover(candidate, cause) ? { count, kind: 'node', backOffMs: 0 } : null;
+  const isRepeated = recent?.kind === kind && recent.agoMs < recent.backOffMs + STABLE_MS;
+  const doubledMs = Math.min(isRepeated ? 2 * recent.backOffMs : 0, FAILOVER_BACKOFF_MAX_MS);
+  return { count, kind, backOffMs: Math.max(BACK_OFF_FIRST_MS, doubledMs) };
+}
+
+/**
+ * Records when each failover count was first seen, and discards this node's own records of a package that an operator
+ * has reset.
+ */
+export function trackFailoverCounts(
+  { state, now }: PlacementStageContext,
+  orders: OperatorOverrides['packages'],
+): void {
+  for (const [name, { failovers, resets = 0 }] of Object.entries(orders)) {
+    const count = failovers?.count ?? 0;
+    const noted = state.failovers?.[name] ?? { count: 0, resets: 0 };
+    if (count === noted.count && resets === noted.resets) continue;
+    (state.failovers ??= {})[name] = { count, resets, at: now };
+    if (resets === noted.resets) continue;
+    delete state.moves[name];
+    retainEntries(state.failed, (place) => !place.startsWith(`${name}@`));
+  }
+}

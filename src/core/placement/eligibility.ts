@@ -1,0 +1,217 @@
+/** Determines which nodes can receive a package and, for the others, gives the reason that is shown to operators. */
+import type { Package } from '../../config/cluster.js';
+import { memoizeByObject } from '../computed-once.js';
+import type { OperatorOverrides, PackageOverride, Placement } from '../membership/cluster-state.js';
+import { describeCheckFailure, unmetRequiredCheck } from './check-results.js';
+import { bannedNodeText, isBannedOnNode } from './failed-programs.js';
+import { describeLock } from './locks.js';
+import type { ClusterSnapshot } from './state.js';
+import { nodeHealthText } from './wording.js';
+
+export type Placements = Record<string, Placed>;
+
+type Placed = Pick<Placement, 'node' | 'state'> & {
+  /** In a prepared move, the source node, which serves the package until the new node is ready. */
+  giver?: { node: string };
+  /** The node that the package is moving to, on which room is reserved for it. */
+  next?: string;
+};
+
+export const packageNets = memoizeByObject((one: Package): readonly string[] => [
+  ...new Set(one.resources.flatMap((resource) => (resource.kind === 'address' ? [resource.net] : []))),
+]);
+
+export function withPackageOverride(
+  orders: OperatorOverrides,
+  name: string,
+  order: PackageOverride,
+): OperatorOverrides {
+  return { ...orders, packages: { ...orders.packages, [name]: { ...orders.packages[name], ...order } } };
+}
+
+export function isNodeOutOfService(orders: OperatorOverrides, node: string): boolean {
+  return orders.haltedNodes.includes(node) || orders.removedNodes.includes(node);
+}
+
+/**
+ * Returns whether the package's warm programs (those that also run on standbys) should run on that node. They run on
+ * every node that the package may move to.
+ */
+export function shouldRunWarmStandbyOnNode(orders: OperatorOverrides, { name, nodes }: Package, node: string): boolean {
+  return (
+    nodes.includes(node) && !orders.clusterHalted && !isNodeOutOfService(orders, node) && !orders.packages[name]?.halted
+  );
+}
+
+/** Returns the package's networks that are down on the node (`up` is false), or whose state is unknown (`up` is null). */
+export function packageNetsDownOrUnknown(
+  snapshot: ClusterSnapshot,
+  candidate: Package,
+  node: string,
+  up: false | null,
+): string[] {
+  return packageNets(candidate).filter((net) => (snapshot.nodes[node]?.nets[net] ?? null) === up);
+}
+
+/** Returns why no package at all can run on that node. Returns null if one can, or if that is not known yet. */
+export function whyNodeIsUnavailable({ nodes }: ClusterSnapshot, node: string): string | null {
+  const { health, leaving, isBeingShut, stores, answers } = nodes[node]!;
+  if (health === 'left') return nodeHealthText(node, health);
+  if (health === 'unheard') return nodeHealthText(node, health);
+  if (health === 'lost') return nodeHealthText(node, health);
+  if (leaving) return `batond on ${node} is stopping`;
+  if (isBeingShut) return `${node} is being fenced`;
+  if (!stores) return `${node} cannot write to its state directory`;
+  // Say "online" only for a node that is alive, so that a node that has just died is not described that way.
+  if (!answers) return `${node} ${health === 'alive' ? 'is online, but ' : ''}does not answer the coordinator`;
+  return null;
+}
+
+/** Returns whether the package runs on a node that is alive and keeps its lease. */
+function isServedSteadily({ document, nodes }: ClusterSnapshot, { name }: Package): boolean {
+  const { node = null, state = 'halt' } = document.placements[name] ?? {};
+  const there = node === null || state === 'halt' ? undefined : nodes[node];
+  return there?.health === 'alive' && there.keepsLease;
+}
+
+/** Returns whether one of the package's health checks fails on its current node. */
+function isFailing(snapshot: ClusterSnapshot, candidate: Package): boolean {
+  const node = snapshot.document.placements[candidate.name]?.node ?? null;
+  return node !== null && describeCheckFailure(snapshot, candidate, node) !== null;
+}
+
+/**
+ * Returns why the package cannot be placed on that node now, or null if it can. `placements` are the placements as they
+ * are about to be.
+ */
+export function whyPackageCannotRunOnNode(
+  snapshot: ClusterSnapshot,
+  orders: OperatorOverrides,
+  placements: Placements,
+  candidate: Package,
+  node: string,
+  byOperator: boolean,
+): string | null {
+  const there = snapshot.nodes[node];
+  if (there === undefined || !candidate.nodes.includes(node))
+    return `${node} is not in the node list of ${candidate.name}`;
+  if (orders.removedNodes.includes(node)) return `${node} was removed from the cluster`;
+  if (orders.haltedNodes.includes(node)) return `an operator took ${node} out of service`;
+  const unable = whyNodeIsUnavailable(snapshot, node);
+  if (unable !== null && there.health === 'left' && there.isRestarting) return `batond on ${node} is restarting`;
+  if (unable !== null) return unable;
+  if (there.health !== 'alive') return nodeHealthText(node, there.health);
+  const barrier = describeLock(orders, `node ${node}`) ?? whyStorageBlocksPackageStart(snapshot, candidate, node);
+  if (barrier !== null) return barrier;
+  if (there.isBehind) return `${node} has not saved the latest cluster state yet`;
+  // An operator may move the package to a node that keeps losing its lease, if its current node is no better.
+  if (!there.keepsLease && (!byOperator || isServedSteadily(snapshot, candidate)))
+    return `${node} keeps losing its lease`;
+  const down = packageNetsDownOrUnknown(snapshot, candidate, node, false);
+  if (down.length > 0) return `network ${down.join(', ')} is down on ${node}`;
+  const unknown = packageNetsDownOrUnknown(snapshot, candidate, node, null);
+  if (unknown.length > 0) return `${node} has not yet reported the state of network ${unknown.join(', ')}`;
+  const unmet = unmetRequiredCheck(snapshot, candidate, node);
+  if (unmet !== null) return unmet;
+  const failing = there.isLastResort ? null : describeCheckFailure(snapshot, candidate, node);
+  // An operator may move the package to a node that fails a check, if its current node fails one too.
+  if (failing !== null && !(byOperator && isFailing(snapshot, candidate))) return failing;
+  if (!byOperator && !there.isPardoned && isBannedOnNode(snapshot, candidate.name, node))
+    return bannedNodeText(candidate.name, node);
+  if (!byOperator && (snapshot.memory.failed[`${candidate.name}@${node}`] ?? 0) > snapshot.now)
+    return `${candidate.name} did not start on ${node}`;
+  return conflictWithOtherPackages(snapshot, placements, candidate, node);
+}
+
+/**
+ * Rule X2: returns why an exclusive package must not start on that node now. Returns null if it may start once its
+ * owner has released it.
+ */
+export function whyStorageBlocksPackageStart(
+  { otherUsers, document }: ClusterSnapshot,
+  one: Package,
+  node: string,
+): string | null {
+  if (!one.exclusive) return null;
+  const isCut = document.fences?.[node]?.cut === 'storage';
+  return otherUsers?.[one.name] ?? (isCut ? `${node} is fenced off from the shared storage` : null);
+}
+
+/** Returns whether the package is placed on the node, is still running or stopping there, or is moving there. */
+export function packageOccupiesNode(
+  snapshot: ClusterSnapshot,
+  placements: Placements,
+  name: string,
+  node: string,
+): boolean {
+  const placement = placements[name];
+  if (placement?.next === node || placement?.giver?.node === node) return true;
+  if (placement?.node !== node) return false;
+  return placement.state === 'run' || snapshot.nodes[node]?.jobs[name]?.held === true;
+}
+
+/** Returns whether either of the two packages lists the other in `excludes`. */
+export function excludeEachOther(one: Package, other: Package): boolean {
+  return one.name !== other.name && (one.excludes.includes(other.name) || other.excludes.includes(one.name));
+}
+
+/**
+ * Returns how the other packages on the node block this one, by exclusion or lack of capacity. Returns null if they do
+ * not.
+ */
+export function conflictWithOtherPackages(
+  snapshot: ClusterSnapshot,
+  placements: Placements,
+  candidate: Package,
+  node: string,
+): string | null {
+  return (
+    exclusionBlocker(snapshot, placements, candidate, node) ??
+    whyNodeLacksCapacity(snapshot, placements, candidate, node)
+  );
+}
+
+/**
+ * Maps each package to the packages that it cannot share a node with. It is precomputed because it is usually empty,
+ * however many packages there are.
+ */
+const exclusionMap = memoizeByObject((packages: readonly Package[]): ReadonlyMap<string, readonly Package[]> => {
+  const excluding = packages.filter(({ excludes }) => excludes.length > 0);
+  const excluded = new Set(excluding.flatMap(({ name, excludes }) => [name, ...excludes]));
+  const concerned = packages.filter(({ name }) => excluded.has(name));
+  return new Map(concerned.map((one) => [one.name, concerned.filter((other) => excludeEachOther(one, other))]));
+});
+
+function exclusionBlocker(
+  snapshot: ClusterSnapshot,
+  placements: Placements,
+  candidate: Package,
+  node: string,
+): string | null {
+  const excluded = exclusionMap(snapshot.packages)
+    .get(candidate.name)
+    ?.find(({ name }) => packageOccupiesNode(snapshot, placements, name, node));
+  return excluded === undefined ? null : `${node} runs ${excluded.name}, and the two packages exclude each other`;
+}
+
+/** Returns why the node lacks the capacity for the package beside its others, or null if there is room. */
+export function whyNodeLacksCapacity(
+  snapshot: ClusterSnapshot,
+  placements: Placements,
+  candidate: Package,
+  node: string,
+): string | null {
+  const capacity = snapshot.capacities[node];
+  if (capacity === undefined) return null;
+  const others = snapshot.packages.filter(
+    ({ name }) => name !== candidate.name && packageOccupiesNode(snapshot, placements, name, node),
+  );
+  const taken = others.reduce((sum, { weight }) => sum + weight, 0);
+  if (taken + candidate.weight <= capacity) return null;
+  return `${node} has a capacity of ${capacity}, of which ${taken} is in use (${candidate.name} needs ${candidate.weight})`;
+}
+
+/** Returns the packages that run on the node or are meant to. */
+export function packageNamesPlacedOn(placements: Placements, node: string): string[] {
+  return Object.keys(placements).filter((name) => placements[name]!.node === node && placements[name]!.state === 'run');
+}

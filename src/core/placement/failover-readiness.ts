@@ -1,0 +1,112 @@
+/**
+ * Predicts whether each package would run elsewhere if its node died now. This reveals a forgotten stopped standby, a
+ * disabled package or an unwritable disk before a failover needs them. All packages of a node fail over at once, so
+ * they must find room together.
+ */
+import type { Package } from '../../config/cluster.js';
+import { whyPackageCannotRunOnNode, conflictWithOtherPackages, type Placements } from './eligibility.js';
+import { describeCheckFailure, failsLeaderCheck } from './check-results.js';
+import { progressivelyRelaxedSnapshots } from './choice.js';
+import { whyMoveLimitForbidsFailover } from './damping.js';
+import * as group from './group.js';
+import type { ClusterSnapshot } from './state.js';
+
+export interface FailoverReadiness {
+  ok: boolean;
+  /**
+   * The reasons why no node would take the package over or, if `ok` is true, why the node that would is not healthy.
+   * The list is empty if a healthy node would take it.
+   */
+  why: string[];
+}
+
+/**
+ * Predicts for each package whether it would fail over if its node died now. `isIndispensable` returns whether the
+ * cluster has no quorum without that node, and `needsOperator` whether only an operator can release the package from
+ * it. There is no entry for a package that does not run, or that is not configured to fail over by itself.
+ */
+export function predictFailoverReadiness(
+  snapshot: ClusterSnapshot,
+  isIndispensable: (node: string) => boolean,
+  needsOperator: (name: string, node: string) => boolean = () => false,
+): Record<string, FailoverReadiness> {
+  const { placements } = snapshot.document;
+  const found: Record<string, FailoverReadiness> = {};
+  const byNode = new Map<string, Package[]>();
+  for (const one of group.inDependencyOrder(snapshot.packages)) {
+    const { node = null, state } = placements[one.name] ?? {};
+    if (node === null || state !== 'run') continue;
+    const beside = byNode.get(node);
+    if (beside) beside.push(one);
+    else byNode.set(node, [one]);
+  }
+  for (const [node, packages] of byNode) {
+    const left: Placements = { ...placements };
+    for (const { name } of packages) delete left[name];
+    const isLast = isIndispensable(node);
+    for (const one of packages) {
+      const readiness = predictForPackage(snapshot, left, found, one, node, needsOperator(one.name, node));
+      if (readiness === null) continue;
+      const majority = isLast ? [`the cluster would have no quorum without ${node}`] : [];
+      found[one.name] = { ok: readiness.ok && !isLast, why: [...readiness.why, ...majority] };
+    }
+  }
+  return found;
+}
+
+/**
+ * Predicts the failover of one package, or returns null if the configuration provides for none. `left` holds the
+ * placements without the dead node, and a package that finds a node is added to it.
+ */
+function predictForPackage(
+  snapshot: ClusterSnapshot,
+  left: Placements,
+  found: Record<string, FailoverReadiness>,
+  one: Package,
+  from: string,
+  needsOperator: boolean,
+): FailoverReadiness | null {
+  const { name, dependsOn, enabled, failover } = one;
+  const { orders } = snapshot.document;
+  const others = one.nodes.filter((node) => node !== from);
+  if (others.length === 0 || !enabled || failover === 'never') return null;
+  const isByHand = failover === 'manual';
+  if (!isByHand && orders.packages[name]?.enabled === false) return { ok: false, why: ['the package is disabled'] };
+  const stopped = isByHand ? null : whyMoveLimitForbidsFailover(snapshot, orders, one, 'node-lost');
+  if (stopped !== null) return { ok: false, why: [stopped] };
+  const stuck = dependsOn.find((other) => left[other] === undefined);
+  if (stuck !== undefined)
+    return found[stuck] === undefined ? null : { ok: false, why: [`it depends on ${stuck}, which would stay down`] };
+  const allowed = others.filter((node) => dependsOn.every((other) => left[other]!.node === node));
+  // A package with dependents prefers a node on which its whole group can run.
+  const isOfGroup = group.dependencyGroup(snapshot.packages, one).length > 1;
+  const bestIn = (view: ClusterSnapshot): string | undefined => {
+    const suits = (node: string): boolean =>
+      whyPackageCannotRunOnNode(view, orders, left, one, node, isByHand) === null;
+    const suitsAll = (node: string): boolean => group.whyGroupCannotRunOnNode(view, orders, left, one, node) === null;
+    return (isOfGroup ? allowed.find(suitsAll) : undefined) ?? allowed.find(suits);
+  };
+  const whyNot = (node: string): string | null =>
+    whyPackageCannotRunOnNode(snapshot, orders, left, one, node, isByHand);
+  for (const view of isByHand ? [snapshot] : progressivelyRelaxedSnapshots(snapshot)) {
+    const to = bestIn(view);
+    if (to === undefined) continue;
+    // Make no prediction if the package has a standby, but would start there only after an operator confirms that its
+    // current node is off.
+    if (needsOperator) return null;
+    const drawback = whyNot(to);
+    left[name] = { node: to, state: 'run' };
+    return { ok: true, why: drawback === null ? [] : [drawback] };
+  }
+  const reasons = allowed.map((node) => ({ node, reason: whyNot(node)! }));
+  // Make no prediction if a standby fails only the check for being the service's leader, because other software decides
+  // whether that replica is promoted.
+  const isWorkingReplica = ({ node, reason }: (typeof reasons)[number]): boolean =>
+    failsLeaderCheck(snapshot, one, node) && reason === describeCheckFailure(snapshot, one, node);
+  if (reasons.some(isWorkingReplica)) return null;
+  // Do not report a healthy node that is full or runs an excluded package, because that is how it was configured.
+  const why = reasons.flatMap(({ node, reason }) =>
+    reason === conflictWithOtherPackages(snapshot, left, one, node) ? [] : [reason],
+  );
+  return why.length === 0 ? null : { ok: false, why };
+}

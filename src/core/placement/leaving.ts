@@ -1,0 +1,151 @@
+/** Decides where a package goes when it should not stay on its node, and whether it may go there now. */
+import type { PlacementAlarm } from '../cause.js';
+import { whyPackageCannotRunOnNode, packageNets, packageNetsDownOrUnknown } from './eligibility.js';
+import {
+  describeCheckFailure,
+  failsOnlyOptionalChecks,
+  passedChecksSinceFailure,
+  unmetRequiredCheck,
+} from './check-results.js';
+import { chooseBestNode, progressivelyRelaxedSnapshots } from './choice.js';
+import { explainFailoverDelay } from './damping.js';
+import {
+  canMoveAutomatically,
+  isPackageEnabled,
+  hasStableNets,
+  type PackagePlacementInputs,
+  type PlacementVerdictCause,
+  type PlacementVerdict,
+} from './verdict.js';
+import { nodeHealthText } from './wording.js';
+
+const CANNOT_STAY: readonly PlacementVerdictCause[] = [
+  'node-halted',
+  'node-removed',
+  'follows',
+  'gives-way',
+  'program-failed',
+  'locked',
+];
+
+/**
+ * Returns the verdict for a package that should leave `node`. It stays or is stopped if it cannot or may not go
+ * elsewhere yet.
+ */
+export function decidePackageMoveOffNode(
+  one: PackagePlacementInputs,
+  node: string,
+  cause: PlacementVerdictCause,
+  why: string[],
+): PlacementVerdict {
+  const { picture, candidate, allowed } = one;
+  const failsRequired = cause === 'check-failed' && unmetRequiredCheck(picture, candidate, node) !== null;
+  // Rule X3: an exclusive package must stop on a node that is leaving, so that the node can still report that the
+  // storage is released.
+  const must =
+    CANNOT_STAY.includes(cause) || failsRequired || (cause === 'node-leaving' && candidate.exclusive === true);
+  const stayOr = (more: string[], alarm?: PlacementAlarm): PlacementVerdict => ({
+    ...(must ? { to: 'rest' } : stayOnNode(one, node, cause)),
+    cause,
+    why: [...why, ...more],
+    ...(alarm === undefined ? {} : { alarm }),
+  });
+  if (!isPackageEnabled(one)) return stayOr(['the package is disabled']);
+  const mayMove = canMoveAutomatically(one);
+  if (!mayMove && cause !== 'program-failed')
+    return stayOr([`the package is configured with "failover: ${candidate.failover}"`]);
+  const others = mayMove ? allowed.filter((it) => it !== node) : [];
+  const steady = others.filter(
+    (it) => isSteadyFor(one, cause, node, it) || (failsRequired && failsOnlyOptionalChecks(picture, candidate, it)),
+  );
+  const chosen = destination(one, node, cause, steady, failsRequired);
+  if (chosen.node === null) {
+    const unsteady = others.filter((it) => !steady.includes(it)).map((it) => unsteadyText(one, cause, it));
+    const nobody = others.length === 0 ? ['no other node is allowed to run the package'] : [...chosen.why, ...unsteady];
+    return stayOr(nobody, cause === 'net-down' || cause === 'check-failed' ? `${cause}-nowhere-to-go` : undefined);
+  }
+  // Skip the failover back-off if a move is being canceled, because returning the package to the node that still serves
+  // it is not a failover.
+  const delay = picture.sourceNodes[candidate.name] ? null : explainFailoverDelay(one, cause, chosen.node);
+  if (delay !== null) return { ...stayOr([]), ...delay };
+  if (chosen.node === node && !hasHalted(one, node)) return stayOr([]);
+  return { to: 'node', node: chosen.node, cause, why: [...why, ...chosen.why] };
+}
+
+/** Returns the best of `nodes`, relaxing the requirements step by step as long as the result is better than staying. */
+function destination(
+  one: PackagePlacementInputs,
+  node: string,
+  cause: PlacementVerdictCause,
+  nodes: readonly string[],
+  failsRequired: boolean,
+): ReturnType<typeof chooseBestNode> {
+  const { picture, orders, placements, candidate } = one;
+  const healthy = chooseBestNode(picture, orders, placements, candidate, nodes);
+  // If the package is leaving because its node keeps losing its lease, accept only a healthy destination. An
+  // intermittent service is better than a node on which the package has failed.
+  if (healthy.node !== null || cause === 'loses-lease') return healthy;
+  const isNoBetterElsewhere = cause === 'not-started' || (cause === 'check-failed' && !failsRequired);
+  const views = [...progressivelyRelaxedSnapshots(picture)].slice(1, isNoBetterElsewhere ? -1 : undefined);
+  if (cause === 'program-failed' || cause === 'not-started') {
+    // The nodes are retried in turn. By preference alone, two nodes that always fail would keep a third from being tried.
+    const at = candidate.nodes.indexOf(node) + 1;
+    const inTurn = [...candidate.nodes.slice(at), ...candidate.nodes.slice(0, at)].filter(
+      (it) => nodes.includes(it) || (it === node && cause === 'program-failed'),
+    );
+    const [next = null] = views.flatMap((view) =>
+      inTurn.filter((it) => whyPackageCannotRunOnNode(view, orders, placements, candidate, it, false) === null),
+    );
+    return { node: next, why: healthy.why };
+  }
+  const choices = views.map((view) => chooseBestNode(view, orders, placements, candidate, nodes));
+  return choices.find((choice) => choice.node !== null) ?? choices.at(-1)!;
+}
+
+/**
+ * Returns whether the package has stopped on its node. Only then can it be retried there, because a retry needs a new
+ * placement.
+ */
+function hasHalted({ picture, placements, candidate: { name } }: PackagePlacementInputs, node: string): boolean {
+  return placements[name]!.state === 'halt' && picture.nodes[node]!.jobs[name]?.held === false;
+}
+
+/**
+ * Returns whether `to` is reliably better than `from`. A fault that affects all nodes does not reach them at the same
+ * moment, so a package must not move to a node that only seems better.
+ */
+function isSteadyFor(
+  { picture, candidate }: PackagePlacementInputs,
+  cause: PlacementVerdictCause,
+  from: string,
+  to: string,
+): boolean {
+  if (cause === 'net-down') return hasStableNets(picture, candidate, to);
+  return cause !== 'check-failed' || passedChecksSinceFailure(picture, candidate, to, from);
+}
+
+function unsteadyText(
+  { picture, candidate }: PackagePlacementInputs,
+  cause: PlacementVerdictCause,
+  node: string,
+): string {
+  const down = packageNetsDownOrUnknown(picture, candidate, node, false);
+  const health = picture.nodes[node]?.health ?? 'unheard';
+  if (health !== 'alive') return nodeHealthText(node, health);
+  if (cause === 'check-failed')
+    return (
+      describeCheckFailure(picture, candidate, node) ?? `${node} has not passed its health checks since the failure`
+    );
+  const nets = (down.length > 0 ? down : packageNets(candidate)).join(', ');
+  return down.length > 0 ? `network ${nets} is down on ${node}` : `network ${nets} has only just come up on ${node}`;
+}
+
+/** Cancels a halt that began as part of a move, if the package can still run on its node. */
+function stayOnNode(
+  { picture }: PackagePlacementInputs,
+  node: string,
+  cause: PlacementVerdictCause,
+): { to: 'node'; node: string } | { to: 'as-is' } {
+  const isThere = picture.nodes[node]?.health === 'alive' && cause !== 'node-leaving';
+  return isThere ? { to: 'node', node } : { to: 'as-is' };
+}

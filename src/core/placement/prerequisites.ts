@@ -1,0 +1,81 @@
+/**
+ * Tracks whether each of a package's nodes is ready to run it. Every node reports to the others which scripts, units,
+ * agents, users and mount points it has.
+ */
+import type { Package } from '../../config/cluster.js';
+import { decodePrerequisites, encodePrerequisites } from '../wire/prerequisites.js';
+import { PART_KIND } from '../wire/part.js';
+import { sendToPeer } from '../health/monitor.js';
+import { NEVER } from '../health/state.js';
+import type { PackagePrerequisites, Input, Ms } from '../input.js';
+import { countDroppedInput, type PlacementStageContext, type ClusterSnapshot } from './state.js';
+
+/** The interval at which the report is repeated, because it is not acknowledged and a restarted daemon has lost it. */
+const REPORT_INTERVAL_MS: Ms = 5000;
+
+export function exchangePackagePrerequisites(context: PlacementStageContext, input: Input): void {
+  const { world, state, now } = context;
+  if (input.kind === 'equipment-seen') {
+    for (const [name, prerequisites] of Object.entries(input.packages))
+      storePrerequisites(context, world.self.name, name, prerequisites);
+    if (state.prerequisites) state.prerequisites.sayAt = now;
+  }
+  for (const { node, parts } of world.heard)
+    for (const { kind, bytes } of parts) if (kind === PART_KIND.prerequisites) handleReport(context, node, bytes);
+  if (input.kind === 'woke' && now >= (state.prerequisites?.sayAt ?? Infinity)) sendReport(context);
+}
+
+function handleReport(context: PlacementStageContext, node: string, bytes: Uint8Array): void {
+  const { world } = context;
+  const decoded = decodePrerequisites(bytes);
+  if (decoded !== null && world.cluster.packages.some(({ name }) => name === decoded[0]))
+    storePrerequisites(context, node, ...decoded);
+  else countDroppedInput(context, 'equipment-damaged');
+}
+
+function storePrerequisites(
+  { state, now }: PlacementStageContext,
+  node: string,
+  name: string,
+  prerequisites: PackagePrerequisites,
+): void {
+  const { of } = (state.prerequisites ??= { of: {}, sayAt: now });
+  const known = (of[name] ??= {});
+  known[node] = { ...known[node], ...prerequisites };
+  // Force a new evaluation, so that the alarms are updated.
+  state.rest = null;
+  state.lookedAt = NEVER;
+}
+
+function sendReport({ world, state, health, now, out }: PlacementStageContext): void {
+  const { name: self } = world.self;
+  state.prerequisites!.sayAt = now + REPORT_INTERVAL_MS;
+  const parts = Object.entries(state.prerequisites!.of).flatMap(([name, known]) =>
+    known[self] ? encodePrerequisites(name, known[self]) : [],
+  );
+  if (parts.length === 0) return;
+  for (const { name } of world.cluster.nodes) if (name !== self) sendToPeer(world, health, now, name, parts, out);
+}
+
+/**
+ * Returns, for each of the package's nodes, the prerequisites that are missing or differ from the owner's, or null if
+ * the node has not reported. The result is undefined if no node has reported.
+ */
+export function prerequisiteProblems(
+  { state }: PlacementStageContext,
+  snapshot: ClusterSnapshot,
+  one: Package,
+): Record<string, string[] | null> | undefined {
+  const known = state.prerequisites?.of[one.name];
+  if (known === undefined) return undefined;
+  const heard = one.nodes.filter(
+    (node) => node in known && ['alive', 'suspect'].includes(snapshot.nodes[node]!.health),
+  );
+  const model = heard.find((node) => node === snapshot.document.placements[one.name]?.node) ?? heard[0]!;
+  const faultsOf = (node: string): string[] =>
+    Object.entries(known[node]!).flatMap(([thing, digest]) => {
+      if (digest === null) return `${thing} is missing or unusable on ${node}`;
+      return digest === (known[model]![thing] ?? digest) ? [] : `${thing} on ${node} differs from the one on ${model}`;
+    });
+  return Object.fromEntries(one.nodes.map((node) => [node, heard.includes(node) ? faultsOf(node) : null]));
+}

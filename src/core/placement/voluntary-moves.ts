@@ -1,0 +1,140 @@
+/**
+ * Decides when a healthy package moves anyway, either for the benefit of other packages or to fail back to its
+ * preferred node.
+ */
+import { packageNetsDownOrUnknown } from './eligibility.js';
+import { explainFailoverDelay, whyMoveLimitForbidsFailover } from './damping.js';
+import * as group from './group.js';
+import {
+  canMoveAutomatically,
+  hasStableNets,
+  movedTooOften,
+  type PackagePlacementInputs,
+  type PlacementVerdictCause,
+  type PlacementVerdict,
+} from './verdict.js';
+
+/**
+ * How long, in multiples of `nodeTimeout`, a package must be down before another package is moved to let it run. That
+ * other package is either in its way or is a dependency on an unsuitable node.
+ */
+const MAKE_ROOM_TIMEOUTS = 2;
+const JOIN_DEPENDENTS_TIMEOUTS = 5;
+
+/**
+ * Moves a package whose own networks are up if a dependent package has no working network there. The whole group goes
+ * to a node on which all can run.
+ */
+export function moveIfDependentLacksNetwork(one: PackagePlacementInputs, node: string): PlacementVerdict | null {
+  const { picture, orders, placements, candidate } = one;
+  const cut = group
+    .dependencyGroup(picture.packages, candidate)
+    .filter(
+      (it) =>
+        group.shouldRunAutomatically(picture, orders, it) &&
+        packageNetsDownOrUnknown(picture, it, node, false).length > 0,
+    );
+  if (cut.length === 0 || candidate.dependsOn.length > 0 || !canMoveAutomatically(one)) return null;
+  if (group.groupHasManualStartPackage(picture, orders, candidate)) return null;
+  if (!picture.lasts(`net-down around ${candidate.name}@${node}`, picture.netDownMs)) return null;
+  const to = candidate.nodes.find(
+    (other) =>
+      other !== node &&
+      cut.every((it) => hasStableNets(picture, it, other)) &&
+      group.whyGroupCannotRunOnNode(picture, orders, placements, candidate, other) === null,
+  );
+  const names = cut.map(({ name }) => name).join(', ');
+  const why = [`a package that depends on it (${names}) has no working network on ${node}`];
+  return to === undefined ? null : moveUnlessDelayed(one, to, 'net-down', why);
+}
+
+/** Moves or stops a healthy package because its placement keeps another package down. */
+export function moveIfBlockingOtherPackage(one: PackagePlacementInputs, node: string): PlacementVerdict | null {
+  const { picture, orders, placements, candidate, yields } = one;
+  const { name } = candidate;
+  if (!canMoveAutomatically(one)) return null;
+  const yielding = yields[name];
+  if (yielding?.from === node) {
+    if (!picture.lasts(`in the way of ${yielding.for}`, MAKE_ROOM_TIMEOUTS * picture.nodeTimeoutMs)) return null;
+    const why = [`${yielding.for} needs to run on ${node}, and the two packages cannot run there together`];
+    if (yielding.to === null) return { to: 'rest', cause: 'gives-way', why };
+    if (group.whyGroupCannotRunOnNode(picture, orders, placements, candidate, yielding.to) !== null) return null;
+    return moveUnlessDelayed(one, yielding.to, 'gives-way', why);
+  }
+  const members = group.dependencyGroup(picture.packages, candidate).map((member) => member.name);
+  const isHelped = Object.values(yields).some((other) => members.includes(other.for));
+  if (isHelped || orders.packages[name]?.at === node) return null;
+  const to = group.nodeForWholeGroup(picture, orders, placements, candidate);
+  // Only a running package waits before it moves. One that was stopped for another package's sake moves at once, so
+  // that it does not start here briefly first.
+  const isRunning = placements[name]!.state === 'run';
+  if (to === null || (isRunning && !picture.lasts(`apart ${name}`, JOIN_DEPENDENTS_TIMEOUTS * picture.nodeTimeoutMs)))
+    return null;
+  return moveUnlessDelayed(one, to, 'rallies', [`the packages that depend on it can run on ${to}, but not on ${node}`]);
+}
+
+/**
+ * Returns the move unless it must be delayed. These moves restore another package's service, so they are damped like
+ * failovers, and `movesMax` does not stop them.
+ */
+function moveUnlessDelayed(
+  one: PackagePlacementInputs,
+  to: string,
+  cause: PlacementVerdictCause,
+  why: string[],
+): PlacementVerdict | null {
+  return explainFailoverDelay(one, cause, to) === null ? { to: 'node', node: to, cause, why } : null;
+}
+
+/** Implements `failback: automatic` by moving the package back once its preferred node has been healthy for a while. */
+export function failBackIfDue(one: PackagePlacementInputs, node: string): PlacementVerdict | null {
+  const { picture, orders, placements, candidate, allowed } = one;
+  const preferred = candidate.nodes[0]!;
+  if (
+    candidate.failback !== 'automatic' ||
+    node === preferred ||
+    !allowed.includes(preferred) ||
+    !canMoveAutomatically(one)
+  )
+    return null;
+  if (orders.packages[candidate.name]?.at === node) return null;
+  // The package failed on its preferred node before, so do not give up a running service to find out whether it starts
+  // there now.
+  if (`${candidate.name}@${preferred}` in picture.memory.failed) return null;
+  if (
+    wouldLoseGroupMember(one, preferred, node) ||
+    group.isNodeWantedByConflictingPackage(picture, orders, candidate, preferred)
+  )
+    return null;
+  if (group.groupHasManualStartPackage(picture, orders, candidate)) return null;
+  if (group.wouldSplitGroup(picture, orders, placements, candidate, preferred)) return null;
+  // Restart the wait before a failback whenever the preferred node's daemon restarts, because a delayed heartbeat may
+  // have described an earlier daemon run.
+  const run = picture.nodes[preferred]?.incarnation ?? '';
+  if (!picture.lasts(`home-fit ${candidate.name} ${run}`, 5 * picture.nodeTimeoutMs)) return null;
+  if (movedTooOften(picture, candidate)) return null;
+  // Do not fail back if a further failover would be refused, because the preferred node may fail again.
+  if (whyMoveLimitForbidsFailover(picture, orders, candidate, 'node-lost') !== null) return null;
+  return {
+    to: 'node',
+    node: preferred,
+    cause: 'failback',
+    why: [`${preferred} is its preferred node and is healthy again`],
+  };
+}
+
+/**
+ * Returns whether a member of the package's group that runs, or is about to run, on the current node could not run on
+ * the preferred node.
+ */
+function wouldLoseGroupMember(
+  { picture, orders, placements, candidate }: PackagePlacementInputs,
+  preferred: string,
+  node: string,
+): boolean {
+  if (group.whyRunningGroupCannotMoveToNode(picture, orders, placements, candidate, preferred, false) !== null)
+    return true;
+  const suits = (where: string): boolean =>
+    group.whyGroupCannotRunOnNode(picture, orders, placements, candidate, where) === null;
+  return !suits(preferred) && suits(node);
+}

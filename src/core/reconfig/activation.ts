@@ -1,0 +1,207 @@
+/**
+ * Makes every node run the newest revision that it knows to be committed. A node learns of a revision from any other
+ * node's report, whichever configuration that node runs, so a node that was offline catches up by the same mechanism as
+ * all others.
+ *
+ * Safety does not depend on this file: a node that activates a configuration in a way that its cluster state does not
+ * show has no lease (rule F3).
+ */
+import { isDeepEqual } from '../equality.js';
+import { encodeRevisionReport, type RevisionReport } from '../wire/revision-report.js';
+import { setConfigRevisionInHeartbeats, sendToPeer } from '../health/monitor.js';
+import type { Ms } from '../input.js';
+import { clearAlarm, logEvent, raiseAlarm } from '../journal.js';
+import * as membership from '../membership/member.js';
+import {
+  compareRevisions,
+  runsRevision,
+  type ConfigChangeImpact,
+  type Revision,
+  type RunningConfig,
+} from '../revision.js';
+import { hasReleasedOldConfigResources } from '../takeover/takeover.js';
+import type { NodeContext } from '../world.js';
+import { reachablePeers, saveRunningConfig, type ReconfigContext } from './state.js';
+import { loadConfigText } from './config-transfer.js';
+
+/**
+ * A coordinator grants no leases while it cannot fetch the configuration named in the cluster state. After this many
+ * `nodeTimeout` periods it continues with its own configuration.
+ */
+const FETCH_GIVE_UP_TIMEOUTS = 5;
+
+/** Rule F7: returns how long a node keeps a configuration on probation while it has no coordinator. */
+function noCoordinatorLimitMs({ cluster }: NodeContext): Ms {
+  const { nodeTimeoutMs } = cluster.timing;
+  return Math.max(5000, 2 * nodeTimeoutMs);
+}
+
+export function recordCommittedRevision(context: ReconfigContext, revision: Revision, isOnTrial: boolean): void {
+  context.state.known = { revision, isOnTrial, at: context.now };
+}
+
+/** Handles a peer's revision report. Returns whether it contained new information. */
+export function handleRevisionReport(context: ReconfigContext, node: string, report: RevisionReport): boolean {
+  const { state } = context;
+  const before = state.words[node];
+  const order = compareRevisions(report.revision, state.known?.revision);
+  // Ignore an older revision, because heartbeats can be reordered. A node that has lost its state directory sends no
+  // report at all.
+  if (before !== undefined && compareRevisions(report.revision, before.revision) < 0) return false;
+  state.words[node] = report;
+  const hasTaken = report.runs && (before?.runs !== true || compareRevisions(report.revision, before.revision) > 0);
+  if (hasTaken && runsRevision(state.file, report.revision))
+    membership.resendClusterStateToNode(context.membership, context.now, node);
+  if (order > 0) recordCommittedRevision(context, report.revision, report.isOnTrial);
+  else if (order === 0 && report.runs && !report.isOnTrial) state.known!.isOnTrial = false;
+  return order > 0 || !isDeepEqual(before, report);
+}
+
+/**
+ * Activates the newest committed revision, and ends or rolls back its probation on this node. Returns whether work
+ * remains.
+ */
+export function activateCommittedRevision(context: ReconfigContext): boolean {
+  const { world, state, now, takeover, membership: membershipState } = context;
+  const { known, file } = state;
+  if (known === null || state.isTaking || takeover.stopping !== null) return state.isTaking;
+  const document = membership.clusterState(membershipState);
+  const hasQuorumForConfig =
+    document?.digest === world.cluster.digest && membership.hasQuorum({ world, state: membershipState, now });
+  // Fall back to the newest known revision, because a coordinator that runs an older version of baton omits the
+  // revision from the cluster state.
+  const applied = document?.file ?? known.revision;
+  if (
+    membershipState.kind === 'off' ||
+    (hasQuorumForConfig && compareRevisions(applied, known.revision) === 0 && !document.file?.trial)
+  )
+    known.isOnTrial = false;
+  if (hasQuorumForConfig) state.ledAt = now;
+  if (isBehind(context)) return activateKnownRevision(context, known);
+  if (file.fallback === undefined || file.leftWith !== undefined) return false;
+  if (known.isOnTrial) return rollBackIfNoCoordinator(context, file.fallback);
+  saveRunningConfig(context, { id: file.id, revision: file.revision, ...(file.origin && { origin: file.origin }) });
+  logEvent(context, { event: 'file', to: 'kept', cause: 'trial-passed', evidence: { number: known.revision.number } });
+  return false;
+}
+
+/**
+ * Returns whether this node has to activate the newest known revision. A manually edited file is kept until the next
+ * revision. A node that rolled back on its own must catch up if the revision passed probation without it.
+ */
+function isBehind({ state: { known, file } }: ReconfigContext): boolean {
+  const { revision, isOnTrial, isWanted } = known!;
+  if (compareRevisions(revision, file.leftWith) === 0) return false;
+  if (compareRevisions(revision, file.revision) > 0) return true;
+  return file.departs !== undefined && (isWanted === true || (file.departs === 'went-back' && !isOnTrial));
+}
+
+function activateKnownRevision(
+  context: ReconfigContext,
+  { revision, isOnTrial, at }: NonNullable<ReconfigContext['state']['known']>,
+): boolean {
+  const { world, state, now, membership: membershipState } = context;
+  const { id, number } = revision;
+  if (id === state.file.id) {
+    saveRunningConfig(context, { id, revision, ...revisionOrigin(context, revision) });
+    logConfigActivated(context);
+    return true;
+  }
+  const peers = reachablePeers(context);
+  const sources = peers.filter((node) => state.words[node]?.runs && state.words[node].revision.id === id);
+  const reading = loadConfigText(context, id, sources.length > 0 ? sources : peers);
+  const change = reading?.change ?? null;
+  if (change === null) {
+    if (now - at < FETCH_GIVE_UP_TIMEOUTS * world.cluster.timing.nodeTimeoutMs) return true;
+    membershipState.forgone = revision;
+    const why = reading === null ? 'no online node has a copy of that revision' : reading.problems.join('; ');
+    raiseAlarm(
+      context,
+      'file-not-taken',
+      'file-not-taken',
+      `this node cannot load revision ${number} of the configuration: ${why}`,
+    );
+    return true;
+  }
+  if (!change.nodes.includes(world.self.name)) saveRunningConfig(context, { ...state.file, leftWith: revision });
+  // Delay a restart until the peers have learned of the revision, because they may not understand this node afterwards.
+  else if (!change.restarts || now >= at + 2 * world.cluster.timing.heartbeatMs)
+    requestActivation(
+      context,
+      { id, revision, ...revisionOrigin(context, revision), ...(isOnTrial && { fallback: state.file.id }) },
+      change,
+    );
+  return true;
+}
+
+function revisionOrigin(
+  { membership: membershipState }: ReconfigContext,
+  revision: Revision,
+): Pick<RunningConfig, 'origin'> {
+  const applied = membership.clusterState(membershipState)?.file;
+  if (applied === undefined || compareRevisions(applied, revision) !== 0) return {};
+  return { origin: { by: applied.by, cause: applied.cause, ...(applied.why !== undefined && { why: applied.why }) } };
+}
+
+/**
+ * Rule F7: rolls back locally if there has been no coordinator for too long. If the new configuration broke the quorum,
+ * no node can commit the rollback.
+ */
+function rollBackIfNoCoordinator(context: ReconfigContext, fallback: string): boolean {
+  const { world, state, now } = context;
+  if (now - state.ledAt < noCoordinatorLimitMs(world)) return true;
+  const change = loadConfigText(context, fallback, reachablePeers(context))?.change;
+  if (change) requestActivation(context, { id: fallback, revision: state.file.revision, departs: 'went-back' }, change);
+  return true;
+}
+
+function requestActivation(
+  { state, out }: ReconfigContext,
+  file: RunningConfig,
+  { restarts }: ConfigChangeImpact,
+): void {
+  state.isTaking = true;
+  out.push({ kind: 'take-file', file, restarts });
+}
+
+export function logConfigActivated(context: ReconfigContext): void {
+  const { revision, departs, fallback, origin } = context.state.file;
+  const { by, cause, why } = origin ?? {};
+  const evidence = { number: revision?.number, ...(by && { by }), ...(why && { why }) };
+  const to = departs !== undefined ? 'going-back' : fallback === undefined ? 'taken' : 'on-trial';
+  logEvent(context, {
+    event: 'file',
+    to,
+    cause: departs !== undefined ? 'no-coordinator' : (cause ?? 'heard'),
+    evidence,
+  });
+  for (const key of ['file-not-taken', 'file-stays']) clearAlarm(context, key);
+}
+
+/**
+ * Updates this node's revision report, and sends it immediately if it changed. Returns whether the report is expected
+ * to change again.
+ */
+export function publishRevisionReport(context: ReconfigContext): boolean {
+  const { world, state, now, out, health, takeover, membership: membershipState } = context;
+  const { known, file } = state;
+  if (file.leftWith === undefined) clearAlarm(context, 'node-removed');
+  else raiseAlarm(context, 'node-removed', 'node-removed', removedText(file.leftWith));
+  if (known === null) return false;
+  const runsKnownRevision = runsRevision(file, known.revision);
+  const isClear =
+    runsKnownRevision && hasReleasedOldConfigResources(world, takeover, membership.clusterState(membershipState));
+  const report = { revision: known.revision, runs: runsKnownRevision, isClear, isOnTrial: known.isOnTrial };
+  if (!isDeepEqual(state.word, report)) {
+    state.word = report;
+    setConfigRevisionInHeartbeats(health, encodeRevisionReport(report));
+    const leads = membershipState.election.role === 'coordinator' || membershipState.kind === 'off';
+    const listeners = reachablePeers(context).filter((node) => leads || node === membershipState.coordinator);
+    for (const node of listeners) sendToPeer(world, health, now, node, [], out, true);
+  }
+  return runsKnownRevision && !isClear;
+}
+
+function removedText({ number }: Revision): string {
+  return `revision ${number} of the configuration removed this node from the cluster. You can stop batond on this node`;
+}

@@ -1,0 +1,60 @@
+/**
+ * Follows planned moves during the probation period. A package does not run for a moment while it moves, which says nothing about the
+ * new configuration. Such a move therefore pauses the package's probation instead of restarting it.
+ */
+import { moveKindOf } from '../cause.js';
+import type { Ms } from '../input.js';
+import { compareVersions, type ClusterState } from '../membership/cluster-state.js';
+import { placementReasons } from '../membership/reasons.js';
+import { isPackageRunningOnOwner } from './proposal.js';
+import type { ReconfigContext, RevisionProbationState, PackageProbationState } from './state.js';
+
+/** Notes which packages on probation have begun or finished a planned move. */
+export function trackPlannedMoves(
+  context: ReconfigContext,
+  document: ClusterState,
+  watch: RevisionProbationState,
+): void {
+  const { now } = context;
+  const { clusterHalted, packages: orders } = document.orders;
+  const packages = (watch.packages ??= {});
+  for (const name of document.file!.trial?.packages ?? []) {
+    const known = packages[name];
+    if (clusterHalted || orders[name]?.halted) delete packages[name];
+    else if (isPackageRunningOnOwner(context, document, name)) {
+      // Add up the time that the package spent moving, but only the part since the cluster last became healthy.
+      const since = watch.wellSince;
+      const movedMs = since === null ? 0 : (known?.movedMs ?? 0) + now - Math.max(since, known?.movingSince ?? now);
+      packages[name] = { epoch: document.placements[name]!.epoch, movingSince: null, movedMs };
+    } else if (known !== undefined) {
+      known.movingSince = isPlannedMove(document, name, known) ? (known.movingSince ?? now) : null;
+      if (watch.wellSince === null) known.movedMs = 0;
+    }
+  }
+}
+
+/**
+ * Returns whether the package is down because of a planned move. A package that stops running without a new order from
+ * the coordinator has failed, whatever the reason for its last move was.
+ */
+function isPlannedMove(document: ClusterState, name: string, { epoch }: PackageProbationState): boolean {
+  const placement = document.placements[name];
+  if (placement === undefined || (placement.state === 'run' && compareVersions(placement.epoch, epoch) === 0))
+    return false;
+  const [reason] = placementReasons(document, name);
+  return reason !== undefined && moveKindOf(reason.cause) !== 'failure';
+}
+
+/** Returns whether the package is in a planned move that began less than `withinMs` ago. */
+export function isInPlannedMove({ packages }: RevisionProbationState, name: string, now: Ms, withinMs: Ms): boolean {
+  const since = packages?.[name]?.movingSince ?? null;
+  return since !== null && now - since < withinMs;
+}
+
+/** Returns the longest time that any one package has spent in planned moves since the cluster became healthy. */
+export function probationPausedMs({ packages = {}, wellSince }: RevisionProbationState, now: Ms): Ms {
+  const each = Object.values(packages).map(
+    ({ movingSince, movedMs }) => movedMs + now - Math.max(wellSince ?? now, movingSince ?? now),
+  );
+  return Math.max(0, ...each);
+}

@@ -1,0 +1,256 @@
+/**
+ * Lets the coordinator drive a configuration change to completion (rules F2, F5, F6). Each step is committed to the
+ * cluster state, so that the next coordinator can continue from there.
+ *
+ *   committed ──all nodes stored it──▶ announced ──old configuration no longer serves──▶ addresses released
+ *   addresses released ──healthy for a while──▶ finished
+ *                      └─not healthy within 10 s──▶ rolled back
+ */
+import type { Ms } from '../input.js';
+import { logEvent, raiseAlarm } from '../journal.js';
+import { localConfigDigestAndLeaseExpiry, withoutRemovedPackages } from '../membership/lease-config.js';
+import { compareVersions, type AppliedRevision, type ClusterState } from '../membership/cluster-state.js';
+import * as membership from '../membership/member.js';
+import { hasStoredVersion, latestPossibleLeaseExpiry } from '../membership/role.js';
+import { otherNodeNames, replyTimeoutMs, type CoordinatorState } from '../membership/state.js';
+import { compareRevisions, runsRevision } from '../revision.js';
+import type { NodeContext } from '../world.js';
+import { recordCommittedRevision } from './activation.js';
+import { trackPlannedMoves, isInPlannedMove, probationPausedMs } from './planned-moves.js';
+import {
+  isClusterStateSettled,
+  isPackageRunningOnOwner,
+  findConfigChangeBlocker,
+  proposeRevision,
+} from './proposal.js';
+import { reachablePeers, type ReconfigContext, type RevisionProbationState } from './state.js';
+import { beginValidation, advanceValidation } from './validation.js';
+import { loadConfigText } from './config-transfer.js';
+
+/**
+ * The time allowed for the previous configuration text to reach all nodes. The rollback then proceeds without the nodes
+ * that have not read it.
+ */
+const ROLLBACK_VALIDATION_MS: Ms = 3000;
+
+/** Returns the time within which the cluster must become healthy under a new configuration. */
+export function configProbationTimeoutMs({ cluster }: NodeContext): Ms {
+  return Math.max(10_000, 4 * cluster.timing.nodeTimeoutMs);
+}
+
+/** Returns how long the cluster must then stay healthy, which is longer than it takes to declare a node lost. */
+function requiredHealthyMs({ cluster }: NodeContext): Ms {
+  return 1.5 * cluster.timing.nodeTimeoutMs;
+}
+
+export function coordinateConfigChange(context: ReconfigContext): void {
+  const { world, state, now, membership: membershipState } = context;
+  const { election } = membershipState;
+  const applied = membership.clusterState(membershipState)?.file;
+  if (election.role !== 'coordinator' || applied === undefined) state.committedAt = state.watch = null;
+  else if (compareRevisions(applied, state.known?.revision) > 0) announceCommitted(context, election, applied);
+  else if (applied.before === undefined) state.watch = null;
+  else if (runsRevision(state.file, applied)) {
+    if (state.watch?.number !== applied.number || state.watch.term !== membershipState.record.term)
+      state.watch = {
+        number: applied.number,
+        term: membershipState.record.term,
+        since: now,
+        wellSince: null,
+        hasPassed: false,
+        back: null,
+      };
+    const document = membership.changeableClusterState(world, membershipState, now);
+    if (document !== null && applied.barred !== undefined) releaseAddressHold(context, election, document, state.watch);
+    else if (document !== null) evaluateProbation(context, document, state.watch);
+  }
+}
+
+/**
+ * Rule F2: announces a committed revision. A node that learns of it without the matching cluster state loses its lease
+ * (rule F3), so live nodes first get a moment to store that state.
+ */
+function announceCommitted(context: ReconfigContext, election: CoordinatorState, applied: AppliedRevision): void {
+  const { world, state, now, membership: membershipState } = context;
+  if (election.committed.term !== membershipState.record.term || compareVersions(election.committed, applied.since) < 0)
+    return;
+  state.committedAt ??= now;
+  const isAwaited = (node: string): boolean =>
+    membershipState.peers[node]?.health === 'alive' && !hasStoredVersion(election, node, applied.since);
+  if (otherNodeNames(world).some(isAwaited) && now < state.committedAt + replyTimeoutMs(world)) return;
+  state.committedAt = null;
+  const { number, since, id, trial } = applied;
+  recordCommittedRevision(context, { number, since, id }, trial !== undefined);
+}
+
+/**
+ * Rule F5: releases the addresses that change owner, once no node can still serve under the previous configuration.
+ * Removed nodes no longer report, so their leases have to expire.
+ */
+function releaseAddressHold(
+  context: ReconfigContext,
+  election: CoordinatorState,
+  document: ClusterState,
+  { since }: RevisionProbationState,
+): void {
+  const { world, now, out, membership: membershipState } = context;
+  const isOver = now >= Math.max(election.oldLeasesEnd, since + membership.maxLeaseExpiryMs(world, document));
+  const nodes = new Set([...otherNodeNames(world), ...Object.keys(election.leaseBounds)]);
+  const isSilent = (node: string): boolean =>
+    hasLeftPreviousConfig(context, node) || now >= latestPossibleLeaseExpiry(election, node);
+  const areAll =
+    now >= election.oldLeasesEnd && hasLeftPreviousConfig(context, world.self.name) && [...nodes].every(isSilent);
+  if (!isOver && !areAll) return;
+  const file = { ...document.file! };
+  delete file.barred;
+  const next = withoutRemovedNodes(world, withoutRemovedPackages(world, { ...document, file }));
+  membership.proposeClusterState(world, membershipState, now, next, 'bar-lifted', out);
+}
+
+/**
+ * Drops the orders and fence records of removed nodes, so that a node that is later added under the same name starts
+ * without them.
+ */
+function withoutRemovedNodes({ cluster }: NodeContext, document: ClusterState): ClusterState {
+  const stays = (node: string): boolean => cluster.nodes.some(({ name }) => name === node);
+  const { orders, fences } = document;
+  return {
+    ...document,
+    orders: {
+      ...orders,
+      haltedNodes: orders.haltedNodes.filter(stays),
+      removedNodes: orders.removedNodes.filter(stays),
+    },
+    ...(fences && { fences: Object.fromEntries(Object.entries(fences).filter(([node]) => stays(node))) }),
+  };
+}
+
+function hasLeftPreviousConfig({ world, state }: ReconfigContext, node: string): boolean {
+  const report = node === world.self.name ? state.word : state.words[node];
+  return report?.isClear === true && compareRevisions(report.revision, state.file.revision) === 0;
+}
+
+function evaluateProbation(context: ReconfigContext, document: ClusterState, watch: RevisionProbationState): void {
+  const { world, now } = context;
+  const { trial } = document.file!;
+  if (watch.back !== null) return rollBack(context, document, watch.back);
+  trackPlannedMoves(context, document, watch);
+  const problem = trial === undefined ? null : findHealthProblem(context, document, trial, watch);
+  watch.wellSince = problem === null ? (watch.wellSince ?? now) : null;
+  if (
+    watch.wellSince !== null &&
+    (trial === undefined || now - watch.wellSince - probationPausedMs(watch, now) >= requiredHealthyMs(world))
+  )
+    watch.hasPassed = true;
+  if (!watch.hasPassed) {
+    if (problem !== null && now - watch.since >= configProbationTimeoutMs(world) && !isAnyBusy(context, document))
+      fail(context, watch, problem);
+  } else if (trial?.confirmMs !== undefined) {
+    if (now - watch.since >= trial.confirmMs) fail(context, watch, 'the new configuration was not confirmed in time');
+  } else finishChange(context, document, watch);
+}
+
+function findHealthProblem(
+  context: ReconfigContext,
+  document: ClusterState,
+  trial: NonNullable<AppliedRevision['trial']>,
+  watch: RevisionProbationState,
+): string | null {
+  const { world, now, health, membership: membershipState } = context;
+  for (const node of trial.nodes) {
+    const {
+      health: is,
+      answers,
+      isRestarting,
+    } = membership.buildCoordinatorViewOfNode(world, membershipState, health, now, node);
+    if (isRestarting) return `batond on ${node} was restarting`;
+    if (is !== 'alive' || !answers) return `${node} was unreachable with the new configuration`;
+    if (!hasLeftPreviousConfig(context, node)) return `${node} did not load the new configuration`;
+  }
+  const { clusterHalted, packages: orders } = document.orders;
+  const isWanted = (name: string): boolean => !clusterHalted && !orders[name]?.halted;
+  const down = trial.packages.filter(
+    (name) =>
+      isWanted(name) &&
+      !isPackageRunningOnOwner(context, document, name) &&
+      !isInPlannedMove(watch, name, now, configProbationTimeoutMs(world)),
+  );
+  return down.length === 0 ? null : `${down.join(', ')} did not run with the new configuration`;
+}
+
+/**
+ * Returns whether a program of a package on probation is starting or stopping. The probation waits for that, because
+ * the program has its own timeout.
+ */
+function isAnyBusy(
+  { world, now, health, membership: membershipState }: ReconfigContext,
+  { placements, file }: ClusterState,
+): boolean {
+  return file!.trial!.packages.some((name) => {
+    const node = placements[name]?.node;
+    const owner =
+      node == null ? null : membership.buildCoordinatorViewOfNode(world, membershipState, health, now, node);
+    return owner?.health === 'alive' && owner.jobs[name]?.isBusy === true;
+  });
+}
+
+function fail(context: ReconfigContext, watch: RevisionProbationState, why: string): void {
+  watch.back = { why, survey: null };
+  logEvent(context, {
+    event: 'file',
+    to: 'going-back',
+    cause: 'trial-failed',
+    evidence: { number: watch.number, why },
+  });
+}
+
+/**
+ * Ends the configuration change. The cluster state keeps the longer of the old and new lease expiry times until every
+ * lease of the previous configuration has expired.
+ */
+function finishChange(context: ReconfigContext, document: ClusterState, { since }: RevisionProbationState): void {
+  const { world, now, out, membership: membershipState } = context;
+  if (now < since + membership.maxLeaseExpiryMs(world, document)) return;
+  const file = { ...document.file! };
+  delete file.before;
+  delete file.trial;
+  membership.proposeClusterState(
+    world,
+    membershipState,
+    now,
+    { ...document, ...localConfigDigestAndLeaseExpiry(world), file },
+    'trial-passed',
+    out,
+  );
+}
+
+/** Rolls back by committing the previous configuration as a new revision, under the same rules as any other change. */
+function rollBack(
+  context: ReconfigContext,
+  document: ClusterState,
+  back: NonNullable<RevisionProbationState['back']>,
+): void {
+  const { world, state, now } = context;
+  const { before, number } = document.file!;
+  // Prefer this node's own copy of the previous configuration, because the earlier coordinator and its copy may be
+  // gone. The two copies differ at most in comments.
+  const own = state.file.fallback === undefined ? undefined : loadConfigText(context, state.file.fallback, []);
+  if (own === null) return;
+  const id = own?.change?.digest === before!.digest ? state.file.fallback! : before!.id;
+  back.survey ??= beginValidation(context, id, false, ROLLBACK_VALIDATION_MS);
+  if (advanceValidation(context, back.survey) === null || !isClusterStateSettled(document)) return;
+  const change = loadConfigText(context, id, reachablePeers(context))?.change ?? null;
+  const refusal =
+    change === null ? 'no online node has a copy of it' : findConfigChangeBlocker(context, document, change);
+  if (refusal === null)
+    return proposeRevision(context, document, id, change!, { by: world.self.name, cause: 'went-back', why: back.why });
+  // Postpone the rollback while a daemon is restarting, because a restart takes only a moment.
+  if (document.restarts !== undefined && now < back.survey.until + 2 * configProbationTimeoutMs(world)) return;
+  raiseAlarm(
+    context,
+    'file-stays',
+    'file-stays',
+    `revision ${number} is still active, although ${back.why}. The previous configuration cannot be restored: ${refusal}`,
+  );
+  finishChange(context, document, state.watch!);
+}

@@ -1,0 +1,129 @@
+/**
+ * Has every reachable node read a configuration text and validate it locally. As a result, every node has the text
+ * before anything is decided (rule F1).
+ */
+import type { ConfigTransferMessage } from '../wire/transfer-message.js';
+import type { Ms } from '../input.js';
+import type { ConfigReadResult, ClusterConfigValidation, NodeConfigValidation, ConfigTextId } from '../revision.js';
+import {
+  nextRequestToken,
+  isNodeReachable,
+  reachablePeers,
+  resendIntervalMs,
+  sendTransferMessage,
+  type ReconfigContext,
+  type ValidationRound,
+} from './state.js';
+import { evictConfigText, loadConfigText } from './config-transfer.js';
+
+/** The time that a node has to check its NICs, units and agents. It is long enough for a busy machine. */
+const VALIDATION_TIMEOUT_MS: Ms = 10_000;
+
+export function beginValidation(
+  context: ReconfigContext,
+  id: ConfigTextId,
+  afresh: boolean,
+  withinMs = VALIDATION_TIMEOUT_MS,
+): ValidationRound {
+  const { world, now } = context;
+  if (afresh || !isCachedAsValid(context, id)) evictConfigText(context, id);
+  const nodes = [world.self.name, ...reachablePeers(context)];
+  const askedAt = now - resendIntervalMs(world);
+  return { token: nextRequestToken(context), id, afresh, nodes, verdicts: {}, askedAt, until: now + withinMs };
+}
+
+/**
+ * Returns whether the cached result for the text has no problems. A result with problems is not reused, because they
+ * may have been fixed since.
+ */
+function isCachedAsValid({ state }: ReconfigContext, id: ConfigTextId): boolean {
+  const text = state.texts[id];
+  return text?.is === 'read' && text.reading.problems.length === 0;
+}
+
+/**
+ * Advances a validation round. Returns the results, or null while the round is unfinished. A node that has failed in
+ * the meantime counts as offline, and a reachable node that does not answer counts as a problem.
+ */
+export function advanceValidation(context: ReconfigContext, survey: ValidationRound): ClusterConfigValidation | null {
+  const { world, now } = context;
+  const { token, id, afresh, verdicts } = survey;
+  const own = loadConfigText(context, id, reachablePeers(context));
+  if (own !== null) verdicts[world.self.name] = localValidationResult(context, own);
+  const silent = survey.nodes.filter((node) => !(node in verdicts) && isNodeReachable(context, node));
+  // Do not wait for the other nodes if the text is not a configuration at all, because it is then invalid everywhere.
+  if (silent.length > 0 && now < survey.until && own?.change !== null) {
+    if (own === null || now - survey.askedAt < resendIntervalMs(world)) return null;
+    survey.askedAt = now;
+    for (const node of silent) sendTransferMessage(context, node, { says: 'check', token, id, afresh });
+    return null;
+  }
+  for (const node of own?.change === null ? [] : silent)
+    verdicts[node] = { problems: [NO_ANSWER_MESSAGE], warnings: [] };
+  const away = world.cluster.nodes
+    .map(({ name }) => name)
+    .filter((node) => !(node in verdicts || silent.includes(node)));
+  return { verdicts, away };
+}
+
+/**
+ * Combines the driver's findings with a check that only the state machine can make: whether a removed NIC currently
+ * holds addresses.
+ */
+function localValidationResult(
+  { world, takeover }: ReconfigContext,
+  { problems, warnings, change }: ConfigReadResult,
+): NodeConfigValidation {
+  const stranded = Object.values(takeover.nets)
+    .filter(({ active }) => active in world.host && change?.goneNics.includes(`${world.self.name}/${active}`))
+    .map(
+      ({ net, active }) =>
+        `${active} carries the addresses of network ${net}, but the new configuration removes that interface. First run: baton link switch --net ${net}`,
+    );
+  return { problems: [...problems, ...stranded], warnings };
+}
+
+const NO_ANSWER_MESSAGE =
+  'the node did not answer the request to validate the configuration. It is overloaded, or its version of baton is too old for baton apply';
+
+/** Returns all validation problems, each prefixed with the name of its node. */
+export function listValidationProblems({ verdicts }: ClusterConfigValidation): string[] {
+  return Object.entries(verdicts).flatMap(([node, { problems }]) => problems.map((text) => `${node}: ${text}`));
+}
+
+export function handleValidationResult(
+  { state }: ReconfigContext,
+  node: string,
+  message: ConfigTransferMessage & { says: 'verdict' },
+): void {
+  const { token, problems, warnings } = message;
+  for (const survey of [...state.pendingRequests.map((request) => request.survey), state.watch?.back?.survey])
+    if (survey?.token === token) survey.verdicts[node] = { problems, warnings };
+}
+
+export function handleValidationRequest(
+  context: ReconfigContext,
+  node: string,
+  { token, id, afresh }: ConfigTransferMessage & { says: 'check' },
+): void {
+  const { state, now } = context;
+  if (state.checks[node]?.token !== token && (afresh || !isCachedAsValid(context, id))) evictConfigText(context, id);
+  state.checks[node] = { token, id, isOwed: true, until: now + VALIDATION_TIMEOUT_MS };
+}
+
+/** Answers the peers' validation requests whose text has been read. Returns whether any request is still unanswered. */
+export function answerValidationRequests(context: ReconfigContext): boolean {
+  const { state, now } = context;
+  for (const [node, check] of Object.entries(state.checks)) {
+    if (!check.isOwed) continue;
+    const reading = loadConfigText(context, check.id, [node]);
+    if (reading !== null)
+      sendTransferMessage(context, node, {
+        says: 'verdict',
+        token: check.token,
+        ...localValidationResult(context, reading),
+      });
+    if (reading !== null || now >= check.until) check.isOwed = false;
+  }
+  return Object.values(state.checks).some(({ isOwed }) => isOwed);
+}

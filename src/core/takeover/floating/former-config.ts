@@ -1,0 +1,76 @@
+/**
+ * Removes the floating addresses that only an earlier configuration had, or had on other NICs. An earlier daemon left
+ * them here, and another node may be serving them by now. They are removed before the gate (baton's nftables rules) is
+ * first rewritten, because the new rules block only the current configuration's addresses (rule G1).
+ */
+import type { KernelNetworkChange } from '../../action.js';
+import { isMacvlanName } from '../../wire/macvlan.js';
+import type { Address } from '../../input.js';
+import { logEvent } from '../alarms.js';
+import type { TakeoverContext } from '../context.js';
+import { isFormerFloatingAddress } from '../former-address.js';
+import { detachRoutesFromLeavingSources, enablePromoteSecondaries } from '../dependent-addresses.js';
+import { requestKernelChange } from '../pending-changes.js';
+import { floatingInterfaceNames } from '../floating-interfaces.js';
+import { saveRunDirectoryRecord } from '../run-record.js';
+import { CLOSED_GATE, usesGate } from './gate-request.js';
+
+/**
+ * Removes an earlier configuration's floating addresses on the first observation. NICs that are no longer configured
+ * are not observed, so all recorded addresses are deleted from them and the netlink worker ignores the missing ones.
+ */
+export function removeFormerFloatingAddresses(context: TakeoverContext): void {
+  const { world, state } = context;
+  const mine = floatingInterfaceNames(world);
+  const steps: KernelNetworkChange[] = mine.flatMap((nic) =>
+    (world.host[nic]?.addresses ?? [])
+      .filter((address) => isFormerFloatingAddress(context, address))
+      .map((address): KernelNetworkChange => ({ do: 'delete-address', nic, address })),
+  );
+  for (const step of steps) if (step.do === 'delete-address') enablePromoteSecondaries(context, step.nic, step.address);
+  detachRoutesFromLeavingSources(
+    context,
+    new Set(steps.flatMap((step) => (step.do === 'delete-address' ? step.address.local : []))),
+  );
+  const { places, addresses } = state.former;
+  for (const nic of places.filter((place) => !mine.includes(place))) {
+    if (isMacvlanName(nic)) steps.push({ do: 'delete-macvlan', nic });
+    else
+      steps.push(
+        ...addresses.map((text): KernelNetworkChange => ({
+          do: 'delete-address',
+          nic,
+          address: parseAddressWithPrefix(text),
+        })),
+      );
+  }
+  if (steps.length === 0) return forgetFormerAddresses(context);
+  const nics = [...new Set(steps.flatMap((step) => ('nic' in step ? step.nic : [])))];
+  const gone = [...new Set(steps.flatMap((step) => ('address' in step ? step.address.local : [])))];
+  logEvent(context, { event: 'mended', cause: 'left-by-former-file', evidence: { nics, addresses: gone } });
+  requestKernelChange(context, { for: 'leftovers', of: 'former-file' }, { steps });
+}
+
+function parseAddressWithPrefix(text: string): Address {
+  const [local = '', length] = text.split('/');
+  return { family: local.includes(':') ? 6 : 4, local, prefixLength: Number(length), scope: 0, flags: 0 };
+}
+
+/**
+ * Handles the kernel's response to the removal. Any address that is left expires by itself, because nothing renews its
+ * lifetime.
+ */
+export function handleFormerAddressesRemoved(context: TakeoverContext): void {
+  forgetFormerAddresses(context);
+  saveRunDirectoryRecord(context);
+}
+
+/**
+ * Forgets the floating addresses of the earlier configuration. If the current configuration uses no gate (nftables
+ * rules), the old rules have nothing left to block and are emptied.
+ */
+function forgetFormerAddresses({ world, state, out }: TakeoverContext): void {
+  state.former.places = [];
+  const wasThere = state.run !== null || state.former.addresses.length > 0;
+  if (wasThere && !usesGate(world.cluster)) out.push({ kind: 'write-gate', id: state.nextId++, ...CLOSED_GATE });
+}

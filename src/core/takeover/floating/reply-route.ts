@@ -1,0 +1,97 @@
+/**
+ * Ensures that a floating address has a route back to its clients, without which it cannot answer. An address without a
+ * prefix length brings no route, so it depends on the node's own addresses and routes. An IPv6 address that no route
+ * covers is added as a /64, the size of an IPv6 subnet (RFC 4291 section 2.5.1). IPv4 has no such rule, so baton raises
+ * an alarm there, as it does if IPv6 is disabled.
+ */
+import type { IpPrefix } from '../../../config/cluster.js';
+import { samePrefix } from '../../wire/ip.js';
+import type { Ms, Route } from '../../input.js';
+import { clearTakeoverAlarm, raiseTakeoverAlarm } from '../alarms.js';
+import type { TakeoverContext } from '../context.js';
+import { floatingAddressesOfPackage, type FloatingAddress, floatingAddresses } from '../floating-address.js';
+import { activeNicForNet } from '../own-nets.js';
+
+const SUBNET_LENGTH_6 = 64;
+/** The delay before the alarm, because routes are briefly missing while the host boots or restarts its network. */
+const ALARM_AFTER: Ms = 5000;
+
+function isSingle({ family, prefixLength }: Pick<IpPrefix, 'family' | 'prefixLength'>): boolean {
+  return prefixLength === (family === 4 ? 32 : 128);
+}
+
+/** Returns the floating address with the prefix length that it needs on this node. */
+export function withPrefixLengthForReplies(context: TakeoverContext, floating: FloatingAddress): FloatingAddress {
+  const { prefix } = floating;
+  if (prefix.family === 4 || hasReplyRoute(context, floating)) return floating;
+  return { ...floating, prefix: { ...prefix, prefixLength: SUBNET_LENGTH_6 } };
+}
+
+/**
+ * Returns whether the node can reach the address's neighbors, through its own address in their subnet or through any
+ * route.
+ */
+function hasReplyRoute({ world, state }: TakeoverContext, { package: owner, net, prefix }: FloatingAddress): boolean {
+  if (!isSingle(prefix)) return true;
+  const contains = (family: 4 | 6, address: string, prefixLength: number): boolean =>
+    family === prefix.family &&
+    !isSingle({ family, prefixLength }) &&
+    samePrefix(address, prefix.address, prefixLength);
+  const covers = ({ family, destination }: Route): boolean => {
+    const [address = '', length] = destination.split('/');
+    return contains(family, address, Number(length));
+  };
+  const portfolio = state.nets[net]?.portfolio;
+  if (portfolio?.addresses.some((own) => contains(own.family, own.local, own.prefixLength))) return true;
+  if (Object.values(state.nets).some((each) => each.portfolio.routes.some(covers))) return true;
+  // The subnet route of another package's address leaves with that package, so it does not count.
+  return floatingAddressesOfPackage(world.cluster, owner).some(({ prefix: other }) =>
+    contains(other.family, other.address, other.prefixLength),
+  );
+}
+
+/** Returns why the address could not answer on this node, and how to fix that. Returns null if it could. */
+function whyCannotAnswer(context: TakeoverContext, floating: FloatingAddress): string | null {
+  const { world } = context;
+  const { net, prefix } = floating;
+  const nic = activeNicForNet(context, net);
+  if (nic === null) return null;
+  if (prefix.family === 6) {
+    // A kernel without IPv6 does not have the setting.
+    const disabled = world.host[nic]!.settings['ipv6/conf/{nic}/disable_ipv6'];
+    if (disabled === undefined) return 'the kernel has no IPv6. Remove ipv6.disable=1 from its command line and reboot';
+    if (disabled === '0') return null;
+    return `IPv6 is disabled on ${nic}. Run: sysctl -w net/ipv6/conf/${nic}/disable_ipv6=0, and correct /etc/sysctl.d`;
+  }
+  if (hasReplyRoute(context, floating)) return null;
+  const fix = `Write the virtual IP with the prefix length of its subnet in the configuration file, for example ${prefix.address}/24`;
+  return `the node has neither an address in the subnet of the virtual IP nor a default route, so replies cannot reach clients. ${fix}`;
+}
+
+/** Raises an alarm for each floating address that this node may have to serve and could not. */
+export function raiseMissingReplyRouteAlarms(context: TakeoverContext): void {
+  const { world, state, now } = context;
+  const mine = new Set(
+    world.cluster.packages.flatMap(({ name, nodes }) => (nodes.includes(world.self.name) ? name : [])),
+  );
+  const before = state.floating.unanswerable ?? {};
+  const since: Record<string, Ms> = {};
+  for (const floating of floatingAddresses(world.cluster)) {
+    const problem = mine.has(floating.package) ? whyCannotAnswer(context, floating) : null;
+    if (problem === null) continue;
+    const { address } = floating.prefix;
+    since[address] = before[address] ?? now;
+    if (now < since[address] + ALARM_AFTER) continue;
+    const text = `${address} of package ${floating.package} cannot answer clients when it is on ${world.self.name}: ${problem}`;
+    raiseTakeoverAlarm(context, `unanswerable ${address}`, 'unsuitable', text);
+  }
+  for (const address in before) if (!(address in since)) clearTakeoverAlarm(context, `unanswerable ${address}`);
+  if (Object.keys(since).length > 0) state.floating.unanswerable = since;
+  else delete state.floating.unanswerable;
+}
+
+/** Returns the time at which the next alarm is due, or Infinity if none is. */
+export function nextReplyRouteAlarmAt({ state, now }: TakeoverContext): Ms {
+  const due = Object.values(state.floating.unanswerable ?? {}).map((since) => since + ALARM_AFTER);
+  return Math.min(...due.filter((at) => at > now));
+}

@@ -1,0 +1,29 @@
+/**
+ * Determines the interface on which a floating address belongs on this node: a NIC, or the macvlan that has the
+ * address's MAC.
+ */
+import { macvlanName } from '../../wire/macvlan.js';
+import type { TakeoverContext } from '../context.js';
+import type { FloatingAddress } from '../floating-address.js';
+import { activeNicForNet } from '../own-nets.js';
+import { isMacvlanPrepared } from './macvlan.js';
+import { macTestResult } from './mac-test.js';
+
+/**
+ * Returns the interface on which the address belongs, which is its macvlan or the NIC itself, or null if there is none
+ * yet. With `acceptsLeftover`, a macvlan that an earlier daemon created counts even before this daemon has prepared it.
+ */
+export function targetInterfaceFor(
+  context: TakeoverContext,
+  floating: FloatingAddress,
+  acceptsLeftover = false,
+): string | null {
+  const nic = activeNicForNet(context, floating.net);
+  if (nic === null || floating.mac === undefined) return nic;
+  const name = macvlanName(nic, floating.mac);
+  const use = macTestResult(context, name);
+  if (use !== 'mac') return use === 'plain' ? nic : null;
+  return isMacvlanPrepared(context, name) || (acceptsLeftover && context.world.host[name]?.mac === floating.mac)
+    ? name
+    : null;
+}

@@ -1,0 +1,243 @@
+/**
+ * Decides the next step for each package's programs, from the desired state and the keeper's reports (rules R3, R4,
+ * R7).
+ *
+ *   should run    stop from the top down to the first unhealthy program; start the next; when all run, monitor
+ *   should stop   stop the top program, down to the warm ones
+ *
+ * Only one command of a package runs at a time, except that a slow monitor does not hold up the other monitors.
+ */
+import type { PackageProgram } from '../../../config/cluster.js';
+import type { Ms } from '../../input.js';
+import { shouldRunWarmStandbyOnNode } from '../../placement/eligibility.js';
+import type { TakeoverContext } from '../context.js';
+import type { FloatingAddress } from '../floating-address.js';
+import {
+  packageEpochIfAllowedToServe,
+  hasValidLease,
+  isMonitoringSuspended,
+  isPlacedHere,
+  hasShutdownHandoverEnded,
+} from '../serving-permission.js';
+import { terminateRun, runProgramCommand, startProgram } from './commands.js';
+import { nextDeviceCheckAt } from './device.js';
+import {
+  verifyProgramStopped,
+  probeUnverifiedPrograms,
+  nextProbeAt,
+  reportProgramsNotStopped,
+} from './stop-verification.js';
+import { probeForStrayProgramsOnStandby, handleFinishedStandbyProbes } from './probing.js';
+import { commandResult } from './result.js';
+import {
+  runsOfRemovedPrograms,
+  areProcessesGone,
+  hasStopCompleted,
+  isRunInProgress,
+  startRunsOfMovingPrograms,
+  mustKillSystemdUnit,
+  findPackage,
+  programsOfPackage,
+  findRunForProgram,
+  healthyProgramCount,
+  programStartRunsOldestFirst,
+} from './stack.js';
+import type { PackageProgramState, TrackedProgramRun } from './state.js';
+import { stopStrayProgramInstances } from './strays.js';
+import { addressesByStartPosition } from './start-order.js';
+import { feedWatchdog } from './watchdog.js';
+import { updateDegradedAlarm, runDueMonitor } from './monitoring.js';
+
+/** The minimum time for which a restarted daemon leaves programs alone, unless a coordinator places them elsewhere. */
+const ADOPTION_MS: Ms = 10_000;
+/**
+ * How long programs keep running after their lease has ended, in multiples of `nodeTimeout`. A lease often returns, for
+ * example after an election.
+ */
+const GRACE_TIMEOUTS = 2;
+
+/** Answers questions about the floating addresses in the kernel. */
+export interface FloatingAddressQueries {
+  /** Returns whether the addresses are ready for a program of that package to use. */
+  areReady(name: string, addresses: readonly FloatingAddress[]): boolean;
+  mayBeThere(addresses: readonly FloatingAddress[]): boolean;
+}
+
+export function advancePrograms(context: TakeoverContext, addresses: FloatingAddressQueries): void {
+  const { world, state, now } = context;
+  for (const [name, programState] of Object.entries(state.programs)) {
+    const job = world.jobs[name];
+    handleFinishedStandbyProbes(context, name, programState);
+    stopStrayProgramInstances(context, name, programState);
+    probeUnverifiedPrograms(context, name, programState);
+    probeForStrayProgramsOnStandby(context, name, programState);
+    if (job?.state === 'starting' || job?.state === 'running') {
+      bringUp(context, name, programState, programsOfPackage(world.cluster, name), addresses);
+    } else if (now >= programStopDeferredUntil(context, name)) bringDown(context, name, programState, addresses);
+    reportProgramsNotStopped(context, name, programState);
+    updateDegradedAlarm(context, name, programState);
+    if (job === undefined) continue;
+    if (
+      programState.runs.some(isAtWork) ||
+      now < programState.startAt ||
+      (job.state === 'starting' && hasRemovedPrograms(context))
+    )
+      job.isBusy = true;
+    else delete job.isBusy;
+  }
+  feedWatchdog(context);
+}
+
+function isAtWork(run: TrackedProgramRun): boolean {
+  return run.does !== 'monitor' && (isRunInProgress(run) || (run.ending !== undefined && !run.isGone));
+}
+
+/**
+ * Rule R7: returns the time until which the programs are left as they are although the package is not being served,
+ * because it may be again in a moment.
+ */
+export function programStopDeferredUntil(context: TakeoverContext, name: string): Ms {
+  const { world, state } = context;
+  const job = world.jobs[name];
+  if (job === undefined || job.failure !== undefined || hasShutdownHandoverEnded(context)) return -Infinity;
+  if (state.programs[name]!.runs.some(({ isStale }) => isStale)) return -Infinity;
+  const graceMs = GRACE_TIMEOUTS * world.cluster.timing.nodeTimeoutMs;
+  if (job.state === 'suspended') return job.since + graceMs;
+  const isUndecided = job.epoch === null && (!hasValidLease(context) || isPlacedHere(context, name));
+  return isUndecided ? state.startedAt + Math.max(ADOPTION_MS, graceMs) : -Infinity;
+}
+
+/** Takes the next step toward running `programs`, which are the ones that should run on this node. */
+function bringUp(
+  context: TakeoverContext,
+  name: string,
+  programState: PackageProgramState,
+  programs: readonly PackageProgram[],
+  addresses: FloatingAddressQueries,
+): void {
+  if (isMonitoringSuspended(context, name)) return;
+  const stack = programStartRunsOldestFirst(programState);
+  if (stack.length > healthyProgramCount(programState, programs)) {
+    if (isFreeToHalt(context, programState)) haltStep(context, programState, stack.at(-1)!);
+    return;
+  }
+  const next = programs[stack.length];
+  if (next === undefined) return runDueMonitor(context, programState, programs);
+  // Terminate the running monitor commands immediately, because monitoring a program that already runs on this standby
+  // (a warm program) must not delay a failover.
+  for (const run of programState.runs) if (run.does === 'monitor') terminateRun(context, programState, run, 'at-once');
+  if (programState.runs.some(isRunInProgress)) return;
+  if (context.now < programState.startAt || hasRemovedPrograms(context)) return;
+  if (next.warm || mayStart(context, name, programState, next, addresses))
+    startProgram(context, name, programState, next);
+}
+
+/**
+ * Returns whether the next program may start. Rule R4 requires checking again that this node may serve the package
+ * before starting each program that moves with it.
+ */
+function mayStart(
+  context: TakeoverContext,
+  name: string,
+  programState: PackageProgramState,
+  next: PackageProgram,
+  addresses: FloatingAddressQueries,
+): boolean {
+  const { world, state } = context;
+  if (packageEpochIfAllowedToServe(context, name) === null || programState.unseen.length > 0) return false;
+  if (findPackage(world.cluster, name)!.onLeaseLoss === 'reboot' && !state.watchdog.isArmed) return false;
+  if (next.deferred && world.jobs[name]!.state !== 'running') return false;
+  const before = addressesByStartPosition(
+    context,
+    name,
+    (turn) => turn <= programStartRunsOldestFirst(programState).length,
+  );
+  return addresses.areReady(name, before);
+}
+
+/**
+ * Returns whether programs of an earlier configuration remain. One of them may be the same service as a current
+ * program, under another package's name, so stopping it after the new start would stop the new instance.
+ */
+function hasRemovedPrograms({ world, state }: TakeoverContext): boolean {
+  return runsOfRemovedPrograms(world.cluster, state.programs).length > 0;
+}
+
+function bringDown(
+  context: TakeoverContext,
+  name: string,
+  programState: PackageProgramState,
+  addresses: FloatingAddressQueries,
+): void {
+  const { cluster } = context.world;
+  const moving = startRunsOfMovingPrograms(cluster, programState);
+  if (moving.length === 0) return bringUp(context, name, programState, warmPrograms(context, name), addresses);
+  if (
+    findPackage(cluster, name)?.onLeaseLoss === 'kill' &&
+    !hasValidLease(context) &&
+    !hasShutdownHandoverEnded(context)
+  )
+    for (const start of moving) start.isDoomed = true;
+  if (!isFreeToHalt(context, programState)) return;
+  const stack = programStartRunsOldestFirst(programState);
+  if (!addresses.mayBeThere(addressesByStartPosition(context, name, (turn) => turn >= stack.length)))
+    haltStep(context, programState, stack.at(-1)!);
+}
+
+/**
+ * Returns the warm programs, which run on this node while the package does not. There are none on a node that the
+ * package cannot move to.
+ */
+function warmPrograms(context: TakeoverContext, name: string): PackageProgram[] {
+  const { cluster, self } = context.world;
+  const orders = context.servingPermission.document?.orders;
+  const one = findPackage(cluster, name);
+  if (!orders || !one || hasShutdownHandoverEnded(context) || !shouldRunWarmStandbyOnNode(orders, one, self.name))
+    return [];
+  return programsOfPackage(cluster, name).filter(({ warm }) => warm);
+}
+
+/**
+ * Returns whether the next stop command may run. It first ends monitors and the programs that must be killed, but lets
+ * a start in progress finish.
+ */
+function isFreeToHalt(context: TakeoverContext, programState: PackageProgramState): boolean {
+  for (const run of programState.runs)
+    if (run.does === 'monitor' || run.isDoomed) terminateRun(context, programState, run, 'at-once');
+  if (programState.runs.some(isRunInProgress)) return false;
+  const stack = programStartRunsOldestFirst(programState);
+  const unit = stack.find(
+    (start) => mustKillSystemdUnit(programState, start) && !findRunForProgram(programState, start, 'kill'),
+  );
+  if (unit !== undefined) runProgramCommand(context, programState, unit, 'kill');
+  return unit === undefined && stack.every((start) => !start.isDoomed || areProcessesGone(programState, start));
+}
+
+/**
+ * Takes the next step in stopping a program: first its stop command, and then the termination of all processes that its
+ * start left.
+ */
+function haltStep(context: TakeoverContext, programState: PackageProgramState, start: TrackedProgramRun): void {
+  if (start.exclusive && hasStopCompleted(programState, start))
+    return verifyProgramStopped(context, programState, start);
+  const halt = findRunForProgram(programState, start, 'halt');
+  if (halt === undefined && start.kind !== 'service') return runProgramCommand(context, programState, start, 'halt');
+  const isOrderly = halt === undefined || (commandResult(halt) === 'done' && !halt.isCleanUp);
+  terminateRun(context, programState, start, isOrderly ? 'gently' : 'at-once');
+}
+
+/** Returns the times at which program work becomes due without any input. Some may be in the past. */
+export function programDeadlines(context: TakeoverContext): Ms[] {
+  const { programs, watchdog } = context.state;
+  return Object.entries(programs).flatMap(([name, programState]) => [
+    watchdog.feedAt,
+    programState.startAt,
+    programState.barredUntil,
+    programState.monitorsWaitUntil ?? 0,
+    programState.probeAt ?? 0,
+    ...(programState.runs.length > 0 ? [programStopDeferredUntil(context, name)] : []),
+    ...programState.runs.flatMap(({ monitorAt = 0, reportBy = 0 }) => [monitorAt, reportBy]),
+    ...programState.runs.map(nextDeviceCheckAt),
+    ...Object.keys(programState.looks).map((program) => nextProbeAt(context, name, programState, program)),
+  ]);
+}

@@ -1,0 +1,182 @@
+/**
+ * Verifies that the programs of exclusive packages have stopped, and reports the ones that have not (rules X4 to X6).
+ *
+ *   no record at daemon startup ──────────────▶ probe ──gone──▶ released
+ *   stopped, whatever the stop command said ──▶  │ ▲
+ *   stale: killed, and never stopped ─────────▶  ▼ │ repeatedly
+ *                                              unclean
+ */
+import type { PackageProgram } from '../../../config/cluster.js';
+import type { Ms } from '../../input.js';
+import { BLANK_VERSION, compareVersions } from '../../membership/cluster-state.js';
+import { exclusivePackages } from '../../membership/exclusive.js';
+import { programsInStartOrder } from '../../placement/programs.js';
+import { packageLabelByName } from '../../placement/wording.js';
+import { clearTakeoverAlarm, raiseTakeoverAlarm } from '../alarms.js';
+import type { TakeoverContext } from '../context.js';
+import {
+  terminateRun,
+  discardProgramRunRecord,
+  probeUnstartedProgram,
+  runProgramCommand,
+  logProgramState,
+} from './commands.js';
+import { awaitsDeviceRelease, checkDeviceIsFree, handleFinishedDeviceFreeChecks } from './device.js';
+import { isLeftOverAfterStop, isProgramGone, mayForceStop, findLeftoverProgram } from './leftovers.js';
+import { describeRunEnd, interpretProgramProbe } from './result.js';
+import {
+  runsOfRemovedPrograms,
+  isRunInProgress,
+  programsOfPackage,
+  findRunForProgram,
+  programStartRunsOldestFirst,
+} from './stack.js';
+import type { PackageProgramState, TrackedProgramRun } from './state.js';
+import { buildStrayProgramAlarm } from './strays.js';
+
+const REPROBE_MS: Ms = 10_000;
+/**
+ * The interval at which a program instance that baton did not start is probed. Such an instance blocks failover, so its
+ * end must be noticed soon.
+ */
+const STRAY_REPROBE_MS: Ms = 2000;
+
+/**
+ * Marks the exclusive programs that must be probed at daemon startup. A missing record does not prove that a program is
+ * stopped, because records can be lost and others may have mounted the storage.
+ */
+export function markProgramsToProbeAtStartup(
+  { world, state }: Pick<TakeoverContext, 'world' | 'state'>,
+  isNew: (name: string) => boolean = () => true,
+): void {
+  for (const one of exclusivePackages(world.cluster).values()) {
+    if (!isNew(one.name)) continue;
+    const programState = state.programs[one.name]!;
+    for (const { id, commands, warm } of programsInStartOrder(one)) {
+      if (warm) continue;
+      const start = programStartRunsOldestFirst(programState).find(({ program }) => program === id);
+      const hasMonitor = commands.monitor !== undefined;
+      if (start) start.exclusive = { epoch: start.exclusive?.epoch ?? BLANK_VERSION, hasMonitor };
+      else if (hasMonitor && one.nodes.includes(world.self.name)) programState.unseen.push(id);
+    }
+  }
+}
+
+/** Evaluates the probes that have ended. Results that an earlier daemon requested may be of any age, and are discarded. */
+export function handleFinishedStopProbes(context: TakeoverContext, programState: PackageProgramState): void {
+  handleFinishedDeviceFreeChecks(context, programState);
+  for (const run of programState.runs) {
+    if (run.does !== 'look' || !run.isGone) continue;
+    discardProgramRunRecord(context, programState, run);
+    if (run.endedBy !== undefined || !run.id.startsWith(context.world.incarnation)) continue;
+    const finding = interpretProgramProbe(run);
+    programState.looks[run.program] = { sight: finding, text: describeRunEnd(run), at: context.now };
+    if (finding === 'gone' || finding === 'unwell')
+      programState.unseen = programState.unseen.filter((id) => id !== run.program);
+  }
+}
+
+/**
+ * Rule X6: marks the programs of a package that moved away because this node was wrongly declared off. They must not be
+ * stopped normally, because an unmount would overwrite what the next owner has written.
+ */
+export function markProgramsOfMovedAwayPackage(
+  context: TakeoverContext,
+  name: string,
+  programState: PackageProgramState,
+): void {
+  const placement = context.servingPermission.document?.placements[name];
+  if (placement?.node == null || placement.node === context.world.self.name) return;
+  for (const start of programState.runs) {
+    if (!start.exclusive || compareVersions(start.exclusive.epoch, placement.epoch) >= 0) continue;
+    start.isStale = start.isDoomed = true;
+    const halt = findRunForProgram(programState, start, 'halt');
+    if (halt) terminateRun(context, programState, halt, 'at-once');
+  }
+}
+
+export function nextProbeAt(
+  { world }: TakeoverContext,
+  name: string,
+  programState: PackageProgramState,
+  program: string,
+): Ms {
+  const everyMs = programsOfPackage(world.cluster, name).find(({ id }) => id === program)?.everyMs ?? Infinity;
+  const lastProbe = programState.looks[program];
+  if (lastProbe === undefined || lastProbe.isOutdated) return -Infinity;
+  return lastProbe.at + Math.min(everyMs, programState.strays?.[program] ? STRAY_REPROBE_MS : REPROBE_MS);
+}
+
+/**
+ * Probes the next exclusive program that is not known to be stopped. Programs of an earlier configuration are stopped
+ * first, because they may be the same ones.
+ */
+export function probeUnverifiedPrograms(
+  context: TakeoverContext,
+  name: string,
+  programState: PackageProgramState,
+): void {
+  const { world, state, now } = context;
+  if (programState.unseen.length === 0 || programState.runs.some(isRunInProgress)) return;
+  if (runsOfRemovedPrograms(world.cluster, state.programs).length > 0) return;
+  const dueAt = ({ id }: PackageProgram): Ms => nextProbeAt(context, name, programState, id);
+  const [due] = programsOfPackage(world.cluster, name)
+    .filter((program) => programState.unseen.includes(program.id) && now >= dueAt(program))
+    .sort((a, b) => dueAt(a) - dueAt(b) || 0);
+  if (due) probeUnstartedProgram(context, name, programState, due);
+}
+
+/** Takes the next step for a program whose stop command has run but that is not confirmed to be gone. */
+export function verifyProgramStopped(
+  context: TakeoverContext,
+  programState: PackageProgramState,
+  start: TrackedProgramRun,
+): void {
+  if (isProgramGone(programState, start) && awaitsDeviceRelease(programState, start))
+    return checkDeviceIsFree(context, programState, start);
+  if (isLeftOverAfterStop(programState, start) && mayForceStop(context.world.cluster, start)) {
+    if (!findRunForProgram(programState, start, 'force'))
+      return runProgramCommand(context, programState, start, 'force');
+    start.isForced = true;
+    discardProgramRunRecord(context, programState, findRunForProgram(programState, start, 'halt')!);
+    return runProgramCommand(context, programState, start, 'halt');
+  }
+  if (start.exclusive?.hasMonitor && context.now >= nextProbeAt(context, start.package, programState, start.program))
+    runProgramCommand(context, programState, start, 'look');
+}
+
+/**
+ * Reports the programs of an exclusive package that are not confirmed to be stopped: to the other nodes through the
+ * package's state, and to the operator through an alarm.
+ */
+export function reportProgramsNotStopped(
+  context: TakeoverContext,
+  name: string,
+  programState: PackageProgramState,
+): void {
+  const { world, servingPermission } = context;
+  const leftover = findLeftoverProgram(world.cluster, name, programState);
+  const job = world.jobs[name];
+  if (leftover === null) {
+    if (job?.isUnclean) delete job.isUnclean;
+    return clearTakeoverAlarm(context, `unclean ${name}`);
+  }
+  if (job) job.isUnclean = true;
+  const stray = programsOfPackage(world.cluster, name).find(
+    ({ id }) => id === leftover.program && programState.strays?.[id],
+  );
+  if (stray) {
+    const { what, text } = buildStrayProgramAlarm(context, name, stray);
+    return raiseTakeoverAlarm(context, `unclean ${name}`, what, text);
+  }
+  const start = programStartRunsOldestFirst(programState).find(({ program }) => program === leftover.program);
+  if (start) logProgramState(context, start, 'unclean', 'failed', leftover.text);
+  const self = world.self.name;
+  const owner = servingPermission.document?.placements[name]?.node ?? self;
+  const label = packageLabelByName(world.cluster, name);
+  const mayUnmount = owner === self || !(start?.isStale ?? programState.looks[leftover.program]?.sight === 'there');
+  const text = mayUnmount
+    ? `${label} did not stop completely on ${self} and cannot start on any node: ${leftover.text}. Stop it manually, or reboot ${self}. If you are certain that it has stopped, run: baton package clear ${name}`
+    : `${label} has moved to ${owner}, but ${self} may still have its storage: ${leftover.text}. Do not unmount the storage, because unmounting writes to it. Reset ${self} without a shutdown`;
+  raiseTakeoverAlarm(context, `unclean ${name}`, mayUnmount ? 'unclean' : 'stale-storage', text);
+}

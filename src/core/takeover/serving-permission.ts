@@ -1,0 +1,79 @@
+/** Determines what the membership stage currently allows this node to do with a package. */
+import type { StateVersion } from '../membership/cluster-state.js';
+import type { TakeoverContext } from './context.js';
+import { floatingAddressesOfPackage } from './floating-address.js';
+import {
+  hasStartedSuccessfully,
+  isProgramStopping,
+  startRunsOfMovingPrograms,
+  programsOfPackage,
+  programStartRunsOldestFirst,
+} from './program/stack.js';
+
+/** Returns whether the lease is valid. It is the first thing checked on every input. */
+export function hasValidLease({ servingPermission, now }: TakeoverContext): boolean {
+  return servingPermission.leaseEnd !== null && now < servingPermission.leaseEnd;
+}
+
+/** Returns whether the daemon is stopping and no other node will take over its remaining packages. */
+export function hasShutdownHandoverEnded({ state }: TakeoverContext): boolean {
+  return state.stopping !== null && state.stopping.phase !== 'leaving';
+}
+
+/**
+ * Returns the epoch (the cluster state version of the package's placement) under which this node may serve the package
+ * now, or null if it may not.
+ */
+export function packageEpochIfAllowedToServe(context: TakeoverContext, name: string): StateVersion | null {
+  if (!hasValidLease(context) || hasShutdownHandoverEnded(context) || context.world.jobs[name]?.failure) return null;
+  if (context.servingPermission.isKept && !isStillHere(context, name)) return null;
+  const epoch = context.servingPermission.may[name] ?? null;
+  // The cluster state may still place the package on a node that has rebooted. That node must not start the package
+  // before it has passed its required health checks.
+  return epoch !== null && (context.servingPermission.passesRequiredChecks(name) || isStillHere(context, name))
+    ? epoch
+    : null;
+}
+
+/**
+ * Returns whether the package is still present on this node. In maintenance mode only such a package is served (rule
+ * K2), because a rebooted node's cluster state may be of any age.
+ */
+function isStillHere({ world, state }: TakeoverContext, name: string): boolean {
+  if (world.jobs[name]?.state !== 'halted' || state.floating.adopting.includes(name)) return true;
+  return (
+    floatingAddressesOfPackage(world.cluster, name).length === 0 &&
+    startRunsOfMovingPrograms(world.cluster, state.programs[name]!).length > 0
+  );
+}
+
+/**
+ * Returns whether an operator is working on the package, through a lock or maintenance mode, so that its programs are
+ * neither monitored nor restarted.
+ */
+export function isMonitoringSuspended(context: TakeoverContext, name: string): boolean {
+  const { world, state, servingPermission } = context;
+  if (servingPermission.isKept) return true;
+  if (
+    servingPermission.document?.orders.locks?.[`package ${name}`] === undefined ||
+    packageEpochIfAllowedToServe(context, name) === null
+  )
+    return false;
+  // Let a start or restart that is in progress finish first.
+  const course = state.programs[name]!;
+  const stack = programStartRunsOldestFirst(course);
+  const programs = programsOfPackage(world.cluster, name);
+  if (stack.length !== programs.length || world.jobs[name]!.state === 'halting') return false;
+  return stack.every(
+    (start, i) =>
+      start.program === programs[i]!.id &&
+      hasStartedSuccessfully(start) &&
+      !start.hasFailed &&
+      !isProgramStopping(course, start),
+  );
+}
+
+export function isPlacedHere({ world, servingPermission }: TakeoverContext, name: string): boolean {
+  const placement = servingPermission.document?.placements[name];
+  return placement?.state === 'run' && placement.node === world.self.name;
+}

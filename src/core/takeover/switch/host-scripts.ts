@@ -1,0 +1,95 @@
+/**
+ * Keeps out of the way of the host's network scripts. `ifdown` removes the addresses and then sets the link down. `ifup` adds the
+ * IPv4 address, sets the link up, and adds routes and IPv6 addresses; it gives up if one of them exists already. So baton waits
+ * before it restores a missing address, and it tolerates the addresses on the primary for a moment while a standby has them.
+ */
+import type { NodeNet } from '../../../config/cluster.js';
+import type { Address, Ms, NicObservation } from '../../input.js';
+import type { TakeoverContext } from '../context.js';
+import { addressKey, IFA_F_NODAD, IFA_F_TENTATIVE } from '../identity.js';
+import { nicConfigApplicableToTarget } from './applicable-config.js';
+import { KernelChangePlan } from './plan-draft.js';
+import type { NetState } from './state.js';
+
+/** The time allowed from the removal of an address until `ifdown` has set the link down. */
+const IFDOWN_DURATION_MS: Ms = 300;
+/** The time allowed from the link coming up until `ifup` has added its last address. */
+const IFUP_DURATION_MS: Ms = 3000;
+/** If baton restored an address within this time before the link went down, a slow `ifdown` had probably removed it. */
+const SLOW_IFDOWN_DURATION_MS: Ms = 10_000;
+
+/**
+ * Records whether the primary interface lacks permanent addresses that it should have, and whether it was set
+ * administratively down.
+ */
+export function detectIfdownOnPrimaryNic(context: TakeoverContext, own: NodeNet, net: NetState): void {
+  const { world, now } = context;
+  const primary = world.host[own.primary];
+  const isOnPrimary = net.active === own.primary;
+  const there = new Set(primary?.addresses.map(addressKey));
+  const wanted =
+    primary && isOnPrimary
+      ? nicConfigApplicableToTarget(net.portfolio, primary).addresses.filter(({ validS }) => validS === undefined)
+      : [];
+  const lacking = wanted.filter((address) => !there.has(addressKey(address)));
+  if (lacking.length === 0) {
+    // `ifup` adds routes after the last address, so restart the wait for the routes now that all addresses are back.
+    if (net.strippedAt !== undefined && net.linkLost?.backAt != null) net.linkLost = { backAt: now, looked: false };
+    delete net.strippedAt;
+  } else if (net.served || primary?.admin === false || lacking.length < wanted.length) net.strippedAt ??= now;
+  const { health, reason } = context.verdict(own.primary);
+  // Detect an `ifdown` and `ifup` so quick that the link was never seen down: addresses are missing although there is
+  // carrier. A network daemon would remove them only after the carrier is gone.
+  const wasBounced = isOnPrimary && health === 'down' && primary?.carrier === true && net.strippedAt !== undefined;
+  if (primary?.admin === false || reason === 'admin' || wasBounced) net.expectsIfup = true;
+  else if (isOnPrimary && net.linkLost === null) delete net.expectsIfup;
+}
+
+/**
+ * Returns the time until which baton leaves it to the host's network scripts to restore the active interface's missing
+ * addresses. It is Infinity while the link is down, and null if no address is missing.
+ */
+export function hostScriptsWaitUntil({ strippedAt, linkLost }: NetState): Ms | null {
+  if (strippedAt === undefined) return null;
+  if (linkLost === null) return strippedAt + IFDOWN_DURATION_MS;
+  return linkLost.backAt === null ? Infinity : linkLost.backAt + IFUP_DURATION_MS;
+}
+
+export function isWaitingForHostScripts(net: NetState, now: Ms): boolean {
+  return now < (hostScriptsWaitUntil(net) ?? now);
+}
+
+/**
+ * Plans the removal of the addresses that baton restored just before the active interface was set down, because `ifup`
+ * would fail if they already existed.
+ */
+export function planRemovalOfRestoredAddresses(
+  { now }: TakeoverContext,
+  net: NetState,
+  { nic, addresses }: NicObservation,
+): KernelChangePlan {
+  const plan = new KernelChangePlan();
+  const { restored } = net;
+  delete net.restored;
+  if (restored === undefined || now - restored.at > SLOW_IFDOWN_DURATION_MS) return plan;
+  for (const address of addresses.filter(({ local }) => restored.addresses.includes(local)).reverse())
+    plan.push({ do: 'delete-address', nic, address }, { do: 'add-address', nic, address });
+  return plan;
+}
+
+/**
+ * `ifup` waits for duplicate address detection on the primary, which fails because the standby answers for the same address. The
+ * plan adds those addresses again without detection.
+ */
+export function planReaddWithoutDad({ portfolio }: NetState, { nic, addresses }: NicObservation): KernelChangePlan {
+  const plan = new KernelChangePlan();
+  const moved = new Set(portfolio.addresses.map(addressKey));
+  const isChecked = ({ family, flags }: Address): boolean =>
+    family === 6 && (flags & (IFA_F_TENTATIVE | IFA_F_NODAD)) === IFA_F_TENTATIVE;
+  for (const address of addresses.filter((x) => isChecked(x) && moved.has(addressKey(x)))) {
+    const unchecked = { ...address, flags: address.flags | IFA_F_NODAD };
+    plan.push({ do: 'delete-address', nic, address }, { do: 'add-address', nic, address });
+    plan.push({ do: 'add-address', nic, address: unchecked }, { do: 'delete-address', nic, address: unchecked });
+  }
+  return plan;
+}

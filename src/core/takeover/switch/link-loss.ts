@@ -1,0 +1,110 @@
+/**
+ * Restores routes after a link loss. An interface that is set down loses its routes, and the kernel sends no
+ * notification for the IPv4 ones. When it is set up again, the kernel recreates only its own routes. Nobody meant to
+ * remove the others, so baton restores them, after giving whoever set the interface up time to do so. An interface
+ * needs a moment to regain carrier, so a quick down and up can look the same as an unplugged cable, after which nothing
+ * is missing.
+ */
+import type { NodeNet } from '../../../config/cluster.js';
+import type { Input, Ms, NicObservation } from '../../input.js';
+import type { TakeoverContext } from '../context.js';
+import { isRouteSuperseded, NUD_PERMANENT } from '../identity.js';
+import type { NicConfig } from '../nic-config.js';
+import { saveRunDirectoryRecord } from '../run-record.js';
+import { beginNetChange } from './net-change.js';
+import { isWaitingForHostScripts, planRemovalOfRestoredAddresses } from './host-scripts.js';
+import type { NetState } from './state.js';
+
+/**
+ * The time that baton waits before it restores routes, because a network script aborts halfway if it finds that its
+ * route already exists.
+ */
+const SCRIPT_WAIT_MS: Ms = 1000;
+
+/** Records that the active interface of a network has lost its link. */
+export function markLinkLost(context: TakeoverContext, net: NetState): void {
+  const isNewLoss = net.linkLost === null;
+  net.linkLost = { backAt: null, looked: false };
+  if (isNewLoss) saveRunDirectoryRecord(context);
+}
+
+/**
+ * Records a carrier loss that the lock-free carrier poll detected. The kernel's tables may show the interface as up
+ * both before and after, and never as down.
+ */
+export function recordCarrierLoss(context: TakeoverContext, { nic, state }: Input & { kind: 'carrier-changed' }): void {
+  if (state === 'up') return;
+  for (const net of Object.values(context.state.nets)) {
+    if (net.active !== nic) continue;
+    markLinkLost(context, net);
+    net.dirty = true;
+  }
+}
+
+/**
+ * Removes the addresses that baton restored in the middle of an `ifdown`. It is called when the active interface is
+ * administratively down.
+ */
+export function removeRestoredAddresses(
+  context: TakeoverContext,
+  own: NodeNet,
+  net: NetState,
+  active: NicObservation,
+): void {
+  const request = { kind: 'mend', to: active, cause: 'admin', evidence: {}, operator: null } as const;
+  beginNetChange(
+    context,
+    own,
+    net,
+    { ...request, portfolio: net.portfolio },
+    planRemovalOfRestoredAddresses(context, net, active),
+  );
+}
+
+/**
+ * Starts a change that restores what was lost with the link, once the link has been back for long enough. Returns true
+ * if a change or an observation is now pending.
+ */
+export function restoreAfterLinkLoss(
+  context: TakeoverContext,
+  own: NodeNet,
+  net: NetState,
+  active: NicObservation,
+): boolean {
+  const { linkLost: lost } = net;
+  if (lost === null) return false;
+  lost.backAt ??= context.now;
+  if (context.now < lost.backAt + SCRIPT_WAIT_MS || isWaitingForHostScripts(net, context.now)) return false;
+  if (!lost.looked) {
+    // The interface is observed once more first, because a busy kernel may not have reported yet what it dropped.
+    lost.looked = true;
+    net.unseen = [active.nic];
+    net.unseenSince = context.now;
+    context.out.push({ kind: 'observe', nics: net.unseen });
+    return true;
+  }
+  net.linkLost = null;
+  net.portfolio = stillValid(net.portfolio, active);
+  net.unfinished = net.active;
+  const request = { kind: 'mend', to: active, cause: 'lost-with-link', portfolio: net.portfolio } as const;
+  if (beginNetChange(context, own, net, { ...request, evidence: {}, operator: null })) return true;
+  net.unfinished = null;
+  return false;
+}
+
+/**
+ * Returns the configuration without the items that must not be restored: routes that were superseded when the interface
+ * was set up again, and learned neighbor entries, which may be stale by now.
+ */
+function stillValid(portfolio: NicConfig, { routes }: NicObservation): NicConfig {
+  return {
+    ...portfolio,
+    routes: portfolio.routes.filter((route) => !isRouteSuperseded(route, routes)),
+    neighbours: portfolio.neighbours.filter(({ state }) => (state & NUD_PERMANENT) !== 0),
+  };
+}
+
+/** Returns the time at which the routes lost with the link are restored, or null if no such wait is running. */
+export function linkLossRestoreAt({ linkLost: lost }: NetState): Ms | null {
+  return lost?.backAt == null ? null : lost.backAt + SCRIPT_WAIT_MS;
+}

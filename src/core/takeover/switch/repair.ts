@@ -1,0 +1,267 @@
+/**
+ * Repairs outside changes to the addresses that baton manages: an address is missing from its interface, an address
+ * appears on another interface of the network, or a network manager has put a moved route back on the old interface.
+ * The repair is immediate, unless a network script may be running (host-scripts.ts). If the same thing keeps happening,
+ * baton waits longer each time and raises an alarm.
+ */
+import type { Cause } from '../../cause.js';
+import type { NodeNet } from '../../../config/cluster.js';
+import { PACKAGE_ROUTE_PROTOCOL, type NicObservation, type Route } from '../../input.js';
+import { clearTakeoverAlarm, raiseTakeoverAlarm } from '../alarms.js';
+import { routeForNic } from '../advertised-routes.js';
+import { repairBackOff, REPAIR_BACK_OFF_RESET_MS } from '../back-off.js';
+import type { TakeoverContext } from '../context.js';
+import { isFormerFloatingAddress } from '../former-address.js';
+import { addressKey, hasFailedDad, routeKey, routeOnNic, canonicalRouteText } from '../identity.js';
+import { otherObservedNics } from '../own-nets.js';
+import { withAgedLifetimes, type NicConfig } from '../nic-config.js';
+import { beginNetChange } from './net-change.js';
+import { isDadRetryDue, duplicateAddressesOfNet, reportDuplicateAddresses } from './duplicate.js';
+import { nicConfigApplicableToTarget } from './applicable-config.js';
+import { isWaitingForHostScripts, planReaddWithoutDad } from './host-scripts.js';
+import {
+  isHostConfiguringPrimary,
+  withHostAdditionsFromPrimaryNic,
+  unrecordedRoutesOnPrimaryNic,
+} from './late-config.js';
+import { managedAddressKeys } from './learning.js';
+import { refusedRoutesDueForRetry, pruneRefusedRoutes } from './refused-routes.js';
+import { wouldBreakIfup, originalRoute } from './substitute-routes.js';
+import type { NetState } from './state.js';
+
+interface Drift {
+  /** The managed addresses that the active interface lacks. */
+  missing: string[];
+  /**
+   * The routes that baton put on the active interface and that have disappeared. This applies only while the network is
+   * on a standby.
+   */
+  lost: string[];
+  /** The managed addresses and moved routes that are on other interfaces of the network. */
+  astray: string[];
+  /**
+   * The multicast groups that the previous daemon process had joined on the active interface. Memberships end when
+   * their process exits.
+   */
+  ended: string[];
+  /**
+   * The items that the kernel dropped when the active interface lost its link: IPv6 addresses with a finite lifetime,
+   * and routes.
+   */
+  dropped: string[];
+  /** The routes that the kernel rejected on the active interface and that are due to be retried. */
+  refused: string[];
+  /** The IPv6 addresses that another host also used, and for which duplicate address detection is due to be repeated. */
+  disputed: string[];
+  /** The network's items that appeared on the primary interface for the first time while the network is on a standby. */
+  late: string[];
+}
+
+/**
+ * Starts a change if something needs repair and the back-off allows it, and returns whether it did. The interface
+ * `active` must not be down.
+ */
+export function repairNicConfigIfNeeded(
+  context: TakeoverContext,
+  own: NodeNet,
+  net: NetState,
+  active: NicObservation,
+): boolean {
+  const { now } = context;
+  const { repairs } = net;
+  if (repairs.times > 0 && now >= repairs.holdUntil + REPAIR_BACK_OFF_RESET_MS) {
+    repairs.times = 0;
+    clearTakeoverAlarm(context, `rival ${net.net}`);
+  }
+  if (isWaitingForHostScripts(net, now)) return false;
+  const late = unrecordedRoutesOnPrimaryNic(context, own, net);
+  const known = withHostAdditionsFromPrimaryNic(context, own, net, late);
+  const wanted = configToRestore(context, own, known, active);
+  const found = findDrift(context, own, net, active, wanted);
+  if (found.missing.length === 0) net.served = true;
+  if (isHostConfiguringPrimary(context, own, net) && found.missing.length === 0)
+    return readdWithoutDad(context, own, net, active);
+  classifyLateConfig(found, net, late);
+  found.late.push(...blockingRoutes(own, net, active, wanted));
+  attributeToLinkLoss(found, net);
+  const byOthers = [...found.missing, ...found.lost, ...(net.leftOn == null ? found.astray : [])];
+  const notByOthers = [
+    ...found.astray,
+    ...found.dropped,
+    ...found.ended,
+    ...found.refused,
+    ...found.disputed,
+    ...found.late,
+  ];
+  if (byOthers.length + notByOthers.length === 0 || now < repairs.holdUntil || now < net.retryAt) return false;
+  net.portfolio = known;
+  const cause = causeOf(found, net);
+  const request = { kind: 'mend', to: active, cause, portfolio: wanted, evidence: {}, operator: null } as const;
+  if (!beginNetChange(context, own, net, request)) {
+    // Nothing is left to do, so another program must have added the routes that were rejected earlier.
+    if (found.refused.length > 0) pruneRefusedRoutes(context, own, net, active.nic, now);
+    return false;
+  }
+  if (net.served && byOthers.length > 0) countInterference(context, net, byOthers);
+  return true;
+}
+
+function readdWithoutDad(context: TakeoverContext, own: NodeNet, net: NetState, active: NicObservation): boolean {
+  if (context.now < net.retryAt) return false;
+  const plan = planReaddWithoutDad(net, context.world.host[own.primary]!);
+  const request = { kind: 'mend', to: active, cause: 'configured-late', evidence: {}, operator: null } as const;
+  return beginNetChange(context, own, net, { ...request, portfolio: net.portfolio }, plan);
+}
+
+/**
+ * Returns the network's routes on a standby that would make `ifup` fail on the primary, which was set down after the
+ * failover. They must be replaced by copies with a higher metric.
+ */
+function blockingRoutes(own: NodeNet, net: NetState, active: NicObservation, wanted: NicConfig): string[] {
+  if (!net.expectsIfup || active.nic === own.primary) return [];
+  const there = new Set(active.routes.map(canonicalRouteText));
+  return wanted.routes
+    .filter(
+      (route) => wouldBreakIfup(route) && there.has(canonicalRouteText(routeOnNic(route, own.primary, active.nic))),
+    )
+    .map(({ destination }) => destination);
+}
+
+/**
+ * Moves the addresses and routes that the host's own network configuration adds for the first time to the `late` list,
+ * so that they do not count as interference by a competing network manager.
+ */
+function classifyLateConfig(found: Drift, { configuredFrom, expectsIfup }: NetState, late: readonly Route[]): void {
+  const isFirst = (what: string): boolean =>
+    configuredFrom !== null || late.some(({ destination }) => destination === what);
+  found.late = [...new Set([...found.astray.filter(isFirst), ...late.map(({ destination }) => destination)])];
+  found.astray = found.astray.filter((what) => !isFirst(what));
+  // Count the standby's lost routes as the host's configuration too, because a script that runs `ip route replace` on
+  // the primary removes the route from the standby.
+  if (expectsIfup && configuredFrom !== null) found.late.push(...found.lost.splice(0));
+}
+
+/**
+ * After a link loss, attributes missing IPv6 addresses and routes to the kernel instead of another program. IPv4
+ * addresses are not included, because they stay on an interface that is set down unless a program removes them.
+ */
+function attributeToLinkLoss(found: Drift, { linkLost }: NetState): void {
+  if (linkLost === null) return;
+  found.dropped = [...found.missing.filter((key) => key.includes(':')), ...found.lost];
+  found.missing = found.missing.filter((key) => !key.includes(':'));
+  found.lost = [];
+}
+
+function causeOf({ missing, lost, astray, dropped, refused, disputed, late }: Drift, net: NetState): Cause {
+  if (missing.length > 0) return net.served ? 'removed-by-other' : 'raised-at-start';
+  if (astray.length > 0) return net.leftOn == null ? 'put-back-by-other' : 'not-taken-back';
+  if (lost.length > 0) return 'removed-by-other';
+  if (dropped.length > 0) return 'dropped-with-link';
+  if (late.length > 0) return 'configured-late';
+  if (refused.length > 0) return 'refused-before';
+  return disputed.length > 0 ? 'asked-again' : 'raised-at-start';
+}
+
+function countInterference(context: TakeoverContext, net: NetState, what: string[]): void {
+  const { repairs } = net;
+  repairs.times++;
+  repairs.lastAt = context.now;
+  const { holdUntil, isAlarming } = repairBackOff(repairs.times, context.now);
+  repairs.holdUntil = holdUntil;
+  if (isAlarming) {
+    raiseTakeoverAlarm(
+      context,
+      `rival ${net.net}`,
+      'rival-manager',
+      `another program keeps changing ${what.join(', ')} on ${net.active}`,
+    );
+  }
+}
+
+/**
+ * Returns the configuration to restore. It leaves out missing addresses that baton does not manage, because the
+ * administrator may have removed them on purpose.
+ */
+function configToRestore(context: TakeoverContext, own: NodeNet, known: NicConfig, active: NicObservation): NicConfig {
+  const owned = managedAddressKeys(context, own);
+  const there = new Set(active.addresses.map(addressKey));
+  const portfolio = nicConfigApplicableToTarget(withAgedLifetimes(known, context.now), active);
+  const given = portfolio.addresses.filter((x) => !owned.has(addressKey(x)) && !there.has(addressKey(x)));
+  if (given.length === 0) return portfolio;
+  const gone = new Set(given.map((x) => x.local));
+  return {
+    ...portfolio,
+    addresses: portfolio.addresses.filter((x) => !given.includes(x)),
+    routes: portfolio.routes.filter((x) => x.preferredSource === undefined || !gone.has(x.preferredSource)),
+  };
+}
+
+/**
+ * Returns the routes that baton moved to the active interface and that have disappeared. A network manager that
+ * replaces such a route takes it from the standby. The route is then dropped when the address is removed from the
+ * manager's interface again, so it ends up on neither.
+ */
+function movedRoutesLost(
+  { state }: TakeoverContext,
+  own: NodeNet,
+  active: NicObservation,
+  wanted: NicConfig,
+): string[] {
+  const keyOn = (route: Route): string => routeKey(routeForNic(route, own.primary, active.nic));
+  const there = new Set(active.routes.map(originalRoute).map(routeKey));
+  // A package's route is left out, because the package's monitor checks it and it is removed when the package stops.
+  const ours = state.ledger.routes.filter(({ protocol }) => protocol !== PACKAGE_ROUTE_PROTOCOL);
+  const moved = new Set(
+    ours
+      .filter((route) => goesThrough(route, active.nic))
+      .map(originalRoute)
+      .map(routeKey),
+  );
+  return wanted.routes.filter((x) => moved.has(keyOn(x)) && !there.has(keyOn(x))).map((x) => x.destination);
+}
+
+function goesThrough(route: Route, nic: string): boolean {
+  return route.nic === nic || (route.nextHops ?? []).some((leg) => leg.nic === nic);
+}
+
+function findDrift(
+  context: TakeoverContext,
+  own: NodeNet,
+  net: NetState,
+  active: NicObservation,
+  wanted: NicConfig,
+): Drift {
+  const owned = managedAddressKeys(context, own);
+  // An address that was a floating address in an earlier configuration counts as missing. It is about to be removed,
+  // and is added again as this node's own address.
+  const alive = new Set(
+    active.addresses.filter((x) => !hasFailedDad(x) && !isFormerFloatingAddress(context, x)).map(addressKey),
+  );
+  const managedKeys = wanted.addresses.map(addressKey).filter((key) => owned.has(key));
+  const duplicate = duplicateAddressesOfNet(context, own);
+  reportDuplicateAddresses(context, net, active, duplicate);
+  const missing = managedKeys.filter((key) => !alive.has(key) && !duplicate.includes(key));
+  const lost: string[] = [];
+  const ended: string[] = [];
+  const others = otherObservedNics(context.world, own, active.nic);
+  const elsewhere = new Set(others.flatMap((observed) => observed.addresses.map(addressKey)));
+  const astray = managedKeys.filter((key) => elsewhere.has(key));
+  // While the network is on its primary, a route on a standby belongs to someone else. While it is on a standby, a
+  // matching route on another interface is one that baton moved and another program put back.
+  if (net.active !== own.primary) {
+    lost.push(...movedRoutesLost(context, own, active, wanted));
+    const joined = context.state.ledger.groups.flatMap(({ nic, group }) => (nic === active.nic ? [group] : []));
+    ended.push(...joined.filter((group) => wanted.groups.includes(group) && !active.groups.includes(group)));
+    const moved = new Set(
+      wanted.routes.map((route) => canonicalRouteText(routeForNic(route, own.primary, active.nic))),
+    );
+    for (const { nic, routes } of others) {
+      for (const route of routes) {
+        if (moved.has(canonicalRouteText(routeOnNic(route, nic, active.nic)))) astray.push(route.destination);
+      }
+    }
+  }
+  const disputed = isDadRetryDue(context, net) ? duplicate : [];
+  const refused = refusedRoutesDueForRetry(own, net, wanted, context.now);
+  return { missing, lost, astray, dropped: [], ended, refused, disputed, late: [] };
+}

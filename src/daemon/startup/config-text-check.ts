@@ -1,0 +1,53 @@
+/**
+ * Parses a configuration that is to be applied, and compares it with the active one and with this host. It runs in the
+ * reader process.
+ */
+import { computeConfigChange, whyChangeIsRefused } from '../../config/change.js';
+import type { Cluster } from '../../config/cluster.js';
+import { parseClusterFile } from '../../config/parse.js';
+import { ClusterFileError } from '../../config/problem.js';
+import type { NodeConfigValidation } from '../../core/revision.js';
+import { checkHost } from '../../host/host-check.js';
+import { allHostFindings } from '../../host/host-check-result.js';
+import type { ConfigCheckResult, ConfigCheckRequest } from './reader.js';
+import { textWithoutSecrets } from '../../config/redaction/redacted-config.js';
+
+/** Messages use this generic name, because no node has the text under the operator's file name. */
+const NAME = 'the file';
+
+export async function checkConfigText({
+  text,
+  running,
+  node,
+  looksAtHost,
+}: ConfigCheckRequest): Promise<ConfigCheckResult> {
+  try {
+    const { cluster: parsed } = parseClusterFile(text, NAME);
+
+    // The key file's path is taken from the running configuration and not from the new text, because each node keeps
+    // its own path.
+    const cluster = { ...parsed, key: running.key };
+    const isHere = looksAtHost && cluster.nodes.some(({ name }) => name === node);
+    const { problems, warnings } = isHere
+      ? await newHostFindings(running, cluster, node)
+      : { problems: [], warnings: [] };
+    const read = { cluster, shown: textWithoutSecrets(text), change: computeConfigChange(running, cluster) };
+    return { problems: [...whyChangeIsRefused(running, cluster), ...problems], warnings, read };
+  } catch (error) {
+    if (!(error instanceof ClusterFileError)) throw error;
+    return { problems: error.message.split('\n'), warnings: [], read: null };
+  }
+}
+
+/**
+ * Returns only the findings that the new configuration introduces. A NIC that is already broken must not block a
+ * change, which may be meant to fix exactly that.
+ */
+async function newHostFindings(running: Cluster, cluster: Cluster, node: string): Promise<NodeConfigValidation> {
+  const found = allHostFindings(await checkHost(cluster, node));
+  const known = found.length === 0 ? [] : allHostFindings(await checkHost(running, node)).map(({ text }) => text);
+  const fresh = found.filter(({ text }) => !known.includes(text));
+  const messages = (severity: string): string[] =>
+    fresh.filter((it) => it.severity === severity).map(({ text, fix }) => `${text}; ${fix}`);
+  return { problems: messages('error'), warnings: messages('warning') };
+}

@@ -1,0 +1,63 @@
+/** The result of checking a configuration against this host (host-check.ts). */
+import type { ArbiterFinding } from './quorum/arbiter-readiness.js';
+import type { CommandFinding } from './programs/command-readiness.js';
+import type { ArbiterDiskFinding } from './quorum/disk-readiness.js';
+import type { SerialLineFinding } from './network/serial-readiness.js';
+import type { FenceAgentCheckResult } from './quorum/fence-readiness.js';
+import type { UnixGroupProblem } from './group.js';
+import type { MacChangeSupportFinding } from './network/mac-readiness.js';
+import type { DnsNameFinding } from './network/name-readiness.js';
+import type { UdpPortConflictFinding } from './network/port-holder.js';
+import type { NetworkFileFinding } from './network/network-files.js';
+import type { NicFinding } from './network/nic-finding.js';
+import type { PrivilegeFinding } from './privileges.js';
+import type { ProgramFinding } from './programs/program-readiness.js';
+
+/** The findings of a host check, grouped by topic. An empty list means that no problem was found. */
+export interface HostCheckResult {
+  /** Problems with the etcd arbiter's certificates or reachability. */
+  arbiter: ArbiterFinding[];
+  /** Problems with the arbiter's shared disks. */
+  disks: ArbiterDiskFinding[];
+  /** Problems with the serial line. */
+  line: SerialLineFinding[];
+  /** Problems with the group that may use the control socket. */
+  group: UnixGroupProblem[];
+  /** The privileges that batond needs but lacks. */
+  privileges: PrivilegeFinding[];
+  /** Other programs that use the heartbeat's UDP port. */
+  port: UdpPortConflictFinding[];
+  /** Problems with this node's NICs. */
+  host: NicFinding[];
+  /** Floating addresses that appear in this host's own network configuration. */
+  networkFiles: NetworkFileFinding[];
+  /** NICs that do not accept a second MAC, which floating addresses with their own MAC need. */
+  macs: MacChangeSupportFinding[];
+  /** DNS names of floating addresses that do not resolve to those addresses. */
+  names: DnsNameFinding[];
+  /** Problems with the packages' commands and systemd units. */
+  programs: ProgramFinding[];
+  /** Problems with the users and privileges that commands run with. */
+  commands: CommandFinding[];
+  fencing: FenceAgentCheckResult;
+}
+
+/** Returns all findings as one list. */
+export function allHostFindings(
+  checked: HostCheckResult,
+): { severity: 'error' | 'warning' | 'note'; text: string; fix: string }[] {
+  const { arbiter, disks, line, group, privileges, port, host, networkFiles, macs, names, programs, fencing } = checked;
+  const daemonFindings = [...line, ...group, ...privileges, ...port];
+  return [
+    ...arbiter,
+    ...disks,
+    ...daemonFindings,
+    ...host,
+    ...networkFiles,
+    ...macs,
+    ...names,
+    ...programs,
+    ...checked.commands,
+    ...fencing.findings,
+  ];
+}

@@ -1,0 +1,73 @@
+/** Verifies that configured commands can run as their users, and notes when commands will have only batond's own rights. */
+import { getCommandLauncher, isSystemdRunning } from '../../../drivers/agent/launcher.js';
+import { DIRECT_SPAWN_RESERVATION } from '../../../drivers/agent/child.js';
+import { runConfiguredCommand } from '../../../drivers/agent/run-once.js';
+import { keeperExecutablePath } from '../../../drivers/keeper/unit.js';
+import type { Cluster, ClusterNode } from '../../config/cluster.js';
+import type { Ms } from '../../core/input.js';
+import { programsInStartOrder } from '../../core/placement/programs.js';
+
+const ANSWERS_WITHIN_MS: Ms = 10_000;
+
+export interface CommandFinding {
+  severity: 'error' | 'note';
+  text: string;
+  fix: string;
+}
+
+interface Command {
+  /** A description of what the command belongs to, for messages, such as `a health check of package web`. */
+  owner: string;
+  path: string;
+  user: string | undefined;
+}
+
+/** Returns why `user` cannot run the program, null if it can, and undefined if that could not be determined. */
+export async function checkUserCanRun(path: string, user: string): Promise<string | null | undefined> {
+  const launcher = getCommandLauncher();
+  const slot = launcher === null ? DIRECT_SPAWN_RESERVATION : await launcher.reserve();
+  if (slot === null) return undefined;
+  const command = [keeperExecutablePath(), '--may-run', user, path];
+  const { outcome } = await runConfiguredCommand(command, { withinMs: ANSWERS_WITHIN_MS }, () => slot);
+  if (outcome.how === 'refused') return outcome.text;
+  return outcome.how === 'exited' && outcome.code === 0 ? null : undefined;
+}
+
+export async function checkConfiguredCommands(cluster: Cluster, self: ClusterNode): Promise<CommandFinding[]> {
+  const commands = configuredCommands(cluster, self);
+  const found = new Map<string, CommandFinding>();
+  // The commands are tried only when running as root, because only root can switch to their users.
+  for (const { owner, path, user } of process.getuid?.() === 0 ? commands : []) {
+    const refusal = user === undefined ? null : await checkUserCanRun(path, user);
+    if (typeof refusal !== 'string') continue;
+    const text = `${owner} cannot be run: ${refusal}`;
+    const fix = refusal.includes('does not exist')
+      ? 'create the user, or correct `user` in the configuration file'
+      : `${path} must be a file that ${user} can execute and that only root or ${user} can change`;
+    found.set(text, { severity: 'error', text, fix });
+  }
+  if ((commands.length === 0 && cluster.fenceAgents.length === 0) || isSystemdRunning()) return [...found.values()];
+  const text = "systemd is not running, so the configured commands inherit batond's own capabilities";
+  const fix =
+    "start batond with every capability that the commands need (a test from your shell cannot verify this, because it runs with the shell's capabilities)";
+  return [...found.values(), { severity: 'note', text, fix }];
+}
+
+function configuredCommands({ packages, notify }: Cluster, self: ClusterNode): Command[] {
+  const commands: Command[] = [];
+  for (const one of packages.filter(({ nodes }) => nodes.includes(self.name))) {
+    for (const { target } of one.checks ?? [])
+      if (target.kind === 'command')
+        commands.push({ owner: `a health check of package ${one.name}`, path: target.command[0]!, user: target.user });
+    const programs = programsInStartOrder(one);
+    // A program on the package's own storage exists only while that is mounted.
+    const isOnOwnStorage = (path: string): boolean =>
+      programs.some(({ mountPoint }) => mountPoint !== undefined && path.startsWith(mountPoint.replace(/\/*$/, '/')));
+    for (const { commands: lines, user } of programs)
+      for (const path of new Set(Object.values(lines).map(([program]) => program!)))
+        if (!isOnOwnStorage(path)) commands.push({ owner: `a command of package ${one.name}`, path, user });
+  }
+  for (const to of notify)
+    if (to.kind === 'exec') commands.push({ owner: 'a notification command', path: to.command[0]!, user: to.user });
+  return commands;
+}

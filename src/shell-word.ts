@@ -1,2 +1,0 @@
-/** The word as a POSIX shell has to be given it. */
-export const quoted = (word: string): string => `'${word.replaceAll("'", `'\\''`)}'`;

@@ -1,0 +1,57 @@
+/**
+ * Lists the strategies, which generate targeted schedules. A strategy combines faults that would rarely coincide at
+ * random, and omits everything irrelevant. Each has its own random stream, so that changes to other strategies do not
+ * affect its seeds.
+ */
+import { Random } from '../../../drivers/simulator/random.js';
+import { LINK_DETECTION_STRATEGIES } from './aim/link-detection.js';
+import { CONFIG_CHANGE_STRATEGIES } from './aim/config-changes.js';
+import { PARTITION_STRATEGIES } from './aim/partitions.js';
+import { FAILOVER_STRATEGIES } from './aim/failovers.js';
+import type { FaultInjectionStrategy, GeneratedClusterAndSchedule } from './aim/fixture.js';
+import { MAINTENANCE_STRATEGIES } from './aim/maintenance.js';
+import { LINK_STATE_STRATEGIES } from './aim/links.js';
+import { MISSED_CONFIG_STRATEGIES } from './aim/missed-config.js';
+import { ELECTION_STRATEGIES } from './aim/elections.js';
+import { PROGRAM_STRATEGIES } from './aim/programs.js';
+import { SERVICE_STRATEGIES } from './aim/services.js';
+import { STORAGE_STRATEGIES } from './aim/storage.js';
+import { pick } from './sampling.js';
+
+export const STRATEGIES: Readonly<Record<string, FaultInjectionStrategy>> = {
+  ...PARTITION_STRATEGIES,
+  ...ELECTION_STRATEGIES,
+  ...LINK_DETECTION_STRATEGIES,
+  ...MAINTENANCE_STRATEGIES,
+  ...LINK_STATE_STRATEGIES,
+  ...SERVICE_STRATEGIES,
+  ...FAILOVER_STRATEGIES,
+  ...PROGRAM_STRATEGIES,
+  ...STORAGE_STRATEGIES,
+  ...CONFIG_CHANGE_STRATEGIES,
+  ...MISSED_CONFIG_STRATEGIES,
+};
+
+const SHARE = 0.2;
+
+/** Returns the strategy that the seed selects by default, or null if it selects none. */
+export function strategyForSeed(seed: number): string | null {
+  const names = Object.keys(STRATEGIES);
+  const later = names.filter((name) => STRATEGIES[name]!.isLater);
+  const own = later.find((name) => new Random(seed).stream(`has aim ${name}`).unit() < SHARE / names.length);
+  if (own !== undefined) return own;
+  const random = new Random(seed).stream('aim');
+  return random.unit() < SHARE
+    ? pick(
+        random,
+        names.filter((name) => !later.includes(name)),
+      )
+    : null;
+}
+
+export function generateWithStrategy(name: string, seed: number): GeneratedClusterAndSchedule {
+  const strategy = STRATEGIES[name];
+  if (strategy === undefined)
+    throw new Error(`unknown strategy "${name}". Use one of: ${Object.keys(STRATEGIES).join(', ')}`);
+  return strategy.draw(new Random(seed).stream(`aim ${name}`));
+}

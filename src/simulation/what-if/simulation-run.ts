@@ -1,0 +1,173 @@
+/**
+ * Performs one simulation run: it reproduces the cluster's situation in a lab, injects the faults at their times, and
+ * returns the report.
+ *
+ *   situation ─model─▶ scenario ─build─▶ lab ─reproduce─▶ current state ─faults─▶ scenario report
+ */
+import { isDeepStrictEqual } from 'node:util';
+import type { ScenarioTestEnvironment } from '../../../drivers/lab.js';
+import { SimulatorLab } from '../../../drivers/simulator/lab.js';
+import type { Cluster } from '../../config/cluster.js';
+import type { Ms } from '../../core/input.js';
+import { runScenario } from '../scenario-run.js';
+import { WHAT_IF_SCENARIO_NAME, type ScenarioReport } from '../report.js';
+import { parseFault, scenarioSchema, type Fault, type Scenario } from '../../../drivers/scenario/scenario.js';
+import {
+  reproduceClusterState,
+  failingCheckFault,
+  faultsToReproduce,
+  maxHealthCheckDetectionMs,
+} from './reproduce-state.js';
+import { toLabFaults, transientFaultDurationMs, type TimedFault } from './user-faults.js';
+import { buildSimulationModel } from './model.js';
+import type { FailingCheck, WhatIfClusterInput } from './situation.js';
+import { WATCHDOG_TIMEOUTS_UNTIL_REBOOT } from '../../core/membership/exclusive.js';
+
+export interface SimulationResult {
+  /** The time of the first fault on the report's clock. */
+  fromMs: Ms;
+  report: ScenarioReport;
+  /** The parts of the cluster's state that could not be reproduced. */
+  differs: string[];
+  /** The packages that come back only if other software elects a new leader. The report assumes that it does so at once. */
+  elections?: string[];
+}
+
+export interface SimulationOptions {
+  /** The PRNG seed. A different seed also shifts the faults relative to polls and heartbeats. */
+  seed?: number;
+  /**
+   * Whether to end the run once the usual automatic recovery is over. Anything that is still down then might yet
+   * recover.
+   */
+  brief?: boolean;
+  /** The environment to run in, which is a simulator or a real-kernel test environment. The default is a new simulator. */
+  lab?: ScenarioTestEnvironment;
+  signal?: AbortSignal;
+}
+
+/** The quiet period before the first fault. */
+const LEAD_MS: Ms = 1000;
+const OBSERVE_MS: Ms = 6000;
+const OBSERVE_BRIEFLY_MS: Ms = 2000;
+
+/**
+ * Builds the scenario for the faults. The returned `before` lists the faults that are already present. They are not
+ * part of the scenario, because `reproduceClusterState` injects them one by one.
+ */
+export function buildWhatIfScenario(
+  situation: WhatIfClusterInput,
+  timedFaults: readonly TimedFault[],
+  { seed = 1, brief = false }: Pick<SimulationOptions, 'seed' | 'brief'> = {},
+): { scenario: Scenario; fromMs: Ms; before: string[] } {
+  const { topology, cluster, targets } = buildSimulationModel(situation);
+  // The golden ratio spreads the fault times evenly for any number of seeds.
+  const phase = (seed * 0.618_033_988_75) % 1;
+  const fromMs =
+    LEAD_MS + Math.round(phase * 2 * Math.max(situation.cluster.timing.heartbeatMs, situation.cluster.timing.pollMs));
+  const before = faultsToReproduce(situation.standing).flat();
+  const steps = timedFaults.flatMap(({ at, fault }) =>
+    toLabFaults(situation, targets, fault).map((text) => ({ at: fromMs + at, fault: text, exit: 0 })),
+  );
+  const last = Math.max(0, ...timedFaults.map(({ at, fault }) => at + transientFaultDurationMs(parseFault(fault))));
+  // Allow extra time if a fault stops a service. With the default settings, a health check takes longer to notice that
+  // than the cluster takes to notice a dead node.
+  const checksMs = timedFaults.some(({ fault }) => fault.startsWith('service-off'))
+    ? maxHealthCheckDetectionMs(situation.cluster)
+    : 0;
+  const always = scenarioSchema.shape.always.parse({ tcp: false });
+  return {
+    fromMs,
+    before,
+    scenario: {
+      name: WHAT_IF_SCENARIO_NAME,
+      title: timedFaults.map(({ fault }) => fault).join(', then '),
+      labs: ['simulator', 'kernel'],
+      topology,
+      cluster,
+      differs: {},
+      later: {},
+      files: {},
+      before: [],
+      steps: steps.filter(
+        ({ fault }, i) => !isAlreadyActive(fault, [...before, ...steps.slice(0, i).map((one) => one.fault)]),
+      ),
+      until: fromMs + last + checksMs + horizonMs(situation.cluster, brief),
+      always,
+    },
+  };
+}
+
+/** The faults that end by themselves and can therefore be injected again. */
+const MOMENTARY: readonly Fault['fault'][] = [
+  'restart',
+  'slow-restart',
+  'start',
+  'flap',
+  'freeze-for',
+  'pause',
+  'flush-firewall',
+  'remove-address',
+  'arbiter-forget',
+  'arbiter-torn',
+  'disk-lost',
+  'disk-torn',
+];
+
+/** Returns whether the fault is already active, in which case it cannot be injected again. */
+function isAlreadyActive(text: string, earlier: readonly string[]): boolean {
+  const fault = parseFault(text);
+  return !MOMENTARY.includes(fault.fault) && earlier.some((one) => isDeepStrictEqual(parseFault(one), fault));
+}
+
+/** Returns how long to keep simulating after the last fault, so that all its effects can play out. */
+function horizonMs({ timing, watchdog }: Cluster, brief: boolean): Ms {
+  const { nodeTimeoutMs, pollMs, pollMisses } = timing;
+  const resetMs = WATCHDOG_TIMEOUTS_UNTIL_REBOOT * (watchdog?.timeoutMs ?? 0);
+  if (brief) return resetMs + OBSERVE_BRIEFLY_MS + 2 * nodeTimeoutMs + 2 * pollMs * pollMisses;
+  return resetMs + OBSERVE_MS + 6 * nodeTimeoutMs + 4 * pollMs * pollMisses;
+}
+
+/**
+ * Simulates the faults. A package with a `leader` check runs only where other software has elected its leader, which
+ * baton does not do. If such a package stays down, the faults are simulated again with its replicas passing the check,
+ * to show whether an election would bring it back.
+ */
+export async function simulateFaults(
+  situation: WhatIfClusterInput,
+  timedFaults: readonly TimedFault[],
+  options: SimulationOptions = {},
+): Promise<SimulationResult> {
+  const unelected = await simulateOnce(situation, timedFaults, options, []);
+  const { failingChecks, stopped } = situation.standing;
+  const isDown = ({ report }: SimulationResult, name: string): boolean => report.holders[name] === null;
+  const replicas = failingChecks.filter(
+    ({ kind, package: name }) => kind === 'leader' && !stopped.includes(name) && isDown(unelected, name),
+  );
+  // Do not simulate a second time if the caller provided the test environment, because it can run only once.
+  if (replicas.length === 0 || options.lab !== undefined || options.signal?.aborted) return unelected;
+  const elected = await simulateOnce(situation, timedFaults, options, replicas);
+  const elections = [...new Set(replicas.map((one) => one.package))].filter((name) => !isDown(elected, name));
+  return elections.length > 0 ? { ...elected, elections } : unelected;
+}
+
+/** Runs the simulation once. `promoted` lists the replicas that pass their leader check from the last fault on. */
+async function simulateOnce(
+  situation: WhatIfClusterInput,
+  timedFaults: readonly TimedFault[],
+  options: SimulationOptions,
+  promoted: readonly FailingCheck[],
+): Promise<SimulationResult> {
+  const { seed = 1, signal } = options;
+  const { scenario, fromMs, before } = buildWhatIfScenario(situation, timedFaults, options);
+  const at = fromMs + Math.max(0, ...timedFaults.map((timedFault) => timedFault.at));
+  scenario.steps.push(...promoted.map((replica) => ({ at, heal: failingCheckFault(replica), exit: 0 })));
+  if (promoted.length > 0) scenario.until += maxHealthCheckDetectionMs(situation.cluster);
+  const differs: string[] = [];
+  const runReport = await runScenario(scenario, options.lab ?? new SimulatorLab({ seed }), {
+    arrange: async (lab) => void differs.push(...(await reproduceClusterState(lab, situation))),
+    ...(signal && { signal }),
+  });
+  // Report the reproduced faults as active from the start of the run.
+  return { fromMs, report: { ...runReport, before }, differs };
+}
