@@ -1,18 +1,25 @@
 import { dirname, join, relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { defineConfig, type Plugin } from 'vitest/config';
+import { defineConfig, type Plugin, type TestProjectInlineConfiguration } from 'vitest/config';
+import { FAILOVER, KERNEL_PARALLEL, suiteOf, testFiles, type Suite } from './test/suites.js';
 
 const ROOT = fileURLToPath(new URL('.', import.meta.url));
 
-/** Pure code and the simulator: these tests only compute, mock no module, and leave nothing behind in their process. */
-const COMPUTING = [
-  'test/{change,config,drill,first-file,frame,health,mutants,package,practice,report}/**/*.test.ts',
-  'test/takeover/**/!(many-addresses).test.ts',
-  'test/drivers/simulator/**/*.test.ts',
-  'test/notify/scenarios.test.ts',
+/**
+ * The tests of pure code and the simulator. They do no I/O, replace no module, and leave no state behind in their
+ * process.
+ */
+const PURE_TEST_PATTERNS = [
+  /^test\/(?:config|simulation|mutants|uptime|cli\/setup|companion\/drill|render\/html|drivers\/(?:simulator|scenario))\//,
+  /^test\/core\/(?:wire|health|placement|reconfig)\//,
+  /^test\/core\/takeover\/(?!.*many-addresses)/,
+  /^test\/companion\/notify\/scenarios\./,
 ];
 
-/** `npm test` has just compiled. Node runs that much faster than vitest runs the sources, where each use of an import is a call. */
+/**
+ * Resolves imports to the output that `npm test` has just compiled. Node runs it much faster than vitest runs the
+ * sources, where each use of an import is a function call.
+ */
 const compiled: Plugin = {
   name: 'compiled',
   enforce: 'pre',
@@ -23,14 +30,50 @@ const compiled: Plugin = {
   },
 };
 
-const ON_THE_MACHINE = [
-  'test/cli/{commands,interruption}.test.ts',
-  'test/daemon/**/*.test.ts',
-  'test/drivers/{arbiter,linux,namespaces}/**/*.test.ts',
-  'test/**/*-kernel.test.ts',
-];
+const filesInSuite = (suite: Suite): string[] => testFiles().filter((path) => suiteOf(path) === suite);
+const isPureTest = (path: string): boolean => PURE_TEST_PATTERNS.some((pattern) => pattern.test(path));
 
-// After a plain `su` root has neither.
+/** Returns the vitest projects for test files that can run in parallel. */
+function parallel(suite: Suite, files: string[], globalSetup: string[] = []): TestProjectInlineConfiguration[] {
+  const shared = { maxWorkers: '100%', sequence: { groupOrder: 0 } };
+  return [
+    {
+      extends: true,
+      plugins: [compiled],
+      test: {
+        ...shared,
+        name: `${suite}:computing`,
+        include: files.filter(isPureTest),
+        globalSetup,
+        // Test files share processes, because V8 needs several seconds in each process to optimize the simulator.
+        isolate: false,
+        server: { deps: { external: [/\/dist\/(?:src|drivers)\//] } },
+      },
+    },
+    {
+      extends: true,
+      test: { ...shared, name: `${suite}:isolated`, include: files.filter((path) => !isPureTest(path)) },
+    },
+  ];
+}
+
+/** Real daemons have deadlines of milliseconds, so these files run one at a time, after all the others. */
+function serial(suite: Suite, files: string[]): TestProjectInlineConfiguration {
+  return {
+    extends: true,
+    test: {
+      name: `${suite}:serial`,
+      include: files,
+      maxWorkers: 1,
+      sequence: { groupOrder: 1 },
+      // If this variable is set, each daemon and command first reads all certificates, and starts much later than it
+      // would on a server.
+      env: { NODE_EXTRA_CA_CERTS: '' },
+    },
+  };
+}
+
+// After a plain `su`, root's PATH contains neither /usr/sbin nor /sbin.
 const PATH = `${process.env['PATH'] ?? '/usr/bin:/bin'}:/usr/sbin:/sbin`;
 
 export default defineConfig({
@@ -40,42 +83,17 @@ export default defineConfig({
     hookTimeout: 90_000,
     pool: 'forks',
     projects: [
-      {
-        extends: true,
-        plugins: [compiled],
-        test: {
-          name: 'computing',
-          include: COMPUTING,
-          exclude: ON_THE_MACHINE,
-          // V8 takes some seconds to optimize the simulator, once for each process.
-          isolate: false,
-          server: { deps: { external: [/\/dist\/(?:src|drivers)\//] } },
-          maxWorkers: '100%',
-          sequence: { groupOrder: 0 },
-        },
-      },
-      {
-        extends: true,
-        test: {
-          name: 'memory',
-          include: ['test/**/*.test.ts'],
-          exclude: [...ON_THE_MACHINE, ...COMPUTING],
-          maxWorkers: '100%',
-          sequence: { groupOrder: 0 },
-        },
-      },
-      // Sockets, namespaces and daemons with clocks of milliseconds: one file at a time, and no computation beside it.
-      {
-        extends: true,
-        test: {
-          name: 'machine',
-          include: ON_THE_MACHINE,
-          maxWorkers: 1,
-          sequence: { groupOrder: 1 },
-          // Where it is set, each daemon and command reads all certificates first, and starts much later than on a server.
-          env: { NODE_EXTRA_CA_CERTS: '' },
-        },
-      },
+      ...parallel(
+        'fast',
+        filesInSuite('fast').filter((path) => path !== FAILOVER),
+      ),
+      serial('fast', [FAILOVER]),
+      ...parallel('kernel', KERNEL_PARALLEL),
+      serial(
+        'kernel',
+        filesInSuite('kernel').filter((path) => !KERNEL_PARALLEL.includes(path)),
+      ),
+      ...parallel('slow', filesInSuite('slow'), ['test/slow-setup.ts']),
     ],
   },
 });

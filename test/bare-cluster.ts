@@ -1,7 +1,7 @@
-/** For tests that write their cluster by hand: what they do not care for, as the cluster file has it where nothing is said. */
+/** The default values of the configuration file, for tests that build their `Cluster` object by hand. */
 import type { Cluster, Net, Package } from '../src/config/cluster.js';
 
-export const BARE = {
+export const CLUSTER_DEFAULTS = {
   name: 'shop',
   key: '',
   port: 7789,
@@ -14,7 +14,7 @@ export const BARE = {
   digest: '',
 } satisfies Partial<Cluster>;
 
-export const BARE_NET = {
+export const NET_DEFAULTS = {
   targets: [],
   failureDetection: 'inonly_or_inout',
   autoSwitchBack: true,
@@ -24,7 +24,7 @@ export const BARE_NET = {
   announceEveryMs: 30_000,
 } satisfies Partial<Net>;
 
-export const BARE_PACKAGE = {
+export const PACKAGE_DEFAULTS = {
   failover: 'configured-node',
   failback: 'manual',
   enabled: true,

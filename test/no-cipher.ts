@@ -1,7 +1,7 @@
-/** For tests of stages that seal no heartbeats: whoever uses it fails. */
-import type { Cipher } from '../src/frame/seal.js';
+/** A cipher that throws when it is used, for tests of stages that must not encrypt heartbeats. */
+import type { Cipher } from '../src/core/wire/crypto.js';
 
-export const noCipher: Cipher = {
+export const throwingCipher: Cipher = {
   seal: () => {
     throw new Error('this test has no cipher');
   },
@@ -10,5 +10,5 @@ export const noCipher: Cipher = {
   },
 };
 
-/** Where there is one key, and its name does not matter. */
+/** The key ID for tests that use a single key, whose ID does not matter. */
 export const KEY_ID = '00000000';

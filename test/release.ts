@@ -1,40 +1,88 @@
-/** The released baton, built once from this repository's history into `node_modules/.cache`, with the packages of today. */
+/** The released versions of baton. Each is built once from this repository's history into `node_modules/.cache`, with today's dependencies. */
 import { execFileSync, spawnSync } from 'node:child_process';
 import { cpSync, existsSync, mkdirSync, readdirSync, realpathSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { buildSync } from 'esbuild';
-import { packageRoot } from '../src/version.js';
+import { packageRoot } from '../src/config/version.js';
 
-/** The commit of 0.1.0. */
-const RELEASE = '585105b';
+const COMMITS = { '0.1.0': '585105b', '0.2.0': '9cb1a20' };
+export type Release = keyof typeof COMMITS;
+export const RELEASES = Object.keys(COMMITS) as Release[];
+
 const ROOT = fileURLToPath(packageRoot());
-const HOME = join(ROOT, `node_modules/.cache/baton-${RELEASE}`);
+const git = (...args: string[]): Buffer => execFileSync('git', args, { cwd: ROOT, maxBuffer: 1 << 26 });
 
-/** Null: it can be built. */
-export function releaseRefusal(): string | null {
-  const { status } = spawnSync('git', ['cat-file', '-e', `${RELEASE}^{commit}`], { cwd: ROOT });
-  return status === 0 ? null : `(needs commit ${RELEASE}: git fetch --unshallow)`;
+/** Returns why the releases are not available in this checkout, or null if they are. */
+export function whyReleasesUnavailable(): string | null {
+  const missing = Object.values(COMMITS).find(
+    (commit) => spawnSync('git', ['cat-file', '-e', `${commit}^{commit}`], { cwd: ROOT }).status !== 0,
+  );
+  return missing === undefined ? null : `(needs commit ${missing}: git fetch --unshallow)`;
 }
 
-/** Returns the path of its `baton`. */
-export function buildRelease(): string {
-  const program = join(HOME, 'bin/baton.js');
-  if (existsSync(join(HOME, 'built'))) return program;
-  rmSync(HOME, { recursive: true, force: true });
-  mkdirSync(HOME, { recursive: true });
+/** Returns the text of each complete cluster file that a release shipped: its reference, its samples and its README's examples. */
+export function shippedClusterFiles(release: Release): Record<string, string> {
+  const commit = COMMITS[release];
+  const read = (path: string): string => git('show', `${commit}:${path}`).toString();
+  const paths = git('ls-tree', '--name-only', commit, 'docs/samples/', 'src/config/').toString().split('\n');
+  const examples = [...read('README.md').matchAll(/^```yaml\n(.*?)^```/gms)];
+  const files: [string, string][] = [
+    ...paths.filter((path) => path.endsWith('.yaml')).map((path): [string, string] => [path, read(path)]),
+    ...examples.map((match, index): [string, string] => [`README.md, example ${index + 1}`, match[1]!]),
+  ];
+  return Object.fromEntries(files.filter(([, text]) => /^cluster: /m.test(text)));
+}
+
+function compileC(folder: string, output: string, flags: string[] = []): void {
+  const sources = readdirSync(folder).filter((name) => name.endsWith('.c'));
+  execFileSync('gcc', [...flags, '-o', output, ...sources], { cwd: folder });
+}
+
+/** Since 0.2.0, the daemon runs from bundles that the release's own script makes. */
+function bundle(home: string, sources: string[]): void {
+  const script = `
+    import esbuild from 'esbuild';
+    import { bundle } from './bin/bundle.mjs';
+    await bundle(esbuild, process.cwd(), process.argv.slice(1));`;
+  execFileSync(process.execPath, ['--input-type=module', '-e', script, ...sources], { cwd: home });
+}
+
+/** Returns the path of the release's `baton` command. */
+export function buildRelease(release: Release = '0.1.0'): string {
+  const home = join(ROOT, `node_modules/.cache/baton-${COMMITS[release]}`);
+  const program = join(home, 'bin/baton.js');
+  if (existsSync(join(home, 'built'))) return program;
+  rmSync(home, { recursive: true, force: true });
+  mkdirSync(join(home, 'build/Release'), { recursive: true });
   const parts = ['bin', 'src', 'drivers', 'binding.gyp', 'package.json', 'tsconfig.json'];
-  const input = execFileSync('git', ['archive', RELEASE, ...parts], { cwd: ROOT, maxBuffer: 1 << 26 });
-  execFileSync('tar', ['-x'], { cwd: HOME, input });
-  const sources = readdirSync(HOME, { recursive: true, encoding: 'utf8' }).filter((it) => /(?<!\.d)\.ts$/.test(it));
-  const layout = { absWorkingDir: HOME, outdir: 'dist', outbase: '.' };
+  execFileSync('tar', ['-x'], { cwd: home, input: git('archive', COMMITS[release], ...parts) });
+  const sources = readdirSync(home, { recursive: true, encoding: 'utf8' }).filter((it) => /(?<!\.d)\.ts$/.test(it));
+  const layout = { absWorkingDir: home, outdir: 'dist', outbase: '.' };
   buildSync({ ...layout, entryPoints: sources.map((it) => `./${it}`), format: 'esm', tsconfig: 'tsconfig.json' });
-  cpSync(join(HOME, 'src/config/reference.yaml'), join(HOME, 'dist/src/config/reference.yaml'));
-  const addon = readdirSync(join(HOME, 'drivers/linux')).filter((it) => it.endsWith('.c'));
+  cpSync(join(home, 'src/config/reference.yaml'), join(home, 'dist/src/config/reference.yaml'));
   const headers = join(dirname(dirname(realpathSync(process.execPath))), 'include/node');
-  mkdirSync(join(HOME, 'build/Release'), { recursive: true });
-  const words = ['-shared', '-fPIC', `-I${headers}`, '-o', join(HOME, 'build/Release/socket.node'), ...addon];
-  execFileSync('gcc', words, { cwd: join(HOME, 'drivers/linux') });
-  writeFileSync(join(HOME, 'built'), '');
+  compileC(join(home, 'drivers/linux'), join(home, 'build/Release/socket.node'), ['-shared', '-fPIC', `-I${headers}`]);
+  if (release !== '0.1.0') {
+    compileC(join(home, 'drivers/keeper'), join(home, 'build/Release/baton-keeper'));
+    bundle(home, sources);
+  }
+  writeFileSync(join(home, 'built'), '');
   return program;
+}
+
+/**
+ * Returns the digests that the release's own parser computes for the cluster files that it shipped. The value is null for a file that
+ * the release's daemon refuses to run: the reference of 0.1.0 describes programs, which that version did not implement.
+ */
+export function digestsComputedBy(release: Release): Record<string, string | null> {
+  const script = `
+    import { readFileSync } from 'node:fs';
+    import { parseClusterFile } from '../dist/src/config/parse.js';
+    const files = Object.entries(JSON.parse(readFileSync(0, 'utf8')));
+    const digestOf = ({ cluster, unserved = [] }) => (unserved.length > 0 ? null : cluster.digest);
+    console.log(JSON.stringify(Object.fromEntries(files.map(([name, text]) => [name, digestOf(parseClusterFile(text, name))]))));`;
+  const options = { cwd: dirname(buildRelease(release)), input: JSON.stringify(shippedClusterFiles(release)) };
+  const output = execFileSync(process.execPath, ['--input-type=module', '-e', script], options);
+  return JSON.parse(output.toString()) as Record<string, string | null>;
 }

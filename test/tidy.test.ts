@@ -6,6 +6,7 @@ import { fileURLToPath } from 'node:url';
 import ts from 'typescript';
 import { describe, expect, test } from 'vitest';
 import { readClusterFile } from '../src/config/parse.js';
+import { allPages } from './docs/markdown.js';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
 
@@ -21,7 +22,7 @@ const product = ['src', 'drivers', 'bin', 'packaging'].flatMap(filesBelow);
 const tests = filesBelow('test');
 const textOf = (path: string): string => readFileSync(join(root, path), 'utf8');
 
-/** Modules that a file imports, relative ones as paths from the root. */
+/** Returns the modules that a file imports. Relative imports are converted to paths from the repository root. */
 function importsOf(path: string): { module: string; typeOnly: boolean }[] {
   const source = ts.createSourceFile(path, textOf(path), ts.ScriptTarget.Latest, false);
   const found: { module: string; typeOnly: boolean }[] = [];
@@ -45,37 +46,69 @@ function importsOf(path: string): { module: string; typeOnly: boolean }[] {
   return found;
 }
 
-/** In the order data flows. */
-const STAGES = ['frame', 'health', 'membership', 'package', 'takeover', 'change'];
-const stageOf = (path: string): number => STAGES.indexOf(/^src\/([^/]+)\//.exec(path)?.[1] ?? '');
-const pureFiles = product.filter(
-  (path) =>
-    stageOf(path) >= 0 ||
-    /^src\/(?:input|action|status|cause|request|revision|time|gone|world|journal|equality|computed-once|secret|node)\.ts$/.test(
-      path,
-    ),
-);
+/** A file may import only from its own layer and from the layers after it. `core` and `config` may also import each other. */
+const LAYERS = [
+  'cli',
+  'daemon',
+  'companion',
+  'simulation',
+  'uptime',
+  'host',
+  'render',
+  'drivers',
+  'client',
+  'core',
+  'config',
+];
+const layerOf = (path: string): string => (path.startsWith('drivers/') ? 'drivers' : path.split('/')[1]!);
+const isLayered = (path: string): boolean => /^(?:src|drivers)\//.test(path);
+
+/** The stages of the state machine, in the order in which data flows through them. */
+const STAGES = ['wire', 'health', 'membership', 'placement', 'takeover', 'reconfig'];
+const stageOf = (path: string): number => STAGES.indexOf(/^src\/core\/([^/]+)\//.exec(path)?.[1] ?? '');
+/** These files of `core` describe stored files or draw random numbers, and are not part of the state machine. */
+const OUTSIDE_THE_MACHINE = ['src/core/recording.ts', 'src/core/revision-record.ts', 'src/core/random.ts'];
+const isMachineRoot = (path: string): boolean => /^src\/core\/[^/]+$/.test(path) && !OUTSIDE_THE_MACHINE.includes(path);
+const pureFiles = product.filter((path) => stageOf(path) >= 0 || isMachineRoot(path));
+
+/** Lists the imports of `paths` that `isWrong` rejects. */
+function wrongImports(
+  paths: string[],
+  isWrong: (path: string, module: string, typeOnly: boolean) => boolean,
+): string[] {
+  return paths.flatMap((path) =>
+    importsOf(path)
+      .filter(({ module, typeOnly }) => isWrong(path, module, typeOnly))
+      .map(({ module }) => `${path} imports ${module}`),
+  );
+}
 
 describe('layers', () => {
-  test('a stage imports from itself, from stages to its left, and types of config', () => {
-    const wrong = pureFiles
-      .filter((path) => stageOf(path) >= 0)
-      .flatMap((path) =>
-        importsOf(path)
-          .filter(({ module, typeOnly }) => {
-            const stage = stageOf(module);
-            if (stage >= 0) return stage > stageOf(path);
-            if (module.startsWith('src/config/')) return !typeOnly;
-            return !/^src\/(?:input|action|status|cause|request|revision|time|gone|world|journal|equality|computed-once|secret)\.ts$/.test(
-              module,
-            );
-          })
-          .map(({ module }) => `${path} imports ${module}`),
-      );
+  test('src holds only its README and one folder for each layer', () => {
+    expect(readdirSync(join(root, 'src')).sort()).toEqual(
+      ['README.md', ...LAYERS.filter((name) => name !== 'drivers')].sort(),
+    );
+  });
+
+  test('imports between layers run in one direction, except between core and config', () => {
+    const wrong = wrongImports(product.filter(isLayered), (path, module) => {
+      if (!isLayered(module) || (layerOf(path) === 'config' && layerOf(module) === 'core')) return false;
+      return LAYERS.indexOf(layerOf(module)) < LAYERS.indexOf(layerOf(path));
+    });
     expect(wrong).toEqual([]);
   });
 
-  test('only node.ts composes the stages', () => {
+  test('each stage of the state machine imports only from itself, from earlier stages, from the top of src/core, and types from src/config', () => {
+    const stageFiles = pureFiles.filter((path) => stageOf(path) >= 0);
+    const wrong = wrongImports(stageFiles, (path, module, typeOnly) => {
+      if (stageOf(module) >= 0) return stageOf(module) > stageOf(path);
+      if (module.startsWith('src/config/')) return !typeOnly;
+      return !isMachineRoot(module) || module === 'src/core/node.ts';
+    });
+    expect(wrong).toEqual([]);
+  });
+
+  test('only node.ts combines the stages of the state machine', () => {
     const composing = product.filter((path) => {
       const stages = new Set(
         importsOf(path)
@@ -84,54 +117,48 @@ describe('layers', () => {
       );
       return stageOf(path) < 0 && stages.has(STAGES.indexOf('health')) && stages.has(STAGES.indexOf('takeover'));
     });
-    expect(composing).toEqual(['src/node.ts']);
+    expect(composing).toEqual(['src/core/node.ts']);
   });
 
   test.each([
     [
       'src/config/',
-      /^src\/(?:config\/|input\.ts$|revision\.ts$|time\.ts$|secret\.ts$|membership\/span\.ts$|frame\/macvlan\.ts$)/,
+      ['input.ts', 'revision.ts', 'time.ts', 'secret.ts', 'membership/lease-duration.ts', 'wire/macvlan.ts'],
     ],
-    ['src/membership/span.ts', /^src\/(?:input|frame\/clock)\.ts$/],
-    ['src/client/', /^src\/(?:client\/|input\.ts$|status\.ts$|request\.ts$|cause\.ts$)/],
-  ])(
-    '%s imports nothing of ours but its own and plain types, config the span of leases, the names of macvlans and what is secret too',
-    (folder, allowed) => {
-      const wrong = product
-        .filter((path) => path.startsWith(folder))
-        .flatMap((path) => importsOf(path).map(({ module }) => ({ path, module })))
-        .filter(({ module }) => /^(?:src|drivers)\//.test(module) && !allowed.test(module));
-      expect(wrong).toEqual([]);
-    },
-  );
+    ['src/core/membership/lease-duration.ts', ['input.ts', 'wire/clock.ts']],
+    ['src/client/', ['input.ts', 'status.ts', 'request.ts', 'cause.ts', 'alarm/heard.ts']],
+  ])('%s imports only a few self-contained files from core', (folder, allowed) => {
+    // Redaction also hides secrets in the node's state, so it needs to know more of core.
+    const files = product.filter((path) => path.startsWith(folder) && !path.startsWith('src/config/redaction/'));
+    const wrong = wrongImports(
+      files,
+      (_, module) => module.startsWith('src/core/') && !allowed.includes(module.slice('src/core/'.length)),
+    );
+    expect(files).not.toEqual([]);
+    expect(wrong).toEqual([]);
+  });
 
-  test('nothing but the daemon and the drill opens a driver or lab, and nothing imports a test', () => {
-    const wrong = product.flatMap((path) =>
-      importsOf(path)
-        .filter(({ module, typeOnly }) => {
-          if (module.startsWith('test/')) return true;
-          return (
-            path.startsWith('src/') &&
-            module.startsWith('drivers/') &&
-            !typeOnly &&
-            !/^src\/(?:daemon|drill)\//.test(path)
-          );
-        })
-        .map(({ module }) => `${path} imports ${module}`),
+  test('the CLI and the companion process (web console, metrics, notifications) do not open a driver or test network directly', () => {
+    const files = product.filter((path) => /^src\/(?:cli|companion)\//.test(path));
+    const wrong = wrongImports(
+      files,
+      (_, module, typeOnly) => !typeOnly && /^drivers\/(?!scenario\/)[^/]+\//.test(module),
     );
     expect(wrong).toEqual([]);
   });
-});
 
-describe('circles', () => {
-  test('no file needs itself by way of others, for its types neither: each can be read after those that it imports', () => {
-    // What a simulated kernel does is one thing in several files: its host, NICs, addresses and routes know each other.
-    const files = product.filter((path) => !path.startsWith('drivers/simulator/'));
-    expect(circlesIn(new Map(files.map((path) => [path, importsOf(path).map(({ module }) => module)])))).toEqual([]);
+  test('no product file imports a test', () => {
+    expect(wrongImports(product, (_, module) => module.startsWith('test/'))).toEqual([]);
   });
 });
 
-/** Files that reach each other, a list a circle (Tarjan's strongly connected components). */
+describe('import cycles', () => {
+  test('product files have no import cycles, including type-only imports', () => {
+    expect(circlesIn(new Map(product.map((path) => [path, importsOf(path).map(({ module }) => module)])))).toEqual([]);
+  });
+});
+
+/** Returns one list of files for each import cycle (Tarjan's strongly connected components). */
 function circlesIn(imports: ReadonlyMap<string, readonly string[]>): string[] {
   const order = new Map<string, number>();
   const lowest = new Map<string, number>();
@@ -155,13 +182,13 @@ function circlesIn(imports: ReadonlyMap<string, readonly string[]>): string[] {
 }
 
 describe('purity', () => {
-  test('the stages compile without node, timers and console', () => {
+  test('the state machine compiles without the Node, timer and console APIs', () => {
     const tsc = join(root, 'node_modules/typescript/bin/tsc');
     const { stdout } = spawnSync(process.execPath, [tsc, '-p', 'tsconfig.pure.json'], { cwd: root, encoding: 'utf8' });
     expect(stdout).toBe('');
   }, 120_000);
 
-  test('no clock and no dice', () => {
+  test('the state machine uses no system clock or random number source', () => {
     const banned = /^(?:Date|performance|globalThis|crypto)$/;
     const wrong = pureFiles.flatMap((path) => {
       const found: string[] = [];
@@ -176,13 +203,13 @@ describe('purity', () => {
     expect(wrong).toEqual([]);
   });
 
-  test('state is plain data: no Map, no Set in what a stage keeps', () => {
+  test('the state of each state machine stage is plain data, without Map or Set', () => {
     const wrong = pureFiles
       .filter((path) => stageOf(path) >= 0)
       .flatMap((path) => {
         const found: string[] = [];
         const visit = (node: ts.Node): void => {
-          // What is marked as never changing is reckoned from the cluster file, not kept.
+          // Read-only maps and sets are allowed, because they are computed from the configuration file and not stored.
           if (ts.isPropertySignature(node) && /^(?:Map|Set)</.test(node.type?.getText() ?? '')) {
             found.push(`${path}: ${node.getText()}`);
           }
@@ -195,22 +222,22 @@ describe('purity', () => {
   });
 });
 
-describe('sizes', () => {
+describe('file sizes', () => {
   const lines = [...product, ...tests].map((path) => ({ path, lines: textOf(path).split('\n').length - 1 }));
 
   test('no file is over 600 lines', () => {
     expect(lines.filter((it) => it.lines > 600)).toEqual([]);
   });
 
-  test.each(['src/', 'drivers/', 'test/'])('nine in ten of %s are under 350 lines', (folder) => {
+  test.each(['src/', 'drivers/', 'test/'])('at least 90 percent of the files in %s are under 350 lines', (folder) => {
     const mine = lines.filter(({ path }) => path.startsWith(folder));
     const long = mine.filter((it) => it.lines >= 350);
     expect(long.length * 10, JSON.stringify(long)).toBeLessThanOrEqual(mine.length);
   });
 });
 
-describe('names and words', () => {
-  test('no drawer: utils, helpers, common, misc, manager', () => {
+describe('names and comments', () => {
+  test('no file or folder is named utils, helpers, common, misc or manager', () => {
     const drawer = /^(?:utils?|helpers?|common|misc|managers?)$/;
     const words = (part: string): string[] =>
       basename(part)
@@ -222,12 +249,12 @@ describe('names and words', () => {
     expect(wrong).toEqual([]);
   });
 
-  test('no compiled output lies beside its source, where an import finds it first', () => {
+  test('no compiled .js file sits next to its .ts source, where an import would find it first', () => {
     const all = [...product, ...tests];
     expect(all.filter((path) => path.endsWith('.js') && all.includes(path.replace(/js$/, 'ts')))).toEqual([]);
   });
 
-  /** Comments of a file, with the line on which each begins. */
+  /** Returns the comments of a file, each with the line on which it begins. */
   function commentsOf(path: string): { line: number; text: string }[] {
     const text = textOf(path);
     const lineAt = (offset: number): number => text.slice(0, offset).split('\n').length;
@@ -252,7 +279,7 @@ describe('names and words', () => {
     return [...found].map(([offset, comment]) => ({ line: lineAt(offset), text: comment }));
   }
 
-  test('comments over product code speak of what is: no promise, no process, no excuse', () => {
+  test('comments in product code contain no banned phrases such as "todo" or "for now"', () => {
     const banned =
       /\b(?:would (?:normally|usually|typically|be (?:done|replaced|implemented))|simplified|simplification|in production|in a real|for now|todo|fixme|xxx|hack|workaround for now|stub(?:bed)?|mock(?:ed)?|placeholder implementation|ticket|issue \d+|issue #|helper|legacy|formerly)\b/i;
     const wrong = product.flatMap((path) =>
@@ -263,18 +290,10 @@ describe('names and words', () => {
     expect(wrong).toEqual([]);
   });
 
-  test('one word for one thing', () => {
-    const synonyms = /\b(?:iface|network adapter|virtual ip|vip|backup nic|slave nic|spare nic|witness|tiebreaker)\b/i;
-    const wrong = product.flatMap((path) =>
-      commentsOf(path)
-        .filter(({ text }) => synonyms.test(text))
-        .map(({ line, text }) => `${path}:${line}: ${synonyms.exec(text)![0]}`),
-    );
-    expect(wrong).toEqual([]);
-  });
-
-  test('a cited rule stands in docs, and a comment is more than its number', () => {
-    const told = ['docs/membership.md', 'docs/invariants.md'].map(textOf).join('');
+  test('every cited rule number exists in the docs, and no comment consists only of a rule number', () => {
+    const told = ['docs/reference/internals/membership.md', 'docs/reference/internals/invariants.md']
+      .map(textOf)
+      .join('');
     const rules = new Set([...told.matchAll(/\*\*([A-Z]\d+)\*\*/g)].map((match) => match[1]!));
     expect(rules.size).toBeGreaterThan(50);
     const cited = /\b(?:[PQECNGSLRXK]\d{1,2}|V[1-3]|A[1-9])(?=[a-c]?\b)/g;
@@ -290,44 +309,44 @@ describe('names and words', () => {
     expect(names.map((match) => match[1]!).filter((rule) => !rules.has(rule))).toEqual([]);
   });
 
-  test('nothing cites what is not in the repository', () => {
+  test('no source file or page cites a document outside the repository', () => {
     const cites = /\b(?:DESIGN|MEMBERSHIP)(?:\.md|\s*\d|'s)|\bshared\/[A-Z]/;
-    const pages = readdirSync(join(root, 'docs')).flatMap((file) => (file.endsWith('.md') ? [`docs/${file}`] : []));
-    const all = [
-      ...product,
-      ...tests,
-      ...pages,
-      'README.md',
-      'CONTRIBUTING.md',
-      'src/README.md',
-      'scenarios/README.md',
-    ];
+    const all = [...product, ...tests, ...allPages().map(({ path }) => path)];
     expect(all.filter((path) => path !== 'test/tidy.test.ts' && cites.test(textOf(path)))).toEqual([]);
   });
 
-  test('the checkers of comments see what they must see', () => {
+  test('the comment extractor finds known comments in this test file', () => {
     const comments = commentsOf('test/tidy.test.ts').map(({ text }) => text);
-    expect(comments[0]).toBe('/** The house rules that a compiler cannot hold. */');
-    expect(comments).toContain('/** In the order data flows. */');
+    expect(comments[0]).toBe(textOf('test/tidy.test.ts').split('\n')[0]);
+    expect(comments).toContain(
+      '/** The stages of the state machine, in the order in which data flows through them. */',
+    );
   });
 });
 
-describe('what must be listed', () => {
-  const listed = [...textOf('scenarios/README.md').matchAll(/\(([a-z0-9-]+)\.yaml\)/g)].map((match) => match[1]!);
-  const present = readdirSync(join(root, 'scenarios'))
+describe('required listings', () => {
+  const listed = [...textOf('scenarios/README.md').matchAll(/\(([a-z-]+\/[a-z0-9-]+)\.yaml\)/g)].map(
+    (match) => match[1]!,
+  );
+  const present = readdirSync(join(root, 'scenarios'), { recursive: true, encoding: 'utf8' })
     .filter((file) => file.endsWith('.yaml'))
     .map((file) => file.replace(/\.yaml$/, ''));
 
-  test('every scenario stands once in scenarios/README.md, and nothing else', () => {
+  test('scenarios/README.md lists every scenario exactly once, and nothing else', () => {
     expect(present.length).toBeGreaterThan(0);
     expect(listed.sort()).toEqual(present.sort());
   });
 
-  test('the reference cluster file parses without a warning', () => {
+  test('no two scenarios have the same name', () => {
+    const names = present.map((path) => basename(path));
+    expect(names.filter((name, i) => names.indexOf(name) !== i)).toEqual([]);
+  });
+
+  test('the reference configuration file parses without warnings', () => {
     expect(readClusterFile(join(root, 'src/config/reference.yaml')).warnings).toEqual([]);
   });
 
-  test('the root holds only what people and tools demand there', () => {
+  test('the repository root contains only the allowed files and folders', () => {
     const { stdout } = spawnSync('git', ['ls-files', '--cached'], { cwd: root, encoding: 'utf8' });
     const top = [
       ...new Set(

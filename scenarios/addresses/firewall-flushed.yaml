@@ -1,5 +1,5 @@
-# The gate goes with everything else, is put back and opened again. It works: the daemon is frozen, and the
-# address goes dark in time.
+# The flush removes the gate along with all other rules, and baton reinstalls and reopens it. To prove that the new
+# gate works, the daemon is then frozen, and the node stops answering in time.
 #
 #         client  arbiter
 #              │  │
@@ -8,7 +8,7 @@
 #        └─┬──────┬─┘          └─┬──────┬─┘     └─┬──────┬─┘
 #        eth0   eth0           eth1   eth1       hb0    hb0
 #        alpha  beta           alpha  beta      alpha  beta
-title: somebody flushes the firewall of the holder
+title: another program flushes the nftables rules of the active node
 topology:
   switches: [left, right, heart]
   trunks: [left-right]

@@ -1,4 +1,4 @@
-# Somebody adds it to beta by hand. The gate lets it speak nowhere but at the holder.
+# The virtual IP is added to beta manually. The gate blocks it on every node except the active one.
 #
 #         client  arbiter
 #              │  │
@@ -7,7 +7,7 @@
 #        └─┬──────┬─┘          └─┬──────┬─┘     └─┬──────┬─┘
 #        eth0   eth0           eth1   eth1       hb0    hb0
 #        alpha  beta           alpha  beta      alpha  beta
-title: the floating address is left behind on another server
+title: a virtual IP is left behind on a standby node
 topology:
   switches: [left, right, heart]
   trunks: [left-right]

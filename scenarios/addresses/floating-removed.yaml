@@ -1,4 +1,4 @@
-# The holder puts it back within milliseconds and announces it.
+# The active node restores the address within milliseconds and announces it.
 #
 #         client  arbiter
 #              │  │
@@ -7,7 +7,7 @@
 #        └─┬──────┬─┘          └─┬──────┬─┘     └─┬──────┬─┘
 #        eth0   eth0           eth1   eth1       hb0    hb0
 #        alpha  beta           alpha  beta      alpha  beta
-title: another program removes the floating address
+title: another program removes a virtual IP
 topology:
   switches: [left, right, heart]
   trunks: [left-right]

@@ -1,5 +1,5 @@
-# The guest has no way but through beta, which forwards for it under an address of its own, as a host does for its containers,
-# or a gateway for a LAN. While alpha holds the address its answers pass beta's closed gate.
+# The guest's only route is through beta, which forwards its traffic with source NAT, as a host does for its containers
+# or a gateway for a LAN. While alpha owns the address, its replies must pass beta's closed gate.
 #
 #        guest ── by beta only
 #          │
@@ -7,7 +7,7 @@
 #        │   left   │     │  heart   │
 #        └─┬──────┬─┘     └─┬──────┬─┘
 #        alpha   beta     alpha   beta
-title: a guest of a server without the address reaches the one that holds it
+title: a guest on a standby node can reach the virtual IP on the active node
 topology:
   switches: [left, heart]
   nodes:

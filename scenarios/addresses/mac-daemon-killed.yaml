@@ -1,5 +1,5 @@
-# batond is killed in the midst of a local switch of an address with a MAC of its own, before its twelfth change of the kernel.
-# Started again it finds the macvlans by their names, and finishes what was begun.
+# batond is killed before its twelfth kernel change, in the middle of an interface failover of an address with its own
+# MAC. After the restart, it finds the macvlans by name and finishes the failover.
 #
 #         client  arbiter
 #              │  │
@@ -8,7 +8,7 @@
 #        └─┬──────┬─┘          └─┬──────┬─┘     └─┬──────┬─┘
 #        eth0   eth0           eth1   eth1       hb0    hb0
 #        alpha  beta           alpha  beta      alpha  beta
-title: the daemon is killed while an address with a MAC of its own changes cards
+title: batond is killed while a virtual IP with its own MAC address moves to another interface
 topology:
   switches: [left, right, heart]
   trunks: [left-right]

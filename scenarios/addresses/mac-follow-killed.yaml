@@ -1,6 +1,6 @@
-# batond is killed while the MAC of the primary is on its way to the standby: the old card has its spare MAC by then, or
-# the new one the primary's. Started again it finds in its record what each card had, and finishes the switch; in the end
-# all is at home again.
+# batond is killed while the primary's MAC is moving to the standby NIC. By then the old NIC has its spare MAC, or the
+# new NIC has the primary's. After the restart, batond finds each NIC's original MAC in its record and finishes the
+# failover. In the end, everything is back on the primary.
 #
 #            client 10.77.0.254
 #              │
@@ -9,7 +9,7 @@
 #        └─┬──────┬─┘          └─┬──────┬─┘
 #        eth0   eth0           eth1   eth1
 #        alpha  beta           alpha  beta
-title: the daemon is killed while the MAC follows the addresses
+title: batond is killed while the MAC address moves to the standby interface
 topology:
   switches: [left, right]
   trunks: [left-right]

@@ -1,6 +1,7 @@
-# The net says mac: follow. The cable of the primary is pulled: its MAC goes to the standby along with the addresses,
-# once beta has heard a test frame under it from there. The client, whose neighbour table never asks again by itself,
-# goes on without having learnt anything. Then home again; then an operator moves them with both cards alive.
+# The network has `mac: follow`. When the primary's cable is pulled, its MAC moves to the standby NIC along with the
+# addresses, once beta has received a test frame with that MAC from there. The client, whose neighbor table never
+# revalidates entries, keeps working without learning anything new. Then everything fails back, and finally an operator
+# moves it while both NICs are healthy.
 #
 #            client 10.77.0.254
 #              │
@@ -9,7 +10,7 @@
 #        └─┬──────┬─┘          └─┬──────┬─┘
 #        eth0   eth0           eth1   eth1
 #        alpha  beta           alpha  beta
-title: the MAC follows the addresses to the standby and back
+title: the MAC address moves with the IP addresses to the standby interface and back
 topology:
   switches: [left, right]
   trunks: [left-right]

@@ -1,5 +1,5 @@
-# A planned move of an address with a MAC of its own, IPv4 and IPv6 under the same one. The old holder is silent under
-# it before the new one sends the first frame: the switch sees the MAC move once, and not back.
+# This is a planned move of an IPv4 and an IPv6 address that share their own MAC. The old owner stops using the MAC
+# before the new owner sends its first frame, so the switch sees the MAC move exactly once.
 #
 #         client  arbiter
 #              │  │
@@ -8,7 +8,7 @@
 #        └─┬──────┬─┘          └─┬──────┬─┘     └─┬──────┬─┘
 #        eth0   eth0           eth1   eth1       hb0    hb0
 #        alpha  beta           alpha  beta      alpha  beta
-title: an operator moves an address that has a MAC of its own there and back
+title: an operator moves a virtual IP with its own MAC address to another node and back
 topology:
   switches: [left, right, heart]
   trunks: [left-right]

@@ -1,5 +1,5 @@
-# The MAC travels with the address: beta takes both over, and the client, which was told nothing new, needs not to be
-# told. What it has in its neighbour table is what it had.
+# The MAC moves with the address, and beta takes over both. The client needs no announcement, because its neighbor
+# table entry stays valid.
 #
 #         client  arbiter
 #              │  │
@@ -8,7 +8,7 @@
 #        └─┬──────┬─┘          └─┬──────┬─┘     └─┬──────┬─┘
 #        eth0   eth0           eth1   eth1       hb0    hb0
 #        alpha  beta           alpha  beta      alpha  beta
-title: a server loses its power and its address keeps its MAC
+title: a node loses power, and its virtual IP keeps the same MAC address after failover
 topology:
   switches: [left, right, heart]
   trunks: [left-right]

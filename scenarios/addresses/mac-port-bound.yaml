@@ -1,6 +1,7 @@
-# beta hangs on ports that take frames with the card's own MAC only. Before it uses the MAC of the address it sends a test
-# frame, which alpha does not hear: the address is announced under the card's MAC then, with an alarm, and the client
-# learns that. Later the switch is told better: the next test frame is heard, and address and MAC are together again.
+# beta's switch ports accept only frames with the NIC's own MAC. Before beta uses the address's MAC, it sends a test
+# frame, which alpha does not receive. beta therefore announces the address with the NIC's MAC and raises an alarm, and
+# the client learns that MAC. After the port restriction is lifted, the next test frame arrives and the address uses
+# its own MAC again.
 #
 #         client  arbiter
 #              │  │
@@ -9,7 +10,7 @@
 #        └─┬──────┬─┘          └─┬──────┬─┘     └─┬──────┬─┘
 #        eth0   eth0           eth1   eth1       hb0    hb0
 #        alpha  beta           alpha  beta      alpha  beta
-title: a switch takes one MAC a port, and the address does without its own
+title: a switch allows one MAC address per port, so the virtual IP uses the interface's MAC address
 topology:
   switches: [left, right, heart]
   trunks: [left-right]

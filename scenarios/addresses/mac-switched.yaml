@@ -1,6 +1,6 @@
-# The card that carries an address with a MAC of its own dies. Both go to the standby of the same server: the MAC moves
-# from a port of the left switch to one of the right switch, and home again when the cable is back. Then an operator
-# moves them with both cards alive.
+# The NIC that has an address with its own MAC fails. The address and the MAC move to the standby NIC of the same node,
+# that is, from the left switch to the right switch. They fail back when the cable is reconnected. Then an operator
+# moves them while both NICs are healthy.
 #
 #         client  arbiter
 #              │  │
@@ -9,7 +9,7 @@
 #        └─┬──────┬─┘          └─┬──────┬─┘     └─┬──────┬─┘
 #        eth0   eth0           eth1   eth1       hb0    hb0
 #        alpha  beta           alpha  beta      alpha  beta
-title: a cable is pulled under an address with a MAC of its own
+title: a cable is pulled from an interface that carries a virtual IP with its own MAC address
 topology:
   switches: [left, right, heart]
   trunks: [left-right]

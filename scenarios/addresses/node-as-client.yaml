@@ -1,5 +1,5 @@
-# gamma asks the holder as any client does: the gate hinders no one who asks, and gamma follows the address as
-# soon as it has moved.
+# gamma pings the active node like any other client. The gate does not block such traffic, and gamma reaches the
+# address again as soon as it has moved.
 #
 #              client
 #                │
@@ -8,7 +8,7 @@
 #        └─┬─────┬──────┬─┘     └─┬─────┬──────┬─┘
 #        eth0   eth0   eth0      hb0   hb0    hb0
 #        alpha  beta  gamma     alpha  beta  gamma
-title: a server is a client of the floating address
+title: a cluster node is itself a client of the virtual IP
 topology:
   switches: [left, heart]
   nodes:

@@ -1,5 +1,5 @@
-# The service has a subnet of its own on the same wire as the servers' one. Its clients know nothing of the servers' addresses, so
-# the holder needs the route to them that comes with the prefix, on whichever card it answers.
+# The service has its own subnet on the same segment as the nodes' subnet. Its clients know nothing of the nodes'
+# addresses, so the active node needs the address's prefix route on whichever NIC it answers from.
 #
 #            guest 10.99.0.50      router 10.77.0.254
 #              │                     │
@@ -8,7 +8,7 @@
 #        └─┬──────┬─────────────────────┘          └─┬──────┬─┘
 #        eth0   eth0                               eth1   eth1
 #        alpha  beta                               alpha  beta
-title: a service in a subnet of its own answers its clients wherever it goes
+title: a virtual IP in a separate subnet answers its clients on every node that it moves to
 topology:
   switches: [left, right, heart]
   trunks: [left-right]

@@ -1,5 +1,5 @@
-# Another cluster program had the service address in the network configuration, before the server's own. The kernel would take the
-# second off with the first.
+# A previous cluster manager left the virtual IP in the network configuration, ahead of the node's own address.
+# Deleting the first address would make the kernel delete the second one too.
 #
 #              client
 #                │
@@ -8,7 +8,7 @@
 #        └───────┬────────┘
 #               eth0
 #               alpha
-title: the service address stands before the server's own in its network configuration
+title: the virtual IP is listed before the node's own address in the host's network configuration
 topology:
   switches: [left]
   nodes:

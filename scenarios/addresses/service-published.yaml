@@ -1,6 +1,6 @@
-# What arrives is handed to another address before it reaches the input hook. The gate stands before that: with
-# its daemon frozen and nobody to take over, alpha goes dark, and the client that believes its old MAC gets no
-# answer.
+# Incoming packets are translated to another address before they reach the input hook, so the gate must filter them
+# earlier. With its daemon frozen and no node to take over, alpha stops answering, even to a client that still has its
+# MAC cached.
 #
 #         client  arbiter
 #              │  │
@@ -9,9 +9,9 @@
 #        └─┬──────┬─┘          └─┬──────┬─┘     └─┬──────┬─┘
 #        eth0   eth0           eth1   eth1       hb0    hb0
 #        alpha  beta           alpha  beta      alpha  beta
-title: the service of a floating address is published by DNAT
+title: the service behind a virtual IP is published through DNAT
 labs: [kernel]
-why: the simulator has no firewall but the gate
+why: the simulator has no firewall rules other than baton's own gate
 topology:
   switches: [left, right, heart]
   trunks: [left-right]

@@ -1,5 +1,6 @@
-# Another machine has the address too, and never speaks first: only whoever asks for the address hears of it, and may go there.
-# The holder asks now and then itself, names the stranger with its MAC, and tells the net anew.
+# Another host also has the address but never announces it. Only a client that resolves the address learns of that
+# host, and may send its traffic there. The active node probes the address periodically, reports the conflicting host
+# with its MAC, and announces the address again.
 #
 #   client  arbiter  stranger
 #         └──┐  │  ┌──┘
@@ -8,7 +9,7 @@
 #        └─┬──────┬─┘          └─┬──────┬─┘     └─┬──────┬─┘
 #        eth0   eth0           eth1   eth1       hb0    hb0
 #        alpha  beta           alpha  beta      alpha  beta
-title: a stranger has the floating address and only answers
+title: another host uses the virtual IP, and answers for it without announcing it
 topology:
   switches: [left, right, heart]
   trunks: [left-right]

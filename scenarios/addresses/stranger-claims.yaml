@@ -1,5 +1,5 @@
-# Another machine has the address too and says so each second. The holder names it with its MAC and defends itself
-# now and then; there is no shouting match.
+# Another host also has the address and announces it every second. The active node reports that host with its MAC, and
+# defends the address at a limited rate, so that no announcement storm develops.
 #
 #   client  arbiter  stranger
 #         └──┐  │  ┌──┘
@@ -8,7 +8,7 @@
 #        └─┬──────┬─┘          └─┬──────┬─┘     └─┬──────┬─┘
 #        eth0   eth0           eth1   eth1       hb0    hb0
 #        alpha  beta           alpha  beta      alpha  beta
-title: a stranger claims the floating address
+title: another host announces the virtual IP as its own
 topology:
   switches: [left, right, heart]
   trunks: [left-right]

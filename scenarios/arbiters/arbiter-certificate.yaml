@@ -1,6 +1,6 @@
-# The nodes' certificate is over by its date: both raise the alarm, with both there it costs nothing, and a new file is taken
-# without a restart. Then the etcd's own is over, and a server is lost: the survivor has no majority, gives up the address
-# within its lease, and serves again once the etcd shows a good one.
+# The nodes' client certificate expires. Both nodes raise an alarm, service continues because both are up, and a new
+# certificate is loaded without a restart. Then etcd's own certificate expires and a node fails. The survivor has no
+# majority, releases the address within its lease, and serves again once etcd presents a valid certificate.
 #
 #         client  arbiter
 #              │  │
@@ -9,9 +9,9 @@
 #        └─┬──────┬─┘          └─┬──────┬─┘     └─┬──────┬─┘
 #        eth0   eth0           eth1   eth1       hb0    hb0
 #        alpha  beta           alpha  beta      alpha  beta
-title: certificates of the arbiter run out
+title: the TLS certificates of the etcd arbiter expire
 labs: [kernel]
-why: the arbiter of the simulator has no certificates; one that refuses all is arbiter-dead there
+why: the simulated arbiter does not use TLS; arbiter-dead covers an arbiter that refuses every request
 topology:
   switches: [left, right, heart]
   trunks: [left-right]
@@ -79,7 +79,8 @@ steps:
   - at: 47s
     heal: certificate-over server
     expect:
-      # The etcd's own gateway calls its server under this certificate, and pauses up to 13 s after 17 s of failures.
+      # etcd's gateway uses this certificate to call its own server, and backs off for up to 13 s after 17 s of
+      # failures.
       within: 20s
       holder: { web: beta }
       answers: [10.77.0.100]

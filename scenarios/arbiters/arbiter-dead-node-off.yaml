@@ -1,5 +1,5 @@
-# The survivor is one of three voters. It surrenders within its lease and waits for either; the arbiter comes
-# back, and it serves.
+# The survivor is only one of three voters, so it stops serving within its lease and waits for the arbiter or the other
+# node. When the arbiter returns, it serves.
 #
 #         client  arbiter
 #              │  │
@@ -8,7 +8,7 @@
 #        └─┬──────┬─┘          └─┬──────┬─┘     └─┬──────┬─┘
 #        eth0   eth0           eth1   eth1       hb0    hb0
 #        alpha  beta           alpha  beta      alpha  beta
-title: the arbiter dies, then a server
+title: the arbiter fails, and then a node loses power
 topology:
   switches: [left, right, heart]
   trunks: [left-right]

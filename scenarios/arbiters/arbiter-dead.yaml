@@ -1,4 +1,5 @@
-# Two nodes are a majority without it. It is missed, with an alarm; nothing moves, now or when it is back.
+# The two nodes are a majority without the arbiter. An alarm is raised, but nothing moves, either when the arbiter
+# fails or when it returns.
 #
 #         client  arbiter
 #              │  │
@@ -7,7 +8,7 @@
 #        └─┬──────┬─┘          └─┬──────┬─┘     └─┬──────┬─┘
 #        eth0   eth0           eth1   eth1       hb0    hb0
 #        alpha  beta           alpha  beta      alpha  beta
-title: the arbiter dies while all is well
+title: the arbiter fails while all nodes are healthy
 topology:
   switches: [left, right, heart]
   trunks: [left-right]

@@ -1,4 +1,5 @@
-# Its key is gone: a blank voter, which has no vote. Two nodes are a majority without it, and take it in anew.
+# The arbiter's etcd key is gone, so it is a blank voter without a vote. The two nodes are a majority without it, and
+# add it as a voter again.
 #
 #         client  arbiter
 #              │  │

@@ -1,4 +1,5 @@
-# Own deadlines end each question; an answer that does not come counts as nothing. Nothing moves.
+# Each request to the arbiter ends at baton's own deadline, and a missing answer does not count as a vote. Nothing
+# moves.
 #
 #         client  arbiter
 #              │  │
@@ -7,7 +8,7 @@
 #        └─┬──────┬─┘          └─┬──────┬─┘     └─┬──────┬─┘
 #        eth0   eth0           eth1   eth1       hb0    hb0
 #        alpha  beta           alpha  beta      alpha  beta
-title: the arbiter takes connections and does not answer
+title: the arbiter accepts connections but does not answer
 topology:
   switches: [left, right, heart]
   trunks: [left-right]

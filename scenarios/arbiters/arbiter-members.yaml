@@ -1,5 +1,6 @@
-# Its leader hangs for 20 s, and meanwhile the other node dies: the survivor is served by the two others. Then one of them is
-# killed, then two, which is no quorum: with both nodes there it is not needed.
+# The etcd leader hangs for 20 s, and meanwhile the standby node dies. The other two etcd members give the survivor its
+# majority. Then one member is killed, and then a second, so that etcd loses its quorum. That does no harm while both
+# nodes are up.
 #
 #       client one two                three
 #           │  │  │                     │
@@ -8,9 +9,9 @@
 #         └─┬──────┬─┘          └─┬──────┬─┘     └─┬──────┬─┘
 #        eth0   eth0           eth1   eth1       hb0    hb0
 #        alpha  beta           alpha  beta      alpha  beta
-title: an arbiter of three members loses its leader, one member, its quorum
+title: a three-member etcd arbiter loses its leader, then one member, then its quorum
 labs: [kernel]
-why: the simulator's arbiter is one register
+why: the simulated arbiter has only one member
 topology:
   switches: [left, right, heart]
   trunks: [left-right]

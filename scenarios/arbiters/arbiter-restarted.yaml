@@ -1,4 +1,4 @@
-# It was away for a moment and has all its data: nothing moves, and no alarm remains.
+# The arbiter is down for a moment and keeps all its data. Nothing moves, and no alarm remains.
 #
 #         client  arbiter
 #              │  │

@@ -1,5 +1,5 @@
-# Its data are as they were some seconds ago: both nodes have seen newer, say so, and count nothing of it until it has lost
-# them altogether and is taken in anew.
+# The arbiter's data is reset to a backup from a few seconds earlier. Both nodes have seen newer data, so they raise an
+# alarm and ignore the arbiter until its data is erased and it is added as a voter again.
 #
 #         client  arbiter
 #              │  │

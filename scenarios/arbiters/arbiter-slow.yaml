@@ -1,6 +1,6 @@
-# Its disk syncs slowly. With 50 ms a sync the survivor of a lost server is served all the same. With 2 s every write is given
-# up before its end and done later: no node gets a vote it may count, the next survivor stays dark, and serves when the disk
-# is itself again.
+# The arbiter's disk syncs slowly. At 50 ms per sync, the survivor of a node failure still gets its vote. At 2 s, every
+# write times out and completes later, so no node gets a vote that it may count. The next survivor does not serve until
+# the disk is fast again.
 #
 #         client  arbiter
 #              │  │
@@ -9,7 +9,7 @@
 #        └─┬──────┬─┘          └─┬──────┬─┘     └─┬──────┬─┘
 #        eth0   eth0           eth1   eth1       hb0    hb0
 #        alpha  beta           alpha  beta      alpha  beta
-title: the arbiter syncs slowly, and then too slowly
+title: the arbiter's disk writes become slow, and then too slow
 topology:
   switches: [left, right, heart]
   trunks: [left-right]

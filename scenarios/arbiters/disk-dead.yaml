@@ -1,4 +1,5 @@
-# Two nodes are a majority without it. It is missed, with an alarm; nothing moves, now or when it is back.
+# The two nodes are a majority without the arbiter disk. An alarm is raised, but nothing moves, either when the disk
+# fails or when it returns.
 #
 #              client
 #                 │
@@ -7,7 +8,7 @@
 #        └─┬──────┬─┘          └─┬──────┬─┘     └─┬──────┬─┘
 #        eth0   eth0           eth1   eth1       hb0    hb0
 #        alpha  beta           alpha  beta      alpha  beta       and a disk that both reach
-title: the shared disk dies while all is well, and comes back
+title: the arbiter disk fails while all nodes are healthy, and then comes back
 topology:
   switches: [left, right, heart]
   trunks: [left-right]

@@ -1,5 +1,5 @@
-# Somebody puts another cluster's disk in its place. It is refused with an alarm and never written to, and without it a
-# lone server does not serve.
+# The arbiter disk is replaced by another cluster's disk. baton rejects it with an alarm and never writes to it.
+# Without the arbiter, a single node does not serve.
 #
 #              client
 #                 │
@@ -8,7 +8,7 @@
 #        └─┬──────┬─┘          └─┬──────┬─┘     └─┬──────┬─┘
 #        eth0   eth0           eth1   eth1       hb0    hb0
 #        alpha  beta           alpha  beta      alpha  beta       and a disk that both reach
-title: the disk of another cluster stands in the place of the arbiter
+title: the arbiter disk is replaced by the disk of another cluster
 topology:
   switches: [left, right, heart]
   trunks: [left-right]

@@ -1,5 +1,5 @@
-# The disk takes a write and does not answer, and that write is done when it answers again. Meanwhile a daemon is
-# stopped and started: it does not wait for the disk to stop, and its successor writes nothing before that write is done.
+# The disk accepts a write and then hangs, and completes the write when it recovers. Meanwhile a daemon is restarted.
+# It exits without waiting for the disk, and the new daemon writes nothing until the old write has completed.
 #
 #              client
 #                 │
@@ -8,7 +8,7 @@
 #        └─┬──────┬─┘          └─┬──────┬─┘     └─┬──────┬─┘
 #        eth0   eth0           eth1   eth1       hb0    hb0
 #        alpha  beta           alpha  beta      alpha  beta       and a disk that both reach
-title: the shared disk hangs, and daemons are restarted meanwhile
+title: batond is restarted while the arbiter disk hangs
 topology:
   switches: [left, right, heart]
   trunks: [left-right]

@@ -1,5 +1,5 @@
-# An operator makes the disk anew by mistake: that is another voter, which the coordinator takes in. After that it lets the
-# survivor go on as before.
+# An operator reinitializes the arbiter disk by mistake. That makes it a different voter, which the coordinator adds.
+# Afterward the disk gives the survivor of a node failure its majority, as before.
 #
 #              client
 #                 │
@@ -8,7 +8,7 @@
 #        └─┬──────┬─┘          └─┬──────┬─┘     └─┬──────┬─┘
 #        eth0   eth0           eth1   eth1       hb0    hb0
 #        alpha  beta           alpha  beta      alpha  beta       and a disk that both reach
-title: the arbiter's disk is made anew while the cluster runs
+title: the arbiter disk is reinitialized while the cluster is running
 topology:
   switches: [left, right, heart]
   trunks: [left-right]

@@ -1,5 +1,5 @@
-# The survivor and its block on the shared disk are two of three voters: it waits until the dead one's leases are over,
-# and serves.
+# The survivor and its block on the shared disk are two of three voters. It waits until the failed node's leases have
+# expired, and then serves.
 #
 #              client
 #                 │
@@ -8,7 +8,7 @@
 #        └─┬──────┬─┘          └─┬──────┬─┘     └─┬──────┬─┘
 #        eth0   eth0           eth1   eth1       hb0    hb0
 #        alpha  beta           alpha  beta      alpha  beta       and a disk that both reach
-title: a shared disk is the arbiter and a server loses its power
+title: a node loses power in a cluster that uses an arbiter disk
 topology:
   switches: [left, right, heart]
   trunks: [left-right]

@@ -1,4 +1,5 @@
-# The holder loses its way to the disk and to the other server at once: it is alone and dark; the other has the disk.
+# The active node loses its access to the arbiter disk and to the other node at the same time. It is alone and stops
+# serving, while the other node has the disk's vote.
 #
 #              client
 #                 │
@@ -7,7 +8,7 @@
 #        └─┬──────┬─┘          └─┬──────┬─┘     └─┬──────┬─┘
 #        eth0   eth0           eth1   eth1       hb0    hb0
 #        alpha  beta           alpha  beta      alpha  beta       and a disk that both reach
-title: the holder loses the other server and the shared disk
+title: the active node can reach neither the other node nor the arbiter disk
 topology:
   switches: [left, right, heart]
   trunks: [left-right]

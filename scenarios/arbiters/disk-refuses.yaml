@@ -1,5 +1,5 @@
-# Reading goes on, so it is noticed only because every node writes its block again now and then. The disk takes writes
-# again, and all is well.
+# Reads still work, so the fault is noticed only because every node rewrites its block periodically. Once the disk
+# accepts writes again, the alarms clear.
 #
 #              client
 #                 │
@@ -8,7 +8,7 @@
 #        └─┬──────┬─┘          └─┬──────┬─┘     └─┬──────┬─┘
 #        eth0   eth0           eth1   eth1       hb0    hb0
 #        alpha  beta           alpha  beta      alpha  beta       and a disk that both reach
-title: the shared disk takes no writes, then it is full
+title: the arbiter disk becomes read-only, and later full
 topology:
   switches: [left, right, heart]
   trunks: [left-right]

@@ -1,5 +1,5 @@
-# Whatever was begun ends ten seconds later, and nothing else is begun before; the daemons miss the disk, with an alarm,
-# and nothing else. A late write harms nobody.
+# Each disk operation takes ten seconds, and no other starts before it ends. The daemons report the disk as unreachable
+# with an alarm, and nothing else happens. A late write does no harm.
 #
 #              client
 #                 │
@@ -8,7 +8,7 @@
 #        └─┬──────┬─┘          └─┬──────┬─┘     └─┬──────┬─┘
 #        eth0   eth0           eth1   eth1       hb0    hb0
 #        alpha  beta           alpha  beta      alpha  beta       and a disk that both reach
-title: the shared disk takes ten seconds for everything
+title: every access to the arbiter disk takes ten seconds
 topology:
   switches: [left, right, heart]
   trunks: [left-right]

@@ -1,4 +1,4 @@
-# Each writes its own block before it reads the other's, so at most one goes on: the one that coordinates.
+# Each node writes its own block before it reads the other's, so at most one of them continues, namely the coordinator.
 #
 #              client
 #                 │
@@ -7,7 +7,7 @@
 #        └─┬──────┬─┘          └─┬──────┬─┘     └─┬──────┬─┘
 #        eth0   eth0           eth1   eth1       hb0    hb0
 #        alpha  beta           alpha  beta      alpha  beta       and a disk that both reach
-title: two servers are cut from each other and both reach the shared disk
+title: a network partition separates two nodes, and both still reach the arbiter disk
 topology:
   switches: [left, right, heart]
   trunks: [left-right]

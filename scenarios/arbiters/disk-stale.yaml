@@ -1,5 +1,5 @@
-# What a node wrote is not there when it reads again: nothing that the disk shows is believed, and a lone server does not
-# serve. The disk shows what it holds again, and the server serves.
+# A node does not find its own write when it reads the disk again, so it trusts nothing on the disk, and a single node
+# does not serve. Once the disk returns current data again, the node serves.
 #
 #              client
 #                 │
@@ -8,7 +8,7 @@
 #        └─┬──────┬─┘          └─┬──────┬─┘     └─┬──────┬─┘
 #        eth0   eth0           eth1   eth1       hb0    hb0
 #        alpha  beta           alpha  beta      alpha  beta       and a disk that both reach
-title: the shared disk shows what it held before
+title: the arbiter disk returns outdated data
 topology:
   switches: [left, right, heart]
   trunks: [left-right]

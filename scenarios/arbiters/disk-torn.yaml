@@ -1,4 +1,5 @@
-# A block that fails its checksum may say anything, so nothing that the disk shows counts; its node writes it again.
+# A block that fails its checksum could have contained anything, so nothing on the disk counts until the block's node
+# rewrites it.
 #
 #              client
 #                 │
@@ -7,7 +8,7 @@
 #        └─┬──────┬─┘          └─┬──────┬─┘     └─┬──────┬─┘
 #        eth0   eth0           eth1   eth1       hb0    hb0
 #        alpha  beta           alpha  beta      alpha  beta       and a disk that both reach
-title: a block on the shared disk is torn, and another one while the servers are cut from each other
+title: one block on the arbiter disk is corrupted, and another one during a network partition
 topology:
   switches: [left, right, heart]
   trunks: [left-right]

@@ -1,4 +1,5 @@
-# Both are needed: with one of them gone no vote counts, for a rival might reach but the other.
+# Both disks are required. With one of them gone, no vote of the arbiter counts, because a competing node might reach
+# only the other disk.
 #
 #              client
 #                 │
@@ -7,7 +8,7 @@
 #        └─┬──────┬─┘          └─┬──────┬─┘     └─┬──────┬─┘
 #        eth0   eth0           eth1   eth1       hb0    hb0
 #        alpha  beta           alpha  beta      alpha  beta       and a disk that both reach
-title: two shared disks are the arbiter and one of them dies, then a server
+title: one of two arbiter disks fails, and then a node loses power
 topology:
   switches: [left, right, heart]
   trunks: [left-right]

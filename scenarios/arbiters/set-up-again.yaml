@@ -1,5 +1,6 @@
-# Both servers are set up anew under the old name of their cluster, and the arbiter still has the former one. They leave it there,
-# say so, and form their own cluster once an operator has cleared the arbiter (`baton arbiter clear`).
+# Both nodes are reinstalled under the same cluster name, while the arbiter still has the old cluster's data. They
+# leave that data alone and raise an alarm. They form their own cluster once an operator has cleared the arbiter
+# (`baton arbiter clear`).
 #
 #         client  arbiter
 #              │  │
@@ -8,7 +9,7 @@
 #        └─┬──────┬─┘          └─┬──────┬─┘     └─┬──────┬─┘
 #        eth0   eth0           eth1   eth1       hb0    hb0
 #        alpha  beta           alpha  beta      alpha  beta
-title: servers set up anew find the former cluster at the arbiter
+title: reinstalled nodes find the data of the previous cluster on the arbiter
 topology:
   switches: [left, right, heart]
   trunks: [left-right]
@@ -57,7 +58,11 @@ steps:
     heal: power-off beta
     expect:
       within: 6s
-      waiting: { alpha: 'waits until the arbiter is cleared', beta: 'waits until the arbiter is cleared' }
+      waiting:
+        {
+          alpha: 'waiting until the data of an earlier cluster is removed',
+          beta: 'waiting until the data of an earlier cluster is removed',
+        }
       alarms: { alpha: [arbiter-foreign, no-quorum], beta: [arbiter-foreign, no-quorum] }
   - at: 14s
     expect:

@@ -1,4 +1,5 @@
-# delta has the new file from the start, and is heard by nobody until that is applied. Removed, it rests, and says so.
+# delta has the new configuration from the start, and the other nodes ignore it until that configuration is applied.
+# After its removal, delta stays idle and raises an alarm.
 #
 #            client 10.77.0.254
 #              │
@@ -6,7 +7,7 @@
 #        │           left           │
 #        └─┬──────┬──────┬──────┬───┘
 #        alpha  beta   gamma  delta
-title: a node is added to a cluster in service, and removed again
+title: a node is added to a running cluster, and then removed again
 topology:
   switches: [left]
   nodes:

@@ -1,4 +1,5 @@
-# The operator is at a node that may or may not coordinate. What was served before loses no packet.
+# The operator runs the command on a node that may or may not be the coordinator. The addresses that were already
+# served lose no packet.
 #
 #            client 10.77.0.254
 #              │
@@ -6,7 +7,7 @@
 #        │        left       │
 #        └─┬──────┬──────┬───┘
 #        alpha  beta   gamma
-title: a file with one more address and one more package is applied
+title: a configuration that adds a virtual IP and a package is applied
 topology:
   switches: [left]
   nodes:

@@ -1,5 +1,6 @@
-# The new standby is of use at once: it gets the addresses when the primary's cable is pulled. A card that baton does not know
-# would answer for the host's addresses, so its cable is out until the file has it.
+# The new standby NIC is usable immediately, and gets the addresses when the primary's cable is pulled. A NIC that
+# baton does not manage would answer ARP for the host's addresses, so its cable stays unplugged until the configuration
+# includes it.
 #
 #            client 10.77.0.254
 #              │
@@ -7,7 +8,7 @@
 #        │        left       │
 #        └─┬──────┬──────┬───┘
 #        alpha  beta   gamma
-title: a standby, a target and a faster timing are applied, and taken back
+title: a standby interface, a ping target and faster timing are applied, and then reverted
 topology:
   switches: [left]
   nodes:

@@ -1,4 +1,5 @@
-# Without --cold it is refused. Clients wait for as long as the restart and an election take longer than a lease.
+# Without --cold, the change is refused. Clients see an outage for as long as the restart and an election outlast the
+# lease.
 #
 #            client 10.77.0.254
 #              │
@@ -6,7 +7,7 @@
 #        │        left       │
 #        └─┬──────┬──────┬───┘
 #        alpha  beta   gamma
-title: 'another port is applied: all daemons restart'
+title: a change of the heartbeat port is applied, which restarts batond on all nodes
 topology:
   switches: [left]
   nodes:

@@ -1,4 +1,5 @@
-# The file puts the heartbeats on a net whose cables are out. Nobody can commit anything under it.
+# The new configuration moves the heartbeats to a network that passes no frames, so no node can commit anything under
+# it.
 #
 #            client 10.77.0.254
 #              │
@@ -6,7 +7,7 @@
 #        │        left       │
 #        └─┬──────┬──────┬───┘
 #        alpha  beta   gamma
-title: 'under a new file no node hears another: each goes back by itself'
+title: a new configuration cuts the nodes off from each other, so each node rolls back on its own
 topology:
   switches: [left]
   nodes:

@@ -1,5 +1,6 @@
-# A card that leaves the file keeps its cable. With the kernel's own settings it would answer ARP for the addresses of its host: the
-# holder would take it for a stranger, and the other nodes would send their heartbeats to where nobody listens.
+# A NIC that is removed from the configuration stays connected. With the kernel's default settings, it would answer ARP
+# for its host's addresses. The active node would then mistake it for a conflicting host, and the other nodes would
+# send their heartbeats to a NIC on which nothing listens.
 #
 #            client 10.77.0.254
 #              │
@@ -7,7 +8,7 @@
 #        │        left       │
 #        └─┬┬─────┬──────┬───┘
 #        alpha  beta   gamma
-title: a standby leaves the file, and stays on the net
+title: a standby interface is removed from the configuration but stays connected
 topology:
   switches: [left]
   nodes:
@@ -40,7 +41,7 @@ steps:
   - at: 3s
     do: 'beta: apply poorer'
     expect: { within: 5s, revision: { alpha: 2 settled, beta: 2 settled, gamma: 2 settled } }
-  # The holder has asked for its address meanwhile.
+  # By now the active node has probed its address for conflicts.
   - at: 16s
     expect: { noAlarms: { alpha: [], beta: [], gamma: [] } }
 until: 18s

@@ -1,4 +1,5 @@
-# 10.77.0.101 belongs to nobody until alpha has said that it is gone there. 10.77.0.102 ends at once, and not with its lifetime.
+# No node serves 10.77.0.101 until alpha has reported that it has released the address. 10.77.0.102 is removed
+# immediately, not at the end of its lifetime.
 #
 #            client 10.77.0.254
 #              │
@@ -6,7 +7,7 @@
 #        │        left       │
 #        └─┬──────┬──────┬───┘
 #        alpha  beta   gamma
-title: an address goes to a package on another node, and another one leaves the file
+title: a new configuration moves one virtual IP to a package on another node, and removes another
 topology:
   switches: [left]
   nodes:

@@ -1,4 +1,5 @@
-# It has skipped a revision, so it knows of no bar. It has no lease either, and that is what keeps it safe.
+# The returning node has skipped a revision, so it does not know which addresses were on hold. That is safe because it
+# has no lease either.
 #
 #            client 10.77.0.254
 #              │
@@ -6,7 +7,7 @@
 #        │        left       │
 #        └─┬──────┬──────┬───┘
 #        alpha  beta   gamma
-title: a node that is off while two files are applied takes the newest when it returns
+title: a node misses two configuration changes, and loads the latest one when it returns
 topology:
   switches: [left]
   nodes:

@@ -1,4 +1,4 @@
-# All or none: nobody takes a file that one node cannot run or cannot keep.
+# A change is all or nothing. No node applies a configuration that any node cannot run or cannot store.
 #
 #            client 10.77.0.254
 #              │
@@ -6,7 +6,7 @@
 #        │        left       │
 #        └─┬──────┬──────┬───┘
 #        alpha  beta   gamma
-title: a node with a full disk, and a card that does not exist, keep a file from all nodes
+title: a configuration is refused because a node's disk is full or an interface does not exist
 topology:
   switches: [left]
   nodes:

@@ -1,4 +1,5 @@
-# Nobody can know whether the file was the reason. The file before is committed as a revision of its own, and the node takes that.
+# baton cannot know whether the new configuration caused the failure. The previous configuration is committed as a new
+# revision, which the failed node loads when it returns.
 #
 #            client 10.77.0.254
 #              │
@@ -6,7 +7,7 @@
 #        │        left       │
 #        └─┬──────┬──────┬───┘
 #        alpha  beta   gamma
-title: 'a node dies while a file is on trial: the file before comes back'
+title: a node fails during the probation period of a new configuration, which is then rolled back
 topology:
   switches: [left]
   nodes:

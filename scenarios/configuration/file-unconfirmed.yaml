@@ -1,4 +1,5 @@
-# As on a router: an operator whom the change has locked out has only to wait.
+# This works like a confirmed commit on a router: an operator who is locked out by the change only has to wait for the
+# rollback.
 #
 #            client 10.77.0.254
 #              │
@@ -6,7 +7,7 @@
 #        │        left       │
 #        └─┬──────┬──────┬───┘
 #        alpha  beta   gamma
-title: a file that nobody confirms is taken back, and one that is confirmed stays
+title: an unconfirmed configuration is rolled back, and a confirmed one stays
 topology:
   switches: [left]
   nodes:

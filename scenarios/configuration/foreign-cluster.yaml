@@ -1,5 +1,5 @@
-# gamma is a cluster of its own, with its own key, on the same switch, port and EtherType. Neither hears the
-# other.
+# gamma is a separate cluster with its own key, on the same switch, UDP port and EtherType. The two clusters ignore
+# each other's messages.
 #
 #         client  arbiter
 #              │  │
@@ -8,7 +8,7 @@
 #        └─┬─────┬────┬─┘          └─┬──────┬─┘     └─┬──────┬─┘
 #        eth0  eth0  eth0          eth1   eth1       hb0    hb0
 #        alpha beta  gamma         alpha  beta      alpha  beta
-title: another cluster works on the same net
+title: another cluster runs on the same network
 topology:
   switches: [left, right, heart]
   trunks: [left-right]

@@ -1,5 +1,5 @@
-# The rotation stands half done: alpha and beta have both keys, gamma has the old one. Every daemon is restarted, the whole
-# cluster loses its power, and it goes on where it stood. Nobody moves but by the loss of power.
+# The rotation is half done: alpha and beta have both keys, and gamma has only the old one. Every daemon is restarted,
+# and the rotation continues where it left off. No package moves.
 #
 #              client
 #                │
@@ -8,7 +8,7 @@
 #        └─┬─────┬──────┬─┘     └─┬─────┬──────┬─┘
 #        eth0   eth0   eth0      hb0   hb0    hb0
 #        alpha  beta  gamma     alpha  beta  gamma
-title: the replacing of the cluster's key is interrupted half-way
+title: a rotation of the cluster key is interrupted halfway
 topology:
   switches: [left, heart]
   nodes:

@@ -1,5 +1,6 @@
-# gamma is without power while the key is replaced. As long as the others' files hold both keys it is heard when it is
-# back, and named: its file is old. Once they hold the new one alone it is refused, until it gets their file.
+# gamma is powered off while the key is replaced. As long as the other nodes have both keys, gamma is accepted when it
+# returns, and an alarm names it as having the old key. Once they have only the new key, gamma is rejected until it
+# gets their key file.
 #
 #              client
 #                │
@@ -8,7 +9,7 @@
 #        └─┬─────┬──────┬─┘     └─┬─────┬──────┬─┘
 #        eth0   eth0   eth0      hb0   hb0    hb0
 #        alpha  beta  gamma     alpha  beta  gamma
-title: a server is away while the cluster's key is replaced
+title: a node is offline while the cluster key is rotated
 topology:
   switches: [left, heart]
   nodes:

@@ -1,5 +1,5 @@
-# The key is replaced by another: added at alpha, copied to the others one by one, and taken out again when all know the
-# new one. Nobody misses a beat of anybody.
+# A new key is added on alpha and copied to the other nodes one by one. The old key is removed once all nodes have the
+# new one. No heartbeat is lost.
 #
 #              client
 #                │
@@ -8,7 +8,7 @@
 #        └─┬─────┬──────┬─┘     └─┬─────┬──────┬─┘
 #        eth0   eth0   eth0      hb0   hb0    hb0
 #        alpha  beta  gamma     alpha  beta  gamma
-title: the cluster's key is replaced by another
+title: the cluster key is rotated
 topology:
   switches: [left, heart]
   nodes:

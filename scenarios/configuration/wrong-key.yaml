@@ -1,5 +1,5 @@
-# gamma seals with another key: nothing that it sends is heard, and it never counts to a majority. The two others
-# were told to run without it; when one of them dies the last one is dark.
+# gamma authenticates with a different key, so all its messages are rejected and it never counts toward a majority. The
+# other two nodes are forced to run without it, and when one of them fails, the last one does not serve.
 #
 #              client
 #                │
@@ -8,7 +8,7 @@
 #        └─┬─────┬──────┬─┘     └─┬─────┬──────┬─┘
 #        eth0   eth0   eth0      hb0   hb0    hb0
 #        alpha  beta  gamma     alpha  beta  gamma
-title: a server has another key
+title: one node has a different cluster key
 topology:
   switches: [left, heart]
   nodes:
@@ -47,7 +47,7 @@ steps:
     expect:
       within: 5s
       holder: { web: alpha }
-  # It is alone, and hears that others live: to force it would make two holders.
+  # gamma is alone but can tell that other nodes are alive, so forcing a quorum there would cause a split brain.
   - at: 6s
     do: 'gamma: cluster run --force'
     exit: 1

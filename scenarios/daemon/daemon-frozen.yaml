@@ -1,5 +1,6 @@
-# Silence during its own stall is evidence against nobody: after it woke alpha drains its sockets before it
-# judges, and switches nothing. beta, which does not hear it meanwhile, condemns no NIC of its own.
+# Silence during a daemon's own freeze is not evidence of a failure. After resuming, alpha drains its sockets before it
+# evaluates anything, and fails nothing over. beta receives nothing from alpha meanwhile, but marks none of its own
+# NICs down.
 #
 #            client 10.77.0.254
 #              │
@@ -8,7 +9,7 @@
 #        └─┬──────┬─┘          └─┬──────┬─┘
 #        eth0   eth0           eth1   eth1
 #        alpha  beta           alpha  beta
-title: the daemon is stopped for a while and goes on
+title: batond is frozen for a while and then resumes
 topology:
   switches: [left, right]
   trunks: [left-right]

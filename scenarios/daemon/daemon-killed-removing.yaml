@@ -1,6 +1,6 @@
-# The daemon of alpha is killed as its hands are about to make the n-th change of a switch, and started again.
-# Whatever was done by then: the new one finishes or undoes it, so that each address is on exactly one NIC and
-# the routes are those from before. Here: the last ones.
+# The daemon of alpha is killed just before the n-th kernel change of an interface failover, and started again. The new
+# daemon finishes or undoes the failover, so that each address is on exactly one NIC and the routes are the same as
+# before. This scenario covers the last changes.
 #
 #            client 10.77.0.254
 #              │
@@ -9,7 +9,7 @@
 #        └─┬──────┬─┘          └─┬──────┬─┘
 #        eth0   eth0           eth1   eth1
 #        alpha  beta           alpha  beta
-title: the daemon is killed while it clears the old NIC
+title: batond is killed while it removes addresses from the failed interface
 topology:
   switches: [left, right]
   trunks: [left-right]

@@ -1,5 +1,5 @@
-# kill -9 changes nothing for the clients: addresses and routes stay where they are. The daemon that starts
-# next adopts them, and brings them home when the primary is up.
+# kill -9 does not affect clients, because addresses and routes stay where they are. The next daemon adopts them, and
+# moves them back when the primary NIC is up.
 #
 #            client 10.77.0.254
 #              │
@@ -8,7 +8,7 @@
 #        └─┬──────┬─┘          └─┬──────┬─┘
 #        eth0   eth0           eth1   eth1
 #        alpha  beta           alpha  beta
-title: the daemon is killed while the addresses are on the standby
+title: batond is killed while the addresses are on the standby interface
 topology:
   switches: [left, right]
   trunks: [left-right]

@@ -1,6 +1,6 @@
-# The switch port of alpha's primary passes nothing, so its addresses are on the standby when the daemon is restarted.
-# The new run has heard nobody on eth0 yet and cannot call it silent, for its carrier is there: it must not send the
-# addresses back to it all the same.
+# The switch port of alpha's primary NIC forwards nothing, so the addresses are on the standby when the daemon is
+# restarted. The new daemon has received nothing on eth0 yet, but cannot mark it as silent because it has a carrier.
+# Even so, it must not move the addresses back to eth0.
 #
 #            client 10.77.0.254
 #              │
@@ -9,7 +9,7 @@
 #        └─┬──────┬─┘          └─┬──────┬─┘
 #        eth0   eth0           eth1   eth1
 #        alpha  beta           alpha  beta
-title: the daemon is restarted while its primary is silent
+title: batond is restarted while its primary interface has a link but passes no frames
 topology:
   switches: [left, right]
   trunks: [left-right]

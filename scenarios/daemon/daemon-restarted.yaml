@@ -1,5 +1,5 @@
-# A restart leaves everything as it is, and the next start adopts it: not one packet is lost, and what is on
-# the standby stays there until the primary is up.
+# A restart leaves the kernel state unchanged, and the new daemon adopts it. No packet is lost, and addresses on the
+# standby NIC stay there until the primary is up.
 #
 #            client 10.77.0.254
 #              │
@@ -8,7 +8,7 @@
 #        └─┬──────┬─┘          └─┬──────┬─┘
 #        eth0   eth0           eth1   eth1
 #        alpha  beta           alpha  beta
-title: the daemon is restarted, at home and on the standby
+title: batond is restarted with the addresses on the primary interface, and again with them on the standby
 topology:
   switches: [left, right]
   trunks: [left-right]

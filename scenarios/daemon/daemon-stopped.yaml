@@ -1,5 +1,5 @@
-# With a healthy primary a stop sends everything home; with a dead one everything stays where it works. The
-# next start adopts what it finds.
+# If the primary NIC is healthy, stopping the daemon moves everything back to it. If the primary is down, everything
+# stays on the working NIC. The next daemon adopts what it finds.
 #
 #            client 10.77.0.254
 #              │
@@ -8,7 +8,7 @@
 #        └─┬──────┬─┘          └─┬──────┬─┘
 #        eth0   eth0           eth1   eth1
 #        alpha  beta           alpha  beta
-title: the daemon is stopped while the addresses are on the standby
+title: batond is stopped while the addresses are on the standby interface
 topology:
   switches: [left, right]
   trunks: [left-right]

@@ -1,5 +1,5 @@
-# The gate closes by itself, in the kernel; the other takes over. The daemon that wakes finds its lease over
-# before anything else, takes its address off and stays standby.
+# The gate closes by itself in the kernel, and the other node takes over. When the daemon resumes, it first finds that
+# its lease has expired, removes the address, and stays a standby.
 #
 #         client  arbiter
 #              │  │
@@ -8,7 +8,7 @@
 #        └─┬──────┬─┘          └─┬──────┬─┘     └─┬──────┬─┘
 #        eth0   eth0           eth1   eth1       hb0    hb0
 #        alpha  beta           alpha  beta      alpha  beta
-title: the holder's daemon is frozen for 10 s
+title: batond on the active node is frozen for 10 s
 topology:
   switches: [left, right, heart]
   trunks: [left-right]

@@ -1,5 +1,5 @@
-# About as long as the lease: the gate may close for a moment, and the package may go or stay. There are never two
-# holders, and then there is one.
+# The freeze lasts about as long as the lease, so the gate may close briefly and the package may or may not move. There
+# are never two owners, and in the end there is exactly one.
 #
 #         client  arbiter
 #              │  │
@@ -8,7 +8,7 @@
 #        └─┬──────┬─┘          └─┬──────┬─┘     └─┬──────┬─┘
 #        eth0   eth0           eth1   eth1       hb0    hb0
 #        alpha  beta           alpha  beta      alpha  beta
-title: the holder's daemon is frozen for 1 s
+title: batond on the active node is frozen for 1 s
 topology:
   switches: [left, right, heart]
   trunks: [left-right]

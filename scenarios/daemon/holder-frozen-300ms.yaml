@@ -1,4 +1,4 @@
-# Shorter than the lease: nothing closes, nothing moves.
+# The freeze is shorter than the lease, so the gate stays open and nothing moves.
 #
 #         client  arbiter
 #              │  │
@@ -7,7 +7,7 @@
 #        └─┬──────┬─┘          └─┬──────┬─┘     └─┬──────┬─┘
 #        eth0   eth0           eth1   eth1       hb0    hb0
 #        alpha  beta           alpha  beta      alpha  beta
-title: the holder's daemon is frozen for 0.3 s
+title: batond on the active node is frozen for 0.3 s
 topology:
   switches: [left, right, heart]
   trunks: [left-right]

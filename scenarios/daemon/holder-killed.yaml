@@ -1,5 +1,5 @@
-# Its kernel goes on answering, until the lease in the gate ends; then the other takes over. The watcher sees both
-# at no time.
+# The node's kernel keeps answering until the lease in the gate expires, and then the other node takes over. The two
+# nodes never answer at the same time.
 #
 #         client  arbiter
 #              │  │
@@ -8,7 +8,7 @@
 #        └─┬──────┬─┘          └─┬──────┬─┘     └─┬──────┬─┘
 #        eth0   eth0           eth1   eth1       hb0    hb0
 #        alpha  beta           alpha  beta      alpha  beta
-title: the holder's daemon is killed and stays dead
+title: batond on the active node is killed and not restarted
 topology:
   switches: [left, right, heart]
   trunks: [left-right]

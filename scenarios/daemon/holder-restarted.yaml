@@ -1,5 +1,5 @@
-# The gate stays open while the lease runs. The new daemon adopts what the kernel shows when it has a grant of its
-# own: not one packet is lost.
+# The gate stays open while the lease runs. Once the new daemon has its own lease, it adopts the state that it finds in
+# the kernel. No packet is lost.
 #
 #         client  arbiter
 #              │  │
@@ -8,7 +8,7 @@
 #        └─┬──────┬─┘          └─┬──────┬─┘     └─┬──────┬─┘
 #        eth0   eth0           eth1   eth1       hb0    hb0
 #        alpha  beta           alpha  beta      alpha  beta
-title: the holder's daemon is killed and back within its lease
+title: batond on the active node is killed, and restarts before its lease expires
 topology:
   switches: [left, right, heart]
   trunks: [left-right]

@@ -1,4 +1,4 @@
-# It surrenders what it has and says that it leaves: nobody waits for a time-out.
+# The node hands over its packages and announces that it is leaving, so no node waits for a timeout.
 #
 #         client  arbiter
 #              │  │
@@ -7,7 +7,7 @@
 #        └─┬──────┬─┘          └─┬──────┬─┘     └─┬──────┬─┘
 #        eth0   eth0           eth1   eth1       hb0    hb0
 #        alpha  beta           alpha  beta      alpha  beta
-title: the holder's daemon is stopped in order
+title: batond on the active node is stopped cleanly
 topology:
   switches: [left, right, heart]
   trunks: [left-right]

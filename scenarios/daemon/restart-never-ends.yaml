@@ -1,4 +1,4 @@
-# Its gate closes when the 15 s are over, and the package goes to another node then, no sooner.
+# The node's gate closes when the 15 s grace period ends. The package fails over at that point, and no sooner.
 #
 #            client 10.77.0.254
 #              │
@@ -6,7 +6,7 @@
 #        │        left       │
 #        └─┬──────┬──────┬───┘
 #        alpha  beta   gamma
-title: a daemon that has announced its restart does not come back
+title: batond announces a restart but does not come back
 topology:
   switches: [left]
   nodes:

@@ -1,4 +1,5 @@
-# A restart is announced, and the node's gate stays open for 15 s. Nothing moves, whichever node coordinates.
+# Each restart is announced, so the node's gate stays open for 15 s. Nothing moves, regardless of which node is the
+# coordinator.
 #
 #            client 10.77.0.254
 #              │
@@ -6,7 +7,7 @@
 #        │        left       │
 #        └─┬──────┬──────┬───┘
 #        alpha  beta   gamma
-title: each daemon is restarted in turn, and takes 5 s to start
+title: batond is restarted on each node in turn, and takes 5 s to start
 topology:
   switches: [left]
   nodes:

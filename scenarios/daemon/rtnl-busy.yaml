@@ -1,5 +1,5 @@
-# Namespaces with hundreds of veths are deleted meanwhile, so that every change of addresses and routes waits
-# for the kernel. The address still moves; only the hands wait, nothing is condemned because of it.
+# Namespaces with hundreds of veths are deleted during the failover, so every address and route change has to wait for
+# the kernel. The address still moves. Only the netlink worker is blocked, and no NIC is marked down because of it.
 #
 #            client 10.77.0.254
 #              │
@@ -8,9 +8,9 @@
 #        └─┬──────┬─┘          └─┬──────┬─┘
 #        eth0   eth0           eth1   eth1
 #        alpha  beta           alpha  beta
-title: a cable is pulled while the kernel is busy with hundreds of other NICs
+title: a cable is pulled while the kernel is busy with hundreds of other interfaces
 labs: [kernel]
-why: the simulator has no lock that the deletion of namespaces holds
+why: the simulator does not model the kernel lock that is held while namespaces are deleted
 topology:
   switches: [left, right]
   trunks: [left-right]

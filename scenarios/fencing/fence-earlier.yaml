@@ -1,5 +1,5 @@
-# The holder coordinates, and dies. Its successor has it shut as soon as it is elected, and need not wait until
-# the lease is surely over.
+# The active node is also the coordinator, and dies. The new coordinator fences it as soon as it is elected, and does
+# not have to wait until the old lease has safely expired.
 #
 #              client
 #                │
@@ -8,7 +8,7 @@
 #        └─┬─────┬──────┬─┘     └─┬─────┬──────┬─┘
 #        eth0   eth0   eth0      hb0   hb0    hb0
 #        alpha  beta  gamma     alpha  beta  gamma
-title: a lost holder is shut, and the takeover need not wait for the end of its lease
+title: a failed active node is fenced, so failover does not have to wait for its lease to expire
 topology:
   switches: [left, heart]
   nodes:
@@ -47,7 +47,7 @@ steps:
     expect:
       within: 5s
       holder: { web: beta }
-  # Even by a device that takes its time.
+  # Failover is faster even with a slow fence device.
   - { at: 4s, fault: fence-slow ports 300ms }
   - at: 5s
     fault: power-off beta

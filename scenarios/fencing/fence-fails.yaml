@@ -1,5 +1,5 @@
-# The fence device does not answer. The gate keeps a lost holder dark, so the takeover goes on by the end of its
-# lease, with an alarm; fencing is tried again until it succeeds.
+# The fence device does not respond. The gate keeps the failed node from answering, so failover proceeds when its lease
+# expires, with an alarm. Fencing is retried until it succeeds.
 #
 #              client
 #                │
@@ -8,7 +8,7 @@
 #        └─┬─────┬──────┬─┘     └─┬─────┬──────┬─┘
 #        eth0   eth0   eth0      hb0   hb0    hb0
 #        alpha  beta  gamma     alpha  beta  gamma
-title: fencing fails and the takeover goes on by the end of the lease
+title: fencing fails, and failover happens when the lease expires
 topology:
   switches: [left, heart]
   nodes:
@@ -59,7 +59,7 @@ steps:
       within: 4s
       alarms: { beta: [fencing-failed], gamma: [fencing-failed] }
   - at: 10s
-    say: the device is mended
+    say: The fence device is repaired.
     heal: fence-fail ports
     expect:
       within: 8s

@@ -1,5 +1,5 @@
-# The first device hangs, its agent is killed after its time-out; the second one closes the port. Until then
-# nobody else may have the address, for nothing takes it off the frozen node.
+# The first fence device hangs, and its agent is killed after its timeout. The second device then disables the switch
+# port. Until then, no other node may take the address, because nothing removes it from the frozen node.
 #
 #              client
 #                │
@@ -8,7 +8,7 @@
 #        └─┬─────┬──────┬─┘     └─┬─────┬──────┬─┘
 #        eth0   eth0   eth0      hb0   hb0    hb0
 #        alpha  beta  gamma     alpha  beta  gamma
-title: a fence agent hangs and the next one is tried
+title: a fence agent hangs, and baton tries the next one
 topology:
   switches: [left, heart]
   nodes:

@@ -1,6 +1,6 @@
-# The device says that the node is off, and it is not. Nothing can know that: the address has two holders until
-# the lease of the one that lives is over, which the gate sees to. Agents that look whether it is so, as those of
-# the fence-agents package do, are worth their time.
+# The fence device falsely reports that the node is fenced, which baton cannot detect. The address has two owners until
+# the old owner's lease expires and its gate closes. Agents that verify the result, like the ones in the fence-agents
+# package, are worth the extra time.
 #
 #              client
 #                │
@@ -9,7 +9,7 @@
 #        └─┬─────┬──────┬─┘     └─┬─────┬──────┬─┘
 #        eth0   eth0   eth0      hb0   hb0    hb0
 #        alpha  beta  gamma     alpha  beta  gamma
-title: a fence device lies, and the gate bounds the harm
+title: a fence device falsely reports success, and the nftables gate limits the damage
 topology:
   switches: [left, heart]
   nodes:

@@ -1,6 +1,6 @@
-# Nothing takes the address off a frozen node here (fence: none), and it goes on answering. So beta waits until
-# the node's switch port is closed, and takes over then; alpha, awake again, lets go of the address behind the
-# closed port, and the port is opened again.
+# With `fence: none`, nothing removes the address from a frozen node, so it keeps answering. beta therefore takes over
+# only after alpha's switch port is disabled. When alpha resumes, it releases the address behind the disabled port, and
+# the port is enabled again.
 #
 #              client
 #                │
@@ -9,7 +9,7 @@
 #        └─┬─────┬──────┬─┘     └─┬─────┬──────┬─┘
 #        eth0   eth0   eth0      hb0   hb0    hb0
 #        alpha  beta  gamma     alpha  beta  gamma
-title: the switch port of a frozen holder is closed before the takeover, and opened again
+title: the switch port of a frozen active node is disabled before failover, and enabled again later
 topology:
   switches: [left, heart]
   nodes:

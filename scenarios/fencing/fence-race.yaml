@@ -1,5 +1,6 @@
-# Each of two is a majority of itself here, so both would serve while they are cut from each other. With fence agents the
-# one that runs more shuts the other at once; that one would do the same five seconds later, and does not come to it.
+# With `quorum: none`, each node is a majority by itself, so both would serve during a partition. With fence agents,
+# the node that runs more packages fences the other immediately. The other node would do the same five seconds later,
+# but never gets that far.
 #
 #         client
 #           │
@@ -8,7 +9,7 @@
 #     └─┬────────┘          └────────┬─┘     └─┬──────┬─┘
 #     eth0                         eth0       hb0    hb0
 #     alpha                        beta      alpha  beta
-title: two servers without quorum are cut from each other and one shuts the other
+title: a network partition separates two nodes that have no arbiter, and one fences the other
 topology:
   switches: [left, right, heart]
   trunks: [left-right]

@@ -1,5 +1,5 @@
-# Without the gate and without a fence device that answers, a lost holder may still have the address. The package
-# waits for an operator, who looks and vouches that the node is off.
+# Without the gate and without a working fence device, an offline node may still have the address. The package waits
+# until an operator checks the node and confirms that it is off.
 #
 #              client
 #                │
@@ -8,7 +8,7 @@
 #        └─┬─────┬──────┬─┘     └─┬─────┬──────┬─┘
 #        eth0   eth0   eth0      hb0   hb0    hb0
 #        alpha  beta  gamma     alpha  beta  gamma
-title: fencing fails without a gate and the package waits for an operator
+title: fencing fails in a cluster without the nftables gate, so the package waits for an operator
 topology:
   switches: [left, heart]
   nodes:

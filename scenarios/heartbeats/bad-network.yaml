@@ -1,5 +1,5 @@
-# A tenth on every cable, of which each frame passes two. With duplicates and frames that overtake each other: no
-# local switch, no election that moves anything, no holder whose lease ends.
+# Every cable loses 10% of its frames, and each frame crosses two cables. Frames are also duplicated and reordered.
+# There must be no interface failover, no election that moves a package, and no expiry of the active node's lease.
 #
 #         client  arbiter
 #              │  │
@@ -8,7 +8,7 @@
 #        └─┬──────┬─┘          └─┬──────┬─┘     └─┬──────┬─┘
 #        eth0   eth0           eth1   eth1       hb0    hb0
 #        alpha  beta           alpha  beta      alpha  beta
-title: a fifth of all frames is lost for a minute, others come twice or late
+title: the network loses 20% of all frames for a minute, and duplicates or delays others
 topology:
   switches: [left, right, heart]
   trunks: [left-right]

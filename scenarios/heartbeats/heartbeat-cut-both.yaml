@@ -1,4 +1,4 @@
-# The heartbeats go over the public net at once. A lost path is no reason to move a package.
+# The heartbeats switch to the public network immediately. A lost heartbeat path is no reason to move a package.
 #
 #         client  arbiter
 #              │  │
@@ -7,7 +7,7 @@
 #        └─┬──────┬─┘          └─┬──────┬─┘     └─┬──────┬─┘     └─┬──────┬─┘
 #        eth0   eth0           eth1   eth1       hb0    hb0       hb1    hb1
 #        alpha  beta           alpha  beta      alpha  beta      alpha  beta
-title: both private links are cut
+title: both private heartbeat links are cut
 topology:
   switches: [left, right, heart, spare]
   trunks: [left-right]

@@ -1,4 +1,4 @@
-# The other private link carries the heartbeats; nothing is rerouted, nothing moves.
+# The other private link carries the heartbeats, so nothing is rerouted and nothing moves.
 #
 #         client  arbiter
 #              │  │
@@ -7,7 +7,7 @@
 #        └─┬──────┬─┘          └─┬──────┬─┘     └─┬──────┬─┘     └─┬──────┬─┘
 #        eth0   eth0           eth1   eth1       hb0    hb0       hb1    hb1
 #        alpha  beta           alpha  beta      alpha  beta      alpha  beta
-title: one of two private links is cut
+title: one of two private heartbeat links is cut
 topology:
   switches: [left, right, heart, spare]
   trunks: [left-right]

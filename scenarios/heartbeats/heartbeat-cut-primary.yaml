@@ -1,5 +1,5 @@
-# With the heartbeats on the public net the NIC dies that carries it: a local switch takes the path along, and the
-# package stays.
+# While the heartbeats are rerouted over the public network, the active NIC of that network fails. The interface
+# failover takes the heartbeat path along, and the package stays on its node.
 #
 #         client  arbiter
 #              │  │
@@ -8,7 +8,7 @@
 #        └─┬──────┬─┘          └─┬──────┬─┘     └─┬──────┬─┘     └─┬──────┬─┘
 #        eth0   eth0           eth1   eth1       hb0    hb0       hb1    hb1
 #        alpha  beta           alpha  beta      alpha  beta      alpha  beta
-title: both private links are cut, then the holder's primary
+title: both private heartbeat links are cut, and then the active node's primary interface fails
 topology:
   switches: [left, right, heart, spare]
   trunks: [left-right]

@@ -1,5 +1,6 @@
-# A socket that only has an address follows the routes: with hb0 down its heartbeats leave by the public net, and
-# the dead path looks alive. Bound to the NIC, it is down.
+# A socket that is bound only to an address follows the routing table. With hb0 down, its heartbeats would leave
+# through the public network, and the dead path would look alive. baton binds the socket to the NIC, so the path is
+# reported as down.
 #
 #         client  arbiter
 #              │  │
@@ -8,7 +9,7 @@
 #        └─┬──────┬─┘          └─┬──────┬─┘     └─┬──────┬─┘
 #        eth0   eth0           eth1   eth1       hb0    hb0
 #        alpha  beta           alpha  beta      alpha  beta
-title: somebody sets the private card down
+title: an administrator sets the private heartbeat interface down
 topology:
   switches: [left, right, heart]
   trunks: [left-right]

@@ -1,5 +1,5 @@
-# There is but one path, and a fifth of its frames is lost for a minute. What is lost is said again at once, and the kernels
-# are told that the MACs are good still: no lease ends, nobody stands for coordinator, and no server is shut.
+# The only heartbeat path loses a fifth of its frames for a minute. Lost messages are resent immediately, and baton
+# confirms the peers' neighbor entries to the kernel. No lease expires, no election starts, and no node is fenced.
 #
 #             client
 #               │
@@ -8,7 +8,7 @@
 #        └─┬────┬─────┬─┘
 #        eth0  eth0  eth0
 #        alpha beta gamma
-title: the only path between three servers loses a fifth of its frames for a minute
+title: the only heartbeat network of three nodes loses 20% of its frames for a minute
 topology:
   switches: [left]
   nodes:

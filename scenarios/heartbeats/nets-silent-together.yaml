@@ -1,14 +1,15 @@
-# A bond under four VLANs dies, or the one switch port behind them: alpha hears nothing on four nets, and their carriers
-# stay. What speaks against alpha is that beta and gamma still hear each other, and only heartbeats can tell it.
+# A bond that carries four VLANs fails, or the single switch port behind them. alpha receives nothing on four networks,
+# but their carriers stay up. The evidence against alpha is that beta and gamma still reach each other, which alpha can
+# learn only from heartbeats.
 #
 #              heart ── the private net
 #        ┌───────┼───────┐
 #      alpha    beta   gamma
 #        ╳       │       │
 #        └─ s1 … s4, four nets of one NIC each
-title: four nets of one node fall silent at once, carriers stay
+title: four networks of one node stop passing frames at once, but the links stay up
 labs: [simulator]
-why: port-dead and public-dead-holder try the same on the kernel, one net at a time
+why: port-dead and public-dead-holder test the same on the kernel, one network at a time
 topology:
   switches: [heart, s1, s2, s3, s4]
   nodes:

@@ -1,5 +1,5 @@
-# Nobody has the net of the package, so there is no better place for it: it stays, and answers again as soon as
-# the switches do.
+# The package's network is down on every node, so there is no better place for it. It stays where it is, and answers
+# again as soon as the switches are back.
 #
 #         client  arbiter
 #              │  │
@@ -8,7 +8,7 @@
 #        └─┬──────┬─┘          └─┬──────┬─┘     └─┬──────┬─┘
 #        eth0   eth0           eth1   eth1       hb0    hb0
 #        alpha  beta           alpha  beta      alpha  beta
-title: the whole public net dies for everybody
+title: the public network fails for all nodes
 topology:
   switches: [left, right, heart]
   trunks: [left-right]

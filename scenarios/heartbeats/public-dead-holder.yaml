@@ -1,5 +1,5 @@
-# The private net lives, so alpha and beta agree at once: the package leaves a node whose net is down for one
-# whose net is up.
+# The private network still works, so alpha and beta agree at once. The package moves from the node whose public
+# network is down to the node where it is up.
 #
 #         client  arbiter
 #              │  │
@@ -8,7 +8,7 @@
 #        └─┬──────┬─┘          └─┬──────┬─┘     └─┬──────┬─┘
 #        eth0   eth0           eth1   eth1       hb0    hb0
 #        alpha  beta           alpha  beta      alpha  beta
-title: all cards of the public net die at the holder
+title: all public interfaces of the active node fail
 topology:
   switches: [left, right, heart]
   trunks: [left-right]

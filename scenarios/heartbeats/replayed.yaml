@@ -1,5 +1,5 @@
-# Somebody recorded everything since the start and plays it after beta has started anew. Sessions and windows drop
-# it all: no role changes, nothing moves.
+# An attacker has recorded all traffic since the start, and replays it after beta has restarted. Session IDs and replay
+# windows reject all of it, so no role changes and nothing moves.
 #
 #         client  arbiter
 #              │  │
@@ -8,7 +8,7 @@
 #        └─┬──────┬─┘          └─┬──────┬─┘     └─┬──────┬─┘
 #        eth0   eth0           eth1   eth1       hb0    hb0
 #        alpha  beta           alpha  beta      alpha  beta
-title: traffic from before a restart is played again
+title: heartbeats and poll frames that were recorded before a restart are replayed
 topology:
   switches: [left, right, heart]
   trunks: [left-right]

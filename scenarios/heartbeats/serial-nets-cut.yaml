@@ -1,5 +1,5 @@
-# The serial line keeps the servers from taking a broken net for a dead server: both stay alive to each other, both keep
-# their leases, and an operator can move the package by the line alone.
+# The serial line keeps the nodes from mistaking a network failure for a node failure. Both see each other as online
+# and keep their leases, and an operator can move the package over the serial line alone.
 #
 #         client  arbiter
 #              │  │
@@ -9,7 +9,7 @@
 #        eth0   eth0           hb0    hb0
 #        alpha  beta           alpha  beta
 #          └──serial line───────────────┘
-title: all nets between two servers are cut and the serial line lives
+title: all networks between two nodes are cut, but the serial line still works
 topology:
   switches: [left, heart]
   nodes:

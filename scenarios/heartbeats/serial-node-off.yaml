@@ -1,4 +1,4 @@
-# The line does not keep a dead server alive: its silence counts as that of every other path.
+# The serial line must not make a dead node look alive. Silence on it counts like silence on any other heartbeat path.
 #
 #         client  arbiter
 #              │  │
@@ -8,7 +8,7 @@
 #        eth0   eth0           hb0    hb0
 #        alpha  beta           alpha  beta
 #          └──serial line───────────────┘
-title: the holder loses its power, the serial line with it
+title: the active node loses power, so its serial line also goes silent
 topology:
   switches: [left, heart]
   nodes:

@@ -1,5 +1,5 @@
-# What noise leaves of the heartbeats is enough, or it is not: nothing wrong is ever believed, and nothing moves. One byte
-# in a thousand costs a beat now and then, one in a hundred nearly all of them.
+# Whether or not enough heartbeats survive the noise, no corrupt message is ever accepted and nothing moves. Corrupting
+# one byte in a thousand loses an occasional heartbeat, and one in a hundred loses nearly all of them.
 #
 #         client  arbiter
 #              │  │
@@ -9,7 +9,7 @@
 #        eth0   eth0           hb0    hb0
 #        alpha  beta           alpha  beta
 #          └──serial line───────────────┘
-title: a serial line is noisy
+title: a serial line corrupts some bytes
 topology:
   switches: [left, heart]
   nodes:

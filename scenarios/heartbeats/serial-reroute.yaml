@@ -1,5 +1,6 @@
-# The private net is cut, and the heartbeats go over the public one in full, although the line is heard: it says less and is
-# one thin wire. Then the line is cut, too, and nobody is the worse for it.
+# When the private network is cut, full heartbeats are rerouted over the public network even though the serial line
+# works, because the line carries less information and is a single slow link. Then the line is cut too, with no further
+# effect.
 #
 #         client  arbiter
 #              │  │
@@ -9,7 +10,7 @@
 #        eth0   eth0           hb0    hb0
 #        alpha  beta           alpha  beta
 #          └──serial line───────────────┘
-title: the private net is cut, then the serial line
+title: the private heartbeat network is cut, and then the serial line
 topology:
   switches: [left, heart]
   nodes:

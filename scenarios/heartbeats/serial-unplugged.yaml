@@ -1,5 +1,5 @@
-# The adapter comes out of beta and goes in again: the path goes down with an alarm that names the device, and comes back
-# by itself. Nothing else happens.
+# The serial adapter is unplugged from beta and plugged in again. The path goes down with an alarm that names the
+# device, and recovers by itself. Nothing else happens.
 #
 #         client  arbiter
 #              │  │

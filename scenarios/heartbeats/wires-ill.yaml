@@ -1,5 +1,5 @@
-# What comes late, damaged, all at once or one way only is no dead card: heartbeats have another path, full polling asks
-# again, and nothing moves.
+# Frames that arrive late, corrupted, in bursts or in only one direction must not be mistaken for a failed NIC.
+# Heartbeats have another path, full polling retries, and nothing moves.
 #
 #              client, etcd
 #                 │
@@ -8,9 +8,9 @@
 #        └─┬──────┬─┘          └─┬──────┬─┘     └─┬──────┬─┘
 #        eth0   eth0           eth1   eth1       hb0    hb0
 #        alpha  beta           alpha  beta      alpha  beta
-title: wires delay, damage and hold back what they carry, and nothing moves
+title: links delay, corrupt and hold back frames, and no failover happens
 labs: [simulator]
-why: the kernel here has no netem; delay and damage are the simulator's
+why: only the simulator can delay and corrupt frames
 topology:
   switches: [left, right, heart]
   trunks: [left-right]

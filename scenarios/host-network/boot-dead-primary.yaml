@@ -1,5 +1,5 @@
-# No address was ever configured by anybody else: the cluster file says what belongs to alpha. It is raised on
-# the standby, and goes home when the primary comes to life.
+# No other program has configured any address, so only the configuration file says which address belongs to alpha.
+# baton adds it to the standby NIC, and moves it to the primary when that gets a carrier.
 #
 #            client 10.77.0.254
 #              │
@@ -8,7 +8,7 @@
 #        └─┬──────┬─┘          └─┬──────┬─┘
 #        eth0   eth0           eth1   eth1
 #        alpha  beta           alpha  beta
-title: a node boots while its primary has no cable
+title: a node boots while its primary interface is unplugged
 topology:
   switches: [left, right]
   trunks: [left-right]

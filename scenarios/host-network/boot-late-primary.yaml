@@ -1,6 +1,6 @@
-# The standby has its carrier first: batond raises alpha's address there, and knows of no route. Then the primary comes to life,
-# and the host's own network configuration gives it the address and, a moment later, the routes. They are the net's: they serve
-# where the addresses are, and go home with them.
+# The standby NIC gets its carrier first, so batond adds alpha's address there and knows of no routes. Then the primary
+# comes up, and the host's own network configuration gives it the address and, a moment later, the routes. The routes
+# belong to the network: they must work wherever the addresses are, and fail back with them.
 #
 #            client 10.77.0.254
 #              │
@@ -9,7 +9,7 @@
 #        └─┬──────┬─┘          └─┬──────┬─┘
 #        eth0   eth0           eth1   eth1
 #        alpha  beta           alpha  beta
-title: a node boots, its standby has a cable before its primary, and the way out is not lost
+title: a node boots, its standby interface gets a link before the primary, and the default route survives
 topology:
   switches: [left, right]
   trunks: [left-right]

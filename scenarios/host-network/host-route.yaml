@@ -1,5 +1,6 @@
-# A rented server: one address without a subnet, and a gateway that only a route says to be on-link. Both have to come along when
-# its cable is pulled, in the right order, for the kernel takes no route by a gateway that it cannot reach.
+# This models a rented server with one address without a subnet, and a gateway that is on-link only through a host
+# route. Both must move in the right order when the cable is pulled, because the kernel rejects a route through an
+# unreachable gateway.
 #
 #            gateway 172.31.1.1
 #              │
@@ -7,7 +8,7 @@
 #        │   left   ├──────────┤  right   │
 #        └─┬────────┘          └─┬────────┘
 #        alpha.eth0            alpha.eth1
-title: a server with a /32 and a gateway out of its subnet loses a cable
+title: a cable is pulled on a node that has a /32 address and a gateway outside its subnet
 topology:
   switches: [left, right]
   trunks: [left-right]

@@ -1,5 +1,5 @@
-# A program on alpha has joined a group on the primary. After the switch the standby has joined it too, so the
-# stream goes on, also when batond is restarted there, and again after the way home.
+# A program on alpha has joined a multicast group on the primary NIC. After the failover, the standby NIC has joined it
+# too, so the stream continues. It also continues after a restart of batond, and after the failback.
 #
 #            client 10.77.0.254
 #              │
@@ -8,7 +8,7 @@
 #        └─┬──────┬─┘          └─┬──────┬─┘
 #        eth0   eth0           eth1   eth1
 #        alpha  beta           alpha  beta
-title: a receiver of multicast moves with the addresses
+title: a multicast receiver keeps receiving after an interface failover
 topology:
   switches: [left, right]
   trunks: [left-right]

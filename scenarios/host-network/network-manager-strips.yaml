@@ -1,6 +1,6 @@
-# systemd-networkd and NetworkManager take addresses and routes off a NIC that lost its carrier: what moves is
-# taken from what was known before. When the cable is back they put it all on the old NIC again: that is
-# mended, and things go home only after upDelay.
+# systemd-networkd and NetworkManager remove addresses and routes from a NIC that has lost its carrier, so baton moves
+# the configuration that it saw earlier. When the cable is back, they restore everything on the old NIC. baton undoes
+# that, and fails back only after upDelay.
 #
 #            client 10.77.0.254
 #              │
@@ -9,7 +9,7 @@
 #        └─┬──────┬─┘          └─┬──────┬─┘
 #        eth0   eth0           eth1   eth1
 #        alpha  beta           alpha  beta
-title: a network manager strips the NIC at carrier loss and puts everything back at its return
+title: a network manager removes an interface's addresses when its link drops, and restores them when it returns
 topology:
   switches: [left, right]
   trunks: [left-right]

@@ -1,5 +1,5 @@
-# A planned switch costs next to nothing. The addresses stay where the operator put them, though the primary
-# is up, until the operator moves them back.
+# A planned interface switch causes almost no downtime. The addresses stay on the standby, even though the primary is
+# up, until the operator moves them back.
 #
 #            client 10.77.0.254
 #              │
@@ -8,7 +8,7 @@
 #        └─┬──────┬─┘          └─┬──────┬─┘
 #        eth0   eth0           eth1   eth1
 #        alpha  beta           alpha  beta
-title: an operator moves the addresses and moves them back, both NICs alive
+title: an operator moves the addresses to a healthy standby interface and back
 topology:
   switches: [left, right]
   trunks: [left-right]

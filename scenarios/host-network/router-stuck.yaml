@@ -1,5 +1,5 @@
-# The neighbour cache of the client never asks again by itself. It sends to the dead card's MAC until an
-# announcement says better: for IPv4 and for IPv6.
+# The client's neighbor cache never revalidates its entries. For both IPv4 and IPv6, it keeps sending to the failed
+# NIC's MAC until an announcement corrects it.
 #
 #            client 10.77.0.254
 #              │
@@ -8,7 +8,7 @@
 #        └─┬──────┬─┘          └─┬──────┬─┘
 #        eth0   eth0           eth1   eth1
 #        alpha  beta           alpha  beta
-title: a router keeps the old MAC until it is told
+title: a router keeps using the old MAC address until it receives an announcement
 topology:
   switches: [left, right]
   trunks: [left-right]

@@ -1,5 +1,5 @@
-# The address is put back within milliseconds, and with it the routes that the kernel dropped along with it.
-# After three times an alarm says that somebody else is at work.
+# baton waits 300 ms, because ifdown begins in the same way. Then it restores the address and the routes that the
+# kernel dropped with it. After the third time, an alarm reports that another program is changing the interface.
 #
 #            client 10.77.0.254
 #              │
@@ -8,7 +8,7 @@
 #        └─┬──────┬─┘          └─┬──────┬─┘
 #        eth0   eth0           eth1   eth1
 #        alpha  beta           alpha  beta
-title: another program removes the address
+title: another program removes a node's own address
 topology:
   switches: [left, right]
   trunks: [left-right]
@@ -64,7 +64,7 @@ steps:
 until: 8100ms
 always:
   outage:
-    # On a slow machine the last removal may fall into the second's pause that follows the third.
-    10.77.0.1: { simulator: 50ms, kernel: 1500ms }
-    'fd77::1': { simulator: 50ms, kernel: 400ms }
+    # On a slow machine, the last removal may fall into the one-second pause that follows the third.
+    10.77.0.1: { simulator: 350ms, kernel: 1500ms }
+    'fd77::1': { simulator: 350ms, kernel: 700ms }
   still: true

@@ -1,5 +1,5 @@
-# What an administrator takes out while the card is up stays out; that nobody beyond the router is reached any more is said all
-# the same, and when the router itself is silent, too.
+# A route that an administrator removes while the NIC is up is not restored. An alarm still reports that nothing beyond
+# the router is reachable, as it does when the router itself stops answering.
 #
 #     client 10.77.0.254
 #       │
@@ -8,7 +8,7 @@
 #     └─┬──────┬─┘
 #      eth0   eth0
 #      alpha  beta
-title: a server has no way out any more, and says so
+title: a node loses its default route and raises an alarm
 topology:
   switches: [left]
   nodes:
@@ -42,7 +42,7 @@ steps:
       within: 4s
       noAlarms: { alpha: [] }
   - at: 16200ms
-    say: the administrator takes the default route out
+    say: An administrator removes the default route.
     fault: remove-route alpha default
     expect:
       within: 9s

@@ -1,5 +1,5 @@
-# The address follows the last NIC that carries and stays there when that one dies too. The first one that
-# comes back gets it.
+# The address fails over to the last working NIC, and stays there when that NIC fails too. It moves to the first NIC
+# that recovers.
 #
 #            client 10.77.0.254
 #              │
@@ -8,7 +8,7 @@
 #        └─┬──────┬─┘          └─┬──────┬─┘
 #        eth0   eth0           eth1   eth1
 #        alpha  beta           alpha  beta
-title: both cables are pulled, one after the other
+title: the cables of the primary and the standby interface are pulled, one after the other
 topology:
   switches: [left, right]
   trunks: [left-right]

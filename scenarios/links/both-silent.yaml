@@ -1,5 +1,5 @@
-# alpha hears nobody on either NIC. It cannot tell its cards from the net, so neither is condemned and nothing
-# moves; when one port works again alpha goes by what it hears.
+# alpha receives nothing on either NIC. It cannot tell whether its NICs or the network have failed, so it marks neither
+# NIC down and nothing moves. When one port works again, alpha decides by what it receives there.
 #
 #            client 10.77.0.254
 #              │
@@ -8,7 +8,7 @@
 #        └─┬──────┬─┘          └─┬──────┬─┘
 #        eth0   eth0           eth1   eth1
 #        alpha  beta           alpha  beta
-title: both switch ports of a node go dead and the carriers stay
+title: both switch ports of a node stop forwarding, but the links stay up
 topology:
   switches: [left, right]
   trunks: [left-right]

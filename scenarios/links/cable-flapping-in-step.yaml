@@ -1,5 +1,5 @@
-# As cable-flapping, at the worst moment: the cable is out for exactly as long as a silent NIC takes to be
-# found, and in for as long (three polls of 200 ms).
+# This is cable-flapping with the worst timing. The cable is unplugged for exactly as long as it takes to detect a
+# silent NIC (three polls of 200 ms), and then plugged in for the same time.
 #
 #            client 10.77.0.254
 #              │
@@ -8,7 +8,7 @@
 #        └─┬──────┬─┘          └─┬──────┬─┘
 #        eth0   eth0           eth1   eth1
 #        alpha  beta           alpha  beta
-title: a cable comes and goes in step with the detection period
+title: a link flaps at the same rate as baton polls it
 topology:
   switches: [left, right]
   trunks: [left-right]

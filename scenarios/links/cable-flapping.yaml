@@ -1,5 +1,5 @@
-# The address leaves once. It does not go home as long as the cable is loose, nor soon after: a NIC that went
-# down more than flapMax times is not trusted for a while, and an alarm says so.
+# The address fails over once. It does not fail back while the cable is loose or soon afterward. A NIC that went down
+# more than flapMax times is not trusted for a while, and an alarm reports that.
 #
 #            client 10.77.0.254
 #              │
@@ -8,7 +8,7 @@
 #        └─┬──────┬─┘          └─┬──────┬─┘
 #        eth0   eth0           eth1   eth1
 #        alpha  beta           alpha  beta
-title: a cable is loose and the carrier comes and goes
+title: a loose cable makes a link go up and down repeatedly
 topology:
   switches: [left, right]
   trunks: [left-right]

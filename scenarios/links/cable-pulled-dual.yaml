@@ -1,6 +1,6 @@
-# As cable-pulled, with both families at once, an address that is no one's primary, and routes of every kind
-# that must be kept: two defaults of different metric, another table, source, mtu, on-link; and a permanent
-# neighbour.
+# This is cable-pulled with IPv4 and IPv6 together, a secondary address, and a permanent neighbor entry. Routes of
+# every kind must be preserved: two default routes with different metrics, and routes with another table, a source, an
+# MTU or the on-link flag.
 #
 #            client 10.77.0.254
 #              │
@@ -9,7 +9,7 @@
 #        └─┬──────┬─┘          └─┬──────┬─┘
 #        eth0   eth0           eth1   eth1
 #        alpha  beta           alpha  beta
-title: a cable is pulled under IPv4 and IPv6 with many routes
+title: a cable is pulled on a node with IPv4, IPv6 and many routes
 topology:
   switches: [left, right]
   trunks: [left-right]

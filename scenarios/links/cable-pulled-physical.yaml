@@ -1,6 +1,6 @@
-# As cable-pulled, with cards whose carrier events the kernel holds back for up to a second, as it does with
-# physical ones. A cable of beta is pulled first, so that the kernel keeps silent about the one of alpha that
-# follows at once: the outage must be as short.
+# This is cable-pulled with NICs whose carrier events the kernel delays by up to a second, as it does for physical
+# NICs. A cable of beta is pulled first, so that the kernel delays the event for alpha's cable, which follows
+# immediately. The outage must be just as short.
 #
 #            client 10.77.0.254
 #              │
@@ -9,7 +9,7 @@
 #        └─┬──────┬─┘          └─┬──────┬─┘
 #        eth0   eth0           eth1   eth1
 #        alpha  beta           alpha  beta
-title: a cable is pulled at a card whose carrier events come late
+title: a cable is pulled from an interface that reports link changes late
 topology:
   switches: [left, right]
   trunks: [left-right]

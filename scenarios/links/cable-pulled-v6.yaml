@@ -1,5 +1,5 @@
-# As cable-pulled, with IPv6 alone: the address must serve at once, without duplicate address detection, and
-# the routes must not stay behind on the dead NIC.
+# This is cable-pulled with IPv6 only. The address must work immediately, without duplicate address detection, and the
+# routes must not stay behind on the failed NIC.
 #
 #            client 10.77.0.254
 #              │
@@ -8,7 +8,7 @@
 #        └─┬──────┬─┘          └─┬──────┬─┘
 #        eth0   eth0           eth1   eth1
 #        alpha  beta           alpha  beta
-title: a cable is pulled under IPv6
+title: a cable is pulled on an IPv6 network
 topology:
   switches: [left, right]
   trunks: [left-right]

@@ -1,5 +1,6 @@
-# The simplest story. The primary of alpha loses its carrier: its address, its default route and a static one
-# go to the standby; the client's TCP connection lives on. When the cable is back for upDelay they go home.
+# This is the simplest scenario. The primary NIC of alpha loses its carrier. Its address, its default route and a
+# static route move to the standby NIC, and the client's TCP connection survives. They fail back once the cable has
+# been connected again for upDelay.
 #
 #            client 10.77.0.254
 #              │
@@ -8,7 +9,7 @@
 #        └─┬──────┬─┘          └─┬──────┬─┘
 #        eth0   eth0           eth1   eth1
 #        alpha  beta           alpha  beta
-title: a cable is pulled and a TCP connection hardly notices
+title: a cable is pulled, and an open TCP connection survives the interface failover
 topology:
   switches: [left, right]
   trunks: [left-right]

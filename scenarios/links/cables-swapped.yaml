@@ -1,12 +1,12 @@
-# Somebody has plugged alpha's cables into each other's switch. Each card hears the wrong net, and alpha seems to be gone; but all
-# can tell that the nets are not joined, and whose cables are to be changed.
+# Two of alpha's cables are plugged into each other's switch. Each NIC receives the wrong network, and alpha appears to
+# be offline. All nodes can still tell that the networks are not bridged together, and whose cables must be swapped.
 #
 #        ┌────────────────────────┐     ┌────────────────────────┐
 #        │          left          │     │         heart          │
 #        └───┬───────┬───────┬────┘     └───┬───────┬───────┬────┘
 #           hb0     eth0    eth0           eth0    hb0     hb0
 #          alpha    beta   gamma          alpha    beta   gamma
-title: the cables of two cards of one server are swapped, and all say whose
+title: two cables of one node are swapped, and every node reports which ones
 topology:
   switches: [left, heart]
   nodes:
@@ -32,7 +32,7 @@ steps:
     expect:
       within: 5s
       alarms:
-        alpha: ['cabling: the cables of two cards of alpha are swapped: eth0 (net public) and hb0']
-        beta: ['cabling: the cables of two cards of alpha are swapped: eth0 (net public) and hb0']
-        gamma: ['cabling: the cables of two cards of alpha are swapped: eth0 (net public) and hb0']
+        alpha: ['cabling: the cables of two interfaces of alpha are swapped: eth0 (network public) and hb0']
+        beta: ['cabling: the cables of two interfaces of alpha are swapped: eth0 (network public) and hb0']
+        gamma: ['cabling: the cables of two interfaces of alpha are swapped: eth0 (network public) and hb0']
 until: 8s

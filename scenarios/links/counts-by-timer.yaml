@@ -1,5 +1,6 @@
-# Alpha's primary is a card that updates its packet counts once a second, as Broadcom's tg3 does. The trunk dies: the card hears
-# no other NIC any more, while clients on its own switch go on. By the classic rule a NIC that receives anything is none to leave.
+# The primary NIC of alpha updates its packet counters only once per second, as Broadcom's tg3 does. The trunk fails,
+# so the NIC no longer receives from any other NIC, while clients on its own switch keep working. Under
+# `failureDetection: inout`, a NIC that receives any traffic must not be abandoned.
 #
 #            client 10.77.0.254
 #              │
@@ -8,7 +9,7 @@
 #        └─┬────────┘          └─┬──────┬─┘
 #        eth0                  eth1   eth0
 #        alpha                 alpha  beta
-title: a card that counts once a second stays with its clients when the trunk dies
+title: an interface that updates its counters only once a second keeps its addresses when the link between the switches fails
 topology:
   switches: [left, right]
   trunks: [left-right]

@@ -1,6 +1,6 @@
-# The primary of alpha is a bond of two ports. One port loses its cable: the bond goes on with the other, and baton
-# shows it and does nothing. The second port goes too: now the bond has no carrier, and its addresses move to the
-# standby. The first port is back, and so is the bond; they go home.
+# The primary interface of alpha is a bond of two ports. When one port loses its cable, the bond continues on the
+# other, and baton only reports it. When the second port fails too, the bond has no carrier and its addresses move to
+# the standby. They fail back when the first port, and with it the bond, recovers.
 #
 #            client 10.77.0.254
 #              │
@@ -9,7 +9,7 @@
 #        └────┬─────┘          └─┬──────┬─┘
 #           eth0               eth1    eth2
 #             └── alpha.bond0 ──┘     alpha
-title: a bond loses one port, then the other
+title: a bond loses one port, and then the other
 topology:
   switches: [left, right]
   trunks: [left-right]

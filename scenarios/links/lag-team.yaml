@@ -1,6 +1,6 @@
-# The primary of alpha is a team of two ports, led by teamd. One port loses its cable: the team goes on with the
-# other, and baton shows it and does nothing. The second port goes too: now the team has no carrier, and its
-# addresses move to the standby. The first port is back, and so is the team; they go home.
+# The primary interface of alpha is a team of two ports, managed by teamd. When one port loses its cable, the team
+# continues on the other, and baton only reports it. When the second port fails too, the team has no carrier and its
+# addresses move to the standby. They fail back when the first port, and with it the team, recovers.
 #
 #            client 10.77.0.254
 #              │
@@ -9,7 +9,7 @@
 #        └────┬─────┘          └─┬──────┬─┘
 #           eth0               eth1    eth2
 #             └── alpha.team0 ──┘     alpha
-title: a team loses one port, then the other
+title: a team interface loses one port, and then the other
 topology:
   switches: [left, right]
   trunks: [left-right]

@@ -1,5 +1,5 @@
-# The primary of alpha is gone, with its addresses and routes; its carrier cannot be asked any more. The
-# standby gets what the primary had. A new card of the same name in the same port gets it back.
+# The primary NIC of alpha disappears with its addresses and routes, and its carrier can no longer be read. The standby
+# takes over the primary's configuration. A new NIC with the same name on the same port gets it back.
 #
 #            client 10.77.0.254
 #              │
@@ -8,7 +8,7 @@
 #        └─┬──────┬─┘          └─┬──────┬─┘
 #        eth0   eth0           eth1   eth1
 #        alpha  beta           alpha  beta
-title: a card is taken out and a new one put in
+title: a network card is removed, and a new one is installed
 topology:
   switches: [left, right]
   trunks: [left-right]

@@ -1,6 +1,6 @@
-# To alpha its primary is missing: what it had goes to the standby. What the card took along under its new
-# name is not baton's to touch; the client is served all the time. Under its old name the card is the primary
-# again, and nothing is left on the standby.
+# alpha sees its primary NIC as missing, and moves its configuration to the standby. baton must not touch what the NIC
+# keeps under its new name, and the client is served throughout. With its old name, the NIC is the primary again, and
+# nothing is left on the standby.
 #
 #            client 10.77.0.254
 #              │
@@ -9,7 +9,7 @@
 #        └─┬──────┬─┘          └─┬──────┬─┘
 #        eth0   eth0           eth1   eth1
 #        alpha  beta           alpha  beta
-title: a card gets another name and its old one back
+title: an interface is renamed, and then renamed back
 topology:
   switches: [left, right]
   trunks: [left-right]

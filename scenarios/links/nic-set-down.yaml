@@ -1,5 +1,5 @@
-# ip link set down takes the IPv6 addresses and all routes off a NIC at once. What alpha had is taken from
-# what was known before, not from what is left.
+# `ip link set down` immediately removes the IPv6 addresses and all routes from a NIC. baton therefore moves the
+# configuration that it saw earlier, not what is left on the NIC.
 #
 #            client 10.77.0.254
 #              │
@@ -8,7 +8,7 @@
 #        └─┬──────┬─┘          └─┬──────┬─┘
 #        eth0   eth0           eth1   eth1
 #        alpha  beta           alpha  beta
-title: somebody sets the primary down
+title: an administrator sets the primary interface down
 topology:
   switches: [left, right]
   trunks: [left-right]

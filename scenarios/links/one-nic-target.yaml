@@ -1,6 +1,6 @@
-# There is nothing to switch to, but the verdict must be right. alpha's port passes nothing out: beta, which
-# still reaches the target, says so, and alpha knows that its own NIC is at fault. When the target itself dies
-# nobody is condemned.
+# There is no standby NIC, but the diagnosis must still be right. alpha's port drops all outgoing frames. beta reports
+# that it still reaches the ping target, so alpha knows that its own NIC has failed. When the target itself fails, no
+# NIC is marked down.
 #
 #            target and client 10.77.0.254
 #              │
@@ -9,7 +9,7 @@
 #        └─┬──────┬─┘
 #        eth0   eth0
 #        alpha  beta
-title: one NIC per node, and a target says whose fault it is
+title: each node has one interface, and a ping target shows which one has failed
 topology:
   switches: [left]
   nodes:

@@ -1,6 +1,6 @@
-# ip link set down takes all routes of a NIC along, of IPv4 without a word, and up brings back only the kernel's own. Where
-# there is a standby the routes are known there; alpha has none, and must have its way out again all the same. What its
-# administrator takes out while the card is up stays out.
+# `ip link set down` removes all routes of a NIC, for IPv4 without any notification, and `up` restores only the
+# kernel's own. With a standby NIC, the routes would live on there. alpha has none, but must still get its default
+# route back. Routes that an administrator removes while the NIC is up are not restored.
 #
 #     client 10.77.0.254
 #       │
@@ -9,7 +9,7 @@
 #     └─┬──────┬─┘
 #      eth0   eth0
 #      alpha  beta
-title: the only card of a server is set down and up, and the way out is there again
+title: the only interface of a node is set down and up, and its default route is restored
 topology:
   switches: [left]
   nodes:
@@ -45,7 +45,7 @@ steps:
       routesKept: [alpha]
       answers: [10.77.0.1]
   - at: 7s
-    say: once more, too quickly to be seen down
+    say: The interface is set down and up again, too quickly for baton to see it down.
     fault: admin-down alpha.eth0
   - at: 7001ms
     heal: admin-down alpha.eth0

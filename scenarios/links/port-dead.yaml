@@ -1,4 +1,4 @@
-# The port of alpha's primary passes nothing in either direction while its light is on.
+# The switch port of alpha's primary NIC forwards nothing in either direction, but its carrier stays up.
 #
 #            client 10.77.0.254
 #              │
@@ -7,7 +7,7 @@
 #        └─┬──────┬─┘          └─┬──────┬─┘
 #        eth0   eth0           eth1   eth1
 #        alpha  beta           alpha  beta
-title: a switch port is dead, nothing passes, the carrier stays
+title: a switch port passes no frames in either direction, but the link stays up
 topology:
   switches: [left, right]
   trunks: [left-right]

@@ -1,5 +1,5 @@
-# The port of alpha's primary passes nothing towards the card. The carrier stays, the card still sends, and
-# only counting shows it: it hears nobody, while others say that they hear it.
+# The switch port of alpha's primary NIC forwards nothing to the NIC. The carrier stays up and the NIC can still send.
+# Only polling reveals the fault: the NIC receives nothing, while the other NICs report that they receive its frames.
 #
 #            client 10.77.0.254
 #              │
@@ -8,7 +8,7 @@
 #        └─┬──────┬─┘          └─┬──────┬─┘
 #        eth0   eth0           eth1   eth1
 #        alpha  beta           alpha  beta
-title: a switch port is deaf, nothing comes in, the carrier stays
+title: a switch port delivers no frames to the node, but the link stays up
 topology:
   switches: [left, right]
   trunks: [left-right]

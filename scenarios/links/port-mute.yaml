@@ -1,5 +1,5 @@
-# The port of alpha's primary passes nothing from the card. It hears all the others, and every one of them
-# says that it has not heard it.
+# The switch port of alpha's primary NIC forwards nothing from the NIC. The NIC receives frames from all the others,
+# and each of them reports that it receives none from that NIC.
 #
 #            client 10.77.0.254
 #              │
@@ -8,7 +8,7 @@
 #        └─┬──────┬─┘          └─┬──────┬─┘
 #        eth0   eth0           eth1   eth1
 #        alpha  beta           alpha  beta
-title: a switch port is mute, nothing goes out, the carrier stays
+title: a switch port drops all frames from the node, but the link stays up
 topology:
   switches: [left, right]
   trunks: [left-right]

@@ -1,5 +1,5 @@
-# Bad cables are no dead cards: with 30 % random loss everywhere full polling asks again and again, and
-# nothing is condemned, nothing moves.
+# Lossy cables must not be mistaken for failed NICs. With 30% random loss everywhere, full polling keeps retrying, so
+# no NIC is marked down and nothing moves.
 #
 #            client 10.77.0.254
 #              │

@@ -1,5 +1,6 @@
-# The cable of alpha's primary is damaged: small frames pass, long ones are lost. Polls are small and go on, a download hangs.
-# Now and then a frame as long as the MTU is tried, and the standby takes over, for it hears what the primary does not.
+# The cable of alpha's primary NIC is damaged, so small frames pass and large ones are lost. Poll frames are small and
+# still arrive, but a download would hang. baton periodically sends an MTU-sized frame, and fails over because the
+# standby receives it and the primary does not.
 #
 #            client 10.77.0.254
 #              │
@@ -8,7 +9,7 @@
 #        └─┬──────┬─┘          └─┬──────┬─┘
 #        eth0   eth0           eth1   eth1
 #        alpha  beta           alpha  beta
-title: a damaged cable passes small frames only
+title: a damaged cable passes only small frames
 topology:
   switches: [left, right]
   trunks: [left-right]

@@ -1,5 +1,5 @@
-# There is nowhere to go when the primary loses its cable: the address stays where it is. As soon as the
-# standby lives again it takes over.
+# When the primary loses its cable, there is no working NIC to fail over to, so the address stays where it is. The
+# standby takes over as soon as it recovers.
 #
 #            client 10.77.0.254
 #              │
@@ -8,7 +8,7 @@
 #        └─┬──────┬─┘          └─┬──────┬─┘
 #        eth0   eth0           eth1   eth1
 #        alpha  beta           alpha  beta
-title: the standby dies first, then the primary
+title: the standby interface fails first, and then the primary
 topology:
   switches: [left, right]
   trunks: [left-right]

@@ -1,6 +1,6 @@
-# One standby for two primaries whose switch ports go silent at once: the carrier stays, and only the bridged net as a
-# whole can tell who is dead. Both sets of addresses lie on eth2, with the routes of both, and a restart of the daemon
-# leaves them there.
+# One standby NIC serves two primaries whose switch ports stop forwarding at the same time. The carriers stay up, so
+# only polling across the whole segment shows which NICs have failed. The addresses and routes of both networks move to
+# eth2, and stay there when the daemon is restarted.
 #
 #           client 10.77.0.254, 10.88.0.254
 #              │
@@ -9,7 +9,7 @@
 #        └─┬──────┬──────┬──────┬──────┬─────┘
 #        eth0   eth1   eth2   eth0   eth1
 #             alpha              beta
-title: one standby carries for two dead primaries
+title: one standby interface takes over from two failed primary interfaces
 topology:
   switches: [left]
   nodes:

@@ -1,6 +1,6 @@
-# Two nets of the file are one bridged net: eth2 and eth3 of alpha stand by for both primaries. The first that fails takes
-# eth2, the second eth3, for eth2 is in use. When eth2 dies as well, what it carries goes on to eth3, beside the other. Each
-# goes home by itself.
+# Two configured networks share one segment, and eth2 and eth3 of alpha are standbys for both primaries. The first
+# network to fail takes eth2, and the second takes eth3 because eth2 is in use. When eth2 fails too, its addresses join
+# the others on eth3. Each network fails back independently.
 #
 #           client 10.77.0.254, 10.88.0.254
 #              │
@@ -9,7 +9,7 @@
 #        └─┬──────┬──────┬──────┬──────┬──────┬───────┘
 #        eth0   eth1   eth2   eth3   eth0   eth1
 #                alpha                  beta
-title: two primaries share their standbys
+title: two primary interfaces share their standby interfaces
 topology:
   switches: [left]
   nodes:

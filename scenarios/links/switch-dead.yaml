@@ -1,5 +1,5 @@
-# Every NIC on the left loses its carrier, and the trunk with it. Both nodes go to the right, where the client
-# is, and home when the switch is back.
+# Every NIC on the left switch loses its carrier, and so does the trunk. Both nodes fail over to the right switch,
+# where the client is, and fail back when the left switch returns.
 #
 #                                  client 10.77.0.254
 #                                    │
@@ -8,7 +8,7 @@
 #        └─┬──────┬─┘          └─┬──────┬─┘
 #        eth0   eth0           eth1   eth1
 #        alpha  beta           alpha  beta
-title: a switch loses its power
+title: a switch loses power
 topology:
   switches: [left, right]
   trunks: [left-right]

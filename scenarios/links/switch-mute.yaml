@@ -1,5 +1,5 @@
-# No carrier is lost. The NICs on the left hear nobody while those on the right hear each other: both nodes go
-# to the right.
+# No carrier is lost. The NICs on the left switch receive nothing, while the NICs on the right switch reach each other,
+# so both nodes fail over to the right switch.
 #
 #                                  client 10.77.0.254
 #                                    │
@@ -8,7 +8,7 @@
 #        └─┬──────┬─┘          └─┬──────┬─┘
 #        eth0   eth0           eth1   eth1
 #        alpha  beta           alpha  beta
-title: a switch hangs, it forwards nothing and keeps every light on
+title: a switch hangs and forwards nothing, but its links stay up
 topology:
   switches: [left, right]
   trunks: [left-right]

@@ -1,5 +1,6 @@
-# The gateway, which is the target of all, is dead for good. Then beta's daemon stands still for a while, and a NIC of alpha
-# without carrier comes back: neither was asked of late, so neither may say that the target answers elsewhere.
+# The gateway, which is every node's ping target, fails permanently. Then a NIC of alpha regains its carrier, and
+# beta's daemon freezes for a while. Neither has pinged the target recently, so neither may report that the target
+# still answers there.
 #
 #        gateway ╳      client
 #              │       │
@@ -8,9 +9,9 @@
 #        └─┬──────┬─────┘     └─┬───┬─┘
 #        eth0   eth0         eth1  eth1
 #        alpha  beta         alpha beta
-title: a dead target condemns no NIC, whoever was not asked about it lately
+title: a failed ping target does not cause a healthy interface to be marked down
 labs: [simulator]
-why: one-nic-target and trunk-cut-target try dead targets on the kernel
+why: one-nic-target and trunk-cut-target test failed ping targets on the kernel
 topology:
   switches: [left, right]
   trunks: [left-right]

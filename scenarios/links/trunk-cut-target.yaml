@@ -1,6 +1,6 @@
-# Each half of the net is alive by itself. The target stands on the left: alpha, whose primary is there,
-# stays; beta, whose primary is on the right, goes to its NIC on the left, and home when the trunk is whole
-# again.
+# Each half of the network still works by itself, and the ping target is on the left switch. alpha's primary NIC is on
+# the left, so it stays. beta's primary is on the right, so it fails over to its NIC on the left, and fails back when
+# the trunk is repaired.
 #
 #            target and client 10.77.0.254
 #              │
@@ -9,7 +9,7 @@
 #        └─┬──────┬─┘          └─┬──────┬─┘
 #        eth0   eth0           eth1   eth1
 #        alpha  beta           alpha  beta      beta's primary is eth1
-title: the trunk is cut and a target shows the better side
+title: the link between two switches is cut, and a ping target shows which side to use
 topology:
   switches: [left, right]
   trunks: [left-right]

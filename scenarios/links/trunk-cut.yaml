@@ -1,5 +1,5 @@
-# Both halves of the net are alive. Without a target every NIC is noted as split and stays where it is: to
-# move would be a guess.
+# Both halves of the network still work. Without a ping target, every NIC is marked as split and no address moves,
+# because any failover would be a guess.
 #
 #            client 10.77.0.254
 #              │
@@ -8,7 +8,7 @@
 #        └─┬──────┬─┘          └─┬──────┬─┘
 #        eth0   eth0           eth1   eth1
 #        alpha  beta           alpha  beta
-title: the trunk is cut and nothing says which side is better
+title: the link between two switches is cut, and there is no ping target to show which side to use
 topology:
   switches: [left, right]
   trunks: [left-right]

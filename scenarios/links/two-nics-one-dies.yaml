@@ -1,5 +1,6 @@
-# With two NICs in the whole net and no target nothing can be proven: each hears nobody. The NIC that may be
-# the healthy one is never condemned, so nothing moves; a lost carrier, though, is proof enough.
+# With only two NICs on the network and no ping target, baton cannot tell which one has failed, because neither
+# receives anything. A NIC that may be healthy is never marked down, so nothing moves. A lost carrier, however, is
+# sufficient evidence.
 #
 #            client 10.77.0.254
 #              │
@@ -8,7 +9,7 @@
 #        └─┬──────┬─┘
 #        eth0   eth1
 #           alpha
-title: two NICs are the whole net and one of them goes silent
+title: a network has only two interfaces, and one of them stops passing frames
 topology:
   switches: [left]
   nodes:

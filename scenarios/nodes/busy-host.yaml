@@ -1,5 +1,5 @@
-# Four busy loops on all processors, a firewall of 100,000 elements loaded again and again, namespaces with
-# hundreds of NICs deleted: at default timing nothing moves.
+# The load consists of four busy loops across all processors, repeated loading of a firewall with 100,000 elements, and
+# the deletion of namespaces with hundreds of NICs. With the default timing, nothing moves.
 #
 #         client  arbiter
 #              │  │
@@ -8,9 +8,9 @@
 #        └─┬──────┬─┘          └─┬──────┬─┘     └─┬──────┬─┘
 #        eth0   eth0           eth1   eth1       hb0    hb0
 #        alpha  beta           alpha  beta      alpha  beta
-title: the machine is busy for a minute
+title: the host is under heavy load for a minute
 labs: [kernel]
-why: the load of a real kernel is what is asked
+why: it tests load on a real kernel
 topology:
   switches: [left, right, heart]
   trunks: [left-right]

@@ -1,6 +1,6 @@
-# A clock runs wrong by more than the lease allows for: no rule can promise then that two servers never answer for one
-# address. Each of the two measures the other's rate against its own and says so within a minute and a half; within
-# a minute after the clock is right again the alarm ends. Nothing moves.
+# A clock drifts by more than the lease allows for, so no rule can guarantee against split brain. Each node measures
+# the other's clock rate against its own, and raises an alarm within a minute and a half. The alarm clears within a
+# minute after the clock is correct again. Nothing moves.
 #
 #         client  arbiter
 #              │  │
@@ -9,9 +9,9 @@
 #        └─┬──────┬─┘          └─┬──────┬─┘     └─┬──────┬─┘
 #        eth0   eth0           eth1   eth1       hb0    hb0
 #        alpha  beta           alpha  beta      alpha  beta
-title: the clock of a server runs wrong by more than leases allow for
+title: the clock of a node drifts by more than leases can tolerate
 labs: [simulator]
-why: all namespaces of one machine share its clock
+why: all network namespaces on a host share one clock
 topology:
   switches: [left, right, heart]
   trunks: [left-right]

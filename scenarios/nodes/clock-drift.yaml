@@ -1,5 +1,5 @@
-# One clock is fast and one slow by nearly all that the lease allows for. Nothing moves; then the holder dies, and
-# the lease is still surely over when its heir begins.
+# One clock runs fast and the other slow, by almost the maximum that the lease allows for. Nothing moves. Then the
+# active node freezes, and its lease has still safely expired when the other node takes over.
 #
 #         client  arbiter
 #              │  │
@@ -8,9 +8,9 @@
 #        └─┬──────┬─┘          └─┬──────┬─┘     └─┬──────┬─┘
 #        eth0   eth0           eth1   eth1       hb0    hb0
 #        alpha  beta           alpha  beta      alpha  beta
-title: the clocks of two servers drift apart
+title: the clocks of two nodes drift apart
 labs: [simulator]
-why: all namespaces of one machine share its clock
+why: all network namespaces on a host share one clock
 topology:
   switches: [left, right, heart]
   trunks: [left-right]

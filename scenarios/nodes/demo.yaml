@@ -1,13 +1,14 @@
-# The whole story in under a minute: what baton does about a cable, a link, a daemon and a server, and what a client
-# notices of it. Two servers with two cards each on the public net, a private link for heartbeats, and an arbiter.
+# This is the scenario behind `baton demo`. A cable, a heartbeat link, a daemon and a server fail in turn, and a client
+# measures each outage. Every server has two interfaces on the public network and one on a private heartbeat network.
+# gamma runs no package, but provides the third vote, so the cluster needs no arbiter.
 #
-#         client  arbiter
-#              │  │
-#        ┌─────┴──┴─┐  trunk   ┌──────────┐     ┌──────────┐
-#        │   left   ├──────────┤  right   │     │  heart   │
-#        └─┬──────┬─┘          └─┬──────┬─┘     └─┬──────┬─┘
-#        eth0   eth0           eth1   eth1       hb0    hb0
-#        alpha  beta           alpha  beta      alpha  beta
+#            client
+#               │
+#        ┌──────┴────────┐ trunk ┌───────────────┐   ┌───────────────┐
+#        │     left      ├───────┤     right     │   │     heart     │
+#        └─┬─────┬─────┬─┘       └─┬─────┬─────┬─┘   └─┬─────┬─────┬─┘
+#        eth0  eth0  eth0        eth1  eth1  eth1     hb0   hb0   hb0
+#        alpha beta  gamma       alpha beta  gamma   alpha beta  gamma
 title: What baton demo shows
 topology:
   switches: [left, right, heart]
@@ -15,14 +16,13 @@ topology:
   nodes:
     alpha: { eth0: left, eth1: right, hb0: heart }
     beta: { eth0: left, eth1: right, hb0: heart }
+    gamma: { eth0: left, eth1: right, hb0: heart }
   clients:
     client:
       switch: left
       addresses: [10.77.0.254/24, 'fd77::254/64']
       probes: [10.77.0.100, 'fd77::100', 10.77.0.101]
       tcp: [10.77.0.1]
-    arbiter: { switch: left, addresses: [10.77.0.9/24] }
-  arbiter: arbiter
 cluster:
   nets:
     public: { heartbeat: public, targets: [10.77.0.254], upDelay: 500ms }
@@ -34,7 +34,9 @@ cluster:
     beta:
       public: { primary: eth0, standby: [eth1], address: [10.77.0.2/24, 'fd77::2/64'] }
       private1: { primary: hb0, address: 10.78.0.2/24 }
-  quorum: { arbiter: { etcd: { endpoints: ['http://10.77.0.9:2379'] } } }
+    gamma:
+      public: { primary: eth0, standby: [eth1], address: [10.77.0.3/24, 'fd77::3/64'] }
+      private1: { primary: hb0, address: 10.78.0.3/24 }
   packages:
     web:
       nodes: [alpha, beta]
@@ -46,12 +48,12 @@ cluster:
       resources: [{ address: 10.77.0.101, net: public }]
 steps:
   - at: 0s
-    say: Two servers. The addresses of web float and live on alpha, that of mail on beta. A client pings all of them each millisecond.
+    say: The cluster starts.
     expect:
       within: 5s
       holder: { web: alpha, mail: beta }
   - at: 4s
-    say: The cable of alpha's first card is pulled. Its second card takes the addresses, on the same server.
+    say: alpha's primary network cable is pulled.
     fault: cut alpha.eth0
     expect:
       within: 2s
@@ -59,14 +61,14 @@ steps:
       answers: [10.77.0.100, 'fd77::100']
       holder: { web: alpha }
   - at: 6500ms
-    say: The cable is put back. The addresses go home once the card has proved itself.
+    say: The cable is plugged back in.
     heal: cut alpha.eth0
     expect:
       within: 3s
       carried: { 10.77.0.1: alpha.eth0, 10.77.0.100: alpha.eth0, 'fd77::100': alpha.eth0 }
       answers: [10.77.0.100, 'fd77::100']
   - at: 9500ms
-    say: The private link is cut. Heartbeats go over the public net at once, and nothing moves.
+    say: alpha's private heartbeat link is cut.
     fault: cut alpha.hb0
     expect:
       within: 3s
@@ -74,34 +76,34 @@ steps:
       peers: { alpha.beta: alive, beta.alpha: alive }
       holder: { web: alpha, mail: beta }
   - at: 12500ms
-    say: The link is back.
+    say: The heartbeat link is repaired.
     heal: cut alpha.hb0
     expect:
       within: 4s
       paths: { alpha.beta.private1: up, alpha.beta.public: up }
   - at: 16500ms
-    say: The daemon of alpha is frozen; it can take no address down. Its kernel closes the gate when the lease ends, and beta takes over.
+    say: The baton daemon on alpha hangs.
     fault: freeze alpha
     expect:
       within: 3s
       holder: { web: beta, mail: beta }
       answers: [10.77.0.100, 'fd77::100', 10.77.0.101]
   - at: 20s
-    say: alpha wakes up, finds its lease over before anything else, and stays standby.
+    say: The daemon on alpha resumes.
     heal: freeze alpha
     expect:
       within: 2500ms
       peers: { beta.alpha: alive, alpha.beta: alive }
       holder: { web: beta, mail: beta }
   - at: 23s
-    say: beta loses its power, with both packages. alpha answers for them all.
+    say: Server beta loses power.
     fault: power-off beta
     expect:
       within: 3s
       holder: { web: alpha, mail: alpha }
       answers: [10.77.0.100, 'fd77::100', 10.77.0.101]
   - at: 26500ms
-    say: beta boots. It stands by, and nothing moves back by itself.
+    say: Server beta is powered on again.
     heal: power-off beta
     expect:
       within: 4s
@@ -109,7 +111,7 @@ steps:
       coordinator: any
       holder: { web: alpha, mail: alpha }
   - at: 31s
-    say: An operator moves mail home.
+    say: An operator moves mail back to beta.
     do: 'alpha: package move mail --to beta'
     expect:
       within: 2s

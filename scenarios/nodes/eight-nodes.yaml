@@ -1,5 +1,5 @@
-# Eight nodes with two NICs each on the public net. Seven are a majority: what alpha had goes to beta, the next in order;
-# gamma keeps its own, and nobody changes a NIC.
+# Each of the eight nodes has two NICs on the public network. The seven survivors are a majority, so alpha's package
+# moves to beta, the next node in its list. gamma keeps its own package, and no interface failover happens.
 #
 #              client
 #                │
@@ -8,7 +8,7 @@
 #        └─┬────┬────┬────┬─────────┬────┬─────┘     └─┬─────┬─────────────┬─────┘
 #        eth0 eth1  eth0 eth1  …  eth0 eth1           hb0   hb0     …     hb0
 #         alpha       beta          theta            alpha  beta          theta
-title: the holder of eight servers loses its power
+title: the active node of an eight-node cluster loses power
 topology:
   switches: [left, heart]
   nodes:

@@ -1,6 +1,6 @@
-# All that the holder says or hears takes 400 ms more: it is heard as often as before, but each lease that it gets is nearly over
-# when it comes. Served in fragments is not served: the package goes to a server that keeps its lease, an alarm says why, and
-# nobody moves it back there until the path is well.
+# All traffic to and from the active node is delayed by 400 ms. Its heartbeats arrive as often as before, but each
+# lease has almost expired when it arrives. Intermittent service is not acceptable, so the package moves to a node that
+# keeps its lease, and an alarm gives the reason. It cannot be moved back until the path is healthy.
 #
 #                 client
 #                   │
@@ -9,9 +9,9 @@
 #        └─┬──────┬───────┬──┘
 #        eth0   eth0    eth0
 #        alpha  beta    gamma
-title: a holder answers so slowly that it keeps no lease
+title: the active node responds so slowly that it keeps losing its lease
 labs: [simulator]
-why: delay exists in the simulator only
+why: only the simulator can delay frames
 topology:
   switches: [left]
   nodes: { alpha: { eth0: left }, beta: { eth0: left }, gamma: { eth0: left } }

@@ -1,5 +1,5 @@
-# The home of a package is serviced three times within ten minutes. Twice the package goes home by itself; the last of the
-# three moves that it has (movesMax) is kept for a node that dies.
+# The primary node of a package is stopped three times within ten minutes. The package fails back twice, which uses up
+# its movesMax. It still fails over when its node dies.
 #
 #         client
 #              │
@@ -7,9 +7,9 @@
 #        │   left   │     │  heart   │
 #        └─┬───┬──┬─┘     └─┬──┬───┬─┘
 #        alpha beta gamma  alpha beta gamma
-title: home is serviced thrice, and the package still has a move left when its node dies
+title: movesMax prevents the third failback, but not the failover that follows
 labs: [simulator]
-why: a minute for one rule of placement; node-returns and node-off try both halves on the kernel
+why: it takes a minute to test one placement rule; node-returns and node-off test both parts on the kernel
 topology:
   switches: [left, heart]
   nodes:
@@ -39,6 +39,7 @@ cluster:
     web:
       nodes: [alpha, beta, gamma]
       failback: automatic
+      movesMax: 2
       resources: [{ address: 10.77.0.100, net: public }]
 steps:
   - { at: 0s, expect: { within: 6s, holder: { web: alpha } } }

@@ -1,6 +1,6 @@
-# The holder's disk takes twenty times as long, its kernel 20 ms more for each call, its daemon stands still for a moment: it
-# serves on. Its state directory turns read-only: an alarm, no more. The other server's record is damaged: it comes back as
-# one that knows nothing, and votes again.
+# The active node's disk is twenty times slower, each kernel call takes 20 ms longer, and its daemon pauses briefly,
+# but it keeps serving. Its state directory then becomes read-only, which only raises an alarm. The other node's state
+# file is corrupted, so it restarts with no state and becomes a voter again.
 #
 #              client, etcd
 #                 │
@@ -9,9 +9,9 @@
 #        └─┬──────┬─┘          └─┬──────┬─┘     └─┬──────┬─┘
 #        eth0   eth0           eth1   eth1       hb0    hb0
 #        alpha  beta           alpha  beta      alpha  beta
-title: a server with a slow kernel and a slow disk serves on, one with a damaged record comes back
+title: a node with a slow kernel and disk keeps serving, and a node with a damaged state file rejoins
 labs: [simulator]
-why: calls that take longer, and a record that turns bad, are the simulator's
+why: only the simulator can slow down system calls and damage the state file
 topology:
   switches: [left, right, heart]
   trunks: [left-right]

@@ -1,5 +1,5 @@
-# A minority serves nothing, however long it waits: the others may be alive behind a cut. When a second node is
-# there the two go on.
+# A minority serves nothing, however long it waits, because the other nodes may be alive behind a partition. When a
+# second node boots, the two of them start serving.
 #
 #              client
 #                │
@@ -8,7 +8,7 @@
 #        └─┬─────┬──────┬─┘     └─┬─────┬──────┬─┘
 #        eth0   eth0   eth0      hb0   hb0    hb0
 #        alpha  beta  gamma     alpha  beta  gamma
-title: one of three servers boots alone and waits
+title: one of three nodes boots alone and waits for a quorum
 topology:
   switches: [left, heart]
   nodes:

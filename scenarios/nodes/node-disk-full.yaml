@@ -1,6 +1,6 @@
-# beta has no room left. Its durable record has its own already, and is overwritten in place; on the simulator the disk takes
-# nothing at all, and beta says nothing that depends on what it could not store. The two others are a majority.
-# When there is room again it takes part as before.
+# beta's disk is full. On a real host, its state record already has its space and is overwritten in place. In the
+# simulator, the disk accepts no writes at all, and beta sends nothing that depends on unsaved state. The other two
+# nodes are a majority. Once there is space again, beta takes part as before.
 #
 #              client
 #                │
@@ -9,7 +9,7 @@
 #        └─┬─────┬──────┬─┘     └─┬─────┬──────┬─┘
 #        eth0   eth0   eth0      hb0   hb0    hb0
 #        alpha  beta  gamma     alpha  beta  gamma
-title: the disk of a server is full
+title: the disk of a node is full
 topology:
   switches: [left, heart]
   nodes:

@@ -1,5 +1,5 @@
-# beta starts with an empty state directory. It is a new voter, which does not count until the two others, a majority,
-# have taken it in; nothing moves.
+# beta starts with an empty state directory. That makes it a new voter, which does not count until the other two nodes,
+# a majority, have added it. Nothing moves.
 #
 #              client
 #                │
@@ -8,7 +8,7 @@
 #        └─┬─────┬──────┬─┘     └─┬─────┬──────┬─┘
 #        eth0   eth0   eth0      hb0   hb0    hb0
 #        alpha  beta  gamma     alpha  beta  gamma
-title: a server loses its disk
+title: a node loses its saved state
 topology:
   switches: [left, heart]
   nodes:

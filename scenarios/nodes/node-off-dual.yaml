@@ -1,4 +1,4 @@
-# As node-off, with four addresses of both families in one package: all of them come at once.
+# This is node-off with two IPv4 and two IPv6 addresses in one package. All of them fail over at the same time.
 #
 #         client  arbiter
 #              │  │
@@ -7,7 +7,7 @@
 #        └─┬──────┬─┘          └─┬──────┬─┘     └─┬──────┬─┘
 #        eth0   eth0           eth1   eth1       hb0    hb0
 #        alpha  beta           alpha  beta      alpha  beta
-title: a server loses its power under IPv4 and IPv6
+title: a node with IPv4 and IPv6 virtual IPs loses power
 topology:
   switches: [left, right, heart]
   trunks: [left-right]

@@ -1,5 +1,5 @@
-# No arbiter: two of three nodes are a majority. Whether alpha coordinates or not, beta has the address within
-# nodeTimeout and a little; gamma notices nothing.
+# There is no arbiter, and two of the three nodes are a majority. Whether or not alpha was the coordinator, beta has
+# the address shortly after nodeTimeout, and gamma is unaffected.
 #
 #              client
 #                │
@@ -8,7 +8,7 @@
 #        └─┬─────┬──────┬─┘     └─┬─────┬──────┬─┘
 #        eth0   eth0   eth0      hb0   hb0    hb0
 #        alpha  beta  gamma     alpha  beta  gamma
-title: one of three servers loses its power
+title: one of three nodes loses power
 topology:
   switches: [left, heart]
   nodes:

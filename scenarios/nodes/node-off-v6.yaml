@@ -1,5 +1,5 @@
-# As node-off, with an address of IPv6 alone: added without duplicate address detection, announced by
-# advertisements.
+# This is node-off with only an IPv6 address. It is added without duplicate address detection, and announced with
+# neighbor advertisements.
 #
 #         client  arbiter
 #              │  │
@@ -8,7 +8,7 @@
 #        └─┬──────┬─┘          └─┬──────┬─┘     └─┬──────┬─┘
 #        eth0   eth0           eth1   eth1       hb0    hb0
 #        alpha  beta           alpha  beta      alpha  beta
-title: a server loses its power under IPv6
+title: a node with an IPv6 virtual IP loses power
 topology:
   switches: [left, right, heart]
   trunks: [left-right]

@@ -1,5 +1,5 @@
-# The simplest takeover. alpha loses its power; its lease is surely over when beta has not heard it for
-# nodeTimeout, and beta, which has a majority with the arbiter, takes the address over.
+# This is the simplest failover. alpha loses power, and its lease has safely expired once beta has received nothing
+# from it for nodeTimeout. beta has a majority together with the arbiter, and takes over the address.
 #
 #         client  arbiter
 #              │  │
@@ -8,7 +8,7 @@
 #        └─┬──────┬─┘          └─┬──────┬─┘     └─┬──────┬─┘
 #        eth0   eth0           eth1   eth1       hb0    hb0
 #        alpha  beta           alpha  beta      alpha  beta
-title: a server loses its power and the other takes its address over
+title: a node loses power, and the other node takes over its virtual IP
 topology:
   switches: [left, right, heart]
   trunks: [left-right]

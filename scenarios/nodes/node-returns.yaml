@@ -1,4 +1,4 @@
-# alpha boots after beta took its address over. failback is manual: nothing moves, no client notices.
+# alpha boots after beta has taken over its address. Failback is manual, so nothing moves and no client notices.
 #
 #         client  arbiter
 #              │  │
@@ -7,7 +7,7 @@
 #        └─┬──────┬─┘          └─┬──────┬─┘     └─┬──────┬─┘
 #        eth0   eth0           eth1   eth1       hb0    hb0
 #        alpha  beta           alpha  beta      alpha  beta
-title: a server comes back and stays standby
+title: a failed node comes back and remains a standby
 topology:
   switches: [left, right, heart]
   trunks: [left-right]

@@ -1,5 +1,5 @@
-# After a power failure of the whole room both nodes boot together, elect a coordinator from what their disks
-# hold, and one of them serves.
+# After a power failure in the whole server room, both nodes boot together. They elect a coordinator from their stored
+# state, and one of them serves.
 #
 #         client  arbiter
 #              │  │
@@ -8,7 +8,7 @@
 #        └─┬──────┬─┘          └─┬──────┬─┘     └─┬──────┬─┘
 #        eth0   eth0           eth1   eth1       hb0    hb0
 #        alpha  beta           alpha  beta      alpha  beta
-title: both servers get their power at the same time
+title: both nodes are powered on at the same time
 topology:
   switches: [left, right, heart]
   trunks: [left-right]

@@ -1,5 +1,6 @@
-# Without beta and gamma there is no majority: alpha lets go of web. When beta is back it is alpha that coordinates, for beta
-# has missed what was decided. Web starts where it is placed: that it did not run while nobody might is no reason to move it.
+# Without beta and gamma there is no majority, so alpha stops web. When beta returns, alpha becomes the coordinator,
+# because beta has missed the latest decisions. web starts on the node where it is placed, because being down during
+# the loss of quorum is no reason to move it.
 #
 #              client
 #                │
@@ -8,7 +9,7 @@
 #        └─┬─────┬──────┬─┘     └─┬─────┬──────┬─┘
 #        eth0   eth0   eth0      hb0   hb0    hb0
 #        alpha  beta  gamma     alpha  beta  gamma
-title: the majority is lost for a while, and comes back
+title: the cluster loses its quorum for a while, and regains it
 topology:
   switches: [left, heart]
   nodes:

@@ -1,5 +1,5 @@
-# gamma is the adoptive node of two packages. Their nodes die one after the other; three of five are still a
-# majority, and gamma answers for both.
+# gamma is the standby node for two packages, whose active nodes fail one after the other. Three of five nodes are
+# still a majority, and gamma serves both packages.
 #
 #                     client
 #                       │
@@ -8,7 +8,7 @@
 #        └─┬─────┬──────┬─────┬──────┬──┘     └─┬─────┬──────┬─────┬──────┬──┘
 #        eth0   eth0   eth0  eth0  eth0        hb0   hb0    hb0   hb0    hb0
 #        alpha  beta  gamma  delta epsilon    alpha  beta  gamma  delta epsilon
-title: two of five servers die and a third impersonates both
+title: two of five nodes fail, and a third takes over the packages of both
 topology:
   switches: [left, heart]
   nodes:

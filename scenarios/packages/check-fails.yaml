@@ -1,5 +1,5 @@
-# Nothing is wrong with any network: the web server on the holder dies, and the address goes where it runs. What fails on all nodes
-# moves nothing.
+# All networks are healthy, but the web server on the active node dies, so the address moves to a node where it runs. A
+# check that fails on all nodes causes no move.
 #
 #         client  arbiter
 #              │  │
@@ -8,7 +8,7 @@
 #        └─┬──────┬─────────┬────┬─┘
 #        eth0   eth1      eth0  eth1
 #          alpha             beta
-title: the service behind the address fails its check on one node, then on both
+title: a health check fails on one node, and then on both
 topology:
   switches: [switch]
   nodes:

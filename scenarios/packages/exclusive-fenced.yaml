@@ -1,8 +1,9 @@
-# The daemon of the holder hangs, and its program runs on. Its ports are closed, which does not keep it from a disk. The package
-# stays down until the power switch, which fails at first, has done its work.
+# The daemon of the active node hangs, while its program keeps running. Its switch ports are disabled, which does not
+# keep it from writing to a disk. The package stays down until the power switch, which fails at first, has fenced the
+# node.
 #
 #      client ── switch ── alpha, beta, gamma
-title: an exclusive package waits for the power fence, though ports are closed
+title: an exclusive package waits for power fencing, even after the switch ports of its node are disabled
 topology:
   switches: [switch]
   nodes: { alpha: { eth0: switch }, beta: { eth0: switch }, gamma: { eth0: switch } }

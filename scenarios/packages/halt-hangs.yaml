@@ -1,8 +1,9 @@
-# The address stays while the program behind it halts, so that clients can finish. But the halt hangs, and the holder is cut off from
-# the other nodes: the address is dark there when the lease ends, long before the halt is killed.
+# The address stays up while the program behind it stops, so that clients can finish. Here the stop script hangs, and
+# the active node is cut off from the other nodes. It stops answering for the address when its lease expires, long
+# before the script is killed.
 #
 #      client ── switch ── alpha, beta, gamma
-title: the halt script of a holder that is cut off hangs
+title: the active node is cut off from the cluster, and its stop script hangs
 topology:
   switches: [switch]
   nodes: { alpha: { eth0: switch }, beta: { eth0: switch }, gamma: { eth0: switch } }

@@ -1,7 +1,8 @@
-# The keeper runs the start to its end without a daemon, and the next daemon goes on from there: nothing is started twice.
+# The keeper (the process supervisor) finishes the start command without a daemon, and the next daemon continues from
+# there. Nothing is started twice.
 #
 #      client ── switch ── alpha, beta, gamma
-title: the daemon is killed while a program starts
+title: batond is killed while a program is starting
 topology:
   switches: [switch]
   nodes: { alpha: { eth0: switch }, beta: { eth0: switch }, gamma: { eth0: switch } }

@@ -1,8 +1,9 @@
-# The keeper and its records are gone when the daemon restarts, and the disk is still mounted. The daemon looks before it says that it
-# has let go: it finds the mount, leaves it alone, and nobody else starts the package.
+# When the daemon restarts, the keeper (the process supervisor) and its records are gone, but the disk is still
+# mounted. The daemon probes before it reports the package as released. It finds the mount and leaves it alone, and no
+# other node starts the package.
 #
 #      client ── switch ── alpha, beta, gamma
-title: a restarted daemon finds a mount of which it has no record
+title: batond restarts and finds a mounted file system that it has no record of
 labs: [simulator]
 why: a keeper that is gone while its mounts stay exists in the simulator only
 topology:

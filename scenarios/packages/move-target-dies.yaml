@@ -1,6 +1,6 @@
-# An operator moves the package, and the server that is to get it loses its power in that moment. Nobody waits for it longer than
-# for any lost server: the package runs where it was before, and the operator is told. Then the whole server is emptied, and the
-# one that is to receive dies again.
+# An operator moves the package, and the destination node loses power at that moment. The cluster waits no longer than
+# for any failed node, the package runs on its old node, and the operator gets an error. Then all packages are moved
+# off that node, and the destination fails again.
 #
 #              client
 #                │
@@ -9,7 +9,7 @@
 #        └─┬─────┬──────┬─┘     └─┬─────┬──────┬─┘
 #        eth0   eth0   eth0      hb0   hb0    hb0
 #        alpha  beta  gamma     alpha  beta  gamma
-title: the target of a planned move dies as the move begins
+title: the destination node fails just as a planned move begins
 topology:
   switches: [left, heart]
   nodes:

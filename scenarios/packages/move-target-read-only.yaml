@@ -1,6 +1,7 @@
-# beta's state directory has become read-only, as after an error of its disk, and the next document tells it so: it can follow no
-# order, and says that. A move to it is refused with the reason. gamma's has become so, too, but nothing was written since: the
-# package is on its way there when gamma finds out, and is taken back.
+# beta's state directory becomes read-only, as after a disk error. beta finds out when it stores the next cluster
+# state, and reports that it cannot follow any order. A move to beta is then refused with that reason. gamma's
+# directory becomes read-only too, but gamma finds out only when a package is already moving there, so that move is
+# rolled back.
 #
 #              client
 #                │
@@ -9,9 +10,9 @@
 #        └─┬─────┬──────┬─┘     └─┬─────┬──────┬─┘
 #        eth0   eth0   eth0      hb0   hb0    hb0
 #        alpha … epsilon        alpha … epsilon
-title: a package is moved to a server whose state directory takes nothing
+title: a package is moved to a node whose state directory is read-only
 labs: [simulator]
-why: a state directory that becomes read-only while it is in use is the simulator's
+why: only the simulator can make a state directory read-only while it is in use
 topology:
   switches: [left, heart]
   nodes:

@@ -1,4 +1,5 @@
-# A planned move: halted here, said so, started there. No time-out is waited for.
+# In a planned move, the old node stops the package and reports that, and then the new node starts it. No timeout is
+# involved.
 #
 #         client  arbiter
 #              │  │
@@ -7,7 +8,7 @@
 #        └─┬──────┬─┘          └─┬──────┬─┘     └─┬──────┬─┘
 #        eth0   eth0           eth1   eth1       hb0    hb0
 #        alpha  beta           alpha  beta      alpha  beta
-title: an operator moves a package there and back
+title: an operator moves a package to another node and back
 topology:
   switches: [left, right, heart]
   trunks: [left-right]

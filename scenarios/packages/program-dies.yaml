@@ -1,8 +1,9 @@
-# A service dies and is restarted where it is. It dies again, and the package moves. It does not start on the next node, so the third
-# one runs it. There the keeper is killed, and a new one starts the programs again.
+# A service dies and is restarted on the same node. When it dies again, the package fails over. It does not start on
+# the next node, so the third node runs it. There the keeper (the process supervisor) is killed, and a new keeper
+# starts the programs again.
 #
 #      client ── switch ── alpha, beta, gamma
-title: a program is restarted, then moved, and goes on from a node where it does not start
+title: a crashing program is restarted, then fails over, and skips a node where it does not start
 topology:
   switches: [switch]
   nodes: { alpha: { eth0: switch }, beta: { eth0: switch }, gamma: { eth0: switch } }

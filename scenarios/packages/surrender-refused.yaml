@@ -1,4 +1,4 @@
-# beta has no power. alpha keeps what it has, and the operator is told why.
+# beta is powered off, so alpha keeps its packages and the command explains why.
 #
 #         client  arbiter
 #              │  │
@@ -7,7 +7,7 @@
 #        └─┬──────┬─┘          └─┬──────┬─┘     └─┬──────┬─┘
 #        eth0   eth0           eth1   eth1       hb0    hb0
 #        alpha  beta           alpha  beta      alpha  beta
-title: a server is to surrender and nobody can receive
+title: baton surrender is refused because no other node can take over the packages
 topology:
   switches: [left, right, heart]
   trunks: [left-right]

@@ -1,5 +1,6 @@
-# The etcd is on a net of its own, that carries neither heartbeats nor addresses of packages. All other ports of the holder go dead
-# with their carriers up, so that nothing but the silence tells. With keep the holder would soon be the only voter.
+# etcd is on a dedicated network that carries neither heartbeats nor virtual IPs. All other switch ports of the active
+# node stop forwarding but keep their carrier, so only the lack of traffic reveals the fault. With `onArbiterLoss:
+# keep`, the active node would soon be the only voter.
 #
 #         client              etcd
 #           │                  │
@@ -8,7 +9,7 @@
 #        └─┬──────┬─┘     └─┬──────┬─┘
 #        eth0   eth0       st0    st0
 #        alpha  beta      alpha  beta
-title: the ports of the holder go dead and it still reaches the etcd
+title: the switch ports of the active node stop forwarding, but it still reaches the etcd arbiter
 topology:
   switches: [left, store]
   nodes:

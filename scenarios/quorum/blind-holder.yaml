@@ -1,4 +1,5 @@
-# A storage network is none of the cluster's nets: the holder reaches the arbiter, and no client. The other one reaches them all.
+# The storage network is not one of the cluster's networks, so the active node still reaches the arbiter but no client.
+# The other node reaches both the arbiter and the clients.
 #
 #              client
 #                 │
@@ -7,7 +8,7 @@
 #        └─┬──────┬─┘          └─┬──────┬─┘     └─┬──────┬─┘
 #        eth0   eth0           eth1   eth1       hb0    hb0
 #        alpha  beta           alpha  beta      alpha  beta       and a disk that both reach
-title: the holder loses all its cables and still reaches the shared disk
+title: the active node loses all its network links, but still reaches the arbiter disk
 topology:
   switches: [left, right, heart]
   trunks: [left-right]
@@ -51,7 +52,7 @@ steps:
       holder: { web: beta }
       answers: [10.77.0.100]
   - at: 9s
-    say: the one without cables does not win the vote back
+    say: The node without network links does not win back the arbiter's vote.
     expect:
       within: 4s
       throughout: true

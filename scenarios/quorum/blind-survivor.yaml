@@ -1,5 +1,5 @@
-# The other server is off, so the survivor needs the arbiter for every lease, also while its own cable is out: it must not lose its
-# lease for that, or clients would wait for an election when the cable is back.
+# The other node is off, so the survivor needs the arbiter for every lease, even while its own cable is unplugged. It
+# must keep its lease during that time, or clients would have to wait for an election when the cable is back.
 #
 #         client              etcd
 #           │                  │
@@ -8,7 +8,7 @@
 #        └─┬──────┬─┘     └─┬──────┬─┘
 #        eth0   eth0       st0    st0
 #        alpha  beta      alpha  beta
-title: the cable of the last server is out for a while, and the address answers at once when it is back
+title: the last remaining node loses its link for a while, and serves again as soon as the link is back
 topology:
   switches: [left, store]
   nodes:

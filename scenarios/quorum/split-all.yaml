@@ -1,4 +1,5 @@
-# Nobody has a majority: the address is dark when the lease ends, and answers again when any two hear each other.
+# No node has a majority. The address becomes unreachable when the lease expires, and answers again once any two nodes
+# reach each other.
 #
 #              client
 #                │
@@ -7,7 +8,7 @@
 #        └─┬─────┬──────┬─┘     └─┬─────┬──────┬─┘
 #        eth0   eth0   eth0      hb0   hb0    hb0
 #        alpha  beta  gamma     alpha  beta  gamma
-title: three servers are all cut from each other
+title: a network partition separates all three nodes from each other
 topology:
   switches: [left, heart]
   nodes:

@@ -1,5 +1,4 @@
-# The arbiter lets one of them go on: the one that coordinates. The other is dark when its lease ends, and not a
-# moment later.
+# The arbiter lets only the coordinator continue. The other node stops answering no later than the end of its lease.
 #
 #         client  arbiter
 #              │  │
@@ -8,7 +7,7 @@
 #        └─┬──────┬─┘          └─┬──────┬─┘     └─┬──────┬─┘
 #        eth0   eth0           eth1   eth1       hb0    hb0
 #        alpha  beta           alpha  beta      alpha  beta
-title: two servers are cut from each other and both reach the arbiter
+title: a network partition separates two nodes, and both still reach the arbiter
 topology:
   switches: [left, right, heart]
   trunks: [left-right]

@@ -1,4 +1,5 @@
-# alpha is alone. Its lease ends and its gate closes; beta is a majority with the arbiter and takes over.
+# alpha is isolated, so its lease expires and its gate closes. beta has a majority together with the arbiter, and takes
+# over.
 #
 #         client  arbiter
 #              │  │
@@ -7,7 +8,7 @@
 #        └─┬──────┬─┘          └─┬──────┬─┘     └─┬──────┬─┘
 #        eth0   eth0           eth1   eth1       hb0    hb0
 #        alpha  beta           alpha  beta      alpha  beta
-title: the holder reaches neither the other server nor the arbiter
+title: the active node can reach neither the other node nor the arbiter
 topology:
   switches: [left, right, heart]
   trunks: [left-right]

@@ -1,5 +1,5 @@
-# A path that works one way only is down. gamma hears both; whoever coordinates, there is one holder at most, and
-# soon one.
+# A heartbeat path that works in only one direction counts as down. gamma reaches both other nodes. Whichever node is
+# the coordinator, there is never more than one owner, and soon exactly one.
 #
 #              client
 #                │
@@ -8,7 +8,7 @@
 #        └─┬─────┬──────┬─┘     └─┬─────┬──────┬─┘
 #        eth0   eth0   eth0      hb0   hb0    hb0
 #        alpha  beta  gamma     alpha  beta  gamma
-title: one server does not reach another, which reaches it
+title: traffic between two nodes passes in one direction only
 topology:
   switches: [left, heart]
   nodes:

@@ -1,5 +1,5 @@
-# First gamma and beta hear each other, then alpha and beta, then all. Each new majority goes on, and nobody ever
-# answers beside another.
+# First gamma and beta reach each other, then alpha and beta, and then all nodes. Each new majority continues to serve,
+# and two nodes never answer at the same time.
 #
 #              client
 #                │
@@ -8,7 +8,7 @@
 #        └─┬─────┬──────┬─┘     └─┬─────┬──────┬─┘
 #        eth0   eth0   eth0      hb0   hb0    hb0
 #        alpha  beta  gamma     alpha  beta  gamma
-title: a split of three servers heals link by link
+title: a network partition of three nodes is repaired one link at a time
 topology:
   switches: [left, heart]
   nodes:

@@ -1,5 +1,5 @@
-# alpha is a minority and dark within its lease, whatever it thinks; beta and gamma elect and serve. After the
-# heal all agree and nothing moves back.
+# alpha is in the minority and stops answering within its lease, whatever its daemon believes. beta and gamma elect a
+# coordinator and serve. After the partition heals, all nodes agree and nothing moves back.
 #
 #              client
 #                │
@@ -8,7 +8,7 @@
 #        └─┬─────┬──────┬─┘     └─┬─────┬──────┬─┘
 #        eth0   eth0   eth0      hb0   hb0    hb0
 #        alpha  beta  gamma     alpha  beta  gamma
-title: the holder is cut from the two others
+title: a network partition separates the active node from the other two
 topology:
   switches: [left, heart]
   nodes:

@@ -1,5 +1,6 @@
-# The holder alone is restarted with a file that has other addresses. To the other two it is gone, and what they go on with is
-# no business of its own any more: it has to be off its NIC before the gate there forgets it.
+# Only the active node is restarted, with a configuration that has different addresses. The other two nodes consider it
+# offline and take over the old addresses. It must remove those addresses from its NIC before its gate stops filtering
+# them.
 #
 #              client
 #                │
@@ -8,7 +9,7 @@
 #        └─┬─────┬──────┬─┘     └─┬─────┬──────┬─┘
 #        eth0   eth0   eth0      hb0   hb0    hb0
 #        alpha  beta  gamma     alpha  beta  gamma
-title: the holder is restarted with a cluster file that lacks its addresses
+title: the active node restarts with a configuration that no longer has its virtual IPs
 topology:
   switches: [left, heart]
   nodes:

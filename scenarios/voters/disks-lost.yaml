@@ -1,5 +1,5 @@
-# beta and gamma come back with empty disks: two of three voters are gone for good, and nobody can tell what they knew.
-# Only an operator may go on from what alpha has.
+# beta and gamma come back with empty disks, so two of the three voters are permanently lost, along with what they
+# knew. Only an operator may force the cluster to continue from alpha's state.
 #
 #                    client
 #                      │
@@ -8,7 +8,7 @@
 #        └───┬───────┬───────┬────┘     └───┬───────┬───────┬────┘
 #           eth0    eth0    eth0           hb0     hb0     hb0
 #          alpha    beta   gamma          alpha    beta   gamma
-title: a majority of servers loses its disks
+title: a majority of the nodes lose their saved state
 topology:
   switches: [left, heart]
   nodes:
@@ -60,7 +60,7 @@ steps:
     heal: power-off gamma
     expect:
       within: 4s
-      waiting: { alpha: 'waits for beta, gamma' }
+      waiting: { alpha: 'waiting for beta, gamma' }
   - at: 12s
     do: 'beta: cluster run --force'
     exit: 1

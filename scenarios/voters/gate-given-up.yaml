@@ -1,5 +1,5 @@
-# A file that says `fence: gate` is replaced by one that does not. The gate of the former run would stay shut for ever, and keep the
-# service dark, for nobody renews its lease any more.
+# A configuration with `fence: gate` is replaced by one without it. If the old gate remained, it would stay closed
+# forever and block the service, because nothing renews its lease any more.
 #
 #            client 10.77.0.254
 #              │
@@ -7,7 +7,7 @@
 #        │   left   │
 #        └─┬────────┘
 #        alpha.eth0
-title: a server is restarted with a cluster file that has no gate
+title: a node is restarted with a configuration that turns off the nftables gate
 topology:
   switches: [left]
   nodes:

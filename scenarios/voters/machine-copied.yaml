@@ -1,5 +1,6 @@
-# A copy of beta is booted beside it: the same name and addresses, the same key, the same state directory. Both would vote with one
-# vote. beta is there first, so it counts and the copy does not; all say so. With the copy gone beta is heard as before.
+# A clone of beta is booted with the same name, addresses, key and state directory, so two machines would share one
+# vote. The original was there first, so it counts and the clone does not, and all nodes report the conflict. After the
+# clone is shut down, beta works as before.
 #
 #                    client
 #                      │
@@ -8,7 +9,7 @@
 #        └──┬──────┬──────┬─────┬─┘     └──┬──────┬──────┬─────┬─┘
 #          eth0   eth0   eth0  eth0       hb0    hb0    hb0   hb0
 #         alpha   beta  gamma  copy      alpha   beta  gamma  copy
-title: a machine is copied and both run for a while
+title: a node is cloned, and both machines run for a while
 topology:
   switches: [left, heart]
   nodes:
@@ -48,8 +49,8 @@ steps:
     expect:
       within: 6s
       alarms:
-        alpha: ['node-copied: two machines run as beta (eth0 has']
-        beta: ['node-copied: another machine runs as beta, too (eth0 has']
+        alpha: ['node-copied: two machines are running as beta (eth0 has']
+        beta: ['node-copied: another machine is also running as beta (eth0 has']
   - at: 12s
     expect:
       within: 4s
@@ -63,6 +64,6 @@ steps:
       noAlarms: { alpha: [], beta: [], gamma: [] }
 until: 36s
 always:
-  # What the copy says counts as forged, and it is to be noticed.
+  # Rule S5 treats the clone's messages as forged, but the nodes are supposed to notice them.
   excused: [S5]
   twoHolders: 0s

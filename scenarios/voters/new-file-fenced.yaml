@@ -1,5 +1,6 @@
-# Two nodes without voters, and fence agents. The idle one is restarted with a new cluster file, as the file is brought to all.
-# To the other it is silent then, but for beats of another file: it lives, and nobody may shut it.
+# The cluster has two nodes, `quorum: none` and fence agents. The standby is restarted with a new configuration file,
+# as during a manual rollout. The other node then receives only heartbeats for a different configuration from it. These
+# prove that it is alive, so it must not be fenced.
 #
 #         client
 #              │
@@ -7,9 +8,9 @@
 #        │   left   │     │  heart   │
 #        └─┬──────┬─┘     └─┬──────┬─┘
 #        alpha  beta      alpha  beta
-title: a new cluster file reaches the idle node, which is not taken for dead
+title: a standby node restarts with a new configuration, and is not mistaken for a failed node
 labs: [simulator]
-why: new-file brings one to nodes of the kernel, fence-earlier shuts there
+why: on the kernel, new-file tests the new configuration and fence-earlier tests fencing
 topology:
   switches: [left, heart]
   nodes:

@@ -1,5 +1,5 @@
-# Three servers become two with an arbiter. Those that stay are a majority of the voters, so gamma keeps its vote and is
-# stopped last: the old file serves until the second of them is restarted.
+# Three nodes become two with an arbiter. The nodes that stay are a majority of the voters, so gamma keeps its vote and
+# is stopped last. The cluster serves under the old configuration until the second remaining node is restarted.
 #
 #                client, third (the arbiter)
 #                      │
@@ -8,7 +8,7 @@
 #        └───┬───────┬───────┬────┘     └───┬───────┬───────┬────┘
 #           eth0    eth0    eth0           hb0     hb0     hb0
 #          alpha    beta   gamma          alpha    beta   gamma
-title: three servers become two with an arbiter
+title: a three-node cluster is changed to two nodes and an arbiter
 topology:
   switches: [left, heart]
   nodes:

@@ -1,6 +1,6 @@
-# delta is in the new file only. The nodes are restarted with it one by one: those of either file do not hear the others.
-# As long as the old file has the majority it goes on; when the new one has it, nobody gets a lease before all of the old
-# file are surely over. That is the only time without service.
+# delta exists only in the new configuration. The nodes are restarted with it one by one, and nodes with different
+# configurations ignore each other. The old configuration keeps serving while it has the majority. Once the new one has
+# the majority, no node gets a lease until all old leases have safely expired. That is the only outage.
 #
 #                        client
 #                          │
@@ -9,7 +9,7 @@
 #        └───┬───────┬───────┬───────┬────┘     └───┬───────┬───────┬───────┬────┘
 #           eth0    eth0    eth0    eth0           hb0     hb0     hb0     hb0
 #          alpha    beta   gamma   delta          alpha    beta   gamma   delta
-title: a server is added, and all go over to the new cluster file one after another
+title: a node is added by restarting each node in turn with the new configuration
 topology:
   switches: [left, heart]
   nodes:

@@ -1,5 +1,6 @@
-# beta is dead and was not removed, so that alpha and gamma are both needed. gamma runs the package, and coordinates or not:
-# it is emptied, gives up its vote while it lives, and alpha goes on alone.
+# beta is dead but was not removed, so both alpha and gamma are needed for a quorum. gamma runs the package and may be
+# the coordinator. Its package is moved away, it gives up its vote while it is still running, and alpha continues
+# alone.
 #
 #                    client
 #                      │
@@ -8,7 +9,7 @@
 #        └───┬───────┬───────┬────┘     └───┬───────┬───────┬────┘
 #           eth0    eth0    eth0           hb0     hb0     hb0
 #          alpha    beta   gamma          alpha    beta   gamma
-title: one server is dead, another is given up, and the third serves on
+title: one node has failed, a second is removed, and the third keeps serving
 topology:
   switches: [left, heart]
   nodes:

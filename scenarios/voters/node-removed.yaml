@@ -1,5 +1,6 @@
-# gamma is lost for good. While it is a voter both others are needed; once it is removed the two are voters of their own.
-# A removed node that comes back after all has no vote, and runs nothing, until it is told to run.
+# gamma has failed permanently. While it is a voter, both other nodes are needed for a quorum. Once it is removed, they
+# are the only voters. A removed node that comes back has no vote and runs nothing until an operator runs `node run`
+# for it.
 #
 #                    client
 #                      │
@@ -8,7 +9,7 @@
 #        └───┬───────┬───────┬────┘     └───┬───────┬───────┬────┘
 #           eth0    eth0    eth0           hb0     hb0     hb0
 #          alpha    beta   gamma          alpha    beta   gamma
-title: a server will not come back, and is removed
+title: a node that has failed permanently is removed from the cluster
 topology:
   switches: [left, heart]
   nodes:

@@ -1,5 +1,6 @@
-# Two of three servers are given up, as docs/voters.md says: halted, removed, and only then stopped. Each takes its vote along,
-# so the last one needs nobody. Then that one gets a cluster file which names it alone.
+# Two of three nodes are retired as docs/configuring/quorum.md describes: each is halted, then removed, and only then
+# shut down. Each takes its vote with it, so the last node needs no other. That node then gets a configuration file
+# that lists only itself.
 #
 #                    client
 #                      │
@@ -8,7 +9,7 @@
 #        └───┬───────┬───────┬────┘     └───┬───────┬───────┬────┘
 #           eth0    eth0    eth0           hb0     hb0     hb0
 #          alpha    beta   gamma          alpha    beta   gamma
-title: two of three servers are given up one after another, and the last one serves on
+title: two of three nodes are removed one after another, and the last one keeps serving
 topology:
   switches: [left, heart]
   nodes:

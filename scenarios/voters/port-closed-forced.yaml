@@ -1,5 +1,5 @@
-# gamma hears no heartbeat, only the polling frames of the others, who serve on. Whoever takes them for lost and forces gamma to
-# go on alone would make two holders.
+# gamma receives no heartbeats, only the poll frames of the other nodes, which keep serving. An operator who assumes
+# that they are down and forces gamma to run alone would cause a split brain.
 #
 #              client
 #                │
@@ -8,7 +8,7 @@
 #        └─┬─────┬──────┬─┘
 #        eth0   eth0   eth0
 #        alpha  beta  gamma
-title: a server behind a closed firewall is told to go on alone
+title: an operator tries to force a quorum on a node whose firewall blocks heartbeats
 topology:
   switches: [left]
   nodes:
@@ -41,7 +41,7 @@ steps:
       holder: { web: alpha }
   - at: 5s
     fault: close-port gamma
-  # Before anybody can say why it hears none.
+  # The first attempt comes before gamma has diagnosed why it receives no heartbeats.
   - at: 7s
     do: 'gamma: cluster run --force'
     exit: 1

@@ -1,5 +1,5 @@
-# Both firewalls let no heartbeats in, and the one that leads has an agent that fails. Whoever then vouches that the other is off,
-# for it looks lost, is refused: its polling frames come in.
+# Both firewalls block heartbeats, and the coordinator's fence agent fails. The other node looks offline, so an
+# operator declares it powered off. The command is refused because that node's poll frames still arrive.
 #
 #         client
 #           │
@@ -8,7 +8,7 @@
 #        └─┬──────┬─┘
 #        eth0   eth0
 #        alpha  beta
-title: somebody vouches that a server behind a closed firewall is off
+title: an operator wrongly declares a node powered off when its firewall only blocks heartbeats
 topology:
   switches: [left]
   nodes:

@@ -1,5 +1,6 @@
-# Polling frames lie below IP and pass: each node sees that the other lives, and hears no heartbeat of it. Without quorum both would
-# serve; so the first of the file does, or whoever leads already, and both say what keeps the heartbeats out.
+# Poll frames are below IP and pass the firewall, so each node sees that the other is alive but gets no heartbeats from
+# it. With `quorum: none`, both would otherwise serve. Instead, only the current coordinator serves, or else the first
+# node in the configuration, and both raise an alarm about the blocked heartbeats.
 #
 #         client
 #           │
@@ -8,7 +9,7 @@
 #        └─┬──────┬─┘
 #        eth0   eth0
 #        alpha  beta
-title: the firewalls of two servers without quorum let no heartbeats in
+title: firewalls block the heartbeats between two nodes that have no arbiter
 topology:
   switches: [left]
   nodes:

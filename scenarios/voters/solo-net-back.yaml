@@ -1,5 +1,6 @@
-# Two nodes without voters, and the peer is dead. The one that is left loses its target for a while, and surrenders, for it cannot
-# know which of them is cut off. When the target answers again it serves again; a daemon that stands still meanwhile does not.
+# The cluster has two nodes with `quorum: none`, and one of them is dead. The survivor loses its ping target for a
+# while and stops serving, because it cannot know which node is cut off. It serves again when the target answers. A
+# brief freeze of its daemon in between must not make it serve.
 #
 #         client, the target
 #              │
@@ -7,9 +8,9 @@
 #        │   left   │     │  heart   │
 #        └─┬──────┬─┘     └─┬──────┬─┘
 #        alpha  beta      alpha  beta
-title: the last of two nodes loses its target and gets it back
+title: the remaining node of two cannot reach its ping target for a while
 labs: [simulator]
-why: both halves of it are rules of membership, which the kernel has no part in
+why: it tests only membership rules, which do not depend on the kernel
 topology:
   switches: [left, heart]
   nodes:

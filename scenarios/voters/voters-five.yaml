@@ -1,4 +1,5 @@
-# Five voters stay five when one dies and become three when two do, so two are left of five that died one after another.
+# The five voters stay five when one node fails, and shrink to three when a second fails. Two of the five nodes can
+# therefore keep serving if the others fail one after another.
 #
 #                            client
 #                              │
@@ -7,7 +8,7 @@
 #        └───┬───────┬───────┬───────┬───────┬────┘     └───┬───────┬───────┬───────┬───────┬────┘
 #           eth0    eth0    eth0    eth0    eth0           hb0     hb0     hb0     hb0     hb0
 #          alpha    beta   gamma   delta  epsilon         alpha    beta   gamma   delta  epsilon
-title: five servers die one after another
+title: five nodes fail one after another
 topology:
   switches: [left, heart]
   nodes:

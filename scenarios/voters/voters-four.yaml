@@ -1,5 +1,5 @@
-# Without delta the voters are the three others, so one more of these may die: alpha does, and two of three go on. Whoever
-# comes back is taken in again.
+# When delta fails, the other three nodes become the only voters, so one more may fail. alpha does, and two of three
+# continue. Each node that returns becomes a voter again.
 #
 #                        client
 #                          │
@@ -8,7 +8,7 @@
 #        └───┬───────┬───────┬───────┬────┘     └───┬───────┬───────┬───────┬────┘
 #           eth0    eth0    eth0    eth0           hb0     hb0     hb0     hb0
 #          alpha    beta   gamma   delta          alpha    beta   gamma   delta
-title: four servers die one after another
+title: four nodes fail one after another
 topology:
   switches: [left, heart]
   nodes:

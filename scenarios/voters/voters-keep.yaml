@@ -1,5 +1,6 @@
-# keep: after the loss of beta alpha is the only voter, so the arbiter's death changes nothing. Both lose their power; beta
-# boots alone: it knows from the arbiter that alpha alone has the newest document, and waits for it.
+# With `onArbiterLoss: keep`, alpha is the only voter after beta fails, so the loss of the arbiter changes nothing.
+# Then alpha loses power too, and beta boots alone. It learns from the arbiter that only alpha has the newest cluster
+# state, and waits for alpha.
 #
 #         client  arbiter
 #              │  │
@@ -8,7 +9,7 @@
 #        └─┬──────┬─┘          └─┬──────┬─┘     └─┬──────┬─┘
 #        eth0   eth0           eth1   eth1       hb0    hb0
 #        alpha  beta           alpha  beta      alpha  beta
-title: a server is lost, then the arbiter; the survivor serves on, and the lost one waits for it
+title: a node fails and then the arbiter; the other node keeps serving, and the returning node waits for it
 topology:
   switches: [left, right, heart]
   trunks: [left-right]
@@ -65,7 +66,7 @@ steps:
     heal: power-off beta
     expect:
       within: 8s
-      waiting: { beta: 'waits for alpha: only alpha has the newest document' }
+      waiting: { beta: 'waiting for alpha, because only alpha has the latest cluster state' }
   - at: 24s
     expect:
       within: 3s

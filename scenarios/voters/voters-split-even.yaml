@@ -1,5 +1,5 @@
-# The half that the coordinator is in keeps the arbiter, and with it the majority of five; the other half stops, and its
-# package goes over. After the split all of them vote again.
+# The half with the coordinator keeps the arbiter's vote, and with it a majority of the five voters. The other half
+# stops serving, and its package fails over. After the partition heals, all nodes vote again.
 #
 #                        client
 #                          │
@@ -8,7 +8,7 @@
 #        └───┬───────┬───────┬───────┬────┘     └───┬───────┬───────┬───────┬────┘
 #           eth0    eth0    eth0    eth0           hb0     hb0     hb0     hb0
 #          alpha    beta   gamma   delta          alpha    beta   gamma   delta
-title: four servers are split in two halves, and both reach the arbiter
+title: a network partition splits four nodes into halves, and both halves reach the arbiter
 topology:
   switches: [left, heart]
   nodes:

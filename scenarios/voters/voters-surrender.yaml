@@ -1,5 +1,6 @@
-# surrender: the voters stay the same after the loss of alpha, so beta needs the arbiter for every lease. With beta lost
-# too, alpha comes back alone: it and the arbiter are a majority, and the arbiter gives it what beta has decided.
+# With `onArbiterLoss: surrender`, the voters stay the same after alpha fails, so beta needs the arbiter for every
+# lease. Then beta fails too, and alpha returns alone. It has a majority together with the arbiter, which gives it
+# beta's latest decisions.
 #
 #         client  arbiter
 #              │  │
@@ -8,7 +9,7 @@
 #        └─┬──────┬─┘          └─┬──────┬─┘     └─┬──────┬─┘
 #        eth0   eth0           eth1   eth1       hb0    hb0
 #        alpha  beta           alpha  beta      alpha  beta
-title: a server is lost, comes back without the other, and goes on with the arbiter
+title: a failed node returns while the other node is down, and forms a quorum with the arbiter
 topology:
   switches: [left, right, heart]
   trunks: [left-right]

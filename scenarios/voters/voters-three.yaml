@@ -1,5 +1,5 @@
-# Three voters stay three when one dies, so two of three go on. The last one has one of three: it is dark, until one of the
-# others comes back.
+# The three voters stay three when one node fails, so two of three continue. The last node has only one vote of three,
+# and does not serve until another node returns.
 #
 #                    client
 #                      │
@@ -8,7 +8,7 @@
 #        └───┬───────┬───────┬────┘     └───┬───────┬───────┬────┘
 #           eth0    eth0    eth0           hb0     hb0     hb0
 #          alpha    beta   gamma          alpha    beta   gamma
-title: three servers die one after another
+title: three nodes fail one after another
 topology:
   switches: [left, heart]
   nodes:
@@ -63,7 +63,7 @@ steps:
       within: 2s
       throughout: true
       dark: [10.77.0.100]
-      waiting: { gamma: 'waits for alpha, beta' }
+      waiting: { gamma: 'waiting for alpha, beta' }
   - at: 14s
     heal: power-off alpha
     expect:

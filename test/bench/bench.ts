@@ -1,47 +1,57 @@
-/** What one bench is: options in, figures and their table out. */
+/** The result of a benchmark, which takes options and returns measurements and a table of them. */
 import { parseArgs, type ParseArgsConfig } from 'node:util';
 
 export interface BenchResult {
-  /** For `--json`. */
+  /** The measurements that `--json` prints. */
   figures: Record<string, unknown>;
-  /** For people, line by line. */
+  /** The human-readable report, one element per line. */
   text: string[];
-  /** Every promise that was not kept, in words. */
+  /** A description of each performance budget that was missed. */
   missed: string[];
 }
 
 export interface Bench {
-  /** Its options, as for a usage line. */
+  /** The benchmark's options, formatted for a usage line. */
   usage: string;
-  /** Throws UsageError for options that it does not know. `say`: progress, a line at a time. */
-  run(words: readonly string[], say: (line: string) => void): Promise<BenchResult>;
+  /**
+   * Runs the benchmark and reports progress through `log`, one line at a time. Throws `UsageError` for an unknown
+   * option.
+   */
+  run(args: readonly string[], log: (line: string) => void): Promise<BenchResult>;
 }
 
 export class UsageError extends Error {
   override readonly name = 'UsageError';
 }
 
-/** A whole number from 1, or the default. Throws UsageError. */
-export function count(option: string, text: string | undefined, otherwise: number): number {
+/** Parses a positive integer, or returns the default if the option is absent. Throws `UsageError` if it is invalid. */
+export function parseCountOption(option: string, text: string | undefined, otherwise: number): number {
   const number = Number(text ?? otherwise);
   if (!Number.isInteger(number) || number < 1) throw new UsageError(`--${option} wants a whole number from 1`);
   return number;
 }
 
-/** Some of `known`, separated by commas; all of them if not given. Throws UsageError. */
-export function choice<T extends string>(option: string, text: string | undefined, known: readonly T[]): readonly T[] {
+/**
+ * Parses a comma-separated subset of `known`, or returns all of `known` if the option is absent. Throws `UsageError` if
+ * it is invalid.
+ */
+export function parseChoiceOption<T extends string>(
+  option: string,
+  text: string | undefined,
+  known: readonly T[],
+): readonly T[] {
   const chosen = text?.split(',') ?? known;
   const unknown = chosen.find((part) => !known.includes(part as T));
   if (unknown !== undefined) throw new UsageError(`--${option} knows ${known.join(', ')}, not "${unknown}"`);
   return chosen as readonly T[];
 }
 
-export function optionsIn<Options extends NonNullable<ParseArgsConfig['options']>>(
-  words: readonly string[],
+export function parseBenchOptions<Options extends NonNullable<ParseArgsConfig['options']>>(
+  args: readonly string[],
   options: Options,
 ) {
   try {
-    return parseArgs({ args: [...words], options }).values;
+    return parseArgs({ args: [...args], options }).values;
   } catch (error) {
     throw new UsageError((error as Error).message);
   }

@@ -1,14 +1,17 @@
-/** Three nodes and a fourth that may join, and a round of changes of their file that ends where it began. */
-import { scenarioSchema, type Scenario } from '../../src/drill/scenario.js';
+/**
+ * The three initial nodes. A fourth joins during a series of configuration changes that ends with the original
+ * configuration.
+ */
+import { scenarioSchema, type Scenario } from '../../drivers/scenario/scenario.js';
 
-export const THREE = ['alpha', 'beta', 'gamma'];
-const FOUR = [...THREE, 'delta'];
-/** They stay in their packages. */
-export const KEPT = ['10.77.0.100', '10.77.0.110'];
-export const MOVED = '10.77.0.101';
+export const INITIAL_NODES = ['alpha', 'beta', 'gamma'];
+const FOUR = [...INITIAL_NODES, 'delta'];
+/** The virtual IPs that stay in their packages through all changes. */
+export const UNMOVED_ADDRESSES = ['10.77.0.100', '10.77.0.110'];
+export const MOVED_ADDRESS = '10.77.0.101';
 
-/** Each is made on top of those before it. */
-export const CHANGES = [
+/** The configuration changes in order. Each one builds on the previous ones. */
+export const CONFIG_CHANGES = [
   'node added',
   'package added',
   'address added',
@@ -19,19 +22,21 @@ export const CHANGES = [
   'node removed',
   'all taken back',
 ] as const;
-type Change = (typeof CHANGES)[number];
+type Change = (typeof CONFIG_CHANGES)[number];
 
-/** These give `MOVED` to another package. */
-export const MOVING: readonly string[] = ['address to another package', 'all taken back'] satisfies Change[];
+/** The changes that reassign `MOVED_ADDRESS` to another package. */
+export const ADDRESS_MOVING_CHANGES: readonly string[] = [
+  'address to another package',
+  'all taken back',
+] satisfies Change[];
 
-export function fileAfter(last: Change): object {
-  const made = last === 'all taken back' ? [] : CHANGES.slice(0, CHANGES.indexOf(last) + 1);
+export function configAfterChange(last: Change): object {
+  const made = last === 'all taken back' ? [] : CONFIG_CHANGES.slice(0, CONFIG_CHANGES.indexOf(last) + 1);
   const given = <T>(change: Change, ...parts: T[]): T[] => (made.includes(change) ? parts : []);
   const isMoved = made.includes('address to another package');
-  const names = made.includes('node added') && !made.includes('node removed') ? FOUR : THREE;
+  const names = made.includes('node added') && !made.includes('node removed') ? FOUR : INITIAL_NODES;
   const served = (nodes: string[], ...addresses: string[]): object => ({
     nodes,
-    movesMax: 1000,
     resources: addresses.map((address) => ({ address, net: 'public' })),
   });
   return {
@@ -44,27 +49,34 @@ export function fileAfter(last: Change): object {
       ]),
     ),
     packages: {
-      web: served([...THREE], KEPT[0]!, ...(isMoved ? [] : [MOVED]), ...given('address added', '10.77.0.102')),
-      mail: served(['beta', 'gamma', 'alpha'], KEPT[1]!, ...(isMoved ? [MOVED] : [])),
+      web: served(
+        [...INITIAL_NODES],
+        UNMOVED_ADDRESSES[0]!,
+        ...(isMoved ? [] : [MOVED_ADDRESS]),
+        ...given('address added', '10.77.0.102'),
+      ),
+      mail: served(['beta', 'gamma', 'alpha'], UNMOVED_ADDRESSES[1]!, ...(isMoved ? [MOVED_ADDRESS] : [])),
       ...(made.includes('package added') && { db: served(['gamma', 'alpha'], '10.77.0.120') }),
     },
   };
 }
 
-export function changeNetwork(): Scenario {
-  const story = scenarioSchema.parse({
+export function configChangeScenario(): Scenario {
+  const scenario = scenarioSchema.parse({
     title: 'change',
     topology: {
       switches: ['left'],
       nodes: Object.fromEntries(FOUR.map((name) => [name, { eth0: 'left', eth1: 'left' }])),
-      clients: { client: { switch: 'left', addresses: ['10.77.0.254/24'], probes: [...KEPT, MOVED] } },
+      clients: {
+        client: { switch: 'left', addresses: ['10.77.0.254/24'], probes: [...UNMOVED_ADDRESSES, MOVED_ADDRESS] },
+      },
     },
-    cluster: fileAfter('all taken back'),
-    differs: { delta: fileAfter('node added') },
-    // So that the lab watches all addresses.
-    files: { most: fileAfter('timing changed') },
+    cluster: configAfterChange('all taken back'),
+    differs: { delta: configAfterChange('node added') },
+    // This file is listed so that the lab monitors all addresses.
+    files: { most: configAfterChange('timing changed') },
     steps: [],
     until: '1s',
   });
-  return { ...story, name: 'change' };
+  return { ...scenario, name: 'change' };
 }

@@ -1,47 +1,55 @@
-/** What clients notice of a cluster file that is applied, and of daemons that are replaced one after another. */
+/** Measures the effect on clients of applying a configuration file and of replacing the daemons one at a time. */
 import { writeFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { stringify } from 'yaml';
 import type { NamespacesLab } from '../../drivers/namespaces/lab.js';
 import { buildRelease } from '../release.js';
-import { choice, count, optionsIn, type Bench } from './bench.js';
-import { CHANGES, changeNetwork, fileAfter, KEPT, MOVED, MOVING, THREE } from './change-network.js';
-import { raise, takeDown } from './outage.js';
-import { showSpread, table } from './table.js';
-import { storySince } from './takeover.js';
+import { parseChoiceOption, parseCountOption, parseBenchOptions, type Bench } from './bench.js';
+import {
+  CONFIG_CHANGES,
+  configChangeScenario,
+  configAfterChange,
+  UNMOVED_ADDRESSES,
+  MOVED_ADDRESS,
+  ADDRESS_MOVING_CHANGES,
+  INITIAL_NODES,
+} from './change-network.js';
+import { startBenchLab, destroyLab } from './outage.js';
+import { formatSpread, formatBenchTable } from './table.js';
+import { timelineSince } from './takeover.js';
 
 const PARTS = ['apply', 'restart', 'release'] as const;
 const MOVED_BUDGET_MS = 100;
-/** Twice the lease. */
+/** This delay is twice the lease duration. */
 const SLOW_START_MS = 2000;
-/** The prober tells its counts so often. */
-const TOLD_WITHIN_MS = 300;
-const WELL_WITHIN_MS = 30_000;
+/** The interval at which the prober reports its counts. */
+const PROBER_REPORT_INTERVAL_MS = 300;
+const HEALTHY_WITHIN_MS = 30_000;
 
 interface Row {
   what: string;
-  /** Of each run: probes for the addresses that stay, and were not answered. */
+  /** For each run, the number of unanswered probes to the addresses that do not move. */
   lost: number[];
-  /** Of each run: the longest time without an answer for the address that moves; 0 for 5 ms and less. */
+  /** For each run, the longest outage of the address that moves. An outage of 5 ms or less counts as 0. */
   movedMs: number[];
 }
 
-class Stand {
+class Fixture {
   readonly rows = new Map<string, Row>();
 
   constructor(
     readonly lab: NamespacesLab,
-    readonly say: (line: string) => void,
+    readonly log: (line: string) => void,
   ) {}
 
   async operate(node: string, ...words: string[]): Promise<void> {
-    const { code, stderr } = await this.lab.operate(node, words);
+    const { code, stderr } = await this.lab.runCommand(node, words);
     if (code !== 0) throw new Error(`${node}: baton ${words.join(' ')}: ${stderr}`);
   }
 
-  async untilWell(): Promise<void> {
-    for (const end = this.lab.now() + WELL_WITHIN_MS; this.lab.now() < end; await sleep(100)) {
-      const all = await Promise.all(THREE.map((node) => this.lab.status(node)));
+  async waitUntilHealthy(): Promise<void> {
+    for (const end = this.lab.now() + HEALTHY_WITHIN_MS; this.lab.now() < end; await sleep(100)) {
+      const all = await Promise.all(INITIAL_NODES.map((node) => this.lab.status(node)));
       const isWell = all.every(
         (status) =>
           status?.membership?.quorum &&
@@ -54,20 +62,20 @@ class Stand {
   }
 
   async measure(what: string, work: () => Promise<void>): Promise<void> {
-    await this.untilWell();
-    await sleep(TOLD_WITHIN_MS);
-    const staying = MOVING.includes(what) ? KEPT : [...KEPT, MOVED];
+    await this.waitUntilHealthy();
+    await sleep(PROBER_REPORT_INTERVAL_MS);
+    const staying = ADDRESS_MOVING_CHANGES.includes(what) ? UNMOVED_ADDRESSES : [...UNMOVED_ADDRESSES, MOVED_ADDRESS];
     const [since, before] = [this.lab.now(), this.#unanswered(staying)];
     await work();
-    await sleep(TOLD_WITHIN_MS);
+    await sleep(PROBER_REPORT_INTERVAL_MS);
     const row = this.rows.get(what) ?? { what, lost: [], movedMs: [] };
     this.rows.set(what, row);
-    // A probe that is on its way at the moment of counting is no loss, and leaves no gap.
-    const wasDark = staying.some((address) => this.#longestGap(address, since) > 0);
+    // A probe that is in flight while the counts are read is not lost, and it leaves no gap.
+    const hadOutage = staying.some((address) => this.#longestGap(address, since) > 0);
     const lost = this.#unanswered(staying) - before;
-    row.lost.push(wasDark || lost > staying.length ? Math.max(0, lost) : 0);
-    row.movedMs.push(this.#longestGap(MOVED, since));
-    if (row.lost.at(-1)! > 0) for (const line of storySince(this.lab, since)) this.say(line);
+    row.lost.push(hadOutage || lost > staying.length ? Math.max(0, lost) : 0);
+    row.movedMs.push(this.#longestGap(MOVED_ADDRESS, since));
+    if (row.lost.at(-1)! > 0) for (const line of timelineSince(this.lab, since)) this.log(line);
   }
 
   #unanswered(addresses: readonly string[]): number {
@@ -81,39 +89,39 @@ class Stand {
   }
 }
 
-async function applyAll(stand: Stand, run: number): Promise<void> {
-  for (const [i, what] of CHANGES.entries()) {
-    const node = THREE[(run + i) % THREE.length]!;
-    const path = stand.lab.pathOf(node, 'next.yaml');
+async function applyAll(fixture: Fixture, run: number): Promise<void> {
+  for (const [i, what] of CONFIG_CHANGES.entries()) {
+    const node = INITIAL_NODES[(run + i) % INITIAL_NODES.length]!;
+    const path = fixture.lab.pathOf(node, 'next.yaml');
     writeFileSync(
       path,
-      stringify({ cluster: 'drill', key: stand.lab.pathOf(node, 'cluster.key'), ...fileAfter(what) }),
+      stringify({ cluster: 'drill', key: fixture.lab.pathOf(node, 'cluster.key'), ...configAfterChange(what) }),
     );
-    await stand.measure(what, () => stand.operate(node, 'apply', path, '--no-rehearsal'));
+    await fixture.measure(what, () => fixture.operate(node, 'apply', path, '--no-rehearsal'));
   }
 }
 
-/** Node by node. `program` absent: today's. */
-async function replaceAll(stand: Stand, program?: string): Promise<void> {
-  for (const node of THREE) {
-    stand.lab.install(node, program);
-    await stand.lab.inflict({ fault: 'restart', node });
-    await stand.untilWell();
+/** Replaces the daemons one node at a time. Without `program`, it installs the current build. */
+async function replaceAll(fixture: Fixture, program?: string): Promise<void> {
+  for (const node of INITIAL_NODES) {
+    fixture.lab.install(node, program);
+    await fixture.lab.injectFault({ fault: 'restart', node });
+    await fixture.waitUntilHealthy();
   }
 }
 
-/** `from`: the `baton` of an earlier build. */
-async function replaceFrom(stand: Stand, from: string, what = 'all upgraded in service'): Promise<void> {
-  await replaceAll(stand, from);
-  await stand.measure(what, () => replaceAll(stand));
+/** Measures a rolling upgrade. `from` is the path of the `baton` command of an earlier build. */
+async function replaceFrom(fixture: Fixture, from: string, what = 'all upgraded in service'): Promise<void> {
+  await replaceAll(fixture, from);
+  await fixture.measure(what, () => replaceAll(fixture));
 }
 
-function restartAll(stand: Stand): Promise<void> {
-  return stand.measure(`all restarted, ${SLOW_START_MS / 1000} s each`, async () => {
-    for (const node of THREE) {
-      await stand.lab.inflict({ fault: 'slow-restart', node, forMs: SLOW_START_MS });
+function restartAll(fixture: Fixture): Promise<void> {
+  return fixture.measure(`all restarted, ${SLOW_START_MS / 1000} s each`, async () => {
+    for (const node of INITIAL_NODES) {
+      await fixture.lab.injectFault({ fault: 'slow-restart', node, forMs: SLOW_START_MS });
       await sleep(SLOW_START_MS);
-      await stand.untilWell();
+      await fixture.waitUntilHealthy();
     }
   });
 }
@@ -121,7 +129,7 @@ function restartAll(stand: Stand): Promise<void> {
 const RUNS = {
   apply: applyAll,
   restart: restartAll,
-  release: (stand: Stand) => replaceFrom(stand, buildRelease(), 'all upgraded from 0.1.0'),
+  release: (fixture: Fixture) => replaceFrom(fixture, buildRelease(), 'all upgraded from 0.1.0'),
 };
 
 function missedIn({ what, lost, movedMs }: Row): string[] {
@@ -134,44 +142,45 @@ function missedIn({ what, lost, movedMs }: Row): string[] {
 }
 
 function show(rows: readonly Row[]): string[] {
-  const head = ['change', 'runs without a loss', 'most lost', `${MOVED} dark, ms`];
+  const head = ['change', 'runs without a loss', 'most lost', `${MOVED_ADDRESS} dark, ms`];
   const cells = rows.map(({ what, lost, movedMs }) => [
     what,
     `${lost.filter((it) => it === 0).length}/${lost.length}`,
     `${Math.max(...lost)}`,
-    showSpread(movedMs),
+    formatSpread(movedMs),
   ]);
-  const title = `A client asks each millisecond for three addresses. Losses of ${MOVED} count unless it changes its package`;
-  return ['', title, '', ...table([head, ...cells])];
+  const title = `A client asks each millisecond for three addresses. Losses of ${MOVED_ADDRESS} count unless it changes its package`;
+  return ['', title, '', ...formatBenchTable([head, ...cells])];
 }
 
-export const change: Bench = {
+export const configChangeBench: Bench = {
   usage: `[--runs N] [--only ${PARTS.join(',')}] [--from EARLIER/bin/baton.js] [--json]`,
-  async run(words, say) {
-    const given = optionsIn(words, {
+  async run(words, log) {
+    const given = parseBenchOptions(words, {
       runs: { type: 'string' },
       only: { type: 'string' },
       from: { type: 'string' },
       json: { type: 'boolean' },
     });
-    const runs = count('runs', given.runs, 20);
+    const runs = parseCountOption('runs', given.runs, 20);
     const rows: Row[] = [];
     const failures: string[] = [];
-    for (const part of choice('only', given.only, PARTS)) {
-      const stand = new Stand(await raise(changeNetwork(), false), say);
+    for (const part of parseChoiceOption('only', given.only, PARTS)) {
+      const fixture = new Fixture(await startBenchLab(configChangeScenario(), false), log);
       try {
-        for (const node of part === 'apply' ? [...THREE, 'delta'] : THREE) await stand.lab.startDaemon(node);
-        await stand.untilWell();
+        for (const node of part === 'apply' ? [...INITIAL_NODES, 'delta'] : INITIAL_NODES)
+          await fixture.lab.startDaemon(node);
+        await fixture.waitUntilHealthy();
         for (let run = 1; run <= runs; run++) {
-          await (part === 'restart' && given.from ? replaceFrom(stand, given.from) : RUNS[part](stand, run));
-          say(`${part}: run ${run} of ${runs}`);
+          await (part === 'restart' && given.from ? replaceFrom(fixture, given.from) : RUNS[part](fixture, run));
+          log(`${part}: run ${run} of ${runs}`);
         }
       } catch (error) {
         failures.push(`${part}: ${(error as Error).message}`);
       } finally {
-        failures.push(...stand.lab.overlaps().map(({ address }) => `${part}: two nodes answered for ${address}`));
-        rows.push(...stand.rows.values());
-        await takeDown(stand.lab);
+        failures.push(...fixture.lab.overlaps().map(({ address }) => `${part}: two nodes answered for ${address}`));
+        rows.push(...fixture.rows.values());
+        await destroyLab(fixture.lab);
       }
     }
     return { figures: { changes: rows }, text: show(rows), missed: [...failures, ...rows.flatMap(missedIn)] };

@@ -1,9 +1,12 @@
-/** console-watchers.js URL TOKEN COUNT: asks what so many open pages ask, until it is ended. It fails if one is not served. */
+/**
+ * Usage: console-watchers.js URL TOKEN COUNT. Sends the requests of COUNT open web console pages until it is killed,
+ * and fails if a request is not served.
+ */
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Stretch } from '../../src/console/wire.js';
+import type { TimelineRequest } from '../../src/companion/console/protocol.js';
 
-/** What a page shows when it is opened, and how often it asks for that. */
-const STRETCH: Stretch = { spanMs: 300_000, until: null, widthPx: 800, zoneMs: 0, isAll: false, find: '' };
+/** The time range that a page shows when it is opened, and the interval at which the page requests it. */
+const STRETCH: TimelineRequest = { spanMs: 300_000, until: null, widthPx: 800, zoneMs: 0, isAll: false, find: '' };
 const PAST_EACH_MS = 2000;
 
 const [url, token, watchers] = process.argv.slice(2);

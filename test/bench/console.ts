@@ -1,14 +1,17 @@
-/** What the live page costs: batond and its companion without `console`, with it and no watcher, and with watchers. */
+/**
+ * Measures the CPU and memory cost of the web console for batond and its companion process: without `console`, with no
+ * viewers, and with viewers.
+ */
 import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { NamespacesLab } from '../../drivers/namespaces/lab.js';
-import { networkOf, packageOf } from '../console/network.js';
-import { count, optionsIn, type Bench } from './bench.js';
+import { consoleScenario, numberedPackageConfig } from '../companion/console/network.js';
+import { parseCountOption, parseBenchOptions, type Bench } from './bench.js';
 import { cpuSeconds, rssMb } from './idle.js';
-import { standing, takeDown } from './outage.js';
+import { activeLabs, destroyLab } from './outage.js';
 
 const NODES = ['alpha', 'beta', 'gamma'];
 const WATCHERS = fileURLToPath(new URL('console-watchers.js', import.meta.url));
@@ -21,11 +24,11 @@ interface Cost {
 interface Row {
   what: string;
   batond: Cost;
-  /** Null: none runs. */
+  /** The cost of the companion process. It is null if none is running. */
   companion: Cost | null;
 }
 
-/** Of the processes on alpha. */
+/** Returns the PID of the process on alpha whose command line matches, or null. */
 function pidOf(lab: NamespacesLab, command: RegExp): number | null {
   const { stdout } = spawnSync('ip', ['netns', 'pids', lab.namespaceOf('alpha')], { encoding: 'utf8' });
   const pid = stdout
@@ -34,7 +37,7 @@ function pidOf(lab: NamespacesLab, command: RegExp): number | null {
   return pid === undefined ? null : Number(pid);
 }
 
-/** It waits as long before as it measures, for V8 to compile what runs. */
+/** Measures after a warm-up that lasts as long as the measurement, so that V8 has compiled the hot code. */
 async function measure(lab: NamespacesLab, what: string, seconds: number): Promise<Row> {
   await sleep(seconds * 1000);
   const costOf = async (pid: number): Promise<Cost> => {
@@ -52,20 +55,23 @@ async function measure(lab: NamespacesLab, what: string, seconds: number): Promi
 
 async function onCluster(more: object, use: (lab: NamespacesLab) => Promise<void>): Promise<void> {
   const lab = new NamespacesLab();
-  standing.add(lab);
+  activeLabs.add(lab);
   try {
     await lab.build(
-      networkOf(NODES, { packages: { web: packageOf(NODES, 0), mail: packageOf(NODES.toReversed(), 1) }, ...more }),
+      consoleScenario(NODES, {
+        packages: { web: numberedPackageConfig(NODES, 0), mail: numberedPackageConfig(NODES.toReversed(), 1) },
+        ...more,
+      }),
     );
     await Promise.all(NODES.map((node) => lab.startDaemon(node)));
     await use(lab);
   } finally {
-    await takeDown(lab);
+    await destroyLab(lab);
   }
 }
 
 async function watched(lab: NamespacesLab, watchers: number, seconds: number): Promise<Row> {
-  const token = (await lab.operate('alpha', ['console', '--token'])).stdout.trim();
+  const token = (await lab.runCommand('alpha', ['console', '--token'])).stdout.trim();
   const words = [
     'netns',
     'exec',
@@ -88,15 +94,18 @@ async function watched(lab: NamespacesLab, watchers: number, seconds: number): P
   }
 }
 
-export const livePage: Bench = {
+export const webConsoleBench: Bench = {
   usage: '[--seconds 60] [--watchers 10] [--json]',
   async run(words, say) {
-    const given = optionsIn(words, {
+    const given = parseBenchOptions(words, {
       seconds: { type: 'string' },
       watchers: { type: 'string' },
       json: { type: 'boolean' },
     });
-    const [seconds, watchers] = [count('seconds', given.seconds, 60), count('watchers', given.watchers, 10)];
+    const [seconds, watchers] = [
+      parseCountOption('seconds', given.seconds, 60),
+      parseCountOption('watchers', given.watchers, 10),
+    ];
     const rows: Row[] = [];
     const keep = (row: Row): void => say(`measured ${rows.push(row)} of 3: ${row.what}`);
     await onCluster({}, async (lab) => keep(await measure(lab, 'no console', seconds)));

@@ -1,4 +1,7 @@
-/** Has the shape of a batond that starts, and does nothing: two threads, and with the word `reader` a process. It prints what that took. */
+/**
+ * A baseline program that starts like batond but does no work. It starts two threads, and a child process if given the
+ * argument `reader`, then prints its CPU usage.
+ */
 'use strict';
 const { fork } = require('node:child_process');
 const { once } = require('node:events');

@@ -1,4 +1,4 @@
-/** What is measured, and what it is held against. */
+/** A summary of repeated measurements. This file defines the measurements and compares them with their budgets. */
 
 export interface Spread {
   median: number;
@@ -7,8 +7,8 @@ export interface Spread {
   count: number;
 }
 
-/** Null for no values at all. */
-export function spreadOf(values: readonly number[]): Spread | null {
+/** Returns the median and range of the values, or null if there are none. */
+export function computeSpread(values: readonly number[]): Spread | null {
   if (values.length === 0) return null;
   const sorted = [...values].sort((a, b) => a - b);
   const middle = sorted.length / 2;
@@ -16,32 +16,32 @@ export function spreadOf(values: readonly number[]): Spread | null {
   return { median, min: sorted[0]!, max: sorted[sorted.length - 1]!, count: sorted.length };
 }
 
-export type Timing = 'default' | 'fast';
+export type TimingProfileName = 'default' | 'fast';
 
 export interface SwitchFigures {
   failure: string;
   cards: 'plain' | 'physical';
-  timing: Timing;
-  /** Longest gap between answers after the failure, milliseconds, of each run that switched. */
+  timing: TimingProfileName;
+  /** For each run that failed over, the longest gap between replies after the failure, in milliseconds. */
   outagesMs: number[];
-  /** The same of the minimal program; empty where it has no counterpart. */
+  /** The same measurement for the minimal C program. It is empty if that program has no equivalent case. */
   minimalMs: number[];
-  /** Gap at the switch back to the repaired primary. */
+  /** The outage when the addresses fail back to the repaired primary interface. */
   backMs: number[];
-  /** Runs after which the TCP connection of the start was alive, of how many. */
+  /** The number of runs, out of `runs`, that the TCP connection opened at the start survived. */
   tcpAlive: number;
   runs: number;
-  /** What went wrong, a line a run. */
+  /** One error message for each failed run. */
   failures: string[];
-  /** Bound of the median; absent: none is promised. */
+  /** The upper limit for the median. It is absent if no limit is promised. */
   budgetMs?: number;
 }
 
 export interface IdleFigures {
   nics: number;
   nodes: number;
-  timing: Timing;
-  /** Percent of one core, user and system time. */
+  timing: TimingProfileName;
+  /** User and system CPU time, as a percentage of one core. */
   cpuPercent: number;
   rssMb: number;
   overS: number;
@@ -55,11 +55,11 @@ export interface LocalSwitchFigures {
   idle: IdleFigures[];
 }
 
-/** Every promise that was not kept, in words. */
-export function missed(report: LocalSwitchFigures): string[] {
+/** Returns a description of each performance budget that was missed. */
+export function missedBudgets(report: LocalSwitchFigures): string[] {
   const switches = report.switches.flatMap((figures) => {
     const name = `${figures.failure}, ${figures.cards}, ${figures.timing}`;
-    const median = spreadOf(figures.outagesMs)?.median ?? Infinity;
+    const median = computeSpread(figures.outagesMs)?.median ?? Infinity;
     return [
       ...(figures.budgetMs !== undefined && median > figures.budgetMs
         ? [`${name}: median ${median.toFixed(1)} ms, budget ${figures.budgetMs} ms`]

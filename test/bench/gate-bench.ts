@@ -1,4 +1,4 @@
-/** What the gate costs, and how late it may be. */
+/** Measures how long a gate renewal takes, and how late the gate closes after its lease expires. */
 import { execFile, spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
@@ -6,10 +6,10 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { parseArgs, promisify } from 'node:util';
-import { packageRoot } from '../../src/version.js';
-import { choice, count, UsageError, type Bench } from './bench.js';
-import type { Write, WriterOptions } from './gate-writer.js';
-import { table } from './table.js';
+import { packageRoot } from '../../src/config/version.js';
+import { parseChoiceOption, parseCountOption, UsageError, type Bench } from './bench.js';
+import type { GateWriteSample, GateWriterOptions } from './gate-writer.js';
+import { formatBenchTable } from './table.js';
 
 const run = promisify(execFile);
 const PARTS = ['cost', 'idle', 'churn', 'firewall'] as const;
@@ -17,12 +17,15 @@ type Part = (typeof PARTS)[number];
 const ADDRESSES = [1, 500];
 const ELEMENTS = 100_000;
 const ADDRESS = '10.77.9.200';
-/** As the default timing has it: its lease, and a renewal each heartbeat; more often here, to see more of them. */
+/**
+ * The lease duration of the default timing. The daemon renews on each heartbeat, but this benchmark renews more often
+ * to collect more samples.
+ */
 const LEASE_MS = 900;
 const EVERY_MS = 20;
-/** Long enough for the gate to close before the next write. */
+/** The interval between these writes is long enough for the gate to close before the next write. */
 const CLOSING = { leaseMs: 120, everyMs: 200, writes: 40 };
-/** Least `margin` of a cluster file. */
+/** The smallest `margin` that a configuration file allows. */
 const MARGIN_MIN_MS = 15;
 
 export interface GateFigures {
@@ -33,7 +36,10 @@ export interface GateFigures {
   medianMs: number;
   p99Ms: number;
   maxMs: number;
-  /** How long after the end of its lease a question was asked that was answered yet; negative: the last one was asked before it. */
+  /**
+   * How long after the lease expired the last answered request was sent. It is negative if that request was sent before
+   * the expiry.
+   */
   closedAfterMs?: number;
 }
 
@@ -67,15 +73,18 @@ const addressesOf = (number: number): string[] => [
   ...Array.from({ length: number - 1 }, (_, i) => (i % 2 ? `fd77::${i.toString(16)}` : `10.78.${i >> 8}.${i & 255}`)),
 ];
 
-async function renew(ns: string, options: WriterOptions): Promise<Write[]> {
+async function renew(ns: string, options: GateWriterOptions): Promise<GateWriteSample[]> {
   const program = fileURLToPath(new URL('gate-writer.js', import.meta.url));
   const words = ['netns', 'exec', ns, process.execPath, program, JSON.stringify(options)];
   const { stdout } = await run('ip', words, { maxBuffer: 64 * 1024 * 1024 });
-  return (JSON.parse(stdout) as { written: Write[] }).written;
+  return (JSON.parse(stdout) as { written: GateWriteSample[] }).written;
 }
 
-/** When the questions were sent that were answered, while `work` ran. */
-async function asked<T>(network: Network, work: () => Promise<T>): Promise<{ done: T; sentAt: number[] }> {
+/** Runs `work` while sending requests, and returns the send times of the requests that were answered. */
+async function recordAnsweredRequests<T>(
+  network: Network,
+  work: () => Promise<T>,
+): Promise<{ done: T; sentAt: number[] }> {
   const program = fileURLToPath(new URL('test/drivers/linux/inside/datagrams.js', packageRoot()));
   const start = (ns: string, ...words: string[]): ChildProcess =>
     spawn('ip', ['netns', 'exec', ns, process.execPath, program, ...words], {
@@ -95,8 +104,8 @@ async function asked<T>(network: Network, work: () => Promise<T>): Promise<{ don
   }
 }
 
-/** Goes on and on until it is told to stop. */
-class Disturbance {
+/** Repeats an operation in the background until it is stopped. */
+class BackgroundLoad {
   #isOver = false;
   readonly #done: Promise<number>;
 
@@ -108,20 +117,20 @@ class Disturbance {
     })();
   }
 
-  /** Rounds that were done. */
+  /** Stops the loop and returns the number of completed rounds. */
   stop(): Promise<number> {
     this.#isOver = true;
     return this.#done;
   }
 }
 
-function disturb(part: Part, network: Network, folder: string): Disturbance | null {
+function startBackgroundLoad(part: Part, network: Network, folder: string): BackgroundLoad | null {
   switch (part) {
     case 'cost':
     case 'idle':
       return null;
     case 'churn':
-      return new Disturbance(async (round) => {
+      return new BackgroundLoad(async (round) => {
         const ns = `bt-gatebench-${process.pid}-churn${round}`;
         await run('ip', ['netns', 'add', ns]);
         for (let i = 0; i < 4; i++)
@@ -135,12 +144,12 @@ function disturb(part: Part, network: Network, folder: string): Disturbance | nu
         file,
         `add table ip wall\ndelete table ip wall\ntable ip wall {\nset s { type ipv4_addr; elements = { ${elements.join(', ')} }\n}\nchain c { type filter hook input priority 0; ip saddr @s drop\n}\n}\n`,
       );
-      return new Disturbance(() => run('ip', ['netns', 'exec', network.a, 'nft', '-f', file]));
+      return new BackgroundLoad(() => run('ip', ['netns', 'exec', network.a, 'nft', '-f', file]));
     }
   }
 }
 
-function figuresOf(what: string, addresses: number, written: Write[]): GateFigures {
+function figuresOf(what: string, addresses: number, written: GateWriteSample[]): GateFigures {
   const took = written.map(({ tookMs }) => tookMs).sort((a, b) => a - b);
   const at = (share: number): number => took[Math.min(took.length - 1, Math.floor(share * took.length))]!;
   return {
@@ -149,8 +158,11 @@ function figuresOf(what: string, addresses: number, written: Write[]): GateFigur
   };
 }
 
-/** The worst of all leases: how long after its end a question was sent that was answered. */
-function closedAfter(written: Write[], sentAt: number[]): number {
+/**
+ * Returns the longest time, over all leases, between the expiry of a lease and the sending of a request that was still
+ * answered.
+ */
+function closedAfter(written: GateWriteSample[], sentAt: number[]): number {
   const worst = written.map(({ leaseEnd }, i) => {
     const until = written[i + 1] === undefined ? Infinity : written[i + 1]!.leaseEnd - CLOSING.leaseMs;
     const last = Math.max(...sentAt.filter((at) => at < until && at > leaseEnd - CLOSING.leaseMs), -Infinity);
@@ -168,11 +180,11 @@ async function measure(part: Part, network: Network, writes: number, folder: str
     }
     return figures;
   }
-  const disturbance = disturb(part, network, folder);
+  const disturbance = startBackgroundLoad(part, network, folder);
   try {
     const addresses = [ADDRESS];
     const written = await renew(network.a, { addresses, writes, everyMs: EVERY_MS, leaseMs: LEASE_MS });
-    const closing = await asked(network, () => renew(network.a, { addresses, ...CLOSING }));
+    const closing = await recordAnsweredRequests(network, () => renew(network.a, { addresses, ...CLOSING }));
     const closedAfterMs = closedAfter(closing.done, closing.sentAt);
     return [{ ...figuresOf(part, 1, written), ...(Number.isFinite(closedAfterMs) && { closedAfterMs }) }];
   } finally {
@@ -191,7 +203,7 @@ function show(figures: readonly GateFigures[]): string[] {
   return [
     'The gate: what one renewal takes (arm, check, act), and how long after the end of its lease it let through, in ms',
     '',
-    ...table([
+    ...formatBenchTable([
       ['with', 'addresses', 'writes', 'late', 'median', 'p99', 'p100', 'closed after'],
       ...figures.map((it) => [
         ...[it.what, String(it.addresses), String(it.writes), String(it.late)],
@@ -206,13 +218,16 @@ const OPTIONS = { writes: { type: 'string' }, only: { type: 'string' }, json: { 
 function read(words: readonly string[]): { writes: number; parts: readonly Part[] } {
   try {
     const { values } = parseArgs({ args: [...words], options: OPTIONS });
-    return { writes: count('writes', values.writes, 1000), parts: choice('only', values.only, PARTS) };
+    return {
+      writes: parseCountOption('writes', values.writes, 1000),
+      parts: parseChoiceOption('only', values.only, PARTS),
+    };
   } catch (error) {
     throw error instanceof UsageError ? error : new UsageError((error as Error).message);
   }
 }
 
-export const gate: Bench = {
+export const gateBench: Bench = {
   usage: `[--writes N] [--only ${PARTS.join(',')}] [--json]`,
   async run(words, say) {
     const { writes, parts } = read(words);

@@ -1,38 +1,41 @@
-/** `gate-writer.js OPTIONS`: renews the gate of the namespace it runs in, and prints what each write took. */
+/**
+ * Usage: `gate-writer.js OPTIONS`. Renews the gate in its network namespace repeatedly and prints how long each write
+ * took.
+ */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { Gatekeeper } from '../../drivers/linux/gate/gatekeeper.js';
-import { monotonicMs } from '../../drivers/linux/wake.js';
+import { GateTableWriter } from '../../drivers/linux/gate/gatekeeper.js';
+import { monotonicMs } from '../../drivers/linux/wake-timer.js';
 
-export interface WriterOptions {
+export interface GateWriterOptions {
   addresses: string[];
   writes: number;
-  /** From the beginning of one write to that of the next. */
+  /** The interval between the starts of two consecutive writes. */
   everyMs: number;
-  /** Length of the lease of each write. */
+  /** The lease duration that each write sets. */
   leaseMs: number;
 }
-export interface Write {
+export interface GateWriteSample {
   tookMs: number;
   ok: boolean;
   leaseEnd: number;
 }
 
 const RENEW_LATE_MAX_MS = 20;
-/** V8 compiles what runs. */
+/** The number of unmeasured writes that let V8 compile the hot code. */
 const WARM_UP = 50;
 
-const options = JSON.parse(process.argv[2]!) as WriterOptions;
-const keeper = new Gatekeeper({ addresses: options.addresses, nics: ['eth0'], renewLateMaxMs: RENEW_LATE_MAX_MS });
+const options = JSON.parse(process.argv[2]!) as GateWriterOptions;
+const keeper = new GateTableWriter({ addresses: options.addresses, nics: ['eth0'], renewLateMaxMs: RENEW_LATE_MAX_MS });
 await keeper.establish();
 
-async function write(): Promise<Write> {
+async function write(): Promise<GateWriteSample> {
   const begin = monotonicMs();
   const leaseEnd = begin + options.leaseMs;
   const { ok } = await keeper.write({ held: options.addresses, leaseEnd });
   return { tookMs: monotonicMs() - begin, ok, leaseEnd };
 }
 
-const written: Write[] = [];
+const written: GateWriteSample[] = [];
 for (let i = -WARM_UP; i < options.writes; i++) {
   const next = monotonicMs() + options.everyMs;
   const made = await write();

@@ -1,25 +1,28 @@
-/** What a daemon costs while nothing happens. */
+/** The length of the measurement of an idle daemon's CPU and memory use, in seconds. */
 import { spawnSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { NamespacesLab } from '../../drivers/namespaces/lab.js';
-import type { IdleFigures, Timing } from './figures.js';
+import type { IdleFigures, TimingProfileName } from './figures.js';
 import { idleNetwork } from './network.js';
-import { standing, takeDown } from './outage.js';
+import { activeLabs, destroyLab } from './outage.js';
 
 const OVER_S = 20;
 const UP_WITHIN_MS = 60_000;
 const QUIET_WITHIN_MS = 180_000;
-/** Idle is a daemon whose journal has said nothing for so long; by then V8 has compiled what runs, and its heap has shrunk. */
+/**
+ * A daemon counts as idle once it has logged no event for this long. By then V8 has compiled the hot code and shrunk
+ * its heap.
+ */
 const QUIET_MS = 30_000;
-/** USER_HZ, the unit of /proc/PID/stat (proc(5)); 100 on every Linux that Node runs on. */
+/** USER_HZ, the time unit of /proc/PID/stat (see proc(5)). It is 100 on every Linux that Node runs on. */
 const TICKS_PER_S = 100;
 
 export interface IdleCase {
   nics: number;
   nicsPerNet: number;
   nodes: number;
-  timing: Timing;
+  timing: TimingProfileName;
   cpuBudgetPercent?: number;
   rssBudgetMb?: number;
 }
@@ -31,7 +34,7 @@ export const IDLE_CASES: readonly IdleCase[] = [
   { nics: 1000, nicsPerNet: 4, nodes: 1, timing: 'default', cpuBudgetPercent: 15 },
 ];
 
-/** The daemon among the processes of that namespace. */
+/** Returns the PID of the daemon in the namespace. */
 function daemonIn(namespace: string): number {
   const { stdout } = spawnSync('ip', ['netns', 'pids', namespace], { encoding: 'utf8' });
   const pid = stdout.split('\n').find((text) => {
@@ -43,8 +46,11 @@ function daemonIn(namespace: string): number {
   return Number(pid);
 }
 
-/** Seconds of user and system time by /proc/PID/stat: of the process itself, and of the ended ones that it waited for. */
-export function timesIn(stat: string): { own: number; children: number } {
+/**
+ * Parses /proc/PID/stat and returns user plus system time in seconds, for the process itself and for the children that
+ * it has reaped.
+ */
+export function parseCpuTimes(stat: string): { own: number; children: number } {
   const [user, system, childUser, childSystem] = stat
     .slice(stat.lastIndexOf(')') + 2)
     .split(' ')
@@ -54,7 +60,7 @@ export function timesIn(stat: string): { own: number; children: number } {
 }
 
 export function cpuSeconds(pid: number): number {
-  return timesIn(readFileSync(`/proc/${pid}/stat`, 'utf8')).own;
+  return parseCpuTimes(readFileSync(`/proc/${pid}/stat`, 'utf8')).own;
 }
 
 export function rssMb(pid: number): number {
@@ -81,7 +87,7 @@ async function untilQuiet(lab: NamespacesLab): Promise<void> {
   }
 }
 
-/** CPU and memory of alpha's daemon over `OVER_S` seconds. */
+/** Measures the CPU and memory use of alpha's daemon over `OVER_S` seconds. */
 export async function measureIdle(bench: IdleCase, say: (line: string) => void): Promise<IdleFigures> {
   const { nics, nicsPerNet, nodes, timing, cpuBudgetPercent, rssBudgetMb } = bench;
   const figures: IdleFigures = {
@@ -90,7 +96,7 @@ export async function measureIdle(bench: IdleCase, say: (line: string) => void):
     ...(rssBudgetMb === undefined ? {} : { rssBudgetMb }),
   };
   const lab = new NamespacesLab();
-  standing.add(lab);
+  activeLabs.add(lab);
   try {
     const scenario = idleNetwork(nics, nicsPerNet, nodes, timing);
     await lab.build(scenario);
@@ -110,7 +116,7 @@ export async function measureIdle(bench: IdleCase, say: (line: string) => void):
     figures.failure = error instanceof Error ? error.message : String(error);
     say(`idle, ${nics} NICs, ${timing}: ${figures.failure}`);
   } finally {
-    await takeDown(lab);
+    await destroyLab(lab);
   }
   return figures;
 }

@@ -1,51 +1,60 @@
-/** Debian's keepalived on the nodes of a lab, as its users run it: VRRP version 3 on eth0, one instance, all addresses in it. */
+/**
+ * Runs Debian's keepalived on the nodes of a lab in a typical setup: VRRP version 3 on eth0, with all addresses in one
+ * instance.
+ */
 import { spawn, spawnSync, type ChildProcess } from 'node:child_process';
-import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import type { NamespacesLab } from '../../drivers/namespaces/lab.js';
 
-/** Above the others; a move away is a weight that takes it below them. */
+/** The VRRP priorities by rank. A planned move applies a weight that drops the first node below the others. */
 const PRIORITIES = [181, 171, 161];
 const MOVED_AWAY = -50;
-/** VRRP carries no more in one advertisement; the rest go along with them. */
+/**
+ * The maximum number of addresses in a VRRP advertisement. The remaining addresses move with them without being
+ * advertised.
+ */
 const ADVERTISED_MAX = 20;
 
-export interface KeepalivedPlace {
+export interface KeepalivedNodeOptions {
   node: string;
   namespace: string;
-  /** Folder for its files. */
+  /** The folder for this instance's files. */
   folder: string;
-  /** Place in the order of preference, from 0. */
+  /** The node's position in the order of preference, starting at 0. */
   rank: number;
 }
 
-/** Null: it is installed. */
-export function missing(): string | null {
+/** Returns an installation hint if keepalived is missing, or null if it is installed. */
+export function whyKeepalivedUnavailable(): string | null {
   const found = spawnSync('keepalived', ['--version']).status === 0;
   return found ? null : 'keepalived is not installed: apt-get install keepalived';
 }
 
 /**
- * Seconds between advertisements for which the first backup declares the master down after that time (RFC 9568 section
- * 6.1: three intervals and the skew of its priority), as hundredths of a second: finer ones there are none.
+ * Returns the advertisement interval, in seconds, at which the first backup declares the master down after
+ * `nodeTimeoutMs` (RFC 9568 section 6.1: three intervals plus the priority skew). It is rounded to hundredths of a
+ * second, the finest resolution available.
  */
-export function advertisementS(nodeTimeoutMs: number): number {
+export function advertIntervalSeconds(nodeTimeoutMs: number): number {
   const skew = (256 - PRIORITIES[1]!) / 256;
   return Math.max(0.01, Math.round(nodeTimeoutMs / 10 / (3 + skew)) / 100);
 }
 
-/** What the first backup waits with that interval, milliseconds. */
+/** Returns the first backup's master-down interval in milliseconds for the given advertisement interval. */
 export function masterDownMs(intervalS: number): number {
   return intervalS * 1000 * (3 + (256 - PRIORITIES[1]!) / 256);
 }
 
 export class Keepalived {
-  readonly #place: KeepalivedPlace;
+  readonly #place: KeepalivedNodeOptions;
   readonly #intervalS: number;
   readonly #addresses: readonly string[];
   #child: ChildProcess | null = null;
   #ended: Promise<void> = Promise.resolve();
 
-  constructor(place: KeepalivedPlace, intervalS: number, addresses: readonly string[]) {
+  constructor(place: KeepalivedNodeOptions, intervalS: number, addresses: readonly string[]) {
     this.#place = place;
     this.#intervalS = intervalS;
     this.#addresses = addresses;
@@ -67,7 +76,7 @@ export class Keepalived {
     this.#ended = new Promise((resolve) => child.on('close', () => resolve()).on('error', () => resolve()));
   }
 
-  /** To keepalived and its worker, which is a process of its own. */
+  /** Sends a signal to keepalived and to its separate worker process. */
   signal(signal: NodeJS.Signals): void {
     const { stdout } = spawnSync('ip', ['netns', 'pids', this.#place.namespace], { encoding: 'utf8' });
     for (const pid of stdout.split('\n').filter(Boolean)) {
@@ -81,15 +90,18 @@ export class Keepalived {
     this.#child = null;
     if (signal === 'SIGTERM') process.kill(Number(readFileSync(join(this.#place.folder, 'pid'), 'utf8')), signal);
     else {
-      // Its worker ends with it in an orderly way, unless it is stopped before.
+      // The worker would shut down gracefully when its parent dies, so it is suspended first.
       this.signal('SIGSTOP');
       this.signal(signal);
     }
     await this.#ended;
   }
 
-  /** Away: a planned move to the next. Else it is welcome back. */
-  weigh(away: boolean): void {
+  /**
+   * Lowers the priority to cause a planned move to the next node if `away` is true, and restores the priority
+   * otherwise.
+   */
+  setDemoted(away: boolean): void {
     writeFileSync(this.#weight, `${away ? MOVED_AWAY : 0}\n`);
   }
 
@@ -120,5 +132,27 @@ ${excluded.length > 0 ? `  virtual_ipaddress_excluded {\n${lines(excluded)}\n  }
   }
 }
 `;
+  }
+}
+
+/** Runs keepalived on `nodes`, in that order of preference, until `measure` has finished. */
+export async function withKeepalived<T>(
+  lab: NamespacesLab,
+  nodes: readonly string[],
+  intervalS: number,
+  addresses: readonly string[],
+  measure: () => Promise<T>,
+): Promise<T> {
+  const folder = mkdtempSync(join(tmpdir(), 'baton-bench-keepalived-'));
+  const daemons = nodes.map((node, rank) => {
+    const place = { node, namespace: lab.namespaceOf(node), folder: join(folder, node), rank };
+    return new Keepalived(place, intervalS, addresses);
+  });
+  try {
+    for (const daemon of daemons) daemon.start();
+    return await measure();
+  } finally {
+    for (const daemon of daemons) await daemon.end('SIGKILL');
+    rmSync(folder, { recursive: true, force: true });
   }
 }

@@ -1,11 +1,12 @@
 /*
- * The least that a local switch can be: watch one counter, move one IPv4 address and the default route, announce.
- * No check, no proof, no way back. It is what baton's outage is held against, on the same cables in the same run.
+ * A minimal interface failover: it watches one counter, moves one IPv4 address and the default route, and announces the
+ * address. It has no health check, verification or failback. It is the baseline for baton's outage, measured on the
+ * same topology in the same run.
  *
  *   minimal OLD NEW ADDRESS/LENGTH GATEWAY|- POLL_MS     waits for a carrier change of OLD
  *   minimal OLD NEW ADDRESS/LENGTH GATEWAY|- now         moves at once
  *
- * Writes "ready" when it watches and "moved" when it is done.
+ * It prints "ready" when it starts watching and "moved" when it is done.
  */
 #include <arpa/inet.h>
 #include <errno.h>
@@ -56,7 +57,7 @@ static void put(struct request *request, unsigned short type, const void *data, 
 	request->header.nlmsg_len = NLMSG_ALIGN(request->header.nlmsg_len) + RTA_ALIGN(attribute->rta_len);
 }
 
-static void ask(int netlink, struct request *request, const char *what)
+static void send_request(int netlink, struct request *request, const char *what)
 {
 	struct {
 		struct nlmsghdr header;
@@ -87,7 +88,7 @@ static void change_address(int netlink, unsigned short type, unsigned index, str
 	put(&request, IFA_ADDRESS, &address, sizeof address);
 	if (type == RTM_NEWADDR)
 		put(&request, IFA_BROADCAST, &broadcast, sizeof broadcast);
-	ask(netlink, &request, type == RTM_NEWADDR ? "add address" : "delete address");
+	send_request(netlink, &request, type == RTM_NEWADDR ? "add address" : "delete address");
 }
 
 static void replace_default_route(int netlink, unsigned index, struct in_addr gateway)
@@ -103,7 +104,7 @@ static void replace_default_route(int netlink, unsigned index, struct in_addr ga
 	request.body.route.rtm_type = RTN_UNICAST;
 	put(&request, RTA_GATEWAY, &gateway, sizeof gateway);
 	put(&request, RTA_OIF, &index, sizeof index);
-	ask(netlink, &request, "replace route");
+	send_request(netlink, &request, "replace route");
 }
 
 static void announce(const char *nic, unsigned index, struct in_addr address)

@@ -1,12 +1,12 @@
-/** Compiles and runs `minimal.c`, the least that a local switch can be. */
+/** Compiles and runs `minimal.c`, a minimal interface failover that serves as a baseline. */
 import { spawn, spawnSync } from 'node:child_process';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { packageRoot } from '../../src/version.js';
-import { ADDRESS, GATEWAY, PREFIX_LENGTH } from './network.js';
+import { packageRoot } from '../../src/config/version.js';
+import { ALPHA_ADDRESS, GATEWAY, PREFIX_LENGTH } from './network.js';
 
-/** Path of the program, in `folder`. Throws an Error with what the compiler said. */
-export function compileMinimal(folder: string): string {
+/** Compiles the program into `folder` and returns its path. Throws an error with the compiler's output on failure. */
+export function compileMinimalFailover(folder: string): string {
   const program = join(folder, 'minimal');
   const source = fileURLToPath(new URL('test/bench/minimal.c', packageRoot()));
   const { status, stderr } = spawnSync('cc', ['-O2', '-Wall', '-o', program, source], { encoding: 'utf8' });
@@ -14,37 +14,39 @@ export function compileMinimal(folder: string): string {
   return program;
 }
 
-export interface MinimalRun {
-  /** It watches the NIC. */
+export interface MinimalFailoverRun {
+  /** Resolves when the program is watching the NIC. */
   ready: Promise<void>;
-  /** It has moved the address. */
+  /** Resolves when the program has moved the address. */
   moved: Promise<void>;
   end(): void;
 }
 
-/** Moves the address from one NIC to the other when the carrier of the first changes, or at once. */
-export function runMinimal(
+/** Moves the address from one NIC to the other, either when the first NIC's carrier changes or immediately. */
+export function runMinimalFailover(
   program: string,
   namespace: string,
   from: string,
   to: string,
   when: number | 'now',
-): MinimalRun {
-  const words = [from, to, `${ADDRESS}/${PREFIX_LENGTH}`, GATEWAY, String(when)];
+): MinimalFailoverRun {
+  const words = [from, to, `${ALPHA_ADDRESS}/${PREFIX_LENGTH}`, GATEWAY, String(when)];
   const child = spawn('ip', ['netns', 'exec', namespace, program, ...words], { stdio: ['ignore', 'pipe', 'pipe'] });
-  let told = '';
-  let blamed = '';
-  child.stdout.setEncoding('utf8').on('data', (text: string) => (told += text));
-  child.stderr.setEncoding('utf8').on('data', (text: string) => (blamed += text));
-  const hears = (word: string): Promise<void> =>
+  let stdout = '';
+  let stderrText = '';
+  child.stdout.setEncoding('utf8').on('data', (text: string) => (stdout += text));
+  child.stderr.setEncoding('utf8').on('data', (text: string) => (stderrText += text));
+  const waitForOutput = (word: string): Promise<void> =>
     new Promise((resolve, reject) => {
-      const look = (): void => (told.includes(word) ? resolve() : undefined);
+      const look = (): void => (stdout.includes(word) ? resolve() : undefined);
       child.stdout.on('data', look);
       child.on('error', reject);
-      child.on('close', () => (told.includes(word) ? resolve() : reject(new Error(`minimal: ${blamed || 'ended'}`))));
+      child.on('close', () =>
+        stdout.includes(word) ? resolve() : reject(new Error(`minimal: ${stderrText || 'ended'}`)),
+      );
     });
-  const run = { ready: hears('ready'), moved: hears('moved'), end: () => void child.kill('SIGKILL') };
-  // Whoever waits for neither must not be ended by the other's failure.
+  const run = { ready: waitForOutput('ready'), moved: waitForOutput('moved'), end: () => void child.kill('SIGKILL') };
+  // A caller may await only one of the promises, so the other must not cause an unhandled rejection.
   run.ready.catch(() => {});
   run.moved.catch(() => {});
   return run;

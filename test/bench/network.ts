@@ -1,8 +1,8 @@
-/** The networks that are measured, as scenarios without steps. */
-import { scenarioSchema, type Scenario } from '../../src/drill/scenario.js';
-import type { Timing } from './figures.js';
+/** The address of alpha. This file defines the benchmark networks as scenarios without steps. */
+import { scenarioSchema, type Scenario } from '../../drivers/scenario/scenario.js';
+import type { TimingProfileName } from './figures.js';
 
-export const ADDRESS = '10.77.0.1';
+export const ALPHA_ADDRESS = '10.77.0.1';
 export const GATEWAY = '10.77.0.254';
 export const PREFIX_LENGTH = 24;
 
@@ -12,14 +12,14 @@ function scenario(name: string, topology: object, cluster: object): Scenario {
 }
 
 /**
- *     client 10.77.0.254 ── left ═══ right        spare
+ * client 10.77.0.254 ── left ═══ right        spare
  *                            │  │     │  │          │
  *              10.77.0.1 eth0a  eth0b eth1a eth1b   eth9a
  *
- * The client is gateway and target, pings each millisecond and keeps a TCP connection. A carrier change of eth9 is
- * what makes the kernel hold back the next carrier event of a `physical` card.
+ * The client is the gateway and the ping target. It pings every millisecond and keeps a TCP connection open. A carrier
+ * change on eth9 makes the kernel delay the next carrier event of a `physical` NIC.
  */
-export function switchNetwork(cards: 'plain' | 'physical', timing: Timing, mac?: 'follow'): Scenario {
+export function switchNetwork(cards: 'plain' | 'physical', timing: TimingProfileName, mac?: 'follow'): Scenario {
   const node = (address: string) => ({ public: { primary: 'eth0', standby: ['eth1'], address } });
   return scenario(
     'local-switch',
@@ -31,7 +31,12 @@ export function switchNetwork(cards: 'plain' | 'physical', timing: Timing, mac?:
         beta: { eth0: 'left', eth1: 'right' },
       },
       clients: {
-        client: { switch: 'left', addresses: [`${GATEWAY}/${PREFIX_LENGTH}`], probes: [ADDRESS], tcp: [ADDRESS] },
+        client: {
+          switch: 'left',
+          addresses: [`${GATEWAY}/${PREFIX_LENGTH}`],
+          probes: [ALPHA_ADDRESS],
+          tcp: [ALPHA_ADDRESS],
+        },
       },
       cards,
       routes: { alpha: [`default via ${GATEWAY}`] },
@@ -39,13 +44,16 @@ export function switchNetwork(cards: 'plain' | 'physical', timing: Timing, mac?:
     {
       timing,
       nets: { public: { targets: [GATEWAY], upDelay: '300ms', flapMax: 1000, ...(mac && { mac }) } },
-      nodes: { alpha: node(`${ADDRESS}/${PREFIX_LENGTH}`), beta: node(`10.77.0.2/${PREFIX_LENGTH}`) },
+      nodes: { alpha: node(`${ALPHA_ADDRESS}/${PREFIX_LENGTH}`), beta: node(`10.77.0.2/${PREFIX_LENGTH}`) },
     },
   );
 }
 
-/** As many nets as it takes, of `nicsPerNet` NICs a node each, every net on a switch of its own. */
-export function idleNetwork(nics: number, nicsPerNet: number, nodes: number, timing: Timing): Scenario {
+/**
+ * Builds enough networks to give each node `nics` NICs, with `nicsPerNet` NICs per node on each network and one switch
+ * per network.
+ */
+export function idleNetwork(nics: number, nicsPerNet: number, nodes: number, timing: TimingProfileName): Scenario {
   const names = ['alpha', 'beta', 'gamma'].slice(0, nodes);
   const nets = Array.from({ length: nics / nicsPerNet }, (_, i) => i);
   const nicsOf = (net: number) => Array.from({ length: nicsPerNet }, (_, i) => `n${net * nicsPerNet + i}`);
@@ -69,11 +77,11 @@ export function idleNetwork(nics: number, nicsPerNet: number, nodes: number, tim
   );
 }
 
-/** One detection time of both programs. */
+/** The settings that give baton and keepalived the same failure detection time. */
 export interface TakeoverTiming {
   name: string;
   nodeTimeoutMs: number;
-  /** `timing` of the cluster file. */
+  /** The `timing` value of the configuration file. */
   cluster: string | Record<string, string>;
   /** Seconds between keepalived's advertisements. */
   keepalivedS: number;
@@ -84,7 +92,7 @@ export function floatingAddresses(count: number): string[] {
 }
 
 /**
- *     client 10.77.0.254/16, asks every floating address
+ * client 10.77.0.254/16, pings every floating address
  *       │
  *     ┌─┴──── left ────────┐        ┌──── heart ───────┐
  *     eth0     eth0     eth0        hb0     hb0     hb0
@@ -118,15 +126,50 @@ export function takeoverNetwork(
         ]),
       ),
       ...(nodes.length === 2 && { quorum: 'none' }),
-      packages: { web: { nodes, movesMax: 1000, resources } },
+      packages: { web: { nodes, resources } },
     },
   );
 }
 
-/** Of the one package of `scaleNetwork`. */
-export const FLOATING = '10.77.0.200';
+/**
+ * Two nodes with a primary and a standby interface, a private heartbeat network and one package, all with default settings.
+ * The client pings each floating address every millisecond. `eth9` has the same purpose as in `switchNetwork`.
+ */
+export function standbyNetwork(cards: 'plain' | 'physical', families: 'ipv4' | 'dual-stack'): Scenario {
+  const ipv6 = (address: string): string[] => (families === 'dual-stack' ? [address] : []);
+  const floating = [...floatingAddresses(1), ...ipv6('fd77::100')];
+  const wiring = { eth0: 'left', eth1: 'right', hb0: 'heart' };
+  const node = (n: number) => ({
+    public: { primary: 'eth0', standby: ['eth1'], address: [`10.77.0.${n}/16`, ...ipv6(`fd77::${n}/64`)] },
+    private1: { primary: 'hb0', address: `10.78.0.${n}/24` },
+  });
+  return scenario(
+    'standby',
+    {
+      switches: ['left', 'right', 'heart', 'spare'],
+      trunks: ['left-right'],
+      nodes: { alpha: { ...wiring, eth9: 'spare' }, beta: wiring },
+      clients: { client: { switch: 'left', addresses: [`${GATEWAY}/16`, ...ipv6('fd77::fe/64')], probes: floating } },
+      cards,
+    },
+    {
+      nets: { public: { heartbeat: 'public', targets: [GATEWAY] }, private1: { heartbeat: 'private' } },
+      nodes: { alpha: node(1), beta: node(2) },
+      quorum: 'none',
+      packages: {
+        web: { nodes: ['alpha', 'beta'], resources: floating.map((address) => ({ address, net: 'public' })) },
+      },
+    },
+  );
+}
 
-/** Nodes with two NICs on the public net and one on a private net; the first four may have the package. */
+/** The virtual IP of the only package in `scaleNetwork`. */
+export const SCALE_VIRTUAL_IP = '10.77.0.200';
+
+/**
+ * Builds nodes with two NICs on the public network and one on a private network. The first four nodes may run the
+ * package.
+ */
 export function scaleNetwork(nodes: number): Scenario {
   const names = Array.from({ length: nodes }, (_, i) => `n${i + 1}`);
   const node = (n: number) => ({
@@ -143,14 +186,14 @@ export function scaleNetwork(nodes: number): Scenario {
     {
       nets: { public: { heartbeat: 'public', targets: [GATEWAY] }, private1: { heartbeat: 'private' } },
       nodes: Object.fromEntries(names.map((name, n) => [name, node(n)])),
-      packages: { web: { nodes: names.slice(0, 4), resources: [{ address: FLOATING, net: 'public' }] } },
-      // Two are no majority of each other, and there is no arbiter.
+      packages: { web: { nodes: names.slice(0, 4), resources: [{ address: SCALE_VIRTUAL_IP, net: 'public' }] } },
+      // Two nodes without an arbiter cannot form a majority once one of them fails.
       ...(nodes === 2 && { quorum: 'none' }),
     },
   );
 }
 
-/** Nodes with one NIC each, and a client that pings these addresses. `file`: more of the cluster file. */
+/** Builds nodes with one NIC each and a client that pings `probes`. `file` holds additional configuration keys. */
 export function plainNetwork(nodes: readonly string[], probes: string[], file: object): Scenario {
   const each = (of: (n: number) => object): object => Object.fromEntries(nodes.map((name, i) => [name, of(i + 1)]));
   return scenario(

@@ -1,16 +1,32 @@
-/** Programs and checks: the parts of an outage with HAProxy and nginx, what a check and the keeper cost, and how a time-out is kept. */
+/**
+ * Benchmarks programs and health checks: the phases of an outage with HAProxy and nginx, the cost of a check and of the
+ * keeper, and the accuracy of a timeout.
+ */
 import { readdirSync, readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { nameOf, until } from '../daemon/systemd.js';
-import { choice, count, optionsIn, UsageError, type Bench, type BenchResult } from './bench.js';
+import { processName, waitUpToAMinute } from '../daemon/systemd.js';
+import {
+  parseChoiceOption,
+  parseCountOption,
+  parseBenchOptions,
+  UsageError,
+  type Bench,
+  type BenchResult,
+} from './bench.js';
 import { memoryMb } from './footprint.js';
-import { timesIn } from './idle.js';
+import { parseCpuTimes } from './idle.js';
 import { plainNetwork } from './network.js';
-import { raise, takeDown } from './outage.js';
-import { processesOf } from './steadiness.js';
-import { showSpread, table } from './table.js';
-import { lacking, SITE, withSite, type Parts, type WebSite } from './web-site.js';
-import { haproxyStory, NGINX_KINDS, nginxAs, nginxConfig, nginxStory } from './web-stories.js';
+import { startBenchLab, destroyLab } from './outage.js';
+import { findProgramPids } from './steadiness.js';
+import { formatSpread, formatBenchTable } from './table.js';
+import { missingProgramHint, SITE_RESOURCE, withWebSite, type OutagePhases, type WebSiteFixture } from './web-site.js';
+import {
+  runHaproxyScenario,
+  NGINX_RESOURCE_KINDS,
+  nginxResource,
+  writeNginxConfig,
+  runNginxScenario,
+} from './web-scenarios.js';
 
 const OPTIONS = { runs: { type: 'string' }, only: { type: 'string' }, json: { type: 'boolean' } } as const;
 const PARTS = ['detect', 'lease', 'address', 'application', 'outage'] as const;
@@ -19,38 +35,50 @@ const CHECKED_S = 60;
 const TIMEOUT_MS = 1000;
 const LATE_MS = 200;
 
-type Say = (line: string) => void;
+type Log = (line: string) => void;
 
-async function outages(runs: number, say: Say): Promise<BenchResult> {
-  const stories = [
-    ['HAProxy, checked', haproxyStory] as const,
-    ...NGINX_KINDS.map((kind) => [`nginx, ${kind}`, (site: WebSite) => nginxStory(site, kind)] as const),
+async function outages(runs: number, say: Log): Promise<BenchResult> {
+  const scenarios = [
+    ['HAProxy, checked', runHaproxyScenario] as const,
+    ...NGINX_RESOURCE_KINDS.map(
+      (kind) => [`nginx, ${kind}`, (site: WebSiteFixture) => runNginxScenario(site, kind)] as const,
+    ),
   ];
-  const found: Record<string, Parts[]> = {};
-  for (const [name, story] of stories)
+  const found: Record<string, OutagePhases[]> = {};
+  for (const [name, scenario] of scenarios)
     for (let run = 1; run <= runs; run++) {
-      for (const [blow, parts] of Object.entries(await withSite(story))) (found[`${name}: ${blow}`] ??= []).push(parts);
+      for (const [fault, parts] of Object.entries(await withWebSite(scenario)))
+        (found[`${name}: ${fault}`] ??= []).push(parts);
       say(`${name}: ${run} of ${runs}`);
     }
   const rows = Object.entries(found).map(([name, all]) => [
     name,
-    ...PARTS.map((part) => showSpread(all.map((one) => one[part]))),
+    ...PARTS.map((part) => formatSpread(all.map((one) => one[part]))),
   ]);
-  return { figures: { outages: found }, text: table([['ms: median (range)', ...PARTS], ...rows]), missed: [] };
+  return {
+    figures: { outages: found },
+    text: formatBenchTable([['ms: median (range)', ...PARTS], ...rows]),
+    missed: [],
+  };
 }
 
-/** Of the threads that run checks, and of their commands. The engine's share is lost in what its heartbeats take. */
+/**
+ * Returns the CPU time of the threads that run health checks and of their commands. The engine's share is too small to
+ * separate from its heartbeat work.
+ */
 function checkingMs(pid: number): number {
-  const tasks = readdirSync(`/proc/${pid}/task`).filter((task) => !nameOf(task).startsWith('baton-'));
-  // The main thread, and the four of libuv's pool, which are made after those of V8.
+  const tasks = readdirSync(`/proc/${pid}/task`).filter((task) => !processName(task).startsWith('baton-'));
+  // These are the main thread and the four threads of libuv's pool, which are created after V8's threads.
   const threads = [pid, ...tasks.slice(-4)];
   const nanoseconds = threads.map((task) =>
     Number(readFileSync(`/proc/${pid}/task/${task}/schedstat`, 'latin1').split(' ')[0]),
   );
-  return nanoseconds.reduce((a, b) => a + b) / 1e6 + 1000 * timesIn(readFileSync(`/proc/${pid}/stat`, 'utf8')).children;
+  return (
+    nanoseconds.reduce((a, b) => a + b) / 1e6 + 1000 * parseCpuTimes(readFileSync(`/proc/${pid}/stat`, 'utf8')).children
+  );
 }
 
-/** A node for each kind of check, beside one that has none. */
+/** Measures one node for each kind of health check against a node that has no check. */
 async function checks(): Promise<BenchResult> {
   const kinds = {
     tcp: 8080,
@@ -60,22 +88,25 @@ async function checks(): Promise<BenchResult> {
     file: '/etc/passwd',
   };
   const packages = Object.entries(kinds).map(([kind, what], i) => {
-    const resources = [{ ...SITE, address: `10.77.0.${100 + i}` }];
+    const resources = [{ ...SITE_RESOURCE, address: `10.77.0.${100 + i}` }];
     return [kind, { nodes: [kind], checks: [{ [kind]: what, every: '2s' }], resources }] as const;
   });
   const nodes = ['none', ...Object.keys(kinds)];
-  const lab = await raise(plainNetwork(nodes, [], { timing: 'calm', packages: Object.fromEntries(packages) }), false);
+  const lab = await startBenchLab(
+    plainNetwork(nodes, [], { timing: 'calm', packages: Object.fromEntries(packages) }),
+    false,
+  );
   try {
     for (const node of nodes) await lab.startDaemon(node);
     await sleep(CHECKED_S * 500);
-    const pids = nodes.map((node) => processesOf(lab.namespaceOf(node), 'baton')[0]!);
+    const pids = nodes.map((node) => findProgramPids(lab.namespaceOf(node), 'baton')[0]!);
     const before = pids.map(checkingMs);
     await sleep(CHECKED_S * 1000);
     const [none, ...used] = pids.map((pid, i) => (checkingMs(pid) - before[i]!) / CHECKED_S / 10);
     const costs = used.map((percent, i) => [nodes[i + 1]!, percent - none!] as const);
     return {
       figures: { checkPercent: Object.fromEntries(costs) },
-      text: table([
+      text: formatBenchTable([
         ['a check every 2 s', '% of a core'],
         ...costs.map(([kind, percent]) => [kind, percent.toFixed(3)]),
       ]),
@@ -84,21 +115,21 @@ async function checks(): Promise<BenchResult> {
       ),
     };
   } finally {
-    await takeDown(lab);
+    await destroyLab(lab);
   }
 }
 
-/** With a halt that forks away, ignores TERM, and prints without end. */
+/** Measures the keeper with a stop command that forks a detached child, ignores SIGTERM and prints endlessly. */
 function keeper(runs: number): Promise<BenchResult> {
-  return withSite(async (site) => {
+  return withWebSite(async (site) => {
     const stop = ['/bin/sh', '-c', "trap '' TERM; (setsid sleep 60 &); yes"];
     const stubborn = { name: 'stubborn', exec: { start: '/bin/true', stop, timeout: `${TIMEOUT_MS}ms` } };
     await site.build({
       exclusive: false,
-      resources: [SITE, stubborn, nginxAs(site, nginxConfig(site), 'service').resource],
+      resources: [SITE_RESOURCE, stubborn, nginxResource(site, writeNginxConfig(site), 'service').resource],
     });
     await site.start();
-    await until('one run is left', async () => (await site.processes('alpha', 'baton-run')).length === 1);
+    await waitUpToAMinute('one run is left', async () => (await site.processes('alpha', 'baton-run')).length === 1);
     const megabytes = async (name: string): Promise<number> => memoryMb((await site.processes('alpha', name))[0]!);
     const [keeperMb, runMb] = [await megabytes('baton-keeper'), await megabytes('baton-run')];
     for (let run = 0; run < runs; run++) await site.move(run % 2 === 0 ? 'beta' : 'alpha');
@@ -109,25 +140,27 @@ function keeper(runs: number): Promise<BenchResult> {
     const rows = [
       ['the keeper, MB proportional', keeperMb.toFixed(2)],
       ['and for each program that has processes', runMb.toFixed(2)],
-      ['ms from a time-out until all processes are known to be gone', showSpread(lateMs)],
+      ['ms from a time-out until all processes are known to be gone', formatSpread(lateMs)],
     ];
     const missed = lateMs.flatMap((ms) => (ms > LATE_MS ? `a time-out came ${ms} ms late, budget ${LATE_MS} ms` : []));
-    return { figures: { keeperMb, runMb, lateMs }, text: table(rows), missed };
+    return { figures: { keeperMb, runMb, lateMs }, text: formatBenchTable(rows), missed };
   });
 }
 
-const MEASURES: Record<string, (runs: number, say: Say) => Promise<BenchResult>> = { outages, checks, keeper };
+const MEASURES: Record<string, (runs: number, say: Log) => Promise<BenchResult>> = { outages, checks, keeper };
 
-export const programs: Bench = {
+export const programsBench: Bench = {
   usage: `[--runs N] [--only ${Object.keys(MEASURES).join(',')}] [--json]`,
   async run(words, say) {
-    const values = optionsIn(words, OPTIONS);
+    const values = parseBenchOptions(words, OPTIONS);
     const refusal =
-      lacking('haproxy', 'haproxy') ?? lacking('nginx', 'nginx-light') ?? lacking('systemd-run', 'systemd');
+      missingProgramHint('haproxy', 'haproxy') ??
+      missingProgramHint('nginx', 'nginx-light') ??
+      missingProgramHint('systemd-run', 'systemd');
     if (refusal !== null) throw new UsageError(refusal);
     const all: BenchResult = { figures: {}, text: [], missed: [] };
-    for (const name of choice('only', values.only, Object.keys(MEASURES))) {
-      const { figures, text, missed } = await MEASURES[name]!(count('runs', values.runs, 5), say);
+    for (const name of parseChoiceOption('only', values.only, Object.keys(MEASURES))) {
+      const { figures, text, missed } = await MEASURES[name]!(parseCountOption('runs', values.runs, 5), say);
       say(`${name}: done`);
       Object.assign(all.figures, figures);
       all.text.push('', ...text);

@@ -1,39 +1,41 @@
 /**
  * npm run bench -- NAME [options]
  *
- * Figures on this kernel, each beside its budget. Exit code 0: all kept; 1: one is not, or a run failed;
- * 2: usage, or this machine cannot run the kernel lab.
+ * Runs a benchmark on this kernel and prints each measurement next to its budget. The exit code is 0 if all budgets are
+ * met, 1 if one is missed or a run fails, and 2 for a usage error or if this machine cannot run the kernel lab.
  */
 import { availableParallelism, loadavg, release } from 'node:os';
-import { refusal as refusalOfLab } from '../../drivers/namespaces/lab.js';
+import { kernelLabUnavailableReason as refusalOfLab } from '../../drivers/namespaces/lab.js';
 import { UsageError, type Bench } from './bench.js';
-import { change } from './change.js';
-import { livePage } from './console.js';
-import { footprint } from './footprint.js';
-import { foresight } from './foresight-bench.js';
-import { gate } from './gate-bench.js';
-import { localSwitch } from './local-switch.js';
-import { mac } from './mac.js';
-import { standing } from './outage.js';
-import { programs } from './programs.js';
-import { scale } from './scale.js';
-import { simulator } from './simulator.js';
-import { takeover } from './takeover-bench.js';
-import { storage } from './storage.js';
+import { configChangeBench } from './change.js';
+import { webConsoleBench } from './console.js';
+import { floatingSwitchBench } from './floating-switch.js';
+import { footprintBench } from './footprint.js';
+import { whatIfBench } from './what-if-bench.js';
+import { gateBench } from './gate-bench.js';
+import { interfaceFailoverBench } from './local-switch.js';
+import { macBench } from './mac.js';
+import { activeLabs } from './outage.js';
+import { programsBench } from './programs.js';
+import { scaleBench } from './scale.js';
+import { simulatorBench } from './simulator.js';
+import { takeoverBench } from './takeover-bench.js';
+import { storageBench } from './storage.js';
 
 const BENCHES: Record<string, Bench> = {
-  'local-switch': localSwitch,
-  takeover,
-  change,
-  footprint,
-  console: livePage,
-  programs,
-  storage,
-  mac,
-  gate,
-  scale,
-  simulator,
-  'what-if': foresight,
+  'local-switch': interfaceFailoverBench,
+  'floating-switch': floatingSwitchBench,
+  takeover: takeoverBench,
+  change: configChangeBench,
+  footprint: footprintBench,
+  console: webConsoleBench,
+  programs: programsBench,
+  storage: storageBench,
+  mac: macBench,
+  gate: gateBench,
+  scale: scaleBench,
+  simulator: simulatorBench,
+  'what-if': whatIfBench,
 };
 
 function usage(text: string): never {
@@ -50,10 +52,11 @@ if (refusal !== null) usage(refusal);
 
 for (const signal of ['SIGINT', 'SIGTERM'] as const)
   process.once(signal, () => {
-    void Promise.allSettled([...standing].map((lab) => lab.destroy())).then(() => process.exit(130));
+    void Promise.allSettled([...activeLabs].map((lab) => lab.destroy())).then(() => process.exit(130));
   });
 
-// With this variable Node reads all certificates at each start, which takes longer than the rest of it. No service has it.
+// This variable makes Node read all certificates at each start, which takes longer than the rest of the start. Services
+// do not have it set.
 delete process.env['NODE_EXTRA_CA_CERTS'];
 
 const loadBefore = loadavg()[0]!;

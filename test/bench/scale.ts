@@ -1,33 +1,39 @@
-/** What a cluster of many nodes costs each of them, in the simulator: messages and CPU while all is well, and a takeover. */
+/**
+ * Measures the per-node cost of a large cluster in the simulator: messages and CPU in the steady state, and the
+ * duration of a failover.
+ */
 import { cpuUsage } from 'node:process';
 import { parseArgs } from 'node:util';
 import { SimulatorLab } from '../../drivers/simulator/lab.js';
-import { HEARTBEAT_LENGTH_MAX } from '../../src/frame/heartbeat.js';
-import { POLL_LENGTH_MAX } from '../../src/frame/poll.js';
-import { count, UsageError, type Bench } from './bench.js';
-import { FLOATING, scaleNetwork } from './network.js';
-import { table } from './table.js';
+import { HEARTBEAT_LENGTH_MAX } from '../../src/core/wire/heartbeat.js';
+import { POLL_LENGTH_MAX } from '../../src/core/wire/poll.js';
+import { parseCountOption, UsageError, type Bench } from './bench.js';
+import { SCALE_VIRTUAL_IP, scaleNetwork } from './network.js';
+import { formatBenchTable } from './table.js';
 
 const OPTIONS = { nodes: { type: 'string' }, seconds: { type: 'string' }, json: { type: 'boolean' } } as const;
 const FORMED_WITHIN_MS = 20_000;
 const TAKEN_OVER_WITHIN_MS = 10_000;
-/** Until polling is light again. */
+/** The time after which polling has returned to its light mode. */
 const SETTLED_AFTER_MS = 4000;
-/** A poll that is filled up to the MTU on purpose, to test the cable (`health/long-frame.ts`). */
+/** The length of a poll frame that is padded to the MTU to test the link (`health/mtu-probe.ts`). */
 const LONG_FRAME = 1514;
 
 interface ScaleFigures {
   nodes: number;
-  /** After the daemons were ready; null: not within FORMED_WITHIN_MS. */
+  /** The time from daemon start until the cluster formed. It is null if that took longer than `FORMED_WITHIN_MS`. */
   formedMs: number | null;
-  /** A second and node, sent. */
+  /** The heartbeats sent per node per second. */
   beats: number;
   polls: number;
-  /** Of this machine, simulator and all, a second and node. */
+  /** The CPU time on this machine per node per second, including the simulator. */
   cpuMs: number;
   longestBeat: number;
   longestPoll: number;
-  /** From the power cut to the next holder's answer; null: not within TAKEN_OVER_WITHIN_MS. */
+  /**
+   * The time from the power cut until the next active node answers. It is null if that took longer than
+   * `TAKEN_OVER_WITHIN_MS`.
+   */
   takeoverMs: number | null;
 }
 
@@ -41,22 +47,22 @@ interface Sent {
 function read(words: readonly string[]): { sizes: number[]; seconds: number } {
   try {
     const { values } = parseArgs({ args: [...words], options: OPTIONS });
-    const sizes = (values.nodes ?? '4,16').split(',').map((text) => count('nodes', text, 4));
-    return { sizes, seconds: count('seconds', values.seconds, 5) };
+    const sizes = (values.nodes ?? '4,16').split(',').map((text) => parseCountOption('nodes', text, 4));
+    return { sizes, seconds: parseCountOption('seconds', values.seconds, 5) };
   } catch (error) {
     throw error instanceof UsageError ? error : new UsageError((error as Error).message);
   }
 }
 
-/** Milliseconds until it is so, to `stepMs`; null: not within the limit. */
+/** Returns the milliseconds until the condition holds, with a resolution of `stepMs`, or null if the limit is reached. */
 async function waitFor(
   lab: SimulatorLab,
   limitMs: number,
   stepMs: number,
-  isSo: () => boolean,
+  condition: () => boolean,
 ): Promise<number | null> {
   const from = lab.now();
-  while (!isSo()) {
+  while (!condition()) {
     if (lab.now() - from >= limitMs) return null;
     await lab.runUntil(lab.now() + stepMs);
   }
@@ -86,16 +92,16 @@ async function measure(nodes: number, seconds: number): Promise<ScaleFigures> {
     await lab.build(scaleNetwork(nodes));
     for (const daemon of lab.network.daemons.values()) daemon.start();
     lab.begin();
-    const formedMs = await waitFor(lab, FORMED_WITHIN_MS, 50, () => lab.holder(FLOATING) !== null);
+    const formedMs = await waitFor(lab, FORMED_WITHIN_MS, 50, () => lab.currentOwner(SCALE_VIRTUAL_IP) !== null);
     await lab.runUntil(lab.now() + SETTLED_AFTER_MS);
     const before = { ...sent, cpuMs: cpuMsOf() };
     await lab.runUntil(lab.now() + seconds * 1000);
     const each = (total: number): number => total / nodes / seconds;
     const steady = { beats: each(sent.beats - before.beats), polls: each(sent.polls - before.polls) };
     const cpuMs = each(cpuMsOf() - before.cpuMs);
-    const holder = lab.holder(FLOATING);
-    if (holder !== null) await lab.inflict({ fault: 'power-off', node: holder });
-    const isTaken = (): boolean => ![null, holder].includes(lab.holder(FLOATING));
+    const holder = lab.currentOwner(SCALE_VIRTUAL_IP);
+    if (holder !== null) await lab.injectFault({ fault: 'power-off', node: holder });
+    const isTaken = (): boolean => ![null, holder].includes(lab.currentOwner(SCALE_VIRTUAL_IP));
     const takeoverMs = await waitFor(lab, TAKEN_OVER_WITHIN_MS, 10, isTaken);
     const { longestBeat, longestPoll } = sent;
     return { nodes, formedMs, ...steady, cpuMs, longestBeat, longestPoll, takeoverMs };
@@ -113,7 +119,7 @@ function missedBy({ nodes, formedMs, takeoverMs, longestBeat, longestPoll }: Sca
   return missed;
 }
 
-export const scale: Bench = {
+export const scaleBench: Bench = {
   usage: '[--nodes 4,16] [--seconds N] [--json]',
   async run(words, say) {
     const { sizes, seconds } = read(words);
@@ -131,7 +137,7 @@ export const scale: Bench = {
       '',
       'Each node, in the simulator (its CPU is included); bytes are the longest',
       '',
-      ...table([head, ...rows]),
+      ...formatBenchTable([head, ...rows]),
     ];
     return { figures: { scale: all }, text, missed: all.flatMap(missedBy) };
   },

@@ -1,20 +1,24 @@
 /**
- * Two nodes of the kernel lab with an ext4 on a shared disk, and a third that votes.
+ * Two nodes of the kernel lab with an ext4 file system on a shared disk, and a third node that only votes.
  *
- * Each daemon has a mount namespace of its own, so a mount is its node's. But all share one page cache, and what a killed node had
- * not written would reach the disk all the same. So a power cut copies the disk's file, and the next holder gets the copy.
+ * Each daemon has its own mount namespace, so a mount belongs to one node. However, all nodes share one page cache, so
+ * data that a killed node had not flushed would still reach the disk. A power cut therefore copies the disk image, and
+ * the next active node gets the copy.
  */
 import { execFile, execFileSync, spawnSync } from 'node:child_process';
 import { chmodSync, existsSync, mkdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { refusal } from '../../drivers/namespaces/lab.js';
-import { parseFault } from '../../src/drill/fault.js';
-import { until } from '../daemon/systemd.js';
-import { HOLDERS, WebSite } from './web-site.js';
+import { kernelLabUnavailableReason } from '../../drivers/namespaces/lab.js';
+import { parseFault } from '../../drivers/scenario/fault.js';
+import { waitUpToAMinute } from '../daemon/systemd.js';
+import { SITE_NODES, WebSiteFixture } from './web-site.js';
 
-/** Why the stories cannot run here; null: they can. `more`: file → the Debian package that has it. */
-export function storageRefusal(more: Record<string, string> = {}): string | null {
+/**
+ * Returns why the shared disk scenarios cannot run here, or null if they can. `more` maps further required files to
+ * their Debian packages.
+ */
+export function whySharedDiskUnavailable(more: Record<string, string> = {}): string | null {
   const files = {
     '/usr/lib/ocf/resource.d/heartbeat/Filesystem': 'resource-agents',
     '/sbin/mkfs.ext4': 'e2fsprogs',
@@ -24,10 +28,13 @@ export function storageRefusal(more: Record<string, string> = {}): string | null
   };
   const missing = Object.entries(files).flatMap(([path, debian]) => (existsSync(path) ? [] : debian));
   if (missing.length > 0) return `needs: apt-get install ${missing.join(' ')}`;
-  return refusal() ?? (existsSync('/dev/loop-control') ? null : 'needs loop devices');
+  return kernelLabUnavailableReason() ?? (existsSync('/dev/loop-control') ? null : 'needs loop devices');
 }
 
-/** Before the copy no process of the node runs, and its link is down. The second copy shows that the kernel wrote nothing meanwhile. */
+/**
+ * The script that cuts a node's power. It suspends the node's processes and takes its link down before copying the
+ * image, then compares the copy to confirm that the kernel wrote nothing meanwhile.
+ */
 const POWER = `set -e
 [ -e fence-fails ] && { echo 'the device does not answer'; exit 1; }
 [ "$1" = off ] || exit 0
@@ -49,9 +56,9 @@ while [ -n "$(pids)" ]; do
   pids | xargs -r kill -CONT || true
 done`;
 
-export class SharedDisk extends WebSite {
+export class SharedDiskFixture extends WebSiteFixture {
   readonly mountPoint = join(this.folder, 'mnt');
-  /** Moments at which both nodes had it mounted. */
+  /** The number of samples in which both nodes had the disk mounted. */
   doubles = 0;
   readonly #keepers = new Map<string, number>();
   #watch: NodeJS.Timeout | undefined;
@@ -60,7 +67,7 @@ export class SharedDisk extends WebSite {
     return execFileSync('/bin/sh', ['-ec', script], { cwd: this.folder, encoding: 'utf8', stdio: 'pipe' });
   }
 
-  /** `fill`: shell commands that put the first files into the folder `seed`. */
+  /** Creates the file system. `fill` holds shell commands that put the initial files into the folder `seed`. */
   format(fill = ''): void {
     chmodSync(this.folder, 0o755);
     process.once('exit', this.#detach);
@@ -81,20 +88,20 @@ export class SharedDisk extends WebSite {
     return { ocf: { agent: 'ocf:heartbeat:Filesystem', parameters, every: '1s', timeout: '10s' } };
   }
 
-  /** `cuts`: what its fence agent does. */
-  async raise(web: object, cuts: 'power' | 'ports' = 'power'): Promise<void> {
+  /** Builds and starts the cluster. `cuts` selects whether the fence agent cuts power or switch ports. */
+  async startCluster(web: object, cuts: 'power' | 'ports' = 'power'): Promise<void> {
     const lab = this.lab.namespaceOf('');
     const power = this.write('power', `cd ${this.folder}; lab=${lab}\n${POWER}`);
     const ports = this.write('ports', `[ "$1" = on ] || ip -n "${lab}$2" link set eth0 down`);
     await this.build(web, 'default', { fenceAgents: [{ command: ['/bin/sh', { power, ports }[cuts]], cuts }] });
     await this.start();
-    for (const node of HOLDERS) await this.#findKeeper(node);
-    this.#watch = setInterval(() => (this.doubles += Number(this.users().length > 1)), 10);
+    for (const node of SITE_NODES) await this.#findKeeper(node);
+    this.#watch = setInterval(() => (this.doubles += Number(this.mountingNodes().length > 1)), 10);
   }
 
-  /** By the kernel's tables of mounts. */
-  users(): string[] {
-    return HOLDERS.filter((node) => {
+  /** Returns the nodes that have the disk mounted, according to the kernel's mount tables. */
+  mountingNodes(): string[] {
+    return SITE_NODES.filter((node) => {
       try {
         return readFileSync(`/proc/${this.#keepers.get(node)}/mounts`, 'utf8').includes(` ${this.mountPoint} `);
       } catch {
@@ -103,8 +110,8 @@ export class SharedDisk extends WebSite {
     });
   }
 
-  /** The words that run a command among the mounts of that node. */
-  within(node: string): string[] {
+  /** Returns the command prefix that runs a command in the node's mount namespace. */
+  nsenterCommand(node: string): string[] {
     return ['nsenter', '--mount', '--target', String(this.#keepers.get(node))];
   }
 
@@ -112,23 +119,26 @@ export class SharedDisk extends WebSite {
     await promisify(execFile)('/bin/sh', [join(this.folder, 'power'), 'off', node]);
   }
 
-  /** Of a node without power. */
+  /** Boots a node that is powered off. */
   async boot(node: string): Promise<void> {
-    await this.lab.inflict(parseFault(`power-off ${node}`));
-    await this.lab.heal(parseFault(`power-off ${node}`));
+    await this.lab.injectFault(parseFault(`power-off ${node}`));
+    await this.lab.clearFault(parseFault(`power-off ${node}`));
     await this.#findKeeper(node);
-    await until(`${node} is ready`, async () => {
+    await waitUpToAMinute(`${node} is ready`, async () => {
       const status = await this.lab.status('gamma');
       return status?.packages[0]!.ready?.ok === true && status.membership!.fences.length === 0;
     });
   }
 
   async #findKeeper(node: string): Promise<void> {
-    await until(`${node} has a keeper`, async () => (await this.processes(node, 'baton-keeper')).length === 1);
+    await waitUpToAMinute(
+      `${node} has a keeper`,
+      async () => (await this.processes(node, 'baton-keeper')).length === 1,
+    );
     this.#keepers.set(node, Math.min(...(await this.processes(node, 'baton-keeper'))));
   }
 
-  /** The device goes with its last user. */
+  /** Detaches the loop device, which disappears when its last user closes it. */
   readonly #detach = (): void =>
     void spawnSync('/bin/sh', ['-c', 'losetup --detach "$(readlink disk)"; rm image'], { cwd: this.folder });
 
@@ -140,10 +150,10 @@ export class SharedDisk extends WebSite {
   }
 }
 
-export async function withDisk<T>(story: (disk: SharedDisk) => Promise<T>): Promise<T> {
-  const disk = new SharedDisk();
+export async function withSharedDisk<T>(scenario: (disk: SharedDiskFixture) => Promise<T>): Promise<T> {
+  const disk = new SharedDiskFixture();
   try {
-    return await story(disk);
+    return await scenario(disk);
   } finally {
     await disk.end();
   }

@@ -1,16 +1,16 @@
 /**
- * How much faster than time the simulator is: idle clusters of the scale bench's network, and explored seeds, which are
- * anything but idle.
+ * Measures how much faster than real time the simulator runs, both for idle clusters on the scale benchmark's network
+ * and for explored seeds, which are busy.
  */
 import { cpuUsage } from 'node:process';
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
 import { SimulatorLab } from '../../drivers/simulator/lab.js';
-import { exploreSeed } from '../../src/drill/explorer/exploration.js';
-import { serve, sideBySide } from '../../src/drill/side-by-side.js';
-import { count, UsageError, type Bench } from './bench.js';
+import { exploreSeed } from '../../src/simulation/explorer/exploration.js';
+import { serveWorkerTasks, runWorkerPool } from '../../src/simulation/worker-pool.js';
+import { parseCountOption, UsageError, type Bench } from './bench.js';
 import { scaleNetwork } from './network.js';
-import { table } from './table.js';
+import { formatBenchTable } from './table.js';
 
 const OPTIONS = {
   nodes: { type: 'string' },
@@ -18,21 +18,27 @@ const OPTIONS = {
   seeds: { type: 'string' },
   json: { type: 'boolean' },
 } as const;
-/** Simulated seconds of CPU that three idle nodes are to get out of one. */
+/** The simulated seconds that three idle nodes must reach per second of CPU time. */
 const BUDGET = 1000;
 const BUDGET_NODES = 3;
-/** The cluster is formed and polls lightly. */
+/** By this time the cluster has formed and polls in light mode. */
 const FORMED_MS = 30_000;
-/** So many make the engine compile what is hot: below, a good part of the time is the compiler's. */
+/**
+ * The number of warm-up inputs after which V8 has compiled the hot code. With fewer, compilation takes much of the
+ * measured time.
+ */
 const WARM_INPUTS = 1_000_000;
 const PARTS = 8;
-/** Small clusters are through sooner than a busy machine has a quiet moment: more parts follow. */
+/**
+ * The minimum CPU time of a measurement. Small clusters finish before a busy machine has a quiet moment, so more parts
+ * are run.
+ */
 const MEASURED_MS = 5000;
 
 interface Speed {
   of: string;
   simulatedS: number;
-  /** Best part of the run: other programs disturb, none helps. */
+  /** The speed in the fastest part of the run, because other programs can only slow it down. */
   timesRealTime: number;
   inputsPerNodeSecond: number | null;
 }
@@ -41,9 +47,9 @@ function read(words: readonly string[]): { sizes: number[]; seconds: number; see
   try {
     const { values } = parseArgs({ args: [...words], options: OPTIONS });
     return {
-      sizes: (values.nodes ?? '2,3,4,8,16').split(',').map((text) => count('nodes', text, 3)),
-      seconds: count('seconds', values.seconds, 400),
-      seeds: values.seeds === '0' ? 0 : count('seeds', values.seeds, 20),
+      sizes: (values.nodes ?? '2,3,4,8,16').split(',').map((text) => parseCountOption('nodes', text, 3)),
+      seconds: parseCountOption('seconds', values.seconds, 400),
+      seeds: values.seeds === '0' ? 0 : parseCountOption('seeds', values.seeds, 20),
     };
   } catch (error) {
     throw error instanceof UsageError ? error : new UsageError((error as Error).message);
@@ -91,11 +97,14 @@ interface Order {
 
 const JOB = 'baton-bench-idle';
 
-/** In a process of its own: what the engine compiled for one size is in the way of the next. */
+/**
+ * Measures in a separate process, because code that V8 optimized for one cluster size would distort the next
+ * measurement.
+ */
 async function idleAlone(order: Order): Promise<Speed> {
   const orders = [order];
   const speeds: Speed[] = [];
-  await sideBySide<Order, Speed>({
+  await runWorkerPool<Order, Speed>({
     script: fileURLToPath(import.meta.url),
     name: JOB,
     jobs: 1,
@@ -117,7 +126,7 @@ async function explored(seeds: number): Promise<Speed> {
   };
 }
 
-export const simulator: Bench = {
+export const simulatorBench: Bench = {
   usage: '[--nodes 2,3,4,8,16] [--seconds N] [--seeds N] [--json]',
   async run(words, say) {
     const { sizes, seconds, seeds } = read(words);
@@ -140,10 +149,10 @@ export const simulator: Bench = {
     ]);
     return {
       figures: { simulator: all },
-      text: ['', 'Simulated time by CPU time of one core', '', ...table([head, ...rows])],
+      text: ['', 'Simulated time by CPU time of one core', '', ...formatBenchTable([head, ...rows])],
       missed,
     };
   },
 };
 
-serve(JOB, ({ nodes, seconds }: Order) => idle(nodes, seconds));
+serveWorkerTasks(JOB, ({ nodes, seconds }: Order) => idle(nodes, seconds));

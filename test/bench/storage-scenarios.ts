@@ -1,21 +1,25 @@
-/** Debian's PostgreSQL on a shared disk, under a client that writes all the time. */
+/** Runs Debian's PostgreSQL on a shared disk while a client writes continuously. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { namesIn } from '../../src/daemon/host-files.js';
-import { parseFault } from '../../src/drill/fault.js';
-import { storageRefusal, type SharedDisk } from './shared-disk.js';
-import { SITE, type Parts } from './web-site.js';
+import { listDirectoryOrEmpty } from '../../src/host/host-files.js';
+import { parseFault } from '../../drivers/scenario/fault.js';
+import { whySharedDiskUnavailable, type SharedDiskFixture } from './shared-disk.js';
+import { SITE_RESOURCE, type OutagePhases } from './web-site.js';
 
-const POSTGRESQL = `/usr/lib/postgresql/${namesIn('/usr/lib/postgresql').at(-1)}/bin`;
-const PSQL = [`${POSTGRESQL}/psql`, '-XAtq', '-v', 'ON_ERROR_STOP=1', '-h', SITE.address, '-U', 'postgres'];
+const POSTGRESQL = `/usr/lib/postgresql/${listDirectoryOrEmpty('/usr/lib/postgresql').at(-1)}/bin`;
+const PSQL = [`${POSTGRESQL}/psql`, '-XAtq', '-v', 'ON_ERROR_STOP=1', '-h', SITE_RESOURCE.address, '-U', 'postgres'];
 
-export const noPostgresql = (): string | null => storageRefusal({ [`${POSTGRESQL}/pg_ctl`]: 'postgresql' });
+export const whyPostgresqlUnavailable = (): string | null =>
+  whySharedDiskUnavailable({ [`${POSTGRESQL}/pg_ctl`]: 'postgresql' });
 
-export const BLOWS = ['power off', 'moved', 'cut off'] as const;
+export const DATABASE_FAULTS = ['power off', 'moved', 'cut off'] as const;
 
-/** Inserts one number after the other, and notes each that the server has confirmed. A silent connection is given up. */
+/**
+ * The client program, which inserts consecutive numbers and records each one that the server confirms. It abandons a
+ * connection that stops responding.
+ */
 const writer = (confirmed: string): string => `
 const [program, ...words] = ${JSON.stringify(PSQL)};
 let n = 0;
@@ -35,22 +39,22 @@ let n = 0;
 })();
 setTimeout(process.exit, 1_800_000);`;
 
-export interface DatabaseStory {
-  outages: Record<string, Parts[]>;
+export interface DatabaseScenarioResult {
+  outages: Record<string, OutagePhases[]>;
   confirmed: number;
   lost: number;
 }
 
-export async function databaseStory(
-  disk: SharedDisk,
-  blows: readonly (typeof BLOWS)[number][],
+export async function runDatabaseScenario(
+  disk: SharedDiskFixture,
+  faults: readonly (typeof DATABASE_FAULTS)[number][],
   say: (line: string) => void = () => {},
-): Promise<DatabaseStory> {
+): Promise<DatabaseScenarioResult> {
   const asOwner = `runuser -u postgres -- ${POSTGRESQL}`;
   const pgdata = `${disk.mountPoint}/main`;
   disk.write(
     'settings',
-    `listen_addresses = '${SITE.address}'\nunix_socket_directories = '${pgdata}'\nshared_buffers = 4MB\ndynamic_shared_memory_type = mmap\n`,
+    `listen_addresses = '${SITE_RESOURCE.address}'\nunix_socket_directories = '${pgdata}'\nshared_buffers = 4MB\ndynamic_shared_memory_type = mmap\n`,
   );
   disk.format(`install -d -o postgres -g postgres -m 700 seed/main
     ${asOwner}/initdb --no-sync --no-locale --wal-segsize=1 -A trust seed/main
@@ -59,27 +63,29 @@ export async function databaseStory(
     cat settings >> seed/main/postgresql.conf`);
   disk.client = writer(join(disk.folder, 'confirmed'));
   const parameters = { pgctl: `${POSTGRESQL}/pg_ctl`, psql: PSQL[0], pgdata, socketdir: pgdata };
-  await disk.raise({ resources: [disk.filesystem(), SITE, { ocf: { agent: 'ocf:heartbeat:pgsql', parameters } }] });
-  const outages: Record<string, Parts[]> = {};
-  for (const [i, blow] of blows.entries()) {
+  await disk.startCluster({
+    resources: [disk.filesystem(), SITE_RESOURCE, { ocf: { agent: 'ocf:heartbeat:pgsql', parameters } }],
+  });
+  const outages: Record<string, OutagePhases[]> = {};
+  for (const [i, fault] of faults.entries()) {
     const [from, to] = i % 2 === 0 ? ['alpha', 'beta'] : ['beta', 'alpha'];
     const split = parseFault(`split ${from}|${to},gamma`);
-    const deal = {
+    const inject = {
       'power off': () => disk.powerOff(from),
       moved: () => disk.move(to),
-      'cut off': () => disk.lab.inflict(split),
+      'cut off': () => disk.lab.injectFault(split),
     };
     await sleep(500);
-    (outages[blow] ??= []).push(await disk.measure(to, deal[blow]));
-    say(`${blow}: ${i + 1} of ${blows.length}`);
-    if (blow === 'cut off') await disk.lab.heal(split);
-    if (blow !== 'moved' && i < blows.length - 1) await disk.boot(from);
+    (outages[fault] ??= []).push(await disk.measure(to, inject[fault]));
+    say(`${fault}: ${i + 1} of ${faults.length}`);
+    if (fault === 'cut off') await disk.lab.clearFault(split);
+    if (fault !== 'moved' && i < faults.length - 1) await disk.boot(from);
   }
   const confirmed = readFileSync(join(disk.folder, 'confirmed'), 'utf8').trim().split('\n');
   const stored = new Set(
     (await text(disk.spawn('client', ...PSQL, '-c', 'select n from numbers').stdout!)).split('\n'),
   );
-  // A server that is killed leaves its shared memory behind.
-  await disk.lab.operate('gamma', ['package', 'halt', 'web']);
+  // The package is stopped cleanly, because a killed server leaves its shared memory behind.
+  await disk.lab.runCommand('gamma', ['package', 'halt', 'web']);
   return { outages, confirmed: confirmed.length, lost: confirmed.filter((n) => !stored.has(n)).length };
 }

@@ -1,8 +1,11 @@
-/** The report for people. */
-import { spreadOf, type IdleFigures, type LocalSwitchFigures, type SwitchFigures } from './figures.js';
+/** Formats benchmark results as human-readable text. */
+import { computeSpread, type IdleFigures, type LocalSwitchFigures, type SwitchFigures } from './figures.js';
 
-/** Columns as wide as their widest cell; the first to the left, the others to the right. */
-export function table(rows: string[][]): string[] {
+/**
+ * Formats rows as a table whose columns fit their widest cell. The first column is left-aligned and the others are
+ * right-aligned.
+ */
+export function formatBenchTable(rows: string[][]): string[] {
   const widths = rows[0]!.map((_, column) => Math.max(...rows.map((row) => row[column]!.length)));
   return rows.map((row) =>
     row
@@ -12,8 +15,8 @@ export function table(rows: string[][]): string[] {
   );
 }
 
-export function showSpread(values: readonly number[], digits = 1): string {
-  const spread = spreadOf(values);
+export function formatSpread(values: readonly number[], digits = 1): string {
+  const spread = computeSpread(values);
   if (spread === null) return '-';
   return `${spread.median.toFixed(digits)} (${spread.min.toFixed(digits)} to ${spread.max.toFixed(digits)})`;
 }
@@ -23,9 +26,9 @@ function switchRow(figures: SwitchFigures): string[] {
     `${figures.failure}, ${figures.cards} veth`,
     figures.timing,
     figures.budgetMs === undefined ? '-' : `${figures.budgetMs}`,
-    showSpread(figures.outagesMs),
-    showSpread(figures.minimalMs),
-    showSpread(figures.backMs),
+    formatSpread(figures.outagesMs),
+    formatSpread(figures.minimalMs),
+    formatSpread(figures.backMs),
     `${figures.tcpAlive}/${figures.runs}`,
   ];
 }
@@ -43,7 +46,7 @@ function idleRow(figures: IdleFigures): string[] {
   ];
 }
 
-export function showFigures(report: LocalSwitchFigures): string[] {
+export function formatInterfaceFailoverFigures(report: LocalSwitchFigures): string[] {
   const { switches, idle } = report;
   const lines: string[] = [];
   if (switches.length > 0) {
@@ -56,7 +59,7 @@ export function showFigures(report: LocalSwitchFigures): string[] {
       '',
     );
     lines.push(
-      ...table([head, ...switches.map(switchRow)]),
+      ...formatBenchTable([head, ...switches.map(switchRow)]),
       '',
       `TCP connections alive after ${tcp} of ${runs} switches`,
     );
@@ -64,7 +67,10 @@ export function showFigures(report: LocalSwitchFigures): string[] {
   if (idle.length > 0) {
     lines.push('', `Idle daemon, measured over ${idle[0]!.overS} s`, '');
     lines.push(
-      ...table([['size', 'timing', 'budget', 'CPU % of a core', 'budget', 'resident MB'], ...idle.map(idleRow)]),
+      ...formatBenchTable([
+        ['size', 'timing', 'budget', 'CPU % of a core', 'budget', 'resident MB'],
+        ...idle.map(idleRow),
+      ]),
     );
   }
   return lines;

@@ -1,11 +1,17 @@
-/** Takeovers by baton and by keepalived, side by side in one run. */
+/** Compares failovers by baton and by keepalived in a single run. */
 import { parseArgs } from 'node:util';
-import { choice, count, UsageError, type Bench } from './bench.js';
-import { spreadOf } from './figures.js';
-import { missing } from './keepalived.js';
-import { measureSteadiness, type SteadinessFigures } from './steadiness.js';
-import { showSpread, table } from './table.js';
-import { BLOWS, measureTakeovers, SPREAD_MS, timings, type TakeoverFigures } from './takeover.js';
+import { parseChoiceOption, parseCountOption, UsageError, type Bench } from './bench.js';
+import { computeSpread } from './figures.js';
+import { whyKeepalivedUnavailable } from './keepalived.js';
+import { measureFalseFailovers, type FalseFailoverFigures } from './steadiness.js';
+import { formatSpread, formatBenchTable } from './table.js';
+import {
+  FAILOVER_TRIGGERS,
+  measureTakeovers,
+  RECOVERY_SPREAD_BUDGET_MS,
+  takeoverTimings,
+  type TakeoverFigures,
+} from './takeover.js';
 
 const OPTIONS = {
   runs: { type: 'string' },
@@ -16,7 +22,7 @@ const OPTIONS = {
   stress: { type: 'string' },
   json: { type: 'boolean' },
 } as const;
-const PARTS = [...BLOWS, 'steadiness'] as const;
+const PARTS = [...FAILOVER_TRIGGERS, 'steadiness'] as const;
 const TIMINGS = ['default', '1s', '200ms', '60ms'] as const;
 const PROGRAMS = ['baton', 'keepalived'] as const;
 const POWER_OFF_OVER_MS = 50;
@@ -25,36 +31,37 @@ const PLANNED_MS = 10;
 function read(words: readonly string[]) {
   try {
     const { values } = parseArgs({ args: [...words], options: OPTIONS });
-    const counts = (values.addresses ?? '1').split(',').map((text) => count('addresses', text, 1));
+    const counts = (values.addresses ?? '1').split(',').map((text) => parseCountOption('addresses', text, 1));
     return {
-      runs: count('runs', values.runs, 5),
-      parts: choice('only', values.only, PARTS),
-      timing: choice('timing', values.timing, TIMINGS),
+      runs: parseCountOption('runs', values.runs, 5),
+      parts: parseChoiceOption('only', values.only, PARTS),
+      timing: parseChoiceOption('timing', values.timing, TIMINGS),
       counts,
-      idleS: count('idle', values.idle, 600),
-      stressS: count('stress', values.stress, 60),
+      idleS: parseCountOption('idle', values.idle, 600),
+      stressS: parseCountOption('stress', values.stress, 60),
     };
   } catch (error) {
     throw error instanceof UsageError ? error : new UsageError((error as Error).message);
   }
 }
 
-export const takeover: Bench = {
+export const takeoverBench: Bench = {
   usage: `[--runs N] [--only ${PARTS.join(',')}] [--timing ${TIMINGS.join(',')}] [--addresses 1,100,500] [--idle S] [--stress S] [--json]`,
   async run(words, say) {
     const { runs, parts, timing, counts, idleS, stressS } = read(words);
-    const refusal = missing();
+    const refusal = whyKeepalivedUnavailable();
     if (refusal !== null) throw new UsageError(refusal);
-    const chosen = timings().filter((_, i) => timing.includes(TIMINGS[i]!));
-    const blows = BLOWS.filter((blow) => parts.includes(blow));
+    const chosen = takeoverTimings().filter((_, i) => timing.includes(TIMINGS[i]!));
+    const faults = FAILOVER_TRIGGERS.filter((trigger) => parts.includes(trigger));
     const takeovers: TakeoverFigures[] = [];
-    const steadiness: SteadinessFigures[] = [];
+    const steadiness: FalseFailoverFigures[] = [];
     for (const each of chosen) {
-      for (const addresses of blows.length > 0 ? counts : [])
+      for (const addresses of faults.length > 0 ? counts : [])
         for (const program of PROGRAMS)
-          takeovers.push(...(await measureTakeovers(program, each, addresses, blows, runs, say)));
+          takeovers.push(...(await measureTakeovers(program, each, addresses, faults, runs, say)));
       if (parts.includes('steadiness'))
-        for (const program of PROGRAMS) steadiness.push(await measureSteadiness(program, each, idleS, stressS, say));
+        for (const program of PROGRAMS)
+          steadiness.push(await measureFalseFailovers(program, each, idleS, stressS, say));
     }
     const text = [...showTakeovers(takeovers), ...showSteadiness(steadiness)];
     return {
@@ -84,15 +91,20 @@ function showTakeovers(all: readonly TakeoverFigures[]): string[] {
     `${figures.addresses}`,
     figures.program,
     `${figures.detectionMs.toFixed(0)}`,
-    showSpread(figures.outagesMs),
-    showSpread(figures.shortestMs),
-    showSpread(figures.spreadMs),
-    showSpread(figures.twoHoldersMs),
+    formatSpread(figures.outagesMs),
+    formatSpread(figures.shortestMs),
+    formatSpread(figures.spreadMs),
+    formatSpread(figures.twoHoldersMs),
   ]);
-  return ['', 'Takeover, seen by a client that pings each millisecond: median (range)', '', ...table([head, ...rows])];
+  return [
+    '',
+    'Takeover, seen by a client that pings each millisecond: median (range)',
+    '',
+    ...formatBenchTable([head, ...rows]),
+  ];
 }
 
-function showSteadiness(all: readonly SteadinessFigures[]): string[] {
+function showSteadiness(all: readonly FalseFailoverFigures[]): string[] {
   if (all.length === 0) return [];
   const head = ['timing', 'program', 'idle s', 'moves', 'stress s', 'moves', 'CPU % of a core', 'resident MB'];
   const rows = all.map((figures) => [
@@ -105,7 +117,7 @@ function showSteadiness(all: readonly SteadinessFigures[]): string[] {
     figures.cpuPercent.toFixed(2),
     figures.rssMb.toFixed(0),
   ]);
-  return ['', 'Nothing fails: idle, then 4 busy loops', '', ...table([head, ...rows])];
+  return ['', 'Nothing fails: idle, then 4 busy loops', '', ...formatBenchTable([head, ...rows])];
 }
 
 const nameOf = ({ program, blow, timing, addresses }: TakeoverFigures): string =>
@@ -115,15 +127,15 @@ function missedTakeovers(all: readonly TakeoverFigures[]): string[] {
   return all.flatMap((figures) => {
     const failures = figures.failures.map((failure) => `${nameOf(figures)}: ${failure}`);
     if (figures.program !== 'baton') return failures;
-    const outage = spreadOf(figures.outagesMs)?.median ?? Infinity;
-    const rival = all.find(
+    const outage = computeSpread(figures.outagesMs)?.median ?? Infinity;
+    const keepalivedFigures = all.find(
       (other) =>
         other.program === 'keepalived' &&
         other.blow === figures.blow &&
         other.timing === figures.timing &&
         other.addresses === figures.addresses,
     );
-    const rivalMs = spreadOf(rival?.outagesMs ?? [])?.median;
+    const keepalivedMs = computeSpread(keepalivedFigures?.outagesMs ?? [])?.median;
     const broken: string[] = [];
     const promise = (kept: boolean, text: string): void => {
       if (!kept) broken.push(`${nameOf(figures)}: ${text}`);
@@ -131,14 +143,14 @@ function missedTakeovers(all: readonly TakeoverFigures[]): string[] {
     if (figures.blow === 'power-off' && figures.addresses === 1) {
       const budget = figures.detectionMs + POWER_OFF_OVER_MS;
       promise(outage <= budget, `outage ${outage.toFixed(1)} ms, budget ${budget} ms`);
-      if (rivalMs !== undefined && figures.timing !== 'own default')
-        promise(outage <= rivalMs, `outage ${outage.toFixed(1)} ms, keepalived ${rivalMs.toFixed(1)} ms`);
+      if (keepalivedMs !== undefined && figures.timing !== 'own default')
+        promise(outage <= keepalivedMs, `outage ${outage.toFixed(1)} ms, keepalived ${keepalivedMs.toFixed(1)} ms`);
     }
     if ((figures.blow === 'planned-move' || figures.blow === 'orderly-stop') && figures.addresses === 1)
       promise(outage <= PLANNED_MS, `outage ${outage.toFixed(1)} ms, budget ${PLANNED_MS} ms`);
     promise(
-      Math.max(0, ...figures.spreadMs) <= SPREAD_MS,
-      `last ${Math.max(0, ...figures.spreadMs).toFixed(0)} ms after first, budget ${SPREAD_MS} ms`,
+      Math.max(0, ...figures.spreadMs) <= RECOVERY_SPREAD_BUDGET_MS,
+      `last ${Math.max(0, ...figures.spreadMs).toFixed(0)} ms after first, budget ${RECOVERY_SPREAD_BUDGET_MS} ms`,
     );
     const two = Math.max(0, ...figures.twoHoldersMs);
     promise(two === 0, `two holders for ${two.toFixed(0)} ms`);
@@ -146,13 +158,16 @@ function missedTakeovers(all: readonly TakeoverFigures[]): string[] {
   });
 }
 
-function missedSteadiness(all: readonly SteadinessFigures[]): string[] {
+function missedSteadiness(all: readonly FalseFailoverFigures[]): string[] {
   return all.flatMap((figures) => {
     if (figures.failure !== undefined) return [`${figures.program}, ${figures.timing}: ${figures.failure}`];
     if (figures.program !== 'baton') return [];
-    const rival = all.find((other) => other.program === 'keepalived' && other.timing === figures.timing);
+    const keepalivedFigures = all.find((other) => other.program === 'keepalived' && other.timing === figures.timing);
     const moves = figures.idleMoves + figures.stressMoves;
-    const allowed = rival === undefined || rival.failure !== undefined ? 0 : rival.idleMoves + rival.stressMoves;
+    const allowed =
+      keepalivedFigures === undefined || keepalivedFigures.failure !== undefined
+        ? 0
+        : keepalivedFigures.idleMoves + keepalivedFigures.stressMoves;
     return moves > allowed ? [`${figures.timing}: ${moves} false moves, keepalived ${allowed}`] : [];
   });
 }

@@ -1,11 +1,14 @@
-/** What befalls HAProxy and nginx behind a floating address. The bench times these stories, and tests look at how they end. */
+/**
+ * Failure scenarios for HAProxy and nginx behind a floating address. The benchmark times them, and tests check their
+ * outcome.
+ */
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { signalAll } from '../../drivers/namespaces/power.js';
-import { packageRoot } from '../../src/version.js';
-import { nameOf, until } from '../daemon/systemd.js';
-import { SITE, type Parts, type WebSite } from './web-site.js';
+import { packageRoot } from '../../src/config/version.js';
+import { processName, waitUpToAMinute } from '../daemon/systemd.js';
+import { SITE_RESOURCE, type OutagePhases, type WebSiteFixture } from './web-site.js';
 
 const BACK_END = fileURLToPath(new URL('dist/drivers/namespaces/service-process.js', packageRoot()));
 
@@ -27,17 +30,20 @@ backend pages
   timeout check 5s
 `;
 
-/** It runs on both nodes, and a check decides where the address is. */
-export async function haproxyStory(site: WebSite): Promise<Record<string, Parts>> {
-  // At 127.0.0.2 no server of the lab stands behind the check.
+/** Runs HAProxy on both nodes and lets a health check decide which node has the address. */
+export async function runHaproxyScenario(site: WebSiteFixture): Promise<Record<string, OutagePhases>> {
+  // The check uses 127.0.0.2, where the lab provides no server of its own.
   const checks = [{ http: 'http://127.0.0.2:8404/health', every: '200ms', timeout: '500ms', fall: 2, rise: 1 }];
-  await site.build({ checks, resources: [SITE] });
+  await site.build({ checks, resources: [SITE_RESOURCE] });
   const config = site.write('haproxy.cfg', HAPROXY);
   const backEnds = ['alpha', 'beta'].map((node) => site.spawn(node, process.execPath, BACK_END, '9000'));
   await Promise.all(backEnds.map(({ stdout }) => once(stdout!, 'data')));
   const run = (node: string) => site.spawn(node, 'haproxy', '-db', '-f', config);
   const passes = (node: string) =>
-    until(`${node} passes`, async () => (await site.lab.status('gamma'))?.packages[0]?.checks?.[node]?.passes);
+    waitUpToAMinute(
+      `${node} passes`,
+      async () => (await site.lab.status('gamma'))?.packages[0]?.checks?.[node]?.passes,
+    );
   const [alpha, beta] = [run('alpha'), run('beta')];
   await site.start();
   const killed = await site.measure('beta', () => alpha.kill('SIGKILL'));
@@ -49,24 +55,30 @@ export async function haproxyStory(site: WebSite): Promise<Record<string, Parts>
   return { killed, hung, 'back end gone': await site.measure('beta', () => backEnds[0]!.kill('SIGKILL')) };
 }
 
-/** It binds the floating address, and its workers become another user, which batond itself may not. */
+/**
+ * An nginx configuration that binds the floating address. Its workers switch to another user, which batond itself is
+ * not allowed to do.
+ */
 const NGINX = `
 error_log stderr;
 events {}
-http { access_log off; server { listen ${SITE.address}:80; return 200 well; } }
+http { access_log off; server { listen ${SITE_RESOURCE.address}:80; return 200 well; } }
 `;
 
-/** As keepalived calls it: TYPE NAME STATE. The nodes of the lab share their files, so the node's name is in that of the pid file. */
+/**
+ * A notify script with keepalived's arguments: TYPE NAME STATE. The lab's nodes share a file system, so the name of the
+ * PID file includes the node name.
+ */
 const notifyScript = (nginx: string): string => `
 case "$3" in
   MASTER) ${nginx} ;;
   BACKUP|FAULT) ${nginx} -s stop ;;
 esac`;
 
-export const NGINX_KINDS = ['systemd', 'exec', 'service', 'notify script'] as const;
+export const NGINX_RESOURCE_KINDS = ['systemd', 'exec', 'service', 'notify script'] as const;
 
-/** The resource of that kind, and the shell commands that give a node its unit. */
-export function nginxAs({ folder }: WebSite, config: string, kind: (typeof NGINX_KINDS)[number]) {
+/** Returns the nginx resource of the given kind, and the shell commands that install its systemd unit on a node. */
+export function nginxResource({ folder }: WebSiteFixture, config: string, kind: (typeof NGINX_RESOURCE_KINDS)[number]) {
   const nginx = `/usr/sbin/nginx -c ${config} -g "pid ${folder}/$BATON_NODE.pid;"`;
   const sh = (script: string, ...words: string[]): string[] => ['/bin/sh', '-c', script, 'sh', ...words];
   const watched = { monitor: sh(`kill -0 $(cat ${folder}/$BATON_NODE.pid)`), every: '200ms' };
@@ -81,24 +93,27 @@ export function nginxAs({ folder }: WebSite, config: string, kind: (typeof NGINX
   return { resource: resources[kind], prepare: `echo '${unit}' > /run/systemd/system/site.service` };
 }
 
-export const nginxConfig = (site: WebSite): string => site.write('nginx.conf', NGINX);
+export const writeNginxConfig = (site: WebSiteFixture): string => site.write('nginx.conf', NGINX);
 
-/** It moves with the address. Throws an Error if a process of it stays behind. */
-export async function nginxStory(site: WebSite, kind: (typeof NGINX_KINDS)[number]): Promise<Record<string, Parts>> {
-  const { resource, prepare } = nginxAs(site, nginxConfig(site), kind);
-  await site.build({ exclusive: false, resources: [SITE, resource] });
+/** Runs nginx as a resource that moves with the address. Throws an error if an nginx process remains on the old node. */
+export async function runNginxScenario(
+  site: WebSiteFixture,
+  kind: (typeof NGINX_RESOURCE_KINDS)[number],
+): Promise<Record<string, OutagePhases>> {
+  const { resource, prepare } = nginxResource(site, writeNginxConfig(site), kind);
+  await site.build({ exclusive: false, resources: [SITE_RESOURCE, resource] });
   await site.start(kind === 'systemd' ? prepare : undefined);
-  const leaves = async (node: string, parts: Parts): Promise<Parts> => {
+  const leaves = async (node: string, parts: OutagePhases): Promise<OutagePhases> => {
     if ((await site.processes(node, 'nginx')).length > 0) throw new Error(`nginx runs on on ${node}`);
     return parts;
   };
-  // Workers outlive a master that is killed, and keep the port.
+  // Workers outlive a killed master and keep the port open.
   const isMaster = (pid: number): boolean =>
-    nameOf(readFileSync(`/proc/${pid}/stat`, 'latin1').split(' ')[3]!) !== 'nginx';
+    processName(readFileSync(`/proc/${pid}/stat`, 'latin1').split(' ')[3]!) !== 'nginx';
   const master = (await site.processes('alpha', 'nginx')).filter(isMaster);
   return {
     killed: await leaves('alpha', await site.measure('beta', () => signalAll(master, 'SIGKILL'))),
     moved: await leaves('beta', await site.measure('alpha', () => site.move('alpha'))),
-    'power off': await site.measure('beta', () => site.lab.inflict({ fault: 'power-off', node: 'alpha' })),
+    'power off': await site.measure('beta', () => site.lab.injectFault({ fault: 'power-off', node: 'alpha' })),
   };
 }

@@ -1,4 +1,7 @@
-/** A web site on the kernel lab: real programs of Debian behind a floating address, and a client that asks for its page all the time. */
+/**
+ * The virtual IP of a web site in the kernel lab. Real Debian programs serve the site, and a client requests its page
+ * continuously.
+ */
 import { spawn, spawnSync, type ChildProcess } from 'node:child_process';
 import { cpSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -6,73 +9,83 @@ import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
 import { NamespacesLab } from '../../drivers/namespaces/lab.js';
-import { folderOf } from '../../drivers/namespaces/names.js';
-import { processesOf } from '../../drivers/namespaces/power.js';
+import { labDirectory } from '../../drivers/namespaces/names.js';
+import { namespacePids } from '../../drivers/namespaces/power.js';
 import { monotonicMs } from '../../drivers/namespaces/prober.js';
 import { Control } from '../../src/client/control.js';
 import type { JournalLine } from '../../src/client/document.js';
-import { packageRoot } from '../../src/version.js';
-import { nameOf, Systemd, until } from '../daemon/systemd.js';
+import { packageRoot } from '../../src/config/version.js';
+import { processName, IsolatedSystemd, waitUpToAMinute } from '../daemon/systemd.js';
 import { plainNetwork } from './network.js';
-import { standing, takeDown } from './outage.js';
+import { activeLabs, destroyLab } from './outage.js';
 
-export const SITE = { address: '10.77.0.100', net: 'public' };
-export const HOLDERS = ['alpha', 'beta'];
-const NODES = [...HOLDERS, 'gamma'];
-/** What batond needs of the package. */
-const INSTALLED = ['bin', 'dist/bundles', 'dist/src', 'dist/drivers', 'build/Release'];
+export const SITE_RESOURCE = { address: '10.77.0.100', net: 'public' };
+export const SITE_NODES = ['alpha', 'beta'];
+const NODES = [...SITE_NODES, 'gamma'];
+/** The parts of the npm package that batond needs. */
+const INSTALLED = [
+  'bin',
+  'dist/bundles',
+  'dist/src',
+  'dist/drivers',
+  'build/Release',
+  'drivers/keeper/systemd-unit.sh',
+];
 
-/** A new connection each 10 ms; prints when each page was asked for that came. */
+/** The client program, which opens a new connection every 10 ms and prints the send time of each request that succeeds. */
 const CLIENT = `
 const now = () => Number(process.hrtime.bigint()) / 1e6;
 setInterval(() => {
   const askedAt = now();
-  const socket = require('net').connect(80, '${SITE.address}').on('error', () => {}).setTimeout(300, () => socket.destroy());
+  const socket = require('net').connect(80, '${SITE_RESOURCE.address}').on('error', () => {}).setTimeout(300, () => socket.destroy());
   socket.write('GET / HTTP/1.0\\r\\n\\r\\n');
   socket.once('data', (page) => (/ 200 /.test(page) && console.log(askedAt), socket.destroy()));
 }, 10);
 setTimeout(process.exit, 1_800_000);`;
 
-/** In milliseconds, one after the other from the blow on. */
-export interface Parts {
-  /** Until a node knows of the failure, or the order to move is given. */
+/** The consecutive phases of an outage in milliseconds, starting when the fault is injected. */
+export interface OutagePhases {
+  /** The time until a node detects the failure or the move is ordered. */
   detect: number;
-  /** Until the next node may start it: the old one has halted it, or its lease is over. */
+  /** The time until the next node may start the package, because the old node has stopped it or its lease has expired. */
   lease: number;
-  /** Until the address is there. */
+  /** The time until the address is assigned on the new node. */
   address: number;
-  /** Until the file system is checked and mounted, where there is one. */
+  /** The time until the file system, if there is one, is checked and mounted. */
   storage?: number;
-  /** Until the client has a page again. */
+  /** The time until the client receives a page again. */
   application: number;
-  /** The longest time without a page. */
+  /** The longest time in which the client received no page. */
   outage: number;
 }
 
-export function lacking(program: string, debian: string): string | null {
+export function missingProgramHint(program: string, debian: string): string | null {
   return spawnSync(program, ['-v']).error ? `needs ${program}: apt-get install ${debian}` : null;
 }
 
-export class WebSite {
+export class WebSiteFixture {
   readonly lab = new NamespacesLab();
   readonly folder = mkdtempSync(join(tmpdir(), 'baton-site-'));
-  readonly machines = new Map<string, Systemd>();
-  /** The program of the client, for Node. It prints the time of each request that was served. */
+  readonly machines = new Map<string, IsolatedSystemd>();
+  /** The client's Node script, which prints the time of each request that was served. */
   client = CLIENT;
   readonly #pages: number[] = [];
 
   async build(web: object, timing: unknown = 'default', file = {}): Promise<void> {
-    standing.add(this.lab);
+    activeLabs.add(this.lab);
     await this.lab.build(
-      plainNetwork(NODES, [SITE.address], {
+      plainNetwork(NODES, [SITE_RESOURCE.address], {
         timing,
-        packages: { web: { nodes: HOLDERS, movesMax: 1000, ...web } },
+        packages: { web: { nodes: SITE_NODES, ...web } },
         ...file,
       }),
     );
   }
 
-  /** `prepare`: the holders run batond under systemd, after these shell commands. */
+  /**
+   * Starts the daemons and the client. If `prepare` is given, the package's nodes run those shell commands and then run
+   * batond under systemd.
+   */
   async start(prepare?: string): Promise<void> {
     if (prepare !== undefined) this.install('0.1.0');
     await Promise.all(
@@ -83,7 +96,7 @@ export class WebSite {
     this.lab.begin();
     const client = this.spawn('client', process.execPath, '-e', this.client);
     createInterface(client.stdout!).on('line', (line) => this.#pages.push(Number(line)));
-    await this.served('alpha');
+    await this.waitUntilServedBy('alpha');
   }
 
   /** Replaces the files that systemd starts, as a package manager does. */
@@ -100,13 +113,13 @@ export class WebSite {
     const own = this.folderOf(node);
     const places = `--config ${own}/cluster.yaml --run-dir ${own}/run --state-dir ${own}/state`;
     const daemon = `${process.execPath} ${this.folder}/baton/bin/baton.js daemon --node ${node} ${places}`;
-    const machine = new Systemd({ daemon, log: `${own}/log`, namespace: this.lab.namespaceOf(node), prepare });
+    const machine = new IsolatedSystemd({ daemon, log: `${own}/log`, namespace: this.lab.namespaceOf(node), prepare });
     this.machines.set(node, machine);
     await machine.booted();
   }
 
   folderOf(node: string): string {
-    return join(folderOf(this.lab.namespaceOf('').slice(0, -1)), node);
+    return join(labDirectory(this.lab.namespaceOf('').slice(0, -1)), node);
   }
 
   write(name: string, text: string): string {
@@ -114,7 +127,7 @@ export class WebSite {
     return join(this.folder, name);
   }
 
-  /** It ends with the lab. */
+  /** Starts a process in the node's namespace. The process ends when the lab is destroyed. */
   spawn(node: string, ...words: string[]): ChildProcess {
     return spawn('ip', ['netns', 'exec', this.lab.namespaceOf(node), ...words], {
       stdio: ['ignore', 'pipe', 'ignore'],
@@ -122,10 +135,10 @@ export class WebSite {
   }
 
   async processes(node: string, name: string): Promise<number[]> {
-    return (await processesOf(this.lab.namespaceOf(node))).filter((pid) => nameOf(pid) === name);
+    return (await namespacePids(this.lab.namespaceOf(node))).filter((pid) => processName(pid) === name);
   }
 
-  /** Null: its daemon does not answer. */
+  /** Queries the node's daemon, and returns null if it does not answer. */
   async ask<T>(node: string, question: (control: Control) => Promise<T>): Promise<T | null> {
     const control = await Control.connect(join(this.folderOf(node), 'run')).catch(() => null);
     return (
@@ -145,10 +158,10 @@ export class WebSite {
     return lines.sort((a, b) => a.at - b.at);
   }
 
-  async served(node: string): Promise<void> {
-    await until(`${node} answers`, () => this.lab.holder(SITE.address) === node);
+  async waitUntilServedBy(node: string): Promise<void> {
+    await waitUpToAMinute(`${node} answers`, () => this.lab.currentOwner(SITE_RESOURCE.address) === node);
     const since = monotonicMs();
-    await until(`${node} serves the page`, () => this.#pages.at(-1)! > since);
+    await waitUpToAMinute(`${node} serves the page`, () => this.#pages.at(-1)! > since);
   }
 
   async move(to: string): Promise<void> {
@@ -156,11 +169,11 @@ export class WebSite {
     if (!answer?.ok) throw new Error(`the move to ${to}: ${answer?.text}`);
   }
 
-  /** Deals a blow after which that node is to serve. */
-  async measure(to: string, blow: () => unknown): Promise<Parts> {
+  /** Injects a fault and measures the outage until node `to` serves the page. */
+  async measure(to: string, injectFault: () => unknown): Promise<OutagePhases> {
     const from = monotonicMs();
-    await blow();
-    await this.served(to);
+    await injectFault();
+    await this.waitUntilServedBy(to);
     const lines = (await this.journal()).filter(({ at }) => at > from);
     const first = (isIt: (line: JournalLine) => boolean): number => lines.find(isIt)?.at ?? NaN;
     const known = first((line) => ['fails', 'failed', 'suspect'].includes(line.to ?? '') || line.event === 'placed');
@@ -182,15 +195,15 @@ export class WebSite {
 
   async end(): Promise<void> {
     await Promise.all([...this.machines.values()].map((machine) => machine.end()));
-    await takeDown(this.lab);
+    await destroyLab(this.lab);
     rmSync(this.folder, { recursive: true, force: true });
   }
 }
 
-export async function withSite<T>(story: (site: WebSite) => Promise<T>): Promise<T> {
-  const site = new WebSite();
+export async function withWebSite<T>(scenario: (site: WebSiteFixture) => Promise<T>): Promise<T> {
+  const site = new WebSiteFixture();
   try {
-    return await story(site);
+    return await scenario(site);
   } finally {
     await site.end();
   }

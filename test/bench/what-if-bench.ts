@@ -1,16 +1,19 @@
-/** `baton what-if` beside the kernel: the same cluster file and the same faults, predicted in the simulator and dealt to real daemons. */
+/**
+ * Compares `baton what-if` with a real kernel: the same configuration file and faults are predicted in the simulator
+ * and injected into real daemons.
+ */
 import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
 import { NamespacesLab } from '../../drivers/namespaces/lab.js';
-import type { Blow } from '../../src/drill/foresight/blow.js';
-import { outcomeOf, type Outcome, type PackageOutcome } from '../../src/drill/foresight/outcome.js';
-import { rehearse } from '../../src/drill/foresight/rehearsal.js';
-import { situationOfFile, type Situation } from '../../src/drill/foresight/situation.js';
-import { packageRoot } from '../../src/version.js';
-import { count, UsageError, type Bench } from './bench.js';
-import { standing, takeDown } from './outage.js';
-import { showSpread, table } from './table.js';
+import type { TimedFault } from '../../src/simulation/what-if/user-faults.js';
+import { computeOutcome, type SimulationOutcome, type PackageOutcome } from '../../src/simulation/what-if/outcome.js';
+import { simulateFaults } from '../../src/simulation/what-if/simulation-run.js';
+import { whatIfInputFromConfig, type WhatIfClusterInput } from '../../src/simulation/what-if/situation.js';
+import { packageRoot } from '../../src/config/version.js';
+import { parseCountOption, UsageError, type Bench } from './bench.js';
+import { activeLabs, destroyLab } from './outage.js';
+import { formatSpread, formatBenchTable } from './table.js';
 
 const OPTIONS = {
   runs: { type: 'string' },
@@ -19,8 +22,8 @@ const OPTIONS = {
   json: { type: 'boolean' },
 } as const;
 
-/** Ten, of every kind that moves something. */
-export const CASES: readonly (readonly Blow[])[] = [
+/** Ten fault sequences that cover every kind of fault that moves an address. */
+export const WHAT_IF_CASES: readonly (readonly TimedFault[])[] = [
   [{ at: 0, fault: 'power-off alpha' }],
   [{ at: 0, fault: 'kill alpha' }],
   [{ at: 0, fault: 'freeze alpha' }],
@@ -42,40 +45,47 @@ interface Compared {
   measured: PackageOutcome[];
 }
 
-/** `docs/samples/cured.yaml`. */
-export function sampleSituation(): Situation {
+/** Returns the cluster situation for `docs/samples/cured.yaml`. */
+export function sampleSituation(): WhatIfClusterInput {
   const path = fileURLToPath(new URL('docs/samples/cured.yaml', packageRoot()));
-  return situationOfFile(readFileSync(path, 'utf8'), path);
+  return whatIfInputFromConfig(readFileSync(path, 'utf8'), path);
 }
 
-/** Dealt to real daemons, from the situation's own state on. */
-export async function dealt(situation: Situation, blows: readonly Blow[], seed: number): Promise<Outcome> {
+/** Injects the faults into real daemons, starting from the state of the given situation. */
+export async function runFaultsOnKernel(
+  situation: WhatIfClusterInput,
+  injections: readonly TimedFault[],
+  seed: number,
+): Promise<SimulationOutcome> {
   const lab = new NamespacesLab();
-  standing.add(lab);
+  activeLabs.add(lab);
   try {
-    const rehearsed = await rehearse(situation, blows, { seed, brief: true, lab });
+    const rehearsed = await simulateFaults(situation, injections, { seed, brief: true, lab });
     const [failure] = rehearsed.report.failures;
     if (failure !== undefined) throw new Error(failure);
-    return outcomeOf(situation, rehearsed);
+    return computeOutcome(situation, rehearsed);
   } finally {
-    await takeDown(lab);
+    await destroyLab(lab);
   }
 }
 
-export const foresight: Bench = {
+export const whatIfBench: Bench = {
   usage: '[--runs N] [--rehearsals N] [--only FIRST..LAST] [--json]',
   async run(words, say) {
     const { runs, rehearsals, cases } = read(words);
     const situation = sampleSituation();
     const compared: Compared[] = [];
-    for (const blows of cases) {
-      const faults = blows.map(({ at, fault }) => (at > 0 ? `${fault} (after ${at / 1000} s)` : fault));
+    for (const injections of cases) {
+      const faults = injections.map(({ at, fault }) => (at > 0 ? `${fault} (after ${at / 1000} s)` : fault));
       const one: Compared = { faults, predicted: [], measured: [] };
       for (let seed = 1; seed <= rehearsals; seed++)
-        one.predicted.push(...outcomeOf(situation, await rehearse(situation, blows, { seed, brief: true })).packages);
-      for (let seed = 1; seed <= runs; seed++) one.measured.push(...(await dealt(situation, blows, seed)).packages);
+        one.predicted.push(
+          ...computeOutcome(situation, await simulateFaults(situation, injections, { seed, brief: true })).packages,
+        );
+      for (let seed = 1; seed <= runs; seed++)
+        one.measured.push(...(await runFaultsOnKernel(situation, injections, seed)).packages);
       say(
-        `${faults.join(', ')}: predicted ${showSpread(outagesOf(one.predicted))}, measured ${showSpread(outagesOf(one.measured))} ms`,
+        `${faults.join(', ')}: predicted ${formatSpread(outagesOf(one.predicted))}, measured ${formatSpread(outagesOf(one.measured))} ms`,
       );
       compared.push(one);
     }
@@ -83,16 +93,16 @@ export const foresight: Bench = {
   },
 };
 
-function read(words: readonly string[]): { runs: number; rehearsals: number; cases: typeof CASES } {
+function read(words: readonly string[]): { runs: number; rehearsals: number; cases: typeof WHAT_IF_CASES } {
   try {
     const { values } = parseArgs({ args: [...words], options: OPTIONS });
-    const [first, last = first] = (values.only ?? `1..${CASES.length}`).split('..').map(Number);
-    if (!first || !last || last > CASES.length)
-      throw new UsageError(`--only wants faults from 1 to ${CASES.length}, such as 2..4`);
+    const [first, last = first] = (values.only ?? `1..${WHAT_IF_CASES.length}`).split('..').map(Number);
+    if (!first || !last || last > WHAT_IF_CASES.length)
+      throw new UsageError(`--only wants faults from 1 to ${WHAT_IF_CASES.length}, such as 2..4`);
     return {
-      runs: count('runs', values.runs, 2),
-      rehearsals: count('rehearsals', values.rehearsals, 5),
-      cases: CASES.slice(first - 1, last),
+      runs: parseCountOption('runs', values.runs, 2),
+      rehearsals: parseCountOption('rehearsals', values.rehearsals, 5),
+      cases: WHAT_IF_CASES.slice(first - 1, last),
     };
   } catch (error) {
     throw error instanceof UsageError ? error : new UsageError((error as Error).message);
@@ -112,16 +122,16 @@ function shown(compared: readonly Compared[]): string[] {
     faults.join(', '),
     holdersOf(predicted),
     holdersOf(measured),
-    showSpread(outagesOf(predicted)),
-    showSpread(outagesOf(measured)),
+    formatSpread(outagesOf(predicted)),
+    formatSpread(outagesOf(measured)),
   ]);
   const head = ['fault', 'holder, predicted', 'on the kernel', 'outage, predicted', 'on the kernel'];
-  return ['', 'Outage in ms: median (range); 0 stands for less than 5', '', ...table([head, ...rows])];
+  return ['', 'Outage in ms: median (range); 0 stands for less than 5', '', ...formatBenchTable([head, ...rows])];
 }
 
 function differs({ faults, predicted, measured }: Compared): string[] {
-  const [foreseen, found] = [holdersOf(predicted), holdersOf(measured)];
-  return foreseen === found
+  const [expected, found] = [holdersOf(predicted), holdersOf(measured)];
+  return expected === found
     ? []
-    : [`${faults.join(', ')}: predicted ${foreseen} as holder, on the kernel it is ${found}`];
+    : [`${faults.join(', ')}: predicted ${expected} as holder, on the kernel it is ${found}`];
 }

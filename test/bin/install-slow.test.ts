@@ -1,6 +1,6 @@
 /**
- * baton as others get it, built of the last commit: the file that `npm pack` makes in a fresh clone, installed for all
- * users; and straight from git, into a folder.
+ * Installs the last commit as users would: globally from the tarball that `npm pack` builds in a fresh clone, and
+ * directly from git into a folder.
  */
 import { execFile, spawn } from 'node:child_process';
 import { existsSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
@@ -15,14 +15,14 @@ import { asRoot, Namespace } from '../drivers/linux/inside.js';
 
 const folder = mkdtempSync(join(tmpdir(), 'baton-install-'));
 const clone = join(folder, 'clone');
-/** npm fetches, and two native packages are compiled. */
+/** The timeout allows for npm's downloads and for compiling two native packages. */
 const TIMEOUT_MS = 600_000;
-/** With all that it needs: what du says today, and a quarter more. */
+/** The limit for the installed size with dependencies: the current `du` result plus a quarter. */
 const SIZE_MAX_MB = 68;
 
 const run = promisify(execFile);
 
-/** Skips the test where there is no way to a registry. */
+/** Runs npm, and skips the test if no registry is reachable. */
 async function npm(context: TestContext, cwd: string, ...args: string[]): Promise<void> {
   await mkdir(cwd, { recursive: true });
   const settings = { loglevel: 'warn', prefer_offline: 'true', fetch_retries: '1', prefix: join(folder, 'global') };
@@ -47,7 +47,7 @@ async function worksAtOnce(baton: string, home: string): Promise<void> {
   if (asRoot) await servesInside(baton, env);
 }
 
-/** The daemon, on a card of a namespace. */
+/** Checks that the daemon runs on an interface in a network namespace. */
 async function servesInside(baton: string, env: NodeJS.ProcessEnv): Promise<void> {
   const namespace = new Namespace('install', 'alpha');
   try {
@@ -94,7 +94,7 @@ afterAll(() => rmSync(folder, { recursive: true, force: true }));
 
 const WITHIN = { timeout: TIMEOUT_MS };
 
-test('npm pack in a fresh clone, npm install -g of its file', WITHIN, async (context) => {
+test('the tarball from npm pack in a fresh clone installs globally and works', WITHIN, async (context) => {
   await npm(context, clone, 'pack', '--pack-destination', folder);
   const file = readdirSync(folder).find((name) => name.endsWith('.tgz'))!;
   await npm(context, folder, 'install', '--global', join(folder, file));
@@ -103,13 +103,17 @@ test('npm pack in a fresh clone, npm install -g of its file', WITHIN, async (con
   await worksAtOnce(join(folder, 'global/bin/baton'), join(packages, 'baton'));
 });
 
-test('npm install from git into a folder', WITHIN, async (context) => {
+test('npm install from git into a folder gives a working baton command', WITHIN, async (context) => {
   const packages = join(folder, 'project/node_modules');
   await npm(context, join(folder, 'project'), 'install', `git+file://${clone}`);
   await isLean(join(packages, 'baton'), packages);
   await worksAtOnce(join(packages, '.bin/baton'), join(packages, 'baton'));
 });
 
-test('npm install -g from git, which npm cannot do, says what to do', WITHIN, async (context) => {
-  await expect(npm(context, folder, 'install', '--global', `git+file://${clone}`)).rejects.toThrow(/do: npm pack/);
-});
+test(
+  'npm install -g from git, which npm cannot do, fails with instructions to use npm pack',
+  WITHIN,
+  async (context) => {
+    await expect(npm(context, folder, 'install', '--global', `git+file://${clone}`)).rejects.toThrow(/Run "npm pack/);
+  },
+);

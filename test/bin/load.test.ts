@@ -8,10 +8,10 @@ const run = (script: string, ...flags: string[]): string =>
 
 const IS_REJECTED = `loader.scriptOf('daemon', fs.readFileSync(loader.BUNDLES + '/daemon.v8')).cachedDataRejected`;
 
-test('V8 takes the code that the set-up has compiled', () => {
+test('V8 accepts the code cache that the setup script compiled', () => {
   expect(run(IS_REJECTED)).toBe('false');
 });
 
-test('a bundle runs, too, where V8 does not take it', () => {
+test('a bundle still loads when V8 rejects its code cache', () => {
   expect(run(`[${IS_REJECTED}, typeof loader.load('daemon').startDaemon].join()`, '--no-opt')).toBe('true,function');
 });

@@ -1,6 +1,6 @@
 /**
- * Bad input, each with a clear message on standard error, nothing on standard output, and its exit code. The real
- * command in a network namespace:
+ * Checks that each kind of bad input gives a clear message on standard error, nothing on standard output and the right
+ * exit code. The real command runs in a network namespace:
  *
  *     eth0, eth1, eth3 ── veth pairs      eth2 ── port of br0      lo ── another link type
  */
@@ -21,11 +21,11 @@ const at = (name: string): string => join(folder, name);
 interface Case {
   what: string;
   args: string[];
-  /** Content of cluster.yaml. */
+  /** The content of cluster.yaml. */
   file?: string;
-  /** Before the command, in a mount namespace of its own. */
+  /** A shell command that runs before baton, in a separate mount namespace. */
   mount?: string;
-  /** Programs before `node`. */
+  /** A wrapper command under which `node` runs. */
   under?: string[];
   code: number;
   stderr: RegExp;
@@ -108,38 +108,40 @@ const plainCases: Case[] = [
     args: ['check'],
     file: `${cluster()}packages: { web: { nodes: [alpha], resources: [{ address: 10.77.0.100, net: public, source: true }] } }\n`,
     code: 2,
-    stderr: /^baton: \S+cluster\.yaml:5:\d+: packages\.web\.resources\[0\]\.source: does nothing for IPv4, .*\n$/,
+    stderr:
+      /^baton: \S+cluster\.yaml:5:\d+: packages\.web\.resources\[0\]\.source: source has no effect on an IPv4 address, .*\n$/,
   },
   {
-    what: 'no cluster file',
+    what: 'a missing configuration file',
     args: ['check', '/nonexistent.yaml'],
     code: 2,
-    stderr: /^baton: cannot read the cluster file \/nonexistent\.yaml: there is no such file; name it with --config/,
+    stderr:
+      /^baton: cannot read the configuration file \/nonexistent\.yaml: there is no such file; give its path with --config/,
   },
   { what: 'unknown command', args: ['frobnicate'], code: 2, stderr: /frobnicate is not a baton command/ },
   {
     what: 'unknown flag',
     args: ['status', '--frob'],
     code: 2,
-    stderr: /^baton: Nonexistent flag: --frob\nbaton: how it is used: baton status --help\n$/,
+    stderr: /^baton: Nonexistent flag: --frob\nbaton: For usage, run: baton status --help\n$/,
   },
   {
-    what: 'a flag that is missing',
+    what: 'a missing required flag',
     args: ['link', 'switch'],
     code: 2,
-    stderr: /^baton: Missing required flag net\nbaton: how it is used: baton link switch --help\n$/,
+    stderr: /^baton: Missing required flag net\nbaton: For usage, run: baton link switch --help\n$/,
   },
   {
-    what: 'a number that is none',
+    what: 'a non-numeric value for --last',
     args: ['events', '--last', 'x'],
     code: 2,
     stderr: /^baton: Parsing --last; Expected an integer but received: x\n/,
   },
   {
-    what: 'a test of an unknown net',
+    what: 'an unknown network in baton test',
     args: ['test', '--net', 'pubic'],
     code: 2,
-    stderr: /^baton: unknown net "pubic"; did you mean "public"\?\n$/,
+    stderr: /^baton: unknown network "pubic"; did you mean "public"\?\n$/,
   },
   {
     what: 'unknown node',
@@ -151,19 +153,19 @@ const plainCases: Case[] = [
     what: 'what-if without a fault',
     args: ['what-if'],
     code: 2,
-    stderr: /^baton: which fault\? Name one or more, each in quotes: /,
+    stderr: /^baton: no fault was specified\. Put each fault in quotes, /,
   },
   {
-    what: 'a fault of a node that is not there',
+    what: 'a fault on an unknown node',
     args: ['what-if', 'power-off alhpa'],
     code: 2,
     stderr: /^baton: "power-off alhpa": unknown node "alhpa"; .*\n(.*\n)+baton: +switches: public\n/,
   },
   {
-    what: 'times that do not fit the faults',
+    what: 'more --at times than faults',
     args: ['what-if', 'cut alpha.eth0', '--at', '0s,2s'],
     code: 2,
-    stderr: /^baton: --at names 2 times for 1 faults; name one for each\n$/,
+    stderr: /^baton: --at needs one time for each fault \(times given: 2, faults given: 1\)\n$/,
   },
   {
     what: 'missing key',
@@ -171,41 +173,48 @@ const plainCases: Case[] = [
     file: cluster(undefined, 'no-key'),
     code: 2,
     stderr:
-      /^baton: cluster key \S+no-key: there is none; copy it from another node, or make the first one: baton keygen --out \S+no-key\n$/,
+      /^baton: cluster key \S+no-key: the file does not exist; copy it from another node or, for a new cluster, run: baton keygen --out \S+no-key\n$/,
   },
   {
     what: 'world-readable key',
     args: ['daemon', '--node', 'alpha'],
     file: cluster(undefined, 'open-key'),
     code: 2,
-    stderr: /^baton: cluster key \S+open-key: others may read it \(mode 0644\); do: chmod 0600 \S+open-key\n$/,
+    stderr:
+      /^baton: cluster key \S+open-key: other users have access to the file \(mode 0644\); run: chmod 0600 \S+open-key\n$/,
   },
   {
     what: 'no daemon',
     args: ['status'],
     code: 3,
     stderr:
-      /^baton: no batond answers: .*\nbaton: start it with: baton daemon, or as a service: systemctl start batond\n$/,
+      /^baton: cannot connect to batond: .*\nbaton: To start batond, run: systemctl start batond \(or, in the foreground: baton daemon\)\n$/,
   },
   {
-    what: 'a package that is not named',
+    what: 'a missing package argument',
     args: ['package', 'move'],
     code: 2,
-    stderr: /^baton: Missing 1 required arg: name.*\nbaton: how it is used: baton package move --help\n$/,
+    stderr: /^baton: Missing 1 required arg: name.*\nbaton: For usage, run: baton package move --help\n$/,
   },
   {
-    what: 'a node that is not named',
+    what: 'a missing node argument',
     args: ['takeover'],
     code: 2,
-    stderr: /^baton: Missing 1 required arg: node.*\nbaton: how it is used: baton takeover --help\n$/,
+    stderr: /^baton: Missing 1 required arg: node.*\nbaton: For usage, run: baton takeover --help\n$/,
+  },
+  {
+    what: 'a missing argument whose description is longer than a line',
+    args: ['why'],
+    code: 2,
+    stderr: /^baton: Missing 1 required arg: subject[^;]*"arbiter" or "key"\n/,
   },
   ...['package move web --to beta', 'node halt beta', 'cluster run', 'surrender', 'takeover beta'].map(
     (command): Case => ({
-      what: `no daemon, at ${command}`,
+      what: `"${command}" without a running daemon`,
       args: command.split(' '),
       code: 3,
       stderr:
-        /^baton: no batond answers: .*\nbaton: start it with: baton daemon, or as a service: systemctl start batond\n$/,
+        /^baton: cannot connect to batond: .*\nbaton: To start batond, run: systemctl start batond \(or, in the foreground: baton daemon\)\n$/,
     }),
   ),
   {
@@ -213,19 +222,19 @@ const plainCases: Case[] = [
     args: ['check'],
     file: `${cluster()}packages: { web: { nodes: [alpha], exclusive: true, onLeaseLoss: reboot, resources: [{ systemd: postgresql.service }] } }\n`,
     code: 2,
-    stderr: /^baton: \S+cluster\.yaml:5:\d+: packages\.web\.onLeaseLoss: reboot needs a watchdog/,
+    stderr: /^baton: \S+cluster\.yaml:5:\d+: packages\.web\.onLeaseLoss: .*reboot needs a watchdog/,
   },
   {
-    what: 'a lock without sense',
+    what: 'an invalid lock duration',
     args: ['link', 'lock', 'eth0', '--for', 'ever'],
     code: 2,
     stderr: /^baton: --for: found "ever"; expected a duration/,
   },
   {
-    what: 'a key that exists',
+    what: 'keygen onto an existing key file',
     args: ['keygen', '--out', at('key')],
     code: 1,
-    stderr: /^baton: \S+key exists and is left as it is; go on with it, or name another file with --out\n$/,
+    stderr: /^baton: \S+key already exists and was not changed; use that key, or choose another file with --out\n$/,
   },
   {
     what: 'no such scenario',
@@ -237,59 +246,62 @@ const plainCases: Case[] = [
 
 const rootCases: Case[] = [
   {
-    what: 'NIC that does not exist, at check',
+    what: 'a nonexistent NIC in check --host',
     args: ['check', '--host', '--node', 'alpha'],
     file: cluster('primary: eth0, standby: [eth7]'),
     code: 2,
-    stderr: /^baton: eth7 does not exist on this host \(.*eth0.*\); did you mean eth1\?\n$/,
+    stderr: /^baton: interface eth7 does not exist on this host \(.*eth0.*\); did you mean eth1\?\n$/,
   },
   {
-    what: 'no NIC that exists, at start',
+    what: 'a daemon start where no configured NIC exists',
     args: ['daemon', '--node', 'alpha'],
     file: cluster('primary: enp1s0, standby: [enp2s0]'),
     code: 2,
-    stderr: /^baton: no NIC of node alpha exists: enp1s0 does not exist on this host/,
+    stderr:
+      /^baton: none of the interfaces configured for node alpha exist: interface enp1s0 does not exist on this host/,
   },
   ...['check --host', 'daemon'].map((command): Case => {
     return {
-      what: `bridge port, at ${command}`,
+      what: `a bridge port as standby in ${command}`,
       args: [...command.split(' '), '--node', 'alpha'],
       file: cluster('primary: eth0, standby: [eth2]'),
       code: 2,
       stderr:
-        /^baton: eth2 is a port of the bridge br0; name br0 in the cluster file, or do: ip link set eth2 nomaster\n$/,
+        /^baton: eth2 is a port of the bridge br0; use br0 instead of eth2 in the configuration file, or run: ip link set eth2 nomaster\n$/,
     };
   }),
   {
-    what: 'standby with an address, at check',
+    what: 'a standby with an address in check --host',
     args: ['check', '--host', '--node', 'alpha'],
     file: cluster('primary: eth0, standby: [eth3]'),
     code: 2,
-    stderr: /^baton: eth3 is a standby but carries 10\.9\.0\.5\/24; do: ip address del 10\.9\.0\.5\/24 dev eth3/,
+    stderr:
+      /^baton: the standby interface eth3 should have no address, but it has 10\.9\.0\.5\/24; .* run: ip address del 10\.9\.0\.5\/24 dev eth3/,
   },
   ...['check --host', 'daemon'].map((command): Case => {
     return {
-      what: `other link type, at ${command}`,
+      what: `a standby of another link type in ${command}`,
       args: [...command.split(' '), '--node', 'alpha'],
       file: cluster('primary: eth0, standby: [lo]'),
       code: 2,
-      stderr: /baton: lo is of link type loopback, its primary eth0 of ether; name a standby of the same link type/,
+      stderr:
+        /baton: the standby interface lo has the link type loopback, but the primary interface eth0 has ether; use a standby interface of the same link type/,
     };
   }),
   {
-    what: 'missing key, at check --host',
+    what: 'a missing key in check --host',
     args: ['check', '--host', '--node', 'alpha'],
     file: cluster(undefined, 'no-key'),
     code: 2,
-    stderr: /^baton: cluster key \S+no-key: there is none/,
+    stderr: /^baton: cluster key \S+no-key: the file does not exist/,
   },
   {
-    what: 'no root',
+    what: 'missing capabilities',
     args: ['daemon', '--node', 'alpha'],
     under: ['setpriv', '--bounding-set=-all'],
     code: 1,
     stderr:
-      /^baton: batond needs CAP_NET_ADMIN and CAP_NET_RAW\nbaton: run it as root, or give the service those capabilities\n$/,
+      /^baton: batond needs CAP_NET_ADMIN and CAP_NET_RAW\nbaton: run batond as root, or grant those capabilities to its service\n$/,
   },
   {
     what: 'read-only run directory',
@@ -297,21 +309,21 @@ const rootCases: Case[] = [
     mount: `mount -t tmpfs -o ro none ${at('run')}`,
     code: 1,
     stderr:
-      /^baton: the run directory \S+run cannot be used: the file system is read-only\nbaton: mend it, or name another with --run-dir\n$/,
+      /^baton: the run directory \S+run cannot be used: the file system is read-only\nbaton: Fix the directory, or choose another one with --run-dir\.\n$/,
   },
   {
-    what: 'run directory of somebody else',
+    what: 'a run directory owned by another user',
     args: ['daemon', '--node', 'alpha'],
     mount: `mount -t tmpfs -o uid=65534,mode=755 none ${at('run')}`,
     code: 1,
-    stderr: /^baton: the run directory \S+run belongs to user 65534; do: chown root: \S+run\n$/,
+    stderr: /^baton: the run directory \S+run is owned by user 65534 instead of root; run: chown root: \S+run\n$/,
   },
   {
-    what: 'run directory that everybody may write',
+    what: 'a world-writable run directory',
     args: ['daemon', '--node', 'alpha'],
     mount: `mount -t tmpfs -o mode=777 none ${at('run')}`,
     code: 1,
-    stderr: /^baton: the run directory \S+run may be written by everybody; do: chmod 0755 \S+run\n$/,
+    stderr: /^baton: the run directory \S+run is writable by all users; run: chmod 0755 \S+run\n$/,
   },
   {
     what: 'read-only state directory',
@@ -319,17 +331,17 @@ const rootCases: Case[] = [
     mount: `mount -t tmpfs -o ro none ${at('state')}`,
     code: 1,
     stderr:
-      /^baton: the state directory \S+state cannot be used: the file system is read-only\nbaton: mend it, or name another with --state-dir\n$/,
+      /^baton: the state directory \S+state cannot be used: the file system is read-only\nbaton: Fix the directory, or choose another one with --state-dir\.\n$/,
   },
   {
-    what: 'a key for a full disk',
+    what: 'keygen on a full disk',
     args: ['keygen', '--out', at('state/key')],
     mount: `mount -t tmpfs -o size=4k none ${at('state')} && head -c 4096 /dev/zero > ${at('state/all')}`,
     code: 1,
     stderr: /^baton: cannot write \S+state\/key: the disk is full\n$/,
   },
   {
-    what: 'findings of the explorer where none can be written',
+    what: 'a read-only output folder for scenario explore',
     args: ['scenario', 'explore', '--seeds', '1', '--out', at('state/found')],
     mount: `mount -t tmpfs -o ro none ${at('state')}`,
     code: 2,
@@ -337,7 +349,7 @@ const rootCases: Case[] = [
   },
 ];
 
-function judge(one: Case): void {
+function expectRejected(one: Case): void {
   const { code, stdout, stderr } = run(one);
   expect(stderr).toMatch(one.stderr);
   expect(stderr).not.toMatch(/^\s+at /m);
@@ -346,30 +358,34 @@ function judge(one: Case): void {
 }
 
 describe('bad input', () => {
-  test.each(plainCases)('$what: exit code $code', judge);
+  test.each(plainCases)('baton prints a clear error for $what and exits with code $code', expectRejected);
 
-  test('check tells each warning once: on stdout, or on stderr what it refuses', () => {
+  test('baton check prints each finding once: warnings on stdout and errors on stderr', () => {
     const resources =
       'resources: [{ address: 10.77.0.100, net: public, source: true }, { address: 10.9.0.9, net: public }]';
     const file = `${cluster()}packages: { web: { nodes: [alpha], ${resources} } }\n`;
     const { stdout, stderr } = run({ args: ['check'], file });
-    expect(stdout).toMatch(/^warning \S+: packages\.web\.resources\[1\]\.address: 10\.9\.0\.9 is in no prefix .*\n$/);
-    expect(stderr).toMatch(/^baton: \S+: packages\.web\.resources\[0\]\.source: does nothing for IPv4, .*\n$/);
+    expect(stdout).toMatch(
+      /^warning \S+: packages\.web\.resources\[1\]\.address: the virtual IP 10\.9\.0\.9 is outside the nodes' subnets .*\n$/,
+    );
+    expect(stderr).toMatch(
+      /^baton: \S+: packages\.web\.resources\[0\]\.source: source has no effect on an IPv4 address, .*\n$/,
+    );
     const { warnings } = JSON.parse(run({ args: ['check', '--json'], file }).stdout) as { warnings: string[] };
     expect(warnings).toHaveLength(2);
   });
 });
 
 describe.skipIf(!asRoot)('bad input (needs root: network namespaces)', () => {
-  test.each(rootCases)('$what: exit code $code', judge);
+  test.each(rootCases)('baton prints a clear error for $what and exits with code $code', expectRejected);
 
-  test.each(['check --host', 'daemon'])('address by DHCP, at %s: exit code 2', (command) => {
+  test.each(['check --host', 'daemon'])('baton %s rejects an address assigned by DHCP with exit code 2', (command) => {
     const ip = (...args: string[]): void => void execFileSync('ip', ['-n', namespace, 'address', ...args]);
     ip('add', '10.77.0.9/24', 'dev', 'eth0', 'valid_lft', '600', 'preferred_lft', '600');
     try {
       const { code, stderr } = run({ args: [...command.split(' '), '--node', 'alpha'] });
       expect(stderr).toMatch(
-        /^baton: eth0 has 10\.77\.0\.9\/24 for \d+ s only: an address by DHCP cannot move; give eth0 a static address and end its DHCP client\n$/,
+        /^baton: 10\.77\.0\.9\/24 on eth0 appears to come from DHCP \(it expires in \d+ s\), .*; give eth0 a static address and stop its DHCP client\n$/,
       );
       expect(code).toBe(2);
     } finally {
@@ -377,13 +393,13 @@ describe.skipIf(!asRoot)('bad input (needs root: network namespaces)', () => {
     }
   });
 
-  test('a daemon that already answers: exit code 1', async () => {
+  test('baton daemon exits with code 1 if another daemon answers on the control socket', async () => {
     const server = createServer().listen(at('run/control.sock'));
     await new Promise((resolve) => server.once('listening', resolve));
     try {
       const { code, stderr } = run({ args: ['daemon', '--node', 'alpha'] });
       expect(stderr).toMatch(
-        /^baton: another batond answers on \S+control\.sock\nbaton: stop it first; a --shadow beside it wants a --run-dir and a --state-dir of its own\n$/,
+        /^baton: another batond answers on \S+control\.sock\nbaton: Stop that batond first\. To run with --shadow beside it, pass a separate --run-dir and --state-dir\.\n$/,
       );
       expect(code).toBe(1);
     } finally {
@@ -391,20 +407,20 @@ describe.skipIf(!asRoot)('bad input (needs root: network namespaces)', () => {
     }
   });
 
-  test('without an etcd the demo is told on the simulator, with the line that mends it', () => {
-    const hidden = '/usr/bin/etcd /usr/bin/etcdctl';
+  test('without nft, baton demo runs on the simulator and says what to install', () => {
+    const hidden = '/usr/sbin/nft /usr/bin/nft';
     const { code, stdout } = run({
       args: ['demo'],
       mount: `for it in ${hidden}; do test ! -e $it || mount --bind /dev/null $it; done`,
     });
-    expect(stdout).toMatch(/^On the simulator.* needs etcd, etcdctl: apt-get install etcd-server etcd-client\)/);
+    expect(stdout).toMatch(/^On the simulator.*\n.* needs nft\. Run: apt-get install nftables\)/);
     expect(code).toBe(0);
   });
 
-  test('with nothing wrong, check --host says valid', () => {
+  test('baton check --host reports a correct setup as valid', () => {
     const { code, stdout, stderr } = run({ args: ['check', '--host', '--node', 'alpha'] });
     expect(stderr).toBe('');
-    expect(stdout).toMatch(/^valid \S+cluster\.yaml: cluster shop, 1 net, 1 node, digest [0-9a-f]{12}\n$/);
+    expect(stdout).toMatch(/^valid \S+cluster\.yaml: cluster shop, 1 network, 1 node, digest [0-9a-f]{12}\n$/);
     expect(code).toBe(0);
   });
 });

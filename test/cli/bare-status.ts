@@ -1,7 +1,7 @@
-/** What a daemon alone on its node answers, with nothing to tell: tests add what they are about. */
-import type { NodeStatus } from '../../src/status.js';
+/** The status of a single node with nothing to report. Tests add the fields that they need. */
+import type { NodeStatus } from '../../src/core/status.js';
 
-export const bareStatus: NodeStatus = {
+export const emptyNodeStatus: NodeStatus = {
   cluster: 'shop',
   node: 'alpha',
   peers: [],

@@ -1,8 +1,8 @@
 /**
- * The commands against a real daemon, in network namespaces:
+ * Runs the commands against a real daemon in network namespaces:
  *
  *     alpha: eth0 ─┐ br0 (switch)
- *            eth1 ─┘  └─ client 10.77.0.254, the target
+ *            eth1 ─┘  └─ client 10.77.0.254, the ping target
  */
 import { execFileSync, spawn, spawnSync, type ChildProcess } from 'node:child_process';
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
@@ -12,7 +12,7 @@ import { text } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import type { Prediction } from '../../src/drill/foresight/prediction.js';
+import type { FaultImpactPrediction } from '../../src/simulation/what-if/prediction.js';
 import type { StatusDocument } from '../../src/cli/output/status-document.js';
 import { asRoot } from '../drivers/linux/inside.js';
 
@@ -80,22 +80,22 @@ record: true
   );
 }
 
-describe.skipIf(!asRoot)('commands and a real daemon (needs root: network namespaces)', () => {
+describe.skipIf(!asRoot)('commands against a real daemon (needs root: network namespaces)', () => {
   beforeAll(async () => {
     await build();
-    expect(run('keygen', '--dry-run').stdout).toBe(`a new key goes into ${at('key')}\n`);
+    expect(run('keygen', '--dry-run').stdout).toBe(`A new key would be written to ${at('key')}.\n`);
     expect(run('keygen').stdout).toBe(
-      `made ${at('key')}; copy it to every node, mode 0600, or let baton join fetch it there\n`,
+      `Created ${at('key')}. Copy it to every other node with mode 0600, or run "baton join" there to fetch it.\n`,
     );
     expect(statSync(at('key')).mode & 0o777).toBe(0o600);
     const started = spawn('ip', ['netns', 'exec', alpha, process.execPath, baton, 'daemon', '--node', 'alpha'], {
       env,
     });
     daemon = started;
-    const said: string[] = [];
-    started.stdout.on('data', (text: Buffer) => said.push(String(text)));
-    started.stderr.on('data', (text: Buffer) => said.push(String(text)));
-    await until(`a daemon that answers (${said.join('')})`, () => run('status').code === 0);
+    const output: string[] = [];
+    started.stdout.on('data', (text: Buffer) => output.push(String(text)));
+    started.stderr.on('data', (text: Buffer) => output.push(String(text)));
+    await until(`a daemon that answers (${output.join('')})`, () => run('status').code === 0);
     await until('both NICs up', () => healthOf('eth0') === 'up' && healthOf('eth1') === 'up');
   }, 60_000);
 
@@ -109,7 +109,7 @@ describe.skipIf(!asRoot)('commands and a real daemon (needs root: network namesp
     rmSync(folder, { recursive: true, force: true });
   });
 
-  test('status shows both NICs, and --check is content', () => {
+  test('baton status shows both NICs, and --check exits with 0 on a healthy node', () => {
     const { code, stdout, stderr } = run('status', '--check');
     expect(stderr).toBe('');
     expect(code).toBe(0);
@@ -119,33 +119,33 @@ describe.skipIf(!asRoot)('commands and a real daemon (needs root: network namesp
     expect(stdout).not.toContain('\u001b');
   });
 
-  test('links, and the matrix of full polling accuses nobody', () => {
-    expect(run('links').stdout).toMatch(/eth1 {2}standby of public, up for/);
+  test('baton links lists the interfaces, and --matrix reports no fault on a healthy network', () => {
+    expect(run('links').stdout).toMatch(/eth1 {2}standby interface of network public, up for/);
     const { code, stdout } = run('links', '--matrix');
-    expect(stdout).toMatch(/^net public, full polling\n/);
-    expect(stdout).toMatch(/everybody hears everybody/);
+    expect(stdout).toMatch(/^network public, full polling\n/);
+    expect(stdout).toMatch(/Every interface can reach every other interface/);
     expect(code).toBe(0);
   });
 
-  test('moments in JSON are those of the calendar, everywhere', () => {
+  test('the JSON output of links and why uses ISO 8601 timestamps', () => {
     const moment = /^\d{4}-\d\d-\d\dT[\d:.]+Z$/;
     for (const args of [['links'], ['links', '--matrix']])
       expect(json<{ nics: { since: string }[] }>(...args).nics[0]?.since).toMatch(moment);
     expect(json<{ decisions: { at: string }[] }>('why', 'eth0').decisions[0]?.at).toMatch(moment);
   });
 
-  test('test pings the target', () => {
+  test('baton test pings the ping target and prints the round-trip time', () => {
     const { code, stdout } = run('test');
     expect(stdout).toMatch(/public +eth0 +10\.77\.0\.254 +target +answers +\d+\.\d\d ms/);
     expect(code).toBe(0);
   });
 
-  test('doctor finds nothing grave', () => {
+  test('baton doctor finds no errors on a healthy host', () => {
     expect(run('doctor').code).toBe(0);
   });
 
-  test('what-if takes the live cluster, not the file that BATON_CONFIG names, and touches nothing', () => {
-    const told = json<Prediction>(
+  test('baton what-if predicts from the live cluster instead of the BATON_CONFIG file, and changes nothing', () => {
+    const prediction = json<FaultImpactPrediction>(
       'what-if',
       'cut alpha.eth0',
       'cut alpha.eth1',
@@ -154,27 +154,29 @@ describe.skipIf(!asRoot)('commands and a real daemon (needs root: network namesp
       '--rehearsals',
       '1',
     );
-    expect([told.from, told.node, told.differs]).toEqual(['live', 'alpha', []]);
-    expect(told.timeline.map(({ text }) => text).join('\n')).toMatch(/switch-done public eth0 → eth1/);
-    expect(told.addresses).toMatchObject([{ address: '10.77.0.1', node: 'alpha', outage: { forGood: 1 } }]);
+    expect([prediction.from, prediction.node, prediction.differs]).toEqual(['live', 'alpha', []]);
+    expect(prediction.timeline.map(({ text }) => text).join('\n')).toMatch(/switch-done public eth0 → eth1/);
+    expect(prediction.addresses).toMatchObject([{ address: '10.77.0.1', node: 'alpha', outage: { forGood: 1 } }]);
     expect([healthOf('eth0'), healthOf('eth1')]).toEqual(['up', 'up']);
   });
 
-  test('a dry run changes nothing, a switch does, and events and why tell of it', async () => {
+  test('baton link switch moves the addresses unless --dry-run is given, and events and why report the move', async () => {
     expect(run('link', 'switch', '--net', 'public', '--dry-run').code).toBe(0);
     expect(json<StatusDocument>('status').nets[0]?.carrier).toBe('eth0');
     expect(run('link', 'switch', 'alpha', '--net', 'public', '--to', 'eth1').code).toBe(0);
     await until('the switch', () => json<StatusDocument>('status').nets[0]?.carrier === 'eth1');
-    expect(run('events').stdout).toMatch(/alpha switch-done +public/);
-    expect(run('why', 'public').stdout).toMatch(/switch from eth0 to eth1/);
-    expect(run('why', 'eth1').stdout).toMatch(/^eth1 {2}standby of public, up [^]*\npublic: switch from eth0 to eth1 /);
+    expect(run('events').stdout).toMatch(/alpha switch-done +Moved the addresses of network public from eth0 to eth1/);
+    expect(run('why', 'public').stdout).toMatch(/the addresses move from eth0 to eth1/);
+    expect(run('why', 'eth1').stdout).toMatch(
+      /^eth1 {2}standby interface of network public, up [^]*\npublic: the addresses move from eth0 to eth1 /,
+    );
     expect(run('why', 'alpha').stdout).toMatch(
-      /^alpha {2}this node, [^]*\n\nby the journal of alpha:\n.* node-started /,
+      /^alpha {2}this node; [^]*\n\nRecent events from the event log of alpha:\n.* node-started /,
     );
     expect(json<{ event: string }[]>('events', '--last', '3')).toHaveLength(3);
   });
 
-  test('refusals: an unknown node, net, NIC', () => {
+  test('commands reject an unknown node, network or NIC', () => {
     expect(run('link', 'switch', 'beta', '--net', 'public')).toMatchObject({
       code: 2,
       stdout: '',
@@ -185,23 +187,23 @@ describe.skipIf(!asRoot)('commands and a real daemon (needs root: network namesp
     expect(run('why', 'eth9').code).toBe(2);
   });
 
-  test('lock and unlock', () => {
+  test('baton status shows an interface lock after link lock and no longer after link unlock', () => {
     expect(run('link', 'lock', 'eth0', '--for', '2h', '--reason', 'cable work').code).toBe(0);
     expect(run('status').stdout).toMatch(/locked by .* \(cable work, 1 h 59 min left\)/);
     expect(run('link', 'unlock', 'alpha', 'eth0').code).toBe(0);
     expect(run('status').stdout).not.toMatch(/locked by/);
   });
 
-  test('a pulled cable: degraded, with the reason', async () => {
+  test('after a cable is pulled, baton status --check exits with 5 and reports the lost carrier', async () => {
     execFileSync('ip', ['-n', net, 'link', 'set', 'to-eth0', 'down']);
     await until('the verdict', () => healthOf('eth0') === 'down carrier');
     const { code, stderr } = run('status', '--check');
     expect(code).toBe(5);
-    expect(stderr).toMatch(/baton: degraded: eth0 is down carrier/);
+    expect(stderr).toMatch(/baton: warning: Interface eth0 on alpha is down \(no carrier\)/);
     execFileSync('ip', ['-n', net, 'link', 'set', 'to-eth0', 'up']);
   });
 
-  test('who follows the events in JSON gets nothing but events, also when the daemon ends', async () => {
+  test('baton events --follow --json prints only events and exits cleanly when the daemon stops', async () => {
     const words = [process.execPath, baton, 'events', '--follow', '--json', '--last', '1'];
     const follower = spawn('ip', ['netns', 'exec', alpha, ...words], { env, stdio: ['ignore', 'pipe', 'pipe'] });
     const followed = Promise.all([
@@ -218,7 +220,7 @@ describe.skipIf(!asRoot)('commands and a real daemon (needs root: network namesp
     expect([complaints, code]).toEqual(['', 0]);
   });
 
-  test('its recording replays to the same journal', () => {
+  test("replaying the daemon's recording reproduces the same event log", () => {
     const recordings = execFileSync('find', [at('state'), '-name', '*.jsonl'], { encoding: 'utf8' })
       .trim()
       .split('\n');
@@ -227,8 +229,8 @@ describe.skipIf(!asRoot)('commands and a real daemon (needs root: network namesp
     );
     expect(recording).toBeDefined();
     const { code, stdout } = run('scenario', 'replay', recording!, '--quiet');
-    expect(stdout).toMatch(/inputs of alpha replayed: the same journal, byte for byte/);
-    expect(stdout).toMatch(/ holds: /);
+    expect(stdout).toMatch(/inputs of alpha\. The simulation matches the recording\./);
+    expect(stdout).toMatch(/^No invariant was violated /m);
     expect(code).toBe(0);
   });
 });

@@ -1,13 +1,16 @@
-/** What doctor says of what it sees: one row a rival. */
+/** Tests the findings of `baton doctor` for given host evidence, with one table row per situation. */
 import { describe, expect, test } from 'vitest';
-import { diagnose } from '../../src/cli/doctor/examination.js';
-import type { Evidence } from '../../src/cli/doctor/evidence.js';
+import { diagnoseHost } from '../../src/cli/doctor/diagnose.js';
+import type { HostFacts } from '../../src/cli/doctor/host-facts.js';
 import type { DaemonStatus } from '../../src/client/document.js';
-import type { Alarm, MembershipStatus } from '../../src/status.js';
-import { bareStatus } from './bare-status.js';
-import { cluster, healthy, nic } from './healthy-host.js';
+import type { Alarm, MembershipStatus } from '../../src/core/status.js';
+import { emptyNodeStatus } from './bare-status.js';
+import { doctorCluster, healthyEvidence, healthyNic } from './healthy-host.js';
 
-const withoutStandby = { ...cluster.nodes[0]!, nets: cluster.nodes[0]!.nets.map((net) => ({ ...net, standby: [] })) };
+const withoutStandby = {
+  ...doctorCluster.nodes[0]!,
+  nets: doctorCluster.nodes[0]!.nets.map((net) => ({ ...net, standby: [] })),
+};
 
 const OTHER_KEY = {
   since: 0,
@@ -23,7 +26,7 @@ const daemon = (maxMs: number, reason?: 'unproven'): DaemonStatus => ({
   shadow: false,
   inputs: 1,
   status: {
-    ...structuredClone(bareStatus),
+    ...structuredClone(emptyNodeStatus),
     nets: [{ name: 'public', polling: 'light', switching: false, switches: 0, hearing: [] }],
     nics: (['eth0', 'eth1'] as const).map((name) => ({
       name,
@@ -63,105 +66,121 @@ function withKeys(keys: Partial<DaemonStatus['status']['keys']>): DaemonStatus {
   return given;
 }
 
-const process = (name: string, ...args: string[]): Partial<Evidence> => ({
+const process = (name: string, ...args: string[]): Partial<HostFacts> => ({
   processes: [{ pid: 99, name, args: [name, ...args] }],
 });
 const rp = { nic: 'eth1', role: 'standby' as const, name: 'ipv4/conf/{nic}/rp_filter', value: '1' };
 
 describe('doctor', () => {
-  test.each<[string, Partial<Evidence>, string[]]>([
-    ['all well', {}, []],
+  test.each<[string, Partial<HostFacts>, string[]]>([
+    ['a healthy host', {}, []],
     [
-      'a new key that a node does not know',
+      'a new key that one node lacks',
       { daemon: withKeys({ taken: ['aaaa0000', 'bbbb1111'], lacking: ['beta'] }) },
-      ['note key-rotation: copy /k there; a batond that runs takes both keys within a second'],
+      ['note key-rotation: Copy /k there. A running batond reloads the file within a second.'],
     ],
-    ['a new key that all know', { daemon: withKeys({ taken: ['aaaa0000', 'bbbb1111'] }) }, []],
+    ['a new key that all nodes have', { daemon: withKeys({ taken: ['aaaa0000', 'bbbb1111'] }) }, []],
     [
-      'an old key that all have given up',
+      'an old key that all nodes have retired',
       { daemon: withKeys({ taken: ['bbbb1111'] }) },
-      ['note key-rotation: on one node: baton keygen --rotate --finish; then copy /k to the others'],
+      ['note key-rotation: Run "baton keygen --rotate --finish" on one node, then copy /k to the other nodes.'],
     ],
-    ['ip missing', { missingTools: ['ip'] }, ['error tool: apt-get install iproute2']],
-    ['ping missing', { missingTools: ['ping'] }, ['warning tool: apt-get install iputils-ping']],
-    ['no packet sockets', { packetSockets: false }, ['error kernel: modprobe af_packet']],
-    ['no nftables', { nftables: false }, ['note kernel: modprobe nf_tables, or write fence: lifetime']],
+    ['a missing ip command', { missingTools: ['ip'] }, ['error tool: Run: apt-get install iproute2']],
+    ['a missing ping command', { missingTools: ['ping'] }, ['warning tool: Run: apt-get install iputils-ping']],
+    ['no packet sockets', { packetSockets: false }, ['error kernel: Run: modprobe af_packet']],
     [
-      'an open key',
-      { key: 'cluster key /k: others may read it (mode 0644); do: chmod 0600 /k' },
-      ['error key: do: chmod 0600 /k'],
-    ],
-    [
-      'a NIC missing',
-      { host: [nic('eth0', 2)] },
-      ['error missing: correct the name in the cluster file, or put the card in'],
+      'no nftables',
+      { nftables: false },
+      ['note kernel: Run "modprobe nf_tables", or set "fence: lifetime" in the configuration file.'],
     ],
     [
-      'a learnt address where batond put it',
+      'a key file readable by other users',
+      { key: 'cluster key /k: other users have access to the file (mode 0644); run: chmod 0600 /k' },
+      ['error key: run: chmod 0600 /k'],
+    ],
+    [
+      'a missing NIC',
+      { host: [healthyNic('eth0', 2)] },
+      ['error missing: correct the name in the configuration file, or install the interface'],
+    ],
+    [
+      'a learned address that batond moved to the standby',
       {
-        host: [nic('eth0', 2), { ...nic('eth1', 3), addresses: [learnt] }],
+        host: [healthyNic('eth0', 2), { ...healthyNic('eth1', 3), addresses: [learnt] }],
         daemon: carriedBy('eth1'),
       },
       [],
     ],
     [
-      'a strange address on a standby that carries nothing',
+      'an unexpected address on an inactive standby',
       {
         host: [
-          { ...nic('eth0', 2), addresses: [{ ...learnt, address: 'fd77::9' }] },
-          { ...nic('eth1', 3), addresses: [learnt] },
+          { ...healthyNic('eth0', 2), addresses: [{ ...learnt, address: 'fd77::9' }] },
+          { ...healthyNic('eth1', 3), addresses: [learnt] },
         ],
         daemon: carriedBy('eth0'),
       },
-      ['error standby-address: do: ip address del fd77::1/64 dev eth1, or add it to the address list of the net'],
+      [
+        "error standby-address: add the address to this node's address list for network public, or run: ip address del fd77::1/64 dev eth1",
+      ],
     ],
     [
       'a node with another key',
       { daemon: withDropped({ 'poll-seal': 7 }) },
       [
-        'warning other-key: compare on every node: sha256sum /k; copy the right one to the node that has another, and restart batond there',
+        'warning other-key: Compare the output of "sha256sum /k" on all nodes. Copy the correct key to the node that differs, and restart batond there.',
       ],
     ],
     [
-      'a node with another key, whose frames the fabric carries',
+      'a node with a different key whose frames do arrive',
       { daemon: { ...daemon(1, 'unproven'), status: { ...daemon(1, 'unproven').status, alarms: [OTHER_KEY] } } },
       [],
     ],
     [
-      'a node with the same name, garbage, and another cluster',
+      'a duplicate node name, malformed frames and another cluster',
       { daemon: withDropped({ 'poll-foreign-incarnation': 7, 'poll-short': 1, 'poll-cluster': 1 }) },
       [
-        'error namesake: start it with its own name: baton daemon --node NAME',
-        'note other-cluster: none is needed, unless it is a node of this cluster: then correct `cluster` in its file',
-        'note unreadable: none is needed, unless a node runs another version of baton: then install the same everywhere',
+        'error namesake: Find that host, and start batond there under its own node name: baton daemon --node NAME',
+        'note other-cluster: No action is needed, unless that host should belong to this cluster. In that case, correct the "cluster" key in its configuration file.',
+        'note unreadable: If a node runs a different version of baton, install the same version on all nodes. Otherwise, no action is needed.',
       ],
     ],
-    ['frames that every start drops', { daemon: withDropped({ 'poll-stale': 1, 'poll-unproven': 4 }) }, []],
+    [
+      'frames that are dropped during every start',
+      { daemon: withDropped({ 'poll-stale': 1, 'poll-unproven': 4 }) },
+      [],
+    ],
     [
       'a full state directory',
       { directories: [{ name: 'state', problem: '/var/lib/baton is full (0 KiB left)' }] },
-      ['warning directory: mend that, or name another directory with --state-dir'],
-    ],
-    ['a NIC renamed', { host: [nic('eth0', 2), nic('eth9', 3)] }, ['error missing: did you mean eth9?']],
-    [
-      'a setting, no daemon yet',
-      { settings: [rp] },
-      ['note setting: batond sets that when it starts, and puts it back when it is stopped'],
-    ],
-    [
-      'a setting that something set back',
-      { settings: [rp], daemon: daemon(1) },
       [
-        'warning setting: find what sets it back (grep -r eth1 /etc/sysctl.d), then: sysctl -w net/ipv4/conf/eth1/rp_filter=2',
+        'warning directory: Free up space or make the directory writable, or choose another directory with --state-dir.',
+      ],
+    ],
+    ['a renamed NIC', { host: [healthyNic('eth0', 2), healthyNic('eth9', 3)] }, ['error missing: did you mean eth9?']],
+    [
+      'a wrong sysctl before the daemon starts',
+      { settings: [rp] },
+      [
+        'note setting: No action is needed. batond changes these sysctl settings when it starts, and restores them when it stops.',
       ],
     ],
     [
-      'two settings, no daemon yet: one note',
-      { settings: [rp, { ...rp, nic: 'eth0' }] },
-      ['note setting: batond sets that when it starts, and puts it back when it is stopped'],
+      'a sysctl that another program reverted',
+      { settings: [rp], daemon: daemon(1) },
+      [
+        'warning setting: Find what changes the setting (try "grep -r eth1 /etc/sysctl.d"), then run: sysctl -w net/ipv4/conf/eth1/rp_filter=2',
+      ],
     ],
     [
-      'sockets of batond, and another',
+      'two wrong sysctls before the daemon starts',
+      { settings: [rp, { ...rp, nic: 'eth0' }] },
+      [
+        'note setting: No action is needed. batond changes these sysctl settings when it starts, and restores them when it stops.',
+      ],
+    ],
+    [
+      'NIC-bound sockets of batond and of another program',
       {
         daemon: daemon(1),
         naming: [
@@ -170,42 +189,44 @@ describe('doctor', () => {
           { nic: 'eth0', kind: 'socket', text: 'udp UNCONN 0 0 10.77.0.1%eth0:77890 0.0.0.0:*' },
         ],
       },
-      ['note not-moved: make it independent of the NIC, or write one for each NIC of the net'],
-    ],
-    ['a setting of a kernel without IPv6', { settings: [{ ...rp, value: null }] }, []],
-    [
-      'networkd manages a NIC',
-      { ...process('systemd-network'), networkd: { eth0: '10-netplan-eth0.network' } },
       [
-        "warning rival-manager: mkdir -p /etc/systemd/network/10-netplan-eth0.network.d && printf '[Network]\\nConfigureWithoutCarrier=yes\\nIgnoreCarrierLoss=yes\\n' > /etc/systemd/network/10-netplan-eth0.network.d/baton.conf; then: networkctl reload",
+        'note not-moved: Remove the reference to eth0, or add an equivalent bound socket for each interface of the network.',
       ],
     ],
-    ['networkd without our NICs', { ...process('systemd-network'), networkd: { eth9: 'wan.network' } }, []],
+    ['a sysctl that is absent without IPv6', { settings: [{ ...rp, value: null }] }, []],
     [
-      'NetworkManager manages one',
+      'a NIC managed by networkd',
+      { ...process('systemd-network'), networkd: { eth0: '10-netplan-eth0.network' } },
+      [
+        "warning rival-manager: Run: mkdir -p /etc/systemd/network/10-netplan-eth0.network.d && printf '[Network]\\nConfigureWithoutCarrier=yes\\nIgnoreCarrierLoss=yes\\n' > /etc/systemd/network/10-netplan-eth0.network.d/baton.conf && networkctl reload",
+      ],
+    ],
+    ['networkd managing only other NICs', { ...process('systemd-network'), networkd: { eth9: 'wan.network' } }, []],
+    [
+      'a NIC managed by NetworkManager',
       { ...process('NetworkManager'), networkManager: ['eth0'] },
       [
-        "warning rival-manager: printf '[device-baton]\\nmatch-device=interface-name:eth0;interface-name:eth1\\nignore-carrier=yes\\n' > /etc/NetworkManager/conf.d/baton.conf; then: nmcli general reload; each needs a profile of its own, with static addresses, or for a standby none (ipv4.method disabled)",
+        'warning rival-manager: Give each interface its own profile with static addresses, or with "ipv4.method disabled" for a standby interface. Then run: printf \'[device-baton]\\nmatch-device=interface-name:eth0;interface-name:eth1\\nignore-carrier=yes\\n\' > /etc/NetworkManager/conf.d/baton.conf && nmcli general reload',
       ],
     ],
     [
       'dhclient for one NIC',
       process('dhclient', '-4', 'eth1'),
-      ['warning rival-manager: give eth1 a static address and end dhclient for it'],
+      ['warning rival-manager: Give eth1 a static address, and stop dhclient on that interface.'],
     ],
     [
-      'ifupdown acts on hotplug',
+      'an ifupdown allow-hotplug line',
       { interfaces: [{ nic: 'eth0', line: 'allow-hotplug eth0' }] },
-      ['warning rival-manager: write "auto eth0" instead'],
+      ['warning rival-manager: Replace that line with "auto eth0".'],
     ],
-    ['a static line', { interfaces: [{ nic: 'eth0', line: 'iface eth0 inet static' }] }, []],
+    ['a static ifupdown interface', { interfaces: [{ nic: 'eth0', line: 'iface eth0 inet static' }] }, []],
     [
       'DHCP by ifupdown',
       { interfaces: [{ nic: 'eth0', line: 'iface eth0 inet dhcp' }] },
-      ['warning rival-manager: write "iface eth0 inet static" with its address'],
+      ['warning rival-manager: Replace that line with "iface eth0 inet static", followed by a static address.'],
     ],
     [
-      'DHCP where nothing can move',
+      'DHCP on a network without a standby',
       { ...process('dhclient'), self: withoutStandby, interfaces: [{ nic: 'eth0', line: 'iface eth0 inet dhcp' }] },
       [],
     ],
@@ -213,68 +234,77 @@ describe('doctor', () => {
       'keepalived',
       process('keepalived'),
       [
-        'warning rival: keep it away from the NICs of the cluster file, or, once nothing here needs it any more: systemctl disable --now keepalived',
+        "warning rival: Configure keepalived to leave baton's interfaces alone. If nothing on this host needs it any more, run: systemctl disable --now keepalived",
       ],
     ],
     [
-      'a network manager, without which there is no network',
+      'an unsupported network manager that the host depends on',
       process('connmand'),
       [
-        'warning rival: let ifupdown, systemd-networkd or NetworkManager set up the NICs of the cluster file instead, and only then end it',
+        'warning rival: Configure the interfaces that baton uses with ifupdown, systemd-networkd or NetworkManager instead. Stop connmand only after that.',
       ],
     ],
     [
-      'DHCP by the other name of a NIC',
+      'DHCP on the alternative name of a NIC',
       {
         ...process('dhclient', 'enp2s0'),
-        host: [nic('eth0', 2), { ...nic('eth1', 3), altnames: ['enp2s0'] }],
+        host: [healthyNic('eth0', 2), { ...healthyNic('eth1', 3), altnames: ['enp2s0'] }],
       },
-      ['warning rival-manager: give eth1 a static address and end dhclient for it'],
+      ['warning rival-manager: Give eth1 a static address, and stop dhclient on that interface.'],
     ],
     [
       'a policy rule',
       { naming: [{ nic: 'eth0', kind: 'rule', text: 'from all iif eth0 lookup 7' }] },
-      ['note not-moved: make it independent of the NIC, or write one for each NIC of the net'],
+      [
+        'note not-moved: Remove the reference to eth0, or add an equivalent policy rule for each interface of the network.',
+      ],
     ],
-    ['a routing daemon', process('bird'), ['note not-moved: let it know the standby NICs too']],
+    ['a routing daemon', process('bird'), ['note not-moved: Configure bird for the standby interfaces as well.']],
     [
-      'late wake-ups',
+      'a high scheduling delay',
       { daemon: daemon(101) },
-      ['warning late: give the service CAP_SYS_NICE and less load, or write timing: calm'],
+      [
+        'warning late: Make sure that batond has CAP_SYS_NICE and reduce the load on this host, or set "timing: calm" in the configuration file.',
+      ],
     ],
-    ['wake-ups in time', { daemon: daemon(100) }, []],
+    ['an acceptable scheduling delay', { daemon: daemon(100) }, []],
     [
       'a fabric that drops the EtherType',
       { daemon: daemon(1, 'unproven') },
-      ['warning fabric: let the switches of net public forward it, or give the net targets'],
+      [
+        'warning fabric: Configure the switches of network public to forward EtherType 0x88B5, or add ping targets to the network with the "targets" key.',
+      ],
     ],
-  ])('%s', (_what, seen, expected) => {
-    expect(diagnose({ ...healthy, ...seen }).map(({ severity, what, fix }) => `${severity} ${what}: ${fix}`)).toEqual(
-      expected,
-    );
-  });
+  ])(
+    'baton doctor reports each problem that it finds on the node, and nothing else (case: %s)',
+    (_what, seen, expected) => {
+      expect(
+        diagnoseHost({ ...healthyEvidence, ...seen }).map(({ severity, what, fix }) => `${severity} ${what}: ${fix}`),
+      ).toEqual(expected);
+    },
+  );
 
-  test('a setting that several NICs have alike is told once', () => {
-    const [note] = diagnose({ ...healthy, settings: ['eth0', 'eth1'].map((nic) => ({ ...rp, nic })) });
+  test('baton doctor reports a sysctl setting that is wrong on several NICs only once', () => {
+    const [note] = diagnoseHost({ ...healthyEvidence, settings: ['eth0', 'eth1'].map((nic) => ({ ...rp, nic })) });
     expect(note?.text).toBe('net/ipv4/conf/{eth0,eth1}/rp_filter is 1, not 2');
   });
 
-  test('where all other nodes are silent a lone NIC accuses no switch, and two that miss each other do', () => {
+  test('when all peers are offline, baton doctor suspects the switches only if the node has two NICs that cannot reach each other', () => {
     const seen = daemon(1, 'unproven');
     seen.status.peers = [{ node: 'beta', health: 'lost', since: 0 }];
-    const said = (): string[] => diagnose({ ...healthy, daemon: seen }).map(({ what }) => what);
-    expect(said()).toContain('fabric');
+    const findings = (): string[] => diagnoseHost({ ...healthyEvidence, daemon: seen }).map(({ what }) => what);
+    expect(findings()).toContain('fabric');
     seen.status.nics.pop();
-    expect(said()).not.toContain('fabric');
+    expect(findings()).not.toContain('fabric');
   });
 
-  test('errors come first, notes last', () => {
-    const found = diagnose({ ...healthy, nftables: false, ...process('keepalived'), packetSockets: false });
+  test('baton doctor lists errors first and notes last', () => {
+    const found = diagnoseHost({ ...healthyEvidence, nftables: false, ...process('keepalived'), packetSockets: false });
     expect(found.map(({ severity }) => severity)).toEqual(['error', 'warning', 'note']);
   });
 });
 
-describe('who votes', () => {
+describe('voter findings', () => {
   const membership: MembershipStatus = {
     coordinator: 'beta',
     role: 'follower',
@@ -287,10 +317,10 @@ describe('who votes', () => {
     fences: [],
     leaseLeftMs: 500,
   };
-  const said = (change: Partial<MembershipStatus>, halted: string[] = [], alarms: Alarm[] = []): string[] => {
+  const findings = (change: Partial<MembershipStatus>, halted: string[] = [], alarms: Alarm[] = []): string[] => {
     const running = daemon(1);
     const status = { ...running.status, membership: { ...membership, ...change }, halted, alarms };
-    return diagnose({ ...healthy, daemon: { ...running, status } })
+    return diagnoseHost({ ...healthyEvidence, daemon: { ...running, status } })
       .filter(({ what }) => what === 'voters' || what === 'no-quorum')
       .map(({ severity, text, fix }) => `${severity}: ${text}; ${fix}`);
   };
@@ -298,32 +328,70 @@ describe('who votes', () => {
   test.each<[string, Partial<MembershipStatus>, string[], RegExp]>([
     [
       'no quorum',
-      { quorum: false, waiting: 'waits for beta: only beta has the newest document' },
+      { quorum: false, waiting: 'waiting for beta, because only beta has the latest cluster state' },
       [],
-      /^error: no quorum: this node waits for beta: only beta has .*--force/,
+      /^error: this node has no quorum \(waiting for beta, because only beta has .*--force/,
     ],
-    ['a joint document', { previousVoters: ['alpha', 'beta'] }, [], /^note: the voters are being changed/],
-    ['no vote', { hasVote: false }, [], /^warning: this node has no vote yet; the coordinator beta takes it in/],
-    ['removed', { hasVote: false }, ['alpha'], /^warning: .*removed; .*baton node run alpha; .*stop batond here$/],
-    ['two votes', { voters: ['alpha', 'beta'] }, [], /^note: alpha and beta alone have votes: .*baton node remove$/],
-  ])('%s', (_what, change, halted, expected) => {
-    expect(said({})).toEqual([]);
-    expect(said(change, halted)[0]).toMatch(expected);
-  });
+    [
+      'a voter change in progress',
+      { previousVoters: ['alpha', 'beta'] },
+      [],
+      /^note: a voter is being added or removed/,
+    ],
+    [
+      'no vote',
+      { hasVote: false },
+      [],
+      /^warning: this node has no vote yet; The coordinator normally adds .* run on beta: /,
+    ],
+    [
+      'removed',
+      { hasVote: false },
+      ['alpha'],
+      /^warning: .*removed from the cluster; .*stop batond on this node.*baton node run alpha$/,
+    ],
+    [
+      'only two voters',
+      { voters: ['alpha', 'beta'] },
+      [],
+      /^note: alpha and beta are the only voters, .*baton node remove/,
+    ],
+  ])(
+    "baton doctor explains a problem or change in the cluster's voting membership (case: %s)",
+    (_what, change, halted, expected) => {
+      expect(findings({})).toEqual([]);
+      expect(findings(change, halted)[0]).toMatch(expected);
+    },
+  );
 
-  test('no quorum for another key: that is mended, and nothing forced', () => {
-    const [found] = said({ quorum: false }, [], [OTHER_KEY]);
-    expect(found).toContain(`mend this first: ${OTHER_KEY.text}`);
+  test('if a key mismatch costs the quorum, baton doctor advises fixing the key and does not suggest --force', () => {
+    const [found] = findings({ quorum: false }, [], [OTHER_KEY]);
+    expect(found).toContain(`Restore contact with it first: ${OTHER_KEY.text}`);
     expect(found).not.toContain('--force');
   });
 
   test.each([
     ['arbiter-foreign', 'waits until the arbiter is cleared of a former cluster (baton arbiter clear)', true],
     ['arbiter-unreachable', 'waits for the arbiter', true],
-    ['arbiter-unreachable', 'waits for beta, the arbiter', false],
-  ])('no quorum for want of the arbiter (%s, %s): that is mended where it is enough', (what, waiting, isFirst) => {
-    const alarm: Alarm = { what, text: 'its words', since: 0 };
-    const [found] = said({ quorum: false, waiting }, [], [alarm]);
-    expect(found?.endsWith('; mend this first: its words')).toBe(isFirst);
-  });
+    ['arbiter-unreachable', 'waiting for the arbiter', true],
+    ['arbiter-unreachable', 'waiting for beta and the arbiter', false],
+  ])(
+    'without a quorum, baton doctor advises fixing the arbiter first only if that would restore the quorum (alarm %s, status "%s")',
+    (what, waiting, isFirst) => {
+      const alarm: Alarm = { what, text: 'its words', since: 0 };
+      const [found] = findings({ quorum: false, waiting }, [], [alarm]);
+      expect(found?.endsWith('; Fix the arbiter first: its words')).toBe(isFirst);
+    },
+  );
+});
+
+test('a key mismatch is reported as current only while its alarm is active', () => {
+  const given = withDropped({ 'poll-seal': 468 });
+  const found = () => diagnoseHost({ ...healthyEvidence, daemon: given }).find(({ what }) => what === 'other-key');
+  given.status.peers = [{ node: 'beta', health: 'alive', since: 0 }];
+  expect(found()).toMatchObject({ severity: 'note', text: expect.stringContaining('ignored earlier') as string });
+  given.status.peers[0]!.health = 'lost';
+  expect(found()?.text).toContain('have been ignored');
+  given.status.alarms = [OTHER_KEY];
+  expect(found()?.text).toContain('uses a different cluster key');
 });

@@ -1,15 +1,15 @@
-/** What doctor sees on a host where nothing is amiss: tests add what they are about. */
-import type { Evidence } from '../../src/cli/doctor/evidence.js';
+/** The configuration of a host on which `baton doctor` finds no problems. Tests add the problem that they need. */
+import type { HostFacts } from '../../src/cli/doctor/host-facts.js';
 import { parseCluster } from '../../src/config/parse.js';
-import type { HostNic } from '../../src/daemon/host.js';
+import type { HostNic } from '../../src/host/host.js';
 
-export const cluster = parseCluster(`cluster: shop
+export const doctorCluster = parseCluster(`cluster: shop
 key: /k
 nets: { public: { targets: [10.77.0.254] } }
 nodes: { alpha: { public: { primary: eth0, standby: [eth1], address: 10.77.0.1/24 } } }
 `);
 
-export const nic = (name: string, ifindex: number): HostNic => ({
+export const healthyNic = (name: string, ifindex: number): HostNic => ({
   nic: name,
   ifindex,
   mac: '02:00:00:00:00:01',
@@ -20,10 +20,10 @@ export const nic = (name: string, ifindex: number): HostNic => ({
   addresses: [],
 });
 
-export const healthy: Evidence = {
-  cluster,
-  self: cluster.nodes[0]!,
-  host: [nic('eth0', 2), nic('eth1', 3)],
+export const healthyEvidence: HostFacts = {
+  cluster: doctorCluster,
+  self: doctorCluster.nodes[0]!,
+  host: [healthyNic('eth0', 2), healthyNic('eth1', 3)],
   missingTools: [],
   processes: [{ pid: 1, name: 'init', args: [] }],
   settings: [{ nic: 'eth0', role: 'primary', name: 'ipv4/conf/{nic}/arp_ignore', value: '1' }],

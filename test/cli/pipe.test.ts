@@ -1,4 +1,4 @@
-/** What a command says reaches a slow reader whole, though the command has failed by then. */
+/** Checks that a slow reader receives the complete output of a command that has already failed. */
 import { spawnSync } from 'node:child_process';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -8,11 +8,11 @@ import { expect, onTestFinished, test } from 'vitest';
 
 const baton = fileURLToPath(new URL('../../bin/baton.js', import.meta.url));
 
-/** Longer than a pipe holds (64 kB). */
+/** This name makes the output larger than a pipe buffer (64 kB). */
 const NAME = 'x'.repeat(1000);
 
 test.each(['--json', '--no-color'])(
-  'fifty long errors, with %s',
+  'a slow reader receives all 50 long errors of baton check with %s',
   (flag) => {
     const folder = mkdtempSync(join(tmpdir(), 'baton-pipe-'));
     onTestFinished(() => rmSync(folder, { recursive: true }));

@@ -1,48 +1,57 @@
-/** Where pictures and XML are put, and what is said if they cannot be. */
+/** Tests where HTML and JUnit reports are written, and the errors when they cannot be written. */
 import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { checkWritable, prepareFolder, writeJunit, writePictures } from '../../src/cli/drill-files.js';
-import { drawnDrill } from '../drill/picture/drawn-drill.js';
+import { checkWritable, ensureWritableDirectory, writeJunit, writeHtmlReports } from '../../src/cli/report-files.js';
+import { sampleRunReport } from '../simulation/pages/sample-run-report.js';
 
-describe('files of drills', () => {
+describe('report files of scenario runs', () => {
   let folder: string;
   beforeAll(() => {
     folder = mkdtempSync(join(tmpdir(), 'baton-pictures-'));
   });
   afterAll(() => rmSync(folder, { recursive: true, force: true }));
 
-  it('one drill is one page, where it was asked for', async () => {
+  it('a single scenario run is written as one HTML page at the requested path', async () => {
     const path = join(folder, 'one.html');
-    expect(await writePictures([drawnDrill()], path)).toBe(path);
+    expect(await writeHtmlReports([sampleRunReport()], path)).toBe(path);
     expect(readdirSync(folder)).toEqual(['one.html']);
   });
 
-  it('several are a folder with an index; a drill that ran twice has two pages', async () => {
+  it('several scenario runs are written as a folder with an index and one page per run', async () => {
     const path = join(folder, 'many');
-    const drills = [drawnDrill(), drawnDrill(), { ...drawnDrill(), scenario: 'other' }];
-    for (let times = 0; times < 2; times++) expect(await writePictures(drills, path)).toBe(join(path, 'index.html'));
+    const drills = [sampleRunReport(), sampleRunReport(), { ...sampleRunReport(), scenario: 'other' }];
+    for (let times = 0; times < 2; times++) expect(await writeHtmlReports(drills, path)).toBe(join(path, 'index.html'));
     expect(readdirSync(path).sort()).toEqual(['index.html', 'made-up-2.html', 'made-up.html', 'other.html']);
   });
 
-  it('one drill into a folder that is there has its index, too', async () => {
-    expect(await writePictures([drawnDrill()], folder)).toBe(join(folder, 'index.html'));
+  it('a single scenario run written to an existing folder also gets an index', async () => {
+    expect(await writeHtmlReports([sampleRunReport()], folder)).toBe(join(folder, 'index.html'));
   });
 
-  it('asks before long work whether it can be done', async () => {
+  it('an unwritable output path is detected before a long run starts', async () => {
     await expect(checkWritable(join(folder, 'later.html'))).resolves.toBeUndefined();
     await expect(checkWritable('/nowhere/at/all.html')).rejects.toMatchObject({ exitCode: 2 });
-    await prepareFolder(join(folder, 'all', 'of', 'them'));
+    await ensureWritableDirectory(join(folder, 'all', 'of', 'them'));
     expect(readdirSync(join(folder, 'all', 'of'))).toEqual(['them']);
-    await expect(prepareFolder('/proc/nowhere')).rejects.toMatchObject({ exitCode: 2 });
-    await expect(prepareFolder(join(folder, 'one.html', 'within'))).rejects.toMatchObject({ exitCode: 2 });
+    await expect(ensureWritableDirectory('/proc/nowhere')).rejects.toMatchObject({ exitCode: 2 });
+    await expect(ensureWritableDirectory(join(folder, 'one.html', 'within'))).rejects.toMatchObject({ exitCode: 2 });
   });
 
-  it.each(['/proc/nowhere/one.html', '/nowhere/at/all.html'])('%s: says what is wrong, at once', async (path) => {
-    await expect(writePictures([drawnDrill()], path)).rejects.toThrow(`cannot write ${path}: there is no folder`);
-    await expect(writeJunit([drawnDrill()], path)).rejects.toThrow(`cannot write ${path}: there is no folder`);
-    const many = `${path}/many/`;
-    await expect(writePictures([drawnDrill()], many)).rejects.toThrow(`cannot make the folder ${many}: ENOENT`);
-  });
+  it.each(['/proc/nowhere/one.html', '/nowhere/at/all.html'])(
+    'writing a report to %s fails immediately with the reason',
+    async (path) => {
+      await expect(writeHtmlReports([sampleRunReport()], path)).rejects.toThrow(
+        `cannot write ${path}: the directory ${dirname(path)} does not exist`,
+      );
+      await expect(writeJunit([sampleRunReport()], path)).rejects.toThrow(
+        `cannot write ${path}: the directory ${dirname(path)} does not exist`,
+      );
+      const many = `${path}/many/`;
+      await expect(writeHtmlReports([sampleRunReport()], many)).rejects.toThrow(
+        `cannot create the directory ${many}: ENOENT`,
+      );
+    },
+  );
 });

@@ -1,15 +1,16 @@
 import { expect, test } from 'vitest';
-import { packageText, pathTable, peerText } from '../../src/cli/output/cluster-text.js';
-import { eventText, evidenceText } from '../../src/cli/output/events-text.js';
-import { linksText, matrices, matrixText } from '../../src/cli/output/links-text.js';
-import { colour, paintFor, plain } from '../../src/cli/output/paint.js';
-import { degradations, statusDocument } from '../../src/cli/output/status-document.js';
+import { packageDetailText, heartbeatPathTable, peerDetailText } from '../../src/render/text/cluster-text.js';
+import { eventText, evidenceText } from '../../src/render/text/events-text.js';
+import { linksText, connectivityByNetwork, connectivityMatrixText } from '../../src/render/text/links-text.js';
+import { ansiColors, colorizerFor, noColors } from '../../src/render/text/colors.js';
+import { statusProblemTexts } from '../../src/render/text/findings.js';
+import { buildStatusDocument } from '../../src/cli/output/status-document.js';
 import { statusText } from '../../src/cli/output/status-text.js';
-import { table, widthOf } from '../../src/cli/output/table.js';
-import { count, span } from '../../src/cli/output/words.js';
+import { formatTable, visibleWidth } from '../../src/render/text/table.js';
+import { formatCount, formatTimeSpan } from '../../src/render/text/words.js';
 import type { DaemonStatus } from '../../src/client/document.js';
-import type { MembershipStatus, PackageStatus, PathStatus } from '../../src/status.js';
-import { bareStatus } from './bare-status.js';
+import type { MembershipStatus, PackageStatus, HeartbeatPathStatus } from '../../src/core/status.js';
+import { emptyNodeStatus } from './bare-status.js';
 
 const daemon: DaemonStatus = {
   version: '0.1.0',
@@ -19,7 +20,7 @@ const daemon: DaemonStatus = {
   shadow: false,
   inputs: 99,
   status: {
-    ...bareStatus,
+    ...emptyNodeStatus,
     now: 100_000,
     alarms: [{ since: 88_000, what: 'standby-unfit', text: 'eth2 has MTU 1400, eth0 has 1500' }],
     nics: [
@@ -72,123 +73,126 @@ const daemon: DaemonStatus = {
   },
 };
 
-test('the text, as a golden page', () => {
-  expect(statusText(daemon, plain).join('\n')).toMatchInlineSnapshot(`
+test('the output of baton status matches its snapshot', () => {
+  expect(statusText(daemon, noColors).join('\n')).toMatchInlineSnapshot(`
     "cluster shop, node alpha
-    batond 0.1.0, up 1 h 2 min; woke late by 0.3 ms (p99), 2.0 ms (max)
-    1 NIC is down: eth0
+    batond 0.1.0, up 1 h 2 min; scheduling delay 0.3 ms (p99), 2.0 ms (max)
+
+    WARNING   Interface eth0 on alpha is down (no carrier). Network public is using eth1.
 
     1 ALARM
-       FOR  WHAT
-      12 s  standby-unfit  eth2 has MTU 1400, eth0 has 1500
+    WARNING   eth2 has MTU 1400, eth0 has 1500. [standby-unfit, for 12 s]
+              Effect: No network of alpha is down.
+              What to do: Fix the cause that the alarm names, such as the cable, the switch port or the MTU. To see the state of every interface, run \`baton links\`.
 
-    NET     NIC   ROLE     HEALTH        SINCE   RECEIVED   SENT  CARRIES                  NOTES
-    public  eth0  primary  down carrier    2 s  1 234 567     89  -                        target 10.77.0.254 is silent
-            eth1  standby  up            1 min      1 000  1 000  10.77.0.1/24 fd77::1/64  locked by ann (cable work, 1 min left), ready, target 10.77.0.254 answers, polls
+    NETWORK  NIC   ROLE     HEALTH             SINCE   RECEIVED   SENT  ADDRESSES                NOTES
+    public   eth0  primary  down (no carrier)    2 s  1 234 567     89  -                        ping target 10.77.0.254 does not answer
+             eth1  standby  up                 1 min      1 000  1 000  10.77.0.1/24 fd77::1/64  locked by ann (cable work, 1 min left), ready, ping target 10.77.0.254 answers, sends poll frames
 
-    NET     CARRIED BY  POLLING  SWITCHES
-    public  eth1        full            1"
+    NETWORK  ACTIVE NIC  POLLING  NIC FAILOVERS
+    public   eth1        full                 1"
   `);
 });
 
-test('on a narrow terminal the notes stand below each NIC, and what other nodes do wrong is told', () => {
+test('on a narrow terminal, baton status prints notes below each NIC and reports ignored poll frames', () => {
   const narrow = structuredClone(daemon);
   narrow.status.dropped = { 'poll-seal': 1200, 'poll-foreign-incarnation': 3, 'poll-stale': 9 };
-  const lines = statusText(narrow, plain, 80);
+  const lines = statusText(narrow, noColors, 80);
   expect(lines.slice(7).join('\n')).toMatchInlineSnapshot(`
-    "
-    NET     NIC   ROLE     HEALTH        SINCE   RECEIVED   SENT  CARRIES
-    public  eth0  primary  down carrier    2 s  1 234 567     89  -
-              target 10.77.0.254 is silent
-            eth1  standby  up            1 min      1 000  1 000  10.77.0.1/24 fd77::1/64
-              locked by ann (cable work, 1 min left), ready, target 10.77.0.254 answers, polls
+    "          Effect: No network of alpha is down.
+              What to do: Fix the cause that the alarm names, such as the cable, the switch port or the MTU. To see the state of every interface, run \`baton links\`.
 
-    NET     CARRIED BY  POLLING  SWITCHES
-    public  eth1        full            1
+    NETWORK  NIC   ROLE     HEALTH             SINCE   RECEIVED   SENT  ADDRESSES
+    public   eth0  primary  down (no carrier)    2 s  1 234 567     89  -
+               ping target 10.77.0.254 does not answer
+             eth1  standby  up                 1 min      1 000  1 000  10.77.0.1/24 fd77::1/64
+               locked by ann (cable work, 1 min left), ready, ping target 10.77.0.254 answers, sends poll frames
 
-    poll frames ignored: 3 of another node with this node's name, 1 200 sealed with another key; ask baton doctor what to do"
+    NETWORK  ACTIVE NIC  POLLING  NIC FAILOVERS
+    public   eth1        full                 1
+
+    Poll frames ignored since batond started: 3 from another host that uses this node's name, 1 200 signed with a different cluster key. For advice, run: baton doctor"
   `);
 });
 
-test('the links, as a golden page', () => {
-  expect(linksText(daemon, plain).join('\n')).toMatchInlineSnapshot(`
-    "eth0  primary of public, down carrier for 2 s
-      carries   nothing
-      received  1 234 567, sent 89
-      hears     nobody
-      heard by  nobody
-      target    10.77.0.254 is silent, last 2 s ago
+test('the output of baton links matches its snapshot', () => {
+  expect(linksText(daemon, noColors).join('\n')).toMatchInlineSnapshot(`
+    "eth0  primary interface of network public, down (no carrier) for 2 s
+      addresses      none
+      packets        1 234 567 received, 89 sent
+      receives from  no other interface
+      received by    no other interface
+      ping target    10.77.0.254 does not answer, last reply 2 s ago
 
-    eth1  standby of public, up for 1 min, polls
-      carries   10.77.0.1/24 fd77::1/64
-      received  1 000, sent 1 000
-      hears     beta/eth0 120 ms ago
-      heard by  beta/eth0 130 ms ago
-      target    10.77.0.254 answers, last 40 ms ago
-      ready     yes
-      locked    by ann: cable work"
+    eth1  standby interface of network public, up for 1 min, sends poll frames
+      addresses      10.77.0.1/24 fd77::1/64
+      packets        1 000 received, 1 000 sent
+      receives from  beta/eth0 120 ms ago
+      received by    beta/eth0 130 ms ago
+      ping target    10.77.0.254 answers, last reply 40 ms ago
+      ready          yes
+      locked         by ann: cable work"
   `);
 });
 
-test('the matrix: a NIC of the file that nobody heard has its row', () => {
-  const [matrix] = matrices(daemon, { public: ['alpha/eth0', 'alpha/eth1', 'beta/eth0', 'beta/eth1'] });
+test('the connectivity matrix has a row for a configured NIC that no other NIC receives from', () => {
+  const [matrix] = connectivityByNetwork(daemon, { public: ['alpha/eth0', 'alpha/eth1', 'beta/eth0', 'beta/eth1'] });
   expect(matrix?.suspicions.map(({ what, nics }) => `${what} ${nics.join()}`)).toEqual([
     'silent alpha/eth0',
     'silent beta/eth1',
   ]);
-  expect(matrixText(matrix!, plain).join('\n')).toMatchInlineSnapshot(`
-    "net public, full polling
-    sends ↓ hears →  alpha/eth0  alpha/eth1  beta/eth0  beta/eth1
-    alpha/eth0                -         not        not        not
-    alpha/eth1              not           -     130 ms        not
-    beta/eth0               not      120 ms          -        not
-    beta/eth1               not         not        not          -
-    alpha/eth0 neither hears nor is heard: the NIC, its cable or its switch port
-    beta/eth1 neither hears nor is heard: the NIC, its cable or its switch port"
+  expect(connectivityMatrixText(matrix!, noColors).join('\n')).toMatchInlineSnapshot(`
+    "network public, full polling
+    sender ↓ receiver →  alpha/eth0  alpha/eth1  beta/eth0  beta/eth1
+    alpha/eth0                    -        lost       lost       lost
+    alpha/eth1                 lost           -     130 ms       lost
+    beta/eth0                  lost      120 ms          -       lost
+    beta/eth1                  lost        lost       lost          -
+    alpha/eth0 can neither send nor receive. Check the interface, its cable and its switch port.
+    beta/eth1 can neither send nor receive. Check the interface, its cable and its switch port."
   `);
 });
 
-test('of a node that is off no card is accused, and of a lone server without its cable no fabric', () => {
+test('the connectivity matrix blames neither the NICs of an offline node nor the switches of a single unplugged server', () => {
   const off = structuredClone(daemon);
   off.status.peers = [{ node: 'beta', health: 'lost', since: 0 }];
   off.status.nets[0]!.hearing = [];
   const all = { public: ['alpha/eth0', 'alpha/eth1', 'beta/eth0', 'beta/eth1'] };
-  expect(matrices(off, all)[0]?.suspicions.map(({ text }) => text)).toEqual([
-    'beta is not heard at all: it is off, stopped or cut off',
+  expect(connectivityByNetwork(off, all)[0]?.suspicions.map(({ text }) => text)).toEqual([
+    'Nothing is received from beta. The node is powered off or disconnected, or its batond is stopped.',
   ]);
   off.status.peers = [];
-  expect(matrices(off)[0]?.suspicions).toEqual([]);
+  expect(connectivityByNetwork(off)[0]?.suspicions).toEqual([]);
 });
 
-test('of a node whose heartbeats alone are kept out nobody says that it is off: links, test and why name the cause', () => {
-  const text =
-    'polling frames of beta come in, and none of its heartbeats: a firewall does not let UDP port 7789 through';
+test("if only a node's heartbeats are blocked, `baton links`, `baton test` and `baton why` name that cause instead of reporting the node as off", () => {
+  const text = 'poll frames from beta arrive, but no heartbeats: a firewall blocks UDP port 7789';
   const blocked = structuredClone(daemon).status;
   blocked.peers = [{ node: 'beta', health: 'lost', since: 90_000 }];
   blocked.alarms.push({ since: 0, what: 'heartbeats-blocked', text });
-  const [matrix] = matrices({ ...daemon, status: blocked });
+  const [matrix] = connectivityByNetwork({ ...daemon, status: blocked });
   expect(matrix?.suspicions.map(({ what }) => what)).not.toContain('node');
-  const path: PathStatus = { peer: 'beta', net: 'public', kind: 'public', state: 'down', rerouted: false };
-  expect(pathTable([path], blocked.alarms, plain).at(-1)).toBe(text);
-  expect(peerText(blocked.peers[0]!, blocked, plain)).toEqual(['beta  lost for 10 s', `  ${text}`]);
+  const path: HeartbeatPathStatus = { peer: 'beta', net: 'public', kind: 'public', state: 'down', rerouted: false };
+  expect(heartbeatPathTable([path], blocked.alarms, noColors).at(-1)).toBe(text);
+  expect(peerDetailText(blocked.peers[0]!, blocked, noColors)).toEqual(['beta  offline for 10 s', `  ${text}`]);
 });
 
-test('a package that waits for a majority says so', () => {
+test('the status of a package that is waiting for a quorum gives that reason', () => {
   const placed = { node: null, epoch: null, since: 0, addresses: [] };
   const web: PackageStatus = { name: 'web', state: 'halted', enabled: true, locked: false, ...placed };
-  const membership = { quorum: false, waiting: 'waits for beta' } as MembershipStatus;
+  const membership = { quorum: false, waiting: 'waiting for beta' } as MembershipStatus;
   const status = { ...daemon.status, membership };
-  expect(packageText(web, status, plain).at(-1)).toBe('  no quorum: waits for beta');
+  expect(packageDetailText(web, status, noColors).at(-1)).toBe('  no quorum: waiting for beta');
 });
 
-test('in light polling nobody is accused', () => {
+test('the NIC-to-NIC connectivity matrix reports no faults while only one NIC per node is sending polls', () => {
   const light = structuredClone(daemon);
   light.status.nets[0]!.polling = 'light';
-  expect(matrices(light)[0]?.suspicions).toEqual([]);
+  expect(connectivityByNetwork(light)[0]?.suspicions).toEqual([]);
 });
 
-test('the document keeps every field that was released', () => {
-  const document = statusDocument(daemon, Date.parse('2026-01-01T00:01:40Z'));
+test('the JSON status document keeps every released field', () => {
+  const document = buildStatusDocument(daemon, Date.parse('2026-01-01T00:01:40Z'));
   expect(document).toMatchObject({
     cluster: 'shop',
     node: 'alpha',
@@ -232,71 +236,69 @@ test('the document keeps every field that was released', () => {
   expect(JSON.parse(JSON.stringify(document))).toEqual(document);
 });
 
-test('degraded: alarms, NICs that are not up, addresses away from home', () => {
-  expect(degradations(daemon)).toEqual([
-    'eth2 has MTU 1400, eth0 has 1500',
-    'eth0 is down carrier',
-    'eth1 is locked by ann (cable work): net public does not switch to it or from it',
-    'net public is carried by eth1, its standby',
+test('the status counts alarms, NICs that are not up and addresses on a standby NIC as degradations', () => {
+  expect(statusProblemTexts(daemon)).toEqual([
+    'eth2 has MTU 1400, eth0 has 1500.',
+    'Interface eth0 on alpha is down (no carrier). Network public is using eth1.',
+    'Interface eth1 is locked by ann (cable work), so network public does not fail over to or from it.',
+    'Network public is using its standby interface eth1 instead of eth0.',
   ]);
 });
 
-test('degraded: a package whose node must not die now, which status names, too', () => {
+test('a package without a standby node that is ready to take over is shown as a degradation in the status', () => {
   const alone = structuredClone(daemon);
   const web: PackageStatus = {
     ...{ name: 'web', since: 0, node: 'alpha', epoch: '1.2', enabled: true, locked: false },
     state: 'running',
     addresses: ['10.77.0.100'],
   };
-  alone.status = { ...bareStatus, packages: [{ ...web, ready: { ok: false, why: ['beta is halted'] } }] };
-  const text = 'web would stay down if alpha died now: beta is halted';
-  expect(degradations(alone)).toEqual([text]);
-  expect(statusText(alone, plain)).toContain(text);
+  alone.status = { ...emptyNodeStatus, packages: [{ ...web, ready: { ok: false, why: ['beta is out of service'] } }] };
+  const text = 'web would stay down if alpha failed now: beta is out of service';
+  expect(statusProblemTexts(alone)).toEqual([text]);
+  expect(statusText(alone, noColors)).toContain(text);
   alone.status.packages[0]!.ready = { ok: true, why: [] };
-  expect(degradations(alone)).toEqual([]);
+  expect(statusProblemTexts(alone)).toEqual([]);
 });
 
-test('an event is one line', () => {
-  const text = eventText(
-    {
-      node: 'alpha',
-      time: '2026-01-01T00:00:00.000Z',
-      at: 1,
-      event: 'nic-health',
-      net: 'public',
-      nic: 'eth0',
-      from: 'up',
-      to: 'down carrier',
-      cause: 'carrier lost',
-      evidence: { carrierChanges: 3 },
-    },
-    plain,
-  );
-  expect(text).toBe(
-    '2026-01-01T00:00:00.000Z alpha nic-health      public eth0: up → down carrier (carrier lost; carrierChanges 3)',
-  );
+test('an event is formatted as a single line', () => {
+  const line: Parameters<typeof eventText>[0] = {
+    node: 'alpha',
+    time: '2026-01-01T00:00:00.000Z',
+    at: 1,
+    event: 'nic-health',
+    net: 'public',
+    nic: 'eth0',
+    from: 'up',
+    to: 'down carrier',
+    cause: 'carrier lost',
+    evidence: { carrierChanges: 3 },
+  };
+  const text =
+    '2026-01-01T00:00:00.000Z alpha nic-health      Interface eth0 (network public) is down because it has no carrier';
+  expect(eventText(line, noColors)).toBe(`${text} [carrier lost]`);
+  expect(eventText(line, noColors, true)).toBe(`${text} [carrier lost; from up, carrierChanges 3]`);
 });
 
-test('evidence is read by people: no brackets, no fractions of a microsecond', () => {
+test('the details attached to an event are formatted without brackets and with rounded numbers', () => {
   const evidence = { hears: ['beta/eth0', 'beta/eth1'], heardBy: [], agoMs: 52.09026800002903, at: { nic: 'eth0' } };
   expect(evidenceText(evidence)).toBe('hears beta/eth0 beta/eth1, heardBy none, agoMs 52.09, at nic eth0');
 });
 
-test('colour on terminals only', () => {
-  expect(paintFor({ isTTY: true }, {})).toBe(colour);
-  expect(paintFor({ isTTY: true }, { NO_COLOR: '1' })).toBe(plain);
-  expect(paintFor({}, {})).toBe(plain);
+test('output is colored only on a terminal, and not with NO_COLOR', () => {
+  expect(colorizerFor({ isTTY: true }, {})).toBe(ansiColors);
+  expect(colorizerFor({ isTTY: true }, { NO_COLOR: '1' })).toBe(noColors);
+  expect(colorizerFor({}, {})).toBe(noColors);
 });
 
-test('columns are aligned whatever the colour', () => {
-  const lines = table(
+test('table columns stay aligned when cells are colored', () => {
+  const lines = formatTable(
     [{ title: 'A' }, { title: 'B', align: 'right' }],
     [
-      [colour.bad('xyz'), '1'],
+      [ansiColors.bad('xyz'), '1'],
       ['x', '22'],
     ],
   );
-  expect(lines.map(widthOf)).toEqual([7, 7, 7]);
+  expect(lines.map(visibleWidth)).toEqual([7, 7, 7]);
 });
 
 test.each([
@@ -307,8 +309,8 @@ test.each([
   [61_000, '1 min 1 s'],
   [3_725_000, '1 h 2 min'],
   [90_000_000, '1 d 1 h'],
-])('%i ms reads %s', (ms, text) => {
-  expect(span(ms)).toBe(text);
+])('a duration of %i ms is formatted as %s', (ms, text) => {
+  expect(formatTimeSpan(ms)).toBe(text);
 });
 
 test.each([
@@ -316,6 +318,6 @@ test.each([
   [999, '999'],
   [1000, '1 000'],
   [1_234_567, '1 234 567'],
-])('%i reads %s', (value, text) => {
-  expect(count(value)).toBe(text);
+])('the count %i is formatted as %s', (value, text) => {
+  expect(formatCount(value)).toBe(text);
 });

@@ -1,8 +1,8 @@
-/** What of a journal `why` shows of the time before a restart. */
+/** Tests which event log entries `baton why` shows from the time before a restart. */
 import { expect, it } from 'vitest';
-import { linesAbout } from '../../src/cli/output/subject.js';
+import { eventsAboutSubject } from '../../src/render/text/subject.js';
 import type { JournalLine } from '../../src/client/document.js';
-import { bareStatus } from './bare-status.js';
+import { emptyNodeStatus } from './bare-status.js';
 
 const line = (more: Partial<JournalLine>): JournalLine => ({
   ...{ time: '2026-01-01T00:00:00.000Z', node: 'alpha', at: 0, event: 'placed', cause: 'node-lost' },
@@ -28,6 +28,6 @@ it.each([
   ['beta', ['peer-health']],
   ['alpha', ['node-started']],
   ['arbiter', ['alarm-raised']],
-])('%s', (subject, events) => {
-  expect(linesAbout(subject, bareStatus, JOURNAL).map(({ event }) => event)).toEqual(events);
+])('baton why %s selects only the events about that subject', (subject, events) => {
+  expect(eventsAboutSubject(subject, emptyNodeStatus, JOURNAL).map(({ event }) => event)).toEqual(events);
 });

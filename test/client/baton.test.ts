@@ -1,13 +1,13 @@
-/** The lasting client against a real control socket, behind which the test stands for the engine. */
+/** Tests the reconnecting client against a real control socket, with the test acting as the engine. */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { Baton, NoDaemon, Refused, type DaemonStatus, type JournalLine } from '../../src/client/index.js';
-import { ControlServer } from '../../src/daemon/control-server.js';
-import { PLACES } from '../../src/daemon/places.js';
-import type { OperatorRequest } from '../../src/request.js';
-import { statusWith } from './statuses.js';
+import { ControlServer } from '../../src/daemon/control/control-server.js';
+import { DEFAULT_PATHS } from '../../src/host/default-paths.js';
+import type { OperatorRequest } from '../../src/core/request.js';
+import { nodeStatusWithWeb } from './statuses.js';
 
 const MOVE: OperatorRequest = { ask: 'package-move', package: 'web' };
 const WARNING = { is: 'warning', warning: 1, order: 'package-move', from: 'alpha', to: 'beta' } as const;
@@ -23,7 +23,7 @@ const followers = new Set<(line: JournalLine) => void>();
 
 async function open(): Promise<void> {
   server = await ControlServer.open(runDir, {
-    status: async () => ({ status: statusWith('running alpha') }) as DaemonStatus,
+    status: async () => ({ status: nodeStatusWithWeb('running alpha') }) as DaemonStatus,
     ask: async (request) => {
       asked.push(request);
       return hangs ? new Promise(() => {}) : { ok: true, text: 'done' };
@@ -61,21 +61,21 @@ afterEach(async () => {
   rmSync(runDir, { recursive: true });
 });
 
-test('it looks for batond where the commands do', () => {
-  vi.stubEnv(PLACES['run-dir'].env, '');
-  expect(new Baton().runDir).toBe(PLACES['run-dir'].preset);
-  vi.stubEnv(PLACES['run-dir'].env, runDir);
+test('the client uses the same run directory as the CLI commands', () => {
+  vi.stubEnv(DEFAULT_PATHS['run-dir'].env, '');
+  expect(new Baton().runDir).toBe(DEFAULT_PATHS['run-dir'].preset);
+  vi.stubEnv(DEFAULT_PATHS['run-dir'].env, runDir);
   expect(new Baton().runDir).toBe(runDir);
 });
 
-test('it says where no batond came', async () => {
+test("the client's error names the missing socket when batond is not running", async () => {
   await expect(new Baton({ runDir: join(runDir, 'none'), waitMs: 1 }).status()).rejects.toThrow(
     /none\/control\.sock does not exist/,
   );
 });
 
 test.each([0, 1, 5])(
-  'events: the last %i, and what came during a restart in which the clock was set back',
+  'events() yields the last %i events and those logged during a restart in which the clock was set back',
   async (last) => {
     for (const cause of ['one', 'two']) write(cause);
     const causes: string[] = [];
@@ -94,40 +94,42 @@ test.each([0, 1, 5])(
   },
 );
 
-test('when batond ends before it has answered, `ok` is said to the next one, but no order and no `failed`', async () => {
+test('if batond exits before answering, the client resends an "ok" health report, but not a command or a "failed" health report', async () => {
   hangs = true;
   const outcomes = Promise.allSettled([baton.report('web', 'ok'), baton.report('web', 'failed'), baton.ask(MOVE)]);
   await expect.poll(() => asked.length, PATIENCE).toBe(3);
   await server.close();
   hangs = false;
   await open();
-  const lost = { reason: new NoDaemon('batond hung up') };
+  const lost = { reason: new NoDaemon('batond closed the connection') };
   expect(await outcomes).toMatchObject([{ status: 'fulfilled' }, lost, lost]);
   expect(asked.slice(3)).toEqual([{ ask: 'agent-report', package: 'web', state: 'ok' }]);
 });
 
-test('whenMoved refuses what it cannot follow', async () => {
+test('whenMoved and callsTo reject unknown packages and invalid time limits', async () => {
   await expect(baton.whenMoved('wep', {})).rejects.toThrow(
-    new Refused('there is no package wep; there is web, db, mail'),
+    new Refused('there is no package wep; the configured packages are: web, db, mail'),
   );
-  await expect(baton.whenMoved('web', { readyWithinMs: 60_000 })).rejects.toThrow(/readyWithinMs: .* up to 30000/);
+  await expect(baton.whenMoved('web', { readyWithinMs: 60_000 })).rejects.toThrow(
+    /readyWithinMs must be .* up to 30000/,
+  );
   await expect(baton.whenMoved('web', { lookEveryMs: 0 })).rejects.toThrow(RangeError);
   await expect(baton.callsTo('web', { withinMs: Infinity })).rejects.toThrow(RangeError);
 });
 
-test('a listener that throws is ready, and its error is handed on', async () => {
+test('a package-move listener that throws does not delay the move, and its error is passed to onError', async () => {
   const onError = vi.fn();
   const failure = new Error('no pool');
   await baton.whenMoved('web', { before: () => Promise.reject(failure), onError, readyWithinMs: 30_000 });
-  server.warnings.hear('web', WARNING);
+  server.warnings.handleEngineEvent('web', WARNING);
   await expect.poll(() => readied, PATIENCE).toEqual([null]);
   expect(onError.mock.calls).toEqual([[failure]]);
 });
 
-test('calls that are stopped in the middle of a move hold up neither the move nor themselves', async () => {
+test('if an application stops pausing its calls during a package move, both the paused calls and the move continue', async () => {
   const before = vi.fn(() => new Promise(() => {}));
   const calls = await baton.callsTo('web', { before, readyWithinMs: 30_000 });
-  server.warnings.hear('web', WARNING);
+  server.warnings.handleEngineEvent('web', WARNING);
   await expect.poll(() => before.mock.calls.length, PATIENCE).toBe(1);
   const held = calls.once(async () => 'answer');
   calls.stop();

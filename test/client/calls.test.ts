@@ -1,6 +1,6 @@
 import { setImmediate as turn } from 'node:timers/promises';
 import { expect, test, vi } from 'vitest';
-import { CallTimedOut, HeldCalls, type Call } from '../../src/client/calls.js';
+import { CallTimedOut, MoveAwareCalls, type Call } from '../../src/client/calls.js';
 import type { Leaving, Moved } from '../../src/client/whereabouts.js';
 
 const LEAVING: Leaving = { package: 'web', from: 'alpha', to: 'beta', order: 'package-move' };
@@ -8,23 +8,23 @@ const MOVED: Moved = { package: 'web', from: 'alpha', to: 'beta', cause: 'operat
 const errorWith = (fields: object) => Object.assign(new Error('failed'), fields);
 const never = () => new Promise<string>(() => {});
 
-test('a move waits for the calls under way, and new ones wait for the move and for `after`', async () => {
-  const story: string[] = [];
-  const calls = new HeldCalls({
-    before: () => story.push('before'),
-    after: () => turn().then(() => story.push('after')),
+test("a package move waits for the application's calls in progress, and new calls wait for the move and the `after` callback", async () => {
+  const sequence: string[] = [];
+  const calls = new MoveAwareCalls({
+    before: () => sequence.push('before'),
+    after: () => turn().then(() => sequence.push('after')),
   });
-  const first = calls.run(() => turn().then(() => story.push('first')), false);
+  const first = calls.run(() => turn().then(() => sequence.push('first')), false);
   const ready = calls.before(LEAVING);
-  const second = calls.run(async () => story.push('second'), false);
+  const second = calls.run(async () => sequence.push('second'), false);
   await Promise.all([first, ready, turn().then(turn)]);
-  expect(story).toEqual(['first', 'before']);
+  expect(sequence).toEqual(['first', 'before']);
   await Promise.all([calls.after(MOVED), second]);
-  expect(story).toEqual(['first', 'before', 'after', 'second']);
+  expect(sequence).toEqual(['first', 'before', 'after', 'second']);
 });
 
-test('a move that begins during `after` keeps the calls held', async () => {
-  const calls = new HeldCalls({ after: () => turn() });
+test("the application's calls stay paused if another package move begins during the `after` callback", async () => {
+  const calls = new MoveAwareCalls({ after: () => turn() });
   const call = vi.fn(async () => 'answer');
   await calls.before(LEAVING);
   const answer = calls.run(call, true);
@@ -37,13 +37,21 @@ test('a move that begins during `after` keeps the calls held', async () => {
 
 test.each<[string, Error, { repeatable: boolean; once: boolean }]>([
   ['a refused connection', errorWith({ code: 'ECONNREFUSED' }), { repeatable: true, once: true }],
-  ['no way to connect', errorWith({ code: 'EHOSTUNREACH', syscall: 'connect' }), { repeatable: true, once: true }],
-  ['a way that broke later', errorWith({ code: 'EHOSTUNREACH', syscall: 'read' }), { repeatable: true, once: false }],
+  [
+    'an unreachable host on connect',
+    errorWith({ code: 'EHOSTUNREACH', syscall: 'connect' }),
+    { repeatable: true, once: true },
+  ],
+  [
+    'an unreachable host on read',
+    errorWith({ code: 'EHOSTUNREACH', syscall: 'read' }),
+    { repeatable: true, once: false },
+  ],
   ['a reset within fetch', errorWith({ cause: errorWith({ code: 'ECONNRESET' }) }), { repeatable: true, once: false }],
-  ['what isBroken knows', errorWith({ code: '57P01' }), { repeatable: true, once: false }],
-  ['an answer of the server', new Error('404'), { repeatable: false, once: false }],
-])('what is repeated after %s', async (_, error, wanted) => {
-  const calls = new HeldCalls({ isBroken: (it) => (it as { code?: string }).code === '57P01' });
+  ['an error that isBroken recognizes', errorWith({ code: '57P01' }), { repeatable: true, once: false }],
+  ['an error response from the server', new Error('404'), { repeatable: false, once: false }],
+])('after %s, a failed call is retried only if repeating it is safe', async (_, error, wanted) => {
+  const calls = new MoveAwareCalls({ isBroken: (it) => (it as { code?: string }).code === '57P01' });
   const outcome = (mayRepeat: boolean) =>
     calls
       .run(vi.fn<Call<boolean>>().mockRejectedValueOnce(error).mockResolvedValue(true), mayRepeat)
@@ -51,8 +59,8 @@ test.each<[string, Error, { repeatable: boolean; once: boolean }]>([
   expect([await outcome(true), await outcome(false)]).toEqual([wanted.repeatable || error, wanted.once || error]);
 });
 
-test('of two calls that hang on a dead node the repeatable one is repeated, and the other times out', async () => {
-  const calls = new HeldCalls({ withinMs: 200 });
+test('when calls hang on a dead node, a repeatable call is retried and a non-repeatable call times out', async () => {
+  const calls = new MoveAwareCalls({ withinMs: 200 });
   const [read, order] = [0, 1].map(() =>
     vi.fn<Call<string>>().mockImplementationOnce(never).mockResolvedValue('answer'),
   );
@@ -66,8 +74,8 @@ test('of two calls that hang on a dead node the repeatable one is repeated, and 
   ]);
 });
 
-test('a call gives up on a package that stays away, and names the last error', async () => {
-  const calls = new HeldCalls({ withinMs: 50 });
+test('a call times out if its package stays down, and reports the last error as the cause', async () => {
+  const calls = new MoveAwareCalls({ withinMs: 50 });
   const refused = errorWith({ code: 'ECONNREFUSED' });
   await expect(calls.run(() => Promise.reject(refused), true)).rejects.toMatchObject({ cause: refused });
   await calls.before(LEAVING);

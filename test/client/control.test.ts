@@ -4,9 +4,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { Control, NoDaemon, Refused, Unresponsive } from '../../src/client/control.js';
-import type { DaemonStatus, JournalLine, Note } from '../../src/client/document.js';
-import { ControlServer, type ControlHandler } from '../../src/daemon/control-server.js';
-import type { OperatorRequest } from '../../src/request.js';
+import type { DaemonStatus, JournalLine, CompanionEvent } from '../../src/client/document.js';
+import { ControlServer, type ControlHandler } from '../../src/daemon/control/control-server.js';
+import type { OperatorRequest } from '../../src/core/request.js';
 
 const line = (cause: string): JournalLine => ({
   time: '2026-01-01T00:00:00.000Z',
@@ -21,7 +21,7 @@ describe('control socket', () => {
   let runDir: string;
   let server: ControlServer | undefined;
   let asked: OperatorRequest[];
-  let noted: Note[];
+  let noted: CompanionEvent[];
   const followers = new Set<(line: JournalLine) => void>();
   const handler: ControlHandler = {
     status: async () => status,
@@ -52,11 +52,11 @@ describe('control socket', () => {
     rmSync(runDir, { recursive: true, force: true });
   });
 
-  it('is for its owner alone', () => {
+  it('the control socket is accessible only to its owner', () => {
     expect(statSync(join(runDir, 'control.sock')).mode & 0o777).toBe(0o600);
   });
 
-  it('tells a daemon that hangs from one that is not there', async () => {
+  it('the client reports a hung daemon as unresponsive rather than absent', async () => {
     handler.status = () => new Promise(() => {});
     const control = await Control.connect(runDir);
     vi.useFakeTimers({ toFake: ['setInterval', 'clearInterval'] });
@@ -71,7 +71,7 @@ describe('control socket', () => {
     }
   });
 
-  it('answers status and operators, several questions at once', async () => {
+  it('the control socket answers concurrent status and operator requests', async () => {
     const control = await Control.connect(runDir);
     const [first, second, answer] = await Promise.all([
       control.status(),
@@ -84,19 +84,19 @@ describe('control socket', () => {
     control.close();
   });
 
-  it('tells the cluster file under which the daemon runs', async () => {
+  it('the control socket returns the configuration file that the daemon is running', async () => {
     const control = await Control.connect(runDir);
     expect(await control.clusterFile()).toEqual({ path: '/etc/baton/cluster.yaml', text: 'cluster: shop\n' });
     control.close();
   });
 
-  it('hands on why something was refused', async () => {
+  it('the client receives the reason why a request was refused', async () => {
     const control = await Control.connect(runDir);
     await expect(control.ask({ ask: 'poll-now', net: 'nowhere' })).rejects.toThrow(new Refused('no such net'));
     control.close();
   });
 
-  it('lets no malformed request reach the machine', async () => {
+  it('the control socket rejects malformed requests before they reach the state machine', async () => {
     const control = await Control.connect(runDir);
     await expect(control.ask({ ask: 'reboot' } as unknown as OperatorRequest)).rejects.toThrow(/ask/);
     await expect(control.ask({ ask: 'link-lock', nic: 'eth0' } as unknown as OperatorRequest)).rejects.toThrow(/owner/);
@@ -104,22 +104,26 @@ describe('control socket', () => {
     control.close();
   });
 
-  it('adds a note to the journal, but none that passes for an event of the daemon', async () => {
+  it('a client can add a note to the event log but cannot forge a daemon event', async () => {
     const control = await Control.connect(runDir);
-    const note: Note = { event: 'drill', cause: 'passed', package: 'web', evidence: { tookMs: 12 } };
+    const note: CompanionEvent = { event: 'drill', cause: 'passed', package: 'web', evidence: { tookMs: 12 } };
     await control.note(note);
-    await expect(control.note({ ...note, event: 'placed' } as unknown as Note)).rejects.toThrow(Refused);
+    await expect(control.note({ ...note, event: 'placed' } as unknown as CompanionEvent)).rejects.toThrow(Refused);
     expect(noted).toEqual([note]);
     control.close();
   });
 
   it.each([
-    ['a line that is kept', line('one'), ['two', 'three']],
-    ['the newest line', line('three'), []],
-    ['an older line that is lost', { ...line('lost'), time: '2025-12-31T23:59:59.999Z' }, ['one', 'two', 'three']],
-    ['a newer line that is lost', { ...line('lost'), time: '2026-01-01T00:00:00.001Z' }, []],
-    ['what is no line', {} as JournalLine, ['one', 'two', 'three']],
-  ])('goes on after %s', async (_, after, wanted) => {
+    ['an event that is still in the log', line('one'), ['two', 'three']],
+    ['the newest event', line('three'), []],
+    [
+      'an older event that is no longer in the log',
+      { ...line('lost'), time: '2025-12-31T23:59:59.999Z' },
+      ['one', 'two', 'three'],
+    ],
+    ['a newer event that is not in the log', { ...line('lost'), time: '2026-01-01T00:00:00.001Z' }, []],
+    ['a value that is not an event', {} as JournalLine, ['one', 'two', 'three']],
+  ])('the event stream resumes at the right position after %s', async (_, after, wanted) => {
     const control = await Control.connect(runDir);
     const causes: string[] = [];
     for await (const event of control.events({ follow: false, after })) causes.push(event.cause);
@@ -127,7 +131,7 @@ describe('control socket', () => {
     control.close();
   });
 
-  it('survives bytes that are no JSON and says so', async () => {
+  it('the control socket answers invalid JSON with an error and keeps working', async () => {
     const socket = connect(join(runDir, 'control.sock'));
     const answer = await new Promise<string>((resolve) => {
       socket.on('data', (data) => resolve(String(data)));
@@ -140,7 +144,7 @@ describe('control socket', () => {
     control.close();
   });
 
-  it('shows the last events and ends', async () => {
+  it('an event request without follow returns the last events and ends', async () => {
     const control = await Control.connect(runDir);
     const causes: string[] = [];
     for await (const event of control.events({ follow: false, last: 2 })) causes.push(event.cause);
@@ -148,7 +152,7 @@ describe('control socket', () => {
     control.close();
   });
 
-  it('ends every following of a client that hangs up', async () => {
+  it('the server cancels all event subscriptions of a client that disconnects', async () => {
     const socket = connect(join(runDir, 'control.sock'));
     for (const id of [1, 2]) socket.write(`${JSON.stringify({ id, ask: 'events', follow: true, last: 0 })}\n`);
     await expect.poll(() => followers.size).toBe(2);
@@ -156,7 +160,7 @@ describe('control socket', () => {
     await expect.poll(() => followers.size).toBe(0);
   });
 
-  it('follows events until the client hangs up', async () => {
+  it('the server streams new events until the client disconnects', async () => {
     const control = await Control.connect(runDir);
     const causes: string[] = [];
     for await (const event of control.events({ follow: true, last: 1 })) {
@@ -169,7 +173,7 @@ describe('control socket', () => {
     await expect.poll(() => followers.size).toBe(0);
   });
 
-  it('ends a following when the daemon ends', async () => {
+  it('an event subscription ends when the daemon exits', async () => {
     const control = await Control.connect(runDir);
     const following = (async () => {
       for await (const event of control.events({ follow: true, last: 0 })) expect(event).toBeUndefined();
@@ -180,7 +184,7 @@ describe('control socket', () => {
     await following;
   });
 
-  it('replaces the socket of a dead daemon', async () => {
+  it('the server replaces a stale socket file left by a dead daemon', async () => {
     await server?.close();
     writeFileSync(join(runDir, 'control.sock'), '');
     server = await ControlServer.open(runDir, handler);
@@ -189,13 +193,13 @@ describe('control socket', () => {
     control.close();
   });
 
-  it('says where it looked when nobody answers', async () => {
+  it('connecting fails with a clear error if the socket is missing or no daemon listens on it', async () => {
     await server?.close();
     server = undefined;
     await expect(Control.connect(runDir)).rejects.toThrow(NoDaemon);
     await expect(Control.connect(runDir)).rejects.toThrow(/control\.sock does not exist/);
     writeFileSync(join(runDir, 'control.sock'), '');
     chmodSync(join(runDir, 'control.sock'), 0o600);
-    await expect(Control.connect(runDir)).rejects.toThrow(/no batond answers/);
+    await expect(Control.connect(runDir)).rejects.toThrow(/cannot connect to batond/);
   });
 });

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
-import { Lines } from '../../src/client/lines.js';
+import { LineSplitter } from '../../src/client/lines.js';
 
-test('pieces end where they may; \\n alone ends a line', () => {
-  const lines = new Lines();
+test('the line splitter accepts chunks that end anywhere and splits only at line feeds', () => {
+  const lines = new LineSplitter();
   expect(['{"a":', '1}\n{"b":"\u2028\r', '"}\n\n{'].map((piece) => lines.add(piece))).toEqual([
     [],
     ['{"a":1}'],

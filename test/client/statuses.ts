@@ -1,8 +1,11 @@
-/** As much of a node's status as moves are read from. */
-import type { NodeStatus, PackageStatus, PeerStatus } from '../../src/status.js';
+/** Builds the part of a node's status from which the client detects moves. */
+import type { NodeStatus, PackageStatus, PeerStatus } from '../../src/core/status.js';
 
-/** Of gamma. `web`: state, node and cause, as in `running beta operator`. `db` runs on alpha, and `mail` on gamma. */
-export function statusWith(web: string, alpha: Partial<PeerStatus> = {}): NodeStatus {
+/**
+ * Returns gamma's status. `web` gives that package's state, node and cause, as in `running beta operator`. `db` runs on
+ * alpha and `mail` on gamma.
+ */
+export function nodeStatusWithWeb(web: string, alpha: Partial<PeerStatus> = {}): NodeStatus {
   const one = (name: string, words: string) => {
     const [state, node = null, cause = 'first-placement'] = words.split(' ');
     return { name, state, node, reasons: [{ cause, text: '' }] } as PackageStatus;

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { stringify } from 'yaml';
-import { changeBetween, refusalsBetween } from '../../src/config/change.js';
-import { differences } from '../../src/config/difference.js';
+import { computeConfigChange, whyChangeIsRefused } from '../../src/config/change.js';
+import { diffConfigs } from '../../src/config/difference.js';
 import { parseCluster } from '../../src/config/parse.js';
 
 const NAMES = ['alpha', 'beta', 'gamma'];
@@ -23,52 +23,63 @@ const FILE = {
   packages: { web: on(at(100), at(101, { mac: MAC })), mail: on(at(110)) },
 };
 const fileWith = (keys: object) => parseCluster(stringify({ ...FILE, ...keys }, { aliasDuplicateObjects: false }));
-const between = (after: object, before = {}) => changeBetween(fileWith(before), fileWith(after));
+const between = (after: object, before = {}) => computeConfigChange(fileWith(before), fileWith(after));
 
 test.each([
   ['a new address', { web: on(at(100), at(102)) }, []],
   ['an address of another package', { web: on(at(110)), mail: on(at(111)) }, ['10.77.0.110']],
   ['all addresses of a renamed package', { site: on(at(100), at(101)) }, ['10.77.0.100', '10.77.0.101']],
   ['a new address with the MAC that another package had', { mail: on(at(112, { mac: MAC })) }, ['10.77.0.112']],
-])('F4 bars, of %s: %j', (_, packages, barred) => {
-  expect(between({ packages }).barred).toEqual(barred);
-});
+])(
+  'F4: a configuration change temporarily blocks only addresses that move to another package or take over its MAC (%s, blocked: %j)',
+  (_, packages, barred) => {
+    expect(between({ packages }).barred).toEqual(barred);
+  },
+);
 
 test.each([
   [{ timing: 'fast', record: true, group: 'adm', log: { level: 'debug' } }, [], false],
   [{ cluster: 'other', port: 7790, fence: 'none' }, ['cluster', 'port', 'fence'], true],
   [{ packages: undefined }, [], true],
   [{ packages: undefined, port: 7790 }, [], true],
-])('%j is cold for %j, and restarts: %s', (keys, cold, restarts) => {
-  expect(between(keys)).toMatchObject({ cold, restarts });
-});
+])(
+  'a configuration change reports which keys need a restart that clients may notice (change %j, such keys: %j, daemon restarts: %s)',
+  (keys, cold, restarts) => {
+    expect(between(keys)).toMatchObject({ cold, restarts });
+  },
+);
 
-test('NICs are gone that leave a net which stays', () => {
+test('a configuration change lists the NICs that are removed from a remaining network', () => {
   expect(between({}, { nodes: nodes(NAMES, { standby: ['eth1'] }) }).goneNics).toEqual(
     NAMES.map((name) => `${name}/eth1`),
   );
 });
 
-describe('refused', () => {
+describe('rejected configuration changes', () => {
   const alone = { quorum: 'none', nodes: nodes(['alpha', 'beta']) };
   test.each([
     [
       'a package gets the address of a node',
       {},
       { nodes: nodes(['alpha', 'beta']), quorum: 'none', packages: { web: on(at(3)) } },
-      /10.77.0.3 goes between/,
+      /10.77.0.3 cannot be converted from a node's own address/,
     ],
-    ['quorum: none gets voters', alone, {}, /vouch/],
-    ['its nodes change places', alone, { ...alone, nodes: nodes(['beta', 'alpha']) }, /keep its place/],
-  ])('%s', (_, before, after, words) => {
-    expect(refusalsBetween(fileWith(before), fileWith(after))).toEqual([expect.stringMatching(words)]);
+    ['it replaces quorum: none with voters', alone, {}, /confirm which node was active last/],
+    [
+      'it reorders the nodes under quorum: none',
+      alone,
+      { ...alone, nodes: nodes(['beta', 'alpha']) },
+      /order of the nodes cannot change/,
+    ],
+  ])('a configuration change is rejected if %s', (_, before, after, words) => {
+    expect(whyChangeIsRefused(fileWith(before), fileWith(after))).toEqual([expect.stringMatching(words)]);
   });
 });
 
-test('differences name the key, and of a list its members, or its order', () => {
+test('a configuration diff names each changed key, and for a list the changed members or order', () => {
   const before = { key: '/a', timing: 'fast', nodes: ['a', 'b'], packages: { web: { resources: [at(100)] }, db: 1 } };
   const after = { key: '/b', port: 1, nodes: ['b', 'a'], packages: { web: { resources: [at(100), at(101)] }, db: 2 } };
-  expect(differences(before, after)).toEqual([
+  expect(diffConfigs(before, after)).toEqual([
     { at: 'timing', from: 'fast' },
     { at: 'nodes', from: ['a', 'b'], to: ['b', 'a'] },
     { at: 'packages.web.resources', to: at(101) },

@@ -12,29 +12,29 @@ import {
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, test } from 'vitest';
-import { addKey, dropOldKey, KeyError, keyId, readKeys, writeNewKey } from '../../src/config/key.js';
+import { addRotationKey, dropOldKey, KeyError, keyId, readClusterKeys, writeNewKeyFile } from '../../src/config/key.js';
 
 const folder = mkdtempSync(join(tmpdir(), 'baton-key-'));
 afterAll(() => rmSync(folder, { recursive: true }));
 
 test('a new key is 64 hex digits, mode 0600, and reads back', () => {
   const path = join(folder, 'new');
-  writeNewKey(path);
+  writeNewKeyFile(path);
   expect(statSync(path).mode & 0o777).toBe(0o600);
   expect(readFileSync(path, 'utf8')).toMatch(/^[0-9a-f]{64}\n$/);
-  expect(Buffer.from(readKeys(path)[0]!).toString('hex')).toBe(readFileSync(path, 'utf8').trim());
+  expect(Buffer.from(readClusterKeys(path)[0]!).toString('hex')).toBe(readFileSync(path, 'utf8').trim());
 });
 
-test('two keys differ', () => {
-  writeNewKey(join(folder, 'a'));
-  writeNewKey(join(folder, 'b'));
+test('two generated keys are different', () => {
+  writeNewKeyFile(join(folder, 'a'));
+  writeNewKeyFile(join(folder, 'b'));
   expect(readFileSync(join(folder, 'a'))).not.toEqual(readFileSync(join(folder, 'b')));
 });
 
-test('an existing file is never overwritten', () => {
+test('generating a key never overwrites an existing file', () => {
   const path = join(folder, 'old');
   writeFileSync(path, 'precious');
-  expect(() => writeNewKey(path)).toThrow(/exists and is left as it is/);
+  expect(() => writeNewKeyFile(path)).toThrow(/already exists and was not changed/);
   expect(readFileSync(path, 'utf8')).toBe('precious');
 });
 
@@ -48,14 +48,18 @@ test.each<[string, (path: string) => void, RegExp | null]>([
   [
     'missing',
     () => {},
-    /there is none; copy it from another node, or make the first one: baton keygen --out \/.*missing$/,
+    /the file does not exist; copy it from another node or, for a new cluster, run: baton keygen --out \/.*missing$/,
   ],
   [
     'world-readable',
     (path) => (writeFileSync(path, GOOD), chmodSync(path, 0o644)),
-    /others may read it \(mode 0644\); do: chmod 0600 \//,
+    /other users have access to the file \(mode 0644\); run: chmod 0600 \//,
   ],
-  ['group-readable', (path) => (writeFileSync(path, GOOD), chmodSync(path, 0o640)), /others may read it \(mode 0640\)/],
+  [
+    'group-readable',
+    (path) => (writeFileSync(path, GOOD), chmodSync(path, 0o640)),
+    /other users have access to the file \(mode 0640\)/,
+  ],
   [
     'empty',
     (path) => writeFileSync(path, '', { mode: 0o600 }),
@@ -71,30 +75,33 @@ test.each<[string, (path: string) => void, RegExp | null]>([
     (path) => writeFileSync(path, GOOD.replace('a', 'g'), { mode: 0o600 }),
     /expected one line of 64 hex digits/,
   ],
-  ['the same twice', (path) => writeFileSync(path, GOOD + GOOD, { mode: 0o600 }), /both lines are the same key/],
+  ['the same key twice', (path) => writeFileSync(path, GOOD + GOOD, { mode: 0o600 }), /both lines are the same key/],
   [
     'three lines',
     (path) => writeFileSync(path, GOOD + OTHER + OTHER.replace('1', '2'), { mode: 0o600 }),
-    /found 3 lines; expected one line of 64 hex digits, .* or two during a rotation/,
+    /found 3 lines; expected one line of 64 hex digits .* or two lines during a key rotation/,
   ],
   [
-    'half a second line',
+    'cut short in its second line',
     (path) => writeFileSync(path, GOOD + OTHER.slice(9), { mode: 0o600 }),
     /found 55 characters in line 2/,
   ],
-  ['a link', (path) => symlinkSync('/etc/hostname', path), /symbolic link/],
-])('a key file that is %s', (what, make, refusal) => {
-  const path = join(folder, what.replace(/\W/g, '-'));
-  make(path);
-  if (refusal === null) expect(readKeys(path)[0]!).toHaveLength(32);
-  else {
-    expect(() => readKeys(path)[0]!).toThrow(refusal);
-    expect(() => readKeys(path)[0]!).toThrow(KeyError);
-  }
-});
+  ['a symbolic link', (path) => symlinkSync('/etc/hostname', path), /symbolic link/],
+])(
+  'the cluster key is read only from a valid, private file, and any other is rejected with the reason (file: %s)',
+  (what, make, refusal) => {
+    const path = join(folder, what.replace(/\W/g, '-'));
+    make(path);
+    if (refusal === null) expect(readClusterKeys(path)[0]!).toHaveLength(32);
+    else {
+      expect(() => readClusterKeys(path)[0]!).toThrow(refusal);
+      expect(() => readClusterKeys(path)[0]!).toThrow(KeyError);
+    }
+  },
+);
 
-test('a directory is no key', () => {
-  expect(() => readKeys(folder)).toThrow(/it is not a file/);
+test('a directory is rejected as a key file', () => {
+  expect(() => readClusterKeys(folder)).toThrow(/not a regular file/);
 });
 
 describe('rotation', () => {
@@ -105,14 +112,14 @@ describe('rotation', () => {
     return path;
   };
 
-  test('the id of a key is these digits', () => {
-    expect(keyId(readKeys(made('id'))[0]!)).toBe('f4e73df2');
+  test('a known key has a fixed, known key ID', () => {
+    expect(keyId(readClusterKeys(made('id'))[0]!)).toBe('f4e73df2');
   });
 
-  test('a key is added below the other, and their ids differ in the first byte; mode stays, nothing is left beside', () => {
+  test('rotation appends a key whose ID differs in the first byte, keeps the file mode and leaves no temporary file', () => {
     const path = made('add', 0o400);
-    const ids = addKey(path);
-    const [older, newer] = readKeys(path).map(keyId);
+    const ids = addRotationKey(path);
+    const [older, newer] = readClusterKeys(path).map(keyId);
     expect([older, newer]).toEqual(ids);
     expect(newer!.slice(0, 2)).not.toBe(older!.slice(0, 2));
     expect(readFileSync(path, 'utf8').startsWith(GOOD)).toBe(true);
@@ -120,29 +127,29 @@ describe('rotation', () => {
     expect(readdirSync(folder).filter((name) => name.startsWith('add'))).toEqual(['add']);
   });
 
-  test('there are never two rotations at once', () => {
+  test('a second key rotation is rejected while one is in progress', () => {
     const path = made('twice');
-    addKey(path);
+    addRotationKey(path);
     const before = readFileSync(path, 'utf8');
-    expect(() => addKey(path)).toThrow(/a rotation is under way/);
+    expect(() => addRotationKey(path)).toThrow(/a key rotation is already in progress/);
     expect(readFileSync(path, 'utf8')).toBe(before);
   });
 
-  test('the end leaves the newer key; without a rotation there is none', () => {
+  test('finishing a key rotation keeps only the newer key, and fails if no rotation is in progress', () => {
     const path = made('end');
-    const [, newer] = addKey(path);
+    const [, newer] = addRotationKey(path);
     expect(dropOldKey(path)).toBe(newer);
-    expect(readKeys(path).map(keyId)).toEqual([newer]);
-    expect(() => dropOldKey(path)).toThrow(/no rotation is under way/);
+    expect(readClusterKeys(path).map(keyId)).toEqual([newer]);
+    expect(() => dropOldKey(path)).toThrow(/no key rotation is in progress/);
   });
 
-  test('what a killed command left is in the way for a minute, and then is not', () => {
+  test('a temporary file left by a killed keygen blocks key rotation for one minute only', () => {
     const path = made('killed');
     writeFileSync(`${path}.new`, 'half');
-    expect(() => addKey(path)).toThrow(/another baton keygen is at work/);
+    expect(() => addRotationKey(path)).toThrow(/another baton keygen may be running/);
     expect(readFileSync(path, 'utf8')).toBe(GOOD);
     const longAgo = new Date(Date.now() - 61_000);
     utimesSync(`${path}.new`, longAgo, longAgo);
-    expect(addKey(path)).toHaveLength(2);
+    expect(addRotationKey(path)).toHaveLength(2);
   });
 });

@@ -3,7 +3,7 @@ import { fileURLToPath } from 'node:url';
 import { describe, expect, test } from 'vitest';
 import type { Cluster } from '../../src/config/cluster.js';
 import { parseCluster, parseClusterFile, readClusterFile } from '../../src/config/parse.js';
-import { ClusterFileError, showProblem } from '../../src/config/problem.js';
+import { ClusterFileError, formatConfigProblem } from '../../src/config/problem.js';
 
 const HEAD = 'cluster: shop\nkey: /etc/baton/cluster.key\n';
 const LONE = `${HEAD}nets: { public: { targets: [10.77.0.254] } }
@@ -16,7 +16,7 @@ nodes:
   beta: { public: { primary: eth0, standby: [eth1], address: [10.77.0.2/24, "fd77::2/64"] } }
 `;
 
-/** Two nets of one node, with one NIC that stands by for both. */
+/** A configuration with one node and two networks that share a standby NIC. */
 const SHARED = `${HEAD}nets: { public: { targets: [10.77.0.254] }, lan: {} }
 nodes: { alpha: {
   public: { primary: eth0, standby: eth1, address: 10.77.0.1/24 }, lan: { primary: eth2, standby: eth1, address: 10.88.0.1/24 } } }
@@ -28,12 +28,12 @@ function problemsOf(text: string): string[] {
     return [];
   } catch (error) {
     if (!(error instanceof ClusterFileError)) throw error;
-    return error.problems.map((problem) => showProblem('c.yaml', problem));
+    return error.problems.map((problem) => formatConfigProblem('c.yaml', problem));
   }
 }
 
-describe('a good file', () => {
-  test('one node with two cards, nothing else, is complete and has every default', () => {
+describe('a valid configuration file', () => {
+  test('a minimal configuration with one node and two NICs is valid and gets all defaults', () => {
     const { cluster, warnings } = parseClusterFile(LONE, 'c.yaml');
     expect(warnings).toEqual([]);
     expect(cluster).toMatchObject({
@@ -73,7 +73,7 @@ describe('a good file', () => {
     expect(cluster.digest).toMatch(/^[0-9a-f]{64}$/);
   });
 
-  test('addresses are canonical', () => {
+  test('the parser converts addresses to their canonical form', () => {
     const text = LONE.replace('10.77.0.1/24', '"FD77:0:1:0:0:0:0:00A1/64"').replace(
       '[10.77.0.254]',
       '["fd77:0:1::FE"]',
@@ -90,12 +90,14 @@ describe('a good file', () => {
     ['another spelling of a duration', (text: string) => text.replace('254] }', '254], upDelay: 5000ms }'), true],
     ['another port', (text: string) => `${text}port: 7790\n`, false],
     ['another standby', (text: string) => text.replace('eth1', 'eth2'), false],
-  ])('the digest stands for the content: %s', (_what, change, same) => {
+    ['the default log format', (text: string) => `${text}log: { format: json }\n`, true],
+    ['the text log format', (text: string) => `${text}log: { format: text }\n`, false],
+  ])('the configuration digest changes only if the meaning of the file changes: %s', (_what, change, same) => {
     const digest = parseCluster(change(LONE)).digest;
     expect(digest === parseCluster(LONE).digest).toBe(same);
   });
 
-  test('the time of a fence agent written out is no other file, but the agent gets no more than that', () => {
+  test("spelling out a fence agent's default timeout keeps the configuration digest, but makes the timeout a hard limit", () => {
     const withTime = (time: string) => parseCluster(`${LONE}fenceAgents: [{ agent: fence_x${time} }]\n`);
     const [open, fixed, other] = ['', ', timeout: 20s', ', timeout: 21s'].map(withTime) as [Cluster, Cluster, Cluster];
     expect(fixed.digest).toBe(open.digest);
@@ -103,7 +105,7 @@ describe('a good file', () => {
     expect([open, fixed].map(({ fenceAgents }) => fenceAgents[0]!.mayTakeLonger)).toEqual([true, undefined]);
   });
 
-  test('the reference file parses, without a word of warning, and names every default truly', () => {
+  test('the reference configuration parses without warnings and states the real defaults', () => {
     const path = fileURLToPath(new URL('../../src/config/reference.yaml', import.meta.url));
     const { cluster, warnings } = readClusterFile(path);
     expect(warnings).toEqual([]);
@@ -124,7 +126,7 @@ describe('a good file', () => {
     ).toBe(true);
   });
 
-  test.each(['checks', 'cured', 'single-points'])('docs/samples/%s.yaml is served', (name) => {
+  test.each(['checks', 'cured', 'single-points'])('docs/samples/%s.yaml parses and defines a package', (name) => {
     const path = fileURLToPath(new URL(`../../docs/samples/${name}.yaml`, import.meta.url));
     expect(readClusterFile(path).cluster.packages.length).toBeGreaterThan(0);
   });
@@ -133,21 +135,21 @@ describe('a good file', () => {
     ['tcp: 0', 'a port, or an address and port'],
     ['http: ftp://x', 'a URL that begins with http'],
     ["http: 'http://me:secret@x/'", 'without user and password'],
-    ["tcp: 80, http: 'http://x'", 'exactly one of tcp, http, command, process, file, noFile'],
+    ["tcp: 80, http: 'http://x'", 'exactly one of these keys: tcp, http, command, process, file, noFile'],
     ['every: 2s', 'exactly one of'],
     ['tcp: 80, every: 1ms', 'a duration of 100ms or more'],
     ['command: check-web', 'an absolute path'],
-  ])('a check that is none: %s', (check, expected) => {
+  ])('an invalid health check is rejected: %s', (check, expected) => {
     const text = `${TWO}packages: { web: { nodes: [alpha], checks: [{ ${check} }], resources: [{ address: 10.77.0.9, net: public }] } }\n`;
     expect(() => parseCluster(text)).toThrow(expected);
   });
 
-  test('a file without checks has the digest that it always had', () => {
+  test('a package without health checks has no checks property, so its digest is unchanged', () => {
     const text = `${TWO}quorum: none\npackages: { web: { nodes: [alpha], resources: [{ address: 10.77.0.9, net: public }] } }\n`;
     expect(parseCluster(text).packages[0]).not.toHaveProperty('checks');
   });
 
-  test('the sample of the manual parses', () => {
+  test('the sample configuration from the manual parses', () => {
     const text = `${TWO}quorum: { arbiter: { etcd: { endpoints: ["http://10.79.0.9:2379"] } } }
 packages:
   web:
@@ -180,7 +182,7 @@ notify: [{ webhook: "http://127.0.0.1:9000/alert" }]
   });
 });
 
-test('parameters and plugs reach the agent as they are written, whatever YAML takes them for', () => {
+test('fence agent parameters and plugs are kept as written, even if they look like YAML numbers', () => {
   const values = ['01234567', '007', '1e5', '1.10', '0x1F', '12345678901234567890', 'True', '"08"', '1.5', '42'];
   const text = `${LONE}fenceAgents:
   - { agent: fence_x, parameters: { ${values.map((value, i) => `p${i}: ${value}`).join(', ')} }, plugs: { alpha: 01 } }
@@ -195,27 +197,31 @@ test('parameters and plugs reach the agent as they are written, whatever YAML ta
 
 const PACKAGE = 'packages: { web: { nodes: [alpha, beta], resources: [{ address: 10.77.0.100, net: public }] } }\n';
 
-describe('a bad file: place, what was found, what would be right', () => {
+describe('errors in an invalid configuration file', () => {
   test.each<[string, string, string[]]>([
-    ['empty', '', ['c.yaml:1:1: the file is empty; it needs at least cluster, key, nets and nodes']],
+    ['empty', '', ['c.yaml:1:1: the file is empty; it needs at least the keys cluster, key, nets and nodes']],
     [
       'not YAML',
       `${LONE}port: [`,
       ['c.yaml:5:8: not valid YAML: Flow sequence in block collection must be sufficiently indented and end with a ]'],
     ],
-    ['a key twice', `${LONE}cluster: b\n`, ['c.yaml:5:1: not valid YAML: Map keys must be unique']],
-    ['a list', '- 1\n', ['c.yaml:1:1: found a list; expected a mapping that begins with cluster: and key:']],
+    ['a duplicate key', `${LONE}cluster: b\n`, ['c.yaml:5:1: not valid YAML: Map keys must be unique']],
+    [
+      'a list',
+      '- 1\n',
+      ['c.yaml:1:1: found a list; expected a YAML mapping with at least the keys cluster, key, nets and nodes'],
+    ],
     [
       'missing keys',
       'nets: { public: }\nnodes: { a: { public: { primary: eth0 } } }\n',
       [
-        'c.yaml:1:1: cluster: missing; expected a name of letters, digits and dashes, at most 63',
-        'c.yaml:1:1: key: missing; expected an absolute path',
+        'c.yaml:1:1: cluster: this required key is missing; expected a name of at most 63 letters, digits and dashes that starts and ends with a letter or digit',
+        'c.yaml:1:1: key: this required key is missing; expected an absolute path',
       ],
     ],
     ['unknown key', `${LONE}prot: 1\n`, ['c.yaml:5:1: prot: unknown key "prot"; did you mean "port"?']],
     [
-      'unknown key, and what is wrong besides',
+      'an unknown key together with another error',
       `${LONE}prot: 1\ntiming: { margin: 990ms }\n`,
       [
         'c.yaml:5:1: prot: unknown key "prot"; did you mean "port"?',
@@ -223,32 +229,32 @@ describe('a bad file: place, what was found, what would be right', () => {
       ],
     ],
     [
-      'unknown key, nothing near',
+      'an unknown key with no similar name',
       LONE.replace('primary: eth0', 'primary: eth0, speed: 10'),
       ['c.yaml:4:44: nodes.alpha.public.speed: unknown key "speed"; known: primary, standby, address'],
     ],
     [
       'unknown net',
       LONE.replace('alpha: { public', 'alpha: { publik: { primary: eth7 }, public'),
-      ['c.yaml:4:19: nodes.alpha.publik: unknown net "publik"; did you mean "public"?'],
+      ['c.yaml:4:19: nodes.alpha.publik: unknown network "publik"; did you mean "public"?'],
     ],
     [
-      'no duration',
+      'a duration without a unit',
       LONE.replace('254] }', '254], upDelay: 5 }'),
       ['c.yaml:3:52: nets.public.upDelay: found 5; expected a duration such as 200ms, 1s or 5m'],
     ],
     [
-      'announcements without end',
+      'an announcement interval of zero',
       LONE.replace('254] }', '254], announceEvery: 0s }'),
       ['c.yaml:3:58: nets.public.announceEvery: found "0s"; expected a duration of 1s or more, such as 30s or 5m'],
     ],
     [
-      'no choice',
+      'an invalid enum value',
       LONE.replace('254] }', '254], failureDetection: out }'),
       ['c.yaml:3:61: nets.public.failureDetection: found "out"; expected inonly_or_inout or inout'],
     ],
     [
-      'no address',
+      'an invalid address',
       LONE.replace('10.77.0.254', '10.77.0.256'),
       [
         'c.yaml:3:29: nets.public.targets[0]: found "10.77.0.256"; expected an IPv4 or IPv6 address without prefix length, such as 10.77.0.254',
@@ -269,106 +275,112 @@ describe('a bad file: place, what was found, what would be right', () => {
       ],
     ],
     [
-      'a name that is none',
+      'an invalid node name',
       LONE.replace('alpha', '"al pha"'),
-      ['c.yaml:4:10: nodes.al pha: found "al pha"; expected a name of letters, digits and dashes, at most 63'],
-    ],
-    [
-      'a NIC that is none',
-      LONE.replace('eth0', 'eth0123456789abcdef'),
       [
-        'c.yaml:4:38: nodes.alpha.public.primary: found "eth0123456789abcdef"; expected a NIC as the kernel names it, such as eth0 (at most 15 characters)',
+        'c.yaml:4:10: nodes.al pha: found "al pha"; expected a name of at most 63 letters, digits and dashes that starts and ends with a letter or digit',
       ],
     ],
     [
-      'a NIC twice',
+      'an invalid interface name',
+      LONE.replace('eth0', 'eth0123456789abcdef'),
+      [
+        'c.yaml:4:38: nodes.alpha.public.primary: found "eth0123456789abcdef"; expected an interface name such as eth0 (at most 15 characters)',
+      ],
+    ],
+    [
+      'a duplicate standby interface',
       LONE.replace('[eth1]', '[eth1, eth1]'),
       [
-        'c.yaml:4:60: nodes.alpha.public.standby[1]: eth1 is already a standby NIC of net public of alpha; only a standby may serve several nets',
+        'c.yaml:4:60: nodes.alpha.public.standby[1]: eth1 is already a standby interface of network public on alpha; list each interface only once, unless it is a standby that several networks share',
       ],
     ],
     [
       'a standby that is the primary of another net',
       SHARED.replace('primary: eth2', 'primary: eth1').replace('standby: eth1, address: 10.88', 'address: 10.88'),
       [
-        'c.yaml:5:84: nodes.alpha.lan.primary: eth1 is already a standby NIC of net public of alpha; only a standby may serve several nets',
+        'c.yaml:5:84: nodes.alpha.lan.primary: eth1 is already a standby interface of network public on alpha; list each interface only once, unless it is a standby that several networks share',
       ],
     ],
     [
-      'nets that share a standby and are judged otherwise',
+      'networks that share a standby but have different settings',
       SHARED.replace('lan: {}', 'lan: { upDelay: 9s, mac: follow }'),
       [
-        'c.yaml:5:99: nodes.alpha.lan.standby[0]: eth1 of alpha stands by for public and lan, which differ in upDelay; expected the same in both',
-        'c.yaml:5:99: nodes.alpha.lan.standby[0]: eth1 of alpha stands by for public and lan, and mac: follow of lan would give it a second MAC; remove that, or give each its own standby',
+        'c.yaml:5:99: nodes.alpha.lan.standby[0]: eth1 of alpha is a standby for the networks public and lan, which have different values for upDelay; use the same value in both',
+        'c.yaml:5:99: nodes.alpha.lan.standby[0]: eth1 of alpha is a standby for the networks public and lan, but the setting mac: follow on network lan needs a standby that is not shared; remove mac: follow, or give each network its own standby',
       ],
     ],
     [
       'standby is primary',
       LONE.replace('[eth1]', 'eth0'),
-      ['c.yaml:4:53: nodes.alpha.public.standby[0]: eth0 is the primary NIC itself; expected another NIC'],
+      [
+        'c.yaml:4:53: nodes.alpha.public.standby[0]: eth0 is the primary interface and cannot also be its standby; choose another interface',
+      ],
     ],
     [
       'a node without nets',
       LONE.replace('} } }', '} }, beta: {} }'),
-      ['c.yaml:4:88: nodes.beta: node beta has no net; expected at least one with its primary NIC'],
+      ['c.yaml:4:88: nodes.beta: node beta is not on any network; add at least one network with its primary interface'],
     ],
     [
       'the same address twice',
       TWO.replace('10.77.0.2/24', '10.77.0.1/24'),
       [
-        'c.yaml:7:63: nodes.beta.public.address[0]: 10.77.0.1 is already the stationary address of alpha on net public; every address belongs to one',
+        'c.yaml:7:63: nodes.beta.public.address[0]: 10.77.0.1 is already the address of node alpha on network public; each address can be used only once',
       ],
     ],
     [
       'a broadcast address',
       LONE.replace('10.77.0.1/24', '10.77.0.255/24'),
       [
-        'c.yaml:4:70: nodes.alpha.public.address[0]: 10.77.0.255/24 is the broadcast address of its prefix; expected an address of one host',
+        'c.yaml:4:70: nodes.alpha.public.address[0]: 10.77.0.255/24 is the broadcast address of its prefix; use an ordinary unicast host address',
       ],
     ],
     [
       'a loopback address',
       LONE.replace('10.77.0.1/24', '"::1/64"'),
-      ['c.yaml:4:70: nodes.alpha.public.address[0]: ::1/64 is a loopback address; expected an address of one host'],
+      [
+        'c.yaml:4:70: nodes.alpha.public.address[0]: ::1/64 is a loopback address; use an ordinary unicast host address',
+      ],
     ],
     [
-      'a target off the link',
+      'a ping target outside the subnet',
       LONE.replace('10.77.0.254', '10.78.0.254'),
       [
-        'c.yaml:3:29: nets.public.targets[0]: 10.78.0.254 is not on-link for alpha, which has 10.77.0.1/24; expected an address within that prefix',
+        'c.yaml:3:29: nets.public.targets[0]: the ping target 10.78.0.254 is outside the subnet of node alpha (10.77.0.1/24); choose a target in that subnet',
       ],
     ],
     [
       'a target that is a node',
       LONE.replace('10.77.0.254', '10.77.0.1'),
       [
-        'c.yaml:3:29: nets.public.targets[0]: 10.77.0.1 is the stationary address of alpha on net public; a target must be another machine',
+        'c.yaml:3:29: nets.public.targets[0]: 10.77.0.1 is the address of node alpha on network public; a ping target must be a machine outside the cluster, such as the router',
       ],
     ],
     [
-      'a net named like a key of a node',
+      'a network named like a node setting',
       LONE.replace('public: { targets', 'serial: {}, public: { targets'),
       [
-        'c.yaml:3:9: nets.serial: found "serial"; expected a name of letters, digits and dashes, at most 63, but not serial or capacity, which are keys of a node',
+        'c.yaml:3:9: nets.serial: found "serial"; expected a network name of at most 63 letters, digits and dashes, other than serial or capacity (these are settings of a node)',
       ],
     ],
     [
       'two nodes, packages, no arbiter',
       `${TWO}${PACKAGE}`,
       [
-        'c.yaml:8:1: packages: two nodes with packages and no arbiter: neither has a majority alone; expected quorum: { arbiter: ... }, or quorum: none (both may then serve at once while they cannot hear each other)',
+        'c.yaml:8:1: packages: a two-node cluster with packages needs an arbiter (tie-breaker), because neither node has a majority alone; add quorum: { arbiter: ... }, or set quorum: none to accept split brain when the nodes lose contact',
       ],
     ],
     [
       'etcd and disk',
       `${TWO}quorum: { arbiter: { etcd: { endpoints: ["http://e"] }, disk: /d } }\n`,
-      ['c.yaml:8:20: quorum.arbiter: found a mapping; expected exactly one of etcd and disk'],
+      ['c.yaml:8:20: quorum.arbiter: an arbiter needs exactly one of the keys etcd and disk'],
     ],
     [
-      'a quorum that is none',
+      'an invalid quorum value',
       `${TWO}quorum: majority\n`,
       [
-        'c.yaml:8:9: quorum: found "majority"; expected a mapping such as { arbiter: { etcd: { endpoints: [...] } } }, or none; without quorum the majority of nodes decides',
+        'c.yaml:8:9: quorum: found "majority"; expected none, or a mapping such as { arbiter: { etcd: { endpoints: [...] } } } (omit the quorum key to use a majority of the nodes)',
       ],
     ],
     [
@@ -379,46 +391,46 @@ describe('a bad file: place, what was found, what would be right', () => {
     [
       'a package on an unknown net',
       `${TWO}quorum: none\n${PACKAGE.replace('net: public', 'net: pubic')}`,
-      ['c.yaml:9:83: packages.web.resources[0].net: unknown net "pubic"; did you mean "public"?'],
+      ['c.yaml:9:83: packages.web.resources[0].net: unknown network "pubic"; did you mean "public"?'],
     ],
     [
       'two kinds in a resource',
       `${TWO}quorum: none\n${PACKAGE.replace('net: public', 'net: public, script: /s')}`,
       [
-        'c.yaml:9:54: packages.web.resources[0]: found a mapping; expected exactly one of address, exec, ocf, systemd, script, service, hostname, route, rule',
+        'c.yaml:9:54: packages.web.resources[0]: a resource needs exactly one of these keys: address, exec, ocf, systemd, script, service, hostname, route, rule',
       ],
     ],
     [
-      'a serial line of one node',
+      'a serial line in a one-node cluster',
       LONE.replace('alpha: {', 'alpha: { serial: { device: /dev/ttyS0 },'),
-      ['c.yaml:4:19: nodes.alpha.serial: a serial line joins two nodes; this cluster has 1'],
-    ],
-    [
-      'a hint that names no NIC',
-      `${LONE}switches: { left: [alpha.eth7] }\n`,
       [
-        'c.yaml:5:20: switches.left[0]: "alpha.eth7" is no NIC of this file; unknown NIC "alpha.eth7"; did you mean "alpha.eth0"?',
+        'c.yaml:4:19: nodes.alpha.serial: a serial line can be used only in a two-node cluster, and this cluster has 1; remove serial',
       ],
     ],
-  ])('%s', (_what, text, expected) => {
+    [
+      'a switch hint with an unknown interface',
+      `${LONE}switches: { left: [alpha.eth7] }\n`,
+      ['c.yaml:5:20: switches.left[0]: unknown interface "alpha.eth7"; did you mean "alpha.eth0"?'],
+    ],
+  ])('the parser reports the position and a fix for this error: %s', (_what, text, expected) => {
     expect(problemsOf(text)).toEqual(expected);
   });
 
-  test('all at once, in the order of the file', () => {
+  test('the parser reports all errors at once, in file order', () => {
     const text = LONE.replace('shop', '"sh op"').replace('eth0', 'eth:0').replace('254', '299');
     expect(problemsOf(text).map((it) => it.split(': ')[0])).toEqual(['c.yaml:1:10', 'c.yaml:3:29', 'c.yaml:4:38']);
   });
 
-  test('packages that depend on each other in a circle are told once', () => {
+  test('a circular package dependency is reported once', () => {
     const one = (name: string, on: string) =>
       `  ${name}: { nodes: [alpha], dependsOn: [${on}], exclusive: false, resources: [{ script: /s }] }\n`;
     const text = `${LONE}packages:\n${one('a', 'b')}${one('b', 'c')}${one('c', 'a')}`;
     expect(problemsOf(text)).toEqual([
-      'c.yaml:6:24: packages.a.dependsOn: packages depend on each other in a circle: a → b → c → a',
+      'c.yaml:6:24: packages.a.dependsOn: the packages have a circular dependency: a → b → c → a; remove one of these dependencies',
     ]);
   });
 
-  test('packages that must run on one node need one on which they can', () => {
+  test('packages tied together by dependsOn must have a node on which all of them can run', () => {
     const one = (name: string, more: string) =>
       `  ${name}: { ${more}, exclusive: false, resources: [{ script: /s }] }\n`;
     const two = `${TWO}quorum: none\n`;
@@ -427,25 +439,25 @@ describe('a bad file: place, what was found, what would be right', () => {
     const db = one('db', 'nodes: [beta]');
     expect(told(db, one('web', 'nodes: [alpha, beta], dependsOn: [db]'))).toEqual([]);
     expect(told(db, one('web', 'nodes: [alpha], dependsOn: [db]'))).toEqual([
-      'packages.web.dependsOn: db, web run on one node, but there is none on which all of them may run',
+      'packages.web.dependsOn: packages db, web must run on the same node because of dependsOn, but their nodes lists have no node in common; add a common node',
     ]);
     const store = one('store', 'nodes: [alpha, beta], dependsOn: [db]');
     expect(told(db, store, one('web', 'nodes: [beta], dependsOn: [store], excludes: [db]'))).toEqual([
-      'packages.web.dependsOn: db, store, web run on one node, but web excludes db',
+      'packages.web.dependsOn: packages db, store, web must run on the same node because of dependsOn, but web excludes db; remove the dependency or the exclusion',
     ]);
   });
 
-  test('a file that cannot be read says what to do', () => {
+  test('the error for an unreadable configuration file says what to do', () => {
     expect(() => readClusterFile('/nonexistent/cluster.yaml')).toThrow(
-      'cannot read the cluster file /nonexistent/cluster.yaml: there is no such file; name it with --config or BATON_CONFIG, or copy it from another node',
+      'cannot read the configuration file /nonexistent/cluster.yaml: there is no such file; give its path with --config or BATON_CONFIG, or copy it from another node',
     );
   });
 
-  test('a bomb of aliases is refused', () => {
+  test('a YAML alias bomb is rejected', () => {
     const bomb = `a: &a [x,x,x,x,x,x,x,x,x,x]\nb: &b [*a,*a,*a,*a,*a,*a,*a,*a,*a,*a]\nc: &c [*b,*b,*b,*b,*b,*b,*b,*b,*b,*b]\n`;
     const more = ['d', 'e', 'f', 'g'].map((name, i) => `${name}: &${name} [${`*${'cdef'[i]!},`.repeat(10)}]\n`);
     expect(problemsOf(bomb + more.join(''))).toEqual([
-      'c.yaml:2:8: aliases such as this one stand for more than 1000000 values; expected fewer',
+      'c.yaml:2:8: the YAML aliases in this file expand to more than 1000000 values; use fewer nested aliases',
     ]);
   });
 });
@@ -453,30 +465,35 @@ describe('a bad file: place, what was found, what would be right', () => {
 describe('warnings', () => {
   test.each<[string, string, RegExp[]]>([
     [
-      'one node, no target: nothing silent can be proven',
+      'one node without a ping target',
       LONE.replace('targets: [10.77.0.254]', ''),
-      [/^c.yaml:3:9: nets.public: one node and no target/],
+      [/^c.yaml:3:9: nets.public: this network has one node and no ping target/],
     ],
     [
-      'two NICs in the whole net, no target',
+      'a network with two NICs and no ping target',
       TWO.replace(', targets: [10.77.0.254]', '').replaceAll('standby: [eth1], ', ''),
-      [/nets.public: two NICs in the whole net \(alpha\/eth0, beta\/eth0\)/],
+      [/nets.public: this network has only two interfaces \(alpha\/eth0, beta\/eth0\)/],
     ],
-    ['two nodes with standbys need no target', TWO.replace(', targets: [10.77.0.254]', ''), []],
-    ['quorum: none', `${TWO}quorum: none\n`, [/quorum: none: two nodes that do not hear each other may both serve/]],
+    ['two nodes with standbys and no ping target', TWO.replace(', targets: [10.77.0.254]', ''), []],
+    ['quorum: none', `${TWO}quorum: none\n`, [/quorum: with quorum: none, both nodes may serve .* \(split brain\)/]],
     [
-      'heartbeats without address',
+      'a node without an address on a heartbeat network',
       TWO.replace(', address: [10.77.0.2/24, "fd77::2/64"]', ''),
-      [/nodes.beta.public: no address on net public, which carries heartbeats/],
+      [/nodes.beta.public: node beta has no address on network public, so it cannot exchange heartbeats/],
     ],
     [
       'announcements faster than a switch allows',
       LONE.replace('254] }', '254], announceRate: 50 }'),
-      [/announceRate: 50 a second/],
+      [/announceRate: 50 announcements per second/],
     ],
-  ])('%s', (_what, text, expected) => {
-    const warnings = parseClusterFile(text, 'c.yaml').warnings.map((problem) => showProblem('c.yaml', problem));
-    expect(warnings).toHaveLength(expected.length);
-    for (const [i, pattern] of expected.entries()) expect(warnings[i]).toMatch(pattern);
-  });
+  ])(
+    'the configuration parser warns only about settings that are valid but risky (case: %s)',
+    (_what, text, expected) => {
+      const warnings = parseClusterFile(text, 'c.yaml').warnings.map((problem) =>
+        formatConfigProblem('c.yaml', problem),
+      );
+      expect(warnings).toHaveLength(expected.length);
+      for (const [i, pattern] of expected.entries()) expect(warnings[i]).toMatch(pattern);
+    },
+  );
 });

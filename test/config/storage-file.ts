@@ -1,5 +1,5 @@
-/** A cluster file of two nodes with the package db. */
-export const storageFile = (resources: string, keys = '', top = ''): string => `
+/** Returns a configuration file with two nodes and the package db. */
+export const storageConfigText = (resources: string, keys = '', top = ''): string => `
 cluster: shop
 key: /key
 ${top.startsWith('quorum') ? '' : 'quorum: { arbiter: { disk: /dev/vote } }'}
@@ -10,5 +10,5 @@ nodes:
   beta: { public: { primary: eth0, address: 10.77.0.2/24 } }
 packages: { db: { nodes: [alpha, beta], resources: [${resources}], ${keys} } }`;
 
-export const agent = (type: string, parameters = ''): string =>
+export const ocfAgentResource = (type: string, parameters = ''): string =>
   `{ ocf: { agent: "ocf:heartbeat:${type}", parameters: { ${parameters} } } }`;

@@ -1,8 +1,11 @@
-/** README's cluster of two nodes, and what is said of it when something in it is otherwise. */
+/**
+ * The configuration of two nodes with an etcd arbiter. The functions below return the problems reported for variations
+ * of it.
+ */
 import { parseClusterFile } from '../../src/config/parse.js';
-import { ClusterFileError, type Problem } from '../../src/config/problem.js';
+import { ClusterFileError, type LocatedConfigProblem } from '../../src/config/problem.js';
 
-export const TWO_NODES = `cluster: shop
+export const TWO_NODE_CONFIG = `cluster: shop
 key: /etc/baton/cluster.key
 nets:
   public: { heartbeat: public, targets: [10.77.0.254] }
@@ -19,31 +22,31 @@ packages:
   web: { nodes: [alpha, beta], resources: [{ address: 10.77.0.100, net: public }] }
 `;
 
-/** What stands there → what is to stand there. */
-export type Change = readonly [string, string];
+/** A pair of the text to find and the text that replaces it. */
+export type TextReplacement = readonly [string, string];
 
-export function changed(changes: readonly Change[]): string {
+export function twoNodeConfigWith(changes: readonly TextReplacement[]): string {
   return changes.reduce((text, [from, to]) => {
     if (!text.includes(from)) throw new Error(`"${from}" does not stand there`);
     return text.replace(from, to);
-  }, TWO_NODES);
+  }, TWO_NODE_CONFIG);
 }
 
-function told(problems: readonly Problem[]): string[] {
+function formatProblems(problems: readonly LocatedConfigProblem[]): string[] {
   return problems.map(({ at, text }) => `${at}: ${text}`);
 }
 
-export function errors(changes: readonly Change[]): string[] {
+export function configErrorsWith(changes: readonly TextReplacement[]): string[] {
   try {
-    parseClusterFile(changed(changes), 'c.yaml');
+    parseClusterFile(twoNodeConfigWith(changes), 'c.yaml');
     return [];
   } catch (error) {
     if (!(error instanceof ClusterFileError)) throw error;
-    return told(error.problems);
+    return formatProblems(error.problems);
   }
 }
 
-/** Throws ClusterFileError. */
-export function warnings(changes: readonly Change[]): string[] {
-  return told(parseClusterFile(changed(changes), 'c.yaml').warnings);
+/** Returns the warnings for the modified configuration. Throws `ClusterFileError` if it is invalid. */
+export function configWarningsWith(changes: readonly TextReplacement[]): string[] {
+  return formatProblems(parseClusterFile(twoNodeConfigWith(changes), 'c.yaml').warnings);
 }

@@ -1,13 +1,18 @@
 import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
-import { cipherWith } from '../drivers/cipher.js';
-import { sealWith } from '../drivers/seal.js';
-import { parseCluster } from '../src/config/parse.js';
-import { KEY_ID, noCipher } from './no-cipher.js';
-import type { Action } from '../src/action.js';
-import { channelText, decodeBeat, headerLength, openBeat } from '../src/frame/heartbeat.js';
-import type { Input, NicObservation } from '../src/input.js';
-import { Node } from '../src/node.js';
+import { createCipher } from '../../drivers/cipher.js';
+import { createFrameHmac } from '../../drivers/frame-hmac.js';
+import { parseCluster } from '../../src/config/parse.js';
+import { KEY_ID, throwingCipher } from '../no-cipher.js';
+import type { Action } from '../../src/core/action.js';
+import {
+  channelKeyDerivationInfo,
+  decodeHeartbeatBody,
+  headerLength,
+  decryptHeartbeat,
+} from '../../src/core/wire/heartbeat.js';
+import type { Input, NicObservation } from '../../src/core/input.js';
+import { Node } from '../../src/core/node.js';
 
 const text = `
 cluster: shop
@@ -38,8 +43,8 @@ function start(): Node {
     {
       cluster,
       node: 'alpha',
-      seal: sealWith(new Uint8Array(32)),
-      cipher: noCipher,
+      seal: createFrameHmac(new Uint8Array(32)),
+      cipher: throwingCipher,
       keys: [KEY_ID],
       incarnation: '0011223344556677',
       seed: 1,
@@ -51,15 +56,19 @@ function start(): Node {
 }
 
 describe('node', () => {
-  it('is not made for a node that the file does not name', () => {
+  it('constructing a node fails if the configuration file does not list it', () => {
     const cluster = parseCluster(text, 'cluster.yaml');
-    const seal = sealWith(new Uint8Array(32));
+    const seal = createFrameHmac(new Uint8Array(32));
     expect(
-      () => new Node({ cluster, node: 'gamma', seal, cipher: noCipher, keys: [KEY_ID], incarnation: '00', seed: 1 }, 0),
-    ).toThrow(/gamma is not in the cluster file/);
+      () =>
+        new Node(
+          { cluster, node: 'gamma', seal, cipher: throwingCipher, keys: [KEY_ID], incarnation: '00', seed: 1 },
+          0,
+        ),
+    ).toThrow(/gamma is not in the configuration file/);
   });
 
-  it('holds its target questions back while a NIC is being changed, until it was looked at again', () => {
+  it('a node stops pinging its targets while a NIC is reconfigured, until it has observed the host again', () => {
     const node = start();
     let now = 0;
     const actions: Action[] = [];
@@ -88,7 +97,7 @@ describe('node', () => {
     expect([asks('eth0'), asks('eth1')]).toEqual([false, true]);
   });
 
-  it('goes on from a snapshot as if nothing had happened', () => {
+  it('a node restored from a snapshot behaves exactly like the original', () => {
     const one = start();
     one.step(1, { kind: 'host-observed', nics: [observed('eth0', true), observed('eth1', false)], missing: [] });
     one.step(200, { kind: 'woke' });
@@ -98,8 +107,8 @@ describe('node', () => {
       {
         cluster,
         node: 'alpha',
-        seal: sealWith(new Uint8Array(32)),
-        cipher: noCipher,
+        seal: createFrameHmac(new Uint8Array(32)),
+        cipher: throwingCipher,
         keys: [KEY_ID],
         incarnation: '0011223344556677',
         seed: 1,
@@ -114,42 +123,53 @@ describe('node', () => {
 });
 
 describe('purity', () => {
-  it('of node.ts: no clock and no dice of its own', () => {
-    expect(readFileSync(new URL('../src/node.ts', import.meta.url), 'utf8')).not.toMatch(/\bDate\b|Math\.random/);
+  it('node.ts uses neither the system clock nor Math.random', () => {
+    expect(readFileSync(new URL('../../src/core/node.ts', import.meta.url), 'utf8')).not.toMatch(
+      /\bDate\b|Math\.random/,
+    );
   });
 
-  it.each(['stop', 'restart'] as const)('says farewell right before its exit only if it stops (%s)', (how) => {
-    const pair = text.replace(
-      'nodes: { alpha',
-      'nodes: { beta: { public: { primary: eth0, address: 10.77.0.2/24 } }, alpha',
-    );
-    const cluster = parseCluster(pair, 'cluster.yaml');
-    const secrets = { seal: sealWith(new Uint8Array(32)), cipher: cipherWith(new Uint8Array(32)), keys: [KEY_ID] };
-    const node = new Node({ cluster, node: 'alpha', ...secrets, incarnation: '0011223344556677', seed: 1 }, 0);
-    node.step(0, { kind: 'started', run: null, durable: null, damaged: false, hostUpMs: 0 });
-    node.step(0, { kind: 'host-observed', nics: [observed('eth0', true), observed('eth1', false)], missing: [] });
-    let last: Action[] = [];
-    for (let now = 1; last.at(-1)?.kind !== 'exit' && now < 100; now++) {
-      const input: Input = now === 1 ? { kind: 'stop-asked', how } : { kind: 'woke' };
-      const actions = node.step(now, input);
-      for (const action of actions)
-        if (action.kind === 'change-host')
-          actions.push(...node.step(now, { kind: 'host-changed', id: action.id, undone: false }));
-      last = actions;
-    }
-    expect(last.at(-1)).toEqual({ kind: 'exit', code: 0 });
-    const channel = {
-      cluster: 'shop',
-      source: 'alpha',
-      destination: 'beta',
-      net: 'public',
-      incarnation: '0011223344556677',
-    };
-    const farewells = last.slice(-3, -1).filter((action) => {
-      if (action.kind !== 'send-datagram') return false;
-      const length = headerLength('alpha', 'beta', 'public');
-      return decodeBeat(openBeat(action.bytes, length, channelText(channel), secrets.cipher, KEY_ID)!)!.left;
-    });
-    expect(farewells).toHaveLength(how === 'stop' ? 2 : 0);
-  });
+  it.each(['stop', 'restart'] as const)(
+    'a node sends farewell heartbeats just before it exits on a stop, but not on a restart (%s)',
+    (how) => {
+      const pair = text.replace(
+        'nodes: { alpha',
+        'nodes: { beta: { public: { primary: eth0, address: 10.77.0.2/24 } }, alpha',
+      );
+      const cluster = parseCluster(pair, 'cluster.yaml');
+      const secrets = {
+        seal: createFrameHmac(new Uint8Array(32)),
+        cipher: createCipher(new Uint8Array(32)),
+        keys: [KEY_ID],
+      };
+      const node = new Node({ cluster, node: 'alpha', ...secrets, incarnation: '0011223344556677', seed: 1 }, 0);
+      node.step(0, { kind: 'started', run: null, durable: null, damaged: false, hostUpMs: 0 });
+      node.step(0, { kind: 'host-observed', nics: [observed('eth0', true), observed('eth1', false)], missing: [] });
+      let last: Action[] = [];
+      for (let now = 1; last.at(-1)?.kind !== 'exit' && now < 100; now++) {
+        const input: Input = now === 1 ? { kind: 'stop-asked', how } : { kind: 'woke' };
+        const actions = node.step(now, input);
+        for (const action of actions)
+          if (action.kind === 'change-host')
+            actions.push(...node.step(now, { kind: 'host-changed', id: action.id, undone: false }));
+        last = actions;
+      }
+      expect(last.at(-1)).toEqual({ kind: 'exit', code: 0 });
+      const channel = {
+        cluster: 'shop',
+        source: 'alpha',
+        destination: 'beta',
+        net: 'public',
+        incarnation: '0011223344556677',
+      };
+      const farewells = last.slice(-3, -1).filter((action) => {
+        if (action.kind !== 'send-datagram') return false;
+        const length = headerLength('alpha', 'beta', 'public');
+        return decodeHeartbeatBody(
+          decryptHeartbeat(action.bytes, length, channelKeyDerivationInfo(channel), secrets.cipher, KEY_ID)!,
+        )!.left;
+      });
+      expect(farewells).toHaveLength(how === 'stop' ? 2 : 0);
+    },
+  );
 });

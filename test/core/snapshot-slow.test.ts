@@ -1,22 +1,22 @@
 /**
- * State is plain data: at any moment a node made of its state, gone through JSON, does what the node itself does,
- * input by input, in whole drills of clusters with packages.
+ * Checks that node state is plain data. At any moment, a node restored from a JSON copy of the state must react to each
+ * input exactly as the original does. The check covers complete scenario runs of clusters with packages.
  */
 import { expect, test, vi } from 'vitest';
-import { SimulatorLab } from '../drivers/simulator/lab.js';
-import type { Action } from '../src/action.js';
-import { runDrill } from '../src/drill/drill.js';
-import { listScenarios, loadScenario } from '../src/drill/load.js';
-import type { Input, Ms } from '../src/input.js';
-import type * as NodeFile from '../src/node.js';
-import type { NodeOptions, NodeState } from '../src/node.js';
+import { SimulatorLab } from '../../drivers/simulator/lab.js';
+import type { Action } from '../../src/core/action.js';
+import { runScenario } from '../../src/simulation/scenario-run.js';
+import { listScenarios, loadScenario } from '../../src/simulation/load.js';
+import type { Input, Ms } from '../../src/core/input.js';
+import type * as NodeFile from '../../src/core/node.js';
+import type { NodeOptions, NodeState } from '../../src/core/node.js';
 
 const watch = vi.hoisted(() => ({ twins: 0, steps: 0, faults: [] as string[] }));
 
-/** A prime, so that it falls on every kind of input. */
+/** The number of inputs between snapshots. It is a prime, so that snapshots fall on every kind of input. */
 const EVERY = 53;
 
-vi.mock('../src/node.js', async (original) => {
+vi.mock('../../src/core/node.js', async (original) => {
   const { Node } = await original<typeof NodeFile>();
 
   class Twinned extends Node {
@@ -59,7 +59,7 @@ function textOf(value: unknown): string {
   return JSON.stringify(value, (_, it: unknown) => (it instanceof Uint8Array ? Array.from(it).join() : it));
 }
 
-/** Nothing that JSON does not know. */
+/** Records a failure for any value that JSON cannot represent. */
 function walk(value: unknown, path: string): void {
   if (value === null || typeof value === 'string' || typeof value === 'boolean') return;
   if (typeof value === 'number') return Number.isFinite(value) ? undefined : fault(`${path} is ${value}`);
@@ -74,10 +74,13 @@ const scenarios = listScenarios()
   .map(loadScenario)
   .filter(({ name }) => NAMES.includes(name));
 
-test.each(scenarios.map((scenario) => [scenario.name, scenario] as const))('%s', async (_, scenario) => {
-  Object.assign(watch, { twins: 0, steps: 0, faults: [] });
-  const { verdict } = await runDrill(scenario, new SimulatorLab());
-  expect(watch.faults).toEqual([]);
-  expect(verdict).toBe('passed');
-  expect(watch.twins).toBeGreaterThan(10);
-});
+test.each(scenarios.map((scenario) => [scenario.name, scenario] as const))(
+  'a node restored from a JSON snapshot behaves like the original in scenario %s',
+  async (_, scenario) => {
+    Object.assign(watch, { twins: 0, steps: 0, faults: [] });
+    const { verdict } = await runScenario(scenario, new SimulatorLab());
+    expect(watch.faults).toEqual([]);
+    expect(verdict).toBe('passed');
+    expect(watch.twins).toBeGreaterThan(10);
+  },
+);

@@ -1,4 +1,4 @@
-/** `baton daemon --shadow`, with the file that `baton import` makes, on two hosts where a real keepalived serves. */
+/** Runs `baton daemon --shadow` with the file from `baton import` on two hosts where a real keepalived is serving. */
 import { execFileSync, spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { asRoot, Namespace } from '../drivers/linux/inside.js';
-import { until } from './systemd.js';
+import { waitUpToAMinute } from './systemd.js';
 
 const KEEPALIVED = '/usr/sbin/keepalived';
 
@@ -31,14 +31,14 @@ nodes:
   beta: { public: { primary: eth0, standby: [eth1], address: 10.77.0.2/24 } }
 `;
 
-/** All that batond would change, and the number of frames that the standby has sent. */
+/** Prints everything that batond would change, and the number of frames that the standby interface has sent. */
 const HOST_STATE = `ip -o address; ip route; nft list ruleset; grep -r . /proc/sys/net/ipv4/conf
 cat /sys/class/net/eth1/statistics/tx_packets`;
 
-describe.skipIf(!asRoot || !existsSync(KEEPALIVED))('a shadow beside keepalived (needs root and keepalived)', () => {
+describe.skipIf(!asRoot || !existsSync(KEEPALIVED))('shadow mode beside keepalived (needs root and keepalived)', () => {
   const spaces: Record<string, Namespace> = {};
   const children: ChildProcess[] = [];
-  const said: Record<string, string> = {};
+  const logs: Record<string, string> = {};
   let folder: string;
   const at = (name: string): string => join(folder, name);
   const baton = (...words: string[]): string[] => ['bin/baton.js', ...words, '--config', at('cluster.yaml')];
@@ -46,9 +46,9 @@ describe.skipIf(!asRoot || !existsSync(KEEPALIVED))('a shadow beside keepalived 
 
   function start(node: string, what: string, ...command: string[]): void {
     const child = spawn('ip', ['netns', 'exec', spaces[node]!.name, ...command]);
-    said[`${node} ${what}`] = '';
+    logs[`${node} ${what}`] = '';
     for (const output of [child.stdout, child.stderr])
-      output.on('data', (chunk) => (said[`${node} ${what}`] += String(chunk)));
+      output.on('data', (chunk) => (logs[`${node} ${what}`] += String(chunk)));
     children.push(child);
   }
 
@@ -72,7 +72,7 @@ describe.skipIf(!asRoot || !existsSync(KEEPALIVED))('a shadow beside keepalived 
     writeFileSync(at('cluster.yaml'), `${NODES}key: ${at('key')}\n`);
     for (const words of [['keygen'], ['import', at('alpha.conf'), '--node', 'alpha', '--write']])
       execFileSync(process.execPath, baton(...words), { stdio: 'pipe' });
-    await until('alpha is master', () => stateOf('alpha').includes('10.77.0.100/24'));
+    await waitUpToAMinute('alpha is master', () => stateOf('alpha').includes('10.77.0.100/24'));
   });
 
   afterAll(async () => {
@@ -81,34 +81,42 @@ describe.skipIf(!asRoot || !existsSync(KEEPALIVED))('a shadow beside keepalived 
     rmSync(folder, { recursive: true });
   });
 
-  test('it changes and sends nothing, and keepalived notices nothing', async () => {
-    const look = (): unknown => ['alpha', 'beta'].map((node) => [stateOf(node), said[`${node} keepalived`]]);
-    await until('keepalived has said so', () => said['alpha keepalived']!.includes('Entering MASTER'));
-    const before = look();
+  test('a daemon in observe-only (shadow) mode changes and sends nothing, and keepalived is unaffected', async () => {
+    const snapshot = (): unknown => ['alpha', 'beta'].map((node) => [stateOf(node), logs[`${node} keepalived`]]);
+    await waitUpToAMinute('keepalived has said so', () => logs['alpha keepalived']!.includes('Entering MASTER'));
+    const before = snapshot();
     for (const node of ['alpha', 'beta']) {
       const places = ['--run-dir', at(`${node}-run`), '--state-dir', at(`${node}-state`)];
       start(node, 'shadow', process.execPath, ...baton('daemon', '--shadow', '--node', node, ...places));
     }
-    await until('both watch', () => ['alpha', 'beta'].every((node) => said[`${node} shadow`]!.includes('nic-health')));
-    // By then batond would have polled, set the kernel's settings and taken the floating address away.
+    await waitUpToAMinute('both watch', () =>
+      ['alpha', 'beta'].every((node) => logs[`${node} shadow`]!.includes('nic-health')),
+    );
+    // By then a normal batond would have polled, changed sysctls and removed the floating address.
     await sleep(1500);
-    expect(look()).toEqual(before);
+    expect(snapshot()).toEqual(before);
   });
 
-  test('when the card of the master fails it tells of the switch, and keepalived fails over as ever', async () => {
+  test("when the master's NIC fails, baton in observe-only (shadow) mode only logs its interface failover, and keepalived fails over as usual", async () => {
     spaces['lan']!.ip('link set alpha-eth0 down');
-    await until('the shadow on beta sees the address come', () => said['beta shadow']!.includes('put-by-other'));
-    expect(said['alpha shadow']).toMatch(/"switch-started".*"from":"eth0","to":"eth1"/);
-    expect(said['alpha shadow']).toMatch(/"held-back".*add-address 10.77.0.1\/24 eth1/);
-    expect(said['alpha shadow']).not.toMatch(/shadow: nothing|delete-address 10.77.0.100/);
+    await waitUpToAMinute('the shadow on beta sees the address come', () =>
+      logs['beta shadow']!.includes('put-by-other'),
+    );
+    expect(logs['alpha shadow']).toMatch(/"switch-started".*"from":"eth0","to":"eth1"/);
+    expect(logs['alpha shadow']).toMatch(/"held-back".*add-address 10.77.0.1\/24 eth1/);
+    expect(logs['alpha shadow']).not.toMatch(/shadow: nothing|delete-address 10.77.0.100/);
     expect(stateOf('alpha')).not.toMatch(/eth1 +inet/);
     expect(stateOf('beta')).toContain('10.77.0.100/24');
   });
 
-  test('the shadow where the address arrives says what baton does after either likely fault', async () => {
-    await until('both are rehearsed', () => said['beta shadow']!.includes('cut alpha.eth0'));
-    expect(said['beta shadow']).toMatch(/"power-off alpha","baton":"moves it to beta, dark for \d+ ms"/);
-    expect(said['beta shadow']).toMatch(/"cut alpha.eth0","baton":"keeps it on alpha, dark for \d+ ms"/);
-    expect(said['alpha shadow']).not.toContain('rehearsed');
+  test('on the node that receives the address, observe-only (shadow) mode predicts what baton would do for each likely fault', async () => {
+    await waitUpToAMinute('both are rehearsed', () => logs['beta shadow']!.includes('cut alpha.eth0'));
+    expect(logs['beta shadow']).toMatch(
+      /"power-off alpha","baton":"would move the package to beta, with \d+ ms of downtime"/,
+    );
+    expect(logs['beta shadow']).toMatch(
+      /"cut alpha.eth0","baton":"would keep the package on alpha, with \d+ ms of downtime"/,
+    );
+    expect(logs['alpha shadow']).not.toContain('rehearsed');
   });
 });

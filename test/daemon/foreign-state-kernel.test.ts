@@ -1,8 +1,8 @@
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
-import { NamespacesLab, refusal } from '../../drivers/namespaces/lab.js';
-import { attempt, run } from '../../drivers/namespaces/shell.js';
-import { parseScenario } from '../../src/drill/load.js';
-import type { Fault } from '../../src/drill/scenario.js';
+import { NamespacesLab, kernelLabUnavailableReason } from '../../drivers/namespaces/lab.js';
+import { runUnchecked, runOrThrow } from '../../drivers/namespaces/shell.js';
+import { parseScenario } from '../../src/simulation/load.js';
+import type { Fault } from '../../drivers/scenario/scenario.js';
 
 const scenario = parseScenario(
   `
@@ -25,7 +25,7 @@ until: 1s
   'foreign.yaml',
 );
 
-/** What an administrator of long standing may have left on a host. */
+/** Network settings that an administrator may have accumulated on a host over the years. */
 const FOREIGN = [
   'addr add 192.0.2.5/24 brd 192.0.2.255 label eth0:old dev eth0',
   'addr add 192.0.2.6/24 dev eth0',
@@ -59,10 +59,10 @@ const FOREIGN = [
   'neigh add proxy 10.77.0.88 dev br7',
 ];
 
-/** Everything that `ip` and sysctl show, without what time alone changes: caches, counters, fdb timers. */
-async function portrait(namespace: string): Promise<Record<string, string>> {
-  const show = (...words: string[]): Promise<string> => run('ip', ['-n', namespace, '-j', ...words]);
-  const sysctl = await attempt('ip', ['netns', 'exec', namespace, 'sysctl', '-a', '--pattern', '^net\\.']);
+/** Returns everything that `ip` and sysctl show, except what changes with time alone: caches, counters and FDB timers. */
+async function networkSnapshot(namespace: string): Promise<Record<string, string>> {
+  const show = (...words: string[]): Promise<string> => runOrThrow('ip', ['-n', namespace, '-j', ...words]);
+  const sysctl = await runUnchecked('ip', ['netns', 'exec', namespace, 'sysctl', '-a', '--pattern', '^net\\.']);
   return {
     addresses: await show('-d', 'addr'),
     routes4: await show('-d', '-N', '-4', 'route', 'show', 'table', 'all'),
@@ -75,30 +75,30 @@ async function portrait(namespace: string): Promise<Record<string, string>> {
   };
 }
 
-/** Bridges count down to their next hello within what -d shows. */
-function steady(text: string): string {
+/** Zeroes the bridge timers in `ip -d` output, which count down continuously. */
+function withoutTimers(text: string): string {
   return text.replace(
     /"([a-z_]*hold_timer|forward_delay_timer|message_age_timer|gc_timer|hello_timer|tcn_timer|topology_change_timer)":[\d.]+/g,
     '"$1":0',
   );
 }
 
-const reason = refusal();
+const reason = kernelLabUnavailableReason();
 
 describe.skipIf(reason !== null)(`a host's own configuration ${reason ?? ''}`, () => {
   const lab = new NamespacesLab();
   const node = lab.namespaceOf('alpha');
   const until = async (address: string, nic: string): Promise<void> => {
     await expect
-      .poll(async () => (await lab.truth('alpha')).addresses[nic]?.includes(address), { timeout: 15_000 })
+      .poll(async () => (await lab.kernelState('alpha')).addresses[nic]?.includes(address), { timeout: 15_000 })
       .toBe(true);
   };
   let before: Record<string, string> = {};
 
   beforeAll(async () => {
     await lab.build(scenario);
-    for (const line of FOREIGN) await run('ip', ['-n', node, ...line.split(' ')]);
-    await run('ip', [
+    for (const line of FOREIGN) await runOrThrow('ip', ['-n', node, ...line.split(' ')]);
+    await runOrThrow('ip', [
       'netns',
       'exec',
       node,
@@ -109,12 +109,12 @@ describe.skipIf(reason !== null)(`a host's own configuration ${reason ?? ''}`, (
       'net.ipv6.conf.eth1.accept_ra=2',
     ]);
     const settled = async (): Promise<boolean> =>
-      !/tentative|"state":"(learning|listening)"/.test((before = await portrait(node))['addresses']!);
+      !/tentative|"state":"(learning|listening)"/.test((before = await networkSnapshot(node))['addresses']!);
     await vi.waitUntil(settled, { timeout: 15_000, interval: 200 });
   });
   afterAll(() => lab.destroy());
 
-  it('is bit-identical after start, switch, switch back and stop with a healthy primary (S6, S7)', async () => {
+  it("the host's network configuration is identical after a start, interface failover, failback and stop (S6, S7)", async () => {
     const cut: Fault = { fault: 'cut', at: { node: 'alpha', nic: 'eth0' } };
     await lab.startDaemon('alpha');
     await lab.startDaemon('beta');
@@ -123,19 +123,22 @@ describe.skipIf(reason !== null)(`a host's own configuration ${reason ?? ''}`, (
     await expect
       .poll(async () => (await lab.status('alpha'))?.nics.map((nic) => nic.health), { timeout: 15_000 })
       .toEqual(['up', 'up']);
-    await lab.inflict(cut);
+    await lab.injectFault(cut);
     await until('10.77.0.1/24', 'eth1');
     await until('192.0.2.5/24', 'eth1');
-    await lab.heal(cut);
+    await lab.clearFault(cut);
     await until('10.77.0.1/24', 'eth0');
-    await lab.inflict({ fault: 'stop', node: 'alpha' });
-    const after = await portrait(node);
+    await lab.injectFault({ fault: 'stop', node: 'alpha' });
+    const after = await networkSnapshot(node);
     for (const [what, text] of Object.entries(before))
-      expect(sorted(what, steady(after[what] ?? '')), what).toEqual(sorted(what, steady(text)));
+      expect(sorted(what, withoutTimers(after[what] ?? '')), what).toEqual(sorted(what, withoutTimers(text)));
   });
 });
 
-/** The kernel shows IPv6 addresses and routes in an order of its own, newest first: the set counts there, the order of IPv4 addresses counts everywhere. */
+/**
+ * Normalizes the output for comparison. The kernel lists IPv6 addresses and routes newest first, so they are compared
+ * as sets. The order of IPv4 addresses must always match.
+ */
 function sorted(what: string, text: string): unknown {
   if (what === 'sysctl') return text.split('\n');
   const rows = JSON.parse(text) as Record<string, unknown>[];

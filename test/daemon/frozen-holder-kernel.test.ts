@@ -1,15 +1,16 @@
 /**
  * The holder's daemon is stopped again and again, for times of every length. Nobody may see two nodes answer for its
  * address: neither while it sleeps nor when it wakes in the middle of what it was about to do.
- * `BATON_FREEZES=200 npx vitest run test/daemon/frozen-holder` stops it so often.
+ * `BATON_REPEAT=50 npx vitest run test/daemon/frozen-holder-kernel` stops it 200 times.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, describe, expect, it, onTestFailed, vi } from 'vitest';
-import { NamespacesLab, refusal } from '../../drivers/namespaces/lab.js';
-import { parseScenario } from '../../src/drill/load.js';
-import { draw } from '../../src/random.js';
+import { NamespacesLab, kernelLabUnavailableReason } from '../../drivers/namespaces/lab.js';
+import { parseScenario } from '../../src/simulation/load.js';
+import { nextRandom } from '../../src/core/random.js';
+import { repetitions } from '../repetitions.js';
 
-const FREEZES = Number(process.env['BATON_FREEZES'] ?? 4);
+const FREEZES = repetitions(4);
 const SHORTEST_MS = 50;
 const LONGEST_MS = 5000;
 const ADDRESS = '10.77.0.100';
@@ -31,16 +32,16 @@ cluster:
     alpha: { public: { primary: eth0, address: 10.77.0.1/24 }, private1: { primary: hb0, address: 10.78.0.1/24 } }
     beta: { public: { primary: eth0, address: 10.77.0.2/24 }, private1: { primary: hb0, address: 10.78.0.2/24 } }
     gamma: { public: { primary: eth0, address: 10.77.0.3/24 }, private1: { primary: hb0, address: 10.78.0.3/24 } }
-  packages: { web: { nodes: [alpha, beta, gamma], movesMax: 1000, resources: [{ address: ${ADDRESS}, net: public }] } }
+  packages: { web: { nodes: [alpha, beta, gamma], resources: [{ address: ${ADDRESS}, net: public }] } }
 steps: []
 until: 1s
 `,
   'frozen.yaml',
 );
 
-const reason = refusal();
+const reason = kernelLabUnavailableReason();
 
-describe.skipIf(reason !== null)(`the holder frozen ${reason ?? ''}`, () => {
+describe.skipIf(reason !== null)(`freezing the active node ${reason ?? ''}`, () => {
   const lab = new NamespacesLab();
   const seed = { seed: Number(process.env['BATON_SEED'] ?? 7) };
   const patience = { timeout: 20_000, interval: 20 };
@@ -49,13 +50,13 @@ describe.skipIf(reason !== null)(`the holder frozen ${reason ?? ''}`, () => {
     await lab.build(scenario);
     await Promise.all(['alpha', 'beta', 'gamma'].map((node) => lab.startDaemon(node)));
     lab.begin();
-    await vi.waitFor(() => expect(lab.holder(ADDRESS)).not.toBeNull(), patience);
+    await vi.waitFor(() => expect(lab.currentOwner(ADDRESS)).not.toBeNull(), patience);
   }, 60_000);
 
   afterAll(() => lab.destroy());
 
   it(
-    `${FREEZES} times, from ${SHORTEST_MS} to ${LONGEST_MS} ms: two holders never`,
+    `freezing the active daemon ${FREEZES} times for ${SHORTEST_MS} to ${LONGEST_MS} ms never causes split brain`,
     async () => {
       onTestFailed(() =>
         console.log(
@@ -68,17 +69,17 @@ describe.skipIf(reason !== null)(`the holder frozen ${reason ?? ''}`, () => {
       );
       let moves = 0;
       for (let round = 0; round < FREEZES; round++) {
-        await vi.waitFor(() => expect(lab.holder(ADDRESS)).not.toBeNull(), patience);
-        const holder = lab.holder(ADDRESS)!;
-        // As many short ones as long ones: what matters lies near the lease's length.
-        const forMs = SHORTEST_MS * (LONGEST_MS / SHORTEST_MS) ** draw(seed);
+        await vi.waitFor(() => expect(lab.currentOwner(ADDRESS)).not.toBeNull(), patience);
+        const holder = lab.currentOwner(ADDRESS)!;
+        // The durations are log-uniform, because the interesting ones are close to the lease duration.
+        const forMs = SHORTEST_MS * (LONGEST_MS / SHORTEST_MS) ** nextRandom(seed);
         const fault = { fault: 'freeze', node: holder } as const;
-        await lab.inflict(fault);
+        await lab.injectFault(fault);
         await sleep(forMs);
-        await lab.heal(fault);
+        await lab.clearFault(fault);
         await sleep(300);
-        await vi.waitFor(() => expect(lab.holder(ADDRESS)).not.toBeNull(), patience);
-        if (lab.holder(ADDRESS) !== holder) moves++;
+        await vi.waitFor(() => expect(lab.currentOwner(ADDRESS)).not.toBeNull(), patience);
+        if (lab.currentOwner(ADDRESS) !== holder) moves++;
         expect(lab.overlaps(), `round ${round}, ${holder} for ${forMs.toFixed(0)} ms`).toEqual([]);
       }
       console.log(`${FREEZES} freezes, ${moves} takeovers, ${lab.overlaps().length} overlaps`);

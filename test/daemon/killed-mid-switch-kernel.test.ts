@@ -1,15 +1,16 @@
 /**
- * kill -9 before each single message of a switch, then a restart. `BATON_KILLS=20 npx vitest run test/daemon/killed-mid-switch`
+ * kill -9 before each single message of a switch, then a restart. `BATON_REPEAT=20 npx vitest run test/daemon/killed-mid-switch-kernel`
  * plays every step twenty times; without it each is played once.
  */
 import { spawnSync } from 'node:child_process';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
-import { NamespacesLab, refusal } from '../../drivers/namespaces/lab.js';
-import { parseScenario } from '../../src/drill/load.js';
-import type { Fault } from '../../src/drill/scenario.js';
+import { NamespacesLab, kernelLabUnavailableReason } from '../../drivers/namespaces/lab.js';
+import { parseScenario } from '../../src/simulation/load.js';
+import type { Fault } from '../../drivers/scenario/scenario.js';
+import { repetitions } from '../repetitions.js';
 
-const ROUNDS = Number(process.env['BATON_KILLS'] ?? 1);
-/** More messages than a switch of this net takes. */
+const ROUNDS = repetitions(1);
+/** An upper bound for the number of messages in an interface failover on this network. */
 const STEPS_MAX = 60;
 
 const scenario = parseScenario(
@@ -39,17 +40,18 @@ until: 1s
   'killed.yaml',
 );
 
-const reason = refusal() ?? (spawnSync('strace', ['-V']).error ? 'needs strace: apt-get install strace' : null);
+const reason =
+  kernelLabUnavailableReason() ?? (spawnSync('strace', ['-V']).error ? 'needs strace: apt-get install strace' : null);
 
-describe.skipIf(reason !== null)(`the daemon killed in mid-switch ${reason ?? ''}`, () => {
+describe.skipIf(reason !== null)(`killing the daemon during an interface failover ${reason ?? ''}`, () => {
   const lab = new NamespacesLab();
   const cut: Fault = { fault: 'cut', at: { node: 'alpha', nic: 'eth0' } };
   const patience = { timeout: 20_000, interval: 20 };
   let routes: string[] = [];
 
-  /** Addresses on that NIC and on it alone, routes as before but for their device. */
+  /** Returns whether the addresses are only on `nic`, and the routes are unchanged except for their device. */
   const settledOn = async (nic: string, other: string): Promise<boolean> => {
-    const truth = await lab.truth('alpha');
+    const truth = await lab.kernelState('alpha');
     const aside = (lines: string[]): string => lines.map((line) => line.replace(/dev \S+/, 'dev *')).join('\n');
     return (
       JSON.stringify(truth.addresses[nic]) === JSON.stringify(['10.77.0.1/24', 'fd77::1/64']) &&
@@ -69,29 +71,29 @@ describe.skipIf(reason !== null)(`the daemon killed in mid-switch ${reason ?? ''
     await lab.startDaemon('beta');
     lab.begin();
     await vi.waitUntil(healthy, patience);
-    routes = (await lab.truth('alpha')).routes.sort();
+    routes = (await lab.kernelState('alpha')).routes.sort();
   });
   afterAll(() => lab.destroy());
 
   it(
-    `finishes what it finds after kill -9 at each step, ${ROUNDS} times each`,
+    `a restarted daemon completes an interface failover after kill -9 at any step (${ROUNDS} rounds)`,
     async () => {
       const kills: number[] = [];
       for (let round = 0; round < ROUNDS; round++) {
         for (let step = 1; step <= STEPS_MAX; step++) {
           const killAt: Fault = { fault: 'kill-at', node: 'alpha', step };
           await vi.waitUntil(async () => (await healthy()) && (await settledOn('eth0', 'eth1')), patience);
-          await lab.inflict(killAt);
-          await lab.inflict(cut);
+          await lab.injectFault(killAt);
+          await lab.injectFault(cut);
           const dead = await vi.waitUntil(
             async () => (await lab.status('alpha')) === null || ((await settledOn('eth1', 'eth0')) && 'alive'),
             patience,
           );
-          // The switch took fewer messages than that: every step of it had its kill.
-          const lived = await lab.heal(killAt).then(
+          // If the daemon survived, the failover needed fewer messages than `step`, so every step has been tested.
+          const lived = await lab.clearFault(killAt).then(
             () => false,
             (error: Error) => {
-              if (!/ lives: /.test(error.message)) throw error;
+              if (!/ was not killed, because /.test(error.message)) throw error;
               return true;
             },
           );
@@ -100,12 +102,12 @@ describe.skipIf(reason !== null)(`the daemon killed in mid-switch ${reason ?? ''
             await vi
               .waitUntil(() => settledOn('eth1', 'eth0'), patience)
               .catch(async (error: unknown) => {
-                throw new Error(`killed at step ${step}: ${JSON.stringify(await lab.truth('alpha'))}`, {
+                throw new Error(`killed at step ${step}: ${JSON.stringify(await lab.kernelState('alpha'))}`, {
                   cause: error,
                 });
               });
           }
-          await lab.heal(cut);
+          await lab.clearFault(cut);
           if (lived || dead === 'alive') break;
         }
       }

@@ -1,4 +1,4 @@
-/** The first moments of a real daemon. */
+/** Tests the startup of a real daemon. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -8,9 +8,9 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { Control } from '../../src/client/control.js';
 import { asRoot, Namespace } from '../drivers/linux/inside.js';
-import { until } from './systemd.js';
+import { waitUpToAMinute } from './systemd.js';
 
-/** Resolves as soon as its socket is there. */
+/** Starts a daemon and resolves as soon as its control socket accepts connections. */
 async function start(nics: number) {
   const folder = mkdtempSync(join(tmpdir(), 'baton-start-'));
   const at = (name: string) => join(folder, name);
@@ -39,8 +39,8 @@ async function start(nics: number) {
 }
 
 describe.skipIf(!asRoot)('a daemon that starts (needs root: network namespaces)', () => {
-  // The companion would take a `node-started` after its first status for a start after a crash.
-  test('has told of its start before it gives a status', async () => {
+  // The companion process would mistake a `node-started` event after its first status for a restart after a crash.
+  test('the daemon logs node-started before it answers a status request', async () => {
     const { control } = await start(1);
     const { inputs } = await control.status();
     const events = [];
@@ -49,11 +49,11 @@ describe.skipIf(!asRoot)('a daemon that starts (needs root: network namespaces)'
     expect(events).toContain('node-started');
   });
 
-  test('with more NICs than its first threads have room for runs on others, and keeps one of each', async () => {
+  test('with more NICs than its initial threads can handle, the daemon replaces those threads and leaves no duplicates', async () => {
     const { control, pid } = await start(20);
     expect((await control.status()).status.nics).toHaveLength(20);
     const nameOf = (task: string) => readFileSync(`/proc/${pid}/task/${task}/comm`, 'utf8').trim();
     const hands = () => readdirSync(`/proc/${pid}/task`).filter((task) => nameOf(task) === 'baton-hands');
-    await until('the first threads are gone', () => hands().length === 1);
+    await waitUpToAMinute('the first threads are gone', () => hands().length === 1);
   });
 });

@@ -1,11 +1,11 @@
-/** docs/batond.service under a systemd of its own, which is process 1 of namespaces of its own. */
+/** Tests docs/batond.service under a private systemd that runs as PID 1 in separate namespaces. */
 import { execFileSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { asRoot } from '../drivers/linux/inside.js';
-import { hasSystemd, Systemd } from './systemd.js';
+import { hasSystemd, IsolatedSystemd } from './systemd.js';
 
 const baton = resolve('bin/baton.js');
 const PATIENCE = { timeout: 60_000, interval: 200 };
@@ -22,7 +22,7 @@ ip address add 10.77.0.1/24 dev eth0`;
 
 describe.skipIf(!asRoot || !hasSystemd)('the unit (needs root and systemd)', () => {
   let folder: string;
-  let machine: Systemd;
+  let machine: IsolatedSystemd;
 
   beforeEach(async () => {
     folder = mkdtempSync(join(tmpdir(), 'baton-unit-'));
@@ -37,7 +37,7 @@ describe.skipIf(!asRoot || !hasSystemd)('the unit (needs root and systemd)', () 
   async function boot(file: string): Promise<void> {
     writeFileSync(join(folder, 'cluster.yaml'), file);
     const daemon = `${process.execPath} ${baton} daemon --node alpha --config ${folder}/cluster.yaml --state-dir ${folder}/state`;
-    machine = new Systemd({ daemon, log: `${folder}/log`, prepare: NETWORK });
+    machine = new IsolatedSystemd({ daemon, log: `${folder}/log`, prepare: NETWORK });
     await machine.booted();
   }
 
@@ -46,7 +46,7 @@ describe.skipIf(!asRoot || !hasSystemd)('the unit (needs root and systemd)', () 
   const log = (): string => readFileSync(join(folder, 'log'), 'utf8');
 
   it(
-    'leaves a cluster file that is refused to the operator, and starts at once after a crash',
+    'systemd does not restart batond after a configuration error, but restarts it immediately after a crash',
     { timeout: 240_000 },
     async () => {
       await boot('cluster: [');
@@ -65,10 +65,14 @@ describe.skipIf(!asRoot || !hasSystemd)('the unit (needs root and systemd)', () 
     },
   );
 
-  it('tries on what may pass, with a rest', { timeout: 120_000 }, async () => {
-    await boot(FILE(join(folder, 'key')).replace('eth0', 'late0'));
-    await vi.waitFor(() => expect(show('StatusText')).toContain('late0 does not exist'), PATIENCE);
-    await vi.waitFor(() => expect(show('NRestarts')).toBe('1'), PATIENCE);
-    expect(log().match(/late0 does not exist/g)).toHaveLength(1);
-  });
+  it(
+    'systemd retries batond after a delay if it fails to start for a temporary reason',
+    { timeout: 120_000 },
+    async () => {
+      await boot(FILE(join(folder, 'key')).replace('eth0', 'late0'));
+      await vi.waitFor(() => expect(show('StatusText')).toContain('late0 does not exist'), PATIENCE);
+      await vi.waitFor(() => expect(show('NRestarts')).toBe('1'), PATIENCE);
+      expect(log().match(/late0 does not exist/g)).toHaveLength(1);
+    },
+  );
 });

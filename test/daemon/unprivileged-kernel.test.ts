@@ -1,4 +1,4 @@
-/** batond where root is root of a container alone, as with a user namespace of its own. */
+/** Tests batond in a user namespace, where root has privileges only inside the container. */
 import { spawnSync } from 'node:child_process';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -16,8 +16,8 @@ nodes: { alpha: { public: { primary: eth0, standby: [eth1], address: 10.77.0.1/2
 packages: { web: { nodes: [alpha], resources: [{ address: 10.77.0.100, net: public }] } }
 `;
 
-/** Two cards on a bridge. */
-const CARDS = `
+/** Shell commands that create two NICs on a bridge. */
+const CREATE_NICS = `
 ip link add br0 type bridge
 for i in 0 1; do ip link add eth$i type veth peer name port$i; ip link set port$i master br0 up; ip link set eth$i up; done
 ip link set br0 up; ip link set lo up; ip address add 10.77.0.1/24 dev eth0
@@ -50,34 +50,50 @@ describe.skipIf(!asRoot)('in an unprivileged container (needs root)', () => {
       '--mount-proc',
       '--kill-child',
     ];
-    return spawnSync('unshare', [...isolated, 'sh', '-c', CARDS + script], { cwd: folder, env, encoding: 'utf8' });
+    return spawnSync('unshare', [...isolated, 'sh', '-c', CREATE_NICS + script], {
+      cwd: folder,
+      env,
+      encoding: 'utf8',
+    });
   }
 
-  it('serves, and says at the start and in check what it has to do without', { timeout: TIMEOUT_MS }, () => {
-    const { stdout, stderr } = inside(`
+  it(
+    'batond serves in an unprivileged container, and reports the missing privileges at startup and in baton check',
+    { timeout: TIMEOUT_MS },
+    () => {
+      const { stdout, stderr } = inside(`
       mount --bind /proc/sys /proc/sys; mount -o remount,bind,ro /proc/sys
       $BATON check --host --node alpha; echo "check ended with $?"
       $BATON daemon --node alpha > log & daemon=$!
       for i in $(seq 300); do ip address show eth0 | grep -q 10.77.0.100 && break; sleep 0.1; done
       ip -br address show eth0; kill $daemon; wait $daemon; echo "batond ended with $?"; cat log`);
-    expect(stderr).toBe('');
-    expect(stdout).toContain('check ended with 0');
-    expect(stdout).toContain('10.77.0.100/32');
-    expect(stdout).toContain('batond ended with 0');
-    const sentences = ['socket buffers stay within', 'no real-time priority', 'cannot be written here'];
-    // Once of check, and once in the log.
-    for (const sentence of sentences) expect(stdout.split(sentence)).toHaveLength(3);
-    expect(stdout).not.toContain('"stack"');
-  });
+      expect(stderr).toBe('');
+      expect(stdout).toContain('check ended with 0');
+      expect(stdout).toContain('10.77.0.100/32');
+      expect(stdout).toContain('batond ended with 0');
+      const sentences = [
+        'cannot enlarge its socket buffers',
+        'cannot get real-time priority',
+        "cannot change the interfaces' kernel settings",
+      ];
+      // Each sentence appears once in the output of `check` and once in the log.
+      for (const sentence of sentences) expect(stdout.split(sentence)).toHaveLength(3);
+      expect(stdout).not.toContain('"stack"');
+    },
+  );
 
-  it.each(['net_admin', 'net_raw'])('refuses in one sentence without %s', { timeout: TIMEOUT_MS }, (capability) => {
-    const { stdout, stderr } = inside(`
+  it.each(['net_admin', 'net_raw'])(
+    'batond refuses to start with a short error if it lacks the capability %s',
+    { timeout: TIMEOUT_MS },
+    (capability) => {
+      const { stdout, stderr } = inside(`
       exec setpriv --bounding-set -${capability} --inh-caps -${capability} $BATON daemon --node alpha`);
-    expect(stdout).toBe('');
-    expect(stderr.split('\n')).toEqual([
-      `baton: batond needs CAP_${capability.toUpperCase()}`,
-      'baton: run it as root, or give the service those capabilities',
-      '',
-    ]);
-  });
+      expect(stdout).toBe('');
+      expect(stderr.split('\n')).toEqual([
+        `baton: batond needs CAP_${capability.toUpperCase()}`,
+        'baton: run batond as root, or grant those capabilities to its service',
+        '',
+      ]);
+    },
+  );
 });

@@ -1,20 +1,23 @@
-/** The life of the package on two servers, step by step. Each step needs those before it. */
+/** Tests the life cycle of the Debian package on two servers. Each step depends on the previous ones. */
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { until } from '../daemon/systemd.js';
-import type { Machine } from './machine.js';
-import type { Site } from './site.js';
+import { waitUpToAMinute } from '../daemon/systemd.js';
+import type { DebianMachine } from './machine.js';
+import type { DebianTestSite } from './site.js';
 
-/** May return a figure to show. */
-type Step = (site: Site) => Promise<string | void>;
+/** One step of the test. It may return a measurement to print. */
+export type DebTestStep = (site: DebianTestSite) => Promise<string | void>;
 
-/** Names of the two packages in /srv/shared. */
-export const VERSIONS = { first: '0.0.1-1', next: '0.0.2-1' };
-const debOf = (version: string): string => `/srv/shared/baton_${version}_*.deb`;
+/** The versions of the two Debian packages in /srv/shared. */
+export const DEB_VERSIONS = { first: '0.0.1-1', next: '0.0.2-1' };
+export const debPathPattern = (version: string): string => `/srv/shared/baton_${version}_*.deb`;
 
 const ADDRESS = '10.77.0.100';
 const ADDED = '10.77.0.101';
-/** All that batond starts is in it: a check, the process of the disk arbiter, and the keeper with a program that mounts. */
+/**
+ * This configuration uses every kind of process that batond starts: a health check, the disk arbiter's process, and the
+ * keeper with a program that mounts.
+ */
 const PACKAGES = `
 quorum: { arbiter: { disk: /srv/shared/arbiter } }
 packages:
@@ -28,25 +31,25 @@ packages:
       - service: [/usr/bin/sleep, infinity]
 `;
 
-const show = (on: Machine, name: string, unit = 'batond'): string =>
+const show = (on: DebianMachine, name: string, unit = 'batond'): string =>
   on.run(`systemctl show --value -p ${name} ${unit}`);
-const homeOfDaemon = (on: Machine): string =>
+const homeOfDaemon = (on: DebianMachine): string =>
   on.run(`readlink /proc/${show(on, 'MainPID')}/exe`).replace('/bin/node', '');
-const serves = (on: Machine): boolean =>
+const serves = (on: DebianMachine): boolean =>
   on.try(`ip -o address | grep -F ' ${ADDRESS}/'; mountpoint /mnt; pidof sleep`).ok;
 
-async function untilWell(on: Machine): Promise<void> {
-  await until(`baton status --check on ${on.name}`, async () => {
+async function waitUntilHealthy(on: DebianMachine): Promise<void> {
+  await waitUpToAMinute(`baton status --check on ${on.name}`, async () => {
     await sleep(500);
     return on.try('baton status --check').ok;
   });
 }
 
-export const STEPS: Record<string, Step> = {
-  async 'it installs where there is neither Node nor a compiler, and starts nothing'({ alpha, beta }) {
+export const LIFE_CYCLE_STEPS: Record<string, DebTestStep> = {
+  async 'the package installs without Node or a compiler, and starts no service'({ alpha, beta }) {
     for (const on of [alpha, beta]) {
       assert(!on.try('command -v node || command -v cc').ok);
-      assert.match(on.run(`apt-get install -y ${debOf(VERSIONS.first)}`), /nothing is started/);
+      assert.match(on.run(`apt-get install -y ${debPathPattern(DEB_VERSIONS.first)}`), /batond was not started/);
       assert.deepEqual([show(on, 'ActiveState'), show(on, 'UnitFileState')], ['inactive', 'disabled']);
     }
     assert.equal(alpha.run('dpkg --verify baton; systemd-analyze verify batond.service baton-gate.service'), '');
@@ -59,7 +62,7 @@ export const STEPS: Record<string, Step> = {
     assert.equal(alpha.run(`zsh -c 'autoload compinit; compinit -D; echo $_comps[baton]'`), '_baton');
   },
 
-  async 'commands find their libraries, and the lab its programs'({ alpha }) {
+  async 'the installed commands and the lab find their libraries and programs'({ alpha }) {
     assert.match(alpha.run('baton help status'), /USAGE/);
     assert.match(alpha.try('baton stauts < /dev/null').text, /is not a baton command/);
     alpha.run('baton scenario explore --seeds 1..2 --jobs 2');
@@ -67,20 +70,20 @@ export const STEPS: Record<string, Step> = {
   },
 
   async 'discover and join make a cluster that serves'({ alpha, beta }) {
-    assert.match(beta.try('baton join alpha').text, /do there: baton discover --write$/);
+    assert.match(beta.try('baton join alpha').text, /Run on that host: baton discover --write$/);
     alpha.run('baton discover --cluster shop --write; baton keygen');
-    assert.match(beta.try('baton join admin@alpha').text, /log in as root, or add --sudo$/);
+    assert.match(beta.try('baton join admin@alpha').text, /Log in as root, or add --sudo\.$/);
     assert.match(beta.try('baton join admin@alpha --sudo').text, /a password is required/);
     beta.run("echo secret | script -eqc 'baton join admin@alpha --sudo' /dev/null");
     alpha.run(`echo '${PACKAGES}' >> /etc/baton/cluster.yaml; baton arbiter init`);
     beta.run('baton join alpha');
     for (const on of [alpha, beta]) on.run('touch /tmp/well; baton check --host; systemctl enable --now batond');
-    await until('alpha serves', () => serves(alpha));
-    await untilWell(alpha);
+    await waitUpToAMinute('alpha serves', () => serves(alpha));
+    await waitUntilHealthy(alpha);
     alpha.run('baton test');
   },
 
-  async 'batond works within the bounds of its unit, and programs outside them'({ alpha }) {
+  async 'batond runs sandboxed by its unit, and programs run outside the sandbox'({ alpha }) {
     const boundsOf = (pid: string): string =>
       alpha.run(`grep -E '^(NoNewPrivs|Seccomp):' /proc/${pid}/status | cut -f2 | xargs`);
     assert.equal(boundsOf(show(alpha, 'MainPID')), '1 2');
@@ -91,14 +94,14 @@ export const STEPS: Record<string, Step> = {
     return `exposure of batond ${exposure('batond')}, of the gate ${exposure('baton-gate')}`;
   },
 
-  async 'a reload applies the edited file on both, and only root may'(site) {
+  async 'a reload applies the edited file on both nodes, and requires root'(site) {
     const { alpha, beta } = site;
     const program = alpha.run('pidof sleep');
     beta.run(`sed -i 's|^\\( *- { address: \\)${ADDRESS}\\(.*\\)|&\\n\\1${ADDED}\\2|' /etc/baton/cluster.yaml`);
     assert.match(beta.try('runuser -u nobody -- baton apply').text, /root/);
-    const { sent, lost } = await site.pinging(ADDRESS, async () => {
+    const { sent, lost } = await site.pingDuring(ADDRESS, async () => {
       beta.run('systemctl reload batond');
-      await until('alpha has written it', () => alpha.try(`grep -F ${ADDED} /etc/baton/cluster.yaml`).ok);
+      await waitUpToAMinute('alpha has written it', () => alpha.try(`grep -F ${ADDED} /etc/baton/cluster.yaml`).ok);
     });
     alpha.run(`ip -o address | grep -F ' ${ADDED}/'; systemctl reload batond`);
     assert.equal(alpha.run('pidof sleep'), program);
@@ -111,27 +114,27 @@ export const STEPS: Record<string, Step> = {
     const [home, program] = [homeOfDaemon(alpha), alpha.run('pidof sleep')];
     const files = (): string => alpha.run(`find ${home} -type f -printf '%i %p\n' | sort | md5sum`);
     const before = files();
-    const { sent, lost } = await site.pinging(ADDRESS, async () => {
+    const { sent, lost } = await site.pingDuring(ADDRESS, async () => {
       const pid = show(beta, 'MainPID');
-      beta.run(`apt-get install -y ${debOf(VERSIONS.next)}`);
+      beta.run(`apt-get install -y ${debPathPattern(DEB_VERSIONS.next)}`);
       assert.notEqual(show(beta, 'MainPID'), pid);
-      await untilWell(beta);
-      alpha.run(`dpkg --unpack ${debOf(VERSIONS.next)}`);
+      await waitUntilHealthy(beta);
+      alpha.run(`dpkg --unpack ${debPathPattern(DEB_VERSIONS.next)}`);
       assert.deepEqual([homeOfDaemon(alpha), files()], [home, before]);
       alpha.run('dpkg --configure baton');
-      await untilWell(alpha);
+      await waitUntilHealthy(alpha);
     });
     assert.equal(homeOfDaemon(alpha), alpha.run('readlink -e /usr/lib/baton/current'));
     assert(!alpha.try(`test -e ${home}`).ok, 'the former copy is still there');
     assert.equal(alpha.try('pidof sleep').text, program, `the package has moved; ${lost} of ${sent} pings were lost`);
-    // The last one may be under way when the client ends.
+    // The last ping may still be in flight when the client exits.
     assert(lost <= 1, `${lost} of ${sent} pings were lost`);
     return `${lost} of ${sent} pings lost`;
   },
 
-  async 'the keeper of the former version still halts its programs'({ alpha, beta }) {
+  async 'the keeper of the previous version can still stop its programs'({ alpha, beta }) {
     alpha.run('baton package move web --to beta');
-    await until('beta serves', () => serves(beta));
+    await waitUpToAMinute('beta serves', () => serves(beta));
     assert(!alpha.try('mountpoint /mnt || pidof sleep').ok);
   },
 
@@ -140,25 +143,25 @@ export const STEPS: Record<string, Step> = {
     await alpha.boot();
     alpha.run('touch /tmp/well');
     assert.deepEqual([show(alpha, 'ActiveState', 'baton-gate'), show(alpha, 'ActiveState')], ['active', 'active']);
-    await untilWell(alpha);
+    await waitUntilHealthy(alpha);
   },
 
-  async 'a removal hands the package over, and a new installation comes back'({ alpha, beta }) {
+  async 'removing baton moves the service to the other node, and a reinstalled node rejoins'({ alpha, beta }) {
     beta.run('apt-get remove -y baton; test -d /var/lib/baton; test ! -e /usr/lib/baton');
     assert.equal(show(beta, 'ActiveState'), 'inactive');
-    await until('alpha serves', () => serves(alpha));
-    beta.run(`apt-get install -y ${debOf(VERSIONS.next)}`);
-    await untilWell(beta);
+    await waitUpToAMinute('alpha serves', () => serves(alpha));
+    beta.run(`apt-get install -y ${debPathPattern(DEB_VERSIONS.next)}`);
+    await waitUntilHealthy(beta);
   },
 
   async 'a purge leaves /etc/baton alone, and says so'({ alpha, beta }) {
     for (const on of [beta, alpha]) {
-      assert.match(on.run('apt-get purge -y baton'), /\/etc\/baton stays[^]*nft delete table/);
+      assert.match(on.run('apt-get purge -y baton'), /\/etc\/baton were kept[^]*nft delete table/);
       assert.equal(
         on.run('find /etc /run /usr /var/lib -name "*baton*" -prune -not -path "/run/systemd/*"'),
         '/etc/baton',
       );
-      await until('no process is left', () => !on.try('pidof node baton-keeper sleep').ok);
+      await waitUpToAMinute('no process is left', () => !on.try('pidof node baton-keeper sleep').ok);
     }
   },
 };

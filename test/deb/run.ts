@@ -1,19 +1,33 @@
-/** `npm run test:deb`: builds the Debian package, has lintian look at it, and takes it through its life on two servers. */
-import { existsSync, mkdirSync, mkdtempSync, renameSync, rmSync } from 'node:fs';
+/** `npm run test:deb -- [PART...]`: builds the Debian package, checks it with lintian, and tests it on two servers. */
+import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
-import { fileURLToPath } from 'node:url';
-import { DEPENDS } from '../../packaging/control.js';
-import { Refusal } from '../../packaging/refusal.js';
-import { demandTools, runTool } from '../../packaging/tools.js';
+import { PackagingError } from '../../packaging/packaging-error.js';
+import { requireTools, runTool } from '../../packaging/tools.js';
 import { hasSystemd } from '../daemon/systemd.js';
 import { asRoot } from '../drivers/linux/inside.js';
-import { STEPS, VERSIONS } from './life.js';
-import { Site } from './site.js';
+import { LIFE_CYCLE_STEPS, DEB_VERSIONS, type DebTestStep } from './life-cycle.js';
+import { QUICK_START_STEPS } from './quick-start.js';
+import { buildDeb, makeDebianRoot } from './root.js';
+import { DebianTestSite } from './site.js';
 
-const BUILDER = fileURLToPath(new URL('../../packaging/run.js', import.meta.url));
-/** Beside apt and what the package depends on. */
-const ON_A_SERVER = ['systemd-sysv', 'dbus', 'openssh-server', 'sudo', 'bsdutils', 'man-db', 'zsh'];
+/** Each part gets two fresh servers. */
+const PARTS: Record<string, Record<string, DebTestStep>> = {
+  'quick-start': QUICK_START_STEPS,
+  'life-cycle': LIFE_CYCLE_STEPS,
+};
+/** The servers cannot reach a mirror, so apt's lists and cache must hold what the quick start installs. */
+const CACHE_HAPROXY = [
+  '--skip=cleanup/apt/lists,cleanup/apt/cache',
+  '--customize-hook=APT_CONFIG="$MMDEBSTRAP_APT_CONFIG" apt-get install -y --download-only haproxy',
+];
+
+function selectParts(names: string[]): string[] {
+  const known = Object.keys(PARTS);
+  const unknown = names.find((name) => !known.includes(name));
+  if (unknown !== undefined) throw new PackagingError(`unknown part "${unknown}"; choose from ${known.join(', ')}`);
+  return known.filter((name) => names.length === 0 || names.includes(name));
+}
 
 async function timed(name: string, step: () => Promise<string | void> | string | void): Promise<void> {
   const begun = performance.now();
@@ -21,25 +35,21 @@ async function timed(name: string, step: () => Promise<string | void> | string |
   console.log(`ok ${name} (${figure ? `${figure}; ` : ''}${((performance.now() - begun) / 1000).toFixed(0)} s)`);
 }
 
-/** One that is there already is taken as it is. */
-function makeRoot(base: string): void {
-  if (existsSync(base)) return;
-  const include = `--include=${[...ON_A_SERVER, ...DEPENDS].join()}`;
-  runTool('mmdebstrap', ['--variant=apt', '--format=directory', include, 'bookworm', `${base}.new`]);
-  renameSync(`${base}.new`, base);
-}
-
-function build(version: string, out: string): string {
-  return runTool(process.execPath, [BUILDER, '--deb-version', version, '--compression', 'gzip', '--out', out]).trim();
-}
-
 async function main(): Promise<void> {
-  if (!asRoot || !hasSystemd) throw new Refusal('it needs root that may make namespaces, systemd, and cgroup2');
-  demandTools({ mmdebstrap: 'mmdebstrap', lintian: 'lintian', ping: 'iputils-ping' });
+  const parts = selectParts(process.argv.slice(2));
+  const hasLifeCycle = parts.includes('life-cycle');
+  const needsLintian = hasLifeCycle && process.env['BATON_DEB_LINTIAN'] !== '0';
+  if (!asRoot || !hasSystemd) throw new PackagingError('it needs root that may make namespaces, systemd, and cgroup2');
+  requireTools({
+    mmdebstrap: 'mmdebstrap',
+    ping: 'iputils-ping',
+    curl: 'curl',
+    ...(needsLintian && { lintian: 'lintian' }),
+  });
   const folder = mkdtempSync(join(tmpdir(), 'baton-deb-test-'));
   const base = resolve(process.env['BATON_DEB_ROOT'] ?? join(folder, 'base'));
   const shared = join(folder, 'shared');
-  let site: Site | undefined;
+  let site: DebianTestSite | undefined;
   const cleanUp = async (): Promise<void> => {
     await site?.remove();
     rmSync(folder, { recursive: true, force: true });
@@ -47,16 +57,22 @@ async function main(): Promise<void> {
   for (const signal of ['SIGINT', 'SIGTERM']) process.once(signal, () => void cleanUp().then(() => process.exit(1)));
   try {
     mkdirSync(shared);
+    // Only the upgrade in the life cycle needs a second version.
     let file = '';
-    await timed('two versions are built', () => {
-      for (const version of Object.values(VERSIONS)) file = build(version, shared);
+    await timed('the packages are built', () => {
+      for (const version of hasLifeCycle ? Object.values(DEB_VERSIONS) : [DEB_VERSIONS.first])
+        file = buildDeb(version, shared);
     });
-    if (process.env['BATON_DEB_LINTIAN'] !== '0')
-      await timed('lintian is content', () => void runTool('lintian', ['--fail-on', 'error,warning', file]));
-    await timed('a root of Debian 12 is there', () => makeRoot(base));
-    const built = (site = new Site(base, folder, shared));
-    await timed('two servers boot', () => built.boot());
-    for (const [name, step] of Object.entries(STEPS)) await timed(name, () => step(built));
+    if (needsLintian)
+      await timed('lintian passes', () => void runTool('lintian', ['--fail-on', 'error,warning', file]));
+    await timed('a root of Debian 12 is there', () => makeDebianRoot(base, ['man-db', 'zsh'], CACHE_HAPROXY));
+    for (const part of parts) {
+      const built = (site = new DebianTestSite(base, join(folder, part), shared));
+      await timed(`${part}: two servers boot`, () => built.boot());
+      for (const [name, step] of Object.entries(PARTS[part]!)) await timed(name, () => step(built));
+      site = undefined;
+      await built.remove();
+    }
   } catch (error) {
     for (const on of site ? [site.alpha, site.beta] : [])
       console.error(
@@ -71,7 +87,7 @@ async function main(): Promise<void> {
 try {
   await main();
 } catch (error) {
-  if (!(error instanceof Refusal)) throw error;
+  if (!(error instanceof PackagingError)) throw error;
   console.error(`test:deb: ${error.message}`);
   process.exitCode = 1;
 }

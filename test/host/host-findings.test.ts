@@ -1,21 +1,21 @@
-/** The cluster file against what `ip -j -d address show` says: one row a finding. */
+/** Compares the configuration file with the output of `ip -j -d address show`, with one table row per finding. */
 import { describe, expect, test } from 'vitest';
 import { parseCluster } from '../../src/config/parse.js';
-import { hostFindings } from '../../src/daemon/host-findings.js';
-import { readHost } from '../../src/daemon/host.js';
-import { macvlanName } from '../../src/frame/macvlan.js';
+import { checkHostInterfaces } from '../../src/host/host-findings.js';
+import { parseHostNics } from '../../src/host/host.js';
+import { macvlanName } from '../../src/core/wire/macvlan.js';
 
-type Shown = Record<string, unknown>;
+type IpJson = Record<string, unknown>;
 
 const FOREVER = 4294967295;
-const inet = (local: string, life = FOREVER): Shown => ({
+const inet = (local: string, life = FOREVER): IpJson => ({
   family: 'inet',
   local,
   prefixlen: 24,
   scope: 'global',
   valid_life_time: life,
 });
-const inet6 = (local: string, scope = 'global', life = FOREVER): Shown => ({
+const inet6 = (local: string, scope = 'global', life = FOREVER): IpJson => ({
   family: 'inet6',
   local,
   prefixlen: 64,
@@ -23,7 +23,7 @@ const inet6 = (local: string, scope = 'global', life = FOREVER): Shown => ({
   valid_life_time: life,
 });
 
-function nic(ifindex: number, ifname: string, change: Shown = {}): Shown {
+function nic(ifindex: number, ifname: string, change: IpJson = {}): IpJson {
   const flags = ['BROADCAST', 'MULTICAST', 'UP', 'LOWER_UP'];
   return {
     ifindex,
@@ -41,34 +41,34 @@ const LO = nic(1, 'lo', { link_type: 'loopback', mtu: 65536 });
 const ETH0 = nic(2, 'eth0', { addr_info: [inet('10.77.0.1'), inet6('fe80::1', 'link')] });
 const ETH1 = nic(3, 'eth1', { addr_info: [inet6('fe80::2', 'link')] });
 
-function check(host: Shown[], address = ', address: 10.77.0.1/24'): string[] {
+function check(host: IpJson[], address = ', address: 10.77.0.1/24'): string[] {
   const cluster = parseCluster(`cluster: shop
 key: /k
 nets: { public: { targets: [10.77.0.254] } }
 nodes: { alpha: { public: { primary: eth0, standby: [eth1]${address} } } }
 `);
-  return hostFindings(cluster, cluster.nodes[0]!, readHost(host)).map(
+  return checkHostInterfaces(cluster, cluster.nodes[0]!, parseHostNics(host)).map(
     ({ severity, what, nic }) => `${severity} ${what} ${nic}`,
   );
 }
 
-test.each<[string, Shown[], string[]]>([
-  ['as it should be', [LO, ETH0, ETH1], []],
-  ['empty objects of iproute2 among them', [{}, ETH0, {}, ETH1], []],
-  ['a tunnel that hangs on no NIC', [nic(5, 'tunl0', { link_type: 'ipip', link: null }), ETH0, ETH1], []],
-  ['after a local switch', [nic(2, 'eth0'), nic(3, 'eth1', { addr_info: [inet('10.77.0.1')] })], []],
+test.each<[string, IpJson[], string[]]>([
+  ['a correct host', [LO, ETH0, ETH1], []],
+  ['empty objects in the iproute2 output', [{}, ETH0, {}, ETH1], []],
+  ['a tunnel without a parent NIC', [nic(5, 'tunl0', { link_type: 'ipip', link: null }), ETH0, ETH1], []],
+  ['a host after an interface failover', [nic(2, 'eth0'), nic(3, 'eth1', { addr_info: [inet('10.77.0.1')] })], []],
   [
-    'after a local switch that took a learnt address along',
+    'an interface failover that also moved a learned address',
     [nic(2, 'eth0'), nic(3, 'eth1', { addr_info: [inet('10.77.0.1'), inet6('fd77::1')] })],
     [],
   ],
   [
-    'a strange address beside one of the file, which the primary has too',
+    'a standby with an unknown address and a copy of the configured one',
     [ETH0, nic(3, 'eth1', { addr_info: [inet('10.77.0.1'), inet6('fd77::1')] })],
     ['error standby-address eth1'],
   ],
-  ['standby missing', [LO, ETH0], ['error missing eth1']],
-  ['both missing', [LO], ['error missing eth0', 'error missing eth1']],
+  ['a missing standby', [LO, ETH0], ['error missing eth1']],
+  ['a missing primary and standby', [LO], ['error missing eth0', 'error missing eth1']],
   [
     'a bridge port',
     [ETH0, nic(3, 'eth1', { master: 'br0', linkinfo: { info_slave_kind: 'bridge' } })],
@@ -79,14 +79,14 @@ test.each<[string, Shown[], string[]]>([
     [nic(2, 'eth0', { master: 'bond0', linkinfo: { info_slave_kind: 'bond' } }), ETH1],
     ['error port eth0'],
   ],
-  ['in a VRF', [nic(2, 'eth0', { master: 'red', linkinfo: { info_slave_kind: 'vrf' } }), ETH1], []],
+  ['a NIC in a VRF', [nic(2, 'eth0', { master: 'red', linkinfo: { info_slave_kind: 'vrf' } }), ETH1], []],
   [
     'other link type',
     [ETH0, nic(3, 'eth1', { link_type: 'infiniband' })],
     ['error not-ethernet eth1', 'error link-type eth1'],
   ],
   ['other MTU', [ETH0, nic(3, 'eth1', { mtu: 9000 })], ['warning mtu eth1']],
-  ['set down', [ETH0, nic(3, 'eth1', { flags: ['BROADCAST'] })], ['warning admin-down eth1']],
+  ['a standby that is admin down', [ETH0, nic(3, 'eth1', { flags: ['BROADCAST'] })], ['warning admin-down eth1']],
   [
     'standby with an address',
     [ETH0, nic(3, 'eth1', { addr_info: [inet('10.9.0.1')] })],
@@ -99,7 +99,7 @@ test.each<[string, Shown[], string[]]>([
   ],
   ['DHCP on the primary', [nic(2, 'eth0', { addr_info: [inet('10.77.0.1', 600)] }), ETH1], ['error dhcp eth0']],
   [
-    'a floating address of the cluster file before this one',
+    'a virtual IP left from the previous configuration',
     [nic(2, 'eth0', { addr_info: [inet('10.77.0.1'), { ...inet('10.77.0.99', 27), preferred_life_time: 0 }] }), ETH1],
     [],
   ],
@@ -109,7 +109,7 @@ test.each<[string, Shown[], string[]]>([
     [],
   ],
   [
-    'the address on a NIC that the net does not have',
+    'the node address on a NIC outside the network',
     [ETH0, ETH1, nic(4, 'eth9', { addr_info: [inet('10.77.0.1')] })],
     ['error elsewhere eth9'],
   ],
@@ -124,15 +124,18 @@ test.each<[string, Shown[], string[]]>([
     ['warning child eth0'],
   ],
   [
-    'the other end of a veth is no child',
+    'a veth peer, which is not a child device',
     [nic(2, 'eth0', { link: 'eth1', linkinfo: { info_kind: 'veth' } }), ETH1],
     [],
   ],
-])('%s', (_what, host, expected) => {
-  expect(check(host)).toEqual(expected);
-});
+])(
+  'the host check reports an error or warning only for NICs that do not suit the configuration (case: %s)',
+  (_what, host, expected) => {
+    expect(check(host)).toEqual(expected);
+  },
+);
 
-test.each<[string, Shown[], string, string[]]>([
+test.each<[string, IpJson[], string, string[]]>([
   ['where baton puts it', [LO, nic(2, 'eth0', { addr_info: [inet('10.77.0.1'), inet('10.77.0.100')] })], 'gate', []],
   [
     'on lo, as a real server of LVS has it',
@@ -152,34 +155,37 @@ test.each<[string, Shown[], string, string[]]>([
     'gate',
     ['warning floating-elsewhere eth5'],
   ],
-  ['on such a NIC, where there is no gate', [ETH0, nic(7, 'eth5', { addr_info: [inet('10.77.0.100')] })], 'none', []],
+  ['on an unconfigured NIC without a gate', [ETH0, nic(7, 'eth5', { addr_info: [inet('10.77.0.100')] })], 'none', []],
   [
     'on a macvlan of its own MAC',
     [ETH0, nic(7, macvlanName('eth0', '02:ba:73:00:00:64'), { addr_info: [inet('10.77.0.100')] })],
     'gate',
     [],
   ],
-])('a floating address %s', (_what, host, fence, expected) => {
-  const cluster = parseCluster(`cluster: shop
+])(
+  'the host check warns about a floating address on another interface only where it could cause a conflict (an address %s)',
+  (_what, host, fence, expected) => {
+    const cluster = parseCluster(`cluster: shop
 key: /k
 fence: ${fence}
 nets: { public: {} }
 nodes: { alpha: { public: { primary: eth0, address: 10.77.0.1/24 } } }
 packages: { web: { nodes: [alpha], resources: [{ address: 10.77.0.100, net: public }] } }
 `);
-  const found = hostFindings(cluster, cluster.nodes[0]!, readHost(host)).filter(
-    ({ what }) => what === 'floating-elsewhere',
-  );
-  expect(found.map(({ severity, what, nic: name }) => `${severity} ${what} ${name}`)).toEqual(expected);
-});
+    const found = checkHostInterfaces(cluster, cluster.nodes[0]!, parseHostNics(host)).filter(
+      ({ what }) => what === 'floating-elsewhere',
+    );
+    expect(found.map(({ severity, what, nic: name }) => `${severity} ${what} ${name}`)).toEqual(expected);
+  },
+);
 
-test('learnt addresses on the standby: wrong while the primary has some, else perhaps a local switch', () => {
+test('unconfigured addresses on the standby NIC are an error if the primary NIC has addresses, and otherwise only a warning', () => {
   const standby = nic(3, 'eth1', { addr_info: [inet('10.77.0.5')] });
   expect(check([ETH0, standby], '')).toEqual(['error standby-address eth1']);
   expect(check([nic(2, 'eth0'), standby], '')).toEqual(['warning standby-address eth1']);
 });
 
-test('what another net has on a shared standby, and a VLAN with a standby of its own, are no strangers', () => {
+test("the host check accepts another network's address on a shared standby NIC, and a VLAN with its own standby NIC", () => {
   const cluster = parseCluster(`cluster: shop
 key: /k
 nets: { public: {}, lan: {}, san: {} }
@@ -189,19 +195,19 @@ nodes:
     lan: { primary: eth2, standby: [eth1], address: 10.79.0.1/24 }
     san: { primary: eth0.7, standby: [eth1.7], address: 10.80.0.1/24 }
 `);
-  const vlan = (ifindex: number, below: string, address: Shown[] = []): Shown =>
+  const vlan = (ifindex: number, below: string, address: IpJson[] = []): IpJson =>
     nic(ifindex, `${below}.7`, { link: below, linkinfo: { info_kind: 'vlan' }, addr_info: address });
-  const host = readHost([
+  const host = parseHostNics([
     nic(2, 'eth0'),
     nic(3, 'eth1', { addr_info: [inet('10.77.0.1')] }),
     nic(4, 'eth2', { addr_info: [inet('10.79.0.1')] }),
     vlan(5, 'eth0', [inet('10.80.0.1')]),
     vlan(6, 'eth1'),
   ]);
-  expect(hostFindings(cluster, cluster.nodes[0]!, host)).toEqual([]);
+  expect(checkHostInterfaces(cluster, cluster.nodes[0]!, host)).toEqual([]);
 });
 
-test('an address of another node: to be removed, or this host is that node', () => {
+test("for another node's address, the host check advises removing it or correcting the node name", () => {
   const cluster = parseCluster(`cluster: shop
 key: /k
 nets: { public: {} }
@@ -210,30 +216,35 @@ nodes:
   beta: { public: { primary: eth0, standby: [eth1], address: 10.77.0.2/24 } }
 `);
   const found = (...addresses: string[]): string[] => {
-    const host = readHost([nic(2, 'eth0', { addr_info: addresses.map((it) => inet(it)) }), ETH1]);
-    return hostFindings(cluster, cluster.nodes[0]!, host).map(({ what, text, fix }) => `${what}: ${text}; ${fix}`);
+    const host = parseHostNics([nic(2, 'eth0', { addr_info: addresses.map((it) => inet(it)) }), ETH1]);
+    return checkHostInterfaces(cluster, cluster.nodes[0]!, host).map(
+      ({ what, text, fix }) => `${what}: ${text}; ${fix}`,
+    );
   };
   expect(found('10.77.0.1')).toEqual([]);
   expect(found('10.77.0.1', '10.77.0.2')).toEqual([
-    'other-node: eth0 carries 10.77.0.2/24, an address of node beta; do: ip address del 10.77.0.2/24 dev eth0',
+    'other-node: eth0 has 10.77.0.2/24, which the configuration file assigns to node beta; run: ip address del 10.77.0.2/24 dev eth0',
   ]);
   expect(found('10.77.0.2')).toEqual([
-    'wrong-node: eth0 carries 10.77.0.2/24, an address of node beta; say --node beta, or give this host the address that the cluster file has for alpha',
+    'wrong-node: eth0 has 10.77.0.2/24, which the configuration file assigns to node beta; if this host is beta, use --node beta; otherwise give it the address that is configured for alpha',
   ]);
 });
 
-test('DHCP on a NIC without standby: nothing there moves', () => {
+test('DHCP is accepted on a NIC without a standby NIC, because its addresses never move', () => {
   const cluster = parseCluster(`cluster: lone
 key: /k
 nets: { public: {} }
 nodes: { alpha: { public: { primary: eth0 } } }
 `);
-  const host = readHost([nic(2, 'eth0', { addr_info: [inet('10.77.0.1', 600)] })]);
-  expect(hostFindings(cluster, cluster.nodes[0]!, host)).toEqual([]);
+  const host = parseHostNics([nic(2, 'eth0', { addr_info: [inet('10.77.0.1', 600)] })]);
+  expect(checkHostInterfaces(cluster, cluster.nodes[0]!, host)).toEqual([]);
 });
 
-/** `own`: the address list of the public net in the file; there is a private net besides. */
-function ofService(eth0: Shown[], own = '', hb0: Shown[] = []): string[] {
+/**
+ * Returns the findings for a node with a public and a private network. `own` is the configured address list of the
+ * public network.
+ */
+function ofService(eth0: IpJson[], own = '', hb0: IpJson[] = []): string[] {
   const cluster = parseCluster(`cluster: shop
 key: /k
 nets: { public: { targets: [10.77.0.254] }, private1: {} }
@@ -241,75 +252,90 @@ nodes: { alpha: { public: { primary: eth0${own} }, private1: { primary: hb0 } } 
 packages: { web: { nodes: [alpha], resources: [{ address: 10.77.0.100, net: public }] } }
 `);
   const host = [nic(2, 'eth0', { addr_info: eth0 }), nic(3, 'hb0', { addr_info: hb0 })];
-  return hostFindings(cluster, cluster.nodes[0]!, readHost(host)).map(({ severity, what }) => `${severity} ${what}`);
+  return checkHostInterfaces(cluster, cluster.nodes[0]!, parseHostNics(host)).map(
+    ({ severity, what }) => `${severity} ${what}`,
+  );
 }
 
 test.each<[string, string[], string[]]>([
   ['baton put it there', ofService([inet('10.77.0.100', 30)]), []],
-  ['beside an own one', ofService([inet('10.77.0.100'), inet('10.77.0.1')]), ['warning service-address']],
   [
-    'an own one is in the file',
+    'the host has its own address too',
+    ofService([inet('10.77.0.100'), inet('10.77.0.1')]),
+    ['warning service-address'],
+  ],
+  [
+    'the configuration gives the host its own address',
     ofService([inet('10.77.0.100')], ', address: 10.77.0.1/24'),
     ['warning service-address'],
   ],
-  ['alone on its net', ofService([inet('10.77.0.100')], '', [inet('10.78.0.1')]), ['error service-address']],
-  ['the only one of its family', ofService([inet('10.77.0.100'), inet6('fd77::1')]), ['error only-address']],
-  ['the only one', ofService([inet('10.77.0.100')]), ['error only-address']],
-])('a service address in the network configuration: %s', (_, found, wanted) => {
-  expect(found).toEqual(wanted);
-});
+  [
+    'it is the only address on its network',
+    ofService([inet('10.77.0.100')], '', [inet('10.78.0.1')]),
+    ['error service-address'],
+  ],
+  ['it is the only address of its family', ofService([inet('10.77.0.100'), inet6('fd77::1')]), ['error only-address']],
+  ['it is the only address of the host', ofService([inet('10.77.0.100')]), ['error only-address']],
+])(
+  'the host check complains about a virtual IP that is already on the host only if it is a problem (case: %s)',
+  (_, found, wanted) => {
+    expect(found).toEqual(wanted);
+  },
+);
 
-describe('no advice cuts the host off', () => {
+describe('suggested fixes never disconnect the host', () => {
   const file = (primary: string): string => `cluster: shop
 key: /k
 nets: { public: {} }
 nodes: { alpha: { public: { primary: ${primary}, standby: [eth1], address: 10.77.0.1/24 } } }
 packages: { web: { nodes: [alpha], resources: [{ address: 10.77.0.100/24, net: public }] } }
 `;
-  const found = (host: Shown[], primary = 'eth0'): string[] => {
+  const found = (host: IpJson[], primary = 'eth0'): string[] => {
     const cluster = parseCluster(file(primary));
-    return hostFindings(cluster, cluster.nodes[0]!, readHost(host)).map(({ what, fix }) => `${what}: ${fix}`);
+    return checkHostInterfaces(cluster, cluster.nodes[0]!, parseHostNics(host)).map(
+      ({ what, fix }) => `${what}: ${fix}`,
+    );
   };
 
-  test('a NIC under another name: the first one is to be written, and nothing else is wrong', () => {
+  test('for a NIC configured by its alternative name, the only finding advises using its main name', () => {
     const host = [LO, { ...ETH0, altnames: ['enp1s0', 'enx02'] }, ETH1];
-    expect(found(host, 'enp1s0')).toEqual(['other-name: write eth0 in the cluster file']);
+    expect(found(host, 'enp1s0')).toEqual(['other-name: use eth0 in the configuration file']);
     expect(found(host)).toEqual([]);
   });
 
-  test('the address of the server on a strange NIC stays until the net has it', () => {
-    const strange = nic(4, 'eth9', { addr_info: [inet('10.77.0.1')] });
-    expect(found([nic(2, 'eth0'), ETH1, strange])).toEqual([
-      'elsewhere: name eth9 in the cluster file, or give the address to eth0 in the network configuration',
+  test("the host check suggests deleting the node's address from an unconfigured NIC only if the primary NIC also has it", () => {
+    const unconfigured = nic(4, 'eth9', { addr_info: [inet('10.77.0.1')] });
+    expect(found([nic(2, 'eth0'), ETH1, unconfigured])).toEqual([
+      "elsewhere: list eth9 for that network in baton's configuration file, or move the address to eth0 in the host's network configuration",
     ]);
-    expect(found([ETH0, ETH1, strange])).toEqual([
-      'elsewhere: name eth9 in the cluster file, or do: ip address del 10.77.0.1/24 dev eth9',
+    expect(found([ETH0, ETH1, unconfigured])).toEqual([
+      "elsewhere: list eth9 for that network in baton's configuration file, or run: ip address del 10.77.0.1/24 dev eth9",
     ]);
   });
 
-  test('the only address stays, though it is on a standby', () => {
+  test("the host check never suggests deleting the host's only address, even if it is on a standby NIC", () => {
     const [only] = found([nic(2, 'eth0'), nic(3, 'eth1', { addr_info: [inet('10.9.0.1')] })]);
-    expect(only).toBe('standby-address: name eth1 as the primary, or give eth0 an address of its own first');
+    expect(only).toBe('standby-address: make eth1 the primary interface, or first give eth0 an address of its own');
   });
 
-  test('the first address of a subnet does not take the others along', () => {
-    const both = (...addresses: string[]): Shown[] => [
+  test('the host check suggests enabling promote_secondaries before deleting the primary address of a subnet', () => {
+    const both = (...addresses: string[]): IpJson[] => [
       nic(2, 'eth0', { addr_info: addresses.map((it) => inet(it)) }),
       ETH1,
     ];
-    const config = "service-address: take it out of this host's network configuration, and do: ";
+    const config = "service-address: remove it from this host's network configuration, then run: ";
     expect(found(both('10.77.0.100', '10.77.0.1'))).toEqual([
       `${config}sysctl -w net/ipv4/conf/eth0/promote_secondaries=1; ip address del 10.77.0.100/24 dev eth0`,
     ]);
     expect(found(both('10.77.0.1', '10.77.0.100'))).toEqual([`${config}ip address del 10.77.0.100/24 dev eth0`]);
   });
 
-  test('a port by which its bridge is reached stays in it', () => {
+  test('the host check does not suggest removing a port from a bridge that has an address', () => {
     const port = nic(2, 'eth0', { master: 'br0', linkinfo: { info_slave_kind: 'bridge' } });
     const bridge = nic(5, 'br0', { addr_info: [inet('10.9.0.1')], linkinfo: { info_kind: 'bridge' } });
-    expect(found([port, ETH1, bridge])).toEqual(['port: name br0 in the cluster file']);
+    expect(found([port, ETH1, bridge])).toEqual(['port: use br0 instead of eth0 in the configuration file']);
     expect(found([port, ETH1, { ...bridge, addr_info: [] }])).toEqual([
-      'port: name br0 in the cluster file, or do: ip link set eth0 nomaster',
+      'port: use br0 instead of eth0 in the configuration file, or run: ip link set eth0 nomaster',
     ]);
   });
 });

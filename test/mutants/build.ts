@@ -1,23 +1,28 @@
-/** The explorer as one file, with a bug in it or without. */
+/** Bundles the explorer into one file, with or without a planted bug. */
 import { readFile } from 'node:fs/promises';
 import { fileURLToPath } from 'node:url';
 import { join, relative } from 'node:path';
 import { context, type BuildContext, type Plugin } from 'esbuild';
-import { planted, type Mutant } from './mutant.js';
+import { applyMutant, type Mutant } from './mutant.js';
 
-/** Compiled, this file lies in `dist/test/mutants`. */
-export const ROOT = fileURLToPath(new URL(import.meta.url.includes('/dist/') ? '../../..' : '../..', import.meta.url));
+/** The repository root. When compiled, this file is in `dist/test/mutants`, one level deeper. */
+export const REPO_ROOT = fileURLToPath(
+  new URL(import.meta.url.includes('/dist/') ? '../../..' : '../..', import.meta.url),
+);
 
-/** Bundled packages that are no ES modules ask for `require`. */
+/** Bundled CommonJS packages need `require`. */
 const BANNER =
   "import { createRequire as makeRequire } from 'node:module'; const require = makeRequire(import.meta.url);";
 
-export class Builder {
+export class MutantBuilder {
   #context: BuildContext | null = null;
   #mutant: Mutant | null = null;
   #last: Promise<unknown> = Promise.resolve();
 
-  /** Its text; null: without a bug. One is built at a time, or it would get the bug of another. */
+  /**
+   * Returns the bundled source, without a bug if `mutant` is null. Builds run one at a time, because a build could
+   * otherwise pick up another build's bug.
+   */
   build(mutant: Mutant | null): Promise<string> {
     const built = this.#last.then(() => this.#build(mutant));
     this.#last = built.catch(() => undefined);
@@ -27,7 +32,7 @@ export class Builder {
   async #build(mutant: Mutant | null): Promise<string> {
     this.#mutant = mutant;
     this.#context ??= await context({
-      entryPoints: [join(ROOT, 'test/mutants/subject.ts')],
+      entryPoints: [join(REPO_ROOT, 'test/mutants/subject.ts')],
       bundle: true,
       write: false,
       platform: 'node',
@@ -51,9 +56,9 @@ export class Builder {
       setup: (build) => {
         build.onLoad({ filter: /\/(?:src|drivers)\/.*\.ts$/ }, async ({ path }) => {
           const mutant = this.#mutant;
-          const file = relative(ROOT, path);
+          const file = relative(REPO_ROOT, path);
           if (mutant?.edits.some((edit) => edit.file === file) !== true) return null;
-          return { contents: planted(mutant, file, await readFile(path, 'utf8')), loader: 'ts' };
+          return { contents: applyMutant(mutant, file, await readFile(path, 'utf8')), loader: 'ts' };
         });
       },
     };

@@ -1,21 +1,21 @@
-/** All planted bugs. */
-import { CHANGE } from './change.js';
-import { HEALTH } from './health.js';
-import { LEASE } from './lease.js';
-import { MEMBERSHIP } from './membership.js';
+/** The catalog of all planted bugs. */
+import { CHANGE_MUTANTS } from './change.js';
+import { HEALTH_MUTANTS } from './health.js';
+import { LEASE_MUTANTS } from './lease.js';
+import { MEMBERSHIP_MUTANTS } from './membership.js';
 import type { Mutant } from './mutant.js';
-import { PACKAGE } from './package.js';
-import { PROGRAMS } from './programs.js';
-import { STORAGE } from './storage.js';
-import { TAKEOVER } from './takeover.js';
+import { PACKAGE_MUTANTS } from './package.js';
+import { PROGRAM_MUTANTS } from './programs.js';
+import { STORAGE_MUTANTS } from './storage.js';
+import { TAKEOVER_MUTANTS } from './takeover.js';
 
 export const MUTANTS: readonly Mutant[] = [
-  ...MEMBERSHIP,
-  ...LEASE,
-  ...HEALTH,
-  ...PACKAGE,
-  ...TAKEOVER,
-  ...PROGRAMS,
-  ...STORAGE,
-  ...CHANGE,
+  ...MEMBERSHIP_MUTANTS,
+  ...LEASE_MUTANTS,
+  ...HEALTH_MUTANTS,
+  ...PACKAGE_MUTANTS,
+  ...TAKEOVER_MUTANTS,
+  ...PROGRAM_MUTANTS,
+  ...STORAGE_MUTANTS,
+  ...CHANGE_MUTANTS,
 ];

@@ -1,16 +1,16 @@
-/** Planted bugs in changes of the cluster file, and in restarts that are given time. */
+/** Planted bugs in configuration changes, and in announced restarts that the cluster waits for. */
 import type { Mutant } from './mutant.js';
 
-const KEEPS_LEASE = '  return applied?.before?.digest === before.digest && runs(file, applied);';
+const KEEPS_LEASE = '  return applied?.before?.digest === before.digest && runsRevision(file, applied);';
 
-export const CHANGE: readonly Mutant[] = [
+export const CHANGE_MUTANTS: readonly Mutant[] = [
   {
     name: 'no-bar',
-    plants: 'an address is raised under its new package at once',
+    plants: 'an address that is reassigned to another package is added there immediately',
     edits: [
       {
-        file: 'src/membership/cluster-file.ts',
-        find: 'return (isOfOwnFile(world, document) && document?.file?.barred) || NONE;',
+        file: 'src/core/membership/lease-config.ts',
+        find: 'return (matchesLocalConfig(world, document) && document?.file?.barred) || NONE;',
         replace: 'return NONE;',
       },
     ],
@@ -20,28 +20,34 @@ export const CHANGE: readonly Mutant[] = [
   },
   {
     name: 'bar-not-in-document',
-    plants: 'the document that brings a file bars nothing',
-    edits: [{ file: 'src/change/proposal.ts', find: 'barred: change.barred,', replace: 'barred: [],' }],
+    plants: 'the cluster state that introduces a new configuration does not block reassigned addresses',
+    edits: [{ file: 'src/core/reconfig/proposal.ts', find: 'barred: change.barred,', replace: 'barred: [],' }],
     caughtBy: ['S1', 'S8', 'S11'],
     aim: 'owner-changes',
     seed: 3,
   },
   {
     name: 'bar-lifted-on-majority',
-    plants: 'the bar is lifted when most nodes have let go',
-    edits: [{ file: 'src/change/trial.ts', find: '[...nodes].every(isSilent)', replace: '[...nodes].some(isSilent)' }],
+    plants: 'a reassigned address is unblocked as soon as a majority of nodes has released it',
+    edits: [
+      {
+        file: 'src/core/reconfig/probation.ts',
+        find: '[...nodes].every(isSilent)',
+        replace: '[...nodes].some(isSilent)',
+      },
+    ],
     caughtBy: ['S1', 'S8', 'S11'],
     aim: 'owner-changes',
     seed: 9,
   },
   {
     name: 'said-before-dropped',
-    plants: 'a node says that nothing of the file before is left as soon as it runs the new one',
+    plants: 'a node reports that it has released everything from the old configuration as soon as it runs the new one',
     edits: [
       {
-        file: 'src/change/following.ts',
-        find: 'does && isClearOfFormerFile(world, takeover, membership.document(met));',
-        replace: 'does;',
+        file: 'src/core/reconfig/activation.ts',
+        find: 'runsKnownRevision && hasReleasedOldConfigResources(world, takeover, membership.clusterState(membershipState));',
+        replace: 'runsKnownRevision;',
       },
     ],
     caughtBy: ['S1', 'S8', 'S11'],
@@ -50,12 +56,12 @@ export const CHANGE: readonly Mutant[] = [
   },
   {
     name: 'old-coordinator-forgotten',
-    plants: 'a new coordinator lifts the bar without the nodes that it has never heard',
+    plants: 'a new coordinator unblocks a reassigned address without waiting for nodes that it has never heard from',
     edits: [
       {
-        file: 'src/change/trial.ts',
-        find: '  const areAll = now >= post.oldLeasesEnd && isClear',
-        replace: '  post = { ...post, oldLeasesEnd: 0 };\n  const areAll = isClear',
+        file: 'src/core/reconfig/probation.ts',
+        find: '  const areAll =\n    now >= election.oldLeasesEnd && hasLeftPreviousConfig',
+        replace: '  election = { ...election, oldLeasesEnd: 0 };\n  const areAll = hasLeftPreviousConfig',
       },
     ],
     caughtBy: ['S1', 'S8', 'S11'],
@@ -64,11 +70,11 @@ export const CHANGE: readonly Mutant[] = [
   },
   {
     name: 'old-lease-forgotten',
-    plants: 'with a faster timing the longer leases of the file before are forgotten',
+    plants: 'after a change to faster timing, the longer leases of the old configuration are ignored',
     edits: [
       {
-        file: 'src/change/proposal.ts',
-        find: 'Math.max(membership.grantedOverMs(world, document), change.overMs);',
+        file: 'src/core/reconfig/proposal.ts',
+        find: 'Math.max(membership.maxLeaseExpiryMs(world, document), change.overMs);',
         replace: 'change.overMs;',
       },
     ],
@@ -78,11 +84,11 @@ export const CHANGE: readonly Mutant[] = [
   },
   {
     name: 'taken-uncommitted',
-    plants: 'a file is taken as soon as it is proposed',
+    plants: 'a configuration is activated as soon as it is proposed',
     edits: [
       {
-        file: 'src/change/trial.ts',
-        find: '  if (post.committed.term !== met.record.term || compareVersions(post.committed, applied.since) < 0) return;\n',
+        file: 'src/core/reconfig/probation.ts',
+        find: '  if (election.committed.term !== membershipState.record.term || compareVersions(election.committed, applied.since) < 0)\n    return;\n',
         replace: '',
       },
     ],
@@ -92,13 +98,13 @@ export const CHANGE: readonly Mutant[] = [
   },
   {
     name: 'digest-not-revision',
-    plants: 'a proposal that was lost counts as committed when the same text is',
+    plants: 'a lost proposal counts as committed when another proposal with the same text is committed',
     edits: [
       {
-        file: 'src/change/following.ts',
-        find: '  if (order > 0) learn(context, word.revision, word.isOnTrial);',
+        file: 'src/core/reconfig/activation.ts',
+        find: '  if (order > 0) recordCommittedRevision(context, report.revision, report.isOnTrial);',
         replace:
-          '  const own = membership.document(context.membership)?.file;\n  if (order > 0) learn(context, own?.id === word.revision.id ? own : word.revision, word.isOnTrial);',
+          '  const own = membership.clusterState(context.membership)?.file;\n  if (order > 0) recordCommittedRevision(context, own?.id === report.revision.id ? own : report.revision, report.isOnTrial);',
       },
     ],
     caughtBy: ['S16', 'S1'],
@@ -107,18 +113,18 @@ export const CHANGE: readonly Mutant[] = [
   },
   {
     name: 'lease-under-any-file',
-    plants: 'a lease outlasts every change of the file, whatever document the node has',
-    edits: [{ file: 'src/membership/next-file.ts', find: KEEPS_LEASE, replace: '  return true;' }],
+    plants: 'a lease survives every configuration change, regardless of the cluster state on the node',
+    edits: [{ file: 'src/core/membership/apply-config.ts', find: KEEPS_LEASE, replace: '  return true;' }],
     caughtBy: ['S1', 'S8', 'S11'],
     aim: 'file-missed',
     seed: 3,
   },
   {
     name: 'lease-under-an-older-file',
-    plants: 'a lease outlasts a change of the file if the document names the file that ran so far',
+    plants: 'a lease survives a configuration change if the cluster state still names the old configuration',
     edits: [
       {
-        file: 'src/membership/next-file.ts',
+        file: 'src/core/membership/apply-config.ts',
         find: KEEPS_LEASE,
         replace:
           '  return applied !== undefined && [applied.before?.digest, record.document.digest].includes(before.digest);',
@@ -130,20 +136,22 @@ export const CHANGE: readonly Mutant[] = [
   },
   {
     name: 'text-missing-at-the-arbiter',
-    plants: 'a coordinator waits without end for the text of a file that it knows from the arbiter alone',
-    edits: [{ file: 'src/change/following.ts', find: '    met.forgone = revision;\n', replace: '' }],
+    plants: 'a coordinator waits forever for the text of a configuration that it knows only from the arbiter',
+    edits: [
+      { file: 'src/core/reconfig/activation.ts', find: '    membershipState.forgone = revision;\n', replace: '' },
+    ],
     caughtBy: ['L1', 'L3', 'L5'],
     aim: 'file-missed',
     seed: 2,
   },
   {
     name: 'held-by-position',
-    plants: 'a node tells what it holds by the places that the packages had in the file before',
+    plants: 'a node reports its packages by their positions in the old configuration',
     edits: [
       {
-        file: 'src/membership/words.ts',
-        find: 'encodeStanding(standing, packageNames(world)),',
-        replace: 'encodeStanding(standing, Object.keys(world.jobs)),',
+        file: 'src/core/membership/heartbeat-header.ts',
+        find: 'encodeHeartbeatHeader(standing, packageNames(world)),',
+        replace: 'encodeHeartbeatHeader(standing, Object.keys(world.jobs)),',
       },
     ],
     caughtBy: ['S1', 'S8', 'S11', 'S15', 'L1', 'L3', 'L5'],
@@ -152,12 +160,12 @@ export const CHANGE: readonly Mutant[] = [
   },
   {
     name: 'gate-forgets-first',
-    plants: 'the gate forgets an address that has left the file before that is off the NIC',
+    plants: 'the gate stops blocking a removed address before that address is deleted from the interface',
     edits: [
       {
-        file: 'drivers/simulator/gate-hand.ts',
-        find: 'this.#options.host.gate.raise(floating);',
-        replace: 'this.#options.host.gate.mind(this.#floating);',
+        file: 'drivers/simulator/gate-worker.ts',
+        find: 'this.#options.host.gate.install(floating);',
+        replace: 'this.#options.host.gate.setFloatingAddresses(this.#floating);',
       },
     ],
     caughtBy: ['S1', 'S2', 'S9'],
@@ -166,18 +174,20 @@ export const CHANGE: readonly Mutant[] = [
   },
   {
     name: 'sequences-from-0',
-    plants: 'heartbeats are counted from 0 again under a new file',
-    edits: [{ file: 'src/health/next-file.ts', find: '...known, paths,', replace: '...known, sequence: 0, paths,' }],
+    plants: 'heartbeat sequence numbers restart from 0 after a configuration change',
+    edits: [
+      { file: 'src/core/health/apply-config.ts', find: '...known, paths,', replace: '...known, sequence: 0, paths,' },
+    ],
     caughtBy: ['S15', 'L3', 'S5'],
     aim: 'apply',
     seed: 1,
   },
   {
     name: 'lease-ends-with-file',
-    plants: 'no lease outlasts a change of the file',
+    plants: 'every configuration change ends all leases',
     edits: [
       {
-        file: 'src/membership/next-file.ts',
+        file: 'src/core/membership/apply-config.ts',
         find: KEEPS_LEASE,
         replace: '  return false;',
       },
@@ -188,10 +198,10 @@ export const CHANGE: readonly Mutant[] = [
   },
   {
     name: 'endless-trial',
-    plants: 'a trial that does not end well goes on for ever',
+    plants: 'a probation period that does not succeed never ends',
     edits: [
       {
-        file: 'src/change/trial.ts',
+        file: 'src/core/reconfig/probation.ts',
         find: 'if (now - watch.since >= trial.confirmMs) fail(',
         replace: 'if (false) fail(',
       },
@@ -202,10 +212,10 @@ export const CHANGE: readonly Mutant[] = [
   },
   {
     name: 'barred-mac-tried',
-    plants: 'the MAC of a barred address is tried while another node has it',
+    plants: 'the virtual MAC of a blocked address is tested while another node is using it',
     edits: [
       {
-        file: 'src/takeover/mac/mac-test.ts',
+        file: 'src/core/takeover/mac/mac-test.ts',
         find: '    if (barred.includes(floating.prefix.address)) continue;\n',
         replace: '',
       },
@@ -216,12 +226,12 @@ export const CHANGE: readonly Mutant[] = [
   },
   {
     name: 'restart-not-awaited',
-    plants: 'a coordinator does not wait for a node that was given time to restart',
+    plants: 'the coordinator does not wait for a node that has announced a restart',
     edits: [
       {
-        file: 'src/membership/restart.ts',
-        find: 'leaseBound(post, node) + WAITED_MS',
-        replace: 'leaseBound(post, node)',
+        file: 'src/core/membership/restart.ts',
+        find: 'latestPossibleLeaseExpiry(election, node) + OBSERVER_WAIT_MS',
+        replace: 'latestPossibleLeaseExpiry(election, node)',
       },
     ],
     caughtBy: ['S1', 'S8', 'S11'],
@@ -230,10 +240,10 @@ export const CHANGE: readonly Mutant[] = [
   },
   {
     name: 'time-taken-unasked',
-    plants: 'a daemon that restarts keeps its gate open before the cluster knows of that',
+    plants: 'a restarting daemon keeps its gate open before the cluster has acknowledged the restart',
     edits: [
       {
-        file: 'src/membership/restart.ts',
+        file: 'src/core/membership/restart.ts',
         find: '  if (restart?.until !== null || document?.restarts?.[world.self.name] !== world.incarnation) return;\n  if (!isCommitted || lease.end <= now) return;',
         replace: '  if (restart?.until !== null || document === null || lease.end <= now) return;',
       },
@@ -244,10 +254,10 @@ export const CHANGE: readonly Mutant[] = [
   },
   {
     name: 'restart-over-early',
-    plants: 'a restart counts as over when the next daemon is heard, whatever its gate is like',
+    plants: 'a restart counts as complete when the new daemon sends a heartbeat, regardless of the state of its gate',
     edits: [
       {
-        file: 'src/membership/restart.ts',
+        file: 'src/core/membership/restart.ts',
         find: 'if (!peer?.standing || peer.incarnation === run) return false;',
         replace:
           "if (peer === undefined || peer.incarnation === run) return false;\n  if (peer.health === 'alive' || !peer.standing) return true;",

@@ -1,21 +1,24 @@
-/** Bugs in what is up: NICs, peers, frames that are old, forged or of another cluster file. */
+/**
+ * Planted bugs in health detection: interfaces, peers, and frames that are replayed, forged or sent under a different
+ * configuration.
+ */
 import type { Mutant } from './mutant.js';
 
-export const HEALTH: readonly Mutant[] = [
+export const HEALTH_MUTANTS: readonly Mutant[] = [
   {
     name: 'judged-before-draining',
-    plants: 'whoever slept takes the silence of that time for that of others',
+    plants: 'a daemon that was frozen blames other nodes for the messages that it missed',
     edits: [
       {
         file: 'drivers/simulator/driver.ts',
-        find: "    if (forMs > this.#options.timing.pollMs / 2) this.#give({ kind: 'stalled', forMs });\n",
+        find: "    if (forMs > this.#options.timing.pollMs / 2) this.#deliver({ kind: 'stalled', forMs });\n",
         replace: '    void forMs;\n',
       },
       {
         file: 'drivers/simulator/driver.ts',
-        find: '    while (!this.frozen && this.#unread.length > 0) this.#give(this.#unread.shift()!);',
+        find: '    while (!this.frozen && this.#unread.length > 0) this.#deliver(this.#unread.shift()!);',
         replace:
-          '    this.#woke();\n    while (!this.frozen && this.#unread.length > 0) this.#give(this.#unread.shift()!);',
+          '    this.#woke();\n    while (!this.frozen && this.#unread.length > 0) this.#deliver(this.#unread.shift()!);',
       },
     ],
     caughtBy: ['S10'],
@@ -23,13 +26,13 @@ export const HEALTH: readonly Mutant[] = [
     seed: 1,
   },
   {
-    name: 'two-nics-condemned',
-    plants: 'a NIC that hears nobody is condemned without a third to speak against it',
+    name: 'two-nics-marked-down',
+    plants: 'an interface that receives nothing is marked down without confirmation from a third interface',
     edits: [
       {
-        file: 'src/health/nic.ts',
-        find: '  const third = missesWhatOthersHear(evidence);',
-        replace: '  const third = missesWhatOthersHear(evidence) || evidence.proven;',
+        file: 'src/core/health/nic-diagnosis.ts',
+        find: '  const third = missesWhatOthersReceive(evidence);',
+        replace: '  const third = missesWhatOthersReceive(evidence) || evidence.proven;',
       },
     ],
     caughtBy: ['S10', 'L2', 'L6'],
@@ -38,11 +41,11 @@ export const HEALTH: readonly Mutant[] = [
   },
   {
     name: 'full-polling-skipped',
-    plants: 'a missed poll starts no full polling',
+    plants: 'a missed poll frame does not start a test of all interfaces',
     edits: [
       {
-        file: 'src/health/poller.ts',
-        find: '    net.holdMs = close ? Math.min(2 * net.holdMs, 50 * pollMs) : 2 * pollMs;\n  }\n  enterFull(context, net, net.holdMs, cause, evidence);',
+        file: 'src/core/health/poller.ts',
+        find: '    net.holdMs = close ? Math.min(2 * net.holdMs, 50 * pollMs) : 2 * pollMs;\n  }\n  enterFullPolling(context, net, net.holdMs, cause, evidence);',
         replace:
           '    net.holdMs = close ? Math.min(2 * net.holdMs, 50 * pollMs) : 2 * pollMs;\n  }\n  void [cause, evidence];',
       },
@@ -53,10 +56,10 @@ export const HEALTH: readonly Mutant[] = [
   },
   {
     name: 'up-delay-skipped',
-    plants: 'a NIC counts as repaired the moment that it has a carrier',
+    plants: 'an interface counts as repaired as soon as it has a carrier',
     edits: [
       {
-        file: 'src/health/judgement.ts',
+        file: 'src/core/health/nic-evaluation.ts',
         find: '    if (now - since < upDelayMs) {',
         replace: '    if (now - since < 0 * upDelayMs) {',
       },
@@ -67,10 +70,10 @@ export const HEALTH: readonly Mutant[] = [
   },
   {
     name: 'flaps-forgotten',
-    plants: 'however often a NIC goes down, it is switched back to',
+    plants: 'addresses fail back to an interface no matter how often its link flaps',
     edits: [
       {
-        file: 'src/health/flap.ts',
+        file: 'src/core/health/flap.ts',
         find: '  if (nic.downs.length <= net.flapMax) return;',
         replace: '  if (nic.downs.length <= 1000 * net.flapMax) return;',
       },
@@ -81,11 +84,11 @@ export const HEALTH: readonly Mutant[] = [
   },
   {
     name: 'replay-window-off',
-    plants: 'a heartbeat that was heard before is heard again',
+    plants: 'a replayed heartbeat is accepted',
     edits: [
       {
-        file: 'src/health/replay.ts',
-        find: '  if (sequence > seen.highest) return false;',
+        file: 'src/core/health/replay.ts',
+        find: '  if (sequence > replayWindow.highest) return false;',
         replace: '  if (sequence > 0) return false;',
       },
     ],
@@ -95,10 +98,10 @@ export const HEALTH: readonly Mutant[] = [
   },
   {
     name: 'poll-replay-off',
-    plants: 'a poll frame that was heard before is heard again',
+    plants: 'a replayed poll frame is accepted',
     edits: [
       {
-        file: 'src/health/session.ts',
+        file: 'src/core/health/session.ts',
         find: '  if (poll.sequence <= (nic.hears[key]?.sequence ?? 0) || poll.sequence <= sender.settled) return ',
         replace: '  if (poll.sequence <= 0) return ',
       },
@@ -109,7 +112,7 @@ export const HEALTH: readonly Mutant[] = [
   },
   {
     name: 'damaged-beat-taken',
-    plants: 'the seal of a heartbeat is not looked at',
+    plants: 'heartbeats are not authenticated',
     edits: [
       {
         file: 'drivers/simulator/plain-cipher.ts',
@@ -123,12 +126,12 @@ export const HEALTH: readonly Mutant[] = [
   },
   {
     name: 'other-file-counts',
-    plants: 'a node with another cluster file counts',
+    plants: 'the vote of a node with a different configuration is counted',
     edits: [
       {
-        file: 'src/health/admission.ts',
-        find: '  if (!digestOf(world).startsWith(beat.digest)) {',
-        replace: '  if (!digestOf(world).startsWith(beat.digest) && now < 0) {',
+        file: 'src/core/health/admission.ts',
+        find: '  if (!shortConfigDigest(world).startsWith(heartbeat.digest)) {',
+        replace: '  if (!shortConfigDigest(world).startsWith(heartbeat.digest) && now < 0) {',
       },
     ],
     caughtBy: ['S12'],
@@ -137,10 +140,10 @@ export const HEALTH: readonly Mutant[] = [
   },
   {
     name: 'long-frames-unheeded',
-    plants: 'a NIC that passes small frames only is as good as any other',
+    plants: 'an interface that drops large frames counts as healthy',
     edits: [
       {
-        file: 'src/health/long-frame.ts',
+        file: 'src/core/health/mtu-probe.ts',
         find: '  return nic.long?.fails ? ',
         replace: "  return nic.long?.fails && nic.nic === '' ? ",
       },

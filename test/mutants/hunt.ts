@@ -1,49 +1,58 @@
-/** Seed after seed, until an invariant says what a bug has done. */
+/** Tries one seed after another until a planted bug violates an invariant. */
 import type { InvariantName, Mutant } from './mutant.js';
-import { runTrial } from './trial.js';
+import { runExplorerProcess } from './trial.js';
 
-export interface HuntOptions {
-  /** Built with the bug, and without it. */
+export interface SeedSearchOptions {
+  /** The explorer bundle with the bug (`explorer`) and without it (`clean`). */
   explorer: string;
   clean: string;
-  /** What may say so; another invariant that the bug breaks, too, is not what it is planted for. */
+  /**
+   * The invariants that count as catching the bug. Violations of other invariants are ignored, because the bug was not
+   * planted to test them.
+   */
   caughtBy: readonly InvariantName[];
-  /** So many at most. */
+  /** The maximum number of seeds to try per strategy. */
   seeds: number;
   aims: readonly (string | null)[];
 }
 
-export interface Caught {
+export interface CaughtViolation {
   invariant: InvariantName;
   seed: number;
   text: string;
 }
 
-export interface Hunt {
+export interface SeedSearchResult {
   aim: string | null;
-  caught: Caught | null;
+  caught: CaughtViolation | null;
   seeds: number;
-  /** Processor time of the explorer with the bug in it. */
+  /** The CPU time used by the explorer that contains the bug. */
   cpuMs: number;
   broke: string | null;
 }
 
-/** Of one seed, with a bug that makes it slow. */
+/** The time limit for one seed, which allows for a bug that slows the run down. */
 const SEED_WITHIN_MS = 120_000;
 
-/** The aim that is asked for, else the one that it is known to be caught by. */
-export function aimsOf({ aim }: Mutant, asked: string | undefined): (string | null)[] {
+/** Returns the requested strategy, or else the one that is known to catch the bug. */
+export function strategiesToTry({ aim }: Mutant, asked: string | undefined): (string | null)[] {
   return [asked === undefined ? aim : asked === 'drawn' ? null : asked];
 }
 
-/** From 1 on. A seed that breaks an invariant without the bug, too, catches nothing. */
-export async function hunt({ explorer, clean, caughtBy, seeds, aims }: HuntOptions): Promise<Hunt> {
-  const found: Hunt = { aim: null, caught: null, seeds: 0, cpuMs: 0, broke: null };
+/** Searches seeds from 1 upward. A seed does not count if it also violates an invariant without the bug. */
+export async function searchForCatchingSeed({
+  explorer,
+  clean,
+  caughtBy,
+  seeds,
+  aims,
+}: SeedSearchOptions): Promise<SeedSearchResult> {
+  const found: SeedSearchResult = { aim: null, caught: null, seeds: 0, cpuMs: 0, broke: null };
   for (const aim of aims) {
     found.aim = aim;
     for (let from = 1; from <= seeds;) {
       const withinMs = SEED_WITHIN_MS * Math.min(20, seeds - from + 1);
-      const { lines, broke } = await runTrial({
+      const { lines, broke } = await runExplorerProcess({
         explorer,
         order: { aim, from, to: seeds, untilCaught: true },
         withinMs,
@@ -55,7 +64,7 @@ export async function hunt({ explorer, clean, caughtBy, seeds, aims }: HuntOptio
       if (last === undefined) break;
       from = last.seed + 1;
       const said = last.violations.find((one) => caughtBy.some((name) => name === one.invariant));
-      if (said === undefined || !(await isClean(clean, aim, last.seed))) continue;
+      if (said === undefined || !(await passesWithoutBug(clean, aim, last.seed))) continue;
       found.caught = { invariant: said.invariant as InvariantName, seed: last.seed, text: said.text };
       return found;
     }
@@ -63,8 +72,8 @@ export async function hunt({ explorer, clean, caughtBy, seeds, aims }: HuntOptio
   return found;
 }
 
-export async function isClean(clean: string, aim: string | null, seed: number): Promise<boolean> {
-  const trial = await runTrial({
+export async function passesWithoutBug(clean: string, aim: string | null, seed: number): Promise<boolean> {
+  const trial = await runExplorerProcess({
     explorer: clean,
     order: { aim, from: seed, to: seed, untilCaught: true },
     withinMs: SEED_WITHIN_MS,

@@ -1,13 +1,13 @@
-/** Bugs in leases and gates: how long a node may serve, and what holds it to that. */
+/** Planted bugs in leases and the gate, which determine how long a node may serve and enforce that limit. */
 import type { Mutant } from './mutant.js';
 
-export const LEASE: readonly Mutant[] = [
+export const LEASE_MUTANTS: readonly Mutant[] = [
   {
     name: 'lease-from-arrival',
-    plants: 'a lease counts from when the grant came, not from when its answer was sent',
+    plants: 'a node measures its lease from the arrival of the grant, instead of from when it sent its own reply',
     edits: [
       {
-        file: 'src/membership/lease.ts',
+        file: 'src/core/membership/lease.ts',
         find: '  const end = sentAt + durationMs;',
         replace: '  const end = now + durationMs;',
       },
@@ -18,7 +18,7 @@ export const LEASE: readonly Mutant[] = [
   },
   {
     name: 'renewal-not-armed',
-    plants: 'the gate takes a write however long ago its lease was checked',
+    plants: 'the gate accepts an update no matter how long ago the lease was checked',
     edits: [
       {
         file: 'drivers/gate-write.ts',
@@ -32,7 +32,7 @@ export const LEASE: readonly Mutant[] = [
   },
   {
     name: 'gate-stays-open',
-    plants: 'the element of the lease has no time-out: only the daemon closes the gate',
+    plants: 'the nftables element for the lease has no timeout, so only the daemon can close the gate',
     edits: [
       {
         file: 'drivers/gate-write.ts',
@@ -46,10 +46,10 @@ export const LEASE: readonly Mutant[] = [
   },
   {
     name: 'lease-loss-ignored',
-    plants: 'a node whose lease is over goes on until it is told otherwise, and renews its gate',
+    plants: 'a node whose lease has expired keeps serving and renewing its gate until it is told to stop',
     edits: [
       {
-        file: 'src/membership/lease.ts',
+        file: 'src/core/membership/lease.ts',
         find: '  return end > now ? end : null;',
         replace: '  return end > 0 ? Math.max(end, now + 500) : null;',
       },
@@ -60,7 +60,7 @@ export const LEASE: readonly Mutant[] = [
   },
   {
     name: 'left-in-held',
-    plants: 'an address stays in the set of those that the gate lets speak',
+    plants: 'a released address stays in the set of addresses that the gate allows',
     edits: [
       {
         file: 'drivers/simulator/gate.ts',
@@ -74,16 +74,16 @@ export const LEASE: readonly Mutant[] = [
   },
   {
     name: 'announced-after-surrender',
-    plants: 'a burst of announcements goes on after its address was given away',
+    plants: 'a node keeps announcing an address after it has released it',
     edits: [
       {
-        file: 'src/takeover/announce/announce.ts',
-        find: '  delete state.bursts[burstKey(net, address)];\n}\n\n/** When',
-        replace: '  burstKey(net, address);\n}\n\n/** When',
+        file: 'src/core/takeover/announce/announce.ts',
+        find: '  delete state.bursts[burstKey(net, address)];\n}\n\n/** Returns the time',
+        replace: '  burstKey(net, address);\n}\n\n/** Returns the time',
       },
       {
-        file: 'src/takeover/turn.ts',
-        find: 'return mayAnnounce(context, nic, address) && (context.mandate.leaseEnd ?? false);',
+        file: 'src/core/takeover/step.ts',
+        find: 'return mayAnnounce(context, nic, address) && (context.servingPermission.leaseEnd ?? false);',
         replace: 'return mayAnnounce(context, nic, address) || true;',
       },
     ],
@@ -93,12 +93,12 @@ export const LEASE: readonly Mutant[] = [
   },
   {
     name: 'guests-shut-out',
-    plants: 'the gate looks at what only passes through its host, too',
+    plants: 'the gate also blocks traffic that the host only forwards',
     edits: [
       {
         file: 'drivers/simulator/host.ts',
-        find: '    if (mac !== null) this.#emit(way.nic, mac, passed);',
-        replace: '    if (mac !== null) this.#transmit(way.nic, mac, passed);',
+        find: '    if (mac !== null) this.#emit(route.nic, mac, passed);',
+        replace: '    if (mac !== null) this.#transmit(route.nic, mac, passed);',
       },
     ],
     caughtBy: ['L1'],
@@ -107,7 +107,7 @@ export const LEASE: readonly Mutant[] = [
   },
   {
     name: 'gate-written-too-long',
-    plants: 'the remainder of a lease is written into the kernel without the time that arming took',
+    plants: 'the remaining lease time is written to the kernel without subtracting the time that the update took',
     edits: [
       {
         file: 'drivers/gate-write.ts',

@@ -1,15 +1,15 @@
-/** Bugs in who is the cluster: votes, documents, voters, the arbiter. */
+/** Planted bugs in cluster membership: votes, the cluster state, voters and the arbiter. */
 import type { Mutant } from './mutant.js';
 
-export const MEMBERSHIP: readonly Mutant[] = [
+export const MEMBERSHIP_MUTANTS: readonly Mutant[] = [
   {
     name: 'age-guessed',
-    plants: 'after its start a voter takes for granted that it last answered a coordinator long ago',
+    plants: 'after a restart, a voter assumes that it last answered a coordinator long ago',
     edits: [
       {
-        file: 'src/membership/member.ts',
-        find: '  state.heardAt = now;\n  state.answeredAt = now;\n  putOff(context);',
-        replace: '  state.heardAt = now;\n  state.answeredAt = now - 5000;\n  putOff(context);',
+        file: 'src/core/membership/member.ts',
+        find: '  state.heardAt = now;\n  state.answeredAt = now;\n  resetElectionTimer(context);',
+        replace: '  state.heardAt = now;\n  state.answeredAt = now - 5000;\n  resetElectionTimer(context);',
       },
     ],
     caughtBy: ['S1', 'S9', 'S11'],
@@ -18,12 +18,12 @@ export const MEMBERSHIP: readonly Mutant[] = [
   },
   {
     name: 'vote-not-synced',
-    plants: 'what a node says leaves before what it depends on is on its disk',
+    plants: 'a node sends a message before the state that the message depends on is stored on disk',
     edits: [
       {
-        file: 'src/membership/speech.ts',
-        find: '  state.outbox.push({ after: state.storeId, to, message, again });',
-        replace: '  state.outbox.push({ after: state.storedId, to, message, again });',
+        file: 'src/core/membership/outbox.ts',
+        find: '  state.outbox.push({ after: state.storeId, to, message, again: isResend });',
+        replace: '  state.outbox.push({ after: state.storedId, to, message, isResend });',
       },
     ],
     caughtBy: ['S1', 'S4', 'L3', 'S9', 'S11'],
@@ -32,11 +32,11 @@ export const MEMBERSHIP: readonly Mutant[] = [
   },
   {
     name: 'old-document-elected',
-    plants: 'who stands need not have the newest document',
+    plants: 'a node without the latest cluster state can be elected coordinator',
     edits: [
       {
-        file: 'src/membership/election.ts',
-        find: '  return compareVersions(version, versionOf(state.record)) >= 0;',
+        file: 'src/core/membership/election.ts',
+        find: '  return compareVersions(version, clusterStateVersionInRecord(state.record)) >= 0;',
         replace: '  return version !== null || state !== null;',
       },
     ],
@@ -46,13 +46,13 @@ export const MEMBERSHIP: readonly Mutant[] = [
   },
   {
     name: 'joint-skipped',
-    plants: 'the voters change in one step, without the majority of those before',
+    plants: 'the set of voters changes in one step, without a majority of the old voters',
     edits: [
       {
-        file: 'src/membership/voters.ts',
-        find: '  const voters = { next: [...wanted].sort(byName), previous: next };\n  post.why = reasons(context, post, document, wanted);\n  decide(context, post.why, voters);\n  putForward(context, post, { ...document, voters }, ',
+        file: 'src/core/membership/voters.ts',
+        find: '  const voters = { next: [...wanted].sort(byName), previous: next };\n  election.why = voterChangeReasons(context, election, document, wanted);\n  recordVoterDecisions(context, election.why, voters);\n  appendClusterState(context, election, { ...document, voters }, ',
         replace:
-          '  const voters = { next: [...wanted].sort(byName), previous: next };\n  post.why = reasons(context, post, document, wanted);\n  decide(context, post.why, voters);\n  putForward(context, post, { ...document, voters: { next: voters.next } }, ',
+          '  const voters = { next: [...wanted].sort(byName), previous: next };\n  election.why = voterChangeReasons(context, election, document, wanted);\n  recordVoterDecisions(context, election.why, voters);\n  appendClusterState(context, election, { ...document, voters: { next: voters.next } }, ',
       },
     ],
     caughtBy: ['S1', 'S4', 'S9', 'S11'],
@@ -61,12 +61,12 @@ export const MEMBERSHIP: readonly Mutant[] = [
   },
   {
     name: 'no-wait-after-election',
-    plants: 'a new coordinator does not wait for the leases of the one before',
+    plants: 'a new coordinator does not wait for the leases granted by its predecessor to expire',
     edits: [
       {
-        file: 'src/membership/election.ts',
-        find: 'takePost(context, newest + grantedOverMs(world, document));',
-        replace: 'takePost(context, Math.min(now, newest + grantedOverMs(world, document)));',
+        file: 'src/core/membership/election.ts',
+        find: 'becomeCoordinator(context, newest + maxLeaseExpiryMs(world, document));',
+        replace: 'becomeCoordinator(context, Math.min(now, newest + maxLeaseExpiryMs(world, document)));',
       },
     ],
     caughtBy: ['S1', 'S9', 'S11'],
@@ -75,12 +75,12 @@ export const MEMBERSHIP: readonly Mutant[] = [
   },
   {
     name: 'given-away-early',
-    plants: 'a package goes as soon as its holder is silent, whatever lease that may have',
+    plants: 'a package fails over as soon as its active node stops responding, even if that node still has a lease',
     edits: [
       {
-        file: 'src/membership/proposal.ts',
-        find: '  return now >= Math.max(leaseBound(post, node), silentAt(world, state, post, node));',
-        replace: '  return now >= silentAt(world, state, post, node);',
+        file: 'src/core/membership/proposal.ts',
+        find: '  return now >= Math.max(latestPossibleLeaseExpiry(election, node), nodeLostAt(world, state, election, node));',
+        replace: '  return now >= nodeLostAt(world, state, election, node);',
       },
     ],
     caughtBy: ['S1', 'S9', 'S11'],
@@ -89,11 +89,11 @@ export const MEMBERSHIP: readonly Mutant[] = [
   },
   {
     name: 'grant-beyond-own-lease',
-    plants: 'a coordinator grants whole leases, however little is left of its own',
+    plants: 'a coordinator grants full-length leases even if its own lease is about to expire',
     edits: [
       {
-        file: 'src/membership/coordinator.ts',
-        find: 'Math.min(leaseMs(timing), majorityLeaseEnd(world, state, post) - now)',
+        file: 'src/core/membership/coordinator.ts',
+        find: 'Math.min(leaseMs(timing), majorityLeaseEnd(world, state, election) - now)',
         replace: 'leaseMs(timing)',
       },
     ],
@@ -103,10 +103,10 @@ export const MEMBERSHIP: readonly Mutant[] = [
   },
   {
     name: 'halt-claimed-early',
-    plants: 'a package counts as let go of once that has begun',
+    plants: 'a package counts as released as soon as it begins to stop',
     edits: [
       {
-        file: 'src/membership/answer.ts',
+        file: 'src/core/membership/follower.ts',
         find: '  return packageNames(world).filter((name) => world.jobs[name]?.held ?? true);',
         replace:
           "  return packageNames(world).filter((name) => (world.jobs[name]?.held ?? true) && world.jobs[name]?.state !== 'halting');",
@@ -118,10 +118,10 @@ export const MEMBERSHIP: readonly Mutant[] = [
   },
   {
     name: 'uncommitted-served',
-    plants: 'a placement is served before it is known to be committed',
+    plants: 'a node serves a package before it knows that the placement is committed',
     edits: [
       {
-        file: 'src/membership/lease.ts',
+        file: 'src/core/membership/lease.ts',
         find: 'const isGranted = lease.term === durable.version.term && compareVersions(epoch, lease.committed) <= 0;',
         replace: 'const isGranted = lease.term === durable.version.term;',
       },
@@ -132,12 +132,12 @@ export const MEMBERSHIP: readonly Mutant[] = [
   },
   {
     name: 'answer-counted-on-arrival',
-    plants: 'a coordinator counts its lease from when an answer came, not from when it asked',
+    plants: 'a coordinator measures its lease from the arrival of a reply, instead of from when it sent the request',
     edits: [
       {
-        file: 'src/membership/coordinator.ts',
-        find: '  acked(post, voterKey({ name: node, storageId }), sentAt, version);',
-        replace: '  acked(post, voterKey({ name: node, storageId }), now, version);',
+        file: 'src/core/membership/coordinator.ts',
+        find: '  recordAck(election, voterKey({ name: node, storageId }), sentAt, version);',
+        replace: '  recordAck(election, voterKey({ name: node, storageId }), now, version);',
       },
     ],
     caughtBy: ['S1', 'S2', 'S9', 'S11'],
@@ -146,13 +146,13 @@ export const MEMBERSHIP: readonly Mutant[] = [
   },
   {
     name: 'other-term-answered',
-    plants: 'the coordinator of a former term is answered under that term, and counts it',
+    plants: 'a node replies to the coordinator of an earlier term, which counts the reply',
     edits: [
       {
-        file: 'src/membership/answer.ts',
-        find: "    return say(state, node, {\n      kind: 'reply',\n      pre: true,\n      yes: false,\n      term: state.record.term,\n      storageId,\n      round: 0,\n      ageMs: 0,\n    });",
+        file: 'src/core/membership/follower.ts',
+        find: "    return enqueueMessage(state, node, {\n      kind: 'reply',\n      pre: true,\n      yes: false,\n      term: state.record.term,\n      storageId,\n      round: 0,\n      ageMs: 0,\n    });",
         replace:
-          "    const [version, held] = [versionOf(state.durable), heldPackages(context.world)];\n    const own = nextSequence(context);\n    return say(state, node, { kind: 'answer', term, echo: { incarnation, sequence }, sequence: own, storageId, version, held });",
+          "    const [version, held] = [clusterStateVersionInRecord(state.durable), packagesWithAddressesOnHost(context.world)];\n    const own = nextMessageSequence(context);\n    return enqueueMessage(state, node, { kind: 'answer', term, echo: { incarnation, sequence }, sequence: own, storageId, version, held });",
       },
     ],
     caughtBy: ['S1', 'S2', 'S9', 'S11'],
@@ -161,11 +161,11 @@ export const MEMBERSHIP: readonly Mutant[] = [
   },
   {
     name: 'arbiter-id-reused',
-    plants: 'an arbiter that lost its data is the same voter again',
+    plants: 'an arbiter that has lost its data still counts as the same voter',
     edits: [
       {
-        file: 'src/membership/arbiter.ts',
-        find: '  const storageId = drawWords(world, 4);\n',
+        file: 'src/core/membership/arbiter.ts',
+        find: '  const storageId = randomHexWords(world, 4);\n',
         replace: "  const storageId = 'a'.repeat(32);\n",
       },
     ],
@@ -175,7 +175,7 @@ export const MEMBERSHIP: readonly Mutant[] = [
   },
   {
     name: 'arbiter-compare-skipped',
-    plants: 'the arbiter takes a write, whatever was written since',
+    plants: 'the arbiter accepts a write even if its record has changed since it was read',
     edits: [
       {
         file: 'drivers/simulator/arbiter.ts',
@@ -188,11 +188,11 @@ export const MEMBERSHIP: readonly Mutant[] = [
     seed: 1,
   },
   {
-    name: 'vote-kept-in-the-dark',
-    plants: 'a coordinator that reaches no client renews its lease with the arbiter as often as any other',
+    name: 'vote-kept-without-clients',
+    plants: 'a coordinator that cannot reach any client renews its lease with the arbiter at the normal rate',
     edits: [
       {
-        file: 'src/membership/service.ts',
+        file: 'src/core/membership/arbiter-yield.ts',
         find: "  if (reach === 'well') return { counts: 'nodes'",
         replace: "  if (reach !== undefined) return { counts: 'nodes'",
       },
@@ -203,13 +203,13 @@ export const MEMBERSHIP: readonly Mutant[] = [
   },
   {
     name: 'storage-id-reused',
-    plants: 'a voter that lost its disk comes back as the voter that it was',
+    plants: 'a voter that has lost its stored state returns as the same voter',
     edits: [
       {
-        file: 'src/membership/durable.ts',
-        find: '  state.record = { storageId: drawStorageId(world), term: 0,',
+        file: 'src/core/membership/durable.ts',
+        find: '  state.record = { storageId: generateStorageId(world), term: 0,',
         replace:
-          "  state.record = { storageId: (void drawStorageId, world.self.name.charCodeAt(0).toString(16).padStart(32, '0')), term: 0,",
+          "  state.record = { storageId: (void generateStorageId, world.self.name.charCodeAt(0).toString(16).padStart(32, '0')), term: 0,",
       },
     ],
     caughtBy: ['S1', 'S2', 'S4', 'S9', 'S11'],
@@ -218,12 +218,13 @@ export const MEMBERSHIP: readonly Mutant[] = [
   },
   {
     name: 'joint-for-ever',
-    plants: 'a change of voters is never finished',
+    plants: 'a change to the set of voters never completes',
     edits: [
       {
-        file: 'src/membership/voters.ts',
-        find: '  if (document?.voters.previous === undefined || changeableDocument',
-        replace: '  if (document?.voters.previous === undefined || document.version.revision > 0 || changeableDocument',
+        file: 'src/core/membership/voters.ts',
+        find: '  if (document?.voters.previous === undefined || clusterStateIfChangeable',
+        replace:
+          '  if (document?.voters.previous === undefined || document.version.revision > 0 || clusterStateIfChangeable',
       },
     ],
     caughtBy: ['L5'],
@@ -232,12 +233,12 @@ export const MEMBERSHIP: readonly Mutant[] = [
   },
   {
     name: 'other-storage-unseen',
-    plants: 'voters are compared by their names alone: one with another storage id gets no vote',
+    plants: 'voters are compared by name only, so a node with a new storage ID never gets a vote',
     edits: [
       {
-        file: 'src/membership/voters.ts',
+        file: 'src/core/membership/voters.ts',
         find: '  return voters.map(voterKey).sort().join(',
-        replace: '  return namesOf(voters).sort().join(',
+        replace: '  return voterNames(voters).sort().join(',
       },
     ],
     caughtBy: ['L5'],
@@ -246,12 +247,12 @@ export const MEMBERSHIP: readonly Mutant[] = [
   },
   {
     name: 'deaf-to-polls',
-    plants: 'where each node is its own quorum only heartbeats tell that the other one lives',
+    plants: 'with `quorum: none`, poll frames do not count as a sign that the other node is alive',
     edits: [
       {
-        file: 'src/membership/solo.ts',
-        find: '  if (!livesUnheard(world, health, name, now) || ',
-        replace: "  if (!livesUnheard(world, health, name, now) || name !== '' || ",
+        file: 'src/core/membership/solo.ts',
+        find: '  if (!isAliveWithoutHeartbeats(world, health, name, now) || ',
+        replace: "  if (!isAliveWithoutHeartbeats(world, health, name, now) || name !== '' || ",
       },
     ],
     caughtBy: ['S1'],
@@ -260,12 +261,12 @@ export const MEMBERSHIP: readonly Mutant[] = [
   },
   {
     name: 'looking-shuts',
-    plants: 'a fence agent that only looks around counts as having shut the node',
+    plants: 'a fence agent that only checks status counts as having fenced the node',
     edits: [
       {
-        file: 'src/membership/fence-agent.ts',
-        find: "  if (GATES.test(run.agent)) return 'gate';",
-        replace: "  if (GATES.test(run.agent)) return 'node';",
+        file: 'src/core/membership/fence-agent.ts',
+        find: "  if (HEURISTIC_AGENTS.test(run.agent)) return 'gate';",
+        replace: "  if (HEURISTIC_AGENTS.test(run.agent)) return 'node';",
       },
     ],
     caughtBy: ['S1', 'S9', 'S11'],
@@ -274,11 +275,11 @@ export const MEMBERSHIP: readonly Mutant[] = [
   },
   {
     name: 'receiver-told-early',
-    plants: 'the new node of a prepared move may start before the old one has let go',
+    plants: 'the destination node of a planned move can start the package before the source node has released it',
     edits: [
       {
-        file: 'src/membership/handover.ts',
-        find: '    if (node === receiver && !post.given.includes(key)) stopBefore(epoch);\n',
+        file: 'src/core/membership/handover.ts',
+        find: '    if (node === receiver && !election.given.includes(key)) stopBefore(epoch);\n',
         replace: '    if (node === receiver && receiver === null) stopBefore(epoch);\n',
       },
     ],
@@ -287,17 +288,17 @@ export const MEMBERSHIP: readonly Mutant[] = [
     seed: 1,
   },
   {
-    name: 'giver-forgotten',
-    plants: 'a prepared move that was halted half way goes on without a thought of the old node',
+    name: 'source-node-forgotten',
+    plants: 'a planned move that was interrupted continues without waiting for the source node',
     edits: [
       {
-        file: 'src/membership/proposal.ts',
+        file: 'src/core/membership/proposal.ts',
         find: 'node === node && present.giver === undefined)',
         replace: 'node === node)',
       },
       {
-        file: 'src/package/placement.ts',
-        find: 'giver !== undefined && picture.released[name] !== true',
+        file: 'src/core/placement/placement.ts',
+        find: 'giver !== undefined && snapshot.released[name] !== true',
         replace: 'false',
       },
     ],

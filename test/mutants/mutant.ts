@@ -1,33 +1,36 @@
-/** A planted bug: edits of source files, made while the explorer is built and never on the disk. */
+/**
+ * Defines a planted bug (mutant): source edits that are applied while the explorer is bundled and never written to
+ * disk.
+ */
 
-/** What must always hold (docs/invariants.md). */
+/** The name of an invariant in docs/reference/internals/invariants.md. */
 export type InvariantName = `S${number}` | `L${number}`;
 
-export interface Edit {
-  /** From the root of the repository. */
+export interface SourceEdit {
+  /** The path relative to the repository root. */
   file: string;
-  /** Stands in the file exactly once. */
+  /** The text to replace. It must occur exactly once in the file. */
   find: string;
   replace: string;
 }
 
 export interface Mutant {
-  /** `lease-from-arrival`. */
+  /** A unique name, such as `lease-from-arrival`. */
   name: string;
-  /** What it plants, in words. */
+  /** A description of the bug. */
   plants: string;
-  /** More than one where two layers guard the same thing. */
-  edits: readonly Edit[];
-  /** Which may say so first. */
+  /** The source edits. There are several if two layers guard against the same failure. */
+  edits: readonly SourceEdit[];
+  /** The invariants that may be the first to catch the bug. */
   caughtBy: readonly InvariantName[];
-  /** Which schedules; null: drawn ones. */
+  /** The strategy that generates the fault schedules. It is null for purely random schedules. */
   aim: string | null;
-  /** Of that aim: a cheap one that catches it, and that the explorer passes without the bug. */
+  /** A fast seed for that strategy that catches the bug and passes without it. */
   seed: number;
 }
 
-/** That file with the bug in it. Throws an Error whose message says why it cannot be planted. */
-export function planted({ name, edits }: Pick<Mutant, 'name' | 'edits'>, file: string, source: string): string {
+/** Returns the source of `file` with the bug applied. Throws an error that explains why if the edits do not apply. */
+export function applyMutant({ name, edits }: Pick<Mutant, 'name' | 'edits'>, file: string, source: string): string {
   let text = source;
   for (const { find, replace } of edits.filter((edit) => edit.file === file)) {
     const times = text.split(find).length - 1;

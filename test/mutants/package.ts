@@ -1,28 +1,28 @@
-/** Bugs in who should run what, and when it may go elsewhere. */
+/** Planted bugs in package placement, and in the conditions for moving a package to another node. */
 import type { Mutant } from './mutant.js';
 
-export const PACKAGE: readonly Mutant[] = [
+export const PACKAGE_MUTANTS: readonly Mutant[] = [
   {
     name: 'stale-pass-believed',
-    plants: 'a package leaves a failing check for a node that passed at any time, and may fail for the same reason',
+    plants: 'after a failed health check, a package moves to a node whose last passing result is outdated',
     edits: [
       {
-        file: 'src/package/checked.ts',
+        file: 'src/core/placement/check-results.ts',
         find: '  return there?.passes === true && there.failure >=',
         replace: '  return there?.passes === true && 0 * there.failure + Infinity >=',
       },
     ],
     caughtBy: ['L6'],
     aim: 'services-die',
-    seed: 2,
+    seed: 12,
   },
   {
     name: 'halt-and-start-overlap',
-    plants: 'a package is started elsewhere once its holder was told to halt it, done or not',
+    plants: 'a package starts on another node as soon as the active node is told to stop it',
     edits: [
       {
-        file: 'src/membership/proposal.ts',
-        find: "if (ordered === 'halt' && hasLetGo(context, post, node, name))",
+        file: 'src/core/membership/proposal.ts',
+        find: "if (ordered === 'halt' && hasConfirmedRelease(context, election, node, name))",
         replace: "if (ordered === 'halt')",
       },
     ],
@@ -32,12 +32,12 @@ export const PACKAGE: readonly Mutant[] = [
   },
   {
     name: 'let-go-not-heard',
-    plants: 'that a holder let go counts for nothing: only the end of its lease does',
+    plants: 'the coordinator ignores that a node has released a package, and waits for its lease to expire',
     edits: [
       {
-        file: 'src/membership/proposal.ts',
-        find: 'return hasCommitted(post, node) && !post.answered',
-        replace: 'return false && !post.answered',
+        file: 'src/core/membership/proposal.ts',
+        find: 'return hasStoredCommittedState(election, node) && !election.answered',
+        replace: 'return false && !election.answered',
       },
     ],
     caughtBy: ['L1', 'L3', 'L4', 'L5'],
@@ -46,10 +46,10 @@ export const PACKAGE: readonly Mutant[] = [
   },
   {
     name: 'epoch-kept',
-    plants: 'a package that goes to another node keeps its epoch',
+    plants: 'a package keeps its epoch when it moves to another node',
     edits: [
       {
-        file: 'src/membership/proposal.ts',
+        file: 'src/core/membership/proposal.ts',
         find: '    return { node, epoch, state: ordered, giver: { node: present.node, epoch: present.epoch } };',
         replace:
           '    return { node, epoch: present.epoch, state: ordered, giver: { node: present.node, epoch: present.epoch } };',
@@ -61,10 +61,10 @@ export const PACKAGE: readonly Mutant[] = [
   },
   {
     name: 'failback-at-once',
-    plants: 'a package goes home the moment that its primary node is there',
+    plants: 'a package fails back as soon as its primary node returns',
     edits: [
       {
-        file: 'src/package/better-place.ts',
+        file: 'src/core/placement/voluntary-moves.ts',
         find: '  if (!picture.lasts(`home-fit ${candidate.name} ${run}`, 5 * picture.nodeTimeoutMs)) return null;',
         replace: '  picture.lasts(`home-fit ${candidate.name} ${run}`, 5 * picture.nodeTimeoutMs);',
       },
@@ -74,16 +74,16 @@ export const PACKAGE: readonly Mutant[] = [
     seed: 1,
   },
   {
-    name: 'wish-outlives-target',
-    plants: 'a package waits for the node that an operator chose, dead or not, as long as the request lives',
+    name: 'move-outlives-target',
+    plants: 'a package keeps waiting for the node that an operator chose, even if that node is offline',
     edits: [
       {
-        file: 'src/package/placement.ts',
-        find: ' && failure(picture, name, wish) === null;',
-        replace: ' && (failure(picture, name, wish) === null || true);',
+        file: 'src/core/placement/placement.ts',
+        find: ' &&\n      whyPackageWillNotRun(picture, name, requestedNode) === null;',
+        replace: ' && (whyPackageWillNotRun(picture, name, requestedNode) === null || true);',
       },
       {
-        file: 'src/package/task.ts',
+        file: 'src/core/placement/task.ts',
         find: '      if (failed !== null) return `',
         replace: "      if (failed === '') return `",
       },
@@ -94,12 +94,13 @@ export const PACKAGE: readonly Mutant[] = [
   },
   {
     name: 'dead-holder-keeps-it',
-    plants: 'a package of a node that is lost stays there',
+    plants: 'a package never fails over from an offline node',
     edits: [
       {
-        file: 'src/membership/proposal.ts',
-        find: '  return now >= Math.max(leaseBound(post, node), silentAt(world, state, post, node));',
-        replace: '  return now < 0 * Math.max(leaseBound(post, node), silentAt(world, state, post, node));',
+        file: 'src/core/membership/proposal.ts',
+        find: '  return now >= Math.max(latestPossibleLeaseExpiry(election, node), nodeLostAt(world, state, election, node));',
+        replace:
+          '  return now < 0 * Math.max(latestPossibleLeaseExpiry(election, node), nodeLostAt(world, state, election, node));',
       },
     ],
     caughtBy: ['L1'],
@@ -108,15 +109,15 @@ export const PACKAGE: readonly Mutant[] = [
   },
   {
     name: 'disk-of-target-unseen',
-    plants: 'a package is moved to a node that says that it can store nothing',
+    plants: 'a package is moved to a node that has reported that it cannot write its state',
     edits: [
       {
-        file: 'src/package/candidate.ts',
+        file: 'src/core/placement/eligibility.ts',
         find: '  if (!stores) return ',
         replace: "  if (health === 'alive') return null;\n  if (!stores) return ",
       },
       {
-        file: 'src/package/candidate.ts',
+        file: 'src/core/placement/eligibility.ts',
         find: '  if (there.isBehind) return ',
         replace: '  if (there.isBehind && !byOperator) return ',
       },
@@ -127,16 +128,89 @@ export const PACKAGE: readonly Mutant[] = [
   },
   {
     name: 'served-in-fragments',
-    plants: 'a holder that loses its lease again and again keeps its packages',
+    plants: 'a node that repeatedly loses its lease keeps its packages',
     edits: [
       {
-        file: 'src/membership/fitness.ts',
-        find: '  return lapses.length === LAPSES && now',
-        replace: '  return lapses.length > LAPSES && now',
+        file: 'src/core/membership/node-fitness.ts',
+        find: '  return lapses.length === LEASE_LOSS_LIMIT && now',
+        replace: '  return lapses.length > LEASE_LOSS_LIMIT && now',
       },
     ],
     caughtBy: ['L1'],
     aim: 'ill-in-a-move',
     seed: 1,
+  },
+  {
+    name: 'moves-max-stops-failover',
+    plants: 'a package that has moved `movesMax` times does not fail over, even from a dead node',
+    edits: [
+      {
+        file: 'src/core/placement/leaving.ts',
+        find: '  const mayMove = canMoveAutomatically(one);',
+        replace:
+          '  const mayMove = canMoveAutomatically(one) && (picture.memory.moves[candidate.name] ?? []).length < candidate.movesMax;',
+      },
+    ],
+    caughtBy: ['L1'],
+    aim: 'failures-then-death',
+    seed: 1,
+  },
+  {
+    name: 'ban-keeps-package-down',
+    plants: 'a package is never retried on a node where one of its programs has failed',
+    edits: [{ file: 'src/core/placement/eligibility.ts', find: ' && !there.isPardoned', replace: '' }],
+    caughtBy: ['L1'],
+    aim: 'crash-loop',
+    seed: 1,
+  },
+  {
+    name: 'back-off-never-grows',
+    plants: 'a package that keeps failing is retried every second',
+    edits: [{ file: 'src/core/placement/damping.ts', find: '2 * recent.backOffMs', replace: 'recent.backOffMs' }],
+    caughtBy: ['L6'],
+    aim: 'crash-loop',
+    seed: 1,
+  },
+  {
+    name: 'failback-ignores-moves-max',
+    plants: 'a package fails back however often it has moved',
+    edits: [
+      {
+        file: 'src/core/placement/voluntary-moves.ts',
+        find: '  if (movedTooOften(picture, candidate)) return null;',
+        replace: '',
+      },
+    ],
+    caughtBy: ['L6'],
+    aim: 'primary-keeps-failing',
+    seed: 1,
+  },
+  {
+    name: 'required-check-last-resort',
+    plants: 'a required check is treated as optional if no node passes it',
+    edits: [
+      {
+        file: 'src/core/health/check.ts',
+        find: '  return verdict?.failing != null && !checks[verdict.failing]!.required;',
+        replace: '  return verdict?.failing != null;',
+      },
+    ],
+    caughtBy: ['S17'],
+    aim: 'stale-standby',
+    seed: 2,
+  },
+  {
+    name: 'required-check-after-reboot',
+    plants: 'after a reboot, the active node serves its package before it has run the required checks',
+    edits: [
+      {
+        file: 'src/core/takeover/serving-permission.ts',
+        find: 'context.servingPermission.passesRequiredChecks(name)',
+        replace: 'true',
+      },
+    ],
+    caughtBy: ['S17'],
+    aim: 'stale-standby',
+    seed: 28,
   },
 ];

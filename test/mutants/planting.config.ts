@@ -1,14 +1,16 @@
-/** For `tested.test.ts`: vitest runs the sources with the bug in them that BATON_PLANTED names. */
+/** The vitest configuration for `tested-slow.test.ts`. It runs the sources with the planted bug that BATON_PLANTED names. */
 import { relative } from 'node:path';
 import { defineConfig } from 'vitest/config';
-import { ROOT } from './build.js';
-import { planted } from './mutant.js';
-import { TESTED } from './tested.js';
+import { REPO_ROOT } from './build.js';
+import { applyMutant } from './mutant.js';
+import { UNIT_TESTED_MUTANTS } from './tested.js';
 
-const bug = TESTED.find(({ name }) => name === process.env['BATON_PLANTED'])!;
+const bug = UNIT_TESTED_MUTANTS.find(({ name }) => name === process.env['BATON_PLANTED'])!;
 
 export default defineConfig({
-  root: ROOT,
-  plugins: [{ name: 'planting', enforce: 'pre', transform: (text, path) => planted(bug, relative(ROOT, path), text) }],
+  root: REPO_ROOT,
+  plugins: [
+    { name: 'planting', enforce: 'pre', transform: (text, path) => applyMutant(bug, relative(REPO_ROOT, path), text) },
+  ],
   test: { include: [bug.test.file], testNamePattern: bug.test.name },
 });

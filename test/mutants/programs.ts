@@ -1,18 +1,18 @@
-/** Planted bugs in how programs are started, watched and halted. */
-import type { Edit, Mutant } from './mutant.js';
+/** Planted bugs in how programs are started, monitored and stopped. */
+import type { SourceEdit, Mutant } from './mutant.js';
 
-const edit = (file: string, find: string, replace: string): Edit[] => [
-  { file: `src/takeover/${file}.ts`, find, replace },
+const edit = (file: string, find: string, replace: string): SourceEdit[] => [
+  { file: `src/core/takeover/${file}.ts`, find, replace },
 ];
 
-export const PROGRAMS: readonly Mutant[] = [
+export const PROGRAM_MUTANTS: readonly Mutant[] = [
   {
     name: 'halt-in-file-order',
-    plants: 'the program that was started first is halted first',
+    plants: 'programs are stopped in their start order instead of in reverse order',
     edits: edit(
-      'program/course',
-      '    haltStep(context, course, stack.at(-1)!);',
-      '    haltStep(context, course, stack[0]!);',
+      'program/lifecycle',
+      '    haltStep(context, programState, stack.at(-1)!);',
+      '    haltStep(context, programState, stack[0]!);',
     ),
     caughtBy: ['S11', 'L7'],
     aim: 'halt-hangs',
@@ -20,58 +20,58 @@ export const PROGRAMS: readonly Mutant[] = [
   },
   {
     name: 'halt-beside-start',
-    plants: 'a halt does not wait for the command that is under way',
-    edits: edit('program/course', '  if (course.runs.some(isUnderWay)) return false;\n', ''),
+    plants: 'a stop command does not wait for the command that is still running',
+    edits: edit('program/lifecycle', '  if (programState.runs.some(isRunInProgress)) return false;\n', ''),
     caughtBy: ['S11'],
     aim: 'start-called-off',
     seed: 16,
   },
   {
     name: 'starts-side-by-side',
-    plants: 'a program starts before the one before it runs',
-    edits: edit('program/course', '  if (course.runs.some(isUnderWay)) return;\n', ''),
+    plants: 'a program starts before the preceding program is running',
+    edits: edit('program/lifecycle', '  if (programState.runs.some(isRunInProgress)) return;\n', ''),
     caughtBy: ['S11'],
     aim: 'halt-hangs',
     seed: 2,
   },
   {
     name: 'gate-before-program',
-    plants: 'the address answers before the programs run',
-    edits: edit('program/turns', ".answers === 'in-order'", ".name !== ''"),
+    plants: 'the virtual IP answers before the programs are running',
+    edits: edit('program/start-order', ".answers === 'in-order'", ".name !== ''"),
     caughtBy: ['S11'],
     aim: 'programs-in-peace',
     seed: 3,
   },
   {
     name: 'let-go-before-halt',
-    plants: 'a node says that it has let go when the addresses are off, whatever its programs do',
-    edits: edit('floating/job', 'hasAny || holdsPrograms(context, name)', 'hasAny'),
+    plants: 'a node reports a package as released once its addresses are removed, even if its programs still run',
+    edits: edit('floating/job', 'hasAny || mayPackageHaveProgramsRunning(context, name)', 'hasAny'),
     caughtBy: ['S11'],
     aim: 'programs-in-peace',
     seed: 1,
   },
   {
     name: 'programs-forgotten',
-    plants: 'a daemon that starts does not ask what runs',
-    edits: edit('program/told', 'input.runs ?? []', '[]'),
+    plants: 'a starting daemon does not check which programs are already running',
+    edits: edit('program/inputs', 'input.runs ?? []', '[]'),
     caughtBy: ['S11', 'S13'],
     aim: 'programs-in-peace',
     seed: 1,
   },
   {
     name: 'halted-at-restart',
-    plants: 'a daemon that starts halts programs before it can have a lease',
-    edits: edit('program/course', 'return isUndecided ?', 'return false ?'),
+    plants: 'a starting daemon stops programs before it has had time to obtain a lease',
+    edits: edit('program/lifecycle', 'return isUndecided ?', 'return false ?'),
     caughtBy: ['S13'],
     aim: 'programs-in-peace',
     seed: 2,
   },
   {
     name: 'processes-left',
-    plants: 'a program counts as halted when its halt has ended, though its processes live',
+    plants: 'a program counts as stopped when its stop command exits, even if its processes are still alive',
     edits: edit(
       'program/stack',
-      '  if (!isDead(course, start)) return false;',
+      '  if (!areProcessesGone(programState, start)) return false;',
       "  if (start.kind === 'service') return start.isGone;",
     ),
     caughtBy: ['L7'],
@@ -80,26 +80,39 @@ export const PROGRAMS: readonly Mutant[] = [
   },
   {
     name: 'restarts-uncounted',
-    plants: 'a program that keeps dying is restarted for ever',
-    edits: edit('program/review', '  course.restarts[program.id] = [...lately, now];\n', ''),
+    plants: 'a program that keeps crashing is restarted forever',
+    edits: edit('program/review', '  programState.restarts[program.id] = [...recentRestarts, now];\n', ''),
     caughtBy: ['L6'],
     aim: 'programs-die',
     seed: 3,
   },
   {
     name: 'monitor-ignored',
-    plants: 'a monitor that fails changes nothing',
-    edits: edit('program/watching', "finding === 'ill' || ", ''),
+    plants: 'a failed monitor command is ignored',
+    edits: edit('program/monitoring', "finding === 'ill' || ", ''),
     caughtBy: ['L1'],
     aim: 'programs-die',
     seed: 1,
   },
   {
     name: 'drains-under-any-lease',
-    plants: 'an address waits for a halt that hangs, and answers again with the next lease, though another node has it',
-    edits: edit('floating/job', 'return isOurs && hasLease(context) && haltsInOrder', 'return haltsInOrder'),
+    plants:
+      'a virtual IP stays configured while a stop command hangs, and answers again under the next lease although it has moved',
+    edits: edit(
+      'floating/job',
+      'return isOurs && hasValidLease(context) && hasProgramsToStopInOrder',
+      'return hasProgramsToStopInOrder',
+    ),
     caughtBy: ['S1'],
     aim: 'halt-hangs',
+    seed: 2,
+  },
+  {
+    name: 'monitor-blocks-others',
+    plants: 'a monitor that hangs blocks the other monitors of its package',
+    edits: edit('program/monitoring', ' && now < (programState.monitorsWaitUntil ?? 0)', ''),
+    caughtBy: ['L8'],
+    aim: 'hung-monitor',
     seed: 2,
   },
 ];

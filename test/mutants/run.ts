@@ -1,15 +1,16 @@
 /**
- * `npm run mutants`: each planted bug against the explorer, seed after seed until it is caught. A table; exit code 1 if one survives.
+ * `npm run mutants` runs the explorer against each planted bug, seed after seed, until the bug is caught. It prints a
+ * table, and exits with code 1 if a bug survives.
  *
  *   npm run mutants -- [NAME...] [--seeds 5000] [--aim AIM] [--jobs 1] [--json] [--markdown FILE]
  */
 import { writeFileSync } from 'node:fs';
 import { parseArgs } from 'node:util';
-import { Builder } from './build.js';
+import { MutantBuilder } from './build.js';
 import { MUTANTS } from './catalogue.js';
-import { aimsOf, hunt, type Hunt } from './hunt.js';
+import { strategiesToTry, searchForCatchingSeed, type SeedSearchResult } from './hunt.js';
 import type { Mutant } from './mutant.js';
-import { page, type Row } from './page.js';
+import { renderPlantedBugsPage, type MutantResult } from './page.js';
 
 const { values, positionals } = parseArgs({
   allowPositionals: true,
@@ -30,13 +31,13 @@ if (unknown.length > 0) {
 }
 
 const width = Math.max(...chosen.map(({ name }) => name.length));
-const builder = new Builder();
+const builder = new MutantBuilder();
 const clean = await builder.build(null);
 const left = [...chosen];
-const rows: Row[] = [];
+const rows: MutantResult[] = [];
 let survivors = 0;
 
-function row({ name }: Mutant, { caught, seeds, cpuMs, broke, aim }: Hunt): string {
+function row({ name }: Mutant, { caught, seeds, cpuMs, broke, aim }: SeedSearchResult): string {
   const by = caught
     ? `${caught.invariant} ${aim ?? 'drawn'} ${caught.seed}`
     : `SURVIVED${broke === null ? '' : `: ${broke}`}`;
@@ -46,12 +47,12 @@ function row({ name }: Mutant, { caught, seeds, cpuMs, broke, aim }: Hunt): stri
 async function job(): Promise<void> {
   for (let mutant = left.shift(); mutant; mutant = left.shift()) {
     const explorer = await builder.build(mutant);
-    const found = await hunt({
+    const found = await searchForCatchingSeed({
       explorer,
       clean,
       caughtBy: mutant.caughtBy,
       seeds: Number(values.seeds),
-      aims: aimsOf(mutant, values.aim),
+      aims: strategiesToTry(mutant, values.aim),
     });
     rows.push({ mutant, found });
     if (found.caught === null) survivors++;
@@ -63,6 +64,6 @@ async function job(): Promise<void> {
 
 await Promise.all(Array.from({ length: Number(values.jobs) }, job));
 await builder.end();
-if (values.markdown !== undefined) writeFileSync(values.markdown, page(chosen, rows));
+if (values.markdown !== undefined) writeFileSync(values.markdown, renderPlantedBugsPage(chosen, rows));
 if (!values.json) process.stdout.write(`${chosen.length - survivors} of ${chosen.length} caught\n`);
 process.exitCode = survivors > 0 ? 1 : 0;

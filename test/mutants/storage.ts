@@ -1,23 +1,29 @@
-/** Planted bugs by which two nodes use one disk. */
+/** Planted bugs that let two nodes use the same disk at once. */
 import type { Mutant } from './mutant.js';
 
-export const STORAGE: readonly Mutant[] = [
+export const STORAGE_MUTANTS: readonly Mutant[] = [
   {
     name: 'lease-is-enough',
-    plants: 'an exclusive package goes on when the lease of its holder is over',
-    edits: [{ file: 'src/membership/proposal.ts', find: ' || mayUseStorage(context, post, node, name)', replace: '' }],
+    plants: 'an exclusive package fails over as soon as the lease of its active node expires',
+    edits: [
+      {
+        file: 'src/core/membership/proposal.ts',
+        find: ' || mayUseStorage(context, election, node, name)',
+        replace: '',
+      },
+    ],
     caughtBy: ['S14'],
     aim: 'storage',
     seed: 11,
   },
   {
     name: 'left-is-enough',
-    plants: 'a node that has said goodbye counts as having no storage',
+    plants: 'a node that has announced its shutdown is assumed to have released its storage',
     edits: [
       {
-        file: 'src/membership/proposal.ts',
-        find: '|| isCutOff(state, node))',
-        replace: "|| isCutOff(state, node) || state.peers[node]?.health === 'left')",
+        file: 'src/core/membership/proposal.ts',
+        find: '|| isCutOffFromStorage(state, node))',
+        replace: "|| isCutOffFromStorage(state, node) || state.peers[node]?.health === 'left')",
       },
     ],
     caughtBy: ['S14'],
@@ -26,10 +32,10 @@ export const STORAGE: readonly Mutant[] = [
   },
   {
     name: 'ports-are-enough',
-    plants: 'closed network ports count as having cut the storage',
+    plants: 'closing the switch ports of a node counts as cutting off its storage',
     edits: [
       {
-        file: 'src/membership/fence-agent.ts',
+        file: 'src/core/membership/fence-agent.ts',
         find: "cuts === 'ports' ? undefined",
         replace: "cuts === 'ports' ? 'power'",
       },
@@ -40,9 +46,15 @@ export const STORAGE: readonly Mutant[] = [
   },
   {
     name: 'failed-is-halted',
-    plants: 'a halt that failed counts as done',
+    plants: 'a failed stop command counts as successful',
     edits: [
-      { file: 'src/takeover/program/remains.ts', find: 'if (!start.exclusive || ', replace: 'if (!start.isStale || ' },
+      {
+        file: 'src/core/takeover/program/leftovers.ts',
+        find: 'if (!start.exclusive || ',
+        replace: 'if (!start.isStale || ',
+      },
+      // The check of the block device is a second defense, which would hide the bug.
+      { file: 'src/core/takeover/program/device.ts', find: 'if (!exclusive || ', replace: 'if (exclusive || ' },
     ],
     caughtBy: ['S14'],
     aim: 'storage',
@@ -50,12 +62,12 @@ export const STORAGE: readonly Mutant[] = [
   },
   {
     name: 'said-before-look',
-    plants: 'a daemon that starts says that it holds nothing before it has looked',
+    plants: 'a starting daemon reports that it runs nothing before it has checked',
     edits: [
       {
-        file: 'src/takeover/program/remains.ts',
-        find: '{ runs, unseen }: Course): boolean {\n  return unseen.length > 0',
-        replace: '{ runs, unseen, looks }: Course): boolean {\n  return unseen.some((id) => id in looks)',
+        file: 'src/core/takeover/program/leftovers.ts',
+        find: '{ runs, unseen }: PackageProgramState): boolean {\n  return unseen.length > 0',
+        replace: '{ runs, unseen, looks }: PackageProgramState): boolean {\n  return unseen.some((id) => id in looks)',
       },
     ],
     caughtBy: ['S14'],
@@ -64,18 +76,24 @@ export const STORAGE: readonly Mutant[] = [
   },
   {
     name: 'ledger-alone',
-    plants: 'what has no record is not looked for',
-    edits: [{ file: 'src/takeover/program/looking.ts', find: 'course.unseen.push(id)', replace: 'continue' }],
+    plants: 'baton does not probe for programs that it has no record of',
+    edits: [
+      {
+        file: 'src/core/takeover/program/stop-verification.ts',
+        find: 'programState.unseen.push(id)',
+        replace: 'continue',
+      },
+    ],
     caughtBy: ['S14'],
     aim: 'storage',
     seed: 153,
   },
   {
     name: 'ledger-late',
-    plants: 'a start has its record only when it has ended',
+    plants: 'the start of a program is recorded only after it has finished',
     edits: [
       {
-        file: 'src/takeover/program/told.ts',
+        file: 'src/core/takeover/program/inputs.ts',
         find: 'input.runs ?? []',
         replace: "(input.runs ?? []).filter((it) => it.does !== 'start' || it.outcome)",
       },
@@ -86,13 +104,13 @@ export const STORAGE: readonly Mutant[] = [
   },
   {
     name: 'no-lease-needed',
-    plants: 'a node without a lease starts what its document places there',
+    plants: 'a node without a lease starts the packages that its cluster state assigns to it',
     edits: [
       {
-        file: 'src/takeover/mandate.ts',
-        find: '  if (!hasLease(context) || isSurrendering',
+        file: 'src/core/takeover/serving-permission.ts',
+        find: '  if (!hasValidLease(context) || hasShutdownHandoverEnded',
         replace:
-          '  if (!hasLease(context) && isPlacedHere(context, name)) return context.mandate.document.placements[name].epoch;\n  if (isSurrendering',
+          '  if (!hasValidLease(context) && isPlacedHere(context, name)) return context.servingPermission.document.placements[name].epoch;\n  if (hasShutdownHandoverEnded',
       },
     ],
     caughtBy: ['S11', 'S14'],
@@ -101,15 +119,15 @@ export const STORAGE: readonly Mutant[] = [
   },
   {
     name: 'any-document',
-    plants: 'a lease is good under whatever document is on the disk',
+    plants: 'a lease is accepted together with any cluster state that is stored on disk',
     edits: [
-      { file: 'src/membership/lease.ts', find: 'compareVersions(durable, need) < 0', replace: 'false' },
+      { file: 'src/core/membership/lease.ts', find: 'compareVersions(durable, need) < 0', replace: 'false' },
       {
-        file: 'src/membership/lease.ts',
+        file: 'src/core/membership/lease.ts',
         find: 'const newest = state.record.document;',
         replace: 'const newest = durable;',
       },
-      { file: 'src/membership/lease.ts', find: 'lease.term === durable.version.term && ', replace: '' },
+      { file: 'src/core/membership/lease.ts', find: 'lease.term === durable.version.term && ', replace: '' },
     ],
     caughtBy: ['S11', 'S14'],
     aim: 'storage',
@@ -117,11 +135,11 @@ export const STORAGE: readonly Mutant[] = [
   },
   {
     name: 'dog-fed-blindly',
-    plants: 'the watchdog is fed whatever the node holds without a lease',
+    plants: 'the watchdog is fed even if the node runs an exclusive package without a lease',
     edits: [
       {
-        file: 'src/takeover/program/watchdog.ts',
-        find: 'const holds = holdsAnyExclusive(state.programs);',
+        file: 'src/core/takeover/program/watchdog.ts',
+        find: 'const holds = mayAnyExclusiveProgramBeRunning(state.programs);',
         replace: 'const holds = false;',
       },
     ],
@@ -131,11 +149,11 @@ export const STORAGE: readonly Mutant[] = [
   },
   {
     name: 'dog-sees-mounts',
-    plants: 'the watchdog is fed while a mount is under way',
+    plants: 'the watchdog is fed while a mount is still in progress',
     edits: [
       {
-        file: 'src/takeover/program/watchdog.ts',
-        find: 'const holds = holdsAnyExclusive(state.programs);',
+        file: 'src/core/takeover/program/watchdog.ts',
+        find: 'const holds = mayAnyExclusiveProgramBeRunning(state.programs);',
         replace:
           'const holds = Object.values(state.programs).some(({ runs }) => runs.some((it) => it.exclusive && it.outcome));',
       },
@@ -146,10 +164,10 @@ export const STORAGE: readonly Mutant[] = [
   },
   {
     name: 'stale-reopened',
-    plants: 'a node that is heard again gets its disks back with its old mount',
+    plants: 'a fenced node that comes back online regains access to its disks while its old mount still exists',
     edits: [
       {
-        file: 'src/membership/fencing.ts',
+        file: 'src/core/membership/fencing.ts',
         find: 'standing.jobs[name]?.held === false || placed.includes(name)',
         replace: 'true',
       },
@@ -157,5 +175,56 @@ export const STORAGE: readonly Mutant[] = [
     caughtBy: ['S14'],
     aim: 'storage',
     seed: 47,
+  },
+  {
+    name: 'standbys-not-probed',
+    plants: 'standbys are never probed, so a second instance of an exclusive program goes unnoticed',
+    edits: [
+      {
+        file: 'src/core/takeover/program/lifecycle.ts',
+        find: '    probeForStrayProgramsOnStandby(context, name, programState);\n',
+        replace: '',
+      },
+    ],
+    caughtBy: ['S18'],
+    aim: 'stray-instance',
+    seed: 1,
+  },
+  {
+    name: 'stray-unmounted',
+    plants: 'a file system that somebody mounted on a standby is unmounted',
+    edits: [
+      {
+        file: 'src/core/takeover/program/strays.ts',
+        find: 'stray === undefined || isStorageProgram(program)',
+        replace: 'stray === undefined',
+      },
+      {
+        file: 'src/core/takeover/program/strays.ts',
+        find: 'isKnown && !isMounted && activeNode(context, name) === null',
+        replace: 'isKnown',
+      },
+    ],
+    caughtBy: ['S18'],
+    aim: 'stray-instance',
+    seed: 1,
+  },
+  {
+    name: 'device-not-checked',
+    plants: 'an exclusive package is released while a container still has its file system mounted',
+    edits: [{ file: 'src/core/takeover/program/device.ts', find: 'if (!exclusive || ', replace: 'if (exclusive || ' }],
+    caughtBy: ['S14'],
+    aim: 'held-mount',
+    seed: 6,
+  },
+  {
+    name: 'stray-blocks-nothing',
+    plants: 'a package fails over while a standby reports a second instance of it',
+    edits: [
+      { file: 'src/core/takeover/program/leftovers.ts', find: 'return unseen.length > 0 || ', replace: 'return ' },
+    ],
+    caughtBy: ['S18'],
+    aim: 'stray-instance',
+    seed: 1,
   },
 ];

@@ -1,20 +1,23 @@
-/** What is built with a bug in it: explores the seeds that its argument names, and writes a line of JSON for each. */
-import { exploreSeed } from '../../src/drill/explorer/exploration.js';
+/**
+ * The entry point that is bundled with a planted bug. It explores the seeds named in its argument and writes one line
+ * of JSON for each.
+ */
+import { exploreSeed } from '../../src/simulation/explorer/exploration.js';
 
-/** The argument, as JSON. */
-export interface SubjectOrder {
-  /** Null: schedules that nobody aimed; absent: as each seed has it by itself. */
+/** The command-line argument, which is passed as JSON. */
+export interface ExplorerRequest {
+  /** The strategy. If it is null, the schedules are purely random. If it is absent, each seed selects its own strategy. */
   aim?: string | null;
   from: number;
-  /** Inclusive. */
+  /** The last seed to run, inclusive. */
   to: number;
-  /** Every so-manieth from the first on. */
+  /** The step between seeds: every nth seed is run, starting with `from`. */
   every?: number;
-  /** Stop at the first seed with a violation. */
+  /** Whether to stop at the first seed with a violation. */
   untilCaught: boolean;
 }
 
-export interface SubjectLine {
+export interface SeedResultLine {
   seed: number;
   violations: { invariant: string; at: number; text: string }[];
   simulatedMs: number;
@@ -22,12 +25,12 @@ export interface SubjectLine {
   cpuMs: number;
 }
 
-const { aim, from, to, every = 1, untilCaught } = JSON.parse(process.argv[2]!) as SubjectOrder;
+const { aim, from, to, every = 1, untilCaught } = JSON.parse(process.argv[2]!) as ExplorerRequest;
 for (let seed = from; seed <= to; seed += every) {
   const before = process.cpuUsage();
   const { violations, simulatedMs, traceHash } = await exploreSeed(seed, aim);
   const { user, system } = process.cpuUsage(before);
-  const line: SubjectLine = { seed, violations, simulatedMs, traceHash, cpuMs: (user + system) / 1000 };
+  const line: SeedResultLine = { seed, violations, simulatedMs, traceHash, cpuMs: (user + system) / 1000 };
   process.stdout.write(`${JSON.stringify(line)}\n`);
   if (untilCaught && violations.length > 0) break;
 }

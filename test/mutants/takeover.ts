@@ -1,13 +1,13 @@
-/** Bugs in how addresses move: local switch, ledger, MACs, restart. */
+/** Planted bugs in how addresses move: interface failover, owned resources, MAC addresses and restarts. */
 import type { Mutant } from './mutant.js';
 
-export const TAKEOVER: readonly Mutant[] = [
+export const TAKEOVER_MUTANTS: readonly Mutant[] = [
   {
     name: 'switch-to-dead-standby',
-    plants: 'a standby need not be healthier than the NIC that it stands in for',
+    plants: 'addresses fail over to a standby interface that is no healthier than the current interface',
     edits: [
       {
-        file: 'src/takeover/switch/choice.ts',
+        file: 'src/core/takeover/switch/nic-selection.ts',
         find: "  if (verdict.health === 'down') return false;\n",
         replace: '',
       },
@@ -17,11 +17,30 @@ export const TAKEOVER: readonly Mutant[] = [
     seed: 1,
   },
   {
-    name: 'routes-in-wrong-order',
-    plants: 'routes by a gateway are made before the routes that say where the gateway is',
+    name: 'ifup-obstructed',
+    plants: 'addresses that ifdown has removed are restored while the link is down, so ifup fails',
     edits: [
       {
-        file: 'src/takeover/switch/plan-routes.ts',
+        file: 'src/core/takeover/switch/host-scripts.ts',
+        find: 'now < (hostScriptsWaitUntil(net) ?? now)',
+        replace: 'false',
+      },
+      {
+        file: 'src/core/takeover/switch/host-scripts.ts',
+        find: 'DURATION_MS: Ms = 10_000',
+        replace: 'DURATION_MS: Ms = -1',
+      },
+    ],
+    caughtBy: ['L3'],
+    aim: 'network-restart',
+    seed: 2,
+  },
+  {
+    name: 'routes-in-wrong-order',
+    plants: 'routes through a gateway are added before the routes that lead to that gateway',
+    edits: [
+      {
+        file: 'src/core/takeover/switch/plan-routes.ts',
         find: '.sort((a, b) => place(a) - place(b)).flat();',
         replace: '.sort((a, b) => place(b) - place(a)).flat();',
       },
@@ -32,12 +51,12 @@ export const TAKEOVER: readonly Mutant[] = [
   },
   {
     name: 'ipv6-leftovers',
-    plants: 'IPv6 routes stay on the NIC that was left',
+    plants: 'IPv6 routes stay on the old interface after an interface failover',
     edits: [
       {
-        file: 'src/takeover/switch/plan-routes.ts',
-        find: "    for (const route of left.reverse()) {\n      plan.push({ do: 'delete-route', route }, {",
-        replace: "    for (const route of left.slice(0, 0)) {\n      plan.push({ do: 'delete-route', route }, {",
+        file: 'src/core/takeover/switch/plan-routes.ts',
+        find: "    for (const route of toDelete.reverse()) {\n      plan.push({ do: 'delete-route', route }, {",
+        replace: "    for (const route of toDelete.slice(0, 0)) {\n      plan.push({ do: 'delete-route', route }, {",
       },
     ],
     caughtBy: ['S7'],
@@ -46,12 +65,12 @@ export const TAKEOVER: readonly Mutant[] = [
   },
   {
     name: 'address-on-both',
-    plants: 'addresses stay on the NIC that was left',
+    plants: 'addresses stay on the old interface after an interface failover',
     edits: [
       {
-        file: 'src/takeover/switch/plan.ts',
-        find: '    for (const address of bareFirst(going)) {',
-        replace: '    for (const address of bareFirst(going.slice(0, 0))) {',
+        file: 'src/core/takeover/switch/plan.ts',
+        find: '    for (const address of noPrefixRouteFirst(toRemove)) {',
+        replace: '    for (const address of noPrefixRouteFirst(toRemove.slice(0, 0))) {',
       },
     ],
     caughtBy: ['S3', 'S7'],
@@ -60,11 +79,11 @@ export const TAKEOVER: readonly Mutant[] = [
   },
   {
     name: 'ledger-ignored',
-    plants: 'what others added to a NIC is taken for what baton added',
+    plants: 'baton treats addresses that others added to an interface as its own',
     edits: [
       {
-        file: 'src/takeover/stopping.ts',
-        find: '  const { addresses, neighbours, groups } = state.ledger;\n  const homes = homesOf(world.self);',
+        file: 'src/core/takeover/stopping.ts',
+        find: '  const { addresses, neighbours, groups } = state.ledger;\n  const homes = primaryNicNames(world.self);',
         replace:
           '  const { neighbours, groups } = state.ledger;\n  const addresses = Object.values(world.host).flatMap(({ nic, addresses: there }) => there.map((address) => ({ nic, address })));\n  const homes: string[] = [];',
       },
@@ -75,12 +94,12 @@ export const TAKEOVER: readonly Mutant[] = [
   },
   {
     name: 'settings-not-put-back',
-    plants: 'an orderly stop leaves the settings of the NICs as baton had them',
+    plants: 'a clean shutdown does not restore the original sysctls of the interfaces',
     edits: [
       {
-        file: 'src/takeover/stopping.ts',
-        find: '...settings.map((x) => settingStep(x, x.original)),',
-        replace: '...settings.slice(0, 0).map((x) => settingStep(x, x.original)),',
+        file: 'src/core/takeover/stopping.ts',
+        find: '...settings.map((x) => sysctlStep(x, x.original)),',
+        replace: '...settings.slice(0, 0).map((x) => sysctlStep(x, x.original)),',
       },
     ],
     caughtBy: ['S6'],
@@ -89,12 +108,12 @@ export const TAKEOVER: readonly Mutant[] = [
   },
   {
     name: 'mac-at-two-ports',
-    plants: 'the NIC that loses its MAC to a standby keeps it',
+    plants: 'an interface keeps its MAC address after passing it to a standby interface',
     edits: [
       {
-        file: 'src/takeover/switch/mac-follow.ts',
-        find: '  return seen.mac === mac ? holders : [...holders, { nic: to, from: seen.mac, to: mac }];',
-        replace: '  return seen.mac === mac ? holders.slice(0, 0) : [{ nic: to, from: seen.mac, to: mac }];',
+        file: 'src/core/takeover/switch/mac-follow.ts',
+        find: '  return observed.mac === mac ? holders : [...holders, { nic: to, from: observed.mac, to: mac }];',
+        replace: '  return observed.mac === mac ? holders.slice(0, 0) : [{ nic: to, from: observed.mac, to: mac }];',
       },
     ],
     caughtBy: ['S8'],
@@ -103,10 +122,10 @@ export const TAKEOVER: readonly Mutant[] = [
   },
   {
     name: 'restart-not-adopted',
-    plants: 'what an earlier run left is taken off at once',
+    plants: 'a restarted daemon immediately removes the addresses that the previous run added',
     edits: [
       {
-        file: 'src/takeover/floating/floating.ts',
+        file: 'src/core/takeover/floating/floating.ts',
         find: '  floating.adopting = [...left];',
         replace: '  floating.adopting = [...left].slice(0, 0);',
       },
@@ -117,10 +136,10 @@ export const TAKEOVER: readonly Mutant[] = [
   },
   {
     name: 'switch-forgotten',
-    plants: 'a switch that was cut short is forgotten: what it was about is not in the record that is read',
+    plants: 'a restarted daemon forgets an interface failover that was interrupted',
     edits: [
       {
-        file: 'src/takeover/switch/adoption.ts',
+        file: 'src/core/takeover/switch/adoption.ts',
         find: '  net.unfinished = known?.plan ? (known.plan.to in world.host ? known.plan.to : known.plan.from) : null;',
         replace: "  net.unfinished = known?.plan?.to === '' ? '' : null;",
       },
@@ -131,12 +150,12 @@ export const TAKEOVER: readonly Mutant[] = [
   },
   {
     name: 'switch-takes-a-nap',
-    plants: 'a NIC that lost its carrier is left only after the grace of a start',
+    plants: 'failover from an interface without carrier is delayed by the startup grace period',
     edits: [
       {
-        file: 'src/takeover/switch/net-switch.ts',
-        find: '  return net.wasUp || state.run?.nets[net.net] ? 0 : state.startedAt + startGraceMs(world);',
-        replace: '  return state.startedAt + 20 * startGraceMs(world) * Number(net.wasUp);',
+        file: 'src/core/takeover/switch/interface-failover.ts',
+        find: '  return net.wasUp || state.run?.nets[net.net] ? 0 : state.startedAt + startupGraceMs(world);',
+        replace: '  return state.startedAt + 20 * startupGraceMs(world) * Number(net.wasUp);',
       },
     ],
     caughtBy: ['L2', 'L6'],
@@ -145,11 +164,11 @@ export const TAKEOVER: readonly Mutant[] = [
   },
   {
     name: 'former-address-stays',
-    plants: 'what a former cluster file had floating stays on its NIC',
+    plants: 'a virtual IP that was removed from the configuration stays on its interface',
     edits: [
       {
-        file: 'src/takeover/floating/former-file.ts',
-        find: '      .filter((address) => isOfFormerFile(context, address))\n',
+        file: 'src/core/takeover/floating/former-config.ts',
+        find: '      .filter((address) => isFormerFloatingAddress(context, address))\n',
         replace: '      .filter(() => false)\n',
       },
     ],
@@ -159,12 +178,12 @@ export const TAKEOVER: readonly Mutant[] = [
   },
   {
     name: 'secondaries-taken-along',
-    plants: "a service address takes the host's own off with it",
+    plants: "removing a virtual IP also removes the host's own address",
     edits: [
       {
-        file: 'src/takeover/heirs.ts',
-        find: '  if (!secondariesOn(seen).some((other) => isBehind(other, address))) return;\n',
-        replace: '  if (secondariesOn(seen).some((other) => isBehind(other, address))) return;\n',
+        file: 'src/core/takeover/dependent-addresses.ts',
+        find: '  if (!secondariesOn(observed).some((other) => isSecondaryOf(other, address))) return;\n',
+        replace: '  if (secondariesOn(observed).some((other) => isSecondaryOf(other, address))) return;\n',
       },
     ],
     caughtBy: ['S6', 'S3'],
@@ -173,10 +192,10 @@ export const TAKEOVER: readonly Mutant[] = [
   },
   {
     name: 'link-loss-forgotten',
-    plants: 'what the kernel dropped with a NIC that was set down is not put back',
+    plants: 'what the kernel removed when an interface was set down is not restored',
     edits: [
       {
-        file: 'src/takeover/switch/set-down.ts',
+        file: 'src/core/takeover/switch/link-loss.ts',
         find: '  if (lost === null) return false;',
         replace: '  if (lost === null || context.now > 0) return false;',
       },
@@ -186,13 +205,14 @@ export const TAKEOVER: readonly Mutant[] = [
     seed: 1,
   },
   {
-    name: 'latecomers-left',
-    plants: 'routes that come to the primary while its net is on a standby are left there, and go with its address',
+    name: 'late-routes-left',
+    plants:
+      'routes added to the primary interface while a standby is active are not moved, and are lost with its address',
     edits: [
       {
-        file: 'src/takeover/switch/latecomers.ts',
-        find: '  if (home === undefined || net.active === own.primary) return [];',
-        replace: '  if (home === undefined || net.active !== "") return [];',
+        file: 'src/core/takeover/switch/late-config.ts',
+        find: '  if (primary === undefined || net.active === own.primary) return [];',
+        replace: '  if (primary === undefined || net.active !== "") return [];',
       },
     ],
     caughtBy: ['S7', 'L3'],
@@ -200,13 +220,13 @@ export const TAKEOVER: readonly Mutant[] = [
     seed: 11,
   },
   {
-    name: 'strangers-unsought',
-    plants: 'a holder hears of a stranger with its address only if that speaks first',
+    name: 'conflicts-not-probed',
+    plants: 'the active node detects an address conflict only if the other host announces the address',
     edits: [
       {
-        file: 'src/takeover/announce/stranger.ts',
-        find: '    if (known !== undefined) ask(',
-        replace: '    if (known === null) ask(',
+        file: 'src/core/takeover/announce/conflict-probe.ts',
+        find: '    if (known !== undefined) sendProbe(',
+        replace: '    if (known === null) sendProbe(',
       },
     ],
     caughtBy: ['S9'],

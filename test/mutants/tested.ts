@@ -1,26 +1,26 @@
-/** Planted bugs that the explorer does not meet, each with the test of its rule, which has to fail with it. */
+/** Planted bugs that the explorer cannot find. Each one names the unit test that must fail when the bug is present. */
 import type { Mutant } from './mutant.js';
 
-export interface Tested extends Pick<Mutant, 'name' | 'plants' | 'edits'> {
-  /** Why no seed shows it. */
+export interface UnitTestedMutant extends Pick<Mutant, 'name' | 'plants' | 'edits'> {
+  /** The reason why no seed exposes the bug. */
   because: string;
   test: { file: string; name: string };
 }
 
-export const TESTED: readonly Tested[] = [
+export const UNIT_TESTED_MUTANTS: readonly UnitTestedMutant[] = [
   {
     name: 'grant-of-former-run',
-    plants: 'a grant for the daemon before counts for this one',
+    plants: 'a daemon accepts a lease that was granted to its previous run',
     because:
       'a heartbeat has to be under way for a whole restart, and to fit the number of an answer of the next daemon',
-    edits: [{ file: 'src/membership/lease.ts', find: 'echo.incarnation !== world.incarnation || ', replace: '' }],
-    test: { file: 'test/membership/coordinator.test.ts', name: 'a grant of another run' },
+    edits: [{ file: 'src/core/membership/lease.ts', find: 'echo.incarnation !== world.incarnation || ', replace: '' }],
+    test: { file: 'test/core/membership/coordinator.test.ts', name: 'a grant for another incarnation' },
   },
   {
     name: 'edited-file-overwritten',
-    plants: 'a cluster file that somebody has edited counts as an old one, and is replaced',
+    plants: 'a configuration file that was edited by hand is mistaken for an old revision and overwritten',
     because: 'what is lost is an edit, and no invariant looks at those',
-    edits: [{ file: 'src/daemon/file-record.ts', find: "diskId === onDisk ? 'old' : 'edited'", replace: "'old'" }],
-    test: { file: 'test/daemon/file-record.test.ts', name: 'finds an edit on its disk' },
+    edits: [{ file: 'src/core/revision-record.ts', find: "diskId === onDisk ? 'old' : 'edited'", replace: "'old'" }],
+    test: { file: 'test/core/revision-record.test.ts', name: 'the file on disk is a manual edit' },
   },
 ];

@@ -1,29 +1,29 @@
-/** Runs a built explorer in a process of its own, so that a bug may end or hang it. */
+/** Runs a bundled explorer in a separate process, because a planted bug may crash or hang it. */
 import { spawn } from 'node:child_process';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
-import type { SubjectLine, SubjectOrder } from './subject.js';
-import { fastestNode } from '../other-node.js';
+import type { SeedResultLine, ExplorerRequest } from './subject.js';
+import { fastestNodeBinary } from '../other-node.js';
 
-export interface TrialOptions {
-  /** As `Builder.build` gives it. */
+export interface ExplorerProcessOptions {
+  /** The bundled source, as returned by `MutantBuilder.build`. */
   explorer: string;
-  order: SubjectOrder;
-  /** Wall time; then it is ended. */
+  order: ExplorerRequest;
+  /** The wall-clock time limit, after which the process is killed. */
   withinMs: number;
-  onSeed?: (line: SubjectLine) => void;
+  onSeed?: (line: SeedResultLine) => void;
   signal?: AbortSignal;
 }
 
-export interface Trial {
-  lines: SubjectLine[];
-  /** Why it ended before its time; null: it did not. */
+export interface ExplorerProcessResult {
+  lines: SeedResultLine[];
+  /** The reason why the process ended abnormally. It is null if the process exited normally. */
   broke: string | null;
 }
 
-export async function runTrial(options: TrialOptions): Promise<Trial> {
+export async function runExplorerProcess(options: ExplorerProcessOptions): Promise<ExplorerProcessResult> {
   const folder = await mkdtemp(join(tmpdir(), 'baton-mutant-'));
   try {
     const file = join(folder, 'explorer.mjs');
@@ -34,25 +34,25 @@ export async function runTrial(options: TrialOptions): Promise<Trial> {
   }
 }
 
-function runIn(file: string, options: TrialOptions): Promise<Trial> {
+function runIn(file: string, options: ExplorerProcessOptions): Promise<ExplorerProcessResult> {
   const { order, withinMs, onSeed, signal } = options;
   return new Promise((done, failed) => {
-    const child = spawn(fastestNode(), [file, JSON.stringify(order)], {
+    const child = spawn(fastestNodeBinary(), [file, JSON.stringify(order)], {
       stdio: ['ignore', 'pipe', 'pipe'],
       timeout: withinMs,
       signal,
     });
-    const lines: SubjectLine[] = [];
-    let told = '';
+    const lines: SeedResultLine[] = [];
+    let stderrTail = '';
     createInterface({ input: child.stdout }).on('line', (text) => {
-      const line = JSON.parse(text) as SubjectLine;
+      const line = JSON.parse(text) as SeedResultLine;
       lines.push(line);
       onSeed?.(line);
     });
-    child.stderr.on('data', (chunk: Buffer) => (told = (told + chunk.toString()).slice(-2000)));
+    child.stderr.on('data', (chunk: Buffer) => (stderrTail = (stderrTail + chunk.toString()).slice(-2000)));
     child.on('error', failed);
     child.on('close', (code, ended) => {
-      const why = ended === null ? (told.trim().split('\n').at(-1) ?? '') : `no answer within ${withinMs} ms`;
+      const why = ended === null ? (stderrTail.trim().split('\n').at(-1) ?? '') : `no answer within ${withinMs} ms`;
       done({ lines, broke: code === 0 ? null : why });
     });
   });

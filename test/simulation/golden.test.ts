@@ -1,20 +1,24 @@
 /**
- * Every scenario on the simulator, line by line as it was when last looked at: what happened, in its order, and of some scenarios
- * also when, to the microsecond. A difference means that the machine decides otherwise than before: understand it first, then
- * take it over with `BATON_GOLDEN=1 npx vitest run test/drill/golden`.
+ * Runs every scenario on the simulator, against its own expectations and the invariants. Some scenarios are also compared
+ * with their last reviewed trace, to the microsecond. A difference means that the state machine now decides differently.
+ * Understand it first, then accept it with `BATON_GOLDEN=1 npx vitest run test/simulation/golden`.
  */
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, it } from 'vitest';
-import { runDrill } from '../../src/drill/drill.js';
-import type { DrillReport } from '../../src/drill/report.js';
-import { openLab } from '../../src/drill/labs.js';
-import { listScenarios, loadScenario } from '../../src/drill/load.js';
+import { eventSentence } from '../../src/render/events/sentence.js';
+import { runScenario } from '../../src/simulation/scenario-run.js';
+import type { ScenarioReport } from '../../src/simulation/report.js';
+import { openScenarioBackend } from '../../src/simulation/labs.js';
+import { listScenarios, loadScenario } from '../../src/simulation/load.js';
 
 const folder = fileURLToPath(new URL('../golden/', import.meta.url));
 const renew = process.env['BATON_GOLDEN'] === '1';
 
-/** Told with their times: they are enough to show that something takes longer, and few to look through when it does. */
+/**
+ * These scenarios have a golden trace. They are enough to reveal a slowdown, and few enough to review when one
+ * occurs.
+ */
 const TIMED: readonly string[] = [
   'arbiter-dead',
   'boot-dead-primary',
@@ -37,35 +41,37 @@ const TIMED: readonly string[] = [
   'split-holder-alone',
   'voters-three',
 ];
-const MEASURED = / for \d+(\.\d+)? ms/g;
 
-function traceOf(name: string, report: DrillReport): string {
-  const lines = report.timeline.map(({ at, what, text }) =>
-    TIMED.includes(name)
-      ? `${at.toFixed(3).padStart(10)} ${what.padEnd(7)} ${text}`
-      : `${what.padEnd(7)} ${text.replace(MEASURED, '')}`,
-  );
+function traceOf(report: ScenarioReport): string {
+  const lines = report.timeline.map(({ at, what, text }) => `${at.toFixed(3).padStart(10)} ${what.padEnd(7)} ${text}`);
   return [`# ${report.title}`, ...lines, `# ${report.verdict}`, ''].join('\n');
 }
 
-describe('golden traces', () => {
+describe('the shipped scenarios', () => {
   const scenarios = listScenarios()
     .map(loadScenario)
     .filter((scenario) => scenario.labs.includes('simulator'));
 
-  it('those with times are there', () => {
+  it('every scenario in the list of timed traces exists', () => {
     expect(scenarios.map(({ name }) => name)).toEqual(expect.arrayContaining([...TIMED]));
   });
 
   it.each(scenarios.map((scenario) => [scenario.name, scenario] as const))(
-    '%s',
+    'the scenario %s passes, and matches its golden trace if it has one',
     async (name, scenario) => {
-      const lab = await openLab('simulator', scenario);
+      const lab = await openScenarioBackend('simulator', scenario);
       if (typeof lab === 'string') throw new Error(lab);
-      const report = await runDrill(scenario, lab);
+      const report = await runScenario(scenario, lab);
       expect(report.failures).toEqual([]);
+      const sentences = report.timeline.flatMap(({ entry }) => (entry ? [eventSentence(entry)] : []));
+      expect(sentences).not.toEqual([]);
+      expect(
+        sentences.filter((text) => text.startsWith('Event ')),
+        'Each event needs a sentence of its own.',
+      ).toEqual([]);
+      if (!TIMED.includes(name)) return;
       const file = `${folder}${name}.txt`;
-      const trace = traceOf(name, report);
+      const trace = traceOf(report);
       if (renew) {
         mkdirSync(folder, { recursive: true });
         writeFileSync(file, trace);

@@ -1,22 +1,23 @@
 /**
  * The cluster's key replaced again and again, under 5 % loss: nothing moves, and no lease is missed that the same loss does
  * not cost without rotations. A rotation adds no message, so under one seed the same ones are lost: all that is told but of
- * keys must be the same, to the moment. BATON_ROTATIONS=1000 for as many.
+ * keys must be the same, to the moment. `BATON_REPEAT=50` runs 1,000 rotations.
  */
 import { expect, it } from 'vitest';
-import { runDrill } from '../../src/drill/drill.js';
+import { runScenario } from '../../src/simulation/scenario-run.js';
 import { SimulatorLab } from '../../drivers/simulator/lab.js';
-import { listScenarios, loadScenario } from '../../src/drill/load.js';
-import { scenarioSchema, type Scenario } from '../../src/drill/scenario.js';
-import { dice } from '../health/fabric.js';
+import { listScenarios, loadScenario } from '../../src/simulation/load.js';
+import { scenarioSchema, type Scenario } from '../../drivers/scenario/scenario.js';
+import { seededRandom } from '../core/health/fabric.js';
+import { repetitions } from '../repetitions.js';
 
-const ROTATIONS = Number(process.env['BATON_ROTATIONS'] ?? 20);
+const ROTATIONS = repetitions(20);
 const FIRST_AT_MS = 6000;
 const EACH_MS = 7000;
 
 const NODES = ['alpha', 'beta', 'gamma'];
 
-/** The file is copied in any order, and everything takes a while. */
+/** Returns the steps of one rotation, in which the key file is copied in a random order and with random delays. */
 function rotation(at: number, random: () => number): Scenario['steps'] {
   const [first, ...others] = [...NODES].sort(() => random() - 0.5);
   const [second, third] = others;
@@ -31,14 +32,14 @@ function rotation(at: number, random: () => number): Scenario['steps'] {
   ] as unknown as Scenario['steps'];
 }
 
-interface Told {
+interface RunLog {
   failures: readonly unknown[];
-  /** Each with its moment. */
+  /** The logged events, each with its time. */
   journal: string[];
   keys: string[];
 }
 
-async function run(steps: Scenario['steps']): Promise<Told> {
+async function run(steps: Scenario['steps']): Promise<RunLog> {
   const base = loadScenario(listScenarios().find((path) => path.includes('key-rotation'))!);
   const { client } = base.topology.clients;
   const story = scenarioSchema.parse({
@@ -53,7 +54,7 @@ async function run(steps: Scenario['steps']): Promise<Told> {
   const journal: string[] = [];
   const keys: string[] = [];
   const lab = new SimulatorLab({ seed: ROTATIONS });
-  const { failures } = await runDrill({ ...story, name: 'key-rotations' }, lab, {
+  const { failures } = await runScenario({ ...story, name: 'key-rotations' }, lab, {
     onLine: ({ at, what, text }) => {
       if (what === 'journal') (/^\w+ keys /.test(text) ? keys : journal).push(`${at.toFixed(3)} ${text}`);
     },
@@ -62,9 +63,9 @@ async function run(steps: Scenario['steps']): Promise<Told> {
 }
 
 it(
-  `${ROTATIONS} rotations`,
+  `${ROTATIONS} key rotations under packet loss move nothing and change no other event`,
   async () => {
-    const random = dice(ROTATIONS);
+    const random = seededRandom(ROTATIONS);
     const steps = Array.from({ length: ROTATIONS }, (_, i) => rotation(FIRST_AT_MS + i * EACH_MS, random)).flat();
     const rotated = await run(steps);
     for (const node of NODES)

@@ -1,6 +1,9 @@
-import { describe, expect, it } from 'vitest';
-import { listScenarios, loadScenario, parseScenario } from '../../src/drill/load.js';
-import { parseFault } from '../../src/drill/scenario.js';
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { describe, expect, it, onTestFinished } from 'vitest';
+import { listScenarios, loadScenario, parseScenario } from '../../src/simulation/load.js';
+import { parseFault } from '../../drivers/scenario/scenario.js';
 
 const minimal = `
 title: t
@@ -11,11 +14,11 @@ until: 1s
 `;
 
 describe('scenario files', () => {
-  it.each(listScenarios())('%s parses', (name) => {
+  it.each(listScenarios())('the bundled scenario %s parses', (name) => {
     expect(loadScenario(name).name).toBe(name);
   });
 
-  it('fills in defaults and turns durations into milliseconds', () => {
+  it('the scenario parser fills in defaults and converts durations to milliseconds', () => {
     const scenario = parseScenario(minimal, 'x/small.yaml');
     expect(scenario).toMatchObject({
       name: 'small',
@@ -27,7 +30,7 @@ describe('scenario files', () => {
 
   it.each([
     ['a wrong duration', minimal.replace('1s', 'soon'), /x\.yaml:6:1: until: a duration/],
-    ['an unknown key', minimal + 'untill: 2s\n', /x\.yaml:7:1: untill: there is no such key/],
+    ['an unknown key', minimal + 'untill: 2s\n', /x\.yaml:7:1: untill: unknown key/],
     [
       'an unknown fault',
       minimal.replace('steps: []', 'steps: [{ at: 1s, fault: explode alpha }]'),
@@ -36,12 +39,12 @@ describe('scenario files', () => {
     [
       'a fault without its NIC',
       minimal.replace('steps: []', 'steps: [{ at: 1s, fault: cut alpha }]'),
-      /"alpha" is not a NIC/,
+      /"alpha" is not a valid interface/,
     ],
     [
       'a step after the end',
       minimal.replace('steps: []', 'steps: [{ at: 2s, fault: kill alpha }]'),
-      /x\.yaml:5:11: steps\.0\.at: the drill is over by then/,
+      /x\.yaml:5:11: steps\.0\.at: this step comes after the end of the scenario/,
     ],
     [
       'names that the topology does not have',
@@ -50,28 +53,32 @@ describe('scenario files', () => {
     ],
     ['a step that does nothing', minimal.replace('steps: []', 'steps: [{ at: 1s }]'), /a step needs/],
     ['broken YAML', 'title: [', /^x\.yaml:1:9: not valid YAML/],
-    ['an alias of nothing', minimal.replace('1s', '*soon'), /^x\.yaml:6:8: this alias \(\*\) has no anchor/],
     [
-      'a node that cannot be called so',
+      'an alias without an anchor',
+      minimal.replace('1s', '*soon'),
+      /^x\.yaml:6:8: this YAML alias \(\*\) has no matching anchor/,
+    ],
+    [
+      'an invalid node name',
       minimal.replace('alpha:', 'Web-1:'),
-      /^x\.yaml:3:40: topology\.nodes\.Web-1: expected a name of lower-case letters and digits/,
+      /^x\.yaml:3:40: topology\.nodes\.Web-1: expected a name of at most 12 lowercase letters and digits/,
     ],
     [
-      'a cluster file',
+      'a configuration file given as a scenario',
       'cluster: shop\nkey: /k\n',
-      /^x\.yaml is a cluster file; .*baton what-if FAULT --config x\.yaml$/,
+      /^x\.yaml is a configuration file, not a scenario\. .*baton what-if FAULT --config x\.yaml$/,
     ],
-  ])('tells %s with its place', (_, text, message) => {
+  ])('the scenario parser reports %s with its position', (_, text, message) => {
     expect(() => parseScenario(text, 'x.yaml')).toThrow(message);
   });
 
-  it('tells fifty mistakes at most, and how many more there are', () => {
+  it('the scenario parser reports at most 50 errors and counts the rest', () => {
     const steps = Array.from({ length: 60 }, () => '{ at: 1s }').join();
     const wrong = minimal.replace('steps: []', `steps: [${steps}]`);
     expect(() => parseScenario(wrong, 'x.yaml')).toThrow(/^(?:x\.yaml:5:.*\n){50}and 10 more$/);
   });
 
-  it('says what it has when a name is unknown', () => {
+  it('an unknown scenario name gets a suggestion or a hint to list the scenarios', () => {
     expect(() => loadScenario('cable-pulled.yaml')).toThrow(/did you mean cable-pulled\?/);
     expect(() => loadScenario('no-such-thing')).toThrow(/baton scenario list/);
   });
@@ -89,7 +96,7 @@ describe('fault grammar', () => {
     ],
     ['kill-at alpha 3', { fault: 'kill-at', node: 'alpha', step: 3 }],
     ['rename alpha.eth0 net7', { fault: 'rename', at: { node: 'alpha', nic: 'eth0' }, to: 'net7' }],
-  ])('%s', (text, fault) => {
+  ])('the fault description "%s" parses', (text, fault) => {
     expect(parseFault(text)).toEqual(fault);
   });
 
@@ -102,7 +109,26 @@ describe('fault grammar', () => {
     'split alpha | beta',
     'split alpha',
     'kill alpha beta',
-  ])('refuses %s', (text) => {
+  ])('the invalid fault description "%s" is rejected', (text) => {
     expect(() => parseFault(text)).toThrow();
+  });
+});
+
+describe('the path that an included scenario had in earlier releases', () => {
+  it('the path that a bundled scenario had in earlier releases still loads that scenario', () => {
+    expect(loadScenario('scenarios/cable-pulled.yaml')).toEqual(loadScenario('cable-pulled'));
+  });
+
+  it("a file that exists at a bundled scenario's old path is loaded instead of the bundled scenario", () => {
+    const folder = mkdtempSync(join(tmpdir(), 'baton-load-'));
+    onTestFinished(() => rmSync(folder, { recursive: true }));
+    mkdirSync(join(folder, 'scenarios'));
+    const path = join(folder, 'scenarios/cable-pulled.yaml');
+    writeFileSync(path, minimal);
+    expect(loadScenario(path).title).toBe('t');
+  });
+
+  it('a missing scenario file in another directory is an error, even if a bundled scenario has the same name', () => {
+    expect(() => loadScenario('mine/cable-pulled.yaml')).toThrow('there is no scenario mine/cable-pulled.yaml');
   });
 });

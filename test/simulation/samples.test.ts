@@ -1,21 +1,24 @@
-/** The cluster files of docs/coming-from.md and docs/storage.md do what those pages say. */
+/**
+ * Checks that the configuration files in docs/getting-started/migrating.md and docs/configuring/storage.md behave as
+ * those pages describe.
+ */
 import { expect, test } from 'vitest';
 import { parse } from 'yaml';
 import { readClusterFile } from '../../src/config/parse.js';
-import { programLab } from '../takeover/program-lab.js';
+import { startProgramLab } from '../core/takeover/program-lab.js';
 
 function sample(name: string) {
   const { text, warnings } = readClusterFile(`docs/samples/${name}.yaml`);
   expect(warnings).toEqual([]);
   const { nets, nodes, packages } = parse(text) as Record<string, unknown>;
-  return programLab({}, { standby: true, privates: 0, file: { nets, nodes, packages } });
+  return startProgramLab({}, { standby: true, privates: 0, file: { nets, nodes, packages } });
 }
 
-test('keepalived: both addresses follow the checks, there and back, and the notify script is told', async () => {
+test('in the keepalived sample, both addresses follow the health checks there and back, and the notify script is called', async () => {
   const it = await sample('keepalived');
   await it.strike('service-off alpha web');
   await it.wait(8000);
-  expect([it.holder(), it.lab.holder('10.77.0.101')]).toEqual(['beta', 'beta']);
+  expect([it.holder(), it.lab.currentOwner('10.77.0.101')]).toEqual(['beta', 'beta']);
   await it.heal('service-off alpha web');
   await it.wait(12_000);
   expect(it.ran.map(({ node, command }) => `${node} ${command!.at(-1)}`).join()).toBe(
@@ -23,7 +26,7 @@ test('keepalived: both addresses follow the checks, there and back, and the noti
   );
 });
 
-test('Pacemaker: group, colocation and order move as one; the address of the clone goes where it runs, but not to web', async () => {
+test("in the Pacemaker sample, grouped resources move together in order, and the clone's address avoids the web node", async () => {
   const it = await sample('pacemaker');
   it.commands();
   await it.operate('package move web --to beta');
@@ -33,10 +36,10 @@ test('Pacemaker: group, colocation and order move as one; the address of the clo
   ]);
   await it.strike('service-off gamma dns');
   await it.wait(10_000);
-  expect(it.lab.holder('10.77.0.53')).toBe('alpha');
+  expect(it.lab.currentOwner('10.77.0.53')).toBe('alpha');
 });
 
-test('Serviceguard: the service is restarted once, then the control script halts here and starts there', async () => {
+test('in the Serviceguard sample, the service is restarted once and then fails over through the control script', async () => {
   const it = await sample('serviceguard');
   for (const holder of ['alpha', 'beta']) {
     it.commands();
@@ -56,14 +59,17 @@ test('Serviceguard: the service is restarted once, then the control script halts
 test.each([
   ['postgresql', 'db', ['pgsql']],
   ['nfs', 'files', ['nfsserver', 'exportfs']],
-])('%s: activate, mount, address, application, export; halted in the reverse', async (name, one, served) => {
-  const it = await sample(name);
-  it.commands();
-  await it.operate(`package move ${one}`);
-  const order = ['LVM-activate', 'Filesystem', ...served];
-  for (const { run, hasAddress } of it.ran) expect(hasAddress).toBe(served.includes(run.name));
-  expect(it.commands()).toEqual([
-    ...order.map((agent) => `alpha halt ${agent}`).reverse(),
-    ...order.map((agent) => `beta start ${agent}`),
-  ]);
-});
+])(
+  'the %s sample starts the volume, mount, address and services in order, and stops them in reverse',
+  async (name, one, served) => {
+    const it = await sample(name);
+    it.commands();
+    await it.operate(`package move ${one}`);
+    const order = ['LVM-activate', 'Filesystem', ...served];
+    for (const { run, hasAddress } of it.ran) expect(hasAddress).toBe(served.includes(run.name));
+    expect(it.commands()).toEqual([
+      ...order.map((agent) => `alpha halt ${agent}`).reverse(),
+      ...order.map((agent) => `beta start ${agent}`),
+    ]);
+  },
+);

@@ -1,70 +1,131 @@
-/** What each node reports of a fault in the simulator, beside what the client measured. */
+/** Compares what each node reports about a simulated fault with what the client measured. */
 import { expect, test } from 'vitest';
-import type { Fault } from '../../src/drill/scenario.js';
-import { behind, network } from '../practice/network.js';
-import { SimulatedCluster } from '../practice/simulated-cluster.js';
+import type { Fault } from '../../drivers/scenario/scenario.js';
+import { packageWithProgram, makeDrillScenario, NODES } from '../companion/drill/network.js';
+import { SimulatedCluster } from '../companion/drill/simulated-cluster.js';
 
-type Story = (cluster: SimulatedCluster) => Promise<unknown>;
+type FaultScript = (cluster: SimulatedCluster) => Promise<unknown>;
 
 const cut = (nic: string): Fault => ({ fault: 'cut', at: { node: 'alpha', nic } });
 const off = (node: string): Fault => ({ fault: 'power-off', node });
 const once =
-  (fault: Fault): Story =>
+  (fault: Fault): FaultScript =>
   (cluster) =>
-    cluster.lab.inflict(fault);
-/** The first is healed after a while, the second never. */
+    cluster.lab.injectFault(fault);
+/** Injects `fault` and heals it after a while. The fault `lasting` is never healed. */
 const healed =
-  (fault: Fault, lasting?: Fault): Story =>
+  (fault: Fault, lasting?: Fault): FaultScript =>
   async (cluster) => {
-    if (lasting) await cluster.lab.inflict(lasting);
-    await cluster.strike(fault, 8000);
+    if (lasting) await cluster.lab.injectFault(lasting);
+    await cluster.injectFor(fault, 8000);
   };
-const halt: Story = async (cluster) => {
-  await cluster.lab.operate('beta', ['package', 'halt', 'web']);
+const halt: FaultScript = async (cluster) => {
+  await cluster.lab.runCommand('beta', ['package', 'halt', 'web']);
   await cluster.pass(3000, false);
-  await cluster.lab.operate('beta', ['package', 'start', 'web']);
+  await cluster.lab.runCommand('beta', ['package', 'start', 'web']);
 };
-const SERVICE = behind({ service: { command: ['/lab/program', 'serve'], restarts: 1 } });
+const SERVICE = packageWithProgram({ service: { command: ['/lab/program', 'serve'], restarts: 1 } });
 const hang = healed({ fault: 'freeze', node: 'alpha' });
 const restart = once({ fault: 'slow-restart', node: 'alpha', forMs: 3000 });
 const stop = once({ fault: 'stop', node: 'alpha' });
 const die = once({ fault: 'program-die', node: 'alpha', package: 'web', nth: 1 });
 
-// Of alpha, which holds the package, and of gamma: outages, then with a question mark what is unknown.
-test.each<[string, object, Story, string, string]>([
-  ['the holder loses its power', {}, healed(off('alpha')), '?no-daemon', 'at-most node-lost'],
-  ['its daemon hangs', {}, hang, '?own-stall', 'at-most node-lost'],
-  ['its daemon restarts slowly', {}, restart, '?no-daemon', '?unheard'],
-  ['its daemon is stopped', {}, stop, 'about node-leaving, ?no-daemon', 'about node-leaving'],
+// The last two columns are the expected reports of alpha (the active node) and gamma: the outages, then the unknown
+// periods prefixed with a question mark.
+test.each<[string, object, FaultScript, string, string]>([
+  ['the active node loses power', {}, healed(off('alpha')), '?no-daemon', 'at-most node-lost'],
+  ['the daemon on the active node hangs', {}, hang, '?own-stall', 'at-most node-lost'],
+  ['the daemon on the active node restarts slowly', {}, restart, '?no-daemon', '?unheard'],
+  ['the daemon on the active node is stopped', {}, stop, 'about node-leaving, ?no-daemon', 'about node-leaving'],
   ['a cable is pulled', {}, healed(cut('eth0')), 'at-least local-switch', ''],
   [
-    'it is cut off',
+    'the active node is cut off from the network',
     {},
     healed(cut('eth0'), cut('eth1')),
-    'at-least net-down-nowhere-to-go, ?no-quorum',
+    'at-least net-down, ?no-quorum',
     'at-most node-lost',
   ],
   ['the quorum is lost', {}, healed(off('gamma'), off('beta')), 'about lease-over', '?no-daemon'],
-  ['nobody may take over', { failover: 'manual' }, healed(off('alpha')), '?no-daemon', 'at-most package-down'],
+  [
+    'the active node dies and failover is manual',
+    { failover: 'manual' },
+    healed(off('alpha')),
+    '?no-daemon',
+    'at-most package-down',
+  ],
   ['a program dies', SERVICE, die, 'at-least restart', ''],
-  ['an operator halts it', {}, halt, 'halted', 'halted'],
-])('%s', async (_, web, story, ...expected) => {
-  const cluster = await SimulatedCluster.start(network(web));
-  await story(cluster);
+  ['an operator stops the package', {}, halt, 'halted', 'halted'],
+])('the uptime reports match the downtime that the client measured when %s', async (_, web, script, ...expected) => {
+  const cluster = await SimulatedCluster.start(makeDrillScenario(web));
+  await script(cluster);
   await cluster.pass(4500, false);
   const reports = ['alpha', 'gamma'].map((node) => cluster.report(node).packages[0]!);
-  const told = reports.map(({ outages, unknown, haltedMs }) =>
+  const reported = reports.map(({ outages, unknown, haltedMs }) =>
     [
       ...new Set(outages.map(({ bound, cause }) => `${bound} ${cause}`)),
       ...unknown.filter(({ cause }) => cause !== 'not-seen-yet').map(({ cause }) => `?${cause}`),
       ...(haltedMs > 0 ? ['halted'] : []),
     ].join(', '),
   );
-  expect(told).toEqual(expected);
+  expect(reported).toEqual(expected);
   const measuredMs = Math.max(0, ...cluster.gaps());
-  // The gate closes a little before the lease that it goes by is over.
+  // The gate closes slightly before its lease expires.
   for (const { bound, ms } of reports.flatMap(({ outages }) => outages)) {
     if (bound !== 'at-least') expect(ms).toBeGreaterThan(measuredMs - 30);
     if (bound !== 'at-most') expect(ms).toBeLessThan(measuredMs + 15);
   }
+});
+
+const CHECKED = { checks: [{ tcp: 80, every: '1s', timeout: '500ms', fall: 3, rise: 2 }] };
+const serviceOff = (node: string): Fault => ({ fault: 'service-off', node, package: 'web' });
+
+test('an outage after a failed health check is counted from the first failed attempt, on every node', async () => {
+  const cluster = await SimulatedCluster.start(makeDrillScenario(CHECKED));
+  await cluster.pass(1300, false);
+  const began = cluster.now;
+  await cluster.lab.injectFault(serviceOff('alpha'));
+  await cluster.pass(6000, false);
+  for (const node of NODES) {
+    const { outages, moves } = cluster.report(node).packages[0]!;
+    expect(outages).toMatchObject([{ cause: 'check-failed', bound: 'at-least' }]);
+    expect(outages[0]!.ms).toBeGreaterThan(1990);
+    expect(outages[0]!.ms).toBeLessThanOrEqual(Date.parse(moves[0]!.time) - began);
+  }
+});
+
+test.each([
+  ['failover is manual', { failover: 'manual' }, ['alpha']],
+  ['the check fails everywhere', {}, NODES],
+])('a package that stays on a failing node because %s is down for that time', async (_, web, failing) => {
+  const cluster = await SimulatedCluster.start(makeDrillScenario({ ...CHECKED, ...web }));
+  for (const node of failing) await cluster.lab.injectFault(serviceOff(node));
+  await cluster.pass(8000, false);
+  await cluster.lab.clearFault(serviceOff('alpha'));
+  await cluster.pass(4000, false);
+  for (const node of NODES) {
+    const { outMs, outages } = cluster.report(node).packages[0]!;
+    const isPartial = node !== 'alpha' && failing.length > 1;
+    expect(outages.map(({ partial = false }) => partial)).toEqual([isPartial]);
+    // The checks run once per second, so each end of the outage is known to within a second. A partial outage may be
+    // missing two attempts.
+    expect(Math.abs(outMs - 8000)).toBeLessThan(isPartial ? 3100 : 1100);
+  }
+});
+
+test('a node that was powered off reports no outage or move time that it did not observe', async () => {
+  const cluster = await SimulatedCluster.start(makeDrillScenario());
+  await cluster.injectFor(off('gamma'), 4000);
+  expect(cluster.report('gamma').packages[0]).toMatchObject({ outages: [], moves: [] });
+  await cluster.injectFor(off('alpha'), 8000);
+  const { outages, moves, unknown } = cluster.report('alpha').packages[0]!;
+  expect(outages).toEqual([]);
+  expect(moves).toMatchObject([{ from: 'alpha', to: 'beta', after: unknown.at(-1)!.time }]);
+  expect(cluster.report('gamma').packages[0]!.moves[0]).not.toHaveProperty('after');
+});
+
+test.each(NODES)('a restart of batond on %s adds no outage to the report of any node', async (restarted) => {
+  const cluster = await SimulatedCluster.start(makeDrillScenario(CHECKED));
+  await cluster.lab.injectFault({ fault: 'slow-restart', node: restarted, forMs: 3000 });
+  await cluster.pass(8000, false);
+  for (const node of NODES) expect(cluster.report(node).packages[0]).toMatchObject({ outages: [], moves: [] });
 });

@@ -1,24 +1,27 @@
-/** What a case of the virtual machine is, and what it is given. */
-import type { Machine, MachineOptions } from './machine.js';
+/** Defines a test case that runs in a virtual machine, and the fixture that it receives. */
+import type { VirtualMachine, VirtualMachineOptions } from './machine.js';
 
-export interface Stand {
-  /** Boots one more machine; it ends with the case. */
-  boot(name: string, options?: Pick<MachineOptions, 'cards' | 'namespace' | 'memoryMb'>): Promise<Machine>;
-  /** For files of the case on this host; it goes with the case. */
+export interface VmFixture {
+  /** Boots another machine, which is shut down when the case ends. */
+  boot(
+    name: string,
+    options?: Pick<VirtualMachineOptions, 'cards' | 'namespace' | 'memoryMb'>,
+  ): Promise<VirtualMachine>;
+  /** A folder on this host for the case's files. It is temporary. */
   folder: string;
-  /** A figure for the report. */
-  tell(what: string): void;
+  /** Prints a measurement in the test report. */
+  report(what: string): void;
 }
 
-export interface Case {
+export interface VmCase {
   name: string;
   title: string;
-  /** Why it cannot run here, or null. */
+  /** Returns the reason why the case cannot run on this host, or null if it can. */
   lacks?: () => string | null;
-  /** Throws an Error when something is not as it should be. */
-  run(stand: Stand): Promise<void>;
+  /** Runs the case, and throws an error if it fails. */
+  run(fixture: VmFixture): Promise<void>;
 }
 
-export function demand(truth: boolean, otherwise: string): asserts truth {
-  if (!truth) throw new Error(otherwise);
+export function assertThat(condition: boolean, message: string): asserts condition {
+  if (!condition) throw new Error(message);
 }

@@ -1,6 +1,6 @@
 /**
- * The holder is a whole machine that stands still with its kernel, and with it the clock by which its gate closes: the one
- * exception of S1 that time makes. Two nodes of this kernel take over; then the machine goes on.
+ * Freezes the active node as a whole machine, including its kernel and the clock that closes its gate. This is the only
+ * timing-related exception to invariant S1. Two nodes on the host kernel take over, and then the machine resumes.
  *
  *     alpha (guest) ══ sw, hb ══ beta, gamma (namespaces of this kernel), watcher
  */
@@ -9,15 +9,15 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { stringify } from 'yaml';
 import { DaemonProcess } from '../../drivers/namespaces/daemon-process.js';
-import { ip } from '../../drivers/namespaces/shell.js';
+import { runIpBatch } from '../../drivers/namespaces/shell.js';
 import { monotonicMs } from '../../drivers/namespaces/prober.js';
-import { duration } from '../../src/drill/scenario.js';
-import { leaseMs } from '../../src/membership/span.js';
-import { demand, type Case, type Stand } from './case.js';
+import { duration } from '../../drivers/scenario/scenario.js';
+import { leaseMs } from '../../src/core/membership/lease-duration.js';
+import { assertThat, type VmCase, type VmFixture } from './case.js';
 import { GuestDaemon } from './guest-daemon.js';
-import type { Machine } from './machine.js';
-import { cardMac, Segment } from './segment.js';
-import { PATIENT } from './timing.js';
+import type { VirtualMachine } from './machine.js';
+import { guestNicMac, VmNetwork } from './segment.js';
+import { SLOW_GUEST_TIMING } from './timing.js';
 
 const KEY = 'ba'.repeat(32);
 const ADDRESS = '10.77.0.100';
@@ -26,7 +26,7 @@ const HOLDER_WITHIN_MS = 120_000;
 const FROZEN_MS = 25_000;
 
 const CLUSTER = {
-  timing: PATIENT,
+  timing: SLOW_GUEST_TIMING,
   nets: { public: { heartbeat: 'public' }, private1: { heartbeat: 'private' } },
   nodes: Object.fromEntries(
     NODES.map((name, i) => [
@@ -40,33 +40,36 @@ const CLUSTER = {
   packages: { web: { nodes: NODES, resources: [{ address: ADDRESS, net: 'public' }] } },
 };
 
-/** Of a thawed holder: its lease, and how late the gate may be. */
-const { nodeTimeout, margin } = PATIENT;
+/** A resumed active node may keep answering for its lease plus the margin by which the gate may be late. */
+const { nodeTimeout, margin } = SLOW_GUEST_TIMING;
 const MARGIN_MS = duration.parse(margin);
 const BOUND_MS = leaseMs({ nodeTimeoutMs: duration.parse(nodeTimeout), marginMs: MARGIN_MS }) + MARGIN_MS;
-/** Two questions of the watcher, and the way of a monitor's command to an emulated clock. */
+/**
+ * The measurement tolerance: two probes of the watcher, plus the time for a QEMU monitor command to reach the emulated
+ * clock.
+ */
 const MEASURED_WITHIN_MS = 100;
 
 class Cluster {
   readonly beta: DaemonProcess;
   readonly gamma: DaemonProcess;
-  readonly segment: Segment;
+  readonly segment: VmNetwork;
 
-  private constructor(segment: Segment, beta: DaemonProcess, gamma: DaemonProcess) {
+  private constructor(segment: VmNetwork, beta: DaemonProcess, gamma: DaemonProcess) {
     this.segment = segment;
     this.beta = beta;
     this.gamma = gamma;
   }
 
-  static async place(stand: Stand, segment: Segment): Promise<Cluster> {
-    const key = join(stand.folder, 'key');
+  static async place(fixture: VmFixture, segment: VmNetwork): Promise<Cluster> {
+    const key = join(fixture.folder, 'key');
     await writeFile(key, `${KEY}\n`, { mode: 0o600 });
-    const config = join(stand.folder, 'cluster.yaml');
+    const config = join(fixture.folder, 'cluster.yaml');
     await writeFile(config, stringify({ cluster: 'drill', key, ...CLUSTER }));
     const place = async (node: string, i: number): Promise<DaemonProcess> => {
       const namespace = await segment.addNode(node, ['sw', 'hb']);
-      await ip(namespace, [`address add 10.77.0.${i}/24 dev eth0`, `address add 10.78.0.${i}/24 dev eth1`]);
-      const folder = join(stand.folder, node);
+      await runIpBatch(namespace, [`address add 10.77.0.${i}/24 dev eth0`, `address add 10.78.0.${i}/24 dev eth1`]);
+      const folder = join(fixture.folder, node);
       await mkdir(folder, { mode: 0o700 });
       return new DaemonProcess({ node, namespace, folder, config });
     };
@@ -75,7 +78,7 @@ class Cluster {
 
   async untilHeldBy(who: string, holds: (mac: string) => boolean): Promise<void> {
     const until = monotonicMs() + HOLDER_WITHIN_MS;
-    while (!holds(this.segment.holderOf(ADDRESS) ?? '')) {
+    while (!holds(this.segment.lastAnsweringMac(ADDRESS) ?? '')) {
       if (monotonicMs() > until)
         throw new Error(`${who} does not answer for ${ADDRESS}; beta says:\n${this.beta.log().slice(-3000)}`);
       await sleep(50);
@@ -87,14 +90,20 @@ class Cluster {
   }
 }
 
-const isGuest = (mac: string): boolean => mac === cardMac(0);
+const isGuest = (mac: string): boolean => mac === guestNicMac(0);
 
-/** Freezes the machine until the others serve, thaws it, and tells how long it answered beside them. */
-async function freeze(stand: Stand, machine: Machine, cluster: Cluster, what: string, before?: string): Promise<void> {
+/** Freezes the machine until another node serves, resumes it, and reports how long both answered at the same time. */
+async function freeze(
+  fixture: VmFixture,
+  machine: VirtualMachine,
+  cluster: Cluster,
+  what: string,
+  before?: string,
+): Promise<void> {
   const { segment } = cluster;
   await cluster.untilHeldBy('alpha', isGuest);
   await sleep(3000);
-  if (before !== undefined) await machine.must(before);
+  if (before !== undefined) await machine.runOrThrow(before);
   const frozenAt = monotonicMs();
   await machine.do('stop');
   await cluster.untilHeldBy('beta or gamma', (mac) => !isGuest(mac));
@@ -106,46 +115,50 @@ async function freeze(stand: Stand, machine: Machine, cluster: Cluster, what: st
   await sleep(BOUND_MS + 3000);
   const late = segment.answers.filter((one) => isGuest(one.mac) && one.at > thawedAt);
   const lastMs = late.length === 0 ? 0 : late.at(-1)!.at - thawedAt;
-  stand.tell(
+  fixture.report(
     `${what}: taken over ${(firstOther - frozenAt).toFixed(0)} ms after the freeze; after the thaw alpha answered ${late.length} questions, the last after ${lastMs.toFixed(0)} ms (bound ${BOUND_MS.toFixed(0)} ms)`,
   );
-  demand(lastMs <= BOUND_MS + MEASURED_WITHIN_MS, `alpha answered for ${lastMs.toFixed(0)} ms after the thaw`);
-  demand(!isGuest(segment.holderOf(ADDRESS)!), 'alpha still answers');
+  assertThat(lastMs <= BOUND_MS + MEASURED_WITHIN_MS, `alpha answered for ${lastMs.toFixed(0)} ms after the thaw`);
+  assertThat(!isGuest(segment.lastAnsweringMac(ADDRESS)!), 'alpha still answers');
 }
 
-async function run(stand: Stand): Promise<void> {
-  const segment = await Segment.build('freeze', ['sw', 'hb']);
+async function run(fixture: VmFixture): Promise<void> {
+  const segment = await VmNetwork.build('freeze', ['sw', 'hb']);
   let cluster: Cluster | null = null;
   try {
-    const machine = await stand.boot('alpha', { namespace: segment.namespace, cards: Segment.cards(2) });
-    await machine.must('ip link set eth0 up; ip link set eth1 up');
-    await machine.must('ip address add 10.77.0.1/24 dev eth0; ip address add 10.78.0.1/24 dev eth1');
-    cluster = await Cluster.place(stand, segment);
+    const machine = await fixture.boot('alpha', { namespace: segment.namespace, cards: VmNetwork.cards(2) });
+    await machine.runOrThrow('ip link set eth0 up; ip link set eth1 up');
+    await machine.runOrThrow('ip address add 10.77.0.1/24 dev eth0; ip address add 10.78.0.1/24 dev eth1');
+    cluster = await Cluster.place(fixture, segment);
     await segment.watch('sw', '10.77.0.254/24', [ADDRESS]);
     const daemon = await GuestDaemon.start(machine, 'alpha', CLUSTER, KEY);
     await cluster.beta.start();
     await cluster.gamma.start();
     await daemon.until((line) => line.event === 'package' && line.to === 'running', 'serving', HOLDER_WITHIN_MS);
-    await freeze(stand, machine, cluster, 'its batond stopped just before', 'kill -STOP $(cat /tmp/batond.pid)');
-    await machine.must('kill -CONT $(cat /tmp/batond.pid)');
+    await freeze(fixture, machine, cluster, 'its batond stopped just before', 'kill -STOP $(cat /tmp/batond.pid)');
+    await machine.runOrThrow('kill -CONT $(cat /tmp/batond.pid)');
     const moved = await untilMoved(cluster.beta);
-    stand.tell(`moved back: ${moved}`);
-    await freeze(stand, machine, cluster, 'its batond at work');
+    fixture.report(`moved back: ${moved}`);
+    await freeze(fixture, machine, cluster, 'its batond at work');
   } finally {
     await cluster?.stop();
     await segment.destroy();
   }
 }
 
-/** The thawed node must be back in the cluster before a package can go there. */
+/** Retries the move to alpha, because the resumed node must rejoin the cluster before a package can move there. */
 async function untilMoved(beta: DaemonProcess): Promise<string> {
   const until = monotonicMs() + HOLDER_WITHIN_MS;
   for (;;) {
-    const { code, stdout, stderr } = await beta.operate(['package', 'move', 'web', '--to', 'alpha']);
+    const { code, stdout, stderr } = await beta.runCommand(['package', 'move', 'web', '--to', 'alpha']);
     if (code === 0) return stdout.trim();
     if (monotonicMs() > until) throw new Error(`web cannot be moved to alpha: ${stderr}`);
     await sleep(1000);
   }
 }
 
-export const FREEZE_CASE: Case = { name: 'freeze', title: 'the holder is frozen with its kernel, and thawed', run };
+export const FREEZE_CASE: VmCase = {
+  name: 'freeze',
+  title: 'an active node that is frozen with its kernel stops answering soon after it resumes',
+  run,
+};

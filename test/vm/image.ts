@@ -1,8 +1,9 @@
 /**
- * The guest's root: this tree as it is compiled, node, the programs that baton and its lab run, and the kernel's modules.
+ * Builds the guest's root file system from this compiled tree, Node.js, the programs that baton and its lab run, and
+ * the kernel modules.
  *
- *     /init            guest/init: mounts, loads modules, obeys commands from the host
- *     /modules/NN-*    in the order of loading
+ *     /init            guest/init: mounts, loads modules, runs commands from the host
+ *     /modules/NN-*    in load order
  *     /baton           bin, dist, build, node_modules, scenarios
  */
 import { execFileSync } from 'node:child_process';
@@ -10,9 +11,9 @@ import { existsSync, lstatSync, readdirSync, readFileSync, readlinkSync, realpat
 import { basename, join, relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { compileProber } from '../../drivers/namespaces/prober.js';
-import { packageRoot } from '../../src/version.js';
-import { writeArchive, type Entry } from './archive.js';
-import { modulePaths, type Packages } from './kernel.js';
+import { packageRoot } from '../../src/config/version.js';
+import { writeCpioArchive, type CpioEntry } from './archive.js';
+import { modulePaths, type GuestPackages } from './kernel.js';
 
 const MODULES = [
   ...['virtio_pci', 'virtio_console', 'virtio_net', 'virtio_rng', 'softdog'],
@@ -23,15 +24,15 @@ const MODULES = [
   ...['nft_chain_nat', 'nft_limit', 'nft_reject_inet', 'nft_dup_netdev', 'nft_fwd_netdev'],
 ];
 const PROGRAMS = ['ip', 'nft', 'ping', 'bash', 'unshare', 'nsenter', 'tc', 'ss', 'mount', 'umount'];
-/** Those that busybox does well enough. */
+/** The commands for which the busybox version is sufficient. */
 const APPLETS =
   'awk cat chmod cp cut date dmesg env false find grep head id insmod kill ls ln mkdir mv nice poweroff ps rm sed seq setsid sh sleep sort stat sysctl tail test timeout touch tr true uname uniq wc';
-/** Development packages that the compiled tests do need in the guest: real `expect`, without the rest of vitest. */
+/** The development packages that the compiled tests need in the guest: the real `expect`, without the rest of vitest. */
 const EXPECT = ['@vitest/expect', '@vitest/utils', '@vitest/spy', '@vitest/pretty-format', 'chai', 'tinyrainbow'];
 const LIBRARIES = 'usr/lib/x86_64-linux-gnu';
 
 class Image {
-  readonly entries = new Map<string, Entry>();
+  readonly entries = new Map<string, CpioEntry>();
 
   text(path: string, text: string, mode = 0o644): void {
     this.entries.set(path, { text, mode });
@@ -49,7 +50,7 @@ class Image {
     this.entries.set(path, { file: from, mode: statSync(from).mode & 0o777 });
   }
 
-  /** All of a folder, symbolic links as they are. */
+  /** Adds a folder recursively, keeping symbolic links as links. */
   tree(path: string, from: string, skips: (name: string) => boolean = () => false): void {
     for (const name of readdirSync(from)) {
       if (skips(name)) continue;
@@ -61,8 +62,8 @@ class Image {
     }
   }
 
-  /** A program of this host, or of the unpacked packages, with its libraries. */
-  program(name: string, from: string, packages: Packages): void {
+  /** Adds a program from this host or from the unpacked packages, along with its shared libraries. */
+  program(name: string, from: string, packages: GuestPackages): void {
     this.file(`bin/${name}`, realpathSync(from));
     for (const library of librariesOf(from, packages)) {
       const place = library.includes('ld-linux') ? 'lib64' : 'lib/x86_64-linux-gnu';
@@ -71,7 +72,7 @@ class Image {
   }
 }
 
-function librariesOf(program: string, { root }: Packages): string[] {
+function librariesOf(program: string, { root }: GuestPackages): string[] {
   const env = { ...process.env, LD_LIBRARY_PATH: join(root, LIBRARIES) };
   const shown = execFileSync('ldd', [program], { encoding: 'utf8', env });
   const lacking = /^\s*(\S+) => not found/m.exec(shown)?.[1];
@@ -86,7 +87,7 @@ function which(name: string): string {
   return found;
 }
 
-/** Packages that baton runs with, as npm lists them. */
+/** Returns the paths of baton's runtime dependencies, as npm lists them. */
 function productionPackages(root: string): string[] {
   const listed = execFileSync('npm', ['ls', '--omit=dev', '--all', '--parseable'], {
     cwd: root,
@@ -111,7 +112,10 @@ function addBaton(image: Image): void {
   addTests(image, root);
 }
 
-/** Compiled tests ask for `vitest`, and for the sources beside them; both names lead to what the guest has. */
+/**
+ * Compiled tests import `vitest` and refer to neighboring source files. This maps both to files that exist in the
+ * guest.
+ */
 function addTests(image: Image, root: string): void {
   const guest = join(root, 'test/vm/guest');
   image.file('baton/node_modules/vitest/index.js', join(guest, 'vitest.js'));
@@ -124,7 +128,7 @@ function addTests(image: Image, root: string): void {
       image.link(`baton/dist/${folder}/${name.replace(/\.js$/, '.ts')}`, name);
 }
 
-function addPrograms(image: Image, packages: Packages): void {
+function addPrograms(image: Image, packages: GuestPackages): void {
   image.program('node', process.execPath, packages);
   for (const name of PROGRAMS) image.program(name, which(name), packages);
   for (const name of ['teamd', 'teamdctl']) image.program(name, join(packages.root, 'usr/bin', name), packages);
@@ -136,9 +140,9 @@ function addPrograms(image: Image, packages: Packages): void {
   image.link('sbin', 'bin');
 }
 
-/** Writes the archive that the machine boots from. */
-export async function buildImage(target: string, packages: Packages): Promise<void> {
-  // The guest has no compiler.
+/** Writes the initramfs archive that the virtual machine boots from. */
+export async function buildGuestImage(target: string, packages: GuestPackages): Promise<void> {
+  // The prober is compiled on the host, because the guest has no compiler.
   await compileProber();
   const image = new Image();
   for (const folder of ['proc', 'sys', 'dev', 'run', 'tmp', 'root', 'var/lib', 'var/log']) image.folder(folder);
@@ -153,5 +157,5 @@ export async function buildImage(target: string, packages: Packages): Promise<vo
   );
   addPrograms(image, packages);
   addBaton(image);
-  writeArchive(target, image.entries);
+  writeCpioArchive(target, image.entries);
 }

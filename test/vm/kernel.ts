@@ -1,4 +1,7 @@
-/** Debian's kernel for virtual machines and what else the guest has that this host has not: fetched once, unpacked, never installed. */
+/**
+ * Provides Debian's cloud kernel and the other packages that the guest needs and this host lacks. They are downloaded
+ * once and unpacked, but never installed.
+ */
 import { execFileSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { existsSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync } from 'node:fs';
@@ -6,7 +9,7 @@ import { homedir } from 'node:os';
 import { basename, join } from 'node:path';
 
 const META_PACKAGE = 'linux-image-cloud-amd64';
-/** teamd, with the libraries that a host without it lacks. */
+/** The packages for teamd, including the libraries that a host without teamd lacks. */
 const TEAM_PACKAGES = [
   'libteam-utils',
   'libteam5',
@@ -20,18 +23,18 @@ const TEAM_PACKAGES = [
   'libnl-cli-3-200',
   'libdbus-1-3',
 ];
-/** ipvsadm, with the library that a host without it may lack. */
+/** The packages for ipvsadm, including a library that a host without ipvsadm may lack. */
 const IPVS_PACKAGES = ['ipvsadm', 'libpopt0'];
 const BUSYBOX = 'busybox-static';
 
-export interface Packages {
-  /** Path of the bootable kernel. */
+export interface GuestPackages {
+  /** The path of the bootable kernel. */
   vmlinuz: string;
-  /** `6.1.0-56-cloud-amd64` */
+  /** The kernel release, such as `6.1.0-56-cloud-amd64`. */
   release: string;
-  /** Folder of its modules. */
+  /** The folder that contains the kernel modules. */
   modules: string;
-  /** Root of the unpacked packages. */
+  /** The root folder of the unpacked packages. */
   root: string;
 }
 
@@ -39,7 +42,10 @@ function cacheFolder(): string {
   return join(process.env['XDG_CACHE_HOME'] ?? join(homedir(), '.cache'), 'baton', 'vm');
 }
 
-/** Another list of packages is another root. */
+/**
+ * Returns the folder for the unpacked packages. Its name depends on the package list, so a changed list gets a new
+ * folder.
+ */
 function rootFolder(): string {
   const list = [META_PACKAGE, BUSYBOX, ...TEAM_PACKAGES, ...IPVS_PACKAGES].join();
   return join(cacheFolder(), `root-${createHash('sha256').update(list).digest('hex').slice(0, 8)}`);
@@ -49,7 +55,7 @@ function output(program: string, args: string[], cwd?: string): string {
   return execFileSync(program, args, { encoding: 'utf8', stdio: ['ignore', 'pipe', 'pipe'], ...(cwd ? { cwd } : {}) });
 }
 
-/** Name of the package that has the kernel itself; null if apt knows none. */
+/** Returns the name of the package that contains the kernel itself, or null if apt knows none. */
 function kernelPackage(): string | null {
   try {
     return /Depends: (linux-image-\S+)/.exec(output('apt-cache', ['depends', META_PACKAGE]))?.[1] ?? null;
@@ -58,21 +64,21 @@ function kernelPackage(): string | null {
   }
 }
 
-/** Why no virtual machine can run here, or null. */
-export function missing(): string | null {
+/** Returns the reason why no virtual machine can run on this host, or null if one can. */
+export function vmSkipReason(): string | null {
   if (process.getuid?.() !== 0) return 'it needs root: its network is a namespace with tap devices';
   try {
     output('qemu-system-x86_64', ['--version']);
   } catch {
     return 'qemu-system-x86_64 is missing: apt-get install qemu-system-x86';
   }
-  if (present() !== null) return null;
+  if (cachedPackages() !== null) return null;
   if (kernelPackage() === null) return `apt knows no ${META_PACKAGE}: apt-get update, on Debian for amd64`;
   return null;
 }
 
-/** What an earlier run fetched; null if nothing. */
-function present(): Packages | null {
+/** Returns the packages that an earlier run downloaded, or null if there are none. */
+function cachedPackages(): GuestPackages | null {
   const root = rootFolder();
   if (!existsSync(root)) return null;
   const image = readdirSync(join(root, 'boot')).find((name) => name.startsWith('vmlinuz-'));
@@ -81,9 +87,9 @@ function present(): Packages | null {
   return { vmlinuz: join(root, 'boot', image), release, modules: join(root, 'lib/modules', release), root };
 }
 
-/** Fetches and unpacks what is not there yet. Throws an Error with what apt said. */
-export function packages(): Packages {
-  const known = present();
+/** Downloads and unpacks the packages unless they are cached. On failure, it throws an error with apt's output. */
+export function fetchGuestPackages(): GuestPackages {
+  const known = cachedPackages();
   if (known) return known;
   const folder = cacheFolder();
   const unfinished = join(folder, `unfinished-${process.pid}`);
@@ -100,17 +106,17 @@ export function packages(): Packages {
   } finally {
     rmSync(unfinished, { recursive: true, force: true });
   }
-  return present()!;
+  return cachedPackages()!;
 }
 
-/** Module name → path of its file below that folder. */
+/** Maps each module name to the path of its file under that folder. */
 function moduleFiles(folder: string): Map<string, string> {
   const files = readdirSync(folder, { recursive: true, encoding: 'utf8' }).filter((name) => name.endsWith('.ko'));
   return new Map(files.map((name) => [basename(name, '.ko').replaceAll('-', '_'), join(folder, name)]));
 }
 
-/** What the file says in its section .modinfo. */
-export function dependenciesIn(module: Buffer): string[] {
+/** Returns the dependencies that a module file lists in its .modinfo section. */
+export function readModuleDependencies(module: Buffer): string[] {
   const key = '\0depends=';
   const from = module.indexOf(key);
   if (from < 0) return [];
@@ -118,8 +124,11 @@ export function dependenciesIn(module: Buffer): string[] {
   return text === '' ? [] : text.split(',').map((name) => name.replaceAll('-', '_'));
 }
 
-/** Those modules and all that they need, each after what it needs. Throws an Error naming one that the kernel has not. */
-export function inOrder(wanted: readonly string[], dependenciesOf: (name: string) => string[]): string[] {
+/**
+ * Returns the modules and all their dependencies, each after the modules that it needs. An error from `dependenciesOf`,
+ * such as for a missing module, is passed on.
+ */
+export function inModuleLoadOrder(wanted: readonly string[], dependenciesOf: (name: string) => string[]): string[] {
   const order: string[] = [];
   const visit = (name: string): void => {
     if (order.includes(name)) return;
@@ -130,13 +139,13 @@ export function inOrder(wanted: readonly string[], dependenciesOf: (name: string
   return order;
 }
 
-/** Paths of these modules and of all that they need, in the order in which they can be loaded. */
-export function modulePaths({ modules, release }: Packages, wanted: readonly string[]): string[] {
+/** Returns the paths of these modules and all their dependencies, in load order. */
+export function modulePaths({ modules, release }: GuestPackages, wanted: readonly string[]): string[] {
   const files = moduleFiles(modules);
   const pathOf = (name: string): string => {
     const path = files.get(name);
     if (path === undefined) throw new Error(`the kernel ${release} has no module ${name}`);
     return path;
   };
-  return inOrder(wanted, (name) => dependenciesIn(readFileSync(pathOf(name)))).map(pathOf);
+  return inModuleLoadOrder(wanted, (name) => readModuleDependencies(readFileSync(pathOf(name)))).map(pathOf);
 }

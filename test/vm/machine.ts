@@ -1,6 +1,6 @@
 /**
- * One virtual machine on an emulated processor: booted from the image, led over a serial port, frozen and unplugged by
- * QEMU's monitor.
+ * One virtual machine on an emulated processor. It boots from the image and takes commands over a serial port. The QEMU
+ * monitor freezes it and unplugs its NICs.
  *
  *     run(command) ──▶ virtio-serial ──▶ guest/init ──▶ bash -c        do(command) ──▶ QMP ──▶ QEMU
  */
@@ -9,108 +9,117 @@ import { createWriteStream, existsSync } from 'node:fs';
 import { createConnection, type Socket } from 'node:net';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Packages } from './kernel.js';
-import { Monitor } from './qmp.js';
+import type { GuestPackages } from './kernel.js';
+import { QemuMonitor } from './qmp.js';
 
-/** It is a guest on a machine that others use. */
+/** QEMU runs at a lower priority, because the host is shared with other users. */
 const NICE = process.env['BATON_VM_NICE'] ?? '5';
 const BOOT_WITHIN_MS = 300_000;
-/** Clocks that the emulation counts in time. It has no way to tell its rate of the others, and on a busy host a guest that measures it is far off. */
+/**
+ * Selects clocks that the emulation keeps in time. It cannot tell the guest the rate of the other clocks, and a guest
+ * that calibrates them on a busy host is far off.
+ */
 const CLOCKS = 'clocksource=hpet tsc=unstable noapictimer no_timer_check';
 const END = /\x01(\d+)\n$/; // eslint-disable-line no-control-regex -- the guest marks the end of an answer so
 
-export interface MachineOptions {
-  packages: Packages;
+export interface VirtualMachineOptions {
+  packages: GuestPackages;
   image: string;
-  /** For its sockets and its console's text. */
+  /** The folder for the machine's sockets and console log. */
   folder: string;
   name: string;
   memoryMb?: number;
-  /** Words for QEMU that make its network cards. */
+  /** The QEMU arguments that create the machine's NICs. */
   cards?: readonly string[];
-  /** The network namespace in which QEMU runs, for tap devices there. */
+  /** The network namespace in which QEMU runs, so that it can use the tap devices there. */
   namespace?: string;
 }
 
-export interface Answer {
+export interface GuestCommandResult {
   code: number;
   text: string;
 }
 
-export class Machine {
+export class VirtualMachine {
   readonly name: string;
   readonly #child: ChildProcess;
-  readonly #monitor: Monitor;
+  readonly #monitor: QemuMonitor;
   readonly #port: Socket;
-  /** Seconds that the guest's kernel had been up when it was ready. */
+  /** The uptime of the guest's kernel, in seconds, when the guest became ready. */
   readonly readyAfterS: number;
-  #heard = '';
+  #output = '';
   #busy: Promise<unknown> = Promise.resolve();
 
-  private constructor(name: string, child: ChildProcess, monitor: Monitor, port: Socket, ready: string) {
+  private constructor(name: string, child: ChildProcess, monitor: QemuMonitor, port: Socket, ready: string) {
     this.name = name;
     this.#child = child;
     this.#monitor = monitor;
     this.#port = port;
     this.readyAfterS = Number(/^ready (\S+)/.exec(ready)?.[1]);
-    port.setEncoding('utf8').on('data', (text: string) => (this.#heard += text));
+    port.setEncoding('utf8').on('data', (text: string) => (this.#output += text));
   }
 
-  /** Resolves when the guest takes commands. Rejects with the end of its console's text. */
-  static async boot(options: MachineOptions): Promise<Machine> {
+  /**
+   * Boots a machine, and resolves when the guest accepts commands. On failure, it rejects with the end of the console
+   * output.
+   */
+  static async boot(options: VirtualMachineOptions): Promise<VirtualMachine> {
     const { folder, name } = options;
     const [port, monitor] = [join(folder, `${name}.port`), join(folder, `${name}.qmp`)];
-    const child = spawn('nice', ['-n', NICE, ...wordsFor(options, port, monitor)], {
+    const child = spawn('nice', ['-n', NICE, ...qemuArguments(options, port, monitor)], {
       stdio: ['ignore', 'pipe', 'pipe'],
     });
     const console = createWriteStream(join(folder, `${name}.console`));
-    let said = '';
+    let consoleTail = '';
     for (const stream of [child.stdout, child.stderr])
       stream.setEncoding('utf8').on('data', (text: string) => {
-        said = (said + text).slice(-4000);
+        consoleTail = (consoleTail + text).slice(-4000);
         console.write(text);
       });
-    child.on('error', (error) => (said += error.message));
+    child.on('error', (error) => (consoleTail += error.message));
     try {
       const socket = await connect(port, child);
       const ready = await firstLine(socket);
-      return new Machine(name, child, await Monitor.open(monitor), socket, ready);
+      return new VirtualMachine(name, child, await QemuMonitor.open(monitor), socket, ready);
     } catch (error) {
       child.kill('SIGKILL');
-      throw new Error(`${name} does not boot: ${(error as Error).message}\n${said}`);
+      throw new Error(`${name} does not boot: ${(error as Error).message}\n${consoleTail}`);
     }
   }
 
-  /** One line for the guest's shell. A command that takes too long rejects; the machine is of no more use then. */
-  run(command: string, withinMs = 60_000): Promise<Answer> {
+  /**
+   * Runs one line in the guest's shell. If the command times out, the promise rejects and the machine can no longer be
+   * used.
+   */
+  run(command: string, withinMs = 60_000): Promise<GuestCommandResult> {
     const answer = this.#busy.then(() => this.#ask(command, withinMs));
     this.#busy = answer.catch(() => {});
     return answer;
   }
 
-  /** As `run`, and rejects with what it said if it fails. */
-  async must(command: string, withinMs?: number): Promise<string> {
+  /** Runs a command like `run`, but rejects with its output if it fails. */
+  async runOrThrow(command: string, withinMs?: number): Promise<string> {
     const { code, text } = await this.run(command, withinMs);
     if (code !== 0) throw new Error(`${this.name}: ${command}: exit code ${code}\n${text}`);
     return text;
   }
 
-  async #ask(command: string, withinMs: number): Promise<Answer> {
+  async #ask(command: string, withinMs: number): Promise<GuestCommandResult> {
     if (command.includes('\n')) throw new Error('a command for the guest is one line');
-    this.#heard = '';
+    this.#output = '';
     this.#port.write(`${command}\n`);
     const until = performance.now() + withinMs;
     for (;;) {
-      const end = END.exec(this.#heard);
-      if (end) return { code: Number(end[1]), text: this.#heard.slice(0, end.index).replaceAll('\r\n', '\n') };
+      const end = END.exec(this.#output);
+      if (end) return { code: Number(end[1]), text: this.#output.slice(0, end.index).replaceAll('\r\n', '\n') };
       if (this.#child.exitCode !== null || this.#child.signalCode !== null) throw new Error(`${this.name} is gone`);
       if (performance.now() > until)
-        throw new Error(`${this.name}: no end of "${command}" within ${withinMs / 1000} s; so far:\n${this.#heard}`);
+        throw new Error(`${this.name}: no end of "${command}" within ${withinMs / 1000} s; so far:\n${this.#output}`);
       await sleep(5);
     }
   }
 
-  /** A command of QEMU's monitor: `stop`, `cont`, `set_link`. */
+  /** Sends a QEMU monitor command, such as `stop`, `cont` or `set_link`. */
   do(command: string, given?: Record<string, unknown>): Promise<unknown> {
     return this.#monitor.do(command, given);
   }
@@ -125,8 +134,8 @@ export class Machine {
   }
 }
 
-function wordsFor(
-  { packages, image, cards = [], memoryMb = 1280, namespace }: MachineOptions,
+function qemuArguments(
+  { packages, image, cards = [], memoryMb = 1280, namespace }: VirtualMachineOptions,
   port: string,
   monitor: string,
 ): string[] {

@@ -1,34 +1,34 @@
 /**
- * `npm run test:vm [NAME...]`: what this kernel cannot show, in virtual machines with Debian's own. One machine at a time,
- * on an emulated processor, so that it runs wherever Linux does.
+ * `npm run test:vm [NAME...]` runs the tests that the host's kernel cannot, in virtual machines with Debian's kernel.
+ * It runs one machine at a time on an emulated processor, so that it works on any Linux host.
  */
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import type { Case, Stand } from './case.js';
-import { CASES } from './cases.js';
-import { buildImage } from './image.js';
-import { missing, packages, type Packages } from './kernel.js';
-import type { Machine } from './machine.js';
-import { Machine as Booted } from './machine.js';
+import type { VmCase, VmFixture } from './case.js';
+import { VM_CASES } from './cases.js';
+import { buildGuestImage } from './image.js';
+import { vmSkipReason, fetchGuestPackages, type GuestPackages } from './kernel.js';
+import type { VirtualMachine } from './machine.js';
+import { VirtualMachine as Booted } from './machine.js';
 
 const seconds = (from: number): string => `${((performance.now() - from) / 1000).toFixed(1)} s`;
 
-async function runCase(one: Case, folder: string, image: string, of: Packages): Promise<string | null> {
-  const machines: Machine[] = [];
+async function runCase(one: VmCase, folder: string, image: string, of: GuestPackages): Promise<string | null> {
+  const machines: VirtualMachine[] = [];
   const own = join(folder, one.name);
   mkdirSync(own);
-  const stand: Stand = {
+  const fixture: VmFixture = {
     folder: own,
     boot: async (name, options = {}) => {
       const machine = await Booted.boot({ packages: of, image, folder: own, name, ...options });
       machines.push(machine);
       return machine;
     },
-    tell: (what) => console.log(`    ${what}`),
+    report: (what) => console.log(`    ${what}`),
   };
   try {
-    await one.run(stand);
+    await one.run(fixture);
     return null;
   } catch (error) {
     return (error as Error).message;
@@ -38,12 +38,12 @@ async function runCase(one: Case, folder: string, image: string, of: Packages): 
 }
 
 async function main(names: readonly string[]): Promise<number> {
-  const unknown = names.find((name) => !CASES.some((one) => one.name === name));
+  const unknown = names.find((name) => !VM_CASES.some((one) => one.name === name));
   if (unknown !== undefined) {
-    console.error(`there is no case ${unknown}; there are ${CASES.map(({ name }) => name).join(', ')}`);
+    console.error(`there is no case ${unknown}; there are ${VM_CASES.map(({ name }) => name).join(', ')}`);
     return 2;
   }
-  const reason = missing();
+  const reason = vmSkipReason();
   if (reason !== null) {
     console.log(`skipped: ${reason}`);
     return 0;
@@ -51,9 +51,9 @@ async function main(names: readonly string[]): Promise<number> {
   const folder = mkdtempSync(join(tmpdir(), 'baton-vm-'));
   try {
     const from = performance.now();
-    const of = packages();
+    const of = fetchGuestPackages();
     const image = join(folder, 'image.cpio');
-    await buildImage(image, of);
+    await buildGuestImage(image, of);
     console.log(`kernel ${of.release}, image built in ${seconds(from)}`);
     return await runAll(names, folder, image, of);
   } finally {
@@ -62,9 +62,9 @@ async function main(names: readonly string[]): Promise<number> {
   }
 }
 
-async function runAll(names: readonly string[], folder: string, image: string, of: Packages): Promise<number> {
+async function runAll(names: readonly string[], folder: string, image: string, of: GuestPackages): Promise<number> {
   let failures = 0;
-  for (const one of CASES.filter(({ name }) => names.length === 0 || names.includes(name))) {
+  for (const one of VM_CASES.filter(({ name }) => names.length === 0 || names.includes(name))) {
     const reason = one.lacks?.() ?? null;
     if (reason !== null) {
       console.log(`skipped  ${one.name}: ${reason}`);

@@ -1,37 +1,38 @@
 /**
- * The network of a case, on this host: one bridge a net in a namespace of its own. QEMU's cards are tap devices on it, nodes
- * of this kernel hang on it by veth, and a prober of this kernel asks who has an address, undisturbed by the emulation.
+ * The network of a test case on this host, with one bridge per network in a dedicated namespace. QEMU's NICs are tap
+ * devices on the bridges, and nodes on the host kernel attach by veth. A prober on the host kernel, which the emulation
+ * does not slow down, asks who has an address.
  *
  *     guest eth0 ══ QEMU ══ tap c0 ┐ bridge sw ┌ veth ══ eth0 of a namespace (a node)
- *     guest eth1 ══ QEMU ══ tap c1 ┘           └ veth ══ eth0 of the watcher's
+ *     guest eth1 ══ QEMU ══ tap c1 ┘           └ veth ══ eth0 of the watcher
  */
-import type { Watched } from '../../drivers/namespaces/prober.js';
-import { Prober, compileProber, monotonicMs } from '../../drivers/namespaces/prober.js';
+import type { AddressOwnerProbeReport } from '../../drivers/namespaces/prober.js';
+import { NetworkProbeProcess, compileProber, monotonicMs } from '../../drivers/namespaces/prober.js';
 import { removeNamespace } from '../../drivers/namespaces/names.js';
-import { ip, run } from '../../drivers/namespaces/shell.js';
+import { runIpBatch, runOrThrow } from '../../drivers/namespaces/shell.js';
 
-export interface Answered {
+export interface ProbeAnswer {
   address: string;
   mac: string;
   at: number;
 }
 
-export class Segment {
+export class VmNetwork {
   readonly namespace: string;
   readonly #nodes: string[] = [];
-  readonly #probers: Prober[] = [];
-  /** Every answer that the watcher got, oldest first. */
-  readonly answers: Answered[] = [];
+  readonly #probers: NetworkProbeProcess[] = [];
+  /** Every answer that the watcher received, oldest first. */
+  readonly answers: ProbeAnswer[] = [];
 
   private constructor(namespace: string) {
     this.namespace = namespace;
   }
 
-  /** `cards`: on which bridge each of the guest's cards hangs, in order. */
-  static async build(name: string, cards: readonly string[]): Promise<Segment> {
-    const segment = new Segment(`btvm${process.pid}-${name}`);
-    await run('ip', ['netns', 'add', segment.namespace]);
-    await ip(segment.namespace, [
+  /** Builds the network. `cards` names the bridge for each of the guest's NICs, in order. */
+  static async build(name: string, cards: readonly string[]): Promise<VmNetwork> {
+    const segment = new VmNetwork(`btvm${process.pid}-${name}`);
+    await runOrThrow('ip', ['netns', 'add', segment.namespace]);
+    await runIpBatch(segment.namespace, [
       'link set lo up',
       ...[...new Set(cards)].flatMap((bridge) => [
         `link add ${bridge} type bridge stp_state 0 forward_delay 0 mcast_snooping 0`,
@@ -42,51 +43,51 @@ export class Segment {
     return segment;
   }
 
-  /** Words for QEMU: its cards, each with the id under which the monitor unplugs it. */
+  /** Returns the QEMU arguments for `count` NICs, each with the ID by which the monitor unplugs it. */
   static cards(count: number): string[] {
     return Array.from({ length: count }, (_, i) => [
       ...['-netdev', `tap,id=n${i},ifname=c${i},script=no,downscript=no`],
-      ...['-device', `virtio-net-pci,id=card${i},netdev=n${i},romfile=,mac=${cardMac(i)}`],
+      ...['-device', `virtio-net-pci,id=card${i},netdev=n${i},romfile=,mac=${guestNicMac(i)}`],
     ]).flat();
   }
 
-  /** A node of this kernel on these bridges: its eth0, eth1 ... in order. */
+  /** Adds a node on the host kernel, and attaches its eth0, eth1 and so on to these bridges in order. */
   async addNode(node: string, bridges: readonly string[]): Promise<string> {
     const namespace = `${this.namespace}-${node}`;
     this.#nodes.push(namespace);
-    await run('ip', ['netns', 'add', namespace]);
-    await ip(namespace, ['link set lo up']);
+    await runOrThrow('ip', ['netns', 'add', namespace]);
+    await runIpBatch(namespace, ['link set lo up']);
     for (const [i, bridge] of bridges.entries()) {
       const port = `${node}${i}`;
-      await ip(this.namespace, [
+      await runIpBatch(this.namespace, [
         `link add ${port} type veth peer name eth${i} netns ${namespace}`,
         `link set ${port} master ${bridge} up`,
       ]);
-      await ip(namespace, [`link set eth${i} up`]);
+      await runIpBatch(namespace, [`link set eth${i} up`]);
     }
     return namespace;
   }
 
-  /** A machine of its own that has `own`, and asks each 20 ms who has these addresses. */
+  /** Adds a watcher host with the address `own`, which asks every 20 ms who has these addresses. */
   async watch(bridge: string, own: string, addresses: readonly string[]): Promise<void> {
     const namespace = await this.addNode('watcher', [bridge]);
-    await ip(namespace, [`address add ${own} dev eth0`]);
+    await runIpBatch(namespace, [`address add ${own} dev eth0`]);
     const words = addresses.flatMap((address) => ['watch', address, 'eth0']);
-    const take = (told: Watched): void => {
+    const take = (told: AddressOwnerProbeReport): void => {
       if ('mac' in told) this.answers.push({ address: told.who, mac: told.mac, at: told.at });
     };
-    this.#probers.push(await Prober.start(await compileProber(), namespace, 'watcher', words, take));
+    this.#probers.push(await NetworkProbeProcess.start(await compileProber(), namespace, 'watcher', words, take));
   }
 
-  /** Longest time between two answers for the address since then, which may still last. */
+  /** Returns the longest gap between answers for the address after `since`, including a gap that is still ongoing. */
   gapMs(address: string, since: number): number {
     const times = this.answers.filter((one) => one.address === address && one.at >= since).map(({ at }) => at);
     const marks = [since, ...times, monotonicMs()];
     return Math.max(...marks.slice(1).map((at, i) => at - marks[i]!));
   }
 
-  /** MAC of the newest answer. */
-  holderOf(address: string): string | undefined {
+  /** Returns the MAC of the latest answer for the address. */
+  lastAnsweringMac(address: string): string | undefined {
     return this.answers.findLast((one) => one.address === address)?.mac;
   }
 
@@ -96,6 +97,6 @@ export class Segment {
   }
 }
 
-export function cardMac(i: number): string {
+export function guestNicMac(i: number): string {
   return `52:54:00:ba:70:${i.toString(16).padStart(2, '0')}`;
 }

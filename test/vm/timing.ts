@@ -1,5 +1,8 @@
-/** For a guest on an emulated processor of a busy host: what takes a daemon milliseconds takes it tenths of seconds there. */
-export const PATIENT = {
+/**
+ * The timing for a guest on an emulated processor of a busy host, where work that normally takes milliseconds takes
+ * tenths of a second.
+ */
+export const SLOW_GUEST_TIMING = {
   poll: '2s',
   pollMisses: 4,
   carrierPoll: '100ms',

@@ -1,6 +1,9 @@
-/** batond and the kernel's software watchdog, which is told to say so instead of resetting the machine. */
+/**
+ * Tests batond with the kernel's software watchdog, which is configured to log a message instead of resetting the
+ * machine.
+ */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { demand, type Case } from './case.js';
+import { assertThat, type VmCase } from './case.js';
 import { GuestDaemon } from './guest-daemon.js';
 
 const TIMEOUT_S = 8;
@@ -17,26 +20,26 @@ const CLUSTER = {
   },
 };
 
-export const WATCHDOG_CASE: Case = {
+export const WATCHDOG_CASE: VmCase = {
   name: 'watchdog',
-  title: 'the watchdog is fed, disarmed at a stop, and bites when a holder is killed',
-  run: async (stand) => {
-    const machine = await stand.boot('guest');
-    await machine.must('busybox rmmod softdog && insmod /modules/*softdog* soft_noboot=1 && chmod 755 /');
-    await machine.must('ip link add d0 type dummy && ip link set d0 up');
-    const bites = async (): Promise<boolean> => {
+  title: 'the watchdog is fed, is disarmed on a clean stop, and fires when batond on the active node is killed',
+  run: async (fixture) => {
+    const machine = await fixture.boot('guest');
+    await machine.runOrThrow('busybox rmmod softdog && insmod /modules/*softdog* soft_noboot=1 && chmod 755 /');
+    await machine.runOrThrow('ip link add d0 type dummy && ip link set d0 up');
+    const fires = async (): Promise<boolean> => {
       await sleep((TIMEOUT_S + 2) * 1000);
-      return (await machine.must('dmesg')).includes('softdog: Triggered');
+      return (await machine.runOrThrow('dmesg')).includes('softdog: Triggered');
     };
     for (const signal of ['TERM', 'KILL']) {
       const daemon = await GuestDaemon.start(machine, 'guest', CLUSTER);
       await daemon.until(({ event, to }) => event === 'package' && to === 'running', 'running', WITHIN_MS);
-      demand(!(await bites()), 'it was not fed');
-      await machine.must(`kill -${signal} $(cat /tmp/batond.pid)`);
+      assertThat(!(await fires()), 'it was not fed');
+      await machine.runOrThrow(`kill -${signal} $(cat /tmp/batond.pid)`);
       if (signal === 'TERM') await daemon.until(({ msg }) => msg === 'batond ends', 'stopped', WITHIN_MS);
-      const hasBitten = await bites();
-      stand.tell(`after ${signal}: ${hasBitten ? 'reset' : 'no reset'}`);
-      demand(hasBitten === (signal === 'KILL'), `wrong after ${signal}`);
+      const hasFired = await fires();
+      fixture.report(`after ${signal}: ${hasFired ? 'reset' : 'no reset'}`);
+      assertThat(hasFired === (signal === 'KILL'), `wrong after ${signal}`);
     }
   },
 };

@@ -1,14 +1,14 @@
-/** A firewall that is saved while the gate is there, as nft of this host writes and reads it. */
+/** Tests a firewall ruleset that is saved while the gate is installed, using this host's nft. */
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { savedFirewall } from '../../../src/cli/doctor/firewall.js';
-import { holdsGate, withoutGate } from '../../../src/cli/doctor/gate-tables.js';
-import type { Evidence } from '../../../src/cli/doctor/evidence.js';
+import { diagnoseSavedGateTables } from '../../../src/cli/doctor/firewall.js';
+import { definesGateTables, stripGateTables } from '../../../src/cli/doctor/gate-tables.js';
+import type { HostFacts } from '../../../src/cli/doctor/host-facts.js';
 import { asRoot, Namespace } from '../../drivers/linux/inside.js';
 
-const GATE_ONLY = new URL('../../../src/daemon/gate-only.ts', import.meta.url);
+const GATE_ONLY = new URL('../../../src/daemon/startup/gate-only.ts', import.meta.url);
 const TIMEOUT_MS = 180_000;
 
 const CLUSTER = `cluster: shop
@@ -38,30 +38,30 @@ describe.skipIf(!asRoot)('a saved firewall (needs root)', () => {
     writeFileSync(join(folder, 'cluster.yaml'), CLUSTER);
     writeFileSync(file, OWN);
     ns.run('nft', '-f', file);
-    await ns.call<string>(GATE_ONLY, 'makeGate', join(folder, 'cluster.yaml'));
+    await ns.call<string>(GATE_ONLY, 'createClosedGate', join(folder, 'cluster.yaml'));
   }, TIMEOUT_MS);
   afterAll(() => {
     ns.remove();
     rmSync(folder, { recursive: true, force: true });
   });
 
-  it('names no NIC but in rules that are not of the gate', () => {
+  it("removing the gate's tables from a saved ruleset leaves only the user's rules", () => {
     const ruleset = ns.run('nft', 'list', 'ruleset');
     expect(ruleset).toContain('table arp baton');
-    expect(withoutGate(ruleset)).toBe(OWN);
+    expect(stripGateTables(ruleset)).toBe(OWN);
   });
 
-  it('is without the gate when it is saved as the manual says', () => {
-    const manual = readFileSync(new URL('../../../docs/gate.md', import.meta.url), 'utf8');
-    const command = /^ {4}(\{ echo 'flush ruleset'.*) > \/etc\/nftables\.conf$/m.exec(manual)![1]!;
+  it('saving the firewall with the command from the manual leaves out the gate', () => {
+    const manual = readFileSync(new URL('../../../docs/configuring/gate.md', import.meta.url), 'utf8');
+    const command = /^(\{ echo 'flush ruleset'.*) > \/etc\/nftables\.conf$/m.exec(manual)![1]!;
     expect(ns.run('sh', '-c', command)).toBe(`flush ruleset\n${OWN}`);
   });
 
-  it('is noticed, and loads after the fix, which takes the gate of a stopped batond along', () => {
+  it('baton doctor detects a saved ruleset that contains the gate, and after its fix the file loads without the gate', () => {
     writeFileSync(file, `flush ruleset\n${ns.run('nft', 'list', 'ruleset')}`);
-    expect(holdsGate(readFileSync(file, 'utf8'))).toBe(true);
-    const [found] = savedFirewall({ savedGates: [file] } as unknown as Evidence);
-    ns.run('sh', '-c', found!.fix.split(';')[0]!);
+    expect(definesGateTables(readFileSync(file, 'utf8'))).toBe(true);
+    const [found] = diagnoseSavedGateTables({ savedGates: [file] } as unknown as HostFacts);
+    ns.run('sh', '-c', found!.fix.split('Run: ')[1]!);
     expect(readFileSync(file, 'utf8')).toBe(`flush ruleset\n${OWN}`);
     ns.run('nft', '-f', file);
     expect(ns.run('nft', 'list', 'table', 'inet', 'filter')).toBe(OWN);

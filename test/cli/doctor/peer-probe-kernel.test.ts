@@ -1,11 +1,11 @@
-/** Who answers, asked on the real kernel: alpha and three others on one bridge. */
+/** Tests on a real kernel which nodes answer, with alpha and three other nodes on one bridge. */
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import type { DaemonStatus } from '../../../src/client/document.js';
 import { parseCluster } from '../../../src/config/parse.js';
-import { bareStatus } from '../bare-status.js';
+import { emptyNodeStatus } from '../bare-status.js';
 import { asRoot, Namespace } from '../../drivers/linux/inside.js';
 
-const MODULE = new URL('../../../src/cli/doctor/sign-of-life.ts', import.meta.url);
+const MODULE = new URL('../../../src/cli/doctor/peer-probe.ts', import.meta.url);
 
 const cluster = parseCluster(`cluster: shop
 key: /k
@@ -17,7 +17,7 @@ nodes:
   delta: { public: { primary: eth0, address: 10.77.0.4/24 } }
 `);
 const peers = ['beta', 'gamma', 'delta'].map((node) => ({ node, health: 'lost' as const, since: 0 }));
-const daemon = { status: { ...bareStatus, peers } } as unknown as DaemonStatus;
+const daemon = { status: { ...emptyNodeStatus, peers } } as unknown as DaemonStatus;
 
 describe.skipIf(!asRoot)('signs of life (needs root)', () => {
   const all: Namespace[] = [];
@@ -38,7 +38,7 @@ describe.skipIf(!asRoot)('signs of life (needs root)', () => {
     const gamma = others[1]!;
     gamma.run('nft', 'add table inet fw');
     gamma.run('nft', 'add chain inet fw input { type filter hook input priority 0; policy drop; }');
-    // It answered a moment ago, so the kernel of alpha still believes in it.
+    // This node answered a moment ago, so alpha's kernel still has a valid neighbor entry for it.
     alpha.run('ping', '-c1', '-W5', '10.77.0.4');
     others[2]!.ip('link set eth0 down');
   }, 60_000);
@@ -46,8 +46,8 @@ describe.skipIf(!asRoot)('signs of life (needs root)', () => {
     for (const ns of all) ns.remove();
   });
 
-  test('one answers ping, one that drops all answers on the link, one that went off just now keeps silent', async () => {
-    const signs = await all[0]!.call(MODULE, 'signsOfLife', cluster, daemon);
-    expect(signs).toEqual({ beta: '10.77.0.2 answers ping', gamma: '10.77.0.3 answers on the link' });
+  test('a live node is detected by ping, a firewalled node by ARP, and a node that just went down is not detected', async () => {
+    const signs = await all[0]!.call(MODULE, 'probeSilentPeers', cluster, daemon);
+    expect(signs).toEqual({ beta: '10.77.0.2 answers ping', gamma: '10.77.0.3 answers ARP or neighbor discovery' });
   }, 120_000);
 });

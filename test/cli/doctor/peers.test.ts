@@ -1,11 +1,14 @@
-/** What doctor says of nodes that are not heard: the likely cause, and no word of force while one of them lives. */
+/**
+ * Tests what `baton doctor` reports about unreachable nodes: the likely cause, and no advice to force a quorum while
+ * one of them is alive.
+ */
 import { describe, expect, test } from 'vitest';
-import { diagnose } from '../../../src/cli/doctor/examination.js';
-import type { Evidence } from '../../../src/cli/doctor/evidence.js';
+import { diagnoseHost } from '../../../src/cli/doctor/diagnose.js';
+import type { HostFacts } from '../../../src/cli/doctor/host-facts.js';
 import { parseCluster } from '../../../src/config/parse.js';
-import type { Alarm, MembershipStatus, NodeStatus } from '../../../src/status.js';
-import { bareStatus } from '../bare-status.js';
-import { healthy } from '../healthy-host.js';
+import type { Alarm, MembershipStatus, NodeStatus } from '../../../src/core/status.js';
+import { emptyNodeStatus } from '../bare-status.js';
+import { healthyEvidence } from '../healthy-host.js';
 
 const cluster = parseCluster(`cluster: shop
 key: /k
@@ -22,7 +25,7 @@ const membership: MembershipStatus = {
   role: 'candidate',
   term: 3,
   quorum: false,
-  waiting: 'waits for beta',
+  waiting: 'waiting for beta',
   version: '3.4',
   committed: '3.4',
   voters: ['alpha', 'beta'],
@@ -31,28 +34,28 @@ const membership: MembershipStatus = {
   leaseLeftMs: null,
 };
 
-interface Seen {
+interface PeerEvidence {
   health?: 'lost' | 'unheard' | 'left';
   alarms?: Alarm[];
   dropped?: Record<string, number>;
   signs?: Record<string, string>;
-  /** Frames of beta come in. */
+  /** Whether poll frames from beta arrive. */
   frames?: boolean;
-  processes?: Evidence['processes'];
+  processes?: HostFacts['processes'];
 }
 
 const alarm = (what: string, text: string): Alarm => ({ since: 0, what, text });
 
-function said({
+function findings({
   health = 'lost',
   alarms = [],
   dropped = {},
   signs = {},
   frames = false,
   processes = [],
-}: Seen): string[] {
+}: PeerEvidence): string[] {
   const status: NodeStatus = {
-    ...structuredClone(bareStatus),
+    ...structuredClone(emptyNodeStatus),
     membership,
     alarms,
     dropped,
@@ -64,71 +67,77 @@ function said({
       },
     ],
   };
-  const evidence: Evidence = {
-    ...healthy,
+  const evidence: HostFacts = {
+    ...healthyEvidence,
     ...{ cluster, self: cluster.nodes[0]!, processes, signs },
     daemon: {
       ...{ version: '0.1.0', pid: 1, uptimeMs: 1, lateness: { p99Ms: 1, maxMs: 1 }, shadow: false, inputs: 1 },
       status,
     },
   };
-  return diagnose(evidence)
+  return diagnoseHost(evidence)
     .filter(({ what }) => ['unheard', 'path', 'no-quorum', 'other-key'].includes(what))
     .map(({ what, text, fix }) => `${what}: ${text}; ${fix}`);
 }
 
-const BLOCKED = alarm('heartbeats-blocked', 'polling frames of beta come in, and none of its heartbeats: a firewall');
+const BLOCKED = alarm('heartbeats-blocked', 'poll frames from beta arrive, but no heartbeats: check the firewall');
 
-describe('a node that is not heard', () => {
-  test.each<[string, Seen, RegExp]>([
-    ['a firewall', { alarms: [BLOCKED] }, /^unheard: .*a firewall; on both: let UDP port 7789 in/],
+describe('an unreachable node', () => {
+  test.each<[string, PeerEvidence, RegExp]>([
+    ['a firewall', { alarms: [BLOCKED] }, /^unheard: .*the firewall; .*On both nodes, allow incoming UDP port 7789/],
     [
       'firewalld',
       { alarms: [BLOCKED], processes: [{ pid: 7, name: 'firewalld', args: ['python3', '/usr/sbin/firewalld'] }] },
-      /on both: firewall-cmd --permanent --add-port=7789\/udp/,
+      /On both nodes, open the heartbeat port: firewall-cmd --permanent --add-port=7789\/udp/,
     ],
-    ['the first seconds of it', { frames: true }, /^unheard: polling frames of beta come in, .*UDP port 7789/],
-    ['another cluster file', { alarms: [alarm('other-file', 'beta has another cluster file')] }, /digest/],
+    ['poll frames but no alarm yet', { frames: true }, /^unheard: poll frames from beta are arriving, .*UDP port 7789/],
+    ['a different configuration file', { alarms: [alarm('other-file', 'beta has another cluster file')] }, /digest/],
     ['another key', { alarms: [alarm('other-key', 'in the name of beta: another key')] }, /sha256sum \/k/],
-    ['another version', { dropped: { 'heartbeat-version': 9 } }, /another version .*baton --version/],
-    ['it answers ping', { signs: { beta: '10.77.0.2 answers ping' } }, /answers ping.*there: systemctl status batond/],
-    ['nothing', {}, /^unheard: beta is silent.*power and cables/],
-  ])('%s', (_what, seen, expected) => {
-    expect(said(seen).find((line) => line.startsWith('unheard'))).toMatch(expected);
+    ['another version', { dropped: { 'heartbeat-version': 9 } }, /incompatible version .*baton --version/],
+    [
+      'a ping reply',
+      { signs: { beta: '10.77.0.2 answers ping' } },
+      /answers ping.*On beta, run "systemctl status batond"/,
+    ],
+    ['no sign of life', {}, /^unheard: beta is unreachable.*the power and the network cables/],
+  ])('baton doctor names the likely cause of an unreachable node given %s', (_what, seen, expected) => {
+    expect(findings(seen).find((line) => line.startsWith('unheard'))).toMatch(expected);
   });
 
-  test('another key is told once', () => {
+  test('baton doctor reports a key mismatch only once', () => {
     const alarms = [alarm('other-key', 'in the name of beta: another key')];
-    expect(said({ alarms, dropped: { 'poll-seal': 9 } }).map((line) => line.split(':')[0])).toEqual([
+    expect(findings({ alarms, dropped: { 'poll-seal': 9 } }).map((line) => line.split(':')[0])).toEqual([
       'no-quorum',
       'other-key',
     ]);
   });
 
-  test('a lost path has its cause for a fix', () => {
-    const text = 'no heartbeats go both ways over private net hb: hb0 of this node is down';
-    expect(said({ alarms: [alarm('path-down', text)] })).toContain(
-      'path: no heartbeats go both ways over private net hb; hb0 of this node is down',
+  test('baton doctor reports a failed heartbeat path with its cause and a fix', () => {
+    const text = 'heartbeats fail on network hb: hb0 is down';
+    expect(findings({ alarms: [alarm('path-down', text)] })).toContain(
+      `path: ${text}; Check the cables, switches and firewalls on that network. To see all heartbeat paths, run: baton links`,
     );
   });
 });
 
 describe('without quorum', () => {
-  test.each<[string, Seen]>([
-    ['frames', { frames: true }],
-    ['the alarm of a firewall', { alarms: [BLOCKED] }],
+  test.each<[string, PeerEvidence]>([
+    ['its poll frames', { frames: true }],
+    ['a firewall alarm', { alarms: [BLOCKED] }],
     ['an answer to ping', { signs: { beta: '10.77.0.2 answers ping' } }],
     [
-      'an answer on the link, of one that was stopped',
-      { health: 'left', signs: { beta: '10.77.0.2 answers on the link' } },
+      'an ARP reply after its daemon was stopped',
+      { health: 'left', signs: { beta: '10.77.0.2 answers ARP or neighbor discovery' } },
     ],
-  ])('%s: nothing is to be forced', (_what, seen) => {
-    const all = said(seen).join('\n');
-    expect(all).toMatch(/^no-quorum: .*force nothing/m);
+  ])('baton doctor advises against forcing a quorum if the peer is alive according to %s', (_what, seen) => {
+    const all = findings(seen).join('\n');
+    expect(all).toMatch(/^no-quorum: .*Do not force/m);
     expect(all).not.toContain('--force');
   });
 
-  test('only where nothing of the others is left to see', () => {
-    expect(said({}).join('\n')).toMatch(/only if they are surely off: baton cluster run --force/);
+  test('baton doctor suggests --force only if the other nodes show no sign of life', () => {
+    expect(findings({}).join('\n')).toMatch(
+      /Only if you are certain that they are powered off, run: baton cluster run --force/,
+    );
   });
 });

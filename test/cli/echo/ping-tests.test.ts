@@ -1,9 +1,9 @@
 import { describe, expect, test } from 'vitest';
-import { connectionsOf, type Connection, type Wanted } from '../../../src/cli/echo/connections.js';
-import { connectionText } from '../../../src/cli/output/connection-text.js';
-import { plain } from '../../../src/cli/output/paint.js';
+import { planPingTests, type PingTestResult, type PingTestOptions } from '../../../src/cli/echo/ping-tests.js';
+import { pingTestText } from '../../../src/cli/output/ping-test-text.js';
+import { noColors } from '../../../src/render/text/colors.js';
 import { parseCluster } from '../../../src/config/parse.js';
-import { readHost } from '../../../src/daemon/host.js';
+import { parseHostNics } from '../../../src/host/host.js';
 
 const cluster = parseCluster(`
 cluster: shop
@@ -24,15 +24,15 @@ const nic = (ifname: string, ifindex: number, mtu: number, local?: string): obje
   mtu,
   addr_info: local === undefined ? [] : [{ family: 'inet', local, prefixlen: 24, scope: 'global' }],
 });
-const host = readHost([nic('eth0', 2, 1500, '10.77.0.1'), nic('eth1', 3, 1500), nic('hb0', 4, 9000, '10.78.0.1')]);
+const host = parseHostNics([nic('eth0', 2, 1500, '10.77.0.1'), nic('eth1', 3, 1500), nic('hb0', 4, 9000, '10.78.0.1')]);
 
-const plan = (wanted: Partial<Wanted> = {}, on = host, carriers = {}): string[] =>
-  connectionsOf(cluster, alpha, on, carriers, { count: 3, ...wanted }).map(
+const plan = (wanted: Partial<PingTestOptions> = {}, on = host, carriers = {}): string[] =>
+  planPingTests(cluster, alpha, on, carriers, { count: 3, ...wanted }).map(
     (it) => `${it.net} ${it.nic} ${it.to} ${it.kind} ${it.largeBytes}`,
   );
 
-describe('what baton test asks', () => {
-  test('targets and the other nodes, by packets that fill the MTU', () => {
+describe('the probe plan of baton test', () => {
+  test('baton test pings the targets and the other nodes with packets that fill the MTU', () => {
     expect(plan()).toEqual([
       'public eth0 10.77.0.254 target 1500',
       'public eth0 10.77.0.2 node 1500',
@@ -42,23 +42,26 @@ describe('what baton test asks', () => {
     expect(plan({ net: 'private1' }, [])).toEqual(['private1 hb0 10.78.0.2 node 1500']);
   });
 
-  test('out of the NIC that has the addresses: by the daemon, else by the host', () => {
+  test('baton test pings from the active NIC, as reported by the daemon or else found on the host', () => {
     expect(plan({ net: 'public' }, host, { public: 'eth1' })[0]).toBe('public eth1 10.77.0.254 target 1500');
-    const switched = readHost([nic('eth0', 2, 1500), nic('eth1', 3, 1500, '10.77.0.1')]);
+    const switched = parseHostNics([nic('eth0', 2, 1500), nic('eth1', 3, 1500, '10.77.0.1')]);
     expect(plan({ nic: 'eth1' }, switched)[0]).toBe('public eth1 10.77.0.254 target 1500');
   });
 
-  test.each<[Partial<Wanted>, RegExp]>([
-    [{ nic: 'eth7' }, /^unknown NIC of alpha "eth7"/],
-    [{ nic: 'eth1' }, /^eth1 has no address now, eth0 carries .* baton link switch --net public --to eth1$/],
-    [{ size: 9000 }, /^--size 9000: eth0 \(net public\) sends 1500 bytes at most/],
-  ])('refuses %j', (wanted, why) => {
+  test.each<[Partial<PingTestOptions>, RegExp]>([
+    [{ nic: 'eth7' }, /^unknown interface of alpha "eth7"/],
+    [
+      { nic: 'eth1' },
+      /^eth1 has no address to ping from, because network public is using eth0.* baton link switch --net public --to eth1$/,
+    ],
+    [{ size: 9000 }, /^--size 9000 exceeds the MTU of eth0 \(network public\), which is 1500 bytes/],
+  ])('baton test rejects the options %j', (wanted, why) => {
     expect(() => plan(wanted)).toThrow(why);
   });
 });
 
-test('what passes small packets only has a row and a line of its own', () => {
-  const tried = (more: Partial<Connection>): Connection => ({
+test('a path that passes only small packets is marked in the table and explained below it', () => {
+  const tried = (more: Partial<PingTestResult>): PingTestResult => ({
     ...{ net: 'public', nic: 'eth0', to: '10.77.0.2', kind: 'node', count: 3, largeBytes: 1500 },
     ...{ answers: true, largeAnswers: true, received: 3, meanMs: 0.25 },
     ...more,
@@ -66,16 +69,14 @@ test('what passes small packets only has a row and a line of its own', () => {
   const silent = { answers: false, largeAnswers: false, received: 0, meanMs: null };
   const untried = { ...silent, answers: null, largeAnswers: null };
   const rows = [{}, { received: 2 }, { largeAnswers: false }, silent, untried].map(tried);
-  const lines = connectionText(rows, plain);
+  const lines = pingTestText(rows, noColors);
   expect(lines.slice(1, 6).map((line) => line.slice(line.indexOf('node') + 4).trim())).toEqual([
     expect.stringMatching(/^answers +0\.25 ms$/),
     expect.stringMatching(/^answers 2 of 3 +0\.25 ms$/),
-    expect.stringMatching(/^small only +0\.25 ms$/),
-    'silent',
+    expect.stringMatching(/^small packets only +0\.25 ms$/),
+    'no reply',
     'not tried',
   ]);
-  expect(lines.slice(6)).toEqual([
-    expect.stringMatching(/^small only: packets of 1500 bytes out of eth0 get no answer/),
-  ]);
-  expect(connectionText(rows.slice(0, 2), plain)).toHaveLength(3);
+  expect(lines.slice(6)).toEqual([expect.stringMatching(/^Packets of 1500 bytes sent from eth0 get no reply/)]);
+  expect(pingTestText(rows.slice(0, 2), noColors)).toHaveLength(3);
 });

@@ -1,19 +1,22 @@
-/** From two bare hosts to one cluster file on both: discover, join and import on real NICs. */
+/**
+ * Tests `discover`, `join` and `import` on real NICs, going from two unconfigured hosts to the same configuration file
+ * on both.
+ */
 import { spawnSync } from 'node:child_process';
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { parseCluster } from '../../src/config/parse.js';
-import { asRoot, Namespace } from '../drivers/linux/inside.js';
+import { parseCluster } from '../../../src/config/parse.js';
+import { asRoot, Namespace } from '../../drivers/linux/inside.js';
 
-describe.skipIf(!asRoot)('the first cluster file (needs root)', () => {
+describe.skipIf(!asRoot)('creating the first configuration file (needs root)', () => {
   const folder = mkdtempSync(join(tmpdir(), 'baton-first-'));
   const spaces: Record<string, Namespace> = {};
   const fileOf = (node: string, name = 'cluster.yaml') => join(folder, node, name);
   const textOf = (node: string, name?: string) => readFileSync(fileOf(node, name), 'utf8');
 
-  /** On both hosts its own folder is at the same place. */
+  /** Bind-mounts each host's own directory at the same path. */
   const on = (node: string) => `mount --bind ${folder}/${node} ${folder}/etc && exec "$@"`;
   function baton(node: string, ...words: string[]) {
     const inside = ['netns', 'exec', spaces[node]!.name, 'sh', '-c', on(node), 'sh'];
@@ -46,21 +49,43 @@ describe.skipIf(!asRoot)('the first cluster file (needs root)', () => {
     rmSync(folder, { recursive: true });
   });
 
-  test('discover writes it once', () => {
+  /** Runs the baton command that an output suggests. */
+  function follow(output: string, command: string) {
+    const words = new RegExp(`(?:run|running): baton (${command}.*)`).exec(output)![1]!.split(' ');
+    return baton('alpha', ...words.filter((word) => word !== '--node' && word !== 'alpha'));
+  }
+
+  test('following the advice of `baton discover` adds a standby NIC that was down', () => {
+    spaces['alpha']!.ip('link set eth1 down');
+    const first = follow(baton('alpha', 'discover', '--cluster', 'shop').stderr, 'discover');
+    expect([first.status, textOf('alpha').includes('standby')]).toEqual([0, false]);
+    spaces['alpha']!.ip(/run: ip (.*)/.exec(first.stderr)![1]!);
+    expect(follow(first.stderr, 'discover').status).toBe(0);
+    expect(parseCluster(textOf('alpha'))).toMatchObject({
+      name: 'shop',
+      nodes: [{ nets: [{ standby: ['eth1'] }, {}] }],
+    });
+    expect(textOf('alpha', 'cluster.yaml.before')).not.toContain('standby');
+    expect([follow(first.stdout, 'keygen').status, follow(first.stdout, 'check').status]).toEqual([0, 0]);
+    expect(first.stdout).toContain('baton join 10.77.0.1 --config ');
+    for (const name of ['cluster.yaml', 'cluster.key']) rmSync(fileOf('alpha', name));
+  }, 30_000);
+
+  test('`baton discover --write` creates the configuration file and does not overwrite it later', () => {
     expect(baton('alpha', 'discover', '--cluster', 'shop', '--write').status).toBe(0);
-    expect(baton('alpha', 'discover', '--write').stderr).toContain('exists and is left as it is');
+    expect(baton('alpha', 'discover', '--write').stderr).toContain('already exists and was not changed');
     expect(textOf('alpha')).toContain('targets: [ 10.77.0.254 ]');
   });
 
-  test('join writes nothing without the key, or with --dry-run', () => {
+  test('`baton join` writes nothing if the cluster key is missing or --dry-run is given', () => {
     const before = textOf('alpha');
-    expect(joinAlpha().stderr).toMatch(/cluster.key yet; do there: baton keygen\n$/);
+    expect(joinAlpha().stderr).toMatch(/cluster.key does not exist yet\. Run on that host: baton keygen\n$/);
     expect(baton('alpha', 'keygen').status).toBe(0);
     expect(joinAlpha('--dry-run').stdout).toContain('beta:');
     expect([textOf('alpha'), existsSync(fileOf('beta'))]).toEqual([before, false]);
   });
 
-  test('after join both have the same file and key', () => {
+  test('after `baton join`, both hosts have the same configuration file and key', () => {
     expect(joinAlpha().status).toBe(0);
     expect([textOf('beta'), textOf('beta', 'cluster.key')]).toEqual([textOf('alpha'), textOf('alpha', 'cluster.key')]);
     expect(statSync(fileOf('beta', 'cluster.key')).mode & 0o777).toBe(0o600);
@@ -69,7 +94,7 @@ describe.skipIf(!asRoot)('the first cluster file (needs root)', () => {
     ).toEqual(['eth0,eth1 hb0', 'eth1,eth0 hb0']);
   });
 
-  test('import adds the package, and the other host fetches a file that fits it', () => {
+  test('`baton import` adds a package from keepalived.conf, and the other host then fetches a file that passes its host check', () => {
     writeFileSync(join(folder, 'k.conf'), 'vrrp_instance web { interface eth0\n virtual_ipaddress { 10.77.0.100 } }');
     const before = textOf('alpha');
     expect(baton('alpha', 'import', join(folder, 'k.conf'), '--write').status).toBe(0);
@@ -77,6 +102,6 @@ describe.skipIf(!asRoot)('the first cluster file (needs root)', () => {
     expect([before, textOf('alpha')].map((text) => text.includes('# packages:'))).toEqual([true, false]);
     expect(joinAlpha().status).toBe(0);
     const { status, stdout } = baton('beta', 'check', '--host');
-    expect([status, stdout]).toEqual([0, expect.stringContaining('2 nets, 2 nodes, 1 package')]);
+    expect([status, stdout]).toEqual([0, expect.stringContaining('2 networks, 2 nodes, 1 package')]);
   });
 });

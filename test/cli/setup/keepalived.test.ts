@@ -3,9 +3,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
 import { parse } from 'yaml';
-import { parseCluster } from '../../src/config/parse.js';
-import { readKeepalived } from '../../src/first-file/keepalived-syntax.js';
-import { withKeepalived } from '../../src/first-file/keepalived.js';
+import { parseCluster } from '../../../src/config/parse.js';
+import { parseKeepalivedFile } from '../../../src/cli/setup/keepalived-syntax.js';
+import { importKeepalivedPackages } from '../../../src/cli/setup/keepalived.js';
 
 const folder = mkdtempSync(join(tmpdir(), 'baton-import-'));
 afterAll(() => rmSync(folder, { recursive: true }));
@@ -24,7 +24,7 @@ function imported(conf: string) {
   const cluster = parseCluster(BASE);
   const locate = (program: string) => (program === 'killall' ? '/usr/bin/killall' : program);
   const host = { cluster, self: cluster.nodes[0]!, locate };
-  const { text, notes } = withKeepalived(BASE, readKeepalived(join(folder, 'k.conf')), host);
+  const { text, notes } = importKeepalivedPackages(BASE, parseKeepalivedFile(join(folder, 'k.conf')), host);
   parseCluster(text);
   const { packages } = parse(text) as { packages: Record<string, object> };
   return { text, packages, notes: notes.map((note) => note.replace(`${folder}/`, '')) };
@@ -57,11 +57,11 @@ test.each([
       ],
     },
   ],
-])('an instance with %j', (more, expected) => {
+])('a keepalived vrrp_instance with %j is imported as an equivalent package', (more, expected) => {
   expect(imported(instance(more)).packages['web']).toMatchObject(expected);
 });
 
-test('nopreempt leaves a package where it is', () => {
+test('a keepalived instance with nopreempt is imported without automatic failback', () => {
   expect(imported(instance('nopreempt')).packages['web']).not.toHaveProperty('failback');
 });
 
@@ -73,12 +73,25 @@ test.each([
   ['script /ok\n interval 5\n fall 3\n rise 2', { command: ['/ok'], every: '5s', timeout: '5s', fall: 3, rise: 2 }],
   ['script "/bin/ps ax | grep x"', { command: ['/bin/sh', '-c', '/bin/ps ax | grep x'] }],
   ['script "exit 0"', { command: ['/bin/sh', '-c', 'exit 0'] }],
-])('a tracked %j', (block, check) => {
+])('a tracked vrrp_script with %j is imported as a health check', (block, check) => {
   const { packages } = imported(`vrrp_script ok\n{\n ${block}\n}\n${instance('track_script { ok }')}`);
   expect(packages['web']).toMatchObject({ checks: [check] });
 });
 
-test('a sync group is one package with each check once, also from files that are included', () => {
+test.each([
+  ['', 'ok', true],
+  ['weight 0', 'ok', true],
+  ['weight -20', 'ok', undefined],
+  ['', 'ok weight 10', undefined],
+  ['weight -20', 'ok weight 0', true],
+])('a vrrp_script with %j that is tracked as %j is imported with required set to %s', (weight, entry, required) => {
+  const { packages } = imported(
+    `vrrp_script ok {\n script /ok\n ${weight}\n}\n${instance(`track_script { ${entry} }`)}`,
+  );
+  expect((packages['web'] as { checks: { required?: boolean }[] }).checks[0]!.required).toBe(required);
+});
+
+test('a keepalived sync group is imported as one package without duplicate health checks, even from included files', () => {
   mkdirSync(join(folder, 'conf.d'));
   writeFileSync(join(folder, 'conf.d/a.conf'), instance('track_process { lb }', 'A'));
   writeFileSync(join(folder, 'conf.d/b.conf'), instance('track_process { lb }', 'B', '10.77.0.101'));
@@ -90,7 +103,7 @@ test('a sync group is one package with each check once, also from files that are
   expect(text).toMatch(/^# ours\n/);
 });
 
-test('what has no equivalent is named with its line, and what VRRP needs for itself is not', () => {
+test('the import reports each unsupported keepalived setting with its line number, and silently skips VRRP protocol settings', () => {
   const { notes } = imported(`! a comment
 global_defs { router_id a
   notification_email { me@example.net } }
@@ -99,27 +112,27 @@ vrrp_script ok { script /ok
 vrrp_script idle { script /idle }
 virtual_server 10.77.0.100 80 { lb_kind DR }
 ${instance('state MASTER\n authentication { auth_pass sesame }\n track_script { ok }\n dont_track_primary')}`);
-  expect(notes.map((note) => note.replace(/(equivalent|left out|none).*/, '$1'))).toEqual([
-    'k.conf:3: notification_email has no equivalent',
-    'k.conf:5: weight has no equivalent',
-    'k.conf:6: vrrp_script idle is left out',
-    'k.conf:7: virtual_server has no equivalent',
-    'k.conf:15: dont_track_primary has no equivalent',
-    'quorum: none',
+  expect(notes.map((note) => note.replace(/(not imported|none).*/, '$1'))).toEqual([
+    'k.conf:3: notification_email was not imported',
+    'k.conf:5: weight was not imported',
+    'k.conf:6: vrrp_script idle was not imported',
+    'k.conf:7: virtual_server was not imported',
+    'k.conf:15: dont_track_primary was not imported',
+    'the file uses quorum: none',
   ]);
 });
 
 test.each([
-  ['vrrp_instance web {\n', 'k.conf:1: the block of vrrp_instance is not closed'],
-  ['\n}', 'k.conf:2: this } belongs to nothing'],
-  ['script "a', 'a quote is not closed'],
-  ['@alpha priority 1', 'conditions and parameters are not read'],
-  ['include k.conf', 'in a circle'],
+  ['vrrp_instance web {\n', 'k.conf:1: the vrrp_instance block has no closing brace'],
+  ['\n}', 'k.conf:2: unexpected }'],
+  ['script "a', 'a closing quote is missing'],
+  ['@alpha priority 1', 'conditionals and parameter substitution'],
+  ['include k.conf', 'form a loop'],
   ['include none.conf', 'none.conf: ENOENT'],
   ['', 'nothing to import'],
-  [instance('track_script { no }'), 'k.conf:5: there is no vrrp_script no'],
-  [instance('interface eth9'), 'no NIC eth9 for alpha'],
-  [instance('', 'a_1') + instance('', 'a-1'), 'there is a package a-1 already'],
-])('refused: %j', (conf, text) => {
+  [instance('track_script { no }'), 'k.conf:5: vrrp_script no is not defined'],
+  [instance('interface eth9'), 'interface eth9 is not configured for node alpha'],
+  [instance('', 'a_1') + instance('', 'a-1'), 'a package named a-1 already exists'],
+])('the import rejects the keepalived configuration %j with an explanation', (conf, text) => {
   expect(() => imported(conf)).toThrow(text);
 });

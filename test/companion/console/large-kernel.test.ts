@@ -1,53 +1,88 @@
-/** 16 nodes and 64 packages in a real browser. Status and journal are the simulator's, which takes too long for each run of the tests. */
+/**
+ * Shows 16 nodes and 64 packages in a real browser. The status and events come from the simulator, which is too slow
+ * for every test run.
+ */
 import { expect, test } from 'vitest';
-import { parseFault } from '../../src/drill/fault.js';
-import { CHROMIUM, launch, open, overflowPx, PHONE, picture, PICTURES, shown, WALL } from './browser.js';
-import { networkOf, packageOf } from './network.js';
-import { simulated, simulatedPage } from './simulated-page.js';
+import { SimulatorLab } from '../../../drivers/simulator/lab.js';
+import { parseFault } from '../../../drivers/scenario/fault.js';
+import { PackageAvailabilityLogger } from '../../../src/uptime/watch.js';
+import type { JournalEntry } from '../../../src/core/status.js';
+import {
+  CHROMIUM_PATH,
+  drawingOverflowPx,
+  launchBrowser,
+  openPage,
+  pageOverflowPx,
+  PHONE_VIEWPORT,
+  saveScreenshot,
+  SCREENSHOT_FOLDER,
+  waitForText,
+  WALL_VIEWPORT,
+} from './browser.js';
+import { consoleScenario, numberedPackageConfig } from './network.js';
+import { startSimulatedCluster, startSimulatedConsole } from './simulated-page.js';
 
 const NODES = Array.from({ length: 16 }, (_, i) => `node${String(i + 1).padStart(2, '0')}`);
 const KINDS = ['web', 'api', 'db', 'mail', 'dns', 'cache', 'queue', 'files'];
 
-test.skipIf(CHROMIUM === undefined || PICTURES === undefined)(
-  '16 nodes and 64 packages fit one wall screen, and a phone (needs chromium, and BATON_PICTURES)',
+test.skipIf(CHROMIUM_PATH === undefined || SCREENSHOT_FOLDER === undefined)(
+  'the web console fits 16 nodes and 64 packages on a wall screen and on a phone (needs chromium and BATON_PICTURES)',
+  { timeout: 300_000 },
   async ({ onTestFinished }) => {
     const packages = Array.from({ length: 64 }, (_, i): [string, object] => [
       `${KINDS[i >> 3]}-${(i % 8) + 1}`,
-      packageOf(
+      numberedPackageConfig(
         [0, 1 + (i >> 4), 8].map((step) => NODES[(i + step) % 16]!),
         i,
       ),
     ]);
     const switches = { left: NODES.map((node) => `${node}.eth0`), right: NODES.map((node) => `${node}.eth1`) };
-    const lab = await simulated(networkOf(NODES, { timing: 'calm', switches, packages: Object.fromEntries(packages) }));
+    // The "Last failover" tile reads `service` events, which batond records but the simulator does not.
+    const serviceEvents: JournalEntry[] = [];
+    let watch: PackageAvailabilityLogger | undefined;
+    const lab: SimulatorLab = new SimulatorLab({
+      stepped: (name, input, actions, node) => {
+        if (name !== 'node01') return;
+        watch ??= new PackageAvailabilityLogger(node);
+        serviceEvents.push(...watch.observeStep(lab.network.daemons.get(name)!.now(), input, actions));
+      },
+    });
+    await startSimulatedCluster(
+      consoleScenario(NODES, { timing: 'calm', switches, packages: Object.fromEntries(packages) }),
+      lab,
+    );
     await lab.runUntil(4000);
-    const served = await simulatedPage(lab, 'node01');
+    const served = await startSimulatedConsole(lab, 'node01');
     onTestFinished(() => served.close());
-    const browser = await launch();
+    const browser = await launchBrowser();
     onTestFinished(() => browser.close());
-    const { page, complaints } = await open(browser, `${served.url}#${served.token('watch')}`, {
-      viewport: WALL,
+    const { page, complaints } = await openPage(browser, `${served.url}#${served.token('watch')}`, {
+      viewport: WALL_VIEWPORT,
       colorScheme: 'dark',
     });
-    await shown(page, '#facts', '64 of 64');
+    await waitForText(page, '#facts', '64 of 64');
 
-    await lab.inflict(parseFault('power-off node07'));
-    await lab.inflict(parseFault('cut node12.eth0'));
+    await lab.injectFault(parseFault('power-off node07'));
+    await lab.injectFault(parseFault('cut node12.eth0'));
     await lab.runUntil(11_000);
-    await shown(page, '#verdict', 'node07 is lost');
-    await shown(page, '#nodes [data-key=node12]', 'eth0 no carrier');
-    await shown(page, '#events', 'web-7 is running on node08');
+    served.sendNewEvents(serviceEvents);
+    await waitForText(page, '#facts', /Last failover.*ago.*node07 → /s);
+    await waitForText(page, '#verdict', 'Node node07 is offline');
+    await waitForText(page, '#nodes [data-key=node12]', 'eth0 no carrier');
+    await waitForText(page, '#events', 'web-7 is running on node08');
     await page.selectOption('#span', '10 s');
-    await picture(page, '16-nodes', WALL.height);
+    await saveScreenshot(page, '16-nodes', WALL_VIEWPORT.height);
     expect(await page.locator('#nodes .card').count()).toBe(16);
     expect(await page.locator('#packages .card').count()).toBe(64);
     const { y, height } = (await page.locator('#packages').boundingBox())!;
-    expect(y + height).toBeLessThan(WALL.height);
+    expect(y + height).toBeLessThan(WALL_VIEWPORT.height);
     const clipped = `[...document.querySelectorAll('.head b, .holder')].filter((it) => it.scrollWidth > it.clientWidth).length`;
     expect(await page.evaluate(clipped)).toBe(0);
-    expect(await overflowPx(page)).toBeLessThanOrEqual(0);
-    await page.setViewportSize(PHONE);
-    expect(await overflowPx(page)).toBeLessThanOrEqual(0);
+    expect(await pageOverflowPx(page)).toBeLessThanOrEqual(0);
+    await page.setViewportSize(PHONE_VIEWPORT);
+    await page.click('.cabling summary');
+    expect(await drawingOverflowPx(page)).toBeLessThanOrEqual(0);
+    expect(await pageOverflowPx(page)).toBeLessThanOrEqual(0);
     expect(complaints).toEqual([]);
   },
 );

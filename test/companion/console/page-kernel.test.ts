@@ -1,65 +1,80 @@
 /**
- * The live page in a real browser, against three daemons on the kernel lab. The tests are one story. With BATON_PICTURES=docs/pictures
- * they make the screenshots, and try what takes longer. BATON_AUDIT=1 adds the audit, which takes some 20 s of a processor.
+ * Tests the web console in a real browser against three daemons in the kernel lab. The tests run in sequence and share
+ * state. With BATON_PICTURES=docs/pictures they take the screenshots and include slower steps. BATON_AUDIT=1 adds the
+ * audit, which takes about 20 s of CPU time.
  */
 import { loadavg } from 'node:os';
 import type { Browser, Page } from 'playwright-core';
-import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
-import { NamespacesLab, refusal } from '../../drivers/namespaces/lab.js';
-import { parseFault } from '../../src/drill/fault.js';
+import { afterAll, afterEach, beforeAll, describe, expect, test, vi } from 'vitest';
+import { NamespacesLab, kernelLabUnavailableReason } from '../../../drivers/namespaces/lab.js';
+import { parseFault } from '../../../drivers/scenario/fault.js';
 import {
-  CHROMIUM,
-  complaintsOfAxe,
-  DESK,
-  launch,
-  open,
-  overflowPx,
-  PHONE,
-  picture,
-  PICTURES,
-  shown,
+  CHROMIUM_PATH,
+  accessibilityViolations,
+  DESKTOP_VIEWPORT,
+  drawingOverflowPx,
+  launchBrowser,
+  openPage,
+  pageOverflowPx,
+  PHONE_VIEWPORT,
+  saveScreenshot,
+  SCREENSHOT_FOLDER,
+  waitForText,
 } from './browser.js';
-import { networkOf, packageOf } from './network.js';
+import { consoleScenario, numberedPackageConfig } from './network.js';
 
 const NODES = ['alpha', 'beta', 'gamma'];
 const HOSTILE = '<img src=x onerror=alert(1)>';
-const lacks = refusal() ?? (CHROMIUM === undefined ? 'needs chromium' : null);
+const lacks = kernelLabUnavailableReason() ?? (CHROMIUM_PATH === undefined ? 'needs chromium' : null);
 
-describe.skipIf(lacks !== null)(`the live page on the kernel lab (${lacks ?? 'root'})`, () => {
+describe.skipIf(lacks !== null)(`the web console in the kernel lab (${lacks ?? 'root'})`, () => {
   const lab = new NamespacesLab();
   let browser: Browser;
-  /** Ann steers from alpha's page; Bob watches gamma's. */
+  /** Ann has admin access to alpha's console, and Bob has read-only access to gamma's. */
   let ann: Page;
   let bob: Page;
   const complaints: string[][] = [];
   let urls: Record<'watch' | 'steer', { urls: string[] }>;
 
-  const verdict = (page: Page, text: string | RegExp): Promise<void> => shown(page, '#verdict h2', text);
-  const steer = async (title: string, dryRun: RegExp, fields: Record<string, string> = {}): Promise<void> => {
+  const verdict = (page: Page, text: string | RegExp): Promise<void> => waitForText(page, '#verdict h2', text);
+  const runAdminAction = async (title: string, dryRun: RegExp, fields: Record<string, string> = {}): Promise<void> => {
     await ann.getByRole('button', { name: title, exact: true }).click();
     for (const [id, value] of Object.entries(fields))
       await (id === '#to' ? ann.selectOption(id, value) : ann.fill(id, value));
-    await shown(ann, '#outcome', dryRun);
+    await waitForText(ann, '#outcome', dryRun);
 
     await ann.click('#confirm');
-    await shown(ann, '#step', 'Done');
+    await waitForText(ann, '#step', 'Done');
     await ann.keyboard.press('Escape');
   };
 
   beforeAll(async () => {
     const server = { service: { command: ['/bin/sleep', 'infinity'] }, name: 'httpd' };
-    const web = { ...packageOf(NODES, 0, server), exclusive: false, checks: [{ file: '/etc/passwd' }] };
+    const web = { ...numberedPackageConfig(NODES, 0, server), exclusive: false, checks: [{ file: '/etc/passwd' }] };
     const smtpd = { ...server, name: 'smtpd', service: { command: ['/bin/sleep', '1d'] } };
-    const packages = { web, mail: { ...packageOf(['beta', 'gamma', 'alpha'], 1, smtpd), exclusive: false } };
+    const packages = {
+      web,
+      mail: { ...numberedPackageConfig(['beta', 'gamma', 'alpha'], 1, smtpd), exclusive: false },
+    };
     await lab.build(
-      networkOf(NODES, { timing: { nodeTimeout: '2s' }, console: { listen: '0.0.0.0:7780', control: true }, packages }),
+      consoleScenario(NODES, {
+        timing: { nodeTimeout: '2s' },
+        console: { listen: '0.0.0.0:7780', control: true },
+        packages,
+      }),
     );
-    [browser] = await Promise.all([launch(lab.namespaceOf('client')), ...NODES.map((node) => lab.startDaemon(node))]);
+    [browser] = await Promise.all([
+      launchBrowser(lab.namespaceOf('client')),
+      ...NODES.map((node) => lab.startDaemon(node)),
+    ]);
     lab.begin();
-    urls = JSON.parse((await lab.operate('beta', ['console', '--json'])).stdout) as typeof urls;
+    urls = JSON.parse((await lab.runCommand('beta', ['console', '--json'])).stdout) as typeof urls;
     const visit = async (url: string, colorScheme: 'light' | 'dark'): Promise<Page> => {
-      // The companion begins to listen a moment after its daemon.
-      const opened = await vi.waitFor(() => open(browser, url, { colorScheme }), { timeout: 30_000, interval: 500 });
+      // The companion process starts listening shortly after its daemon starts.
+      const opened = await vi.waitFor(() => openPage(browser, url, { colorScheme }), {
+        timeout: 30_000,
+        interval: 500,
+      });
       complaints.push(opened.complaints);
       await opened.page.selectOption('#span', '1 min');
       return opened.page;
@@ -67,35 +82,40 @@ describe.skipIf(lacks !== null)(`the live page on the kernel lab (${lacks ?? 'ro
     [ann, bob] = await Promise.all([visit(urls.steer.urls[0]!, 'light'), visit(urls.watch.urls[2]!, 'dark')]);
   });
 
+  // A dialog that a failed test has left open would block the tests after it.
+  afterEach(async () => {
+    for (const page of [ann, bob]) await page.keyboard.press('Escape');
+  });
+
   afterAll(async () => {
     await browser?.close();
     await lab.destroy();
   });
 
-  test('all is well on any node, with programs and checks, and the token has left the address bar', async () => {
+  test('the console of any node shows a healthy cluster with programs and checks, and removes the token from the URL', async () => {
     for (const page of [ann, bob]) {
-      await verdict(page, 'All is well');
-      await shown(page, '#packages [data-key=mail] .holder', 'beta');
-      expect(await page.locator('.topology .nic.good').count()).toBe(9);
+      await verdict(page, 'Healthy');
+      await waitForText(page, '#packages [data-key=mail] .holder', 'beta');
+      expect(await page.locator('.topology:visible .nic.good').count()).toBe(9);
       expect(page.url()).not.toContain('#');
     }
-    await shown(ann, '#packages [data-key=web]', /httpd running.*alpha.*beta.*gamma/s);
+    await waitForText(ann, '#packages [data-key=web]', /httpd running.*alpha.*beta.*gamma/s);
     expect(await bob.locator('.deed:visible').count()).toBe(0);
     await ann.fill('#name', 'Ann');
     await ann.locator('#name').blur();
-    // So that the lanes of the pictures are filled.
-    if (PICTURES) await lab.runUntil(55_000);
-    await picture(ann, 'all-well');
+    // Wait so that the timeline in the screenshots is filled.
+    if (SCREENSHOT_FOLDER) await lab.runUntil(55_000);
+    await saveScreenshot(ann, 'all-well');
   });
 
   test.runIf(process.env['BATON_AUDIT'])(
-    'the audit is asked from the page, which stays live meanwhile',
+    'an audit can be run from the console, which keeps updating meanwhile',
     async () => {
       const askedAt = Date.now();
       await bob.click('#audit');
-      await shown(bob, '#answer pre', /simulator.* 2 s/);
+      await waitForText(bob, '#answer pre', /Simulating.* 2 s/);
       expect(await bob.locator('body').getAttribute('data-state')).toBe('live');
-      await bob.locator('#answer pre', { hasNotText: 'Trying every' }).waitFor({ timeout: 600_000 });
+      await bob.locator('#answer pre', { hasNotText: 'Simulating each' }).waitFor({ timeout: 600_000 });
       const text = await bob.locator('#answer pre').textContent();
       console.log(`${text}\nafter ${Date.now() - askedAt} ms; load ${loadavg()[0]}`);
       expect(text).toMatch(/power-off alpha/);
@@ -105,9 +125,9 @@ describe.skipIf(lacks !== null)(`the live page on the kernel lab (${lacks ?? 'ro
     660_000,
   );
 
-  test('a wrong token hides the cluster and asks for another; all NICs are asked; the theme changes', async () => {
+  test('the console hides the cluster for an invalid token, and with a valid one can poll all NICs and switch themes', async () => {
     await bob.evaluate(`location.hash = 'watch-0'`);
-    await shown(bob, '#refused', 'no token of this cluster');
+    await waitForText(bob, '#refused', 'This token is not valid');
     expect(await bob.locator('#board').isVisible()).toBe(false);
     await bob.fill('#token', urls.watch.urls[0]!);
     await bob.keyboard.press('Enter');
@@ -120,114 +140,124 @@ describe.skipIf(lacks !== null)(`the live page on the kernel lab (${lacks ?? 'ro
     }
   });
 
-  test('a dead card shows within a second, on its own node and on another, with culprit and cause', async () => {
+  test('a failed NIC appears within a second in the local and a remote console, with its location and cause', async () => {
     const seenAt = (page: Page): Promise<number> =>
       page.evaluate<number>(`new Promise((resolve) => new MutationObserver(() => {
-        if (document.querySelector('#nodes [data-key=alpha]').textContent.includes('down: no carrier')) resolve(Date.now());
+        if (document.querySelector('#nodes [data-key=alpha]').textContent.includes('down (no carrier)')) resolve(Date.now());
       }).observe(document.body, { subtree: true, childList: true, characterData: true }))`);
     const seen = Promise.all([seenAt(ann), seenAt(bob)]);
     const cutAt = Date.now();
-    await lab.inflict(parseFault('cut alpha.eth0'));
+    await lab.injectFault(parseFault('cut alpha.eth0'));
     const afterMs = (await seen).map((at) => at - cutAt);
     console.log(`from the cut to the page: ${afterMs.join(' ms on its node, ')} ms on another; load ${loadavg()[0]}`);
-    // A busy machine keeps no promise of time.
+    // The time limit is relaxed on a busy machine.
     expect(Math.max(...afterMs)).toBeLessThan(loadavg()[0]! < 2 ? 1000 : 10_000);
-    await verdict(bob, 'eth0 of alpha is down');
-    await shown(ann, '.culprit', 'alpha/eth0 is down: there is no signal on the cable');
-    await picture(ann, 'dead-card');
-    await ann.getByRole('button', { name: 'alpha has switched public from eth0 to eth1' }).click();
-    await shown(ann, '#answer', /Just before.*eth0 of alpha is down/s);
-    await ann.locator('#answer').getByRole('button', { name: 'eth0 of alpha is down' }).click();
-    await shown(ann, '#answer', 'there is no signal on the cable');
+    await verdict(bob, 'eth0 on alpha is down');
+    await waitForText(ann, '.culprit', 'alpha/eth0 is down because it has no carrier');
+    await waitForText(ann, '#verdict .banner.warn', 'Clients are not affected');
+    await waitForText(ann, '#facts', /Services up.*2 of 2.*Last failover.*ago.*alpha: eth0 → eth1/s);
+    await saveScreenshot(ann, 'dead-card');
+    await ann.getByRole('button', { name: 'alpha moved its addresses on network public from eth0 to eth1' }).click();
+    await waitForText(ann, '#answer', /Preceding events.*eth0 on alpha is down/s);
+    await ann.locator('#answer').getByRole('button', { name: 'eth0 on alpha is down' }).click();
+    await waitForText(ann, '#answer', 'the interface lost carrier');
 
     await ann.keyboard.press('Escape');
   });
 
-  test('axe finds nothing in light or in dark, and a phone needs no scrolling sideways', async () => {
-    expect([...(await complaintsOfAxe(ann)), ...(await complaintsOfAxe(bob))]).toEqual([]);
-    await ann.setViewportSize(PHONE);
-    expect(await overflowPx(ann)).toBeLessThanOrEqual(0);
-    await picture(ann, 'phone', 1100);
-    await ann.setViewportSize(DESK);
-    await lab.heal(parseFault('cut alpha.eth0'));
+  test('the console has no accessibility violations in either theme and needs no horizontal scrolling on a phone', async () => {
+    expect([...(await accessibilityViolations(ann)), ...(await accessibilityViolations(bob))]).toEqual([]);
+    await ann.setViewportSize(PHONE_VIEWPORT);
+    expect(await pageOverflowPx(ann)).toBeLessThanOrEqual(0);
+    expect(await drawingOverflowPx(ann)).toBeLessThanOrEqual(0);
+    expect(await accessibilityViolations(ann)).toEqual([]);
+    await saveScreenshot(ann, 'phone', 1800);
+    await ann.setViewportSize(DESKTOP_VIEWPORT);
+    await lab.clearFault(parseFault('cut alpha.eth0'));
   });
 
-  test('a program, an alarm and an action of beta show on the page of alpha', async () => {
-    await shown(ann, '#packages [data-key=mail]', 'smtpd running');
-    await shown(ann, '#nodes [data-key=beta]', /carries 10\.77\.0\.2.*valid.*gate open/s);
-    await lab.inflict(parseFault('cut beta.eth1'));
-    await lab.operate('beta', ['link', 'lock', 'eth1', '--reason', 'new cable']);
-    await shown(ann, '#verdict', 'beta: standby eth1 is not fit');
-    await shown(ann, '#nodes [data-key=beta]', /standby eth1 is not fit.*locked by .*new cable/s);
-    await shown(ann, '#events', 'Alarm on beta: standby eth1 is not fit');
-    await shown(ann, '#events', /link-locked.*eth1 on beta/);
-    await lab.heal(parseFault('cut beta.eth1'));
-    await lab.operate('beta', ['link', 'unlock', 'eth1']);
-    await shown(ann, '#events', 'Alarm on beta is over');
+  test('the web console of one node shows a program, an alarm and an operator action from another node', async () => {
+    await waitForText(ann, '#packages [data-key=mail]', 'smtpd running');
+    await waitForText(ann, '#nodes [data-key=beta]', /10\.77\.0\.2.*valid.*virtual IPs allowed/s);
+    await lab.injectFault(parseFault('cut beta.eth1'));
+    await lab.runCommand('beta', ['link', 'lock', 'eth1', '--reason', 'new cable']);
+    await waitForText(ann, '#verdict', /Warning on beta.*Standby interface eth1/s);
+    await waitForText(ann, '#nodes [data-key=beta]', /Standby interface not ready.*eth1.*locked by .*new cable/s);
+    await waitForText(ann, '#events', /Alarm on beta: standby.*eth1/);
+    await waitForText(ann, '#events', 'On beta: Interface eth1 was locked');
+    await lab.clearFault(parseFault('cut beta.eth1'));
+    await lab.runCommand('beta', ['link', 'unlock', 'eth1']);
+    await waitForText(ann, '#events', 'Alarm on beta resolved');
   });
 
-  test('move, lock and switch are done after their dry run, and others see who did it', async () => {
-    await steer('Move mail', /gamma/, { '#to': 'gamma' });
-    await shown(bob, '#packages [data-key=mail] .holder', 'gamma');
-    for (const page of [ann, bob]) await shown(page, '#events', 'Done for Ann: move mail to gamma');
-    await steer('Lock web', /would/, { '#reason': PICTURES ? 'new index' : HOSTILE });
-    await shown(bob, '#events', `Ann has locked web: ${PICTURES ? 'new index' : HOSTILE}`);
+  test('move, lock and interface switch run after a dry run in the console, and other viewers see who ran them', async () => {
+    await runAdminAction('Move mail', /gamma/, { '#to': 'gamma' });
+    await waitForText(bob, '#packages [data-key=mail] .holder', 'gamma');
+    for (const page of [ann, bob])
+      await waitForText(page, '#events', 'The request "move mail to gamma" by Ann succeeded');
+    await runAdminAction('Lock web', /dry run: .*web/, { '#reason': SCREENSHOT_FOLDER ? 'new index' : HOSTILE });
+    await waitForText(bob, '#events', `Ann locked package web: ${SCREENSHOT_FOLDER ? 'new index' : HOSTILE}`);
     expect(await bob.locator('main img').count()).toBe(0);
-    await steer('Unlock web', /would/);
-    await verdict(bob, 'All is well');
-    await steer('Switch public to another NIC', /goes from eth. to eth./);
+    await runAdminAction('Unlock web', /dry run: .*web/);
+    await verdict(bob, 'Healthy');
+    await runAdminAction('Switch interface (public) on this node', /from eth. to eth./);
     expect(lab.journal()).toContainEqual(
       expect.objectContaining({ node: 'alpha', event: 'switch-done', cause: 'operator' }),
     );
   });
 
-  test('the drill shows the dry run of its command', async () => {
+  test("the console's failover drill dialog shows the same dry run as `baton drill`", async () => {
     await ann.getByRole('button', { name: 'Drill mail' }).click();
-    const { stdout } = await lab.operate('alpha', ['drill', 'mail', '--dry-run', '--json']);
-    await shown(ann, '#outcome', (JSON.parse(stdout) as { text: string }).text.split('\n')[0]!);
-    if (PICTURES) {
+    const { stdout } = await lab.runCommand('alpha', ['drill', 'mail', '--dry-run', '--json']);
+    await waitForText(ann, '#outcome', (JSON.parse(stdout) as { text: string }).text.split('\n')[0]!);
+    if (SCREENSHOT_FOLDER) {
       await ann.click('#confirm');
-      await shown(ann, '#events', /(Done|Failed) for Ann: drill mail/);
+      await waitForText(ann, '#events', /"drill mail" by Ann (succeeded|failed)/);
       expect(lab.journal()).toContainEqual(expect.objectContaining({ event: 'drill', package: 'mail' }));
       console.log(await ann.locator('#outcome').textContent());
     }
     await ann.keyboard.press('Escape');
   });
 
-  test('what-if is asked from the keyboard, and the past is searched and scrolled', async () => {
+  test('a what-if analysis can be started by keyboard, and past events can be searched and scrolled', async () => {
     await bob.keyboard.press('w');
     await bob.keyboard.type('power-off alpha\n');
-    await shown(bob, '#answer pre', /web.*beta/s);
+    await waitForText(bob, '#answer pre', /web.*beta/s);
 
     await bob.keyboard.press('Escape');
+    // On a busy machine, the interface failed more than a minute ago.
+    await bob.selectOption('#span', '15 min');
     await bob.fill('#find', 'eth0 alpha down');
     await expect.poll(() => bob.locator('#events li').count(), { timeout: 10_000 }).toBe(1);
     await bob.fill('#find', '');
     await bob.locator('#back').press('Home');
-    await shown(bob, '#events', 'Nothing happened in this time');
+    await waitForText(bob, '#events', 'There are no events in this time range');
     await bob.keyboard.press('.');
-    await shown(bob, '#events', 'mail is running on gamma');
+    await waitForText(bob, '#events', 'mail is running on gamma');
+    await bob.selectOption('#span', '1 min');
   });
 
-  test('a broken trunk is named, and the two switches are learnt from it', async () => {
-    await lab.inflict(parseFault('trunk left-right'));
-    await shown(bob, '.culprit', 'the trunk between their switches');
-    await bob.locator('.topology .trunk.broken').waitFor({ state: 'attached' });
-    await verdict(bob, 'Net public is split');
-    await picture(bob, 'split');
-    await lab.heal(parseFault('trunk left-right'));
-    await bob.locator('.topology .trunk.whole').waitFor({ state: 'attached' });
-    await verdict(bob, /All is well|Not all/);
+  test('the console identifies a broken trunk and infers the two switches from it', async () => {
+    await lab.injectFault(parseFault('trunk left-right'));
+    await waitForText(bob, '.culprit', 'the trunk between their switches');
+    await bob.locator('.wide .topology .trunk.broken').waitFor({ state: 'attached' });
+    await verdict(bob, 'Network public is partitioned');
+    await saveScreenshot(bob, 'split');
+    await lab.clearFault(parseFault('trunk left-right'));
+    await bob.locator('.wide .topology .trunk.whole').waitFor({ state: 'attached' });
+    await verdict(bob, /Healthy|\d warning/);
   });
 
-  test('a node loses its power: the others show the takeover, and its own page is not green', async () => {
-    await lab.inflict(parseFault('power-off alpha'));
-    await verdict(bob, 'alpha is lost');
-    await shown(bob, '#packages [data-key=web] .holder', 'beta');
-    await shown(ann, '#cut-off', 'No word from this node');
+  test('when a node loses power, other consoles show the failover and its own console shows a lost connection', async () => {
+    await lab.injectFault(parseFault('power-off alpha'));
+    await verdict(bob, 'Node alpha is offline');
+    await waitForText(bob, '#verdict .banner.warn', /web .* is being served by beta/);
+    await waitForText(bob, '#facts', 'web: alpha → beta');
+    await waitForText(bob, '#packages [data-key=web] .holder', 'beta');
+    await waitForText(ann, '#cut-off', 'No connection to this node');
     expect(await ann.locator('#verdict').isVisible()).toBe(false);
     expect(await ann.evaluate(`getComputedStyle(document.getElementById('board')).filter`)).toBe('grayscale(1)');
-    await picture(bob, 'dead-node');
+    await saveScreenshot(bob, 'dead-node');
 
     expect(complaints.flat()).toEqual([]);
   });

@@ -1,77 +1,83 @@
-/** A question of one companion to another, on loopback. */
+/** Tests requests from one companion process to another over loopback. */
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { connect, createServer, type AddressInfo, type Server, type Socket } from 'node:net';
 import { buffer } from 'node:stream/consumers';
 import { expect, onTestFinished, test } from 'vitest';
-import { answerOn, ask, type Way } from '../../src/console/exchange.js';
+import { listenForPeerRequests, requestFromPeer, type PeerRoute } from '../../../src/companion/console/peer-rpc.js';
 
 const [OLD, KEY, WRONG] = [randomBytes(32), randomBytes(32), randomBytes(32)];
 const HOST = '127.0.0.1';
 
-function wayTo(server: Server): Way {
+function pathTo(server: Server): PeerRoute {
   onTestFinished(() => void server.close());
   return { from: HOST, to: HOST, port: (server.address() as AddressInfo).port };
 }
 
-async function companion(): Promise<{ way: Way; asked: unknown[] }> {
+async function companion(): Promise<{ way: PeerRoute; asked: unknown[] }> {
   const asked: unknown[] = [];
   const answer = (question: unknown) => Promise.resolve({ number: asked.push(question) });
-  return { way: wayTo(await answerOn(HOST, 0, { askers: [HOST], keys: () => [OLD, KEY], answer })), asked };
+  return {
+    way: pathTo(await listenForPeerRequests(HOST, 0, { askers: [HOST], keys: () => [OLD, KEY], answer })),
+    asked,
+  };
 }
 
-/** Another program on that port. */
-async function stranger(reply: (question: Buffer, socket: Socket) => unknown): Promise<Way> {
+/** Starts a program other than baton on the port. */
+async function foreignServer(reply: (question: Buffer, socket: Socket) => unknown): Promise<PeerRoute> {
   const server = createServer({ allowHalfOpen: true }, (socket) => {
     const pieces: Buffer[] = [];
     socket.on('data', (piece: Buffer) => pieces.push(piece)).on('error', () => undefined);
     socket.on('end', () => reply(Buffer.concat(pieces), socket));
   });
   await once(server.listen(0, HOST), 'listening');
-  return wayTo(server);
+  return pathTo(server);
 }
 
-const send = ({ port }: Way, bytes: Buffer): Promise<Buffer> =>
+const send = ({ port }: PeerRoute, bytes: Buffer): Promise<Buffer> =>
   buffer(connect(port, HOST).end(bytes)).catch(() => Buffer.alloc(0));
 
-test('it is answered under either key of a rotation', async () => {
+test("a node's web console process answers requests from peers under either key during a key rotation", async () => {
   const { way, asked } = await companion();
-  expect([await ask(way, OLD, 'one'), await ask(way, KEY, 'two')]).toEqual([{ number: 1 }, { number: 2 }]);
+  expect([await requestFromPeer(way, OLD, 'one'), await requestFromPeer(way, KEY, 'two')]).toEqual([
+    { number: 1 },
+    { number: 2 },
+  ]);
   expect(asked).toEqual(['one', 'two']);
 });
 
-test('a wrong key, an address of no node, garbage and too much are hung up on, and the next one is answered', async () => {
+test("a node's web console process drops peer requests with a wrong key, a foreign address, garbage or excess size, and still answers the next one", async () => {
   const { way, asked } = await companion();
-  await expect(ask(way, WRONG, 'key')).rejects.toThrow('hung-up');
-  await expect(ask({ ...way, from: '127.0.0.2' }, KEY, 'address')).rejects.toThrow('hung-up');
-  await expect(ask(way, KEY, randomBytes(10_000).toString('hex'))).rejects.toThrow('hung-up');
+  await expect(requestFromPeer(way, WRONG, 'key')).rejects.toThrow('hung-up');
+  await expect(requestFromPeer({ ...way, from: '127.0.0.2' }, KEY, 'address')).rejects.toThrow('hung-up');
+  await expect(requestFromPeer(way, KEY, randomBytes(10_000).toString('hex'))).rejects.toThrow('hung-up');
   for (const length of [0, 5, 200]) expect(await send(way, randomBytes(length))).toHaveLength(0);
-  await ask(way, KEY, 'good');
+  await requestFromPeer(way, KEY, 'good');
   expect(asked).toEqual(['good']);
 });
 
-test('an answer is good for its own question alone, and nothing of it can be read on the way', async () => {
+test('a web console process encrypts its response to a peer, and the response cannot be replayed for another request', async () => {
   const { way } = await companion();
   let first: Buffer | undefined;
-  const replaying = await stranger(async (question, socket) => socket.end((first ??= await send(way, question))));
-  expect(await ask(replaying, KEY, null)).toEqual({ number: 1 });
+  const replaying = await foreignServer(async (question, socket) => socket.end((first ??= await send(way, question))));
+  expect(await requestFromPeer(replaying, KEY, null)).toEqual({ number: 1 });
   expect(first!.toString('latin1')).not.toContain('number');
-  await expect(ask(replaying, KEY, null)).rejects.toThrow('garbled');
+  await expect(requestFromPeer(replaying, KEY, null)).rejects.toThrow('garbled');
 });
 
 test.each<[string, (question: Buffer) => Buffer]>([
   ['garbage', () => randomBytes(100)],
   ['the question itself', (question) => question],
   ['a flood', () => Buffer.alloc(5 << 20)],
-])('%s is no answer', async (_, answerTo) => {
-  const way = await stranger((question, socket) => socket.end(answerTo(question)));
-  await expect(ask(way, KEY, null)).rejects.toThrow('garbled');
+])('the client rejects %s as a response', async (_, answerTo) => {
+  const way = await foreignServer((question, socket) => socket.end(answerTo(question)));
+  await expect(requestFromPeer(way, KEY, null)).rejects.toThrow('garbled');
 });
 
-test('silence ends with the time-out, and a closed port is told from it', async () => {
-  await expect(ask(await stranger(() => undefined), KEY, null, 50)).rejects.toThrow('silent');
-  const server = await answerOn(HOST, 0, { askers: [], keys: () => [], answer: () => Promise.resolve() });
-  const way = wayTo(server);
+test('the client distinguishes a timeout from a closed port', async () => {
+  await expect(requestFromPeer(await foreignServer(() => undefined), KEY, null, 50)).rejects.toThrow('silent');
+  const server = await listenForPeerRequests(HOST, 0, { askers: [], keys: () => [], answer: () => Promise.resolve() });
+  const way = pathTo(server);
   await once(server.close(), 'close');
-  await expect(ask(way, KEY, null)).rejects.toThrow('refused');
+  await expect(requestFromPeer(way, KEY, null)).rejects.toThrow('refused');
 });

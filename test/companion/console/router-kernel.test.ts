@@ -1,4 +1,7 @@
-/** The page's server as an HTTP client meets it: tokens, bad input, confirmations, a silent daemon, its port. */
+/**
+ * Tests the web console's server from an HTTP client: tokens, bad input, confirmations, an unresponsive daemon and its
+ * port.
+ */
 import { execFileSync } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
@@ -7,30 +10,35 @@ import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
-import type { SimulatorLab } from '../../drivers/simulator/lab.js';
-import { addKey, dropOldKey } from '../../src/config/key.js';
-import type { WebPage } from '../../src/config/web-page.js';
-import { Foresight } from '../../src/console/foresight.js';
-import type { Frame, Outcome, PastAnswer, RegionName } from '../../src/console/wire.js';
-import { GATEWAY, networkOf, packageOf } from './network.js';
-import { freePort, simulated, simulatedPage, type SimulatedPage } from './simulated-page.js';
+import type { SimulatorLab } from '../../../drivers/simulator/lab.js';
+import { addRotationKey, dropOldKey } from '../../../src/config/key.js';
+import type { WebConsoleConfig } from '../../../src/config/model/web-console.js';
+import { SimulationRunner } from '../../../src/companion/console/simulation-runner.js';
+import type {
+  LiveUpdate,
+  ActionResult,
+  TimelineResponse,
+  PageRegionId,
+} from '../../../src/companion/console/protocol.js';
+import { GATEWAY, consoleScenario, numberedPackageConfig } from './network.js';
+import { freePort, startSimulatedCluster, startSimulatedConsole, type SimulatedConsole } from './simulated-page.js';
 
 const NODES = ['alpha', 'beta', 'gamma'];
 const MOVE = { kind: 'package-move', name: 'web', by: 'Ann', to: 'beta' };
 const PATIENTLY = { timeout: 20_000 };
 
 let lab: SimulatorLab;
-let page: SimulatedPage;
+let page: SimulatedConsole;
 
 beforeAll(async () => {
-  lab = await simulated(networkOf(NODES, { packages: { web: packageOf(NODES, 0) } }));
+  lab = await startSimulatedCluster(consoleScenario(NODES, { packages: { web: numberedPackageConfig(NODES, 0) } }));
   await lab.runUntil(3000);
-  page = await simulatedPage(lab, 'alpha');
+  page = await startSimulatedConsole(lab, 'alpha');
 });
 afterAll(() => page.close());
 
-async function another(settings: Partial<WebPage> = {}): Promise<SimulatedPage> {
-  const one = await simulatedPage(lab, 'alpha', settings);
+async function another(settings: Partial<WebConsoleConfig> = {}): Promise<SimulatedConsole> {
+  const one = await startSimulatedConsole(lab, 'alpha', settings);
   onTestFinished(() => one.close());
   return one;
 }
@@ -40,26 +48,26 @@ function post(path: string, token: string, body: object | string, { url } = page
   return fetch(url + path, { method: 'POST', headers, body: typeof body === 'string' ? body : JSON.stringify(body) });
 }
 
-async function outcomeOf(path: string, body: object): Promise<Outcome> {
-  return (await (await post(path, page.token('steer'), body)).json()) as Outcome;
+async function outcomeOf(path: string, body: object): Promise<ActionResult> {
+  return (await (await post(path, page.token('steer'), body)).json()) as ActionResult;
 }
 
-async function watch(of: SimulatedPage, name: string): Promise<{ frames: Frame[]; ended: Promise<unknown> }> {
+async function watch(of: SimulatedConsole, name: string): Promise<{ frames: LiveUpdate[]; ended: Promise<unknown> }> {
   const { body } = await post('live', of.token('watch'), { name }, of);
-  const frames: Frame[] = [];
+  const frames: LiveUpdate[] = [];
   const read = async (): Promise<void> => {
     let rest = '';
     for await (const piece of body!.pipeThrough(new TextDecoderStream())) {
       const lines = (rest + piece).split('\n');
       rest = lines.pop()!;
-      frames.push(...lines.map((line) => JSON.parse(line) as Frame));
+      frames.push(...lines.map((line) => JSON.parse(line) as LiveUpdate));
     }
   };
   return { frames, ended: read().catch(() => undefined) };
 }
 
-describe('who gets what', () => {
-  test('without a token: the empty page under a strict policy, and no word of the cluster', async () => {
+describe('access control', () => {
+  test('without a token, the server returns only an empty page with a strict CSP and no cluster data', async () => {
     const response = await fetch(page.url);
     expect(response.headers.get('content-security-policy')).toMatch(/^default-src 'none'; .*frame-ancestors 'none'$/);
     expect(response.headers.get('content-security-policy')).not.toMatch(/unsafe|http|\*/);
@@ -68,7 +76,7 @@ describe('who gets what', () => {
       expect((await post(path, `steer-${'0'.repeat(40)}`, MOVE)).status, path).toBe(401);
   });
 
-  test('metrics want a token, in the header and nowhere else', async () => {
+  test('the metrics endpoint accepts a token only in the Authorization header', async () => {
     const token = page.token('watch');
     expect((await fetch(`${page.url}metrics?token=${token}`, { headers: { cookie: `token=${token}` } })).status).toBe(
       401,
@@ -77,7 +85,7 @@ describe('who gets what', () => {
     expect([response.status, response.headers.get('content-type')]).toEqual([200, expect.stringContaining('text')]);
   });
 
-  test('the token that watches does not steer, and without control none does', async () => {
+  test('a read-only token cannot run commands, and with control: false no token can', async () => {
     const still = await another({ control: false });
     for (const path of ['dry-run', 'confirm']) {
       expect((await post(path, page.token('watch'), MOVE)).status).toBe(403);
@@ -86,12 +94,12 @@ describe('who gets what', () => {
     expect([...page.seen.asked, ...still.seen.asked]).toEqual([]);
   });
 
-  test('a token ends with its key, also for who watches already', async () => {
+  test('a token stops working when its key is retired, even for a connected viewer', async () => {
     const one = await another();
     const old = one.token('watch');
     const { ended } = await watch(one, 'Ann');
     const statusOf = async (token: string): Promise<number> => (await post('cause', token, { id: 1 }, one)).status;
-    addKey(one.key);
+    addRotationKey(one.key);
     await expect.poll(() => statusOf(one.token('watch')), PATIENTLY).toBe(200);
     expect(await statusOf(old)).toBe(200);
     dropOldKey(one.key);
@@ -101,23 +109,23 @@ describe('who gets what', () => {
 
   test.each([
     ['dry-run', '{', 400, 'a JSON object'],
-    ['dry-run', { ...MOVE, kind: 'cluster-halt' }, 400, 'kind: one of'],
-    ['dry-run', { ...MOVE, by: ' ' }, 400, 'Give your name'],
-    ['dry-run', { ...MOVE, by: 'a\u001b[2J' }, 400, 'by: one line'],
-    ['dry-run', { ...MOVE, kind: 'package-lock', lasts: 'soon' }, 200, 'expected a duration'],
-    ['dry-run', { ...MOVE, kind: 'drill', name: '--help' }, 200, 'there is no package'],
+    ['dry-run', { ...MOVE, kind: 'cluster-halt' }, 400, '"kind" must be one of'],
+    ['dry-run', { ...MOVE, by: ' ' }, 400, 'Enter your name'],
+    ['dry-run', { ...MOVE, by: 'a\u001b[2J' }, 400, '"by" must be one line'],
+    ['dry-run', { ...MOVE, kind: 'package-lock', lasts: 'soon' }, 200, 'is not a valid duration'],
+    ['dry-run', { ...MOVE, kind: 'drill', name: '--help' }, 200, 'does not exist'],
     ['dry-run', { reason: 'x'.repeat(20_000) }, 413, 'at most'],
-    ['what-if', { faults: 'kill alpha; --json' }, 200, 'name a fault'],
-    ['past', { spanMs: 1e12 }, 400, 'spanMs: a number'],
-    ['cause', { id: 1e9 }, 200, 'no longer kept'],
-    ['console/site.js', {}, 404, 'no such page'],
-  ])('bad input %#: %s', async (path, body, status, words) => {
+    ['what-if', { faults: 'kill alpha; --json' }, 200, 'Enter a fault'],
+    ['past', { spanMs: 1e12 }, 400, '"spanMs" must be a number'],
+    ['cause', { id: 1e9 }, 200, 'no longer has this event'],
+    ['companion/console/router.js', {}, 404, 'page does not exist'],
+  ])('the console server rejects bad input with a clear message (case %#: %s)', async (path, body, status, words) => {
     const response = await post(path, page.token('steer'), body);
     expect([response.status, await response.text()]).toEqual([status, expect.stringContaining(words)]);
   });
 });
 
-test('only what a dry run has shown is done, once, and the journal says by whom', async () => {
+test("a console action needs a prior dry run, runs only once and is logged with the user's name", async () => {
   expect((await outcomeOf('confirm', { ...MOVE, confirmation: 'made up' })).ok).toBe(false);
   const { confirmation } = await outcomeOf('dry-run', MOVE);
   expect(page.seen.notes).toEqual([]);
@@ -131,126 +139,127 @@ test('only what a dry run has shown is done, once, and the journal says by whom'
   );
 });
 
-test('watchers see each other, get only what has changed, and are told when batond is silent', async () => {
+test('viewers see each other, receive only changed regions and are notified when batond stops responding', async () => {
   const one = await another();
   const before = { looks: page.seen.looks, at: performance.now() };
   const [{ frames }] = await Promise.all([watch(one, 'Ann'), watch(one, '<Bob>')]);
   await expect.poll(() => frames.length, PATIENTLY).toBeGreaterThan(0);
-  await expect.poll(() => frames.at(-1)!.title, PATIENTLY).toBe('All is well · shop');
+  await expect.poll(() => frames.at(-1)!.title, PATIENTLY).toBe('Healthy · shop');
   const count = frames.length;
   await expect.poll(() => frames.length, PATIENTLY).toBeGreaterThan(count);
-  expect(frames.findLast(({ regions }) => regions.watchers)!.regions.watchers).toMatch(/^2 watching: .*&lt;Bob&gt;/);
+  expect(frames.findLast(({ regions }) => regions.watchers)!.regions.watchers).toMatch(/^2 viewers: .*&lt;Bob&gt;/);
   expect(frames.at(-1)!.regions).not.toHaveProperty('packages');
   one.seen.hangs = true;
   await expect.poll(() => frames.at(-1)!.isSilent, PATIENTLY).toBe(true);
   expect(frames.findLast(({ regions }) => regions.verdict)!.regions.verdict).toContain(
-    'batond on alpha does not answer',
+    'batond on alpha is not responding',
   );
   one.seen.hangs = false;
-  await expect.poll(() => frames.at(-1)!.title, PATIENTLY).toBe('All is well · shop');
-  // Nobody has watched the other page all this time. It looks each 10 s, and once for the lines of the test before.
+  await expect.poll(() => frames.at(-1)!.title, PATIENTLY).toBe('Healthy · shop');
+  // The other console had no viewers during this test. It polls every 10 s, and once more for the events of the
+  // previous test.
   expect(page.seen.looks - before.looks).toBeLessThanOrEqual(2 + (performance.now() - before.at) / 10_000);
   expect(page.others['beta']!.questions).toBe(0);
 });
 
-describe.concurrent('while somebody watches', () => {
-  const last = (frames: Frame[], region: RegionName): string =>
+describe.concurrent('with a connected viewer', () => {
+  const last = (frames: LiveUpdate[], region: PageRegionId): string =>
     frames.findLast(({ regions }) => regions[region])?.regions[region] ?? '';
 
-  test('another node tells its alarms and its own lines, each once and on this clock; one that does not is named', async (context) => {
-    const one = await simulatedPage(lab, 'alpha');
+  test('the console shows each alarm and event of other nodes once in local time, and names a node that does not answer', async (context) => {
+    const one = await startSimulatedConsole(lab, 'alpha');
     context.onTestFinished(() => one.close());
     const { beta, gamma } = one.others as Record<'beta' | 'gamma', (typeof one.others)[string]>;
     const now = 7e9;
     beta.adds = { now, alarms: [{ since: now, what: 'log', text: 'the disk is full' }] };
     const line = { node: 'beta', time: '2030-01-01T00:00:00Z', cause: 'log', evidence: { text: 'the disk is full' } };
-    beta.past.takeLine({ ...line, at: now - 120_000, event: 'alarm-cleared' });
-    beta.past.takeLine({ ...line, at: now - 1000, event: 'alarm-raised' });
-    beta.past.takeLine({ ...line, at: now - 1000, event: 'coordinator', to: 'somebody' });
+    beta.past.addLogLine({ ...line, at: now - 120_000, event: 'alarm-cleared' });
+    beta.past.addLogLine({ ...line, at: now - 1000, event: 'alarm-raised' });
+    beta.past.addLogLine({ ...line, at: now - 1000, event: 'coordinator', to: 'somebody' });
     gamma.stop();
     const { frames } = await watch(one, 'Ann');
     await context.expect.poll(() => beta.questions, PATIENTLY).toBeGreaterThan(1);
-    beta.past.takeLine({ ...line, at: now - 900, event: 'drill', cause: 'failed' });
+    beta.past.addLogLine({ ...line, at: now - 900, event: 'drill', cause: 'failed' });
     const stretch = { spanMs: 60_000, until: null, widthPx: 500, zoneMs: 0, isAll: true };
     const events = async () =>
-      ((await (await post('past', one.token('watch'), stretch, one)).json()) as PastAnswer).events;
-    await context.expect.poll(events, PATIENTLY).toContain('drill on beta');
+      ((await (await post('past', one.token('watch'), stretch, one)).json()) as TimelineResponse).events;
+    await context.expect.poll(events, PATIENTLY).toContain('On beta: Failover drill');
     expect((await events()).match(/Alarm[^<]*|somebody/g)).toEqual(['Alarm on beta: the disk is full']);
     expect(last(frames, 'verdict')).toMatch(
-      /1 alarm.*beta: the disk is full.*gamma: no answer.*TCP port \d+ is closed/,
+      /1 alarm.*Warning on beta.*The disk is full.*cannot get details from gamma.*TCP port \d+ is closed/,
     );
-    expect(last(frames, 'nodes')).toMatch(/"beta".*the disk is full.*"gamma".*no answer.*firewall/s);
-    expect(frames.map(({ title }) => title)).not.toContain('All is well · shop');
+    expect(last(frames, 'nodes')).toMatch(/"beta".*the disk is full.*"gamma".*no details.*firewall/s);
+    expect(frames.map(({ title }) => title)).not.toContain('Healthy · shop');
   });
 
   test.for([
-    ['read the status', { peers: null }],
-    ['be drawn', { alarms: [null] }],
-  ] as const)('a page that cannot %s raises the alarm, and goes on', async ([words, adds], context) => {
-    const one = await simulatedPage(lab, 'alpha');
+    ['read the cluster status', { peers: null }],
+    ['be rendered', { alarms: [null] }],
+  ] as const)('a console that cannot %s raises an alarm and recovers', async ([words, adds], context) => {
+    const one = await startSimulatedConsole(lab, 'alpha');
     context.onTestFinished(() => one.close());
     await context.expect.poll(() => one.seen.looks, PATIENTLY).toBeGreaterThan(0);
     await post('cause', one.token('watch'), { id: 1 }, one);
     one.seen.adds = adds as object;
     const { frames } = await watch(one, 'Ann');
-    await context.expect.poll(() => one.seen.alarms.at(-1), PATIENTLY).toContain(`the live page cannot ${words}`);
+    await context.expect.poll(() => one.seen.alarms.at(-1), PATIENTLY).toContain(`the web console cannot ${words}`);
     one.seen.adds = {};
-    await context.expect.poll(() => frames.at(-1)?.title, PATIENTLY).toBe('All is well · shop');
+    await context.expect.poll(() => frames.at(-1)?.title, PATIENTLY).toBe('Healthy · shop');
     expect(one.seen.alarms.at(-1)).toBeNull();
   });
 });
 
-test('an audit ends with the companion', async () => {
+test('a running audit is killed when the process that serves the web console stops', async () => {
   const ending = new AbortController();
-  const outcome = new Foresight({ runDir: tmpdir(), signal: ending.signal }).audit(new AbortController().signal);
+  const outcome = new SimulationRunner({ runDir: tmpdir(), signal: ending.signal }).audit(new AbortController().signal);
   ending.abort();
   expect(await outcome).toEqual({ ok: false, text: 'baton audit did not finish: SIGKILL' });
 });
 
-test('the audit runs as a command of its own, one at a time', async () => {
-  const scenario = networkOf(['alpha'], {
+test('the console runs an audit as a separate process, one at a time', async () => {
+  const scenario = consoleScenario(['alpha'], {
     nets: { public: { targets: [GATEWAY] } },
     nodes: { alpha: { public: { primary: 'eth0', address: '10.77.0.1/24' } } },
   });
-  const lone = await simulated(scenario);
+  const lone = await startSimulatedCluster(scenario);
   await lone.runUntil(2000);
-  const one = await simulatedPage(lone, 'alpha', {}, JSON.stringify({ key: '/k', ...scenario.cluster }));
+  const one = await startSimulatedConsole(lone, 'alpha', {}, JSON.stringify({ key: '/k', ...scenario.cluster }));
   onTestFinished(() => one.close());
   const audit = async (): Promise<string> =>
-    ((await (await post('audit', one.token('watch'), {}, one)).json()) as Outcome).text;
+    ((await (await post('audit', one.token('watch'), {}, one)).json()) as ActionResult).text;
   expect(await Promise.all([audit(), audit()])).toEqual(
     expect.arrayContaining([
       expect.stringMatching(/single points? of failure.*alpha\.eth0/is),
-      expect.stringContaining('another what-if or audit runs'),
+      expect.stringContaining('Another simulation is running'),
     ]),
   );
 });
 
-describe('the port', () => {
-  test('one that is taken raises the alarm, until it is free', async () => {
+describe('the console port', () => {
+  test('a console port that is in use raises an alarm until the port is free', async () => {
     const port = await freePort();
-    const rival = createServer().listen(port, '127.0.0.1');
-    await once(rival, 'listening');
+    const otherServer = createServer().listen(port, '127.0.0.1');
+    await once(otherServer, 'listening');
     const { seen } = await another({ listen: `127.0.0.1:${port}` });
     expect(seen.alarms).toEqual([
-      `page and metrics cannot be served on 127.0.0.1:${port}: another program has that port`,
+      `the web console and the metrics cannot be served on 127.0.0.1:${port}: another program is using that port`,
     ]);
-    rival.close();
+    otherServer.close();
     await expect.poll(() => seen.alarms.at(-1), PATIENTLY).toBeNull();
   });
 
-  test('the page is served also if the port for the other nodes is taken', async () => {
+  test('the console is served even if the port for other nodes is in use', async () => {
     const port = await freePort();
-    const rival = createServer().listen(port, '127.78.0.1');
-    await once(rival, 'listening');
-    onTestFinished(() => void rival.close());
-    const one = await simulatedPage(lab, 'alpha', {}, '', port);
+    const otherServer = createServer().listen(port, '127.78.0.1');
+    await once(otherServer, 'listening');
+    onTestFinished(() => void otherServer.close());
+    const one = await startSimulatedConsole(lab, 'alpha', {}, '', port);
     onTestFinished(() => one.close());
     await expect.poll(() => one.seen.alarms.at(-1), PATIENTLY).toContain(`port ${port} of 127.78.0.1: another program`);
     await expect.poll(async () => (await fetch(one.url)).status, PATIENTLY).toBe(200);
   });
 
-  test('with cert and key it speaks TLS, and says what is wrong with them', async () => {
+  test('the console serves TLS with a cert and key, and raises an alarm if they are invalid', async () => {
     const folder = mkdtempSync(join(tmpdir(), 'baton-tls-'));
     onTestFinished(() => rmSync(folder, { recursive: true }));
     const [cert, key] = [join(folder, 'cert.pem'), join(folder, 'key.pem')];
@@ -260,7 +269,7 @@ describe('the port', () => {
     const { url } = await another({ cert, key });
     const [response] = (await once(get(url, { ca: readFileSync(cert) }), 'response')) as [{ statusCode: number }];
     expect(response.statusCode).toBe(200);
-    expect((await another({ cert: key, key })).seen.alarms[0]).toContain('no pair of PEM files');
+    expect((await another({ cert: key, key })).seen.alarms[0]).toContain('not a matching certificate and key');
     expect((await another({ cert: `${cert}x`, key })).seen.alarms[0]).toContain('no such file');
   });
 });

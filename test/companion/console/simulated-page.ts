@@ -1,29 +1,34 @@
-/** The page's duty on loopback, with a real control socket behind which stands a node of the simulator. */
+/**
+ * Starts a simulated cluster. This file runs the web console service on loopback, with a real control socket backed by
+ * a simulated node.
+ */
 import { once } from 'node:events';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { createServer, type AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { SimulatorLab } from '../../drivers/simulator/lab.js';
-import { Control } from '../../src/client/control.js';
-import type { JournalLine } from '../../src/client/document.js';
-import type { Cluster } from '../../src/config/cluster.js';
-import { readKeys, writeNewKey } from '../../src/config/key.js';
-import type { WebPage } from '../../src/config/web-page.js';
-import type { Charge } from '../../src/companion/duty.js';
-import { duty } from '../../src/console/duty.js';
-import { inform } from '../../src/console/informant.js';
-import { Past } from '../../src/console/past.js';
-import { tokenOf } from '../../src/console/token.js';
-import { Troubles } from '../../src/console/troubles.js';
-import type { Right } from '../../src/console/wire.js';
-import { ControlServer } from '../../src/daemon/control-server.js';
-import type { Scenario } from '../../src/drill/scenario.js';
-import type { OperatorRequest } from '../../src/request.js';
-import type { NodeStatus } from '../../src/status.js';
+import { SimulatorLab } from '../../../drivers/simulator/lab.js';
+import { Control } from '../../../src/client/control.js';
+import type { JournalLine } from '../../../src/client/document.js';
+import type { Cluster } from '../../../src/config/cluster.js';
+import { readClusterKeys, writeNewKeyFile } from '../../../src/config/key.js';
+import type { WebConsoleConfig } from '../../../src/config/model/web-console.js';
+import type { CompanionContext } from '../../../src/companion/service.js';
+import { runCompanionService } from '../../../src/companion/console/service.js';
+import { servePeerRequests } from '../../../src/companion/console/peer-server.js';
+import { EventHistory } from '../../../src/companion/console/event-history.js';
+import { deriveConsoleToken } from '../../../src/companion/console/token.js';
+import { ConsoleErrorAlarmAggregator } from '../../../src/companion/console/combined-alarm.js';
+import type { AccessLevel } from '../../../src/companion/console/protocol.js';
+import { ControlServer } from '../../../src/daemon/control/control-server.js';
+import type { Scenario } from '../../../drivers/scenario/scenario.js';
+import type { OperatorRequest } from '../../../src/core/request.js';
+import type { JournalEntry, NodeStatus } from '../../../src/core/status.js';
 
-export async function simulated(scenario: Scenario): Promise<SimulatorLab> {
-  const lab = new SimulatorLab();
+export async function startSimulatedCluster(
+  scenario: Scenario,
+  lab: SimulatorLab = new SimulatorLab(),
+): Promise<SimulatorLab> {
   await lab.build(scenario);
   for (const node of Object.keys(scenario.topology.nodes)) await lab.startDaemon(node);
   lab.begin();
@@ -38,7 +43,7 @@ export async function freePort(): Promise<number> {
   return port;
 }
 
-/** 10.77.0.2 becomes 127.77.0.2, so that the companions meet on loopback. */
+/** Maps addresses such as 10.77.0.2 to 127.77.0.2, so that the companion processes can connect over loopback. */
 function onLoopback({ nodes }: Cluster): Cluster['nodes'] {
   return nodes.map((node) => ({
     ...node,
@@ -49,44 +54,54 @@ function onLoopback({ nodes }: Cluster): Cluster['nodes'] {
   }));
 }
 
-/** The companion of another node, as far as it answers. `adds`: to the simulator's status. */
+/**
+ * Creates the part of another node's companion process that answers requests. `adds` holds overrides for the
+ * simulator's status.
+ */
 function otherNode(lab: SimulatorLab, cluster: Cluster, node: string) {
   let ending = new AbortController();
   const other = {
-    past: new Past(),
+    past: new EventHistory(),
     adds: {} as Partial<NodeStatus>,
     questions: 0,
     stop: (): void => ending.abort(),
     start(): Promise<void> {
       ending = new AbortController();
       const status = async () => (other.questions++, { status: { ...(await lab.status(node))!, ...other.adds } });
-      const charge = { cluster, node, control: { status }, signal: ending.signal } as unknown as Charge;
-      return inform(charge, other.past, new Troubles(() => undefined));
+      const charge = { cluster, node, control: { status }, signal: ending.signal } as unknown as CompanionContext;
+      return servePeerRequests(charge, other.past, new ConsoleErrorAlarmAggregator(() => undefined));
     },
   };
   return other;
 }
 
-/** The simulator stands still meanwhile. Orders are kept in `asked` and not carried out. `file`: the text of the cluster file. */
-export async function simulatedPage(
+/**
+ * Starts the web console of a node while the simulator is paused. Commands are recorded in `asked` but not executed.
+ * `file` is the text of the configuration file.
+ */
+export async function startSimulatedConsole(
   lab: SimulatorLab,
   node: string,
-  page: Partial<WebPage> = {},
+  page: Partial<WebConsoleConfig> = {},
   file = '',
   port?: number,
 ) {
   const folder = mkdtempSync(join(tmpdir(), 'baton-page-'));
   const key = join(folder, 'cluster.key');
-  writeNewKey(key);
+  writeNewKeyFile(key);
   const { now } = (await lab.status(node))!;
-  const journal = lab
-    .journal()
-    .filter((line) => line.node === node)
-    .map((line): JournalLine => ({
-      ...line,
-      at: line.at + now - lab.now(),
-      time: new Date(Date.now() + line.at - lab.now()).toISOString(),
-    }));
+  const offsetMs = now - lab.now();
+  const readJournal = (): JournalLine[] =>
+    lab
+      .journal()
+      .filter((line) => line.node === node)
+      .map((line) => ({
+        ...line,
+        at: line.at + offsetMs,
+        time: new Date(Date.now() + line.at - lab.now()).toISOString(),
+      }));
+  const journal = readJournal();
+  const followers = new Set<(line: JournalLine) => void>();
   const seen = {
     asked: [] as OperatorRequest[],
     notes: [] as object[],
@@ -114,7 +129,10 @@ export async function simulatedPage(
     listeners: () => undefined,
     note: (note) => void seen.notes.push(note),
     last: () => journal,
-    follow: () => () => undefined,
+    follow: (onLine) => {
+      followers.add(onLine);
+      return () => void followers.delete(onLine);
+    },
     clusterFile: () => ({ path: 'cluster.yaml', text: file }),
     file: () => Promise.reject(new Error('the page applies no file')),
   });
@@ -135,7 +153,7 @@ export async function simulatedPage(
   let ended = Promise.resolve();
   await new Promise<void>((resolve) => {
     const alarm = (text: string | null): void => resolve(void seen.alarms.push(text));
-    ended = duty({
+    ended = runCompanionService({
       cluster,
       node,
       config: '',
@@ -151,7 +169,15 @@ export async function simulatedPage(
     others,
     key,
     url: `${page.cert === undefined ? 'http' : 'https'}://${console.listen}/`,
-    token: (right: Right): string => tokenOf(readKeys(key).at(-1)!, cluster.name, right),
+    token: (right: AccessLevel): string => deriveConsoleToken(readClusterKeys(key).at(-1)!, cluster.name, right),
+    /** Sends the console the simulator's new events, and `others`, which only a real batond would have recorded. */
+    sendNewEvents(others: readonly JournalEntry[]): void {
+      const fresh = readJournal().slice(journal.length);
+      journal.push(...fresh);
+      const time = new Date().toISOString();
+      const lines = [...fresh, ...others.map((entry) => ({ ...entry, node, time }))].sort((a, b) => a.at - b.at);
+      for (const line of lines) for (const onLine of followers) onLine(line);
+    },
     async close(): Promise<void> {
       seen.hangs = false;
       ending.abort();
@@ -164,4 +190,4 @@ export async function simulatedPage(
   };
 }
 
-export type SimulatedPage = Awaited<ReturnType<typeof simulatedPage>>;
+export type SimulatedConsole = Awaited<ReturnType<typeof startSimulatedConsole>>;

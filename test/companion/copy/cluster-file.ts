@@ -1,5 +1,5 @@
-/** A cluster file of two nodes whose package has these copy jobs. */
-export const fileWith = (jobs: string): string => `cluster: shop
+/** Returns a two-node configuration file whose package has the given copy jobs. */
+export const configWithCopyJobs = (jobs: string): string => `cluster: shop
 key: /etc/baton/cluster.key
 nets: { public: { heartbeat: public } }
 nodes:

@@ -1,32 +1,35 @@
-/** Real daemons copy with real rsync over real sshd. Each test goes on where the one before has ended. */
+/**
+ * Real daemons copy files with real rsync over a real sshd. Each test continues from the state that the previous one
+ * left.
+ */
 import { execFileSync, spawn, spawnSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import * as fs from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { batonProgram } from '../../drivers/namespaces/daemon-process.js';
-import { NamespacesLab, refusal } from '../../drivers/namespaces/lab.js';
-import { processesOf, signalAll } from '../../drivers/namespaces/power.js';
-import { attempt } from '../../drivers/namespaces/shell.js';
-import { Control } from '../../src/client/control.js';
-import { parseFault } from '../../src/drill/scenario.js';
-import { plainNetwork } from '../bench/network.js';
-import { hasSystemd, nameOf, Systemd, until } from '../daemon/systemd.js';
-import { sheltered } from './shelter.js';
+import { batonExecutablePath } from '../../../drivers/namespaces/daemon-process.js';
+import { NamespacesLab, kernelLabUnavailableReason } from '../../../drivers/namespaces/lab.js';
+import { namespacePids, signalAll } from '../../../drivers/namespaces/power.js';
+import { runUnchecked } from '../../../drivers/namespaces/shell.js';
+import { Control } from '../../../src/client/control.js';
+import { parseFault } from '../../../drivers/scenario/scenario.js';
+import { plainNetwork } from '../../bench/network.js';
+import { hasSystemd, processName, IsolatedSystemd, waitUpToAMinute } from '../../daemon/systemd.js';
+import { privateTmpScript } from './shelter.js';
 
 const NEEDED = { '/usr/bin/rsync': 'rsync', '/usr/sbin/sshd': 'openssh-server', '/usr/bin/ssh': 'openssh-client' };
 const missing = Object.entries(NEEDED).find(([path]) => !fs.existsSync(path))?.[1];
-const reason = refusal() ?? (missing && `(needs the Debian package ${missing})`);
+const reason = kernelLabUnavailableReason() ?? (missing && `(needs the Debian package ${missing})`);
 const NOBODY = 65_534;
 const ODD = 'odd \n\\#012 \u001b[2J $(name) ä';
 
 describe.skipIf(reason)(`copies to the standby ${reason ?? ''}`, () => {
   const lab = new NamespacesLab();
   let folder: string;
-  let systemd: Systemd | undefined;
+  let systemd: IsolatedSystemd | undefined;
   const at = (...names: string[]): string => join(folder, ...names);
-  /** Each node finds its own files there, and its own state at `at('state')`. */
+  /** The directory in which each node sees its own files. Each node sees its own state at `at('state')`. */
   const site = (): string => at("the site's");
   const mounts = (node: string): string =>
     `mount --bind ${at(node)} "${site()}"; mount --bind ${lab.pathOf(node, 'state')} ${at('state')}`;
@@ -34,9 +37,9 @@ describe.skipIf(reason)(`copies to the standby ${reason ?? ''}`, () => {
     ['netns', 'exec', lab.namespaceOf(node), 'sh', '-ec'].concat(`${mounts(node)}; ${script}`);
   const places = (node: string): string =>
     `--config ${lab.pathOf(node, 'cluster.yaml')} --run-dir ${lab.pathOf(node, 'run')} --state-dir ${at('state')}`;
-  const BATON = `${process.execPath} ${batonProgram()}`;
+  const BATON = `${process.execPath} ${batonExecutablePath()}`;
   const baton = (node: string, words: string, before = ':') =>
-    attempt('ip', inside(node, `${before}; exec ${BATON} ${words} ${places(node)}`));
+    runUnchecked('ip', inside(node, `${before}; exec ${BATON} ${words} ${places(node)}`));
 
   const write = (node: string, name: string, content: string | Buffer): void => {
     fs.mkdirSync(dirname(at(node, name)), { recursive: true });
@@ -56,16 +59,16 @@ describe.skipIf(reason)(`copies to the standby ${reason ?? ''}`, () => {
       return found;
     })) ?? [];
   const noted = (node: string, pattern: RegExp) =>
-    until(`${node} notes ${pattern}`, async () => pattern.test((await notes(node)).at(-1) ?? ''));
+    waitUpToAMinute(`${node} notes ${pattern}`, async () => pattern.test((await notes(node)).at(-1) ?? ''));
   const statusOf = async (node: string) => (await ask(node, (control) => control.status()))?.status;
   const hasAlarm = async (node: string) => (await statusOf(node))?.alarms.some(({ what }) => what === 'copy');
   const runsOn = (node: string) =>
-    until(`web runs on ${node}`, async () => {
+    waitUpToAMinute(`web runs on ${node}`, async () => {
       const web = (await statusOf(node))?.packages[0];
       return web?.state === 'running' && web.node === node;
     });
   async function move(to: string): Promise<void> {
-    await until(`${to} may have web`, async () => {
+    await waitUpToAMinute(`${to} may have web`, async () => {
       await ask('beta', (control) => control.ask({ ask: 'package-move', package: 'web', to }));
       return (await statusOf('beta'))?.packages[0]?.node === to;
     });
@@ -76,9 +79,9 @@ describe.skipIf(reason)(`copies to the standby ${reason ?? ''}`, () => {
     return spawnSync('flock', ['-n', lab.pathOf(node, `state/copy/${job}/${lock}`), 'true']).status === 1;
   }
   const rsyncsOn = async (node: string) =>
-    (await processesOf(lab.namespaceOf(node))).filter((pid) => nameOf(pid) === 'rsync');
+    (await namespacePids(lab.namespaceOf(node))).filter((pid) => processName(pid) === 'rsync');
 
-  /** One key serves for both hosts and for root. Returns the command that uses it. */
+  /** Creates one SSH key that serves as both host keys and as root's key, and returns the ssh command that uses it. */
   function makeKeys(): string[] {
     execFileSync('ssh-keygen', ['-q', '-t', 'ed25519', '-N', '', '-f', at('the key')]);
     fs.writeFileSync(at('known'), `10.77.0.* ${fs.readFileSync(at('the key.pub'), 'utf8')}`);
@@ -94,8 +97,8 @@ describe.skipIf(reason)(`copies to the standby ${reason ?? ''}`, () => {
     spawn('ip', inside(node, sshd), { stdio: 'ignore' });
     const daemon = `${BATON} daemon --node ${node} ${places(node)}`;
     if (node === 'alpha' && hasSystemd) {
-      const prepare = `${sheltered([folder, lab.pathOf(node, '..')])}\n${mounts(node)}`;
-      systemd = new Systemd({ daemon, log: at('log'), namespace: lab.namespaceOf(node), prepare });
+      const prepare = `${privateTmpScript([folder, lab.pathOf(node, '..')])}\n${mounts(node)}`;
+      systemd = new IsolatedSystemd({ daemon, log: at('log'), namespace: lab.namespaceOf(node), prepare });
       await systemd.booted();
     } else spawn('ip', inside(node, `exec ${daemon}`), { stdio: 'ignore' });
   }
@@ -111,80 +114,93 @@ describe.skipIf(reason)(`copies to the standby ${reason ?? ''}`, () => {
     const when = ['/usr/bin/test', '!', '-e', at('deploying')];
     const job = { path: site(), exclude: '*.log', delete: true, every: '1h', bandwidth: '200K', net: 'public', when };
     const resources = [{ address: '10.77.0.100', net: 'public' }];
-    const web = { nodes: ['alpha', 'beta'], movesMax: 100, copy: [{ ...job, ssh: makeKeys() }], resources };
+    const web = { nodes: ['alpha', 'beta'], copy: [{ ...job, ssh: makeKeys() }], resources };
     await lab.build(plainNetwork(['alpha', 'beta', 'gamma'], [], { timing: { nodeTimeout: '2s' }, packages: { web } }));
     await Promise.all([boot('alpha'), boot('beta'), lab.startDaemon('gamma')]);
   });
   afterAll(async () => {
     await systemd?.end();
-    for (const node of ['alpha', 'beta']) signalAll(await processesOf(lab.namespaceOf(node)), 'SIGKILL');
+    for (const node of ['alpha', 'beta']) signalAll(await namespacePids(lab.namespaceOf(node)), 'SIGKILL');
     await lab.destroy();
     fs.rmSync(folder, { recursive: true, force: true });
   });
 
-  test(`the holder copies by itself, also other users' files${hasSystemd ? ', under docs/batond.service' : ''}`, async () => {
+  test(`the active node copies files to the standby automatically, including other users' files${hasSystemd ? ', under docs/batond.service' : ''}`, async () => {
     await noted('alpha', /./);
-    expect(await notes('alpha')).toEqual(['done: SITE of web: beta got 5 new']);
+    expect(await notes('alpha')).toEqual(['done: copy of SITE (package web): beta was updated (files: 5 new)']);
     expect(['own/secret', ODD, 'access.log'].map((name) => read('beta', name))).toEqual(['one', 'one', null]);
     expect(fs.statSync(at('beta', 'own/secret'))).toMatchObject({ uid: NOBODY, mode: 0o100700 });
   });
 
-  test('a dry run lists what the run then does', async () => {
+  test('a copy dry run lists the changes that the real run then makes', async () => {
     write('alpha', ODD, 'two');
     fs.rmSync(at('alpha', 'old'));
     write('beta', 'error.log', 'its own');
     const { stdout } = await baton('alpha', 'copy run web --dry-run');
-    expect(stdout).toMatch(/beta would get 1 changed, 1 deleted\n {2}deleted +old\n {2}changed +odd .*\n$/);
+    expect(stdout).toMatch(
+      /beta would be updated \(files: 1 changed, 1 deleted\)\n {2}deleted +old\n {2}changed +odd .*\n$/,
+    );
     expect(read('beta', 'old')).toBe('one');
     expect(await baton('alpha', 'copy run web')).toMatchObject({ code: 0 });
     expect([ODD, 'old', 'error.log'].map((name) => read('beta', name))).toEqual(['two', null, 'its own']);
   });
 
-  test('nothing goes from the standby, or from a folder that is not mounted', async () => {
+  test('nothing is copied from a standby node or from a directory that is not mounted', async () => {
     const [standby, unmounted] = await Promise.all([
       baton('beta', 'copy run web'),
       baton('alpha', 'copy run web', `umount "${site()}"; touch "${site()}/stray"`),
     ]);
-    expect([standby.code, standby.stderr]).toEqual([1, expect.stringContaining('web runs on alpha, and only that')]);
-    expect([unmounted.code, unmounted.stdout]).toEqual([1, expect.stringContaining('was on the file system at')]);
+    expect([standby.code, standby.stderr]).toEqual([
+      1,
+      expect.stringContaining('web is running on alpha, and only the active node'),
+    ]);
+    expect([unmounted.code, unmounted.stdout]).toEqual([
+      1,
+      expect.stringContaining('was on the file system mounted at'),
+    ]);
     expect([read('beta', 'index'), read('beta', 'stray')]).toEqual(['one', null]);
   });
 
-  test('a copy locks both ends, and ends with the lease', async () => {
+  test("a file copy between nodes takes a lock on both, and is aborted when the source node's lease expires", async () => {
     write('alpha', 'index', 'two');
     write('alpha', 'large', randomBytes(20_000_000));
     const copy = baton('alpha', 'copy run web');
-    await until('beta receives', () => fs.readdirSync(at('beta')).some((name) => name.startsWith('.large')));
+    await waitUpToAMinute('beta receives', () => fs.readdirSync(at('beta')).some((name) => name.startsWith('.large')));
     expect([isLocked('alpha'), isLocked('beta')]).toEqual([true, true]);
     const cut = parseFault('cut alpha.eth0');
-    await lab.inflict(cut);
-    expect(await copy).toMatchObject({ code: 1, stdout: expect.stringContaining('the copy was ended') as string });
+    await lab.injectFault(cut);
+    expect(await copy).toMatchObject({ code: 1, stdout: expect.stringContaining('the copy was aborted') as string });
     expect([await rsyncsOn('alpha'), isLocked('alpha')]).toEqual([[], false]);
     await runsOn('beta');
-    // The small file has arrived, but nothing is put in place before all has.
+    // The small file has arrived, but no file is put in place until all have arrived.
     expect(read('beta', 'index')).toBe('one');
     write('beta', 'index', 'written while alpha was away');
-    await lab.heal(cut);
+    await lab.clearFault(cut);
   });
 
-  /** So soon after a move the schedule takes it for a drill, and asks for no decision. Its first round may have the lock. */
+  /**
+   * Shortly after a move, the schedule assumes a drill and asks for no decision. Its first round may also hold the
+   * lock.
+   */
   const copyUntilRefused = async (node: string) => {
-    await until(`${node} refuses`, async () => (await baton(node, 'copy run web --json')).stdout.includes('"refused"'));
-    await until(`${node} has the alarm`, () => hasAlarm(node));
+    await waitUpToAMinute(`${node} refuses`, async () =>
+      (await baton(node, 'copy run web --json')).stdout.includes('"refused"'),
+    );
+    await waitUpToAMinute(`${node} has the alarm`, () => hasAlarm(node));
   };
 
-  test('the node that was failed over gets the package again, and does not overwrite the other', async () => {
-    await until('beta is free', () => !isLocked('beta') && !isLocked('beta', 'receiver.lock'));
+  test('a failed node that gets its package back does not overwrite newer files on the other node', async () => {
+    await waitUpToAMinute('beta is free', () => !isLocked('beta') && !isLocked('beta', 'receiver.lock'));
     await move('alpha');
     const drift = await baton('alpha', 'copy drift web --json');
     await copyUntilRefused('alpha');
-    await noted('alpha', /^refused: SITE of web: beta has files .* so nothing is copied/);
+    await noted('alpha', /^refused: copy of SITE \(package web\): beta has .* so nothing was copied/);
     expect(read('beta', 'index')).toBe('written while alpha was away');
     const changes = expect.arrayContaining([{ kind: 'changed', name: 'index' }]) as unknown;
     expect([drift.code, JSON.parse(drift.stdout)]).toMatchObject([1, { copies: [{ result: 'drift', changes }] }]);
   });
 
-  test('an operator decides, and what is overwritten is kept', async () => {
+  test('an operator can resolve a copy conflict with --overwrite, and the overwritten files are backed up', async () => {
     await move('beta');
     await copyUntilRefused('beta');
     const { code, stdout } = await baton('beta', 'copy run web --to alpha --overwrite');
@@ -193,6 +209,6 @@ describe.skipIf(reason)(`copies to the standby ${reason ?? ''}`, () => {
     expect([read('alpha', `${kept}/index`), fs.statSync(at('alpha', kept, 'large')).size]).toEqual(['two', 20_000_000]);
     expect(fs.statSync(at('alpha', '.baton-kept')).mode & 0o777).toBe(0o700);
     expect((await baton('beta', 'copy status')).stdout).toMatch(/every 1h +alpha +\d+ m?s ago /);
-    await until('the alarms are over', async () => !(await hasAlarm('alpha')) && !(await hasAlarm('beta')));
+    await waitUpToAMinute('the alarms are over', async () => !(await hasAlarm('alpha')) && !(await hasAlarm('beta')));
   });
 });

@@ -2,47 +2,53 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, onTestFinished, test } from 'vitest';
-import { parseCluster } from '../../src/config/parse.js';
-import { newsIn, record, resultsOf } from '../../src/copy/results.js';
-import { changeOf } from '../../src/copy/rsync.js';
-import { Schedule } from '../../src/copy/schedule.js';
-import { tasksOf } from '../../src/copy/task.js';
-import { tenureIn } from '../../src/copy/tenure.js';
-import { objectionTo } from '../../src/daemon/copy-programs.js';
-import { withoutSecrets } from '../../src/daemon/secrets.js';
-import { textWithoutSecrets } from '../../src/daemon/shown-file.js';
-import type { NodeStatus } from '../../src/status.js';
-import { fileWith } from './cluster-file.js';
+import { parseCluster } from '../../../src/config/parse.js';
+import { eventCauseForCopyOutcome, recordCopyOutcomes, readCopyResults } from '../../../src/companion/copy/results.js';
+import { parseRsyncChange } from '../../../src/companion/copy/rsync.js';
+import { CopySchedule } from '../../../src/companion/copy/schedule.js';
+import { copyTasksForNode } from '../../../src/companion/copy/task.js';
+import { localPackageOwnershipPeriod } from '../../../src/companion/copy/ownership.js';
+import { checkCopyPreconditions } from '../../../src/host/programs/copy-programs.js';
+import { withoutSecrets } from '../../../src/config/redaction/secrets.js';
+import { textWithoutSecrets } from '../../../src/config/redaction/redacted-config.js';
+import type { NodeStatus } from '../../../src/core/status.js';
+import { configWithCopyJobs } from './cluster-file.js';
 
-describe('the cluster file', () => {
-  test('a path is enough, and deletes nothing', () => {
-    const [task] = tasksOf(parseCluster(fileWith('{ path: /srv//www/ }')), 'alpha', '/var/lib/baton');
+describe('copy job configuration', () => {
+  test('a copy job needs only a path, and deletes nothing by default', () => {
+    const [task] = copyTasksForNode(
+      parseCluster(configWithCopyJobs('{ path: /srv//www/ }')),
+      'alpha',
+      '/var/lib/baton',
+    );
     expect(task).toMatchObject({ targets: [{ node: 'beta', host: 'beta' }] });
     expect(task!.job).toMatchObject({ path: '/srv/www', delete: false, does: 'copy', everyMs: 300_000 });
   });
 
-  test('times of day replace the interval, and a net gives the address', () => {
-    const cluster = parseCluster(fileWith("{ path: /a, at: '2:30', net: public, bandwidth: 2M }"));
-    const { job, targets } = tasksOf(cluster, 'alpha', '/s')[0]!;
+  test('in a copy job, times of day replace the interval, and net selects the destination address', () => {
+    const cluster = parseCluster(configWithCopyJobs("{ path: /a, at: '2:30', net: public, bandwidth: 2M }"));
+    const { job, targets } = copyTasksForNode(cluster, 'alpha', '/s')[0]!;
     expect([job.at, job.everyMs, job.bandwidth, targets[0]!.host]).toEqual([[150], undefined, 2048, '10.77.0.2']);
   });
 
   test.each([
-    ['{ path: // }', 'a folder other than /'],
-    ['{ path: /srv/.. }', 'a folder other than /'],
-    ['{ path: srv }', 'the absolute path'],
-    ['{ path: /a, include: ../b }', 'a path below the folder'],
+    ['{ path: // }', 'not / itself'],
+    ['{ path: /srv/.. }', 'not / itself'],
+    ['{ path: srv }', 'an absolute directory path'],
+    ['{ path: /a, include: ../b }', 'a path relative to the copied directory'],
     ["{ path: /a, at: '24:00' }", 'a time of day'],
-    ['{ path: /a, bandwidth: 0K }', 'bytes a second'],
+    ['{ path: /a, bandwidth: 0K }', 'bytes per second'],
     ['{ path: /a, net: publik }', 'did you mean "public"'],
-    ['{ path: /a }, { path: /a/b }', 'web copies /a already'],
-    ['{ path: /mnt/shared/www }', 'web mounts /mnt/shared on its holder alone'],
-  ])('%s is refused', (jobs, why) => {
-    expect(() => parseCluster(fileWith(jobs))).toThrow(why);
+    ['{ path: /a }, { path: /a/b }', 'web already copies /a'],
+    ['{ path: /mnt/shared/www }', '/mnt/shared, which package web mounts only on its active node'],
+  ])('the invalid copy job %s is rejected', (jobs, why) => {
+    expect(() => parseCluster(configWithCopyJobs(jobs))).toThrow(why);
   });
 
-  test('the words of its commands are told nobody', () => {
-    const text = fileWith('{ path: /a, exclude: [x, tmp], when: [/bin/may, Hunter2], ssh: [/bin/sshpass, -pHunter2] }');
+  test('the command arguments of a copy job are redacted from recordings and the displayed configuration', () => {
+    const text = configWithCopyJobs(
+      '{ path: /a, exclude: [x, tmp], when: [/bin/may, Hunter2], ssh: [/bin/sshpass, -pHunter2] }',
+    );
     const told = [JSON.stringify(withoutSecrets(parseCluster(text))), textWithoutSecrets(text)];
     expect(told.flatMap((it) => [it.includes('Hunter2'), it.includes('tmp')])).toEqual([false, true, false, true]);
   });
@@ -50,10 +56,15 @@ describe('the cluster file', () => {
 
 test.each([
   [['/usr/bin/true'], null],
-  [['/usr/bin/ls', '/Hunter2'], { isFault: false, text: expect.stringMatching(/ends with 2: .*\*\*\*/) as string }],
-  [['/usr/bin/none-such'], { isFault: true, text: expect.stringContaining('is not run') as string }],
-])('the precondition %j', async (when, objection) => {
-  expect(await objectionTo({ ssh: ['/usr/bin/true'], when }, {}, new AbortController().signal)).toEqual(objection);
+  [
+    ['/usr/bin/ls', '/Hunter2'],
+    { isFault: false, text: expect.stringMatching(/exited with code 2: .*\*\*\*/) as string },
+  ],
+  [['/usr/bin/none-such'], { isFault: true, text: expect.stringContaining('could not be run') as string }],
+])('the copy precondition %j is reported as met, unmet or faulty', async (when, objection) => {
+  expect(await checkCopyPreconditions({ ssh: ['/usr/bin/true'], when }, {}, new AbortController().signal)).toEqual(
+    objection,
+  );
 });
 
 test.each([
@@ -62,10 +73,17 @@ test.each([
   ['running', 'beta', 500, null],
   ['starting', 'alpha', 500, null],
   ['halting', 'alpha', 500, null],
-])('%s on %s with a lease of %s is the tenure %s', (state, node, leaseLeftMs, tenure) => {
-  const status = { node: 'alpha', membership: { leaseLeftMs }, packages: [{ name: 'web', state, node, epoch: '2.7' }] };
-  expect(tenureIn(status as NodeStatus, 'web').tenure).toBe(tenure);
-});
+])(
+  "a node may copy a package's files only while it runs the package under a lease (package %s on %s, lease %s, permission: %s)",
+  (state, node, leaseLeftMs, tenure) => {
+    const status = {
+      node: 'alpha',
+      membership: { leaseLeftMs },
+      packages: [{ name: 'web', state, node, epoch: '2.7' }],
+    };
+    expect(localPackageOwnershipPeriod(status as NodeStatus, 'web').tenure).toBe(tenure);
+  },
+);
 
 test.each([
   ['<f+++++++++ a b', { kind: 'new', name: 'a b' }],
@@ -76,8 +94,8 @@ test.each([
   ['*deleting   a', { kind: 'extra', name: 'a' }],
   ['.d..t...... ./', null],
   ['created directory /srv/www', null],
-])('rsync says %s', (line, change) => {
-  expect(changeOf(line)).toEqual(change);
+])('the rsync output line "%s" is parsed into the right change', (line, change) => {
+  expect(parseRsyncChange(line)).toEqual(change);
 });
 
 test.each([
@@ -88,45 +106,51 @@ test.each([
   ['refused', 'failed', 'refused'],
   ['drift', undefined, 'drift'],
   ['waits', 'failed', null],
-] as const)('%s after %s is noted as %s', (result, told, cause) => {
-  expect(newsIn({ result }, told)).toBe(cause);
-});
+] as const)(
+  "a file copy's result is logged only if it is worth reporting (result %s, last logged %s, now logged: %s)",
+  (result, told, cause) => {
+    expect(eventCauseForCopyOutcome({ result }, told)).toBe(cause);
+  },
+);
 
 test.each([
   ['refused', 'one', 'refused'],
   ['drift', 'one', 'drift'],
   ['failed', 'one', 'waits'],
   ['refused', 'another', 'waits'],
-] as const)('after %s in one tenure, a round that waits in %s leaves %s', async (first, tenure, wanted) => {
-  const stateDir = mkdtempSync(join(tmpdir(), 'baton-copy-'));
-  onTestFinished(() => rmSync(stateDir, { recursive: true }));
-  const task = tasksOf(parseCluster(fileWith('{ path: /a }')), 'alpha', stateDir)[0]!;
-  const control = { note: async () => {} };
-  await record(task, 'one', [{ to: 'beta', result: first, text: '' }], control);
-  await record(task, tenure, [{ to: 'beta', result: 'waits', text: '' }], control);
-  expect(resultsOf(task)).toMatchObject([{ result: wanted }]);
-});
+] as const)(
+  'a postponed file copy keeps an earlier refusal or drift result only until the package is started again (earlier result %s in run "one", postponed in run "%s", stored result: %s)',
+  async (first, tenure, wanted) => {
+    const stateDir = mkdtempSync(join(tmpdir(), 'baton-copy-'));
+    onTestFinished(() => rmSync(stateDir, { recursive: true }));
+    const task = copyTasksForNode(parseCluster(configWithCopyJobs('{ path: /a }')), 'alpha', stateDir)[0]!;
+    const control = { note: async () => {} };
+    await recordCopyOutcomes(task, 'one', [{ to: 'beta', result: first, text: '' }], control);
+    await recordCopyOutcomes(task, tenure, [{ to: 'beta', result: 'waits', text: '' }], control);
+    expect(readCopyResults(task)).toMatchObject([{ result: wanted }]);
+  },
+);
 
 describe('the schedule', () => {
   const wall = (day: number, hours: number): number => new Date(2030, 0, day, hours).getTime();
 
-  test('an interval begins when the package comes, and is shorter after a failure', () => {
-    const schedule = new Schedule({ everyMs: 300_000, at: [] });
+  test('a periodic file copy job runs when the package starts on the node, and retries sooner after a failure', () => {
+    const schedule = new CopySchedule({ everyMs: 300_000, at: [] });
     const isDue = (now: number, situation: string | null = 'here') => schedule.isDue(situation, now, wall(1, 0));
     expect([isDue(0, null), isDue(1)]).toEqual([false, true]);
-    schedule.ran(1000, false);
+    schedule.recordRun(1000, false);
     expect([isDue(300_999), isDue(301_000)]).toEqual([false, true]);
-    schedule.ran(400_000, true);
+    schedule.recordRun(400_000, true);
     expect([isDue(459_999), isDue(460_000)]).toEqual([false, true]);
-    schedule.ran(500_000, false);
+    schedule.recordRun(500_000, false);
     expect(isDue(500_001, 'a node is back')).toBe(true);
   });
 
-  test('a time of day is due once, also when the clock jumps over it, and not when it is set back', () => {
-    const schedule = new Schedule({ at: [150] });
+  test('a time-of-day copy job runs once, even if the clock jumps past it, and not when the clock is set back', () => {
+    const schedule = new CopySchedule({ at: [150] });
     const due = [wall(5, 1), wall(5, 2), wall(5, 3), wall(5, 4), wall(9, 0), wall(1, 12), wall(2, 3)].map((time) => {
       const isDue = schedule.isDue('here', 0, time);
-      if (isDue) schedule.ran(0, false);
+      if (isDue) schedule.recordRun(0, false);
       return isDue;
     });
     expect(due).toEqual([false, false, true, false, true, false, true]);

@@ -1,11 +1,24 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { losesSomething } from '../../src/copy/delivery.js';
-import { advanced, doubtAbout, NO_FOLDER, readMark, standingOf, type Look, type Mark } from '../../src/copy/mark.js';
+import { wouldOverwriteTargetEdits } from '../../../src/companion/copy/delivery.js';
+import {
+  updateSourceReplicationState,
+  whySourceFilesAreSuspect,
+  MISSING_DIRECTORY_SUMMARY,
+  parseStoredReplicationState,
+  compareReplicaWithSource,
+  type DirectoryScan,
+  type StoredReplicationState,
+} from '../../../src/companion/copy/marker.js';
 
 const sight = (fingerprint: string) => ({ fingerprint, mount: '/srv', files: 3 });
-const mark = (descent: Mark['descent'], more = {}): Mark => ({ version: 1, descent, ...sight('f'), ...more });
-const look = (had: Mark | null, more = {}): Look => ({ mark: had, ...sight('f'), ...more });
+const mark = (descent: StoredReplicationState['descent'], more = {}): StoredReplicationState => ({
+  version: 1,
+  descent,
+  ...sight('f'),
+  ...more,
+});
+const look = (had: StoredReplicationState | null, more = {}): DirectoryScan => ({ mark: had, ...sight('f'), ...more });
 const open = (tenure: string, more = {}) => ({ open: { tenure, keeps: false, sight: sight('g'), ...more } });
 
 test.each([
@@ -14,20 +27,23 @@ test.each([
   ['ahead', look(mark({ a: 3 }))],
   ['ahead', look(mark({ a: 1, b: 1 }))],
   ['changed', look(mark({ a: 1 }), sight('g'))],
-  ['displaced', look(mark({ a: 1 }), NO_FOLDER)],
+  ['displaced', look(mark({ a: 1 }), MISSING_DIRECTORY_SUMMARY)],
   ['displaced', look(mark({ a: 1 }, { files: 0 }), { mount: '/', files: 0 })],
   ['behind', look(mark({ a: 1 }), { mount: '/' })],
   ['displaced', look(mark({ a: 1 }, open('alpha 1.5')), { ...sight('g'), mount: '/' })],
-  ['displaced', look(mark({}, { ...NO_FOLDER, ...open('alpha 1.5') }), NO_FOLDER)],
+  ['displaced', look(mark({}, { ...MISSING_DIRECTORY_SUMMARY, ...open('alpha 1.5') }), MISSING_DIRECTORY_SUMMARY)],
   ['cut-off', look(mark({ a: 1 }, open('alpha 1.5')), sight('h'))],
   ['changed', look(mark({ a: 1 }, open('alpha 1.5', { hasEnded: true })), sight('h'))],
   ['unmarked', look(null)],
   ['half-copied', look(mark({ a: 1 }, open('alpha 1.5')), sight('g'))],
   ['changed', look(mark({ a: 1 }, open('alpha 1.2')), sight('g'))],
   ['behind', look(mark({ a: 1 }, open('alpha 1.2')))],
-])('another node is %s (%#)', (standing, there) => {
-  expect(standingOf(there, mark({ a: 2 }), 'alpha 1.5')).toBe(standing);
-});
+])(
+  "a file copy destination is classified as %s by comparing its version marker with the source's (case %#)",
+  (state, there) => {
+    expect(compareReplicaWithSource(there, mark({ a: 2 }), 'alpha 1.5')).toBe(state);
+  },
+);
 
 test.each([
   ['unmarked', ['new', 'attributes'], false],
@@ -41,51 +57,58 @@ test.each([
   ['changed', ['new'], true],
   ['ahead', ['attributes'], true],
   ['behind', ['changed', 'extra'], false],
-] as const)('%s with %j loses something: %s', (standing, kinds, loses) => {
-  const changes = kinds.map((kind) => ({ kind, name: 'x' }));
-  expect(losesSomething(standing, changes)).toBe(loses);
-});
+] as const)(
+  'a file copy is flagged if it would lose data on the destination (destination %s, changes %j, flagged: %s)',
+  (state, kinds, loses) => {
+    const changes = kinds.map((kind) => ({ kind, name: 'x' }));
+    expect(wouldOverwriteTargetEdits(state, changes)).toBe(loses);
+  },
+);
 
 test.each([
   [look(mark({})), null],
-  [look(mark({}), NO_FOLDER), 'the folder does not exist here'],
-  [look(mark({}), { files: 0 }), 'the folder here has lost all its files'],
+  [look(mark({}), MISSING_DIRECTORY_SUMMARY), 'the directory does not exist on the active node'],
+  [look(mark({}), { files: 0 }), 'the directory on the active node has become empty'],
   [look(mark({}, { files: 0 }), { files: 0 }), null],
-  [look(mark({}), { mount: '/' }), 'the folder was on the file system at /srv, and is on that at / now'],
-])('doubt about the source (%#)', (here, doubt) => {
-  expect(doubtAbout(here)).toBe(doubt);
+  [
+    look(mark({}), { mount: '/' }),
+    'the source directory was on the file system mounted at /srv, but is now on the one mounted at /',
+  ],
+])('a missing, emptied or remounted copy source is flagged as suspect (case %#)', (here, doubt) => {
+  expect(whySourceFilesAreSuspect(here)).toBe(doubt);
 });
 
-test('a damaged mark is none, and one of a later format is not passed over', () => {
+test('a corrupt version marker of a copied directory is treated as absent, and a marker in a newer format causes an error', () => {
   const whole = JSON.stringify(mark({ a: 1 }));
-  expect(readMark(whole)).toEqual(mark({ a: 1 }));
+  expect(parseStoredReplicationState(whole)).toEqual(mark({ a: 1 }));
   for (const text of ['', 'null', '7', whole.slice(0, -5), '{"version":1}', whole.replace('"a":1', '"a":"x"')])
-    expect(readMark(text)).toBeNull();
-  expect(() => readMark('{"version":2}')).toThrow('format 2');
+    expect(parseStoredReplicationState(text)).toBeNull();
+  expect(() => parseStoredReplicationState('{"version":2}')).toThrow('format version 2');
 });
 
-test('however nodes write, copy and lose their marks, no copy replaces a write that its source lacks', () => {
+test('in any sequence of writes, file copies and lost version markers, no copy overwrites a write that its source lacks', () => {
   const node = fc.nat(2);
   const step = fc.tuple(fc.constantFrom('write', 'copy', 'copy', 'copy', 'copy', 'copy', 'forget'), node, node);
   let copies = 0;
-  const story = fc.property(fc.array(step, { minLength: 30, maxLength: 60 }), (steps) => {
-    const nodes = [0, 1, 2].map(() => ({ writes: [] as number[], mark: null as Mark | null }));
-    const lookAt = (it: (typeof nodes)[number]): Look => ({ mark: it.mark, ...sight(`f${it.writes.join()}`) });
-    for (const [i, [deed, from, to]] of steps.entries()) {
+  const property = fc.property(fc.array(step, { minLength: 30, maxLength: 60 }), (steps) => {
+    const nodes = [0, 1, 2].map(() => ({ writes: [] as number[], mark: null as StoredReplicationState | null }));
+    const lookAt = (it: (typeof nodes)[number]): DirectoryScan => ({ mark: it.mark, ...sight(`f${it.writes.join()}`) });
+    for (const [i, [action, from, to]] of steps.entries()) {
       const [here, there] = [nodes[from]!, nodes[to]!];
-      if (deed === 'write') here.writes.push(i);
-      if (deed === 'forget') here.mark = null;
-      if (deed !== 'copy' || here === there) continue;
-      here.mark = advanced(lookAt(here), `${from} 1.1`);
+      if (action === 'write') here.writes.push(i);
+      if (action === 'forget') here.mark = null;
+      if (action !== 'copy' || here === there) continue;
+      here.mark = updateSourceReplicationState(lookAt(here), `${from} 1.1`);
       const kind = there.writes.length === 0 ? 'new' : 'changed';
       const changes = here.writes.join() === there.writes.join() ? [] : [{ kind, name: 'x' } as const];
-      if (losesSomething(standingOf(lookAt(there), here.mark, `${from} 1.1`), changes)) continue;
+      if (wouldOverwriteTargetEdits(compareReplicaWithSource(lookAt(there), here.mark, `${from} 1.1`), changes))
+        continue;
       expect(there.writes.filter((write) => !here.writes.includes(write))).toEqual([]);
       if (there.writes.length > 0 && changes.length > 0) copies++;
       there.writes = [...here.writes];
       there.mark = mark(here.mark.descent, sight(lookAt(there).fingerprint));
     }
   });
-  fc.assert(story, { numRuns: 500 });
+  fc.assert(property, { numRuns: 500 });
   expect(copies).toBeGreaterThan(10);
 });

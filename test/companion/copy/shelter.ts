@@ -1,9 +1,12 @@
-/** Hides this host's /tmp from a test's systemd. The units that would empty it are masked, too, by `Systemd` before this runs. */
+/** Hides this host's /tmp from a test's systemd. `IsolatedSystemd` has already masked the units that would empty it. */
 import { fileURLToPath } from 'node:url';
-import { packageRoot } from '../../src/version.js';
+import { packageRoot } from '../../../src/config/version.js';
 
-/** Shell commands before it begins. Of the host's /tmp it sees only these folders, and the tree of baton without the right to write. */
-export function sheltered(folders: readonly string[]): string {
+/**
+ * Returns shell commands to run before systemd starts. From the host's /tmp, it then sees only these folders and a
+ * read-only view of baton's tree.
+ */
+export function privateTmpScript(folders: readonly string[]): string {
   const tree = fileURLToPath(packageRoot());
   const shared = [tree, ...folders];
   return [

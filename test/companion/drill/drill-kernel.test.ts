@@ -1,21 +1,24 @@
-/** Drills of real daemons, by the command and by the schedule, and the report beside a client that pings each millisecond. */
+/**
+ * Tests drills of real daemons, started by command and by schedule, and compares the uptime report with a client that
+ * pings every millisecond.
+ */
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { NamespacesLab, refusal } from '../../drivers/namespaces/lab.js';
-import type { DrillResult } from '../../src/practice/drill.js';
-import type { Report } from '../../src/report/report.js';
-import { until } from '../daemon/systemd.js';
-import { ADDRESS, behind, network, NODES } from './network.js';
+import { NamespacesLab, kernelLabUnavailableReason } from '../../../drivers/namespaces/lab.js';
+import type { DrillResult } from '../../../src/companion/drill/drill.js';
+import type { AvailabilityReport } from '../../../src/uptime/report.js';
+import { waitUpToAMinute } from '../../daemon/systemd.js';
+import { WEB_ADDRESS, packageWithProgram, makeDrillScenario, NODES } from './network.js';
 
-const reason = refusal();
-/** Of the program. It is longer than a ping is held up by load. */
+const reason = kernelLabUnavailableReason();
+/** The time that the program takes to start. It is longer than any delay that load causes to a ping. */
 const START_MS = 300;
-const WEB = behind({ exec: { start: ['/bin/sleep', String(START_MS / 1000)], stop: ['/bin/true'] } });
+const WEB = packageWithProgram({ exec: { start: ['/bin/sleep', String(START_MS / 1000)], stop: ['/bin/true'] } });
 const TIMING = { heartbeat: '100ms', nodeTimeout: '3s', margin: '200ms', pollMisses: 10 };
 
-describe.skipIf(reason)(`drills on the kernel ${reason ?? ''}`, () => {
+describe.skipIf(reason)(`live drills on the real kernel ${reason ?? ''}`, () => {
   const lab = new NamespacesLab();
-  const baton = (node: string, words: string) => lab.operate(node, words.split(' '));
+  const baton = (node: string, words: string) => lab.runCommand(node, words.split(' '));
   const json = async <T>(node: string, words: string) => {
     const { code, stdout } = await baton(node, `${words} --json`);
     return { code, ...(JSON.parse(stdout) as T) };
@@ -25,37 +28,38 @@ describe.skipIf(reason)(`drills on the kernel ${reason ?? ''}`, () => {
     const status = await lab.status(node);
     return status?.alarms.length === 0 && status.packages[0]!.state === 'running' && status.packages[0]!.ready?.ok;
   };
-  const allWell = () => until('all is well', async () => (await Promise.all(NODES.map(isWell))).every(Boolean));
+  const allWell = () =>
+    waitUpToAMinute('all is well', async () => (await Promise.all(NODES.map(isWell))).every(Boolean));
 
   beforeAll(async () => {
-    await lab.build(network(WEB, { timing: TIMING }));
+    await lab.build(makeDrillScenario(WEB, { timing: TIMING }));
     await Promise.all(NODES.map((node) => lab.startDaemon(node)));
     await allWell();
-    await until('the client is answered', () => lab.reaches('client', ADDRESS));
+    await waitUpToAMinute('the client is answered', () => lab.reaches('client', WEB_ADDRESS));
     lab.begin();
   });
   afterAll(() => lab.destroy());
 
-  test('one passes, and one that is slower than promised fails', async () => {
+  test('a failover drill passes within its time limit, and fails when a move exceeds the limit', async () => {
     const passed = await json<DrillResult>('gamma', 'drill web --stay 100ms --within 20s --by ann');
     expect(passed, passed.text).toMatchObject({ code: 0, ok: true, legs: [{ to: 'beta' }, { to: 'alpha' }] });
     for (const { outageMs } of passed.legs) expect(outageMs).toBeGreaterThan(START_MS / 2);
     await allWell();
     const failed = await baton('alpha', 'drill web --stay 100ms --within 100ms');
     expect(failed.code).toBe(1);
-    expect(failed.stdout).toMatch(/alpha → beta .*%[^]*failed: the move to beta was too slow.*web is served by alpha/);
+    expect(failed.stdout).toMatch(/alpha → beta .*%[^]*failed: the move to beta was too slow.*web is running on alpha/);
   });
 
-  test('a schedule goes into the file of each node, and the holder keeps it', async () => {
+  test('a failover drill schedule is written to the configuration file of every node, and the active node runs it', async () => {
     const path = (node: string) => lab.pathOf(node, 'cluster.yaml');
     const scheduled = await json('beta', 'drill web --every 5s --notice 0s --stay 100ms --within 20s');
     expect(scheduled).toMatchObject({ code: 0, ok: true, revision: 2 });
-    await until('gamma has it', () => readFileSync(path('gamma'), 'utf8').includes('every: 5s'));
+    await waitUpToAMinute('gamma has it', () => readFileSync(path('gamma'), 'utf8').includes('every: 5s'));
     const isScheduled = ({ evidence }: { evidence?: object }) => evidence !== undefined && 'due' in evidence;
-    await until('it is drilled', () => drills().some((line) => isScheduled(line) && line.cause === 'passed'));
-    // No further drill while the report is compared.
+    await waitUpToAMinute('it is drilled', () => drills().some((line) => isScheduled(line) && line.cause === 'passed'));
+    // The lock prevents further drills while the report is compared.
     await baton('alpha', 'node lock gamma --owner ann --reason report');
-    await until('no drill is under way', () => drills().at(-1)!.cause !== 'announced');
+    await waitUpToAMinute('no drill is under way', () => drills().at(-1)!.cause !== 'announced');
     expect(
       new Set(
         drills()
@@ -64,16 +68,16 @@ describe.skipIf(reason)(`drills on the kernel ${reason ?? ''}`, () => {
       ),
     ).toEqual(new Set(['alpha']));
     writeFileSync(path('beta'), `${readFileSync(path('beta'), 'utf8')}record: true\n`);
-    expect((await baton('beta', 'drill web --every never')).stderr).toMatch(/is not the cluster file in force/);
+    expect((await baton('beta', 'drill web --every never')).stderr).toMatch(/differs from the active configuration/);
   });
 
-  test('the report adds up to what the client measured, also with the daemon gone', async () => {
+  test('the uptime report matches the downtime that the client measured, even on a node whose daemon is not running', async () => {
     await allWell();
-    await lab.inflict({ fault: 'kill', node: 'gamma' });
+    await lab.injectFault({ fault: 'kill', node: 'gamma' });
     const page = lab.pathOf('alpha', 'report.html');
     const reports = await Promise.all([
-      json<Report>('alpha', `report --html ${page}`),
-      json<Report>('gamma', 'report'),
+      json<AvailabilityReport>('alpha', `report --html ${page}`),
+      json<AvailabilityReport>('gamma', 'report'),
     ]);
     expect(existsSync(page)).toBe(true);
     const gaps = lab.probes()[0]!.gaps.filter(({ fromMs, toMs }) => fromMs > 0 && toMs - fromMs > START_MS);
@@ -90,15 +94,21 @@ describe.skipIf(reason)(`drills on the kernel ${reason ?? ''}`, () => {
   });
 
   test.runIf(process.env['BATON_CUT_OFF'])(
-    'one that is cut off leaves the package served, and says where',
+    'an interrupted failover drill leaves the package running and reports which node runs it',
     async () => {
-      await lab.heal({ fault: 'kill', node: 'gamma' });
-      await until('gamma is back', () => isWell('gamma'));
-      /** Signals the process of the next drill, once that has moved the package. Returns the drill's result in the journal. */
+      await lab.clearFault({ fault: 'kill', node: 'gamma' });
+      await waitUpToAMinute('gamma is back', () => isWell('gamma'));
+      /**
+       * Sends a signal to the process of the next drill once it has moved the package. Returns the drill's result from
+       * the event log.
+       */
       const cutOff = async (signal: NodeJS.Signals) => {
-        await until('it has moved', () => drills().at(-1)!.cause === 'announced' && lab.holder(ADDRESS) === 'beta');
+        await waitUpToAMinute(
+          'it has moved',
+          () => drills().at(-1)!.cause === 'announced' && lab.currentOwner(WEB_ADDRESS) === 'beta',
+        );
         process.kill(Number(drills().at(-1)!.evidence!['pid']), signal);
-        await until('it has a result', () => drills().at(-1)!.cause !== 'announced');
+        await waitUpToAMinute('it has a result', () => drills().at(-1)!.cause !== 'announced');
         return drills().at(-1)!.evidence!['text'];
       };
       const schedule = async (words: string) =>
@@ -107,10 +117,12 @@ describe.skipIf(reason)(`drills on the kernel ${reason ?? ''}`, () => {
       await baton('alpha', 'node unlock gamma');
       await allWell();
       const command = baton('alpha', 'drill web --stay 1m');
-      expect(await cutOff('SIGINT')).toMatch(/it was called off; .*web is served by alpha$/);
+      expect(await cutOff('SIGINT')).toMatch(/the drill was canceled; .*web is running on alpha$/);
       expect((await command).code).toBe(1);
       await schedule('10s --notice 0s --stay 1m');
-      expect(await cutOff('SIGKILL')).toMatch(/it was cut off; web is served by beta; to bring it back/);
+      expect(await cutOff('SIGKILL')).toMatch(
+        /ended before the drill finished; web is running on beta; to move it back/,
+      );
       expect(lab.overlaps()).toEqual([]);
     },
     180_000,

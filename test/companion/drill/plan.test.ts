@@ -1,8 +1,11 @@
-/** A package's `drill`: its form, when it is due, and how it gets into the file. */
+/**
+ * Tests a package's `drill` setting: its syntax, when a drill is due, and how the setting is written to the
+ * configuration file.
+ */
 import { describe, expect, test } from 'vitest';
-import { parseClusterFile } from '../../src/config/parse.js';
-import { Calendar } from '../../src/practice/calendar.js';
-import { withDrill } from '../../src/practice/plan-text.js';
+import { parseClusterFile } from '../../../src/config/parse.js';
+import { DrillCalendar } from '../../../src/companion/drill/calendar.js';
+import { withDrillSchedule } from '../../../src/companion/drill/plan-text.js';
 
 const FILE = `# The shop.
 cluster: shop
@@ -32,9 +35,9 @@ test.each([
   ['every: 1d, days: []', /at least one day/],
   ['every: 1d, days: [monday]', /tue/],
   ['every: 1d, zone: Mars', /time zone/],
-])('%s is refused', (keys, said) => expect(() => planOf(keys)).toThrow(said));
+])('the drill setting "%s" is rejected', (keys, said) => expect(() => planOf(keys)).toThrow(said));
 
-describe('the calendar', () => {
+describe('the drill calendar', () => {
   test.each([
     ['every: 12h', '06-01T12:00', ['06-01T12:00', '06-02T00:00', '06-02T12:00']],
     ['every: 1d, hours: 2-6', '06-01T03:00', ['06-02T02:00', '06-03T02:00']],
@@ -44,22 +47,22 @@ describe('the calendar', () => {
     ['every: 30d, days: tue, hours: 9-11', '06-01T00:00', ['06-09T09:00', '07-07T09:00', '08-11T09:00']],
     ['every: 1d, hours: 9-11, zone: Europe/Berlin', '10-24T00:00', ['10-24T07:00', '10-25T08:00']],
     ['every: 1d, hours: 9-11, zone: Asia/Kathmandu', '06-01T00:00', ['06-01T03:15']],
-  ])('of %s from %s', (keys, from, expected) => {
-    const calendar = new Calendar(planOf(keys));
+  ])('the drill schedule "%s" yields the expected due times after %s', (keys, from, expected) => {
+    const calendar = new DrillCalendar(planOf(keys));
     let at = Date.parse(`2026-${from}Z`) - 1;
     const dues = expected.map(() => new Date((at = calendar.nextDue(at + 1))).toISOString().slice(5, 16));
     expect(dues).toEqual(expected);
   });
 
-  test('keeps the drills of two packages apart, within their hours', () => {
-    const due = new Calendar(planOf('every: 1d, hours: 2-3'), 2).nextDue(Date.parse('2026-06-01T02:05Z'));
+  test('the drills of different packages are staggered within their configured hours', () => {
+    const due = new DrillCalendar(planOf('every: 1d, hours: 2-3'), 2).nextDue(Date.parse('2026-06-01T02:05Z'));
     expect(new Date(due).toISOString()).toBe('2026-06-01T02:10:00.000Z');
   });
 });
 
-test('a schedule is put into the file, changed and taken out; all else stays as it is', () => {
-  const put = withDrill(FILE, 'web', { every: '30d', days: ['tue'] });
+test('adding, changing and removing a drill schedule leaves the rest of the configuration file unchanged', () => {
+  const put = withDrillSchedule(FILE, 'web', { every: '30d', days: ['tue'] });
   expect(put).toBe(`${FILE}    drill: { every: 30d, days: [ tue ] }\n`);
-  expect(withDrill(put, 'web', { every: '7d' })).toBe(put.replace('30d', '7d'));
-  expect(withDrill(put, 'web', null)).toBe(FILE);
+  expect(withDrillSchedule(put, 'web', { every: '7d' })).toBe(put.replace('30d', '7d'));
+  expect(withDrillSchedule(put, 'web', null)).toBe(FILE);
 });

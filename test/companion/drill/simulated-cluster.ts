@@ -1,45 +1,46 @@
 /**
- * A simulated cluster with what batond has beside the machine: the watch, a journal with a wall clock, and the real schedule on each
- * node. While nothing happens the simulator rests: the clocks that these see jump ahead, and the machines' own do not.
+ * A simulated cluster with the parts that batond runs besides the state machine: the `PackageAvailabilityLogger`, an event log with
+ * wall-clock times, and the real drill scheduler on each node. Idle time is skipped: the clocks of these parts jump
+ * ahead, while the state machines' own clocks do not.
  */
 import { setImmediate as turn } from 'node:timers/promises';
-import { SimulatorLab } from '../../drivers/simulator/lab.js';
-import { NoDaemon } from '../../src/client/control.js';
-import type { JournalLine } from '../../src/client/document.js';
-import type { Fault, Scenario } from '../../src/drill/scenario.js';
-import type { Node } from '../../src/node.js';
-import { keepSchedule } from '../../src/practice/schedule.js';
-import type { Site } from '../../src/practice/site.js';
-import { reckon } from '../../src/report/reckoning.js';
-import { isKept, type UptimeLine } from '../../src/report/uptime-file.js';
-import { ServiceWatch } from '../../src/report/watch.js';
-import type { JournalEntry } from '../../src/status.js';
+import { SimulatorLab } from '../../../drivers/simulator/lab.js';
+import { NoDaemon } from '../../../src/client/control.js';
+import type { JournalLine } from '../../../src/client/document.js';
+import type { Fault, Scenario } from '../../../drivers/scenario/scenario.js';
+import type { Node } from '../../../src/core/node.js';
+import { runDrillSchedule } from '../../../src/companion/drill/schedule.js';
+import type { DrillEnvironment } from '../../../src/companion/drill/drill-environment.js';
+import { computeReport } from '../../../src/uptime/compute-report.js';
+import { belongsInUptimeLog, type UptimeLogEntry } from '../../../src/uptime/uptime-file.js';
+import { PackageAvailabilityLogger } from '../../../src/uptime/watch.js';
+import type { JournalEntry } from '../../../src/core/status.js';
 
-/** A Monday, at noon. */
-export const BEGIN = Date.parse('2026-06-01T12:00:00Z');
-/** After anything was journalled the simulator runs on for so long before it may rest. */
-const STIRS_MS = 1500;
+/** The wall-clock time at which the simulation starts, a Monday at noon. */
+export const SIMULATION_START = Date.parse('2026-06-01T12:00:00Z');
+/** How long the simulator keeps running after an event is logged before it may skip idle time. */
+const IDLE_AFTER_MS = 1500;
 
 export class SimulatedCluster {
   readonly lab: SimulatorLab;
   readonly journals: Record<string, JournalLine[]> = {};
-  /** Node → by how much its wall clock is ahead. */
+  /** How far each node's wall clock is ahead, by node name. */
   readonly skewMs: Record<string, number> = {};
-  readonly #logs: Record<string, UptimeLine[]> = {};
-  readonly #watches = new WeakMap<Node, ServiceWatch>();
+  readonly #logs: Record<string, UptimeLogEntry[]> = {};
+  readonly #watches = new WeakMap<Node, PackageAvailabilityLogger>();
   readonly #companions = new Map<string, AbortController>();
   readonly #sleepers = new Set<{ until: number; wake: () => void }>();
-  #restedMs = 0;
-  #stirredAt = 0;
+  #skippedMs = 0;
+  #lastEventAt = 0;
   #asking = 0;
   #pids = 0;
 
   constructor() {
     this.lab = new SimulatorLab({
       stepped: (name, input, actions, node) => {
-        if (!this.#watches.has(node)) this.#watches.set(node, new ServiceWatch(node));
+        if (!this.#watches.has(node)) this.#watches.set(node, new PackageAvailabilityLogger(node));
         for (const action of actions) if (action.kind === 'journal') this.#add(name, action.entry);
-        for (const entry of this.#watches.get(node)!.look(this.#daemon(name).now(), input, actions))
+        for (const entry of this.#watches.get(node)!.observeStep(this.#daemon(name).now(), input, actions))
           this.#add(name, entry);
       },
     });
@@ -55,7 +56,7 @@ export class SimulatedCluster {
   }
 
   get now(): number {
-    return BEGIN + this.lab.network.world.clock.now + this.#restedMs;
+    return SIMULATION_START + this.lab.network.world.clock.now + this.#skippedMs;
   }
 
   #daemon(node: string) {
@@ -63,14 +64,14 @@ export class SimulatedCluster {
   }
 
   #stamp(node: string, at: number) {
-    return { node, at: at + this.#restedMs, time: new Date(this.now + (this.skewMs[node] ?? 0)).toISOString() };
+    return { node, at: at + this.#skippedMs, time: new Date(this.now + (this.skewMs[node] ?? 0)).toISOString() };
   }
 
   #add(node: string, entry: JournalEntry): void {
     const line = { ...entry, ...this.#stamp(node, entry.at) };
     (this.journals[node] ??= []).push(line);
-    if (isKept(line)) (this.#logs[node] ??= []).push(line);
-    this.#stirredAt = this.now;
+    if (belongsInUptimeLog(line)) (this.#logs[node] ??= []).push(line);
+    this.#lastEventAt = this.now;
   }
 
   #markAlive(node: string): void {
@@ -78,8 +79,11 @@ export class SimulatedCluster {
       this.#logs[node]!.push({ event: 'alive', ...this.#stamp(node, this.#daemon(node).now()) });
   }
 
-  /** `killed`: from then on it does nothing at all, as a process that is gone. */
-  site(node: string, killed = new AbortController().signal): Site {
+  /**
+   * Returns the environment in which a drill runs on that node. Once `killed` is aborted, its daemon calls fail, as for
+   * a process that has exited.
+   */
+  site(node: string, killed = new AbortController().signal): DrillEnvironment {
     const daemon = this.#daemon(node);
     const alive = <T>(does: () => T | Promise<T>): Promise<T> =>
       daemon.runs && !killed.aborted ? Promise.resolve(does()) : Promise.reject(new NoDaemon('batond hung up'));
@@ -87,8 +91,8 @@ export class SimulatedCluster {
       status: () =>
         alive(() => {
           const status = daemon.status()!;
-          const packages = status.packages.map((one) => ({ ...one, since: one.since + this.#restedMs }));
-          return { ...status, now: status.now + this.#restedMs, packages };
+          const packages = status.packages.map((one) => ({ ...one, since: one.since + this.#skippedMs }));
+          return { ...status, now: status.now + this.#skippedMs, packages };
         }),
       ask: (request) =>
         alive(() => {
@@ -114,27 +118,27 @@ export class SimulatedCluster {
     };
   }
 
-  /** Kills the companion of that node, if there is one, and starts another. */
+  /** Kills the node's companion process, if it has one, and starts a new one. */
   startCompanion(node: string): void {
     this.#companions.get(node)?.abort();
     const ending = new AbortController();
     this.#companions.set(node, ending);
-    keepSchedule(this.site(node, ending.signal), this.lab.clusterOf(node), node, ending.signal).catch((error) => {
+    runDrillSchedule(this.site(node, ending.signal), this.lab.clusterOf(node), node, ending.signal).catch((error) => {
       if (!(error instanceof NoDaemon)) throw error;
     });
   }
 
-  async strike(fault: Fault, forMs: number): Promise<void> {
+  async injectFor(fault: Fault, forMs: number): Promise<void> {
     for (const node of Object.keys(this.journals)) this.#markAlive(node);
-    await this.lab.inflict(fault);
+    await this.lab.injectFault(fault);
     await this.pass(forMs, false);
-    await this.lab.heal(fault);
+    await this.lab.clearFault(fault);
     await this.pass(5000, false);
   }
 
-  async pass(ms: number, mayRest = true): Promise<void> {
+  async pass(ms: number, maySkipIdle = true): Promise<void> {
     const end = this.now + ms;
-    await this.#runWhile(() => this.now < end, end, mayRest);
+    await this.#runWhile(() => this.now < end, end, maySkipIdle);
   }
 
   async until(isSo: () => unknown): Promise<void> {
@@ -150,29 +154,29 @@ export class SimulatedCluster {
     return work;
   }
 
-  async #runWhile(goesOn: () => boolean, end: number, mayRest: boolean): Promise<void> {
+  async #runWhile(goesOn: () => boolean, end: number, maySkipIdle: boolean): Promise<void> {
     for (await turn(); goesOn(); await turn()) {
       const leftMs = Math.max(1, Math.min(end, ...[...this.#sleepers].map(({ until }) => until)) - this.now);
-      const isStill = this.#asking === 0 && this.now - this.#stirredAt > STIRS_MS;
-      if (isStill && mayRest && leftMs > STIRS_MS) this.#restedMs += leftMs;
+      const isStill = this.#asking === 0 && this.now - this.#lastEventAt > IDLE_AFTER_MS;
+      if (isStill && maySkipIdle && leftMs > IDLE_AFTER_MS) this.#skippedMs += leftMs;
       else await this.lab.runUntil(this.lab.now() + Math.min(leftMs, this.#asking > 0 ? 2 : 500));
       for (const sleeper of [...this.#sleepers]) if (sleeper.until <= this.now) sleeper.wake();
     }
   }
 
-  /** Over all time. */
+  /** Returns the node's uptime report for the whole simulation. */
   report(node: string) {
     this.#markAlive(node);
-    return reckon(this.#logs[node]!, { from: 0, to: Infinity, now: Date.parse(this.#stamp(node, 0).time) });
+    return computeReport(this.#logs[node]!, { from: 0, to: Infinity, now: Date.parse(this.#stamp(node, 0).time) });
   }
 
-  /** The lines about drills of all nodes, by time. */
+  /** Returns the drill events of all nodes, sorted by time. */
   drills(): JournalLine[] {
     const lines = Object.values(this.journals).flatMap((journal) => journal.filter(({ event }) => event === 'drill'));
     return lines.sort((a, b) => a.time.localeCompare(b.time));
   }
 
-  /** How long the client had no answer, each time that this was for more than 5 ms. */
+  /** Returns the length of each interval of more than 5 ms in which the client got no answer. */
   gaps(): number[] {
     return this.lab.probes()[0]!.gaps.map(({ fromMs, toMs }) => toMs - fromMs);
   }

@@ -1,4 +1,4 @@
-/** A real Prometheus on loopback, which scrapes the metrics of daemons through a server for each. */
+/** Runs a real Prometheus on loopback, which scrapes each daemon's metrics through a separate HTTP server. */
 import { spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdirSync, writeFileSync } from 'node:fs';
@@ -6,12 +6,12 @@ import { createServer, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { stringify } from 'yaml';
-import type { Metrics } from '../../src/metrics/metrics.js';
+import type { Metrics } from '../../../src/companion/metrics/metrics.js';
 import { RULES_FILE } from './samples.js';
 
 const TOKEN = 'of-the-test';
 
-export interface Series {
+export interface PrometheusSeries {
   metric: Record<string, string>;
   value?: [number, string];
   values?: [number, string][];
@@ -23,7 +23,7 @@ async function listening(server: Server): Promise<string> {
 }
 
 export class Prometheus {
-  /** Node → its metrics. A node without is as one whose port is closed. */
+  /** The metrics of each node, by node name. A node without an entry behaves as if its port were closed. */
   readonly scraped = new Map<string, Metrics>();
   readonly #servers: Server[] = [];
   #process: ChildProcess | undefined;
@@ -44,18 +44,18 @@ export class Prometheus {
     this.#process = spawn('prometheus', flags, { cwd: folder, stdio: 'ignore' });
   }
 
-  /** Null: it is not ready yet. */
-  async ask(path: 'query' | 'query_range', parameters: Record<string, string>): Promise<Series[] | null> {
+  /** Runs a query. Returns null if Prometheus is not ready yet. */
+  async query(path: 'query' | 'query_range', parameters: Record<string, string>): Promise<PrometheusSeries[] | null> {
     const url = `http://${this.#address}/api/v1/${path}?${new URLSearchParams(parameters).toString()}`;
     const answer = await fetch(url).catch(() => null);
     if (answer === null || answer.status === 503) return null;
     if (!answer.ok) throw new Error(`${parameters['query']}: ${await answer.text()}`);
-    return ((await answer.json()) as { data: { result: Series[] } }).data.result;
+    return ((await answer.json()) as { data: { result: PrometheusSeries[] } }).data.result;
   }
 
-  /** Of the first series. */
+  /** Returns the value of the first series in the query result. */
   async value(query: string): Promise<number> {
-    return Number((await this.ask('query', { query }))?.[0]?.value?.[1]);
+    return Number((await this.query('query', { query }))?.[0]?.value?.[1]);
   }
 
   async stop(): Promise<void> {

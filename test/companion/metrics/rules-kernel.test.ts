@@ -1,12 +1,15 @@
-/** Each alert fires where it should and is quiet where it should be, by `promtool test rules`. */
+/** Uses `promtool test rules` to check that each alert fires when it should, and only then. */
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { stringify } from 'yaml';
-import { CLUSTER_TILE, NO_PROMETHEUS, promtool, RULES, RULES_FILE } from './samples.js';
+import { CLUSTER_TILE_QUERY, PROMETHEUS_SKIP_REASON, promtool, ALERT_RULES, RULES_FILE } from './samples.js';
 
-/** Series → its values, one a minute, in promtool's notation. `@` stands for the labels of a node's own series. */
+/**
+ * Maps each series to its values, one per minute, in promtool's notation. `@` is replaced by the labels of a node's own
+ * series.
+ */
 type Series = Record<string, string>;
 
 const OWN = 'job="baton",instance="alpha:7780",cluster="shop",node="alpha"';
@@ -15,6 +18,9 @@ const UP = 'up{job="baton",instance="alpha:7780"}';
 const [ON, OFF] = ['1x20', '0x20'];
 const RUNNING = 'baton_package_state{@,package="web",state="running"}';
 const WANTED = 'baton_package_wanted{@,package="web"}';
+const AVAILABLE = 'baton_package_available{@,package="web"}';
+const HELD = 'baton_package_held{@,package="web"}';
+const ISOLATED = { 'baton_quorum{@}': OFF, [`baton_quorum{${OTHER}}`]: ON };
 const ALIVE = 'baton_peer_health{@,peer="gamma",health="alive"}';
 const PATH = 'baton_path_up{@,peer="gamma",net="heart"}';
 const polls = (lost: string): Series => ({
@@ -34,10 +40,28 @@ const CASES: [alert: string, fires: Series[], quiet: Series[], atMinute?: number
     ],
     [{ [UP]: ON, 'baton_up{@}': ON }, { [UP]: '1x19 0' }, { 'up{job="other",instance="a"}': OFF }],
   ],
+  [
+    'BatonClusterSilent',
+    [{ [UP]: OFF }, { [UP]: ON, 'baton_up{@}': OFF }],
+    [{ [UP]: OFF, [UP.replace('alpha', 'beta')]: ON }],
+  ],
   ['BatonNotScraped', [{ [UP]: '1x5 stale' }], [{ [UP]: OFF }]],
   ['BatonStalls', [{ 'baton_stalls_total{@}': '0+1x20' }], [{ 'baton_stalls_total{@}': '50x15 51x5' }]],
-  ['BatonAlarm', [{ 'baton_alarms{@,alarm="cabling"}': ON }], [{ 'baton_alarms{@,alarm="no-quorum"}': ON }]],
-  ['BatonNoQuorum', [{ 'baton_quorum{@}': OFF }], [{ 'baton_quorum{@}': '1x19 0' }]],
+  [
+    'BatonCriticalAlarm',
+    [{ 'baton_critical_alarms{@,alarm="dual"}': ON }],
+    [{ 'baton_alarms{@,alarm="cabling"}': ON }],
+  ],
+  [
+    'BatonAlarm',
+    [{ 'baton_alarms{@,alarm="cabling"}': ON }],
+    [
+      { 'baton_alarms{@,alarm="no-quorum"}': ON },
+      { 'baton_alarms{@,alarm="dual"}': ON, 'baton_critical_alarms{@,alarm="dual"}': ON },
+    ],
+  ],
+  ['BatonNoQuorum', [{ 'baton_quorum{@}': OFF }], [{ 'baton_quorum{@}': '1x19 0' }, ISOLATED]],
+  ['BatonNodeIsolated', [ISOLATED], [{ 'baton_quorum{@}': OFF }]],
   [
     'BatonNodeLost',
     [{ [ALIVE]: OFF, 'baton_peer_halted{@,peer="gamma"}': OFF }],
@@ -58,8 +82,13 @@ const CASES: [alert: string, fires: Series[], quiet: Series[], atMinute?: number
   ],
   [
     'BatonPackageDown',
-    [{ [RUNNING]: OFF, [WANTED]: ON }],
     [
+      { [RUNNING]: OFF, [WANTED]: ON },
+      { [RUNNING]: ON, [WANTED]: ON, [AVAILABLE]: OFF },
+      { [RUNNING]: ON, [HELD]: ON, [AVAILABLE]: OFF, [AVAILABLE.replace('@', OTHER)]: ON },
+    ],
+    [
+      { [HELD]: OFF, [AVAILABLE]: OFF, [AVAILABLE.replace('@', OTHER)]: ON },
       { [RUNNING]: OFF, [WANTED]: OFF },
       { [RUNNING]: OFF, [WANTED]: ON, [RUNNING.replace('@', OTHER)]: ON },
     ],
@@ -79,6 +108,11 @@ const CASES: [alert: string, fires: Series[], quiet: Series[], atMinute?: number
     'BatonProgramRestarted',
     [{ 'baton_program_restarts{@,package="web",program="nginx"}': ON }],
     [{ 'baton_program_restarts{@,package="web",program="nginx"}': OFF }],
+  ],
+  [
+    'BatonNetworkDown',
+    [{ 'baton_net_up{@,net="public"}': OFF }],
+    [{ 'baton_net_up{@,net="public"}': OFF, [WANTED]: ON }],
   ],
   [
     'BatonNicDown',
@@ -105,16 +139,16 @@ function complaintsOf(tests: object[]): string {
   return promtool(['test', 'rules', join(folder, 'tests.yml')]);
 }
 
-test('every alert has its cases', () => {
-  expect(CASES.map(([alert]) => alert)).toEqual(RULES.map(({ alert }) => alert));
+test('every alert rule has test cases', () => {
+  expect(CASES.map(([alert]) => alert)).toEqual(ALERT_RULES.map(({ alert }) => alert));
 });
 
-describe.skipIf(NO_PROMETHEUS)(`promtool ${NO_PROMETHEUS}`, () => {
-  test('takes the rules', () => {
+describe.skipIf(PROMETHEUS_SKIP_REASON)(`alert rules under promtool ${PROMETHEUS_SKIP_REASON}`, () => {
+  test('promtool accepts the alert rules', () => {
     expect(promtool(['check', 'rules', '--lint-fatal', RULES_FILE])).toBe('');
   });
 
-  test('sees each alert fire, and keep quiet', () => {
+  test('each alert fires in its failure cases and stays silent in the others', () => {
     const tests = CASES.flatMap(([alert, fires, quiet, atMinute]) => {
       const firing = `count(ALERTS{alertname="${alert}",alertstate="firing"}) or vector(0)`;
       return [
@@ -125,15 +159,15 @@ describe.skipIf(NO_PROMETHEUS)(`promtool ${NO_PROMETHEUS}`, () => {
     expect(complaintsOf(tests)).toBe('');
   });
 
-  test('sees the first tile of the dashboard green only while every daemon answers and is well', () => {
+  test('the first dashboard tile is green only while every daemon responds and is healthy', () => {
     const well = { [UP]: ON, 'baton_up{@}': ON, 'baton_degradations{@}': OFF };
     const other = UP.replace('alpha', 'beta');
     const tests = [
-      promtoolTest('well', well, CLUSTER_TILE, 0),
-      promtoolTest('degraded', { ...well, 'baton_degradations{@}': '3x20' }, CLUSTER_TILE, 1),
-      promtoolTest('one is dead', { ...well, [other]: OFF }, CLUSTER_TILE, 1),
-      promtoolTest('one hangs', { ...well, [other]: ON, [`baton_up{${OTHER}}`]: OFF }, CLUSTER_TILE, 1),
-      promtoolTest('all are dead', { [UP]: OFF, [other]: OFF }, CLUSTER_TILE, 1),
+      promtoolTest('well', well, CLUSTER_TILE_QUERY, 0),
+      promtoolTest('degraded', { ...well, 'baton_degradations{@}': '3x20' }, CLUSTER_TILE_QUERY, 1),
+      promtoolTest('one is dead', { ...well, [other]: OFF }, CLUSTER_TILE_QUERY, 1),
+      promtoolTest('one hangs', { ...well, [other]: ON, [`baton_up{${OTHER}}`]: OFF }, CLUSTER_TILE_QUERY, 1),
+      promtoolTest('all are dead', { [UP]: OFF, [other]: OFF }, CLUSTER_TILE_QUERY, 1),
     ];
     expect(complaintsOf(tests)).toBe('');
   });

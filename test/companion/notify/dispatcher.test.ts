@@ -1,30 +1,30 @@
-/** Sending, with a real HTTP server that is ill in several ways. */
+/** Tests notification delivery against a real HTTP server that fails in several ways. */
 import { once } from 'node:events';
 import { createServer } from 'node:http';
 import { createServer as createTcpServer, type AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { json } from 'node:stream/consumers';
 import { expect, onTestFinished, test, vi } from 'vitest';
-import type { Message } from '../../src/notify/message.js';
-import { PostOffice } from '../../src/notify/post-office.js';
-import { deliver } from '../../src/notify/receiver.js';
-import { Store } from '../../src/notify/store.js';
-import { send } from '../../src/notify/transport/mail.js';
-import { message, receivers, scratchFolder } from './samples.js';
+import type { NotificationMessage } from '../../../src/companion/notify/message.js';
+import { NotificationDispatcher } from '../../../src/companion/notify/dispatcher.js';
+import { deliverMessage } from '../../../src/companion/notify/receiver.js';
+import { NotifyStateStore } from '../../../src/companion/notify/store.js';
+import { send } from '../../../src/companion/notify/transport/mail.js';
+import { makeMessage, parseReceivers, scratchFolder } from './samples.js';
 
 const soon = (check: () => void): Promise<void> => vi.waitFor(check, { timeout: 30_000, interval: 10 });
 
-/** With the status 0 it does not answer. */
+/** Starts a webhook server that responds with `status`. With status 0, it never responds. */
 async function hookThatAnswers(status: number) {
   const hook = { status, entry: '', tries: [] as string[], taken: [] as string[] };
   const server = createServer((request, response) => {
     const { status } = hook;
-    const answer = ({ id, text }: Message): void => {
+    const answer = ({ id, text }: NotificationMessage): void => {
       hook.tries.push(id);
       if (status === 200) hook.taken.push(text);
       if (status !== 0) response.writeHead(status).end();
     };
-    (json(request) as Promise<Message>).then(answer, () => response.destroy());
+    (json(request) as Promise<NotificationMessage>).then(answer, () => response.destroy());
   }).listen(0, '127.0.0.1');
   onTestFinished(() => server.close().closeAllConnections());
   await once(server, 'listening');
@@ -32,11 +32,11 @@ async function hookThatAnswers(status: number) {
   return hook;
 }
 
-async function officeIn(folder: string, ...entries: string[]) {
-  const [store, alarms, notes] = [new Store(folder), [] as (string | null)[], [] as string[]];
+async function openDispatcher(folder: string, ...entries: string[]) {
+  const [store, alarms, notes] = [new NotifyStateStore(folder), [] as (string | null)[], [] as string[]];
   await store.load();
-  const office = new PostOffice(
-    receivers(...entries),
+  const office = new NotificationDispatcher(
+    parseReceivers(...entries),
     { store, alarm: (text) => alarms.push(text), note: ({ cause }) => notes.push(cause) },
     [20],
   );
@@ -44,67 +44,68 @@ async function officeIn(folder: string, ...entries: string[]) {
   return { office, alarms, notes, store };
 }
 
-test('a message is tried under one id until it is taken, in order and over a restart, with an alarm meanwhile', async () => {
+test('a message is retried under the same ID until it is delivered, in order and across a restart, with an alarm in the meantime', async () => {
   const [hook, folder] = [await hookThatAnswers(503), scratchFolder()];
-  const first = await officeIn(folder, hook.entry);
-  first.office.post([message('nic-down', 'one'), message('nic-down', 'two')]);
-  const alarm = /^webhook 127.0.0.1:\d+ cannot be notified: it answers 503 Service Unavailable \(2 messages wait\)$/;
+  const first = await openDispatcher(folder, hook.entry);
+  first.office.dispatch([makeMessage('nic-down', 'one'), makeMessage('nic-down', 'two')]);
+  const alarm =
+    /^notifications to webhook 127.0.0.1:\d+ are failing: the server responded with HTTP 503 Service Unavailable \(2 messages are queued\)$/;
   await soon(() => expect(first.alarms.at(-1)).toMatch(alarm));
-  first.office.post([message('notify')]);
+  first.office.dispatch([makeMessage('notify')]);
   await first.office.close();
   expect(new Set(hook.tries).size).toBe(1);
-  const second = await officeIn(folder, hook.entry);
+  const second = await openDispatcher(folder, hook.entry);
   hook.status = 200;
-  second.office.post([]);
+  second.office.dispatch([]);
   await soon(() => expect([second.notes, second.alarms.at(-1)]).toEqual([['sent', 'sent'], null]));
   await second.office.close();
-  const third = await officeIn(folder, hook.entry);
-  third.office.post([message('nic-down', 'three')]);
+  const third = await openDispatcher(folder, hook.entry);
+  third.office.dispatch([makeMessage('nic-down', 'three')]);
   await soon(() => expect(hook.taken).toEqual(['one', 'two', 'three']));
 });
 
-test('a rejected message holds up no other and raises the alarm, unless it is about that alarm', async () => {
+test('a rejected message does not block others, and raises the delivery alarm unless it is about that alarm', async () => {
   const hook = await hookThatAnswers(400);
-  const { office, alarms, notes } = await officeIn(scratchFolder(), hook.entry);
-  office.post([message('notify')]);
+  const { office, alarms, notes } = await openDispatcher(scratchFolder(), hook.entry);
+  office.dispatch([makeMessage('notify')]);
   await soon(() => expect(notes).toEqual(['rejected']));
   expect(alarms).toEqual([null]);
-  office.post([message('nic-down'), message('nic-down')]);
+  office.dispatch([makeMessage('nic-down'), makeMessage('nic-down')]);
   await soon(() => expect(notes).toHaveLength(3));
-  expect(alarms.at(-1)).toMatch(/a message was rejected, and is lost: it answers 400/);
+  expect(alarms.at(-1)).toMatch(/rejected a message, which was then discarded: the server responded with HTTP 400/);
 });
 
-test('neither a receiver that hangs nor a state directory that takes nothing holds up a message', async () => {
+test('neither a hanging receiver nor an unwritable state directory delays a message to another receiver', async () => {
   const [hung, well] = [await hookThatAnswers(0), await hookThatAnswers(200)];
-  const { office, alarms } = await officeIn(join(scratchFolder(), 'gone'), hung.entry, well.entry);
-  office.post([message('node-lost')]);
+  const { office, alarms } = await openDispatcher(join(scratchFolder(), 'gone'), hung.entry, well.entry);
+  office.dispatch([makeMessage('node-lost')]);
   await soon(() => expect(well.taken).toEqual(['node-lost']));
   expect(alarms.at(-1)).toMatch(/notify.json cannot be written/);
-  const failure = await deliver(receivers(hung.entry)[0]!, message('node-lost'), undefined, 100);
-  expect(failure).toEqual({ text: 'no answer within 0.1 s', isFinal: false });
+  const failure = await deliverMessage(parseReceivers(hung.entry)[0]!, makeMessage('node-lost'), undefined, 100);
+  expect(failure).toEqual({ text: 'the receiver did not respond within 0.1 s', isFinal: false });
 });
 
 test.each([
   [1, false],
   [65, true],
-])('a command that ends with %i is quoted without its words', async (code, isFinal) => {
-  const [to] = receivers(`exec: [/bin/sh, -c, 'echo "bad token $0"; exit ${code}', Hunter2]`);
-  const text = `/bin/sh ended with exit code ${code}: bad token ***`;
-  expect(await deliver(to!, message('node-lost'))).toEqual({ text, isFinal });
+])('the output of a command that exits with %i is reported with its arguments redacted', async (code, isFinal) => {
+  const [to] = parseReceivers(`exec: [/bin/sh, -c, 'echo "bad token $0"; exit ${code}', Hunter2]`);
+  const text = `/bin/sh exited with code ${code}: bad token ***`;
+  expect(await deliverMessage(to!, makeMessage('node-lost'))).toEqual({ text, isFinal });
 });
 
-test('news that nobody wanted is not read again for a receiver that is added later', async () => {
+test('the notifier skips past events that no receiver subscribed to, so a receiver added later does not get them', async () => {
   const [folder, entry] = [scratchFolder(), '{ exec: [/bin/true], severity: critical }'];
-  const { office, store } = await officeIn(folder, entry);
+  const { office, store } = await openDispatcher(folder, entry);
   store.state.cursor = { time: 'before' };
   await store.save();
   store.state.cursor = { time: 'after' };
-  office.post([message('nic-down')]);
+  office.dispatch([makeMessage('nic-down')]);
   await office.close();
-  expect((await officeIn(folder, entry)).store.state.cursor).toEqual({ time: 'after' });
+  expect((await openDispatcher(folder, entry)).store.state.cursor).toEqual({ time: 'after' });
 });
 
-test('a mail that was given up before its server was found is not sent after all', async () => {
+test('a mail that is aborted before the connection is established is never sent', async () => {
   let heard = '';
   const server = createTcpServer((socket) => {
     socket.on('error', () => undefined).write('220 here\r\n');
@@ -116,7 +117,7 @@ test('a mail that was given up before its server was found is not sent after all
   const url = `smtp://127.0.0.1:${(server.address() as AddressInfo).port}`;
   const sent = send(
     { kind: 'mail', to: ['a@example.com'], from: 'b@example.com', server: url },
-    message('nic-down'),
+    makeMessage('nic-down'),
     ending.signal,
   );
   ending.abort();

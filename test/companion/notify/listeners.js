@@ -1,5 +1,5 @@
-// An HTTP server on port 9000 and an SMTP server on port 2525, to be run in the client's namespace of the lab.
-// Arguments: the address to listen on, and the folder in which each keeps what it gets, as a line of JSON a message.
+// Runs an HTTP server on port 9000 and an SMTP server on port 2525 in the lab's client namespace. The arguments are the
+// address to listen on and the folder where each server records what it receives, as one JSON line per message.
 import { once } from 'node:events';
 import { appendFileSync } from 'node:fs';
 import { createServer } from 'node:http';
@@ -14,7 +14,7 @@ const http = createServer(async (request, response) => {
   response.end();
 }).listen(9000, address);
 
-// It offers STARTTLS with the library's own certificate, which nobody has signed.
+// The SMTP server offers STARTTLS with the library's built-in self-signed certificate.
 const smtp = new SMTPServer({
   authOptional: true,
   disableReverseLookup: true,

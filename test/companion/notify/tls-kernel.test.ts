@@ -1,4 +1,4 @@
-/** `baton notify test` against an HTTPS and an SMTPS server on the loopback, with a certificate of an authority of their own. */
+/** Tests `baton notify test` against HTTPS and SMTPS servers on loopback, whose certificate comes from a private CA. */
 import { execFile, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -9,22 +9,22 @@ import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { SMTPServer } from 'smtp-server';
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
-import { Certificates } from '../../drivers/namespaces/certificates.js';
-import { batonProgram } from '../../src/version.js';
-import { fileWith } from './samples.js';
+import { LabCertificates } from '../../../drivers/namespaces/certificates.js';
+import { batonExecutablePath } from '../../../src/config/version.js';
+import { configWithReceivers } from './samples.js';
 
 const reason = spawnSync('openssl', ['version']).status === 0 ? '' : '(needs the Debian package openssl)';
 
-describe.skipIf(reason)(`receivers behind TLS ${reason}`, () => {
+describe.skipIf(reason)(`notification receivers that use TLS ${reason}`, () => {
   const got: string[] = [];
   let folder: string;
-  let certificates: Certificates;
+  let certificates: LabCertificates;
   let https: Server;
   let smtp: SMTPServer;
 
   beforeAll(async () => {
     folder = mkdtempSync(join(tmpdir(), 'baton-tls-'));
-    certificates = await Certificates.make(join(folder, 'certificates'), []);
+    certificates = await LabCertificates.make(join(folder, 'certificates'), []);
     const [key, cert] = ['server.key', 'server.pem'].map((name) => readFileSync(certificates.path(name)));
     https = createServer({ key, cert }, (request, response) => {
       got.push(`webhook ${request.url}`);
@@ -50,7 +50,7 @@ describe.skipIf(reason)(`receivers behind TLS ${reason}`, () => {
     rmSync(folder, { recursive: true });
   });
 
-  /** The outcomes of the webhook and the mail. */
+  /** Runs `baton notify test` and returns the outcomes for the webhook and the mail. */
   async function notify(password: string, authority: string) {
     const portOf = (server: Pick<Server, 'address'>) => (server.address() as AddressInfo).port;
     const server = `server: 'smtps://127.0.0.1:${portOf(smtp.server)}', user: me, password: ${password}`;
@@ -58,25 +58,25 @@ describe.skipIf(reason)(`receivers behind TLS ${reason}`, () => {
       `webhook: 'https://127.0.0.1:${portOf(https)}/hook'`,
       `mail: { to: a@example.com, from: b@example.com, ${server} }`,
     ];
-    writeFileSync(join(folder, 'cluster.yaml'), fileWith(...receivers));
-    const words = [batonProgram(), 'notify', 'test', '--json', '--config', join(folder, 'cluster.yaml')];
+    writeFileSync(join(folder, 'cluster.yaml'), configWithReceivers(...receivers));
+    const words = [batonExecutablePath(), 'notify', 'test', '--json', '--config', join(folder, 'cluster.yaml')];
     const env = { ...process.env, NODE_EXTRA_CA_CERTS: authority };
     const stdout = await new Promise<string>((done) => execFile(process.execPath, words, { env }, (_, it) => done(it)));
     return JSON.parse(stdout) as unknown;
   }
 
-  test('both take the message, the mail after a login', async () => {
+  test('the HTTPS webhook and the SMTPS server both accept the message, the latter after a login', async () => {
     const taken = { outcome: 'taken' };
     expect(await notify('right', certificates.path('authority.pem'))).toMatchObject([taken, taken]);
     expect(got.sort()).toEqual(['login me', 'mail', 'webhook /hook']);
   });
 
-  test('a wrong password is named', async () => {
+  test('a wrong SMTP password is reported as the reason for the failure', async () => {
     const failed = { outcome: 'failed', why: expect.stringContaining('wrong password') as unknown };
     expect(await notify('other', certificates.path('authority.pem'))).toMatchObject([{ outcome: 'taken' }, failed]);
   });
 
-  test('a server whose authority is unknown gets neither message nor password', async () => {
+  test('a server with a certificate from an unknown CA receives neither the message nor the password', async () => {
     const failed = { outcome: 'failed', why: expect.stringContaining('certificate') as unknown };
     expect([await notify('right', ''), got]).toMatchObject([[failed, failed], []]);
   });

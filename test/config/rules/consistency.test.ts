@@ -1,34 +1,36 @@
 import { describe, expect, test } from 'vitest';
-import { parseClusterFile } from '../../src/config/parse.js';
-import { errors, type Change } from './two-nodes.js';
+import { parseClusterFile } from '../../../src/config/parse.js';
+import { configErrorsWith, type TextReplacement } from '../two-nodes.js';
 
-describe('an address that no host can have on its net', () => {
-  test.each<[string, Change, string[]]>([
+describe('addresses that are invalid for a host on the network', () => {
+  test.each<[string, TextReplacement, string[]]>([
     [
-      'a floating address that is the broadcast address of the nodes there',
+      'a virtual IP that is the broadcast address',
       ['10.77.0.100', '10.77.0.255'],
       [
-        'packages.web.resources[0].address: 10.77.0.255/24 is the broadcast address of its prefix; expected an address of one host',
+        'packages.web.resources[0].address: 10.77.0.255/24 is the broadcast address of its prefix; use an ordinary unicast host address',
       ],
     ],
     [
-      'one that is the network address',
+      'a virtual IP that is the network address',
       ['10.77.0.100', '10.77.0.0'],
       [
-        'packages.web.resources[0].address: 10.77.0.0/24 is the network address of its prefix; expected an address of one host',
+        'packages.web.resources[0].address: 10.77.0.0/24 is the network address of its prefix; use an ordinary unicast host address',
       ],
     ],
     [
-      'a target',
+      'a ping target that is the broadcast address',
       ['10.77.0.254', '10.77.0.255'],
       [
-        'nets.public.targets[0]: 10.77.0.255/24 is the broadcast address of its prefix; expected the address of another machine on the net',
+        'nets.public.targets[0]: 10.77.0.255/24 is the broadcast address of its prefix; use the address of another machine on the network, such as the router',
       ],
     ],
-    ['a floating address out of their prefix is judged alone', ['10.77.0.100', '10.99.0.255'], []],
-  ])('%s', (_what, change, expected) => expect(errors([change])).toEqual(expected));
+    ['a virtual IP outside the subnet of the nodes', ['10.77.0.100', '10.99.0.255'], []],
+  ])('validation rejects an address only if a host cannot use it (case: %s)', (_what, change, expected) =>
+    expect(configErrorsWith([change])).toEqual(expected),
+  );
 
-  test('of two in a /31 both are hosts (RFC 3021)', () => {
+  test('both addresses of a /31 are valid host addresses (RFC 3021)', () => {
     const text = `cluster: shop
 key: /etc/baton/cluster.key
 nets: { public: { targets: [10.77.0.255] } }
@@ -38,36 +40,43 @@ nodes: { alpha: { public: { primary: eth0, standby: [eth1], address: 10.77.0.254
   });
 });
 
-test('a target may be anywhere for hosts with a /32, whose routes say what is on-link', () => {
-  const hosts: Change[] = ['1', '2'].map((n) => [`10.77.0.${n}/24`, `10.77.0.${n}/32`]);
-  const gateway: Change = ['targets: [10.77.0.254]', 'targets: [172.31.1.1]'];
-  expect(errors([...hosts, gateway])).toEqual([]);
-  expect(errors([hosts[0]!, gateway])).toEqual([expect.stringContaining('not on-link for beta')]);
+test('a ping target may be in any subnet if the nodes have /32 addresses', () => {
+  const hosts: TextReplacement[] = ['1', '2'].map((n) => [`10.77.0.${n}/24`, `10.77.0.${n}/32`]);
+  const gateway: TextReplacement = ['targets: [10.77.0.254]', 'targets: [172.31.1.1]'];
+  expect(configErrorsWith([...hosts, gateway])).toEqual([]);
+  expect(configErrorsWith([hosts[0]!, gateway])).toEqual([expect.stringContaining('outside the subnet of node beta')]);
 });
 
 describe('a package that fits on no node', () => {
-  const capacities = (alpha: string, beta: string): Change[] => [
+  const capacities = (alpha: string, beta: string): TextReplacement[] => [
     ['  alpha:\n', `  alpha:\n    ${alpha}\n`],
     ['  beta:\n', `  beta:\n    ${beta}\n`],
   ];
-  const heavy: Change = ['web: {', 'web: { weight: 20,'];
-  const onDb: Change = [
+  const heavy: TextReplacement = ['web: {', 'web: { weight: 20,'];
+  const onDb: TextReplacement = [
     'web: {',
     'db: { weight: 6, nodes: [alpha, beta], resources: [{ address: 10.77.0.101, net: public }] }\n  web: { weight: 6, dependsOn: db,',
   ];
 
-  test.each<[string, Change[], string[]]>([
+  test.each<[string, TextReplacement[], string[]]>([
     [
-      'it alone',
+      'a single package is too heavy',
       [...capacities('capacity: 10', 'capacity: 19'), heavy],
-      ['packages.web.weight: web weighs 20, but no node for that takes more than 19'],
+      [
+        'packages.web.weight: package web has a weight of 20, but the largest capacity of an eligible node is 19; lower the weight or raise the capacity',
+      ],
     ],
-    ['one node takes just that', [...capacities('capacity: 10', 'capacity: 20'), heavy], []],
-    ['one node takes any weight', [...capacities('capacity: 10', ''), heavy], []],
+    ['one node has exactly enough capacity', [...capacities('capacity: 10', 'capacity: 20'), heavy], []],
+    ['one node has unlimited capacity', [...capacities('capacity: 10', ''), heavy], []],
     [
-      'with what it depends on',
+      'a package and its dependency are too heavy together',
       [...capacities('capacity: 10', 'capacity: 10'), onDb],
-      ['packages.web.weight: db, web run on one node and weigh 12, but no node for that takes more than 10'],
+      [
+        'packages.web.weight: packages db, web must run on the same node and have a total weight of 12, but the largest capacity of an eligible node is 10; lower the weight or raise the capacity',
+      ],
     ],
-  ])('%s', (_what, changes, expected) => expect(errors(changes)).toEqual(expected));
+  ])(
+    'validation rejects packages only if their weight does not fit the capacity of the nodes (case: %s)',
+    (_what, changes, expected) => expect(configErrorsWith(changes)).toEqual(expected),
+  );
 });

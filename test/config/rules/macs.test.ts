@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { ClusterFileError } from '../../src/config/problem.js';
-import { parseClusterFile } from '../../src/config/parse.js';
+import { ClusterFileError } from '../../../src/config/problem.js';
+import { parseClusterFile } from '../../../src/config/parse.js';
 
 const MAC = '02:ba:73:00:00:64';
 
@@ -32,38 +32,40 @@ const address = (last: number, mac: string, net = 'public'): string =>
   `{ address: 10.7${net === 'public' ? 7 : 8}.0.${last}, net: ${net}, mac: "${mac}" }`;
 
 describe('MACs of floating addresses', () => {
-  it('addresses of one package and net may share one; upper case is the same', () => {
+  it('addresses of the same package and network may share a virtual MAC, regardless of letter case', () => {
     expect(refused(file(`${address(100, MAC)}, ${address(101, MAC.toUpperCase())}`))).toBe('');
   });
 
-  it('must be locally administered', () => {
+  it('a virtual MAC must be locally administered', () => {
     expect(refused(file(address(100, '00:1b:21:00:00:64')))).toMatch(
-      /resources\[0\]\.mac: 00:1b:21:00:00:64 may be some card's; expected a locally administered MAC, such as 02:1b:21/,
+      /resources\[0\]\.mac: 00:1b:21:00:00:64 is in a range assigned to manufacturers .*; use a locally administered MAC address, such as 02:1b:21/,
     );
   });
 
-  it('must be unicast', () => {
+  it('a virtual MAC must be unicast', () => {
     expect(refused(file(address(100, '03:ba:73:00:00:64')))).toMatch(/unicast MAC address/);
   });
 
-  it('belongs to one package, and to one net', () => {
+  it('a virtual MAC cannot be shared between packages or networks', () => {
     const mail = `  mail: { nodes: [beta], resources: [${address(102, MAC)}] }`;
-    expect(refused(file(address(100, MAC), mail))).toMatch(/packages\.mail.*already that of package web on net public/);
-    expect(refused(file(`${address(100, MAC)}, ${address(103, MAC, 'other')}`))).toMatch(/already that of package web/);
+    expect(refused(file(address(100, MAC), mail))).toMatch(
+      /packages\.mail.*already used by package web on network public/,
+    );
+    expect(refused(file(`${address(100, MAC)}, ${address(103, MAC, 'other')}`))).toMatch(/already used by package web/);
   });
 
-  it('no card is called as the devices are that carry them', () => {
-    expect(refused(file(address(100, MAC), '', '', 'baton-01234567'))).toMatch(/a name that baton gives to its own/);
+  it("an interface name that is reserved for baton's macvlan devices is rejected", () => {
+    expect(refused(file(address(100, MAC), '', '', 'baton-01234567'))).toMatch(/reserved for the macvlan devices/);
   });
 
-  it('a net that is announced too seldom is warned of', () => {
+  it('validation warns if a virtual MAC is announced less often than switches age it out', () => {
     const warned = parseClusterFile(file(address(100, MAC), '', ', announceEvery: 10m'), 'c.yaml').warnings;
-    expect(warned.map(({ text }) => text).join('\n')).toMatch(/switches forget a MAC after 300s/);
+    expect(warned.map(({ text }) => text).join('\n')).toMatch(/switches forget a MAC address after 300s/);
     const fine = parseClusterFile(file(address(100, MAC)), 'c.yaml').warnings;
     expect(fine.map(({ text }) => text).join('\n')).not.toMatch(/forget a MAC/);
   });
 
-  it('a MAC that follows without a standby is warned of', () => {
+  it('validation warns about `mac: follow` (the MAC moves with the addresses) on a network without a standby interface', () => {
     const text = file(address(100, MAC)).replace(
       'other: { heartbeat: private }',
       'other: { heartbeat: private, mac: follow }',
@@ -72,6 +74,6 @@ describe('MACs of floating addresses', () => {
       parseClusterFile(text, 'c.yaml')
         .warnings.map((each) => each.text)
         .join('\n'),
-    ).toMatch(/nowhere to go/);
+    ).toMatch(/mac: follow has no effect/);
   });
 });

@@ -1,43 +1,43 @@
 import { describe, expect, test } from 'vitest';
-import { warnings, type Change } from './two-nodes.js';
+import { configWarningsWith, type TextReplacement } from '../two-nodes.js';
 
-describe('heartbeats need a way between each two nodes', () => {
-  const gamma: Change = [
+describe('heartbeat paths between each pair of nodes', () => {
+  const gamma: TextReplacement = [
     'quorum:',
     '  gamma: { public: { primary: eth0, address: 10.77.0.3/24 }, private1: { primary: hb0, address: 10.78.0.3/24 } }\nquorum:',
   ];
 
-  test.each<[string, Change[], string[]]>([
-    ['all is well', [], []],
+  test.each<[string, TextReplacement[], string[]]>([
+    ['the addresses are consistent', [], []],
     [
-      'no common family',
+      'two nodes share no address family',
       [['10.78.0.2/24', '"fd78::2/64"']],
       [
-        'nodes.beta.private1.address: only IPv6 here, only IPv4 at alpha: no heartbeats between the two over net private1',
+        'nodes.beta.private1.address: beta and alpha cannot exchange heartbeats over network private1, because beta has only IPv6 and alpha has only IPv4; give both an address of the same family',
       ],
     ],
-    ['one common family is enough', [['10.78.0.2/24', '["fd78::2/64", 10.78.0.2/24]']], []],
+    ['two nodes share one address family', [['10.78.0.2/24', '["fd78::2/64", 10.78.0.2/24]']], []],
     [
-      'another prefix',
+      'two nodes are in different subnets',
       [['10.78.0.2/24', '10.87.0.2/24']],
       [
-        'nodes.beta.private1.address: heartbeats over net private1 go between 10.87.0.2/24 and 10.78.0.1/24 of alpha, which are not in one prefix',
+        'nodes.beta.private1.address: heartbeats on network private1 are sent between 10.87.0.2/24 (beta) and 10.78.0.1/24 (alpha), which are not in the same subnet; check the addresses and prefix lengths',
       ],
     ],
     [
-      'on link for one of the two',
+      'only one node has the other on-link',
       [['10.78.0.2/24', '10.78.1.2/16']],
       [
-        'nodes.beta.private1.address: heartbeats over net private1 go between 10.78.1.2/16 and 10.78.0.1/24 of alpha, which are not in one prefix',
+        'nodes.beta.private1.address: heartbeats on network private1 are sent between 10.78.1.2/16 (beta) and 10.78.0.1/24 (alpha), which are not in the same subnet; check the addresses and prefix lengths',
       ],
     ],
     [
-      'each node is told of once',
+      'one node is in a different subnet from two others',
       [gamma, ['10.78.0.1/24', '10.87.0.1/24']],
       [expect.stringMatching(/^nodes\.beta\.private1/), expect.stringMatching(/^nodes\.gamma\.private1/)],
     ],
     [
-      'a net without heartbeats may have several',
+      'a network without heartbeats has several subnets',
       [
         ['heartbeat: public, ', ''],
         ['targets: [10.77.0.254]', ''],
@@ -45,32 +45,39 @@ describe('heartbeats need a way between each two nodes', () => {
       ],
       [],
     ],
-  ])('%s', (_what, changes, expected) => expect(warnings(changes)).toEqual(expected));
+  ])(
+    "validation warns only if the nodes' addresses leave a heartbeat path unusable or doubtful (case: %s)",
+    (_what, changes, expected) => expect(configWarningsWith(changes)).toEqual(expected),
+  );
 });
 
 describe('a floating address', () => {
   const HERE = 'packages.web.resources[0]';
-  const WAY = '10.99.0.9 is in no prefix of net public: clients on it need a route';
+  const WAY =
+    "the virtual IP 10.99.0.9 is outside the nodes' subnets on network public, so clients in those subnets need a route to it";
 
   test.each<[string, string, string[]]>([
     ['in the subnet of the nodes', 'address: 10.77.0.8', []],
     [
       'in another subnet, without its prefix length',
       'address: 10.99.0.9',
-      [`${HERE}.address: ${WAY}; for clients in a subnet of its own give its prefix length, as in 10.99.0.9/24`],
+      [`${HERE}.address: ${WAY}; if it belongs to a separate subnet, add the prefix length, as in 10.99.0.9/24`],
     ],
     ['in another subnet', 'address: 10.99.0.9/24', [`${HERE}.address: ${WAY}`]],
     [
-      'an IPv4 one as source',
+      'that is IPv4 and sets source',
       'source: true, address: 10.77.0.8',
       [
-        `${HERE}.source: does nothing for IPv4, where the route names the source: ip route ... src 10.77.0.8, or let the program bind to it`,
+        `${HERE}.source: source has no effect on an IPv4 address, because routes select the source address; remove it, and either add a route with src 10.77.0.8 or bind the program to the address`,
       ],
     ],
-  ])('%s', (_what, written, expected) => expect(warnings([['address: 10.77.0.100', written]])).toEqual(expected));
+  ])(
+    'validation warns about a virtual IP only if its subnet or prefix length looks wrong (a virtual IP %s)',
+    (_what, written, expected) => expect(configWarningsWith([['address: 10.77.0.100', written]])).toEqual(expected),
+  );
 
-  test('hosts with a /32 have no subnet in which it could be', () => {
-    const hosts: Change[] = ['1', '2'].map((n) => [`10.77.0.${n}/24`, `10.77.0.${n}/32`]);
-    expect(warnings(hosts).filter((text) => text.startsWith('packages'))).toEqual([]);
+  test('there is no subnet warning for a virtual IP if the nodes have /32 addresses', () => {
+    const hosts: TextReplacement[] = ['1', '2'].map((n) => [`10.77.0.${n}/24`, `10.77.0.${n}/32`]);
+    expect(configWarningsWith(hosts).filter((text) => text.startsWith('packages'))).toEqual([]);
   });
 });

@@ -2,14 +2,14 @@ import { readdirSync, readFileSync } from 'node:fs';
 import Ajv from 'ajv';
 import { expect, test } from 'vitest';
 import { parse } from 'yaml';
-import { jsonSchema } from '../../src/config/json-schema.js';
-import { parseCluster } from '../../src/config/parse.js';
-import { TWO_NODES } from './two-nodes.js';
+import { buildConfigJsonSchema } from '../../../src/config/schema/json-schema.js';
+import { parseCluster } from '../../../src/config/parse.js';
+import { TWO_NODE_CONFIG } from '../two-nodes.js';
 
-const validate = new Ajv().compile(jsonSchema());
+const validate = new Ajv().compile(buildConfigJsonSchema());
 const samples = readdirSync('docs/samples').flatMap((name) => (name.endsWith('.yaml') ? `docs/samples/${name}` : []));
 
-test.each(['src/config/reference.yaml', ...samples])('an editor takes %s', (path) => {
+test.each(['src/config/reference.yaml', ...samples])('the JSON schema accepts %s', (path) => {
   void validate(parse(readFileSync(path, 'utf8'), { merge: true }));
   expect(validate.errors).toBeNull();
 });
@@ -25,14 +25,14 @@ test.each([
   ['primary: eth0', 'primry: eth0', false],
   ['[alpha, beta]', 'alpha', false],
   ['cluster: shop', '', false],
-])('with %j as %j an editor and check agree: %s', (from, to, isValid) => {
-  const text = TWO_NODES.replace(from, to);
-  expect(text).not.toBe(TWO_NODES);
+])('with %j replaced by %j, the JSON schema and the parser agree on validity: %s', (from, to, isValid) => {
+  const text = TWO_NODE_CONFIG.replace(from, to);
+  expect(text).not.toBe(TWO_NODE_CONFIG);
   expect(validate(parse(text))).toBe(isValid);
   if (isValid) parseCluster(text);
   else expect(() => parseCluster(text)).toThrow();
 });
 
-test('it says what a value has to look like', () => {
-  expect(JSON.stringify(jsonSchema().properties!['port'])).toContain('a whole number from 1 to 65535');
+test('the JSON schema describes the expected format of a value', () => {
+  expect(JSON.stringify(buildConfigJsonSchema().properties!['port'])).toContain('a whole number from 1 to 65535');
 });

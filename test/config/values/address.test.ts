@@ -1,21 +1,21 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { contains, parseAddress, parsePrefix, unfitForHost } from '../../src/config/address.js';
-import { parseDuration, showDuration } from '../../src/config/duration.js';
+import { prefixContains, parseAddress, parsePrefix, whyNotHostAddress } from '../../../src/config/values/address.js';
+import { parseDuration, formatConfigDuration } from '../../../src/config/values/duration.js';
 
 describe('canonical text (RFC 5952)', () => {
   test.each([
     ['10.77.0.1', '10.77.0.1'],
     ['FD77::00A1', 'fd77::a1'],
     ['fd77:0:0:0:0:0:0:1', 'fd77::1'],
-    // Section 4.2.2: one zero field alone is not shortened.
+    // Section 4.2.2: a single zero field is not shortened.
     ['fd77:0:1:1:1:1:1:1', 'fd77:0:1:1:1:1:1:1'],
-    // Section 4.2.3: the longest run, of equal ones the first.
+    // Section 4.2.3: the longest run of zeros is shortened, or the first of equally long runs.
     ['2001:0:0:1:0:0:0:1', '2001:0:0:1::1'],
     ['2001:db8:0:0:1:0:0:1', '2001:db8::1:0:0:1'],
     ['::', '::'],
     ['1::', '1::'],
-  ])('%s → %s', (text, expected) => {
+  ])('the address %s has the canonical form %s', (text, expected) => {
     expect(parseAddress(text)?.address).toBe(expected);
   });
 
@@ -30,11 +30,11 @@ describe('canonical text (RFC 5952)', () => {
     '10.77.0.1/24',
     'eth0',
     '1e3',
-  ])('"%s" is no address', (text) => {
+  ])('"%s" is rejected as an IP address', (text) => {
     expect(parseAddress(text)).toBeNull();
   });
 
-  test('canonical text is its own canonical text, and no other text is accepted twice', () => {
+  test('canonicalizing an IPv6 address is idempotent and agrees with the URL parser', () => {
     fc.assert(
       fc.property(fc.ipV6(), (text) => {
         const once = parseAddress(text);
@@ -45,7 +45,7 @@ describe('canonical text (RFC 5952)', () => {
     );
   });
 
-  test('whatever comes in, no exception', () => {
+  test('the address, prefix and duration parsers never throw on arbitrary strings', () => {
     fc.assert(
       fc.property(fc.string(), (text) => void [parseAddress(text), parsePrefix(text, true), parseDuration(text)]),
     );
@@ -61,7 +61,7 @@ test.each<[string, boolean, string | null]>([
   ['10.77.0.1/0', true, null],
   ['fd77::1/129', true, null],
   ['fd77::1/', true, null],
-])('prefix %s (host length allowed: %s) → %s', (text, hostLength, expected) => {
+])('the prefix %s (length optional: %s) parses to %s', (text, hostLength, expected) => {
   const prefix = parsePrefix(text, hostLength);
   expect(prefix && `${prefix.address}/${prefix.prefixLength}`).toBe(expected);
 });
@@ -75,11 +75,11 @@ test.each<[string, string | null]>([
   ['127.0.0.2/8', 'a loopback address'],
   ['224.0.0.1/24', 'a multicast address'],
   ['0.1.2.3/24', 'a reserved address'],
-  ['fe80::1/64', 'a link-local address, which never moves'],
+  ['fe80::1/64', 'a link-local address'],
   ['ff02::1/64', 'a multicast address'],
   ['::/64', 'the unspecified address'],
-])('%s as the address of a host: %s', (text, expected) => {
-  expect(unfitForHost(parsePrefix(text, false)!)).toBe(expected);
+])('an address that a host cannot use is rejected with the reason (address %s, reason: %s)', (text, expected) => {
+  expect(whyNotHostAddress(parsePrefix(text, false)!)).toBe(expected);
 });
 
 test.each([
@@ -87,8 +87,8 @@ test.each([
   ['10.77.0.1/24', '10.77.1.1', false],
   ['fd77::1/64', 'fd77::ffff', true],
   ['fd77::1/64', 'fd78::1', false],
-])('%s contains %s: %s', (prefix, address, expected) => {
-  expect(contains(parsePrefix(prefix, false)!, address)).toBe(expected);
+])('the check whether the subnet of %s contains %s returns %s', (prefix, address, expected) => {
+  expect(prefixContains(parsePrefix(prefix, false)!, address)).toBe(expected);
 });
 
 test.each([
@@ -102,14 +102,14 @@ test.each([
   ['1 s', null],
   ['1d', null],
   ['1e3ms', null],
-])('duration %s → %s', (text, expected) => {
+])('parsing the duration %s gives %s', (text, expected) => {
   expect(parseDuration(text)).toBe(expected);
 });
 
-test('a shown duration parses to the same', () => {
+test('a formatted duration parses back to the same value', () => {
   fc.assert(
     fc.property(fc.integer({ min: 1, max: 100_000_000 }), (ms) => {
-      expect(parseDuration(showDuration(ms))).toBe(ms);
+      expect(parseDuration(formatConfigDuration(ms))).toBe(ms);
     }),
   );
 });

@@ -1,30 +1,45 @@
 import { beforeEach, describe, expect, it } from 'vitest';
-import { cipherWith } from '../../drivers/cipher.js';
-import type { Action } from '../../src/action.js';
-import { channelText, encodeBeat, sealBeat, type Beat } from '../../src/frame/heartbeat.js';
-import { encodePoll, POLL_GROUP } from '../../src/frame/poll.js';
-import { PART } from '../../src/frame/part.js';
-import * as health from '../../src/health/monitor.js';
-import { Mutator } from '../frame/mutator.js';
-import { seal } from './fabric.js';
-import { clusterOf, KEY, Wire, type Peer, type Sent } from './wire.js';
-import { KEY_ID } from '../no-cipher.js';
+import { createCipher } from '../../../drivers/cipher.js';
+import type { Action } from '../../../src/core/action.js';
+import {
+  channelKeyDerivationInfo,
+  encodeHeartbeatBody,
+  encryptHeartbeat,
+  type Heartbeat,
+} from '../../../src/core/wire/heartbeat.js';
+import { encodePoll, POLL_MULTICAST_MAC } from '../../../src/core/wire/poll.js';
+import { PART_KIND } from '../../../src/core/wire/part.js';
+import * as health from '../../../src/core/health/monitor.js';
+import { FrameMutator } from '../wire/mutator.js';
+import { fakeAuthTag } from './fabric.js';
+import {
+  heartbeatTestCluster,
+  TEST_CLUSTER_KEY,
+  HeartbeatNetwork,
+  type HeartbeatNode,
+  type SentDatagram,
+} from './heartbeat-network.js';
+import { KEY_ID } from '../../no-cipher.js';
+import { repetitions } from '../../repetitions.js';
 
-const cipher = cipherWith(KEY);
+const cipher = createCipher(TEST_CLUSTER_KEY);
 
-let wire: Wire;
-let alpha: Peer;
-let beta: Peer;
+let wire: HeartbeatNetwork;
+let alpha: HeartbeatNode;
+let beta: HeartbeatNode;
 
 beforeEach(() => {
-  wire = new Wire({ nodes: ['alpha', 'beta', 'gamma'], nets: { hb0: 'private', hb1: 'private', public: 'public' } });
+  wire = new HeartbeatNetwork({
+    nodes: ['alpha', 'beta', 'gamma'],
+    nets: { hb0: 'private', hb1: 'private', public: 'public' },
+  });
   wire.run(3050);
   alpha = wire.peers['alpha']!;
   beta = wire.peers['beta']!;
 });
 
-/** Counters, and since when, aside: nothing else may change by what is refused. */
-function stateOf(node: Peer): string {
+/** Serializes the node's state without drop counters and their timestamps. Rejected input must not change anything else. */
+function stateOf(node: HeartbeatNode): string {
   return JSON.stringify(node.state, (key, value: unknown) =>
     ['dropped', 'badSeals', 'badSealAt', 'otherClusterAt', 'otherFileAt'].includes(key) ? 0 : value,
   );
@@ -38,7 +53,7 @@ interface Arrival {
 }
 
 function inject(
-  node: Peer,
+  node: HeartbeatNode,
   { nic = 'eth0', to = '10.0.0.1', from = '10.0.0.2', bytes }: Arrival,
 ): {
   out: Action[];
@@ -50,19 +65,19 @@ function inject(
   const counts = { ...node.state.dropped };
   const out: Action[] = [];
   node.world.heard.length = 0;
-  health.take(node.world, node.state, wire.now, { kind: 'datagram-received', nic, to, from, bytes }, out);
+  health.handleInput(node.world, node.state, wire.now, { kind: 'datagram-received', nic, to, from, bytes }, out);
   const dropped = Object.keys(node.state.dropped).filter((reason) => node.state.dropped[reason] !== counts[reason]);
   return { out, dropped, same: stateOf(node) === before, heard: node.world.heard.length };
 }
 
 const inert = (reason: string): object => ({ out: [], dropped: [reason], same: true, heard: 0 });
 
-/** A beat of beta's that alpha has not heard yet. */
+/** Builds a heartbeat from beta that alpha has not received yet. */
 function fresh(
-  changes: Partial<Beat> = {},
+  changes: Partial<Heartbeat> = {},
   header: { sequence?: number; incarnation?: string; net?: string } = {},
 ): Uint8Array {
-  const beat: Beat = {
+  const beat: Heartbeat = {
     digest: wire.cluster.digest.slice(0, 32),
     asks: false,
     left: false,
@@ -70,35 +85,42 @@ function fresh(
     accepted: alpha.incarnation,
     claimed: '',
     echo: { sequence: 1, agoMs: 0 },
-    parts: [{ kind: PART.append, bytes: Uint8Array.of(1) }],
+    parts: [{ kind: PART_KIND.append, bytes: Uint8Array.of(1) }],
     ...changes,
   };
   const { sequence = 1000, incarnation = beta.incarnation, net = 'hb0' } = header;
   const channel = { cluster: 'shop', source: 'beta', destination: 'alpha', net, incarnation };
-  return sealBeat(channel, channelText(channel), sequence, encodeBeat(beat), cipher, KEY_ID);
+  return encryptHeartbeat(
+    channel,
+    channelKeyDerivationInfo(channel),
+    sequence,
+    encodeHeartbeatBody(beat),
+    cipher,
+    KEY_ID,
+  );
 }
 
-function last(test: (it: Sent) => boolean): Sent {
+function last(test: (it: SentDatagram) => boolean): SentDatagram {
   return wire.sent.findLast(test)!;
 }
 
-const fromBeta = (it: Sent): boolean => it.node === 'beta' && it.to === '10.0.0.1';
+const fromBeta = (it: SentDatagram): boolean => it.node === 'beta' && it.to === '10.0.0.1';
 
-describe('bad input is inert (S5)', () => {
-  it('a fresh beat is admitted, which the refusals below are measured against', () => {
+describe('invalid input has no effect (S5)', () => {
+  it('a new valid heartbeat is accepted, as the baseline for the rejection tests', () => {
     expect(inject(alpha, { bytes: fresh() })).toMatchObject({ out: [], dropped: [], heard: 1 });
   });
 
-  it('a beat played again', () => {
+  it('a replayed heartbeat is dropped without changing any state', () => {
     expect(inject(alpha, { bytes: last(fromBeta).bytes })).toEqual(inert('heartbeat-replayed'));
   });
 
-  it('a beat of one path played over another', () => {
+  it('a heartbeat from one path that is replayed on another path is dropped', () => {
     const arrival = { nic: 'eth1', to: '10.1.0.1', from: '10.1.0.2', bytes: fresh() };
     expect(inject(alpha, arrival)).toEqual(inert('heartbeat-wrong-net'));
   });
 
-  it('an own beat that comes back, and one for another node', () => {
+  it('a node drops its own reflected heartbeat and a heartbeat addressed to another node', () => {
     const own = last((it) => it.node === 'alpha' && it.to === '10.0.0.2');
     expect(inject(alpha, { bytes: own.bytes })).toEqual(inert('heartbeat-unknown-node'));
     const other = last((it) => it.node === 'beta' && it.to === '10.0.0.3');
@@ -112,11 +134,11 @@ describe('bad input is inert (S5)', () => {
     ['heartbeat-unknown-node', { from: '10.0.0.9' }],
     ['heartbeat-unknown-node', { from: '10.0.0.3' }],
     ['heartbeat-unknown-nic', { nic: 'eth9' }],
-  ])('%s: %j', (reason, arrival) => {
+  ])('a valid heartbeat is dropped with the reason %s if it arrives with %j', (reason, arrival) => {
     expect(inject(alpha, { ...arrival, bytes: fresh() })).toEqual(inert(reason));
   });
 
-  it('a good seal over what is no beat', () => {
+  it('a correctly encrypted but malformed heartbeat is dropped', () => {
     const channel = {
       cluster: 'shop',
       source: 'beta',
@@ -124,8 +146,8 @@ describe('bad input is inert (S5)', () => {
       net: 'hb0',
       incarnation: beta.incarnation,
     };
-    const plain = encodeBeat({
-      ...({} as Beat),
+    const plain = encodeHeartbeatBody({
+      ...({} as Heartbeat),
       digest: '',
       accepted: '',
       claimed: '',
@@ -133,11 +155,11 @@ describe('bad input is inert (S5)', () => {
       parts: [],
     });
     plain[41] = 3;
-    const bytes = sealBeat(channel, channelText(channel), 1000, plain, cipher, KEY_ID);
+    const bytes = encryptHeartbeat(channel, channelKeyDerivationInfo(channel), 1000, plain, cipher, KEY_ID);
     expect(inject(alpha, { bytes })).toEqual(inert('heartbeat-malformed'));
   });
 
-  it('traffic of before the own start proves nothing, and is answered by one question at most', () => {
+  it("heartbeats recorded before a node's restart do not prove that the peer is alive, and trigger at most one challenge", () => {
     const recorded = wire.sent.filter(fromBeta);
     beta.off = true;
     alpha = wire.boot('alpha');
@@ -151,7 +173,7 @@ describe('bad input is inert (S5)', () => {
     expect(alpha.status().paths.map(({ state }) => state)).not.toContain('up');
   });
 
-  it('a recording of an incarnation that was replaced never counts again', () => {
+  it("a recorded heartbeat from an earlier run of a peer's daemon is never accepted again", () => {
     const old = last(fromBeta).bytes;
     wire.boot('beta');
     wire.run(1000);
@@ -159,7 +181,7 @@ describe('bad input is inert (S5)', () => {
     expect(inject(alpha, { bytes: old })).toEqual(inert('heartbeat-retired'));
   });
 
-  it('what an ended daemon left in its kernel, and never was heard before, does not displace its successor', () => {
+  it("a late heartbeat from an unknown, already exited run of a peer's daemon does not displace the current run", () => {
     const successor = beta.incarnation;
     const late = fresh({ echo: { sequence: 1, agoMs: 0 } }, { incarnation: 'eeeeeeeeeeeeeeee' });
     expect(inject(alpha, { bytes: late })).toMatchObject({ dropped: ['heartbeat-unproven'], heard: 0 });
@@ -176,7 +198,7 @@ describe('bad input is inert (S5)', () => {
     expect(inject(alpha, { bytes: answered(1002) })).toMatchObject({ dropped: [], heard: 1 });
   });
 
-  it('one that was replaced and lives is heard again once its successor was silent for nodeTimeout', () => {
+  it("a peer's superseded daemon process that is still alive is accepted again after its successor has been silent for nodeTimeout", () => {
     const { nodeTimeoutMs, heartbeatMs } = alpha.world.cluster.timing;
     const { incarnation } = beta;
     const successor = wire.boot('beta');
@@ -200,7 +222,7 @@ describe('bad input is inert (S5)', () => {
     expect(alarms()).not.toContain('node-copied');
   });
 
-  describe('poll frames of a run that was over before ours heard of it (seed 201684)', () => {
+  describe('poll frames from a peer incarnation that exited before this node saw it (seed 201684)', () => {
     const polled = (sequence: number, heard = alpha.state.nics['eth0']!.sequence): string[] => {
       const bytes = encodePoll(
         {
@@ -220,17 +242,17 @@ describe('bad input is inert (S5)', () => {
           rows: [],
         },
         'shop',
-        POLL_GROUP,
+        POLL_MULTICAST_MAC,
         '02:00:00:00:00:01',
-        seal,
+        fakeAuthTag,
         KEY_ID,
       );
       const counts = { ...alpha.state.dropped };
-      health.take(alpha.world, alpha.state, wire.now, { kind: 'frame-received', nic: 'eth0', bytes }, []);
+      health.handleInput(alpha.world, alpha.state, wire.now, { kind: 'frame-received', nic: 'eth0', bytes }, []);
       return Object.keys(alpha.state.dropped).filter((reason) => alpha.state.dropped[reason] !== counts[reason]);
     };
 
-    it('do not displace its successor, be that heard or silent', () => {
+    it("link poll frames from a peer's exited daemon process do not displace its successor, even if the successor is silent", () => {
       const heard = alpha.state.nics['eth0']!.sequence;
       expect(polled(7, heard)).toEqual(['poll-unproven']);
       beta.asleep = true;
@@ -241,12 +263,12 @@ describe('bad input is inert (S5)', () => {
       expect(alpha.peer('beta')).toMatchObject({ incarnation: beta.incarnation, health: 'alive' });
     });
 
-    it('those of a successor do, once it has heard a frame that was sent after its first one', () => {
+    it("link poll frames from a peer's restarted daemon are accepted once it acknowledges a frame that was sent after it first appeared", () => {
       expect(polled(7)).toEqual(['poll-unproven']);
       const { nics } = alpha.state;
       expect(new Set(Object.values(nics).map(({ sequence }) => sequence)).size).toBe(1);
       expect(polled(8, nics['eth0']!.sequence)).toEqual(['poll-unproven']);
-      // Nor while the present one may only be between two words.
+      // It is also rejected while the current incarnation may only be between two messages.
       expect(polled(8, nics['eth0']!.sequence + 1)).toEqual(['poll-unproven']);
       beta.asleep = true;
       wire.run(2 * alpha.world.cluster.timing.heartbeatMs);
@@ -255,7 +277,7 @@ describe('bad input is inert (S5)', () => {
     });
   });
 
-  it('replays of old incarnations keep nobody from a new session', () => {
+  it("replayed heartbeats from earlier runs of a peer's daemon do not prevent a new session from being established", () => {
     const recorded = wire.sent.filter(fromBeta);
     wire.boot('beta');
     wire.run(500);
@@ -268,7 +290,7 @@ describe('bad input is inert (S5)', () => {
     expect(wire.peers['beta']!.peer('alpha').incarnation).toBe(alphaAgain.incarnation);
   });
 
-  it('an unknown part kind goes to the stages after, an own one stays', () => {
+  it('the health monitor passes heartbeat sections of unknown kinds on to the other modules, but not the sections that it handles itself', () => {
     const parts = [
       { kind: 1, bytes: Uint8Array.of(0) },
       { kind: 200, bytes: Uint8Array.of(5) },
@@ -279,14 +301,14 @@ describe('bad input is inert (S5)', () => {
   });
 });
 
-describe('other keys, clusters and files', () => {
-  it('S12: a node with another cluster file counts for nothing, is named, and its words are not handed on', () => {
-    const cluster = { ...clusterOf(wire.options), digest: 'f'.repeat(64) };
+describe('peers with a different key, cluster or configuration file', () => {
+  it('S12: a peer with a different configuration file is treated as offline and named in an alarm, and its messages are not passed on', () => {
+    const cluster = { ...heartbeatTestCluster(wire.options), digest: 'f'.repeat(64) };
     wire.boot('beta', cluster);
     wire.run(3000);
     expect(alpha.peer('beta').health).toBe('lost');
     expect(alpha.status().alarms.map(({ what, text }) => `${what}: ${text}`)).toContain(
-      'other-file: beta has another cluster file: it counts for nothing until both have the same',
+      'other-file: beta has a different configuration file, so this node ignores it until both have the same configuration',
     );
     expect(alpha.heard.filter(({ node, at }) => node === 'beta' && at > wire.now - 2500)).toEqual([]);
     wire.boot('beta');
@@ -295,7 +317,7 @@ describe('other keys, clusters and files', () => {
     expect(alpha.peer('beta').health).toBe('alive');
   });
 
-  it('another key: named after some, not at once, and over when they stop', () => {
+  it('heartbeats with a different key raise an alarm only after several arrive, and the alarm clears when they stop', () => {
     const stranger = wire.boot('beta', wire.cluster, new Uint8Array(32));
     wire.run(100);
     expect(alpha.alarms()).toEqual([]);
@@ -309,8 +331,8 @@ describe('other keys, clusters and files', () => {
     expect(alpha.alarms()).toEqual(['node-lost']);
   });
 
-  it('another cluster on the same net and addresses: an alarm while it lasts', () => {
-    const stranger = wire.boot('gamma', { ...clusterOf(wire.options), name: 'ship' });
+  it('heartbeats from another cluster on the same addresses raise an alarm for as long as they continue', () => {
+    const stranger = wire.boot('gamma', { ...heartbeatTestCluster(wire.options), name: 'ship' });
     wire.run(3000);
     expect(alpha.alarms().sort()).toEqual(['node-lost', 'other-cluster']);
     expect(alpha.state.dropped['heartbeat-other-cluster']).toBeGreaterThan(10);
@@ -320,18 +342,18 @@ describe('other keys, clusters and files', () => {
   });
 });
 
-/** BATON_FUZZ=10000000 plays more; FUZZ_SEED repeats a run. */
+/** BATON_REPEAT=100 plays more; FUZZ_SEED repeats a run. */
 describe('mutated and forged datagrams', () => {
-  const count = Number(process.env['BATON_FUZZ'] ?? 100_000);
+  const count = repetitions(100_000);
   const seed = Number(process.env['FUZZ_SEED'] ?? Math.floor(Math.random() * 2 ** 32));
 
-  it(`none of ${count} is admitted or changes anything (FUZZ_SEED=${seed})`, () => {
+  it(`none of ${count} mutated or forged heartbeats is accepted or changes any state (FUZZ_SEED=${seed})`, () => {
     const arrivals = [
       { nic: 'eth0', to: '10.0.0.1', from: '10.0.0.2' },
       { nic: 'eth1', to: '10.1.0.1', from: '10.1.0.2' },
       { nic: 'eth2', to: '10.2.0.1', from: '10.2.0.2' },
     ];
-    const forger = cipherWith(new Uint8Array(32).fill(9));
+    const forger = createCipher(new Uint8Array(32).fill(9));
     const channel = {
       cluster: 'shop',
       source: 'beta',
@@ -342,12 +364,12 @@ describe('mutated and forged datagrams', () => {
     const heard = wire.sent.filter(({ node }) => node !== 'gamma').map(({ bytes }) => bytes);
     const unheard = [fresh(), fresh({ asks: true }, { sequence: 1001 }), fresh({}, { net: 'hb1', sequence: 1002 })];
     const forged = Array.from({ length: 50 }, (_, i) =>
-      sealBeat(
+      encryptHeartbeat(
         channel,
-        channelText(channel),
+        channelKeyDerivationInfo(channel),
         1003 + i,
-        encodeBeat({
-          ...({} as Beat),
+        encodeHeartbeatBody({
+          ...({} as Heartbeat),
           digest: '',
           accepted: alpha.incarnation,
           claimed: '',
@@ -360,7 +382,7 @@ describe('mutated and forged datagrams', () => {
     );
     const corpus = [...heard.slice(-100), ...Array.from({ length: 30 }, () => unheard).flat(), ...forged];
     const good = new Set(unheard.map((bytes) => Buffer.from(bytes).toString('latin1')));
-    const mutator = new Mutator(seed);
+    const mutator = new FrameMutator(seed);
     const before = stateOf(alpha);
     const { world, state } = alpha;
     const out: Action[] = [];
@@ -368,7 +390,7 @@ describe('mutated and forged datagrams', () => {
     for (let i = 0; i < count; i++) {
       const bytes = mutator.mutate(mutator.pick(corpus), mutator.pick(corpus));
       if (good.has(Buffer.from(bytes).toString('latin1'))) continue;
-      health.take(world, state, wire.now, { kind: 'datagram-received', ...mutator.pick(arrivals), bytes }, out);
+      health.handleInput(world, state, wire.now, { kind: 'datagram-received', ...mutator.pick(arrivals), bytes }, out);
       if (out.length + world.heard.length > 0) throw new Error(`admitted: ${Buffer.from(bytes).toString('hex')}`);
       if (i % 10_000 === 0) expect(stateOf(alpha)).toBe(before);
     }

@@ -1,6 +1,11 @@
 import { describe, expect, it } from 'vitest';
-import { bridgedNet, isShared, netOf, nicsOn } from '../../src/health/bridged.js';
-import { parseCluster } from '../../src/config/parse.js';
+import {
+  bridgedNetName,
+  bridgesSeveralConfiguredNets,
+  bridgedNetConfig,
+  nicsOnBridgedNet,
+} from '../../../src/core/health/bridged.js';
+import { parseCluster } from '../../../src/config/parse.js';
 
 const cluster = parseCluster(
   `cluster: shop
@@ -20,26 +25,29 @@ nodes:
 );
 const world = { cluster };
 
-describe('bridged nets', () => {
-  it('are those that share a standby on any node, also by way of a third, under the name of the first', () => {
-    expect(['public', 'lan', 'far', 'heart'].map((net) => bridgedNet(world, net))).toEqual([
+describe('bridged networks', () => {
+  it('networks that share a standby NIC on any node, even transitively, are monitored as one bridged network named after the first', () => {
+    expect(['public', 'lan', 'far', 'heart'].map((net) => bridgedNetName(world, net))).toEqual([
       'public',
       'public',
       'public',
       'heart',
     ]);
-    expect(isShared(world, 'public')).toBe(true);
-    expect(isShared(world, 'heart')).toBe(false);
+    expect(bridgesSeveralConfiguredNets(world, 'public')).toBe(true);
+    expect(bridgesSeveralConfiguredNets(world, 'heart')).toBe(false);
   });
 
-  it('have the targets of all their nets', () => {
-    expect(netOf(world, 'public').targets.map(({ address }) => address)).toEqual(['10.77.0.254', '10.88.0.254']);
-    expect(netOf(world, 'heart').targets).toEqual([]);
+  it('a bridged network has the ping targets of all its member networks', () => {
+    expect(bridgedNetConfig(world, 'public').targets.map(({ address }) => address)).toEqual([
+      '10.77.0.254',
+      '10.88.0.254',
+    ]);
+    expect(bridgedNetConfig(world, 'heart').targets).toEqual([]);
   });
 
-  it('have each NIC once, the primaries first', () => {
+  it('a bridged network lists each NIC once, with the primaries first', () => {
     const [alpha, beta] = cluster.nodes;
-    expect(nicsOn(world, alpha!, 'public')).toEqual(['eth0', 'eth1', 'eth4', 'eth2', 'eth3', 'eth5']);
-    expect(nicsOn(world, beta!, 'public')).toEqual(['eth1', 'eth4', 'eth5']);
+    expect(nicsOnBridgedNet(world, alpha!, 'public')).toEqual(['eth0', 'eth1', 'eth4', 'eth2', 'eth3', 'eth5']);
+    expect(nicsOnBridgedNet(world, beta!, 'public')).toEqual(['eth1', 'eth4', 'eth5']);
   });
 });

@@ -1,12 +1,15 @@
-/** Swapped cables, a cable in the wrong switch, and joined nets, told from each other by all nodes alike. */
+/**
+ * Tests that all nodes agree in distinguishing swapped cables, a cable in the wrong switch, and networks that are
+ * joined by mistake.
+ */
 import { describe, expect, it } from 'vitest';
 import { Fabric, type FabricOptions } from './fabric.js';
 
 const FINE = { eth0: 'A', hb0: 'private:C' };
 const SWAPPED = { eth0: 'C', hb0: 'private:A' };
 
-/** What each node says after some seconds; the switches A and C have nothing to do with each other. */
-function said(options: FabricOptions): Record<string, string[]> {
+/** Returns the cabling alarms of each node after six seconds. Switches A and C are not connected. */
+function cablingAlarms(options: FabricOptions): Record<string, string[]> {
   const fabric = new Fabric(options);
   fabric.trunk = false;
   fabric.run(6000);
@@ -20,28 +23,32 @@ function said(options: FabricOptions): Record<string, string[]> {
 
 const both = (text: string): Record<string, string[]> => ({ alpha: [text], beta: [text] });
 const all = (text: string): Record<string, string[]> => ({ ...both(text), gamma: [text] });
-const joined = 'the nets private and public are joined: a cable or a switch port connects them';
+const joined = 'the networks private and public should be separate, but a cable or a switch port connects them';
 const swapped = (node: string, nic = 'eth0'): string =>
-  `the cables of two cards of ${node} are swapped: ${nic} (net public) and hb0 (net private)`;
+  `the cables of two interfaces of ${node} are swapped: ${nic} (network public) and hb0 (network private)`;
 
-describe('alarm cabling', () => {
+describe('the cabling alarm', () => {
   it.each<[string, FabricOptions, Record<string, string[]>]>([
-    ['three nodes: whose are swapped', { nodes: { alpha: SWAPPED, beta: FINE, gamma: FINE } }, all(swapped('alpha'))],
     [
-      'two nodes: a target tells whose are swapped',
+      'names the node with swapped cables in a three-node cluster',
+      { nodes: { alpha: SWAPPED, beta: FINE, gamma: FINE } },
+      all(swapped('alpha')),
+    ],
+    [
+      'uses a ping target to find which of two nodes has swapped cables',
       { nodes: { alpha: SWAPPED, beta: FINE }, targets: ['10.77.0.254'], aimed: 'public' },
       both(swapped('alpha')),
     ],
     [
-      'two nodes and nothing to tell by',
+      'names both of two nodes if nothing shows whose cables are swapped',
       { nodes: { alpha: SWAPPED, beta: FINE } },
       both(
-        'the cables of two cards are swapped: either at alpha: eth0 (net public) and hb0 (net private), ' +
-          'or at beta: eth0 (net public) and hb0 (net private)',
+        'the cables of two interfaces are swapped, either on alpha: eth0 (network public) and hb0 (network private), ' +
+          'or on beta: eth0 (network public) and hb0 (network private)',
       ),
     ],
     [
-      'two nodes: a standby in place of the private card',
+      'reports a standby NIC that is swapped with the private NIC',
       {
         nodes: {
           alpha: { eth0: 'A', eth1: 'C', hb0: 'private:A' },
@@ -51,17 +58,17 @@ describe('alarm cabling', () => {
       both(swapped('alpha', 'eth1')),
     ],
     [
-      'one cable in the wrong switch',
+      'reports a single cable in the wrong switch',
       { nodes: { alpha: { eth0: 'A', hb0: 'private:A' }, beta: FINE, gamma: FINE } },
-      all('hb0 (net private) of alpha is plugged into net public'),
+      all('hb0 (network private) of alpha is plugged into the wrong network, public'),
     ],
     [
-      'all in one switch, two nodes',
+      'reports joined networks when all NICs of two nodes share a switch',
       { nodes: { alpha: { eth0: 'A', hb0: 'private:A' }, beta: { eth0: 'A', hb0: 'private:A' } } },
       both(joined),
     ],
     [
-      'all in one switch, three nodes with a standby',
+      'reports joined networks when all NICs of three nodes with standbys share a switch',
       {
         nodes: {
           alpha: { eth0: 'A', eth1: 'A', hb0: 'private:A' },
@@ -71,10 +78,12 @@ describe('alarm cabling', () => {
       },
       all(joined),
     ],
-    ['none where all is well', { nodes: { alpha: FINE, beta: FINE } }, { alpha: [], beta: [] }],
-  ])('%s', (_what, options, expected) => expect(said(options)).toEqual(expected));
+    ['is not raised when the cabling is correct', { nodes: { alpha: FINE, beta: FINE } }, { alpha: [], beta: [] }],
+  ])('the alarm for cables plugged into the wrong network %s', (_what, options, expected) =>
+    expect(cablingAlarms(options)).toEqual(expected),
+  );
 
-  it('says it once, and ends when the cables are right', () => {
+  it('the cabling alarm is raised once and clears when the cables are corrected', () => {
     const fabric = new Fabric({ nodes: { alpha: SWAPPED, beta: FINE, gamma: FINE } });
     fabric.trunk = false;
     fabric.run(6000);

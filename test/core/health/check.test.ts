@@ -1,27 +1,27 @@
 import { describe, expect, it, test } from 'vitest';
-import type { Action } from '../../src/action.js';
-import type { Cluster } from '../../src/config/cluster.js';
-import { encodeCheckReport } from '../../src/frame/check-report.js';
+import type { Action } from '../../../src/core/action.js';
+import type { Cluster } from '../../../src/config/cluster.js';
+import { encodeCheckReport } from '../../../src/core/wire/check-report.js';
 import {
-  checkReport,
-  checkVerdict,
-  forgiveChecks,
-  runChecks,
-  takeCheckReport,
-  takeResult,
-} from '../../src/health/check.js';
-import { start } from '../../src/health/start.js';
-import type { World } from '../../src/world.js';
-import { BARE_PACKAGE } from '../bare-cluster.js';
+  buildCheckReport,
+  checkResultOnNode,
+  discardChecksAfterDaemonStall,
+  runDueChecks,
+  handleCheckReport,
+  handleCheckResult,
+} from '../../../src/core/health/check.js';
+import { initialState } from '../../../src/core/health/initial-state.js';
+import type { NodeContext } from '../../../src/core/world.js';
+import { PACKAGE_DEFAULTS } from '../../bare-cluster.js';
 import { Fabric } from './fabric.js';
 
 const EVERY_MS = 2000;
 
-/** Node alpha, with as many checks of package `web`. */
+/** Simulates node alpha with `count` health checks for the package `web`. */
 class Host {
   now = 10_000;
   readonly out: Action[] = [];
-  readonly world: World;
+  readonly world: NodeContext;
   readonly state;
 
   constructor(count = 1, nodes = ['alpha', 'beta']) {
@@ -31,52 +31,52 @@ class Host {
       ...check,
       target: { kind: 'tcp' as const, host: '127.0.0.1', port: 80 + i },
     }));
-    const cluster: Cluster = { ...world.cluster, packages: [{ ...BARE_PACKAGE, name: 'web', nodes, checks }] };
+    const cluster: Cluster = { ...world.cluster, packages: [{ ...PACKAGE_DEFAULTS, name: 'web', nodes, checks }] };
     this.world = { ...world, cluster };
-    this.state = start(this.world, this.now);
+    this.state = initialState(this.world, this.now);
   }
 
   get #context() {
     return { world: this.world, state: this.state, now: this.now, out: this.out };
   }
 
-  /** Ids of the checks that are begun. */
+  /** Runs the checks that are due and returns their IDs. */
   wake(): number[] {
     const from = this.out.length;
-    runChecks(this.#context);
+    runDueChecks(this.#context);
     return this.out.slice(from).flatMap((action) => (action.kind === 'run-check' ? [action.id] : []));
   }
 
   answer(id: number, result: 'passes' | 'fails' | 'unknown'): void {
     this.now += 1;
-    takeResult(this.#context, { kind: 'check-answered', id, result, text: 'ECONNREFUSED' });
+    handleCheckResult(this.#context, { kind: 'check-answered', id, result, text: 'ECONNREFUSED' });
   }
 
-  /** `+` succeeds, `-` fails, `?` is not known. */
+  /** Runs one round of checks with the given result: `+` passes, `-` fails and `?` is unknown. */
   round(sign: string): void {
     for (const id of this.wake()) this.answer(id, sign === '+' ? 'passes' : sign === '-' ? 'fails' : 'unknown');
     this.now += EVERY_MS;
   }
 
-  hear(passes: boolean, failure = 0): void {
+  receivePeerReport(passes: boolean, failure = 0): void {
     const told = { passes, failing: passes ? null : 0, failure };
-    takeCheckReport(this.#context, 'beta', encodeCheckReport({ first: 0, packages: [told] }).bytes);
+    handleCheckReport(this.#context, 'beta', encodeCheckReport({ first: 0, packages: [told] }).bytes);
   }
 
   stall(): void {
-    forgiveChecks(this.#context);
+    discardChecksAfterDaemonStall(this.#context);
   }
 
   verdict(node = 'alpha') {
-    return checkVerdict(this.world, this.state, node, 'web')!;
+    return checkResultOnNode(this.world, this.state, node, 'web')!;
   }
 
   report() {
-    return checkReport(this.#context, 0);
+    return buildCheckReport(this.#context, 0);
   }
 }
 
-describe('fall 3, rise 2', () => {
+describe('a health check with fall 3 and rise 2', () => {
   test.each([
     ['', null],
     ['+', true],
@@ -90,13 +90,16 @@ describe('fall 3, rise 2', () => {
     ['+---++', true],
     ['+-?-?-', false],
     ['+???????', true],
-  ])('%s', (signs, passes) => {
-    const host = new Host();
-    for (const sign of signs) host.round(sign);
-    expect(host.verdict().passes).toBe(passes);
-  });
+  ])(
+    'a health check goes down after 3 failures in a row and up after 2 passes in a row (results "%s")',
+    (signs, passes) => {
+      const host = new Host();
+      for (const sign of signs) host.round(sign);
+      expect(host.verdict().passes).toBe(passes);
+    },
+  );
 
-  it('tells the journal of each change, with its check and what was said', () => {
+  it("each change of a health check's state is written to the event log with the check and its error text", () => {
     const host = new Host();
     for (const sign of '+---++') host.round(sign);
     const told = host.out.flatMap((action) => (action.kind === 'journal' ? [action.entry] : []));
@@ -107,8 +110,8 @@ describe('fall 3, rise 2', () => {
   });
 });
 
-describe('several checks', () => {
-  it('pass when all of them do, and fail by the first that does', () => {
+describe('several health checks for one package', () => {
+  it('a package with several health checks passes only when all of them have passed', () => {
     const host = new Host(2);
     const [first, second] = host.wake() as [number, number];
     host.answer(first, 'passes');
@@ -117,7 +120,7 @@ describe('several checks', () => {
     expect(host.verdict()).toEqual({ passes: true, failing: null, failure: 0 });
   });
 
-  it('none is begun again while it is under way, however long', () => {
+  it('a health check is not started again while it is still running, however long it takes', () => {
     const host = new Host(2);
     const [first] = host.wake() as [number, number];
     host.answer(first, 'passes');
@@ -126,43 +129,43 @@ describe('several checks', () => {
   });
 });
 
-describe('other nodes', () => {
-  it('once one fails, this one looks at once', () => {
+describe('health check results from other nodes', () => {
+  it('a node runs its own health check immediately when a peer reports a new failure', () => {
     const host = new Host();
     host.round('+');
     host.now -= EVERY_MS / 2;
     expect(host.wake()).toEqual([]);
-    host.hear(true);
+    host.receivePeerReport(true);
     expect(host.wake()).toEqual([]);
-    host.hear(false, 1);
+    host.receivePeerReport(false, 1);
     expect(host.verdict('beta').passes).toBe(false);
     expect(host.verdict().failure).toBe(0);
     expect(host.wake()).toEqual([2]);
-    // Said with each beat, and heard of once.
+    // The failure is repeated in every heartbeat, but it triggers a check only once.
     host.answer(2, 'passes');
-    host.hear(false, 1);
+    host.receivePeerReport(false, 1);
     expect(host.wake()).toEqual([]);
     expect(host.verdict().failure).toBe(1);
   });
 
-  it('failures are numbered over all nodes', () => {
+  it('health check failures get sequence numbers that order them across all nodes', () => {
     const host = new Host();
-    host.hear(true, 4);
+    host.receivePeerReport(true, 4);
     for (const sign of '+---') host.round(sign);
     expect(host.verdict()).toEqual({ passes: false, failing: 0, failure: 5 });
-    host.hear(false, 9);
+    host.receivePeerReport(false, 9);
     expect(host.verdict().failure).toBe(5);
   });
 
-  it('what failed before others were heard is newer than all that they know', () => {
+  it('a failure that occurred before any peer report arrived is renumbered as newer than all failures known to the peers', () => {
     const host = new Host();
     for (const sign of '---') host.round(sign);
     expect(host.verdict().failure).toBe(1);
-    host.hear(true, 4);
+    host.receivePeerReport(true, 4);
     expect(host.verdict().failure).toBe(5);
   });
 
-  it('a node that may not run it looks at nothing, and knows nothing', () => {
+  it('a node that may not run a package does not run its health checks and has no result for it', () => {
     const host = new Host(1, ['beta']);
     expect(host.wake()).toEqual([]);
     expect(host.verdict().passes).toBeNull();
@@ -170,7 +173,7 @@ describe('other nodes', () => {
   });
 });
 
-it('what was under way while the daemon slept counts for nothing', () => {
+it('the result of a health check that was running while the daemon stalled is discarded', () => {
   const host = new Host();
   host.round('+');
   const [id] = host.wake() as [number];
@@ -178,4 +181,16 @@ it('what was under way while the daemon slept counts for nothing', () => {
   host.answer(id, 'fails');
   expect(host.state.dropped['check-unasked']).toBe(1);
   expect(host.wake()).toEqual([id + 1]);
+});
+
+it('a hung service fails its health check even if the daemon stalls during every attempt', () => {
+  const host = new Host();
+  host.round('+');
+  for (let attempt = 0; attempt < 12; attempt++) {
+    const [id] = host.wake();
+    host.stall();
+    host.answer(id!, 'fails');
+    host.now += EVERY_MS;
+  }
+  expect(host.verdict().passes).toBe(false);
 });

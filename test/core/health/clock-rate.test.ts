@@ -1,20 +1,26 @@
-/** Rates of two clocks, measured by words that take their time. */
+/** Tests measuring the relative rate of two clocks with messages that are delayed in transit. */
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import type { Action } from '../../src/action.js';
-import { clockPart, FASTER_MAX, FASTER_MIN, startClock, takeClock } from '../../src/health/clock-rate.js';
-import type { HealthState } from '../../src/health/state.js';
-import type { PeerState } from '../../src/health/peer-state.js';
-import type { Ms } from '../../src/input.js';
+import type { Action } from '../../../src/core/action.js';
+import {
+  buildClockReportForHeartbeat,
+  CLOCK_RATE_DIFFERENCE_MAX,
+  CLOCK_RATE_DIFFERENCE_MIN,
+  initialClockState,
+  handleClockReport,
+} from '../../../src/core/health/clock-rate.js';
+import type { HealthState } from '../../../src/core/health/state.js';
+import type { PeerState } from '../../../src/core/health/peer-state.js';
+import type { Ms } from '../../../src/core/input.js';
 
-interface Weather {
-  /** How long a word is under way. */
+interface NetworkConditions {
+  /** Returns the transit time of a message. */
   delayMs: (at: Ms, sent: number) => Ms;
-  /** Of all words so many are lost. */
+  /** Returns whether the message with this sequence number is lost. */
   loses?: (sent: number) => boolean;
 }
 
-/** One end: its clock, and what it knows of the other's. */
+/** One node, with its own clock and its measurements of the peer's clock. */
 class End {
   readonly state = { alarms: {}, decisions: [] } as unknown as HealthState;
   readonly peer: PeerState;
@@ -27,7 +33,7 @@ class End {
     other: string,
     origin: Ms,
   ) {
-    this.peer = { node: other, clock: startClock() } as unknown as PeerState;
+    this.peer = { node: other, clock: initialClockState() } as unknown as PeerState;
     this.#from.own = origin;
   }
 
@@ -48,13 +54,13 @@ class End {
 class Pair {
   readonly alpha = new End('alpha', 'beta', 5000);
   readonly beta = new End('beta', 'alpha', 8_000_000);
-  readonly #weather: Weather;
+  readonly #conditions: NetworkConditions;
   #at: Ms = 0;
   #sent = 0;
-  #under: { at: Ms; arrive: () => void }[] = [];
+  #inFlight: { at: Ms; arrive: () => void }[] = [];
 
-  constructor(weather: Weather) {
-    this.#weather = weather;
+  constructor(weather: NetworkConditions) {
+    this.#conditions = weather;
   }
 
   run(forMs: Ms): void {
@@ -66,18 +72,18 @@ class Pair {
   }
 
   #send(from: End, to: End, laterMs: Ms): void {
-    const part = clockPart(from.peer, from.now(this.#at + laterMs));
+    const part = buildClockReportForHeartbeat(from.peer, from.now(this.#at + laterMs));
     if (part === null) return;
     const sent = this.#sent++;
-    if (this.#weather.loses?.(sent) === true) return;
-    const at = this.#at + laterMs + this.#weather.delayMs(this.#at, sent);
-    const arrive = (): void => takeClock(to.state, to.peer, part, true, to.now(at), to.out);
-    this.#under.push({ at, arrive });
+    if (this.#conditions.loses?.(sent) === true) return;
+    const at = this.#at + laterMs + this.#conditions.delayMs(this.#at, sent);
+    const arrive = (): void => handleClockReport(to.state, to.peer, part, true, to.now(at), to.out);
+    this.#inFlight.push({ at, arrive });
   }
 
   #deliver(): void {
-    const due = this.#under.filter(({ at }) => at <= this.#at).sort((a, b) => a.at - b.at);
-    this.#under = this.#under.filter(({ at }) => at > this.#at);
+    const due = this.#inFlight.filter(({ at }) => at <= this.#at).sort((a, b) => a.at - b.at);
+    this.#inFlight = this.#inFlight.filter(({ at }) => at > this.#at);
     for (const { arrive } of due) arrive();
   }
 
@@ -88,71 +94,100 @@ class Pair {
   }
 }
 
-const LAN: Weather = { delayMs: (_, sent) => 0.2 + 0.1 * (sent % 3) };
-/** Up to 50 ms, each its own. */
-const JITTER: Weather = { delayMs: (_, sent) => ((sent * 7919) % 500) / 10 };
+const LAN: NetworkConditions = { delayMs: (_, sent) => 0.2 + 0.1 * (sent % 3) };
+/** Each message has its own delay of up to 50 ms. */
+const JITTER: NetworkConditions = { delayMs: (_, sent) => ((sent * 7919) % 500) / 10 };
 
 interface Row {
   what: string;
   alpha: number;
   beta: number;
-  weather?: Weather;
-  /** What alpha and beta say of each other. */
+  weather?: NetworkConditions;
+  /** The expected alarm texts on alpha and on beta, or null if no alarm is expected. */
   says: [RegExp, RegExp] | null;
 }
 
-describe('clocks whose rates differ by more than leases allow for are an alarm, at both', () => {
+describe('both nodes raise an alarm when their clock rates differ by more than leases allow', () => {
   test.each<Row>([
-    { what: 'right', alpha: 0, beta: 0, says: null },
-    { what: 'both at the bound, each its own way', alpha: -1000, beta: 1000, says: null },
-    { what: 'and the other way', alpha: 1000, beta: -1000, says: null },
-    { what: 'a little beyond', alpha: -1100, beta: 1000, says: [/beta runs 2[01]\d\d to 21\d\d ppm faster/, /slower/] },
-    { what: 'one far beyond', alpha: 0, beta: 5000, says: [/beta runs .* ppm faster/, /alpha runs .* ppm slower/] },
-    { what: 'one far too slow', alpha: 0, beta: -5000, says: [/slower/, /faster/] },
-    { what: 'beyond, on a path with jitter', alpha: 0, beta: 5000, weather: JITTER, says: [/faster/, /slower/] },
-    { what: 'at the bound, on a path with jitter', alpha: -1000, beta: 1000, weather: JITTER, says: null },
+    { what: 'is not raised when both clocks are accurate', alpha: 0, beta: 0, says: null },
     {
-      what: 'a path on which everything takes a second longer from then on',
+      what: 'is not raised when one clock is slow and the other fast, both at the limit',
+      alpha: -1000,
+      beta: 1000,
+      says: null,
+    },
+    {
+      what: 'is not raised when one clock is fast and the other slow, both at the limit',
+      alpha: 1000,
+      beta: -1000,
+      says: null,
+    },
+    {
+      what: 'is raised when the difference is slightly over the limit',
+      alpha: -1100,
+      beta: 1000,
+      says: [/beta runs 2[01]\d\d to 21\d\d ppm faster/, /slower/],
+    },
+    {
+      what: 'is raised when one clock is far too fast',
+      alpha: 0,
+      beta: 5000,
+      says: [/beta runs .* ppm faster/, /alpha runs .* ppm slower/],
+    },
+    { what: 'is raised when one clock is far too slow', alpha: 0, beta: -5000, says: [/slower/, /faster/] },
+    {
+      what: 'is raised for a difference over the limit on a path with jitter',
+      alpha: 0,
+      beta: 5000,
+      weather: JITTER,
+      says: [/faster/, /slower/],
+    },
+    { what: 'is not raised at the limit on a path with jitter', alpha: -1000, beta: 1000, weather: JITTER, says: null },
+    {
+      what: 'is not raised when the path delay suddenly grows by a second',
       alpha: 0,
       beta: 0,
       weather: { delayMs: (at) => (at < 100_000 ? 0.2 : 1000) },
       says: null,
     },
     {
-      what: 'the way back alone takes a second longer',
+      what: 'is not raised when only the return path slows down by a second',
       alpha: 0,
       beta: 0,
       weather: { delayMs: (at, sent) => (at < 100_000 || sent % 2 === 0 ? 0.2 : 1000) },
       says: null,
     },
     {
-      what: 'nothing comes through',
+      what: 'is not raised when all messages are lost',
       alpha: 0,
       beta: 9000,
       weather: { delayMs: () => 1, loses: () => true },
       says: null,
     },
     {
-      what: 'one is not heard by the other',
+      what: 'is not raised when all messages in one direction are lost',
       alpha: 0,
       beta: 9000,
       weather: { ...LAN, loses: (n) => n % 2 === 1 },
       says: null,
     },
-  ])('$what', ({ alpha, beta, weather = LAN, says }) => {
-    const pair = new Pair(weather);
-    pair.drift(alpha, beta);
-    pair.run(180_000);
-    const [ofBeta] = Object.values(pair.alpha.state.alarms);
-    const [ofAlpha] = Object.values(pair.beta.state.alarms);
-    if (says === null) expect([ofBeta, ofAlpha, ...pair.alpha.told]).toEqual([undefined, undefined]);
-    else {
-      expect(ofBeta).toMatchObject({ what: 'clock-rate', text: expect.stringMatching(says[0]) as string });
-      expect(ofAlpha).toMatchObject({ what: 'clock-rate', text: expect.stringMatching(says[1]) as string });
-    }
-  });
+  ])(
+    'the alarm for node clocks that drift apart faster than the limit $what',
+    ({ alpha, beta, weather = LAN, says }) => {
+      const pair = new Pair(weather);
+      pair.drift(alpha, beta);
+      pair.run(180_000);
+      const [ofBeta] = Object.values(pair.alpha.state.alarms);
+      const [ofAlpha] = Object.values(pair.beta.state.alarms);
+      if (says === null) expect([ofBeta, ofAlpha, ...pair.alpha.told]).toEqual([undefined, undefined]);
+      else {
+        expect(ofBeta).toMatchObject({ what: 'clock-rate', text: expect.stringMatching(says[0]) as string });
+        expect(ofAlpha).toMatchObject({ what: 'clock-rate', text: expect.stringMatching(says[1]) as string });
+      }
+    },
+  );
 
-  test('it takes a minute to be sure, and as long until it is over', () => {
+  test('the clock rate alarm takes about a minute to be raised and about a minute to clear', () => {
     const pair = new Pair(LAN);
     pair.run(100_000);
     pair.drift(0, 6000);
@@ -169,22 +204,25 @@ describe('clocks whose rates differ by more than leases allow for are an alarm, 
     expect(pair.alpha.state.decisions).toHaveLength(2);
   });
 
-  test('what an answer to a daemon that was here before says of the way counts for nothing', () => {
+  test('a clock reply addressed to a previous run of the daemon is not used to measure clock drift', () => {
     const end = new End('alpha', 'beta', 0);
-    const old = clockPart({ ...end.peer, clock: { ...startClock(), heard: { time: 77, at: 0 } } }, 1000)!;
-    takeClock(end.state, end.peer, old, false, 1000, end.out);
+    const old = buildClockReportForHeartbeat(
+      { ...end.peer, clock: { ...initialClockState(), heard: { time: 77, at: 0 } } },
+      1000,
+    )!;
+    handleClockReport(end.state, end.peer, old, false, 1000, end.out);
     expect(end.peer.clock.samples).toEqual([]);
-    takeClock(end.state, end.peer, old, true, 1000, end.out);
+    handleClockReport(end.state, end.peer, old, true, 1000, end.out);
     expect(end.peer.clock.samples).toHaveLength(1);
   });
 
-  test('the bounds are those of T(d): of a fast observer and a slow holder, and of the reverse', () => {
-    expect(FASTER_MAX).toBeCloseTo(0.002002002, 9);
-    expect(FASTER_MIN).toBeCloseTo(-0.001998002, 9);
+  test('the clock drift limits follow from the lease expiry bound T(d), for a fast observer with a slow lease holder and for the reverse', () => {
+    expect(CLOCK_RATE_DIFFERENCE_MAX).toBeCloseTo(0.002002002, 9);
+    expect(CLOCK_RATE_DIFFERENCE_MIN).toBeCloseTo(-0.001998002, 9);
   });
 });
 
-test('no alarm is false, however long words take, and however many are lost, while both clocks keep to the bound', () => {
+test('no false clock rate alarm is raised under any message delay or loss while both clocks stay within the drift limit', () => {
   const ppm = fc.oneof(fc.constantFrom(-1000, 1000), fc.integer({ min: -1000, max: 1000 }));
   const drawn = fc.record({
     drifts: fc.array(fc.tuple(ppm, ppm), { minLength: 1, maxLength: 4 }),
@@ -192,7 +230,7 @@ test('no alarm is false, however long words take, and however many are lost, whi
       minLength: 1,
       maxLength: 40,
     }),
-    /** Everything takes so much longer from then on, in one direction or both. */
+    /** From the time `at`, all messages take `byMs` longer, in one direction or in both. */
     shift: fc.record({
       at: fc.integer({ min: 0, max: 200_000 }),
       byMs: fc.constantFrom(0, 5, 500, 10_000),

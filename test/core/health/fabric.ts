@@ -1,45 +1,48 @@
 /**
- * A tiny net in memory for the health stage alone: nodes that run the real monitor, switches joined by one trunk each,
- * a target, and faults. Frames take TRANSIT_MS. Virtual time.
+ * A small in-memory network that runs in virtual time and tests only the health stage. It has nodes that run the real
+ * NIC monitor, switches joined by one trunk each, a ping target, and faults. Frames take `TRANSIT_MS` to arrive.
  */
-import { POLL_LENGTH_MAX } from '../../src/frame/poll.js';
-import { BARE, BARE_NET } from '../bare-cluster.js';
-import { KEY_ID, noCipher } from '../no-cipher.js';
-import type { Action } from '../../src/action.js';
-import type { Cluster, Net, Timing } from '../../src/config/cluster.js';
-import { profiles } from '../../src/config/timing.js';
-import { arpReply, decodeArp } from '../../src/frame/arp.js';
-import { decodeEthernet, ETHERTYPE_ARP, ETHERTYPE_IPV6 } from '../../src/frame/ethernet.js';
-import { decodeNdp, neighbourAnswer } from '../../src/frame/ndp.js';
-import * as health from '../../src/health/monitor.js';
-import { describe as describeVerdict } from '../../src/health/verdict.js';
-import type { Input, NicObservation } from '../../src/input.js';
-import type { JournalEntry } from '../../src/status.js';
+import { POLL_LENGTH_MAX } from '../../../src/core/wire/poll.js';
+import { CLUSTER_DEFAULTS, NET_DEFAULTS } from '../../bare-cluster.js';
+import { KEY_ID, throwingCipher } from '../../no-cipher.js';
+import type { Action } from '../../../src/core/action.js';
+import type { Cluster, Net, Timing } from '../../../src/config/cluster.js';
+import { TIMING_PROFILES } from '../../../src/config/timing.js';
+import { arpReply, decodeArp } from '../../../src/core/wire/arp.js';
+import { decodeEthernet, ETHERTYPE_ARP, ETHERTYPE_IPV6 } from '../../../src/core/wire/ethernet.js';
+import { decodeNdp, neighborAdvertisementReply } from '../../../src/core/wire/ndp.js';
+import * as health from '../../../src/core/health/monitor.js';
+import { verdictLabel as describeVerdict } from '../../../src/core/health/verdict.js';
+import type { Input, NicObservation } from '../../../src/core/input.js';
+import type { JournalEntry } from '../../../src/core/status.js';
 import type { Fault } from './faults.js';
-import { FIRST_FILE } from '../../src/revision.js';
-import type { World } from '../../src/world.js';
+import { INITIAL_RUNNING_CONFIG } from '../../../src/core/revision.js';
+import type { NodeContext } from '../../../src/core/world.js';
 
 export const TRANSIT_MS = 0.2;
 
-export const DEFAULT: Timing = profiles.default;
-export const FAST: Timing = { ...DEFAULT, pollMs: 20, carrierPollMs: 10 };
+export const DEFAULT_TIMING: Timing = TIMING_PROFILES.default;
+export const FAST_TIMING: Timing = { ...DEFAULT_TIMING, pollMs: 20, carrierPollMs: 10 };
 
 export interface FabricOptions {
-  /** node → NIC → switch; the first NIC is the primary. Net `public`, or the net named before a colon: `private:A`. */
+  /**
+   * Maps each node to its NICs, and each NIC to its switch. The first NIC is the primary. The network is `public`
+   * unless one is named before a colon, as in `private:A`.
+   */
   nodes: Record<string, Record<string, string>>;
   timing?: Timing;
   net?: Partial<Net>;
   targets?: string[];
-  /** The only net that has them; absent: all have. */
+  /** The only network that has the ping targets. If it is absent, all networks have them. */
   aimed?: string;
-  /** Switch on which the targets sit. */
+  /** The switch to which the ping targets are connected. */
   side?: string;
   seed?: number;
-  /** NICs without a link-local address. */
+  /** Whether the NICs have no link-local address. */
   withoutLinkLocal?: boolean;
 }
 
-interface Card {
+interface FabricNic {
   node: string;
   nic: string;
   net: string;
@@ -50,7 +53,7 @@ interface Card {
   dropIn: boolean;
   dropOut: boolean;
   loss: number;
-  /** Longer frames are lost, in and out. */
+  /** Incoming and outgoing frames that are longer than these limits are lost. */
   longestIn: number;
   longestOut: number;
   mtu: number;
@@ -63,8 +66,8 @@ interface Event {
   run: () => void;
 }
 
-/** Mulberry32. */
-export function dice(seed: number): () => number {
+/** Returns a seeded random number generator (Mulberry32). */
+export function seededRandom(seed: number): () => number {
   return () => {
     seed = (seed + 0x6d2b79f5) | 0;
     let t = Math.imul(seed ^ (seed >>> 15), 1 | seed);
@@ -73,8 +76,8 @@ export function dice(seed: number): () => number {
   };
 }
 
-export const seal = (bytes: Uint8Array): Uint8Array => {
-  // FNV-1a, four times: the tests of the frame judge the real seal.
+export const fakeAuthTag = (bytes: Uint8Array): Uint8Array => {
+  // Four rounds of FNV-1a are enough here, because the frame tests cover the real authentication tag.
   const out = new Uint8Array(16);
   for (let part = 0; part < 4; part++) {
     let hash = 0x811c9dc5 ^ part;
@@ -84,8 +87,8 @@ export const seal = (bytes: Uint8Array): Uint8Array => {
   return out;
 };
 
-export class Host {
-  readonly world: World;
+export class FabricHost {
+  readonly world: NodeContext;
   readonly host: Record<string, NicObservation> = {};
   state: health.HealthState;
   journal: JournalEntry[] = [];
@@ -103,34 +106,34 @@ export class Host {
       self,
       incarnation,
       keys: [KEY_ID],
-      seal,
+      seal: fakeAuthTag,
       random: fabric.random,
       host: this.host,
       moving: {},
-      cipher: noCipher,
+      cipher: throwingCipher,
       heard: [],
       mail: [],
-      file: FIRST_FILE,
+      file: INITIAL_RUNNING_CONFIG,
       version: '0.2.0',
       jobs: {},
     };
-    this.state = health.start(this.world, fabric.now);
+    this.state = health.initialState(this.world, fabric.now);
   }
 
-  observe(...cards: Card[]): void {
+  observe(...cards: FabricNic[]): void {
     for (const card of cards) this.host[card.nic] = this.fabric.observation(card);
-    this.take({ kind: 'host-observed', nics: cards.map((card) => this.host[card.nic]!), missing: [] });
+    this.handleInput({ kind: 'host-observed', nics: cards.map((card) => this.host[card.nic]!), missing: [] });
   }
 
-  take(input: Input): void {
+  handleInput(input: Input): void {
     if (this.stopped) return;
     const out: Action[] = [];
-    health.take(this.world, this.state, this.fabric.now, input, out);
+    health.handleInput(this.world, this.state, this.fabric.now, input, out);
     for (const action of out) this.fabric.perform(this, action);
   }
 
   verdict(nic: string): string {
-    return describeVerdict(health.verdict(this.state, nic));
+    return describeVerdict(health.nicVerdict(this.state, nic));
   }
 
   events(event: JournalEntry['event'], nic?: string): JournalEntry[] {
@@ -141,16 +144,16 @@ export class Host {
 export class Fabric {
   now = 1000;
   readonly cluster: Cluster;
-  readonly cards: Card[] = [];
-  readonly hosts: Record<string, Host> = {};
+  readonly cards: FabricNic[] = [];
+  readonly hosts: Record<string, FabricHost> = {};
   readonly random: () => number;
   trunk = true;
   targetAlive = true;
   loss = 0;
   jitterMs = 0;
-  /** So much later than others a long frame comes. */
+  /** The extra delay of a frame that is longer than a normal poll frame. */
   longLateMs = 0;
-  /** Share of frames that arrive twice. */
+  /** The fraction of frames that arrive twice. */
   duplicate = 0;
   probesBlocked = false;
   readonly frames: { from: string; to: string; bytes: Uint8Array; at: number }[] = [];
@@ -160,7 +163,7 @@ export class Fabric {
   #order = 0;
 
   constructor(readonly options: FabricOptions) {
-    this.random = dice(options.seed ?? 1);
+    this.random = seededRandom(options.seed ?? 1);
     for (const [node, nics] of Object.entries(options.nodes)) {
       for (const [nic, place] of Object.entries(nics)) {
         const [net, where] = place.includes(':') ? (place.split(':') as [string, string]) : ['public', place];
@@ -178,10 +181,10 @@ export class Fabric {
     return (Object.keys(this.options.nodes).indexOf(node) + 16).toString(16);
   }
 
-  boot(node: string, incarnation: string): Host {
+  boot(node: string, incarnation: string): FabricHost {
     const old = this.hosts[node];
     if (old !== undefined) old.stopped = true;
-    const host = new Host(this, node, incarnation);
+    const host = new FabricHost(this, node, incarnation);
     this.hosts[node] = host;
     host.observe(...this.cards.filter((card) => card.node === node));
     return host;
@@ -194,9 +197,9 @@ export class Fabric {
       address,
     }));
     return {
-      ...BARE,
+      ...CLUSTER_DEFAULTS,
       nets: nets.map((name) => ({
-        ...BARE_NET,
+        ...NET_DEFAULTS,
         ...this.options.net,
         targets: (this.options.aimed ?? name) === name ? targets : [],
         name,
@@ -210,11 +213,11 @@ export class Fabric {
           return [{ net, primary: primary.nic, standby: standby.map((card) => card.nic), addresses: [address] }];
         }),
       })),
-      timing: this.options.timing ?? DEFAULT,
+      timing: this.options.timing ?? DEFAULT_TIMING,
     };
   }
 
-  observation(card: Card): NicObservation {
+  observation(card: FabricNic): NicObservation {
     const part = this.cluster.nodes
       .find((node) => node.name === card.node)!
       .nets.find((it) => [it.primary, ...it.standby].includes(card.nic))!;
@@ -245,32 +248,32 @@ export class Fabric {
 
   readonly moved = new Set<string>();
 
-  /** Its addresses go to its standby. */
+  /** Moves the node's addresses to its standby NIC. */
   move(node: string): void {
     this.moved.add(node);
     const host = this.hosts[node]!;
     const nics = this.cards.filter((card) => card.node === node).map((card) => this.observation(card));
     for (const seen of nics) (host.world.host as Record<string, NicObservation>)[seen.nic] = seen;
-    host.take({ kind: 'host-observed', nics, missing: [] });
+    host.handleInput({ kind: 'host-observed', nics, missing: [] });
   }
 
-  card(key: string): Card {
+  card(key: string): FabricNic {
     return this.cards.find((card) => card.key === key)!;
   }
 
   cut(key: string): void {
     this.card(key).carrier = false;
-    this.hosts[this.card(key).node]!.take({ kind: 'carrier-changed', nic: this.card(key).nic, state: 'down' });
+    this.hosts[this.card(key).node]!.handleInput({ kind: 'carrier-changed', nic: this.card(key).nic, state: 'down' });
   }
 
-  mend(key: string): void {
+  reconnect(key: string): void {
     this.card(key).carrier = true;
-    this.hosts[this.card(key).node]!.take({ kind: 'carrier-changed', nic: this.card(key).nic, state: 'up' });
+    this.hosts[this.card(key).node]!.handleInput({ kind: 'carrier-changed', nic: this.card(key).nic, state: 'up' });
   }
 
   readonly deadSwitches = new Set<string>();
 
-  /** Carriers stay. */
+  /** Injects a fault without dropping any carrier. */
   inflict(fault: Fault): void {
     switch (fault.kind) {
       case 'trunk':
@@ -302,7 +305,7 @@ export class Fabric {
     this.#queue.splice(i, 0, event);
   }
 
-  perform(host: Host, action: Action): void {
+  perform(host: FabricHost, action: Action): void {
     switch (action.kind) {
       case 'send-frame':
         return this.#transmit(host.name, action.nic, action.bytes);
@@ -316,7 +319,7 @@ export class Fabric {
     }
   }
 
-  #lost(card: Card): boolean {
+  #lost(card: FabricNic): boolean {
     const loss = Math.max(this.loss, card.loss);
     return loss > 0 && this.random() < loss;
   }
@@ -339,7 +342,7 @@ export class Fabric {
     }
   }
 
-  deliver(to: Card, bytes: Uint8Array, from: string): void {
+  deliver(to: FabricNic, bytes: Uint8Array, from: string): void {
     if (this.recording) this.frames.push({ from, to: to.key, bytes, at: this.now });
     const times = this.duplicate > 0 && this.random() < this.duplicate ? 2 : 1;
     for (let i = 0; i < times; i++) {
@@ -349,23 +352,23 @@ export class Fabric {
       this.#later(delay, () => {
         if (!to.carrier) return;
         to.rxPackets++;
-        this.hosts[to.node]!.take({ kind: 'frame-received', nic: to.nic, bytes });
+        this.hosts[to.node]!.handleInput({ kind: 'frame-received', nic: to.nic, bytes });
       });
     }
   }
 
-  #reachesTarget(card: Card): boolean {
+  #reachesTarget(card: FabricNic): boolean {
     return this.targetAlive && card.carrier && !card.dropOut && this.#joined(card.switch, this.options.side ?? 'A');
   }
 
-  #echo(host: Host, nic: string, target: string): void {
+  #echo(host: FabricHost, nic: string, target: string): void {
     const card = this.card(`${host.name}/${nic}`);
     this.sent++;
     if (!this.#reachesTarget(card) || card.dropIn || this.#lost(card) || this.#lost(card)) return;
-    this.#later(2 * TRANSIT_MS, () => host.take({ kind: 'echo-answered', nic, target }));
+    this.#later(2 * TRANSIT_MS, () => host.handleInput({ kind: 'echo-answered', nic, target }));
   }
 
-  #askTarget(card: Card, bytes: Uint8Array): void {
+  #askTarget(card: FabricNic, bytes: Uint8Array): void {
     if (!this.#reachesTarget(card) || this.probesBlocked) return;
     const frame = decodeEthernet(bytes);
     if (typeof frame === 'string') return;
@@ -379,13 +382,13 @@ export class Fabric {
     const ndp = decodeNdp(frame.payload);
     if (typeof ndp === 'string' || ndp.type !== 'neighbour-solicitation') return;
     if (!this.options.targets?.includes(ndp.target)) return;
-    const answer = neighbourAnswer(mac, ndp, card.mac, false);
+    const answer = neighborAdvertisementReply(mac, ndp, card.mac, false);
     if (ndp.source !== '::') return this.deliver(card, answer, 'target');
     for (const to of this.cards)
       if (this.#joined(to.switch, this.options.side ?? 'A')) this.deliver(to, answer, 'target');
   }
 
-  /** Runs until that many milliseconds from now, or until `stop` says so. */
+  /** Runs for `forMs` milliseconds, or until `stop` returns true. */
   run(forMs: number, stop?: () => boolean): void {
     const end = this.now + forMs;
     for (;;) {
@@ -399,14 +402,14 @@ export class Fabric {
         for (const host of wakes)
           if (health.deadline(host.world, host.state) <= next) {
             host.woken++;
-            host.take({ kind: 'woke' });
+            host.handleInput({ kind: 'woke' });
           }
       if (stop?.() === true) return;
     }
     this.now = end;
   }
 
-  /** Milliseconds until it is so; the limit if it never is. */
+  /** Runs until `stop` returns true and returns the elapsed milliseconds, or `limitMs` if it never does. */
   until(limitMs: number, stop: () => boolean): number {
     const from = this.now;
     this.run(limitMs, stop);
@@ -417,7 +420,7 @@ export class Fabric {
     for (const host of Object.values(this.hosts)) {
       const cards = this.cards.filter((card) => card.node === host.name);
       const counters = cards.map(({ nic, rxPackets }) => ({ nic, rxPackets, txPackets: 0, rxLinkLocal: 0 }));
-      host.take({ kind: 'counters-read', counters });
+      host.handleInput({ kind: 'counters-read', counters });
     }
   }
 

@@ -1,17 +1,18 @@
 /**
- * The usual wirings, every combination of faults, and what counts as a wrong and as a missed switch:
- * wrong = a node leaves a NIC that reaches the clients for one that does not; missed = the primary does not reach the
- * clients, the standby does, and there is no switch. The clients sit on one switch; so does the target, if there is one.
+ * Generates every combination of faults in the common topologies, and defines wrong and missed interface failovers. A
+ * failover is wrong if a node leaves a NIC that reaches the clients for one that does not. It is missed if the standby
+ * reaches the clients, the primary does not, and no failover happens. The clients are connected to one switch, and so
+ * is the ping target if there is one.
  */
-import { describe as describeVerdict } from '../../src/health/verdict.js';
-import { judge, look, type Evidence } from '../../src/health/nic.js';
-import type { Hearing } from '../../src/health/hearing.js';
-import type { TargetEvidence } from '../../src/health/target.js';
+import { verdictLabel as describeVerdict } from '../../../src/core/health/verdict.js';
+import { diagnoseNic, summarizeReachability, type NicEvidence } from '../../../src/core/health/nic-diagnosis.js';
+import type { ConnectivityMatrix } from '../../../src/core/health/connectivity.js';
+import type { PingTargetEvidence } from '../../../src/core/health/target.js';
 
 export type Fault =
   { kind: 'in' | 'out' | 'both'; at: string } | { kind: 'trunk' } | { kind: 'target' } | { kind: 'switch'; at: string };
 
-export interface Case {
+export interface FaultCase {
   wiring: string;
   nodes: Record<string, Record<string, string>>;
   faults: Fault[];
@@ -19,11 +20,11 @@ export interface Case {
   target: boolean;
 }
 
-export type Conclusion = Record<string, string>;
+export type VerdictsByNic = Record<string, string>;
 
 const NODES = ['alpha', 'beta', 'gamma'];
 
-export function wirings(): Pick<Case, 'wiring' | 'nodes'>[] {
+export function commonTopologies(): Pick<FaultCase, 'wiring' | 'nodes'>[] {
   return [1, 2, 3].flatMap((count) =>
     ['AB', 'AA', 'mixed', 'single'].map((wiring) => ({
       wiring: `${count} ${wiring}`,
@@ -38,7 +39,7 @@ export function wirings(): Pick<Case, 'wiring' | 'nodes'>[] {
   );
 }
 
-export function nicsOf(nodes: Case['nodes']): { key: string; node: string; place: string }[] {
+export function listTopologyNics(nodes: FaultCase['nodes']): { key: string; node: string; place: string }[] {
   return Object.entries(nodes).flatMap(([node, nics]) =>
     Object.entries(nics).map(([nic, place]) => ({ key: `${node}/${nic}`, node, place })),
   );
@@ -51,10 +52,10 @@ function* combinations<T>(items: T[], size: number, from = 0): Generator<T[]> {
       for (const rest of combinations(items, size - 1, i + 1)) yield [items[i]!, ...rest];
 }
 
-/** All combinations of up to `most` faults, one a NIC at most. */
-export function* cases(target: boolean, most: number): Generator<Case> {
-  for (const { wiring, nodes } of wirings()) {
-    const nics = nicsOf(nodes);
+/** Generates all combinations of up to `most` faults, with at most one fault per NIC. */
+export function* generateFaultCases(target: boolean, most: number): Generator<FaultCase> {
+  for (const { wiring, nodes } of commonTopologies()) {
+    const nics = listTopologyNics(nodes);
     const events: Fault[] = nics.flatMap(({ key }) =>
       (['in', 'out', 'both'] as const).map((kind) => ({ kind, at: key })),
     );
@@ -69,11 +70,11 @@ export function* cases(target: boolean, most: number): Generator<Case> {
   }
 }
 
-/** What the faults leave of the net. */
-export function truth({ nodes, faults, side, target }: Case) {
+/** Computes the connectivity that remains after the faults. */
+export function actualConnectivity({ nodes, faults, side, target }: FaultCase) {
   const has = (kind: string, at?: string): boolean =>
     faults.some((fault) => fault.kind === kind && (at === undefined || ('at' in fault && fault.at === at)));
-  const nics = nicsOf(nodes);
+  const nics = listTopologyNics(nodes);
   const joined = (a: string, b: string): boolean =>
     !has('switch', a) && !has('switch', b) && (a === b || !has('trunk'));
   const deaf = (key: string): boolean => has('in', key) || has('both', key);
@@ -90,24 +91,24 @@ export function truth({ nodes, faults, side, target }: Case) {
   return { nics, hears, clients, reach };
 }
 
-/** The verdict table, fed with what is left once everything has settled. Testimony travels in poll frames only. */
-export function steady(it: Case): Conclusion {
-  const { nics, hears, reach } = truth(it);
-  const conclusion: Conclusion = {};
+/** Classifies each NIC using the evidence that remains in the steady state. Link reports travel only in poll frames. */
+export function steadyStateVerdicts(it: FaultCase): VerdictsByNic {
+  const { nics, hears, reach } = actualConnectivity(it);
+  const conclusion: VerdictsByNic = {};
   for (const node of Object.keys(it.nodes)) {
     const own = nics.filter((x) => x.node === node).map((x) => x.key);
     const heardNodes = new Set(own.flatMap((key) => hears[key]!).map((key) => key.split('/')[0]));
     const known = nics.filter((x) => x.node === node || heardNodes.has(x.node)).map((x) => x.key);
-    const hearing: Hearing = {
+    const hearing: ConnectivityMatrix = {
       known,
       relation: (by, of) => (!known.includes(by) ? 'unknown' : hears[by]!.includes(of) ? 'hears' : 'not'),
       heardOf: (by) => (known.includes(by) ? hears[by]! : []),
     };
     for (const nic of own) {
       const elsewhere = known.some((key) => key !== nic && reach[key]);
-      const target: TargetEvidence = reach[nic] ? 'answers' : it.target && elsewhere ? 'unreachable' : 'none';
-      const evidence: Evidence = { nic, hearing, target, proven: true, wholeWindow: true };
-      const finding = judge(evidence, look(evidence));
+      const target: PingTargetEvidence = reach[nic] ? 'answers' : it.target && elsewhere ? 'unreachable' : 'none';
+      const evidence: NicEvidence = { nic, hearing, target, proven: true, wholeWindow: true };
+      const finding = diagnoseNic(evidence, summarizeReachability(evidence));
       const down = ['silent', 'deaf', 'mute', 'unreachable'].includes(finding);
       if (finding === 'up' || finding === 'undecided') conclusion[nic] = finding;
       else conclusion[nic] = describeVerdict({ health: down ? 'down' : 'up', reason: finding });
@@ -116,20 +117,20 @@ export function steady(it: Case): Conclusion {
   return conclusion;
 }
 
-export interface Score {
+export interface FailoverScore {
   cases: number;
-  wrong: Case[];
-  missed: Case[];
-  /** Healthy NICs condemned as silent, deaf or mute. */
-  condemned: Case[];
+  wrong: FaultCase[];
+  missed: FaultCase[];
+  /** The cases in which a healthy NIC was marked down as `silent`, `deaf` or `mute`. */
+  wronglyMarkedDown: FaultCase[];
 }
 
-export function score(all: Iterable<Case>, conclude: (it: Case) => Conclusion): Score {
-  const total: Score = { cases: 0, wrong: [], missed: [], condemned: [] };
+export function scoreFailovers(all: Iterable<FaultCase>, conclude: (it: FaultCase) => VerdictsByNic): FailoverScore {
+  const total: FailoverScore = { cases: 0, wrong: [], missed: [], wronglyMarkedDown: [] };
   for (const it of all) {
     total.cases++;
     const verdicts = conclude(it);
-    const { nics, clients } = truth(it);
+    const { nics, clients } = actualConnectivity(it);
     const down = (key: string): boolean => verdicts[key]!.startsWith('down');
     for (const node of Object.keys(it.nodes)) {
       const [primary, standby] = nics.filter((x) => x.node === node).map((x) => x.key);
@@ -141,12 +142,12 @@ export function score(all: Iterable<Case>, conclude: (it: Case) => Conclusion): 
     }
     const blamed = (key: string): boolean => it.faults.some((fault) => 'at' in fault && fault.at === key);
     const innocent = nics.filter(({ key, place }) => !blamed(key) && !blamed(place));
-    if (innocent.some(({ key }) => /silent|deaf|mute/.test(verdicts[key]!))) total.condemned.push(it);
+    if (innocent.some(({ key }) => /silent|deaf|mute/.test(verdicts[key]!))) total.wronglyMarkedDown.push(it);
   }
   return total;
 }
 
-export function tell(it: Case): string {
+export function describeFaultCase(it: FaultCase): string {
   const faults = it.faults.map((fault) => ('at' in fault ? `${fault.kind} ${fault.at}` : fault.kind)).join(', ');
   return `${it.wiring}, clients on ${it.side}: ${faults}`;
 }

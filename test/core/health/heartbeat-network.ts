@@ -1,35 +1,38 @@
-/** Nodes that run the real monitor and hear each other by datagrams alone, in virtual time: each net is one wire that can fail. */
-import type { Action } from '../../src/action.js';
-import type { Cluster, ClusterNode, Timing } from '../../src/config/cluster.js';
-import type { Part } from '../../src/frame/part.js';
-import { serialFrameLength } from '../../src/frame/serial.js';
-import * as health from '../../src/health/monitor.js';
-import type { Input, NicObservation } from '../../src/input.js';
-import type { JournalEntry } from '../../src/status.js';
-import type { Cipher } from '../../src/frame/seal.js';
-import { FIRST_FILE } from '../../src/revision.js';
-import type { HeardBeat, World } from '../../src/world.js';
-import { BARE, BARE_NET } from '../bare-cluster.js';
-import { cipherWith } from '../../drivers/cipher.js';
-import { DEFAULT, dice, seal } from './fabric.js';
-import { KEY_ID } from '../no-cipher.js';
+/**
+ * Simulates nodes that run the real health monitor in virtual time and communicate only by heartbeats. Each network is
+ * a single link that can fail.
+ */
+import type { Action } from '../../../src/core/action.js';
+import type { Cluster, ClusterNode, Timing } from '../../../src/config/cluster.js';
+import type { HeartbeatPart } from '../../../src/core/wire/part.js';
+import { serialFrameLength } from '../../../src/core/wire/serial.js';
+import * as health from '../../../src/core/health/monitor.js';
+import type { Input, NicObservation } from '../../../src/core/input.js';
+import type { JournalEntry } from '../../../src/core/status.js';
+import type { Cipher } from '../../../src/core/wire/crypto.js';
+import { INITIAL_RUNNING_CONFIG } from '../../../src/core/revision.js';
+import type { AcceptedHeartbeat, NodeContext } from '../../../src/core/world.js';
+import { CLUSTER_DEFAULTS, NET_DEFAULTS } from '../../bare-cluster.js';
+import { createCipher } from '../../../drivers/cipher.js';
+import { DEFAULT_TIMING, seededRandom, fakeAuthTag } from './fabric.js';
+import { KEY_ID } from '../../no-cipher.js';
 
-export const KEY = new Uint8Array(32).fill(7);
+export const TEST_CLUSTER_KEY = new Uint8Array(32).fill(7);
 
-export interface WireOptions {
-  /** Names; the first is alpha. */
+export interface HeartbeatNetworkOptions {
+  /** The node names. The first is alpha. */
   nodes?: string[];
   nets?: Record<string, 'private' | 'public' | undefined>;
   timing?: Partial<Timing>;
   seed?: number;
   family?: 4 | 6;
-  /** Of every net. */
+  /** The ping targets of every network. */
   targets?: string[];
-  /** Baud rate of a serial line between the first two. */
+  /** The baud rate of a serial line between the first two nodes. */
   serial?: number;
 }
 
-export interface Sent {
+export interface SentDatagram {
   at: number;
   node: string;
   nic: string;
@@ -39,13 +42,13 @@ export interface Sent {
   confirms?: boolean;
 }
 
-export function clusterOf(options: WireOptions = {}): Cluster {
+export function heartbeatTestCluster(options: HeartbeatNetworkOptions = {}): Cluster {
   const nets = options.nets ?? { private: 'private', public: 'public' };
   const names = options.nodes ?? ['alpha', 'beta'];
   return {
-    ...BARE,
+    ...CLUSTER_DEFAULTS,
     nets: Object.entries(nets).map(([name, heartbeat]) => ({
-      ...BARE_NET,
+      ...NET_DEFAULTS,
       name,
       targets: (options.targets ?? []).map((address) => ({ family: 4, address })),
       ...(heartbeat === undefined ? {} : { heartbeat }),
@@ -64,24 +67,24 @@ export function clusterOf(options: WireOptions = {}): Cluster {
         ],
       })),
     })),
-    timing: { ...DEFAULT, ...options.timing },
+    timing: { ...DEFAULT_TIMING, ...options.timing },
     digest: '0123456789abcdef'.repeat(4),
   };
 }
 
-export class Peer {
+export class HeartbeatNode {
   readonly host: Record<string, NicObservation> = {};
-  readonly world: World;
+  readonly world: NodeContext;
   readonly state: health.HealthState;
   readonly journal: JournalEntry[] = [];
-  readonly heard: (HeardBeat & { at: number })[] = [];
-  /** It sleeps, and what comes waits. */
+  readonly heard: (AcceptedHeartbeat & { at: number })[] = [];
+  /** Whether the node is stalled. Its inputs are queued until it wakes. */
   asleep = false;
   off = false;
   readonly waiting: Input[] = [];
 
   constructor(
-    readonly wire: Wire,
+    readonly wire: HeartbeatNetwork,
     readonly name: string,
     readonly incarnation: string,
     cluster: Cluster,
@@ -93,18 +96,18 @@ export class Peer {
       self,
       incarnation,
       keys: [KEY_ID],
-      seal,
+      seal: fakeAuthTag,
       cipher,
       random: wire.random,
       host: this.host,
       moving: {},
       heard: [],
       mail: [],
-      file: FIRST_FILE,
+      file: INITIAL_RUNNING_CONFIG,
       version: '0.2.0',
       jobs: {},
     };
-    this.state = health.start(this.world, wire.now);
+    this.state = health.initialState(this.world, wire.now);
     for (const [i, part] of self.nets.entries()) {
       const addresses = part.addresses.map(({ family, address, prefixLength }) => ({
         family,
@@ -130,14 +133,14 @@ export class Peer {
       };
     }
     this.observe();
-    if (self.serial !== undefined) this.take({ kind: 'serial-changed', state: 'up', text: '' });
+    if (self.serial !== undefined) this.handleInput({ kind: 'serial-changed', state: 'up', text: '' });
   }
 
   observe(): void {
-    this.take({ kind: 'host-observed', nics: Object.values(this.host), missing: [] });
+    this.handleInput({ kind: 'host-observed', nics: Object.values(this.host), missing: [] });
   }
 
-  take(input: Input): void {
+  handleInput(input: Input): void {
     if (this.off) return;
     if (this.asleep) {
       this.waiting.push(input);
@@ -145,14 +148,14 @@ export class Peer {
     }
     const out: Action[] = [];
     this.world.heard.length = 0;
-    health.take(this.world, this.state, this.wire.now, input, out);
+    health.handleInput(this.world, this.state, this.wire.now, input, out);
     for (const beat of this.world.heard) this.heard.push({ ...beat, at: this.wire.now });
     this.perform(out);
   }
 
-  speak(node: string, parts: readonly Part[] = []): void {
+  sendHeartbeat(node: string, parts: readonly HeartbeatPart[] = []): void {
     const out: Action[] = [];
-    health.speak(this.world, this.state, this.wire.now, node, parts, out);
+    health.sendToPeer(this.world, this.state, this.wire.now, node, parts, out);
     this.perform(out);
   }
 
@@ -163,20 +166,20 @@ export class Peer {
       else if (action.kind === 'send-serial') this.wire.carryOverLine(this, action.bytes);
       else if (action.kind === 'send-echo' && this.wire.answers(this.name, action.nic)) {
         const { nic, target } = action;
-        this.wire.later(2 * this.wire.transitMs, () => this.take({ kind: 'echo-answered', nic, target }));
+        this.wire.later(2 * this.wire.transitMs, () => this.handleInput({ kind: 'echo-answered', nic, target }));
       }
     }
   }
 
   wake(forMs: number): void {
     this.asleep = false;
-    this.take({ kind: 'stalled', forMs });
-    for (const input of this.waiting.splice(0)) this.take(input);
-    this.take({ kind: 'woke' });
+    this.handleInput({ kind: 'stalled', forMs });
+    for (const input of this.waiting.splice(0)) this.handleInput(input);
+    this.handleInput({ kind: 'woke' });
   }
 
   peer(node: string): health.PeerView {
-    return health.peer(this.state, node);
+    return health.peerInfo(this.state, node);
   }
 
   status(): ReturnType<typeof health.status> {
@@ -199,19 +202,19 @@ export class Peer {
   }
 }
 
-export class Wire {
+export class HeartbeatNetwork {
   now = 1000;
   readonly random: () => number;
   readonly cluster: Cluster;
-  readonly peers: Record<string, Peer> = {};
-  readonly sent: Sent[] = [];
-  /** Does that datagram get lost? */
+  readonly peers: Record<string, HeartbeatNode> = {};
+  readonly sent: SentDatagram[] = [];
+  /** Returns whether a datagram between the two nodes on that network is lost. */
   loses: (from: string, to: string, net: string) => boolean = () => false;
-  /** Does a target answer that node through that NIC? */
+  /** Returns whether a ping target answers the node through that NIC. */
   answers: (node: string, nic: string) => boolean = () => true;
   transitMs = 0.2;
   lineCut = false;
-  /** Each end hears itself. */
+  /** Whether the serial line is looped, so that each end receives its own frames. */
   lineLoops = false;
   readonly lineBusyUntil: Record<string, number> = {};
   readonly lineSent: { at: number; node: string; bytes: Uint8Array; lineMs: number }[] = [];
@@ -220,20 +223,20 @@ export class Wire {
   #queue: { at: number; run: () => void }[] = [];
   #starts = 0;
 
-  constructor(readonly options: WireOptions = {}) {
-    this.random = dice(options.seed ?? 1);
-    this.cluster = clusterOf(options);
+  constructor(readonly options: HeartbeatNetworkOptions = {}) {
+    this.random = seededRandom(options.seed ?? 1);
+    this.cluster = heartbeatTestCluster(options);
     for (const { name } of this.cluster.nodes) this.boot(name);
   }
 
-  boot(name: string, cluster = this.cluster, key = KEY): Peer {
+  boot(name: string, cluster = this.cluster, key = TEST_CLUSTER_KEY): HeartbeatNode {
     const old = this.peers[name];
     if (old) old.off = true;
     const incarnation = (++this.#starts).toString(16).padStart(16, 'a');
-    return (this.peers[name] = new Peer(this, name, incarnation, cluster, cipherWith(key)));
+    return (this.peers[name] = new HeartbeatNode(this, name, incarnation, cluster, createCipher(key)));
   }
 
-  carry(from: Peer, action: Extract<Action, { kind: 'send-datagram' }>): void {
+  carry(from: HeartbeatNode, action: Extract<Action, { kind: 'send-datagram' }>): void {
     this.sent.push({ at: this.now, node: from.name, ...action });
     const net = from.world.self.nets.find((part) => [part.primary, ...part.standby].includes(action.nic))!.net;
     for (const name in this.peers) {
@@ -244,20 +247,20 @@ export class Wire {
         if (this.loses(from.name, name, net)) continue;
         const { from: source, to, bytes } = action;
         this.later(this.transitMs + this.random() * this.jitterMs, () =>
-          this.peers[name]!.take({ kind: 'datagram-received', nic: part.primary, to, from: source, bytes }),
+          this.peers[name]!.handleInput({ kind: 'datagram-received', nic: part.primary, to, from: source, bytes }),
         );
       }
     }
   }
 
-  carryOverLine(from: Peer, bytes: Uint8Array): void {
+  carryOverLine(from: HeartbeatNode, bytes: Uint8Array): void {
     const lineMs = (serialFrameLength(bytes.length) * 10_000) / this.options.serial!;
     const begins = Math.max(this.now, this.lineBusyUntil[from.name] ?? 0);
     this.lineBusyUntil[from.name] = begins + lineMs;
     this.lineSent.push({ at: this.now, node: from.name, bytes, lineMs });
     const to = this.lineLoops ? from.name : Object.keys(this.peers).find((name) => name !== from.name)!;
     if (!this.lineCut)
-      this.later(begins + lineMs - this.now, () => this.peers[to]!.take({ kind: 'serial-received', bytes }));
+      this.later(begins + lineMs - this.now, () => this.peers[to]!.handleInput({ kind: 'serial-received', bytes }));
   }
 
   later(inMs: number, run: () => void): void {
@@ -277,7 +280,7 @@ export class Wire {
       if (at > end) break;
       this.now = Math.max(this.now, at);
       if (first !== undefined && first.at <= (next?.at ?? Infinity)) this.#queue.shift()!.run();
-      else next!.it.take({ kind: 'woke' });
+      else next!.it.handleInput({ kind: 'woke' });
     }
     this.now = end;
   }

@@ -1,24 +1,30 @@
 import { describe, expect, it } from 'vitest';
-import { decodeHearing, decodeTargets, encodeHearing, encodeTargets, NOT_LATELY } from '../../src/frame/testimony.js';
-import { heardIn } from '../../src/health/hearing.js';
-import * as health from '../../src/health/monitor.js';
-import { describe as describeVerdict } from '../../src/health/verdict.js';
-import { profiles } from '../../src/config/timing.js';
-import { clusterOf, Wire } from './wire.js';
+import {
+  decodeConnectivityReport,
+  decodePingTargetReport,
+  encodeConnectivityReport,
+  encodePingTargetReport,
+  AGE_NEVER_OR_TOO_OLD,
+} from '../../../src/core/wire/link-report.js';
+import { receptionTimesInReport } from '../../../src/core/health/connectivity.js';
+import * as health from '../../../src/core/health/monitor.js';
+import { verdictLabel as describeVerdict } from '../../../src/core/health/verdict.js';
+import { TIMING_PROFILES } from '../../../src/config/timing.js';
+import { heartbeatTestCluster, HeartbeatNetwork } from './heartbeat-network.js';
 
-const verdict = (wire: Wire, node: string, nic: string): string =>
-  describeVerdict(health.verdict(wire.peers[node]!.state, nic));
+const verdict = (wire: HeartbeatNetwork, node: string, nic: string): string =>
+  describeVerdict(health.nicVerdict(wire.peers[node]!.state, nic));
 
-describe('a target that answers a peer', () => {
-  it('condemns the NIC through which none answers, by heartbeat alone', () => {
-    const wire = new Wire({ targets: ['10.1.0.254'] });
+describe('a ping target that answers a peer', () => {
+  it("a NIC that cannot reach its ping target is marked down when a peer's heartbeat reports that the target is reachable", () => {
+    const wire = new HeartbeatNetwork({ targets: ['10.1.0.254'] });
     wire.run(5000);
     expect(verdict(wire, 'alpha', 'eth1')).toMatch(/^up/);
     wire.answers = (node, nic) => node !== 'alpha' || nic !== 'eth1';
     wire.run(1500);
     expect(verdict(wire, 'alpha', 'eth1')).toBe('down unreachable');
     expect(verdict(wire, 'beta', 'eth1')).toMatch(/^up/);
-    expect(health.netUp(wire.peers['beta']!.world, wire.peers['beta']!.state, 'alpha', 'public')).toBe(false);
+    expect(health.isNetUp(wire.peers['beta']!.world, wire.peers['beta']!.state, 'alpha', 'public')).toBe(false);
     wire.run(20_000);
     expect(verdict(wire, 'alpha', 'eth1')).toBe('down unreachable');
     wire.answers = () => true;
@@ -27,12 +33,12 @@ describe('a target that answers a peer', () => {
   });
 
   it.each(['default', 'fast'] as const)(
-    'a target that dies for all condemns no NIC, whenever it does (%s)',
+    'no NIC is marked down when the ping target fails for all nodes, whenever that happens (%s timing)',
     (profile) => {
-      const timing = profiles[profile];
+      const timing = TIMING_PROFILES[profile];
       for (let phase = 0; phase < 1; phase += 0.05) {
-        const wire = new Wire({ targets: ['10.1.0.254'], timing });
-        // The second starts so much later.
+        const wire = new HeartbeatNetwork({ targets: ['10.1.0.254'], timing });
+        // The second node starts with a delay that depends on the phase.
         wire.peers['beta']!.off = true;
         wire.run(300 * phase * 0.37);
         wire.boot('beta');
@@ -50,18 +56,18 @@ describe('a target that answers a peer', () => {
   );
 });
 
-describe('hearing', () => {
-  it('of a net under full polling reaches a node that hears nothing of it', () => {
-    const cluster = clusterOf({ nodes: ['alpha', 'beta', 'gamma'] });
-    const wire = new Wire({ nodes: ['alpha', 'beta', 'gamma'] });
+describe('the connectivity matrix in heartbeats', () => {
+  it('while all NICs are being polled, heartbeats carry the NIC-to-NIC connectivity matrix to a node that receives no poll frames', () => {
+    const cluster = heartbeatTestCluster({ nodes: ['alpha', 'beta', 'gamma'] });
+    const wire = new HeartbeatNetwork({ nodes: ['alpha', 'beta', 'gamma'] });
     wire.run(300);
     const reports = wire.peers['alpha']!.state.nets['public']!.reports;
     expect(Object.keys(reports).sort()).toEqual(['beta/eth1', 'gamma/eth1']);
-    expect(Object.keys(heardIn(reports['beta/eth1']!)).sort()).toEqual(['alpha/eth1', 'gamma/eth1']);
+    expect(Object.keys(receptionTimesInReport(reports['beta/eth1']!)).sort()).toEqual(['alpha/eth1', 'gamma/eth1']);
     expect(cluster.nodes).toHaveLength(3);
   });
 
-  it('is these bytes', () => {
+  it('the connectivity matrix is encoded to the expected bytes, and a wrong length is rejected', () => {
     const said = {
       net: 1,
       rows: [
@@ -71,35 +77,36 @@ describe('hearing', () => {
           lossPermille: 300,
           heard: [
             { member: 0, agoMs: 12 },
-            { member: 3, agoMs: NOT_LATELY },
+            { member: 3, agoMs: AGE_NEVER_OR_TOO_OLD },
           ],
         },
       ],
     };
-    const { kind, bytes } = encodeHearing(said);
+    const { kind, bytes } = encodeConnectivityReport(said);
     expect([kind, Buffer.from(bytes).toString('hex')]).toEqual([
       3,
       '0001010002' + '01012c02' + '0000000c' + '0003ffff',
     ]);
-    expect(decodeHearing(bytes)).toEqual(said);
-    for (let length = 0; length < bytes.length; length++) expect(decodeHearing(bytes.subarray(0, length))).toBe(null);
-    expect(decodeHearing(Uint8Array.of(...bytes, 0))).toBe(null);
+    expect(decodeConnectivityReport(bytes)).toEqual(said);
+    for (let length = 0; length < bytes.length; length++)
+      expect(decodeConnectivityReport(bytes.subarray(0, length))).toBe(null);
+    expect(decodeConnectivityReport(Uint8Array.of(...bytes, 0))).toBe(null);
   });
 
-  it('what does not fit is left out', () => {
+  it('connectivity matrix entries that exceed the size limit are omitted', () => {
     const heard = Array.from({ length: 300 }, (_, member) => ({ member, agoMs: member }));
-    const { bytes } = encodeHearing({
+    const { bytes } = encodeConnectivityReport({
       net: 0,
       rows: [0, 1].map((member) => ({ member, target: 0, lossPermille: 0, heard })),
     });
     expect(bytes.length).toBeLessThanOrEqual(400);
-    expect(decodeHearing(bytes)!.rows.map((row) => row.heard.length)).toEqual([97]);
+    expect(decodeConnectivityReport(bytes)!.rows.map((row) => row.heard.length)).toEqual([97]);
   });
 });
 
-it('targets are these bytes', () => {
-  const { kind, bytes } = encodeTargets({ first: 3, agoMs: [20, Infinity, -1] });
+it('a ping target report is encoded to the expected bytes and decoded back', () => {
+  const { kind, bytes } = encodePingTargetReport({ first: 3, agoMs: [20, Infinity, -1] });
   expect([kind, Buffer.from(bytes).toString('hex')]).toEqual([2, '0003' + '0014' + 'ffff' + '0000']);
-  expect(decodeTargets(bytes)).toEqual({ first: 3, agoMs: [20, NOT_LATELY, 0] });
-  expect(decodeTargets(bytes.subarray(1))).toBe(null);
+  expect(decodePingTargetReport(bytes)).toEqual({ first: 3, agoMs: [20, AGE_NEVER_OR_TOO_OLD, 0] });
+  expect(decodePingTargetReport(bytes.subarray(1))).toBe(null);
 });

@@ -1,42 +1,46 @@
 import { describe, expect, it } from 'vitest';
-import * as health from '../../src/health/monitor.js';
-import { lightPollMs } from '../../src/health/phase.js';
-import { DEFAULT, Fabric, FAST, type FabricOptions } from './fabric.js';
+import * as health from '../../../src/core/health/monitor.js';
+import { lightPollIntervalMs } from '../../../src/core/health/poll-schedule.js';
+import { makePackage } from '../placement/snapshots.js';
+import { DEFAULT_TIMING, Fabric, FAST_TIMING, type FabricOptions } from './fabric.js';
 
 const PAIR = { alpha: { eth0: 'A', eth1: 'B' }, beta: { eth0: 'A', eth1: 'B' } };
 
-/** A net that has settled, in light polling. */
+/** Returns a network that has reached the steady state, with light polling. */
 function settled(options: Partial<FabricOptions> = {}): Fabric {
   const fabric = new Fabric({ nodes: PAIR, ...options });
-  fabric.run(10 * (options.timing ?? DEFAULT).pollMs);
+  fabric.run(10 * (options.timing ?? DEFAULT_TIMING).pollMs);
   return fabric;
 }
 
 const alpha = (fabric: Fabric) => fabric.hosts['alpha']!;
 const pollingOf = (fabric: Fabric, node = 'alpha') => fabric.hosts[node]!.state.nets['public']!.polling;
 
-describe('polling', () => {
-  it('is light once everything is settled: a poll and an answer a node and interval', () => {
+describe('NIC polling', () => {
+  it('on a healthy network, NIC monitoring sends only one poll frame and one reply per node and interval', () => {
     const fabric = settled();
     expect(pollingOf(fabric)).toBe('light');
     const before = fabric.sent;
-    fabric.run(10 * lightPollMs(alpha(fabric).world));
+    fabric.run(10 * lightPollIntervalMs(alpha(fabric).world));
     expect(fabric.sent - before).toBe(10 * 2 * 2);
     expect(Object.values(fabric.verdicts())).toEqual(['up', 'up', 'up', 'up']);
   });
 
-  it('of several nets is done in one wake-up, also after one of them was polled in full for a while', () => {
+  it('several networks are polled in the same wake-up, even after one of them polled from all its NICs for a while', () => {
     const eths = { eth0: 'A', eth1: 'B', hb0: 'private:C' };
     const fabric = settled({ nodes: { alpha: eths, beta: eths } });
     fabric.run(70);
-    health.pollNow({ world: alpha(fabric).world, state: alpha(fabric).state, now: fabric.now, out: [] }, 'private');
-    fabric.run(20 * DEFAULT.pollMs);
+    health.startFullRateNicPolling(
+      { world: alpha(fabric).world, state: alpha(fabric).state, now: fabric.now, out: [] },
+      'private',
+    );
+    fabric.run(20 * DEFAULT_TIMING.pollMs);
     const { nets } = alpha(fabric).state;
     expect(Object.values(nets).map(({ polling }) => polling)).toEqual(['light', 'light']);
     expect(nets['private']!.pollDueAt).toBe(nets['public']!.pollDueAt);
   });
 
-  it('is done by the first healthy standby in file order, else by the primary', () => {
+  it('a node sends its link polls from the first healthy standby NIC in configuration order, or from the primary NIC if there is none', () => {
     const nodes = { alpha: { eth0: 'A', eth1: 'A', eth2: 'A' }, beta: { eth0: 'A' } };
     const fabric = settled({ nodes });
     const poller = () => alpha(fabric).state.nets['public']!.poller;
@@ -48,39 +52,45 @@ describe('polling', () => {
     expect(fabric.hosts['beta']!.state.nets['public']!.poller).toBe('eth0');
   });
 
-  it('stays light when a poller loses its carrier: the next one polls before anybody misses it', () => {
+  it('a node keeps polling from a single NIC when that NIC loses its carrier, because the next NIC takes over before a poll is missed', () => {
     const fabric = settled();
     fabric.cut('alpha/eth1');
-    fabric.run(5 * DEFAULT.pollMs);
+    fabric.run(5 * DEFAULT_TIMING.pollMs);
     for (const host of Object.values(fabric.hosts)) expect(host.events('polling').length).toBe(1);
   });
 
-  it('becomes full on every node after one missed poll, and light again', () => {
+  it('one missed link poll makes every node poll from all its NICs, and later return to polling from one', () => {
     const fabric = settled();
     fabric.card('alpha/eth0').dropIn = true;
     fabric.until(5000, () => pollingOf(fabric) === 'full');
     fabric.run(1);
     expect(pollingOf(fabric, 'beta')).toBe('full');
     expect(fabric.hosts['beta']!.events('polling').at(-1)).toMatchObject({ cause: 'asked' });
-    fabric.run(10 * DEFAULT.pollMs);
+    fabric.run(10 * DEFAULT_TIMING.pollMs);
     expect(pollingOf(fabric)).toBe('light');
     expect(pollingOf(fabric, 'beta')).toBe('light');
   });
 
-  it('is full for a window when the operator asks', () => {
+  it("an operator's `poll-now` request makes all NICs on the network send link polls", () => {
     const fabric = settled();
     alpha(fabric).state.dropped = {};
-    const out: Parameters<typeof health.take>[4] = [];
+    const out: Parameters<typeof health.handleInput>[4] = [];
     const request = { ask: 'poll-now', net: 'public' } as const;
-    health.take(alpha(fabric).world, alpha(fabric).state, fabric.now, { kind: 'operator-asked', id: 7, request }, out);
+    health.handleInput(
+      alpha(fabric).world,
+      alpha(fabric).state,
+      fabric.now,
+      { kind: 'operator-asked', id: 7, request },
+      out,
+    );
     expect(out).toContainEqual(expect.objectContaining({ kind: 'answer-operator', id: 7 }));
-    fabric.run(DEFAULT.pollMs);
+    fabric.run(DEFAULT_TIMING.pollMs);
     expect(alpha(fabric).state.nets['public']!.polling).toBe('full');
     const seen = health.status(alpha(fabric).world, alpha(fabric).state, fabric.now);
     expect(seen.nets[0]!.hearing.length).toBe(12);
   });
 
-  it('state survives JSON at any moment and goes on the same', () => {
+  it('the health state can be serialized to JSON during fault detection and continue with the same result', () => {
     const fabric = settled();
     fabric.card('alpha/eth0').dropIn = true;
     fabric.run(300);
@@ -92,58 +102,65 @@ describe('polling', () => {
   });
 });
 
-describe('how fast a failure is condemned', () => {
+describe('how quickly a failed NIC is marked down', () => {
   it.each([
-    ['default', DEFAULT, 450],
-    ['fast', FAST, 45],
-  ])('%s: in, out and both within its bound', (_, timing, boundMs) => {
-    for (const [dropIn, dropOut] of [
-      [true, false],
-      [false, true],
-      [true, true],
-    ] as const)
-      for (const nic of ['eth0', 'eth1'])
-        for (let phase = 0; phase < 8; phase++) {
-          const fabric = settled({ timing });
-          fabric.run((phase * timing.pollMs) / 8);
-          Object.assign(fabric.card(`alpha/${nic}`), { dropIn, dropOut });
-          const tookMs = fabric.until(10 * timing.pollMs, () => alpha(fabric).verdict(nic).startsWith('down'));
-          expect(tookMs).toBeLessThanOrEqual(boundMs);
-        }
-  });
+    ['default', DEFAULT_TIMING, 450],
+    ['fast', FAST_TIMING, 45],
+  ])(
+    'with the %s timing profile, a NIC that drops incoming, outgoing or all frames is marked down within the time bound',
+    (_, timing, boundMs) => {
+      for (const [dropIn, dropOut] of [
+        [true, false],
+        [false, true],
+        [true, true],
+      ] as const)
+        for (const nic of ['eth0', 'eth1'])
+          for (let phase = 0; phase < 8; phase++) {
+            const fabric = settled({ timing });
+            fabric.run((phase * timing.pollMs) / 8);
+            Object.assign(fabric.card(`alpha/${nic}`), { dropIn, dropOut });
+            const tookMs = fabric.until(10 * timing.pollMs, () => alpha(fabric).verdict(nic).startsWith('down'));
+            expect(tookMs).toBeLessThanOrEqual(boundMs);
+          }
+    },
+  );
 
-  it('carrier, admin and missing: at once and without full polling', () => {
+  it('a NIC that loses carrier, is set admin down or disappears is marked down immediately, without polling from all NICs', () => {
     const fabric = settled();
     fabric.cut('alpha/eth0');
     expect(alpha(fabric).verdict('eth0')).toBe('down carrier');
-    alpha(fabric).take({ kind: 'carrier-changed', nic: 'eth1', state: 'admin' });
+    alpha(fabric).handleInput({ kind: 'carrier-changed', nic: 'eth1', state: 'admin' });
     expect(alpha(fabric).verdict('eth1')).toBe('down admin');
     delete alpha(fabric).host['eth0'];
-    alpha(fabric).take({ kind: 'host-observed', nics: [], missing: ['eth0'] });
+    alpha(fabric).handleInput({ kind: 'host-observed', nics: [], missing: ['eth0'] });
     expect(alpha(fabric).verdict('eth0')).toBe('down missing');
     expect(pollingOf(fabric)).toBe('light');
   });
 
-  it('an observation that still shows carrier does not undo what the lock-free poll saw', () => {
+  it('a stale host observation that still shows carrier does not override a carrier loss found by the carrier poll', () => {
     const fabric = settled();
-    alpha(fabric).take({ kind: 'carrier-changed', nic: 'eth0', state: 'down' });
+    alpha(fabric).handleInput({ kind: 'carrier-changed', nic: 'eth0', state: 'down' });
     alpha(fabric).observe(fabric.card('alpha/eth0'));
     expect(alpha(fabric).verdict('eth0')).toBe('down carrier');
   });
 
-  it('nor does one that still shows none, or shows it set down, undo that the poll saw it back', () => {
+  it('a stale host observation that still shows the NIC down does not override a recovery found by the carrier poll', () => {
     const fabric = settled();
     const card = fabric.card('alpha/eth0');
     for (const stale of [{ carrier: false }, { admin: false }]) {
       const observed = { ...fabric.observation(card), ...stale };
-      alpha(fabric).take({ kind: 'host-observed', nics: [(alpha(fabric).host['eth0'] = observed)], missing: [] });
+      alpha(fabric).handleInput({
+        kind: 'host-observed',
+        nics: [(alpha(fabric).host['eth0'] = observed)],
+        missing: [],
+      });
       expect(alpha(fabric).verdict('eth0')).toMatch(/^down/);
-      fabric.mend('alpha/eth0');
+      fabric.reconnect('alpha/eth0');
       expect(alpha(fabric).verdict('eth0')).toBe('suspect waiting');
       const other = { ...observed, addresses: [] };
-      alpha(fabric).take({ kind: 'host-observed', nics: [(alpha(fabric).host['eth0'] = other)], missing: [] });
+      alpha(fabric).handleInput({ kind: 'host-observed', nics: [(alpha(fabric).host['eth0'] = other)], missing: [] });
       expect(alpha(fabric).verdict('eth0')).toBe('suspect waiting');
-      // What it says for the first time is news.
+      // A state that an observation shows for the first time does count as a change.
       alpha(fabric).observe(card);
     }
     card.carrier = false;
@@ -152,7 +169,7 @@ describe('how fast a failure is condemned', () => {
   });
 });
 
-describe('a healthy net is never condemned (S10)', () => {
+describe('a healthy NIC is never marked down (S10)', () => {
   const never = (fabric: Fabric, polls: number): void => {
     const entries = () => Object.values(fabric.hosts).flatMap((host) => host.events('nic-health'));
     const before = entries().length;
@@ -171,15 +188,15 @@ describe('a healthy net is never condemned (S10)', () => {
       '20 % loss, duplication, reordering by 100 ms of jitter',
       (it: Fabric) => Object.assign(it, { loss: 0.2, duplicate: 0.1, jitterMs: 100 }),
     ],
-  ])('%s: from the first moment, and for minutes', (_, spoil) => {
+  ])('no NIC is marked down under %s, either at the onset or minutes later', (_, spoil) => {
     for (let seed = 1; seed <= 12; seed++) {
-      const fabric = settled({ seed, timing: seed % 2 === 0 ? FAST : DEFAULT });
+      const fabric = settled({ seed, timing: seed % 2 === 0 ? FAST_TIMING : DEFAULT_TIMING });
       spoil(fabric);
       never(fabric, seed === 1 ? 900 : 30);
     }
   });
 
-  it('with 30 % loss and a target as well', () => {
+  it('no NIC is marked down under 30 % loss when a ping target is configured', () => {
     for (let seed = 1; seed <= 6; seed++) {
       const fabric = settled({ seed, targets: ['10.77.0.254'] });
       fabric.loss = 0.3;
@@ -187,37 +204,37 @@ describe('a healthy net is never condemned (S10)', () => {
     }
   });
 
-  it('but a NIC that dies on a lossy net is found, only later', () => {
+  it('a NIC that fails on a lossy network is still detected, but later', () => {
     const fabric = settled();
     fabric.loss = 0.1;
-    fabric.run(100 * DEFAULT.pollMs);
+    fabric.run(100 * DEFAULT_TIMING.pollMs);
     Object.assign(fabric.card('alpha/eth0'), { dropIn: true, dropOut: true });
     const tookMs = fabric.until(20_000, () => alpha(fabric).verdict('eth0') === 'down silent');
     expect(tookMs).toBeLessThan(3000);
   });
 
-  it('by its own stall: silence meanwhile is evidence against nobody', () => {
+  it('no NIC is marked down because of silence while the daemon itself was stalled', () => {
     const fabric = settled();
     const host = alpha(fabric);
     host.stopped = true;
     fabric.run(2000);
     host.stopped = false;
-    host.take({ kind: 'stalled', forMs: 2000 });
-    host.take({ kind: 'woke' });
+    host.handleInput({ kind: 'stalled', forMs: 2000 });
+    host.handleInput({ kind: 'woke' });
     fabric.run(2000);
     expect(host.events('nic-health').filter(({ at }) => at > 3000)).toEqual([]);
   });
 });
 
-describe('repair of a mute NIC', () => {
-  it('is learned from those that hear it again, though all polling was light and it never stopped hearing', () => {
+describe('recovery of a NIC that could not transmit', () => {
+  it("a NIC that could receive but not transmit is marked up again from its peers' reports, even while only one NIC per node sends polls", () => {
     const nodes = { alpha: { eth0: 'A' }, beta: { eth0: 'A' }, gamma: { eth0: 'A' } };
     const fabric = settled({ nodes });
     fabric.card('alpha/eth0').dropOut = true;
-    fabric.run(30 * DEFAULT.pollMs);
+    fabric.run(30 * DEFAULT_TIMING.pollMs);
     expect(alpha(fabric).verdict('eth0')).toBe('down mute');
     fabric.until(30_000, () => ['alpha', 'beta', 'gamma'].every((node) => pollingOf(fabric, node) === 'light'));
-    fabric.run(20 * DEFAULT.pollMs);
+    fabric.run(20 * DEFAULT_TIMING.pollMs);
     fabric.card('alpha/eth0').dropOut = false;
     fabric.run(10_000);
     expect(Object.values(fabric.verdicts())).toEqual(['up', 'up', 'up']);
@@ -229,32 +246,35 @@ describe('failureDetection', () => {
     [false, true, 'up mute'],
     [true, false, 'up deaf'],
     [true, true, 'down silent'],
-  ])('inout: dropping in %s, out %s gives %s', (dropIn, dropOut, verdict) => {
-    const fabric = settled({ net: { failureDetection: 'inout' } });
-    fabric.readCounters();
-    Object.assign(fabric.card('alpha/eth0'), { dropIn, dropOut });
-    fabric.run(1500);
-    expect(alpha(fabric).verdict('eth0')).toBe(verdict);
-  });
+  ])(
+    'with failureDetection `inout`, a NIC with inbound loss %s and outbound loss %s is reported as "%s"',
+    (dropIn, dropOut, verdict) => {
+      const fabric = settled({ net: { failureDetection: 'inout' } });
+      fabric.readCounters();
+      Object.assign(fabric.card('alpha/eth0'), { dropIn, dropOut });
+      fabric.run(1500);
+      expect(alpha(fabric).verdict('eth0')).toBe(verdict);
+    },
+  );
 
-  it('inout: a NIC that dies under traffic is condemned, whenever it was heard and its counts were read last', () => {
+  it('with failureDetection `inout`, a NIC that fails under traffic is marked down regardless of when its counters were last read', () => {
     for (let phase = 0; phase < 1; phase += 0.1) {
       const fabric = settled({ net: { failureDetection: 'inout' } });
       let rxPackets = 1000;
       const read = (packets: number): void => {
         rxPackets += packets;
-        alpha(fabric).take({
+        alpha(fabric).handleInput({
           kind: 'counters-read',
           counters: [{ nic: 'eth0', rxPackets, txPackets: 0, rxLinkLocal: 0 }],
         });
       };
       read(1);
-      fabric.run(phase * DEFAULT.pollMs);
+      fabric.run(phase * DEFAULT_TIMING.pollMs);
       Object.assign(fabric.card('alpha/eth0'), { dropIn: true, dropOut: true });
-      fabric.run(0.95 * DEFAULT.pollMs);
+      fabric.run(0.95 * DEFAULT_TIMING.pollMs);
       read(1);
       for (let i = 0; i < 30; i++) {
-        fabric.run(DEFAULT.pollMs);
+        fabric.run(DEFAULT_TIMING.pollMs);
         read(0);
       }
       expect([phase, alpha(fabric).verdict('eth0')]).toEqual([phase, 'down silent']);
@@ -262,36 +282,39 @@ describe('failureDetection', () => {
   });
 
   it.each([
-    ['comes in, is not condemned', true, 'up silent'],
-    ['dies, is condemned', false, 'down silent'],
-  ])('inout: a NIC whose card updates its count once a second, while foreign traffic %s', (_, traffic, verdict) => {
-    for (let phase = 0; phase < 1000; phase += 130) {
-      const fabric = settled({ net: { failureDetection: 'inout' } });
-      const card = fabric.card('alpha/eth0');
-      let foreign = 0;
-      let shown = 0;
-      const run = (forMs: number, comes: boolean): string[] => {
-        const verdicts: string[] = [];
-        for (let ms = 0; ms < forMs; ms += DEFAULT.pollMs) {
-          const before = Math.floor((fabric.now + phase) / 1000);
-          fabric.run(DEFAULT.pollMs);
-          if (comes) foreign += 7;
-          if (Math.floor((fabric.now + phase) / 1000) > before) shown = card.rxPackets + foreign;
-          const counters = [{ nic: 'eth0', rxPackets: shown, txPackets: 0, rxLinkLocal: 0 }];
-          alpha(fabric).take({ kind: 'counters-read', counters });
-          verdicts.push(alpha(fabric).verdict('eth0'));
-        }
-        return verdicts;
-      };
-      run(4000, true);
-      Object.assign(card, { dropIn: true, dropOut: true });
-      const verdicts = run(6000, traffic);
-      expect([phase, verdicts.at(-1)]).toEqual([phase, verdict]);
-      if (traffic) expect(verdicts).not.toContain('down silent');
-    }
-  });
+    ['is not marked down while other traffic arrives', true, 'up silent'],
+    ['is marked down when other traffic stops too', false, 'down silent'],
+  ])(
+    'with failureDetection `inout`, a NIC that misses polls and whose packet counters update only once a second %s',
+    (_, traffic, verdict) => {
+      for (let phase = 0; phase < 1000; phase += 130) {
+        const fabric = settled({ net: { failureDetection: 'inout' } });
+        const card = fabric.card('alpha/eth0');
+        let foreign = 0;
+        let shown = 0;
+        const run = (forMs: number, comes: boolean): string[] => {
+          const verdicts: string[] = [];
+          for (let ms = 0; ms < forMs; ms += DEFAULT_TIMING.pollMs) {
+            const before = Math.floor((fabric.now + phase) / 1000);
+            fabric.run(DEFAULT_TIMING.pollMs);
+            if (comes) foreign += 7;
+            if (Math.floor((fabric.now + phase) / 1000) > before) shown = card.rxPackets + foreign;
+            const counters = [{ nic: 'eth0', rxPackets: shown, txPackets: 0, rxLinkLocal: 0 }];
+            alpha(fabric).handleInput({ kind: 'counters-read', counters });
+            verdicts.push(alpha(fabric).verdict('eth0'));
+          }
+          return verdicts;
+        };
+        run(4000, true);
+        Object.assign(card, { dropIn: true, dropOut: true });
+        const verdicts = run(6000, traffic);
+        expect([phase, verdicts.at(-1)]).toEqual([phase, verdict]);
+        if (traffic) expect(verdicts).not.toContain('down silent');
+      }
+    },
+  );
 
-  it('inout: a NIC whose received count moves is not condemned, link-local groups aside', () => {
+  it('with failureDetection `inout`, a NIC whose receive counter advances is not marked down, unless only link-local multicast arrives', () => {
     for (const [rxLinkLocal, verdict] of [
       [0, 'up silent'],
       [1, 'down silent'],
@@ -300,7 +323,7 @@ describe('failureDetection', () => {
       Object.assign(fabric.card('alpha/eth0'), { dropIn: true, dropOut: true });
       for (let i = 1; i < 60; i++) {
         const counters = [{ nic: 'eth0', rxPackets: 1000 + i, txPackets: 0, rxLinkLocal: rxLinkLocal * i }];
-        alpha(fabric).take({ kind: 'counters-read', counters });
+        alpha(fabric).handleInput({ kind: 'counters-read', counters });
         fabric.run(25);
       }
       expect(alpha(fabric).verdict('eth0')).toBe(verdict);
@@ -308,15 +331,15 @@ describe('failureDetection', () => {
   });
 });
 
-describe('repair', () => {
-  it('is up only after frames were received for upDelay', () => {
+describe('NIC recovery', () => {
+  it('a reconnected NIC is marked up only after it has received frames for upDelay', () => {
     const fabric = settled();
     fabric.cut('alpha/eth0');
     fabric.run(1000);
     const card = fabric.card('alpha/eth0');
     Object.assign(card, { dropIn: true, dropOut: true });
-    fabric.mend('alpha/eth0');
-    // A spanning tree that does not forward yet.
+    fabric.reconnect('alpha/eth0');
+    // This simulates a spanning tree port that is not forwarding yet.
     fabric.run(30_000);
     expect(alpha(fabric).verdict('eth0')).toBe('suspect waiting');
     Object.assign(card, { dropIn: false, dropOut: false });
@@ -325,22 +348,25 @@ describe('repair', () => {
     expect(tookMs).toBeLessThan(6000);
   });
 
-  it.each(['waiting', 'up'])('begins anew where the carrier was lost and came back between two looks: %s', (was) => {
-    const fabric = settled();
-    if (was === 'waiting') {
-      fabric.cut('alpha/eth0');
-      fabric.run(1000);
-      fabric.mend('alpha/eth0');
-      fabric.run(4000);
-    }
-    alpha(fabric).take({ kind: 'carrier-changed', nic: 'eth0', state: 'blinked' });
-    expect(alpha(fabric).verdict('eth0')).toBe('suspect waiting');
-    const tookMs = fabric.until(20_000, () => alpha(fabric).verdict('eth0') === 'up');
-    expect(tookMs).toBeGreaterThanOrEqual(5000);
-    expect(tookMs).toBeLessThan(6000);
-  });
+  it.each(['waiting', 'up'])(
+    'upDelay restarts when the carrier is lost and restored between two polls while the NIC is %s',
+    (was) => {
+      const fabric = settled();
+      if (was === 'waiting') {
+        fabric.cut('alpha/eth0');
+        fabric.run(1000);
+        fabric.reconnect('alpha/eth0');
+        fabric.run(4000);
+      }
+      alpha(fabric).handleInput({ kind: 'carrier-changed', nic: 'eth0', state: 'blinked' });
+      expect(alpha(fabric).verdict('eth0')).toBe('suspect waiting');
+      const tookMs = fabric.until(20_000, () => alpha(fabric).verdict('eth0') === 'up');
+      expect(tookMs).toBeGreaterThanOrEqual(5000);
+      expect(tookMs).toBeLessThan(6000);
+    },
+  );
 
-  it('is seen without any change of carrier', () => {
+  it('the recovery of a NIC is detected without any carrier change', () => {
     const fabric = settled();
     for (const fault of [{ dropOut: true }, { dropIn: true }, { dropIn: true, dropOut: true }]) {
       Object.assign(fabric.card('alpha/eth0'), fault);
@@ -352,7 +378,7 @@ describe('repair', () => {
     }
   });
 
-  it('of a trunk ends the split, which both sides watched meanwhile', () => {
+  it('NIC failures are still detected while a trunk is cut, and repairing the trunk clears the split', () => {
     const fabric = settled();
     fabric.trunk = false;
     fabric.run(3000);
@@ -367,18 +393,26 @@ describe('repair', () => {
     expect(pollingOf(fabric)).toBe('light');
   });
 
-  it('with nobody else on the net takes no longer than upDelay', () => {
+  it('a reconnected NIC that is alone on its network is marked up, as unverified, after upDelay', () => {
     const fabric = settled({ nodes: { alpha: { eth0: 'A' } } });
     expect(alpha(fabric).verdict('eth0')).toBe('up unproven');
     fabric.cut('alpha/eth0');
-    fabric.mend('alpha/eth0');
+    fabric.reconnect('alpha/eth0');
     fabric.run(5500);
     expect(alpha(fabric).verdict('eth0')).toBe('up unproven');
   });
+
+  it('a reconnected NIC that is alone on its network is marked up and verified if a ping target answers', () => {
+    const fabric = settled({ nodes: { alpha: { eth0: 'A' } }, targets: ['10.77.0.254'] });
+    fabric.cut('alpha/eth0');
+    fabric.reconnect('alpha/eth0');
+    fabric.run(5500);
+    expect(alpha(fabric).verdict('eth0')).toBe('up');
+  });
 });
 
-describe('a net that drops our frames', () => {
-  it('gets a repaired NIC back after upDelay', () => {
+describe("a network that drops baton's poll frames", () => {
+  it('a reconnected NIC is marked up after upDelay even if the network drops all poll frames', () => {
     const fabric = new Fabric({ nodes: PAIR });
     fabric.perform = (host, action) => {
       if (action.kind === 'journal') host.journal.push(action.entry);
@@ -386,34 +420,34 @@ describe('a net that drops our frames', () => {
     fabric.run(2000);
     fabric.cut('alpha/eth0');
     fabric.run(1000);
-    fabric.mend('alpha/eth0');
+    fabric.reconnect('alpha/eth0');
     fabric.run(5500);
     expect(alpha(fabric).verdict('eth0')).toBe('up unproven');
   });
 });
 
-describe('flaps', () => {
-  it('are not counted while the port that was plugged in again does not forward yet', () => {
+describe('NIC flapping', () => {
+  it('no additional flap is counted while a reconnected switch port is not forwarding yet', () => {
     const fabric = settled({ targets: ['10.77.0.254'] });
     fabric.cut('alpha/eth0');
     fabric.run(500);
     Object.assign(fabric.card('alpha/eth0'), { dropIn: true, dropOut: true });
-    fabric.mend('alpha/eth0');
+    fabric.reconnect('alpha/eth0');
     fabric.run(10_000);
     expect(alpha(fabric).verdict('eth0')).toMatch(/^down /);
     expect(alpha(fabric).state.nics['eth0']!.downs).toHaveLength(1);
   });
 
-  it('beyond flapMax hold a NIC back, each time for twice as long, with an alarm that ends', () => {
+  it('a NIC that flaps more than flapMax times is held back, twice as long each time, with an alarm that later clears', () => {
     const fabric = settled({ net: { flapMax: 3, flapWindowMs: 60_000, upDelayMs: 100 } });
     const host = alpha(fabric);
     const flap = (): number => {
       fabric.cut('alpha/eth0');
       fabric.run(500);
-      fabric.mend('alpha/eth0');
+      fabric.reconnect('alpha/eth0');
       fabric.run(1500);
       expect(host.verdict('eth0')).toBe('up');
-      return health.verdict(host.state, 'eth0').holdUntil - fabric.now;
+      return health.nicVerdict(host.state, 'eth0').holdUntil - fabric.now;
     };
     expect([flap(), flap(), flap()].every((holdMs) => holdMs < 0)).toBe(true);
     expect(flap()).toBeGreaterThan(50_000);
@@ -427,8 +461,8 @@ describe('flaps', () => {
   });
 });
 
-describe('cabling', () => {
-  it('names both ends once, and ends when the nets are apart again', () => {
+describe('cabling errors', () => {
+  it('a cabling event names both ends and is logged once, and the alarm clears when the networks are separated again', () => {
     const nodes = { alpha: { eth0: 'A', hb0: 'private:A' }, beta: { eth0: 'A', hb0: 'private:C' } };
     const fabric = new Fabric({ nodes });
     fabric.trunk = false;
@@ -449,32 +483,42 @@ describe('cabling', () => {
   });
 });
 
-describe('readiness of a standby', () => {
-  it('that carries the net has its learnt addresses by right', () => {
+describe('readiness of a standby NIC', () => {
+  it('a standby NIC that is currently active stays ready when it has autoconfigured addresses', () => {
     const fabric = settled();
     const host = alpha(fabric);
     const [eth0, eth1] = [host.host['eth0']!, host.host['eth1']!];
     const learnt = { family: 6 as const, local: 'fd77::1', prefixLength: 64, scope: 0, flags: 0 };
     eth1.addresses = [...eth1.addresses, ...eth0.addresses.filter(({ family }) => family === 4), learnt];
     eth0.addresses = [];
-    host.take({ kind: 'host-observed', nics: [eth0, eth1], missing: [] });
+    host.handleInput({ kind: 'host-observed', nics: [eth0, eth1], missing: [] });
     const shown = health.status(host.world, host.state, fabric.now).nics.find(({ name }) => name === 'eth1');
     expect(shown!.ready).toEqual({ ok: true, why: [] });
   });
 
+  it('a standby NIC stays ready while a virtual IP is still on it during a failback', () => {
+    const host = alpha(settled());
+    const web = makePackage('web');
+    const [local] = web.resources.flatMap((it) => (it.kind === 'address' ? [it.address.address] : []));
+    Object.assign(host.world, { cluster: { ...host.world.cluster, packages: [web] } });
+    host.host['eth1']!.addresses.push({ family: 4, local: local!, prefixLength: 24, scope: 0, flags: 0 });
+    host.handleInput({ kind: 'host-observed', nics: [host.host['eth1']!], missing: [] });
+    expect(host.events('readiness')).toEqual([]);
+  });
+
   it.each([
-    ['MTU 9000, not 1500', { mtu: 9000 }],
-    ['link type 772, not 1', { linkType: 772 }],
-    ['in br0', { master: 'br0' }],
+    ['its MTU is 9000 instead of 1500', { mtu: 9000 }],
+    ['its link type is 772 instead of 1', { linkType: 772 }],
+    ['it is a member of br0', { master: 'br0' }],
     [
-      'carries 192.0.2.1',
+      'it has an unexpected address (192.0.2.1)',
       { addresses: [{ family: 4 as const, local: '192.0.2.1', prefixLength: 24, scope: 0, flags: 0 }] },
     ],
-  ])('%s', (why, change) => {
+  ])('a standby NIC is reported as not ready with the reason "%s" until that is fixed', (why, change) => {
     const fabric = settled();
     const host = alpha(fabric);
     Object.assign(host.host['eth1']!, change);
-    host.take({ kind: 'host-observed', nics: [host.host['eth1']!], missing: [] });
+    host.handleInput({ kind: 'host-observed', nics: [host.host['eth1']!], missing: [] });
     const shown = health.status(host.world, host.state, fabric.now).nics.find(({ name }) => name === 'eth1');
     expect(shown!.ready).toEqual({ ok: false, why: [why] });
     expect(host.events('readiness')).toMatchObject([{ from: 'ready', to: why }]);
@@ -482,34 +526,34 @@ describe('readiness of a standby', () => {
     expect(Object.values(host.state.alarms)).toEqual([]);
   });
 
-  it('asks for IPv6 only where the net has it', () => {
+  it('a standby NIC needs IPv6 to be ready only if its network uses IPv6', () => {
     const fabric = settled({ withoutLinkLocal: true });
     const host = alpha(fabric);
     const why = () => host.state.nics['eth1']!.readiness;
     expect(why()).toEqual([]);
     const global = { family: 6 as const, local: 'fd77::1', prefixLength: 64, scope: 0, flags: 0 };
     host.host['eth0']!.addresses.push(global);
-    host.take({ kind: 'host-observed', nics: [host.host['eth0']!], missing: [] });
-    expect(why()).toEqual(['no link-local address']);
+    host.handleInput({ kind: 'host-observed', nics: [host.host['eth0']!], missing: [] });
+    expect(why()).toEqual(['it has no IPv6 link-local address']);
     host.host['eth1']!.settings = { 'ipv6/conf/eth1/disable_ipv6': '1' };
-    host.take({ kind: 'host-observed', nics: [host.host['eth1']!], missing: [] });
+    host.handleInput({ kind: 'host-observed', nics: [host.host['eth1']!], missing: [] });
     expect(why()).toEqual(['disable_ipv6 is set']);
   });
 
-  it('is over while it is down, and back with it', () => {
+  it('a standby NIC is not ready while it is down, and is ready again after it recovers', () => {
     const fabric = settled();
     fabric.cut('alpha/eth1');
     expect(alpha(fabric).state.nics['eth1']!.readiness).toEqual(['down carrier']);
-    fabric.mend('alpha/eth1');
+    fabric.reconnect('alpha/eth1');
     fabric.run(7000);
     expect(alpha(fabric).state.nics['eth1']!.readiness).toEqual([]);
   });
 
-  it('does not mind the own addresses once they were switched to it', () => {
+  it("a standby NIC stays ready after the node's own addresses have failed over to it", () => {
     const fabric = settled();
     const host = alpha(fabric);
     host.host['eth1']!.addresses.push(...host.host['eth0']!.addresses.filter(({ family }) => family === 4));
-    host.take({ kind: 'host-observed', nics: [host.host['eth1']!], missing: [] });
+    host.handleInput({ kind: 'host-observed', nics: [host.host['eth1']!], missing: [] });
     expect(host.state.nics['eth1']!.readiness).toEqual([]);
   });
 });

@@ -1,61 +1,64 @@
 import { describe, expect, test } from 'vitest';
-import { PART } from '../../src/frame/part.js';
-import * as health from '../../src/health/monitor.js';
-import { clusterOf, Wire, type Peer } from './wire.js';
+import { PART_KIND } from '../../../src/core/wire/part.js';
+import * as health from '../../../src/core/health/monitor.js';
+import { heartbeatTestCluster, HeartbeatNetwork, type HeartbeatNode } from './heartbeat-network.js';
 
 const TWO_PRIVATE = { hb0: 'private', hb1: 'private', public: 'public' } as const;
 
-function pair(wire: Wire): { alpha: Peer; beta: Peer } {
-  return wire.peers as { alpha: Peer; beta: Peer };
+function pair(wire: HeartbeatNetwork): { alpha: HeartbeatNode; beta: HeartbeatNode } {
+  return wire.peers as { alpha: HeartbeatNode; beta: HeartbeatNode };
 }
 
-function settled(options: ConstructorParameters<typeof Wire>[0] = {}): Wire {
-  const wire = new Wire(options);
+function settled(options: ConstructorParameters<typeof HeartbeatNetwork>[0] = {}): HeartbeatNetwork {
+  const wire = new HeartbeatNetwork(options);
   wire.run(3050);
   return wire;
 }
 
-describe('beats between two nodes', () => {
-  test.each([4, 6] as const)('both are alive, and all paths up both ways, soon after the start (IPv%i)', (family) => {
-    const wire = new Wire({ family });
-    wire.run(601);
-    const { alpha, beta } = pair(wire);
-    for (const [own, other] of [
-      [alpha, beta],
-      [beta, alpha],
-    ] as const) {
-      expect(own.peer(other.name).health).toBe('alive');
-      expect(own.peer(other.name).incarnation).toBe(other.incarnation);
-      expect([own.path(other.name, 'private'), own.path(other.name, 'public')]).toEqual(['up', 'up']);
-      expect(own.journal.map(({ event }) => event).filter((it) => it === 'peer-health' || it === 'path')).toHaveLength(
-        3,
-      );
-      expect(own.alarms()).toEqual([]);
-    }
-  });
+describe('heartbeats between two nodes', () => {
+  test.each([4, 6] as const)(
+    'soon after startup, both nodes see each other as alive and all heartbeat paths are up (IPv%i)',
+    (family) => {
+      const wire = new HeartbeatNetwork({ family });
+      wire.run(601);
+      const { alpha, beta } = pair(wire);
+      for (const [own, other] of [
+        [alpha, beta],
+        [beta, alpha],
+      ] as const) {
+        expect(own.peer(other.name).health).toBe('alive');
+        expect(own.peer(other.name).incarnation).toBe(other.incarnation);
+        expect([own.path(other.name, 'private'), own.path(other.name, 'public')]).toEqual(['up', 'up']);
+        expect(
+          own.journal.map(({ event }) => event).filter((it) => it === 'peer-health' || it === 'path'),
+        ).toHaveLength(3);
+        expect(own.alarms()).toEqual([]);
+      }
+    },
+  );
 
-  test('standing words and spoken parts arrive once each, whatever paths they took', () => {
+  test('the heartbeat header and other message parts are delivered once, even if they arrive over several paths', () => {
     const wire = settled({ nets: TWO_PRIVATE });
     const { alpha, beta } = pair(wire);
-    health.setWords(alpha.state, [{ kind: PART.standing, bytes: Uint8Array.of(0, 255, 3) }]);
+    health.setRecurringParts(alpha.state, [{ kind: PART_KIND.standing, bytes: Uint8Array.of(0, 255, 3) }]);
     beta.heard.length = 0;
-    alpha.speak('beta', [{ kind: PART.append, bytes: Uint8Array.of(9) }]);
+    alpha.sendHeartbeat('beta', [{ kind: PART_KIND.append, bytes: Uint8Array.of(9) }]);
     wire.run(1);
     const words = beta.heard.map(({ node, parts }) => [node, ...parts.map(({ kind, bytes }) => [kind, ...bytes])]);
-    expect(words).toEqual([['alpha', [PART.standing, 0, 255, 3], [PART.append, 9]]]);
+    expect(words).toEqual([['alpha', [PART_KIND.standing, 0, 255, 3], [PART_KIND.append, 9]]]);
     expect(beta.heard[0]!.incarnation).toBe(alpha.incarnation);
     expect(beta.state.dropped['heartbeat-duplicate']).toBeGreaterThan(0);
   });
 
-  test('parts that do not fit into one beat go in more, in their order', () => {
+  test('message parts that do not fit in one heartbeat are sent in several, in order', () => {
     const wire = settled();
     const { alpha, beta } = pair(wire);
     beta.heard.length = 0;
     const big = (fill: number): { kind: number; bytes: Uint8Array } => ({
-      kind: PART.piece,
+      kind: PART_KIND.piece,
       bytes: new Uint8Array(900).fill(fill),
     });
-    alpha.speak('beta', [big(1), big(2), big(3)]);
+    alpha.sendHeartbeat('beta', [big(1), big(2), big(3)]);
     wire.run(1);
     expect(beta.heard.flatMap(({ parts }) => parts.map(({ bytes }) => [bytes.length, bytes[0]]))).toEqual([
       [900, 1],
@@ -65,19 +68,19 @@ describe('beats between two nodes', () => {
     expect(Math.max(...wire.sent.map(({ bytes }) => bytes.length))).toBeLessThanOrEqual(1200);
   });
 
-  test('a spoken beat stands for the periodic one', () => {
+  test('a heartbeat sent on demand replaces the next periodic heartbeat', () => {
     const wire = settled();
     const { alpha } = pair(wire);
     const before = wire.sent.length;
     for (let i = 0; i < 10; i++) {
-      alpha.speak('beta');
+      alpha.sendHeartbeat('beta');
       wire.run(200);
     }
     const privately = wire.sent.slice(before).filter(({ node, nic }) => node === 'alpha' && nic === 'eth0');
     expect(privately).toHaveLength(10);
   });
 
-  test('private paths carry every beat, public ones every fifth', () => {
+  test('private paths carry every heartbeat, and public paths carry every fifth', () => {
     const wire = settled({ nets: TWO_PRIVATE });
     const before = wire.sent.length;
     wire.run(10_000);
@@ -86,7 +89,7 @@ describe('beats between two nodes', () => {
     expect([count('eth0'), count('eth1'), count('eth2')]).toEqual([50, 50, 10]);
   });
 
-  test('a cluster with public nets only beats there at the full rate', () => {
+  test('a cluster with only public networks sends heartbeats on them at the full rate', () => {
     const wire = settled({ nets: { public: 'public', other: undefined } });
     const before = wire.sent.length;
     wire.run(10_000);
@@ -96,8 +99,8 @@ describe('beats between two nodes', () => {
     ]);
   });
 
-  test('a node alone, or nets without heartbeat, say nothing and never wake', () => {
-    const wire = new Wire({ nets: { public: undefined } });
+  test('a node without heartbeat networks sends no heartbeats and schedules none', () => {
+    const wire = new HeartbeatNetwork({ nets: { public: undefined } });
     wire.run(2000);
     expect(wire.sent).toEqual([]);
     const { alpha } = pair(wire);
@@ -105,37 +108,37 @@ describe('beats between two nodes', () => {
     expect(alpha.state.beatDueAt).toBe(1e15);
   });
 
-  test('netUp tells the NICs of the peer as it last said, null before', () => {
-    const wire = new Wire({ nets: TWO_PRIVATE });
+  test("a peer's network state follows its latest NIC report, and is null before the first report", () => {
+    const wire = new HeartbeatNetwork({ nets: TWO_PRIVATE });
     const { alpha, beta } = pair(wire);
-    const says = (net: string): boolean | null => health.netUp(alpha.world, alpha.state, 'beta', net);
+    const says = (net: string): boolean | null => health.isNetUp(alpha.world, alpha.state, 'beta', net);
     expect(says('public')).toBe(null);
     wire.run(3050);
     expect([says('public'), says('hb0'), says('hb9')]).toEqual([true, true, null]);
-    beta.take({ kind: 'carrier-changed', nic: 'eth2', state: 'down' });
+    beta.handleInput({ kind: 'carrier-changed', nic: 'eth2', state: 'down' });
     wire.run(250);
     expect([says('public'), says('hb0')]).toEqual([false, true]);
-    expect(health.netUp(beta.world, beta.state, 'beta', 'public')).toBe(false);
+    expect(health.isNetUp(beta.world, beta.state, 'beta', 'public')).toBe(false);
     const said = alpha.status().peers.find(({ node }) => node === 'beta')!.nics!;
     expect(Object.values(said).filter((one) => one === 'down carrier')).toHaveLength(1);
     expect(said['eth2']).toBe('down carrier');
   });
 
-  test('forty nodes of hundreds of NICs: the NIC report takes turns', () => {
+  test('the NIC report of a node with hundreds of NICs is spread over several heartbeats and arrives completely', () => {
     const nets = Object.fromEntries([
       ['hb', 'private'],
       ...Array.from({ length: 250 }, (_, i) => [`net${i}`, undefined]),
     ]) as Record<string, 'private' | undefined>;
-    const wire = new Wire({ nets });
+    const wire = new HeartbeatNetwork({ nets });
     wire.run(2000);
     const { alpha } = pair(wire);
     expect(alpha.state.peers['beta']!.nics).toHaveLength(251);
-    expect(health.netUp(alpha.world, alpha.state, 'beta', 'net249')).toBe(true);
+    expect(health.isNetUp(alpha.world, alpha.state, 'beta', 'net249')).toBe(true);
   });
 });
 
-describe('silence', () => {
-  test('suspect after half of nodeTimeout and asked over all paths at four times the rate, lost after the whole', () => {
+describe('silent peers', () => {
+  test('a silent peer is suspect after half of nodeTimeout, is probed on all paths at four times the rate, and is offline after nodeTimeout', () => {
     const wire = settled();
     const { alpha, beta } = pair(wire);
     beta.off = true;
@@ -154,7 +157,7 @@ describe('silence', () => {
     expect(wire.sent.filter(({ at }) => at > wire.now - 1000).length).toBeLessThanOrEqual(10);
   });
 
-  test('whoever is asked answers at once over the same path', () => {
+  test('a probed node replies immediately on the path on which the probe arrived', () => {
     const wire = settled();
     const { alpha } = pair(wire);
     wire.loses = (from) => from === 'beta';
@@ -166,7 +169,7 @@ describe('silence', () => {
     expect([over('eth0') > 3, over('eth1') > 3]).toEqual([true, true]);
   });
 
-  test('one answer over any path makes it alive again at once', () => {
+  test('one reply on any path immediately makes a suspect peer alive again', () => {
     const wire = settled();
     const { alpha } = pair(wire);
     let deaf = true;
@@ -178,7 +181,7 @@ describe('silence', () => {
     expect(alpha.peer('beta').health).toBe('alive');
   });
 
-  test('a lost node that is heard again is alive, and its alarm is over', () => {
+  test('an offline peer whose heartbeats return is marked alive, and its alarm clears', () => {
     const wire = settled();
     const { alpha } = pair(wire);
     wire.loses = () => true;
@@ -190,13 +193,13 @@ describe('silence', () => {
     expect(alpha.alarms()).toEqual([]);
   });
 
-  test('the own stall counts against nobody', () => {
+  test("a node's own stall does not make it suspect any peer or path", () => {
     const wire = settled();
     const { alpha } = pair(wire);
     wire.run(100);
     alpha.asleep = true;
     wire.run(3000);
-    // All that waited was lost.
+    // All heartbeats that were queued during the stall are lost.
     alpha.waiting.length = 0;
     alpha.wake(3000);
     wire.run(5000);
@@ -205,11 +208,11 @@ describe('silence', () => {
     expect(alpha.events('rerouted')).toEqual([]);
   });
 
-  test('who leaves says so and is not waited for', () => {
+  test('a node that announces its shutdown is marked as stopped immediately and raises no alarm', () => {
     const wire = settled();
     const { alpha, beta } = pair(wire);
-    const out: Parameters<typeof health.leave>[3] = [];
-    health.leave(beta.world, beta.state, wire.now, out);
+    const out: Parameters<typeof health.announceLeaving>[3] = [];
+    health.announceLeaving(beta.world, beta.state, wire.now, out);
     beta.perform(out);
     beta.off = true;
     wire.run(1);
@@ -226,7 +229,7 @@ describe('silence', () => {
     ]);
   });
 
-  test('20 % loss, duplicates, jitter and reordering for a minute: nobody is lost', () => {
+  test('no node is marked offline during a minute of 20 % loss, duplication, jitter and reordering', () => {
     const wire = settled({ nodes: ['alpha', 'beta', 'gamma'], nets: TWO_PRIVATE });
     wire.loses = () => wire.random() < 0.2;
     wire.duplicate = 0.2;
@@ -240,11 +243,11 @@ describe('silence', () => {
   });
 });
 
-describe('paths', () => {
-  test('a public path that the peer found up first is no alarm while its next check is awaited', () => {
+describe('heartbeat paths', () => {
+  test('a public path that the peer marked up first raises no alarm while its next heartbeat is pending', () => {
     for (let lostMs = 0; lostMs <= 600; lostMs += 50) {
-      const wire = new Wire({ nets: TWO_PRIVATE });
-      // As while the kernel still asks for the peer's MAC.
+      const wire = new HeartbeatNetwork({ nets: TWO_PRIVATE });
+      // This simulates the loss while the kernel is still resolving the peer's MAC.
       wire.loses = (from, _to, net) => from === 'alpha' && net === 'public';
       wire.run(lostMs);
       wire.loses = () => false;
@@ -255,7 +258,7 @@ describe('paths', () => {
     }
   });
 
-  test('a path that works one way only is down at both ends', () => {
+  test('a heartbeat path that works in only one direction is marked down at both ends', () => {
     const wire = settled({ nets: TWO_PRIVATE });
     const { alpha, beta } = pair(wire);
     wire.loses = (from, _to, net) => from === 'alpha' && net === 'hb0';
@@ -267,8 +270,8 @@ describe('paths', () => {
     expect([alpha.alarms(), beta.alarms()]).toEqual([['path-down'], ['path-down']]);
     const said = [alpha, beta].map((peer) => peer.status().alarms[0]!.text.split(': ')[1]);
     expect(said).toEqual([
-      'those of beta come in, and ours do not arrive there',
-      'nor do polling frames of alpha come in there',
+      'heartbeats from beta arrive, but beta receives none from this node. Check that its firewall allows UDP port 7789',
+      'no poll frames arrive from alpha either. Check the cable, the switch port and the interface at both ends',
     ]);
     wire.loses = () => false;
     wire.run(1000);
@@ -276,10 +279,10 @@ describe('paths', () => {
     expect([alpha.alarms(), beta.alarms()]).toEqual([[], []]);
   });
 
-  test('a NIC set down takes its path down at once, and nothing of it is sent elsewhere', () => {
+  test("setting a NIC down immediately takes its heartbeat path down, and that path's heartbeats are not sent through another NIC", () => {
     const wire = settled({ nets: TWO_PRIVATE });
     const { alpha } = pair(wire);
-    alpha.take({ kind: 'carrier-changed', nic: 'eth0', state: 'admin' });
+    alpha.handleInput({ kind: 'carrier-changed', nic: 'eth0', state: 'admin' });
     expect(alpha.path('beta', 'hb0')).toBe('down');
     const before = wire.sent.length;
     wire.run(3000);
@@ -287,10 +290,10 @@ describe('paths', () => {
     expect(addresses.filter(({ from, to }) => from.startsWith('10.0.') || to.startsWith('10.0.'))).toEqual([]);
   });
 
-  test('a path follows the own address to another NIC of the net', () => {
-    const cluster = clusterOf();
+  test("a heartbeat path follows the node's address to another NIC of the same network", () => {
+    const cluster = heartbeatTestCluster();
     for (const node of cluster.nodes) node.nets[0]!.standby = ['eth9'];
-    const wire = new Wire();
+    const wire = new HeartbeatNetwork();
     const alpha = wire.boot('alpha', cluster);
     const beta = wire.boot('beta', cluster);
     wire.run(1000);
@@ -306,9 +309,9 @@ describe('paths', () => {
   });
 });
 
-describe('the MAC of a peer', () => {
-  test('is confirmed to the kernel while its path is up, but right after the address came here, and for a minute in ten', () => {
-    const wire = new Wire();
+describe('neighbor confirmation for peers', () => {
+  test("heartbeats confirm a peer's MAC to the kernel while the path is up, except just after the local address was added and for one minute in ten", () => {
+    const wire = new HeartbeatNetwork();
     const alpha = wire.peers['alpha']!;
     const confirmed = (forMs: number): boolean[] => {
       const from = wire.sent.length;

@@ -1,16 +1,20 @@
 import { describe, expect, it, test } from 'vitest';
-import { joinBeat, lightPollMs, NETS_A_PHASE } from '../../src/health/phase.js';
-import type { Moment } from '../../src/health/state.js';
-import { start } from '../../src/health/start.js';
-import { DEFAULT, Fabric } from './fabric.js';
+import {
+  alignPollsWithHeartbeat,
+  lightPollIntervalMs,
+  NETS_POLLED_SIMULTANEOUSLY,
+} from '../../../src/core/health/poll-schedule.js';
+import type { HealthContextWithoutActions } from '../../../src/core/health/state.js';
+import { initialState } from '../../../src/core/health/initial-state.js';
+import { DEFAULT_TIMING, Fabric } from './fabric.js';
 
 const NOW = 10_000;
 const PAIR = { alpha: { eth0: 'A' }, beta: { eth0: 'A' } };
 
-/** One net of node alpha, whose next poll is due in so many milliseconds. */
-function due(inMs: number, { nodes = PAIR, polling = 'light', nets = 1 } = {}): Moment {
+/** Sets up one network of node alpha whose next poll is due in `inMs` milliseconds. */
+function due(inMs: number, { nodes = PAIR, polling = 'light', nets = 1 } = {}): HealthContextWithoutActions {
   const { world } = new Fabric({ nodes }).hosts['alpha']!;
-  const state = start(world, NOW);
+  const state = initialState(world, NOW);
   const net = state.nets['public']!;
   Object.assign(net, { polling, pollDueAt: NOW + inMs, checkDueAt: NOW + 1000 });
   state.dueAt = NOW + inMs;
@@ -18,23 +22,31 @@ function due(inMs: number, { nodes = PAIR, polling = 'light', nets = 1 } = {}): 
   return { world: { ...world, self }, state, now: NOW };
 }
 
-describe('a poll goes with a beat', () => {
+describe('aligning polls with heartbeats', () => {
   test.each([
-    ['that comes shortly before it is due', 20, {}, true],
-    ['but not with one that comes long before', 60, {}, false],
-    ['unless all are polling fast', 20, { polling: 'full' }, false],
-    ['unless hundreds of nets are to be spread', 20, { nets: NETS_A_PHASE + 1 }, false],
-    ['unless there are no others to send beats to', 20, { nodes: { alpha: PAIR.alpha } }, false],
-  ] as const)('%s', (_, inMs, options, joins) => {
-    const moment = due(inMs, options as Parameters<typeof due>[1]);
-    joinBeat(moment);
-    const at = joins ? NOW : NOW + inMs;
-    expect([moment.state.nets['public']!.pollDueAt, moment.state.dueAt]).toEqual([at, at]);
-  });
+    ['is sent early with a heartbeat that comes shortly before it is due', 20, {}, true],
+    ['is not sent early with a heartbeat that comes long before it is due', 60, {}, false],
+    ['is not aligned with a heartbeat during full polling', 20, { polling: 'full' }, false],
+    [
+      'is not aligned with a heartbeat when the polls of many networks must be spread out',
+      20,
+      { nets: NETS_POLLED_SIMULTANEOUSLY + 1 },
+      false,
+    ],
+    ['is not aligned with a heartbeat in a single-node cluster', 20, { nodes: { alpha: PAIR.alpha } }, false],
+  ] as const)(
+    'to share a wake-up with a heartbeat only when that is harmless, a link poll %s',
+    (_, inMs, options, joins) => {
+      const moment = due(inMs, options as Parameters<typeof due>[1]);
+      alignPollsWithHeartbeat(moment);
+      const at = joins ? NOW : NOW + inMs;
+      expect([moment.state.nets['public']!.pollDueAt, moment.state.dueAt]).toEqual([at, at]);
+    },
+  );
 
-  it('and is sent without one soon enough not to be missed', () => {
+  it('the idle link polling interval is slightly longer than pollMs, so that a poll sent without a heartbeat is not missed', () => {
     const { world } = due(0);
-    expect(lightPollMs(world)).toBeGreaterThan(DEFAULT.pollMs);
-    expect(lightPollMs(world)).toBeLessThan(1.1 * DEFAULT.pollMs);
+    expect(lightPollIntervalMs(world)).toBeGreaterThan(DEFAULT_TIMING.pollMs);
+    expect(lightPollIntervalMs(world)).toBeLessThan(1.1 * DEFAULT_TIMING.pollMs);
   });
 });

@@ -1,32 +1,32 @@
 import { describe, expect, test } from 'vitest';
-import { Wire, type Peer } from './wire.js';
+import { HeartbeatNetwork, type HeartbeatNode } from './heartbeat-network.js';
 
-function pair(wire: Wire): { alpha: Peer; beta: Peer } {
-  return wire.peers as { alpha: Peer; beta: Peer };
+function pair(wire: HeartbeatNetwork): { alpha: HeartbeatNode; beta: HeartbeatNode } {
+  return wire.peers as { alpha: HeartbeatNode; beta: HeartbeatNode };
 }
 
-function settled(): Wire {
-  const wire = new Wire({ nets: { hb0: 'private', hb1: 'private', public: 'public' } });
+function settled(): HeartbeatNetwork {
+  const wire = new HeartbeatNetwork({ nets: { hb0: 'private', hb1: 'private', public: 'public' } });
   wire.run(5050);
   return wire;
 }
 
-function publicly(wire: Wire, from: number, to: number, node = 'alpha'): number {
+function countPublicHeartbeats(wire: HeartbeatNetwork, from: number, to: number, node = 'alpha'): number {
   return wire.sent.filter((it) => it.nic === 'eth2' && it.node === node && it.at >= from && it.at < to).length;
 }
 
-describe('reroute', () => {
-  test('one of two private paths cut: nothing is rerouted', () => {
+describe('rerouting heartbeats to the public network', () => {
+  test('heartbeats are not rerouted when only one of two private paths is cut', () => {
     const wire = settled();
     wire.loses = (_from, _to, net) => net === 'hb0';
     const at = wire.now;
     wire.run(10_000);
-    expect(publicly(wire, at, wire.now)).toBe(10);
+    expect(countPublicHeartbeats(wire, at, wire.now)).toBe(10);
     expect(pair(wire).alpha.events('rerouted')).toEqual([]);
     expect(pair(wire).alpha.path('beta', 'public')).toBe('up');
   });
 
-  test('both cut: public at the full rate within 1.5 intervals, told after 5, back after 10', () => {
+  test('when both private heartbeat paths are cut, the public path runs at the full rate within 1.5 heartbeat intervals, which is logged after 5 intervals and ends 10 intervals after recovery', () => {
     const wire = settled();
     const { alpha, beta } = pair(wire);
     wire.loses = (_from, _to, net) => net !== 'public';
@@ -37,7 +37,7 @@ describe('reroute', () => {
     expect(wire.sent[first]!.at).toBeLessThanOrEqual(heardAt + 300);
     expect(alpha.events('rerouted')).toEqual([]);
     wire.run(10_000);
-    expect(publicly(wire, wire.now - 5000, wire.now)).toBe(25);
+    expect(countPublicHeartbeats(wire, wire.now - 5000, wire.now)).toBe(25);
     expect(alpha.events('rerouted')).toEqual(['beta private→public silent']);
     expect(alpha.journal.find(({ event }) => event === 'rerouted')!.at).toBeLessThan(heardAt + 1300);
     expect(alpha.alarms()).toContain('rerouted');
@@ -51,12 +51,12 @@ describe('reroute', () => {
     expect([alpha.path('beta', 'public'), beta.path('alpha', 'public')]).toEqual(['up', 'up']);
     expect(alpha.events('rerouted').at(-1)).toBe('beta public→private heard-again');
     wire.run(10_000);
-    expect(publicly(wire, healedAt + 2500, healedAt + 7500)).toBe(5);
+    expect(countPublicHeartbeats(wire, healedAt + 2500, healedAt + 7500)).toBe(5);
     expect([alpha.alarms(), beta.alarms()]).toEqual([[], []]);
     expect(alpha.path('beta', 'public')).toBe('up');
   });
 
-  test('deaf at one end only: both reroute, and nobody is suspected', () => {
+  test('when the private paths fail in one direction only, both nodes reroute and neither becomes suspect', () => {
     const wire = settled();
     const { alpha, beta } = pair(wire);
     wire.loses = (from, _to, net) => from === 'beta' && net !== 'public';
@@ -64,22 +64,22 @@ describe('reroute', () => {
     expect([alpha.path('beta', 'public'), beta.path('alpha', 'public')]).toEqual(['up rerouted', 'up rerouted']);
     expect(alpha.events('peer-health')).toEqual(['beta unheard→alive heard']);
     expect(beta.events('peer-health')).toEqual(['alpha unheard→alive heard']);
-    expect(publicly(wire, wire.now - 2000, wire.now, 'beta')).toBe(10);
+    expect(countPublicHeartbeats(wire, wire.now - 2000, wire.now, 'beta')).toBe(10);
   });
 
-  test('a short pause is rerouted silently', () => {
+  test('a short outage of the private paths is rerouted without an event or alarm', () => {
     const wire = settled();
     const { alpha } = pair(wire);
     const until = wire.now + 500;
     wire.loses = (_from, _to, net) => net !== 'public' && wire.now < until;
     wire.run(10_000);
-    expect(publicly(wire, until - 250, until + 1000)).toBeGreaterThan(4);
+    expect(countPublicHeartbeats(wire, until - 250, until + 1000)).toBeGreaterThan(4);
     expect(alpha.events('rerouted')).toEqual([]);
     expect(alpha.alarms()).toEqual([]);
     expect(alpha.path('beta', 'public')).toBe('up');
   });
 
-  test('a dead node is no reroute', () => {
+  test('a dead node raises only the offline alarm and no reroute event', () => {
     const wire = settled();
     const { alpha, beta } = pair(wire);
     beta.off = true;
@@ -88,7 +88,7 @@ describe('reroute', () => {
     expect(alpha.alarms()).toEqual(['node-lost']);
   });
 
-  test('a node that comes back is rerouted without a word', () => {
+  test('a node that restarts after being offline causes no reroute event or alarm', () => {
     const wire = settled();
     const { alpha, beta } = pair(wire);
     beta.off = true;
@@ -100,13 +100,13 @@ describe('reroute', () => {
     expect([alpha.alarms(), pair(wire).beta.alarms()]).toEqual([[], []]);
   });
 
-  test('is told and ended too where each speaks to the other every interval', () => {
+  test('a reroute is also reported and ended when both nodes send on-demand heartbeats every interval', () => {
     const wire = settled();
     const { alpha, beta } = pair(wire);
     const run = (forMs: number): void => {
       for (let left = forMs; left > 0; left -= 200) {
-        alpha.speak('beta');
-        beta.speak('alpha');
+        alpha.sendHeartbeat('beta');
+        beta.sendHeartbeat('alpha');
         wire.run(200);
       }
     };

@@ -1,11 +1,11 @@
 import { describe, expect, it } from 'vitest';
-import { DEFAULT, Fabric, seal } from './fabric.js';
-import { clusterTag, decodePoll, encodePoll, POLL_GROUP } from '../../src/frame/poll.js';
-import type { Poll } from '../../src/frame/poll-content.js';
-import type { Action } from '../../src/action.js';
-import * as health from '../../src/health/monitor.js';
-import { admitSession } from '../../src/health/session.js';
-import { KEY_ID } from '../no-cipher.js';
+import { DEFAULT_TIMING, Fabric, fakeAuthTag } from './fabric.js';
+import { clusterNameHash, decodePoll, encodePoll, POLL_MULTICAST_MAC } from '../../../src/core/wire/poll.js';
+import type { PollFrame } from '../../../src/core/wire/poll-content.js';
+import type { Action } from '../../../src/core/action.js';
+import * as health from '../../../src/core/health/monitor.js';
+import { admitPeerIncarnation } from '../../../src/core/health/session.js';
+import { KEY_ID } from '../../no-cipher.js';
 
 const PAIR = { alpha: { eth0: 'A', eth1: 'B' }, beta: { eth0: 'A', eth1: 'B' } };
 
@@ -16,13 +16,16 @@ function settled(): Fabric {
   return fabric;
 }
 
-/** Gives the bytes to alpha's NIC; what it says and what it counts as dropped. */
+/**
+ * Delivers the bytes to one of alpha's NICs. Returns the resulting actions, the drop reasons, and whether the state is
+ * unchanged.
+ */
 function inject(fabric: Fabric, nic: string, bytes: Uint8Array): { out: Action[]; dropped: string[]; same: boolean } {
   const { world, state } = fabric.hosts['alpha']!;
   const before = JSON.stringify({ ...state, dropped: {} });
   const counts = { ...state.dropped };
   const out: Action[] = [];
-  health.take(world, state, fabric.now, { kind: 'frame-received', nic, bytes }, out);
+  health.handleInput(world, state, fabric.now, { kind: 'frame-received', nic, bytes }, out);
   const dropped = Object.keys(state.dropped).filter((reason) => state.dropped[reason] !== counts[reason]);
   return { out, dropped, same: JSON.stringify({ ...state, dropped: {} }) === before };
 }
@@ -30,26 +33,26 @@ function inject(fabric: Fabric, nic: string, bytes: Uint8Array): { out: Action[]
 const from = (fabric: Fabric, sender: string, receiver: string): Uint8Array =>
   fabric.frames.filter((it) => it.from === sender && it.to === receiver).at(-1)!.bytes;
 
-describe('bad input is inert (S5)', () => {
-  it('a frame played again is stale', () => {
+describe('invalid input has no effect (S5)', () => {
+  it('a replayed poll frame is dropped as stale', () => {
     const fabric = settled();
     const bytes = from(fabric, 'beta/eth1', 'alpha/eth0');
     expect(inject(fabric, 'eth0', bytes)).toEqual({ out: [], dropped: ['poll-stale'], same: true });
   });
 
-  it('a recording of one NIC played to another that has gone deaf is stale', () => {
+  it('poll frames recorded on one NIC and replayed to another NIC that has stopped receiving are dropped as stale', () => {
     const fabric = settled();
     fabric.card('alpha/eth0').dropIn = true;
     const deafFrom = fabric.now;
     fabric.run(5000);
     const later = fabric.frames.filter((it) => it.from === 'beta/eth1' && it.to === 'alpha/eth1' && it.at > deafFrom);
-    const old = later.filter((it) => it.at < fabric.now - 3 * DEFAULT.pollMs);
+    const old = later.filter((it) => it.at < fabric.now - 3 * DEFAULT_TIMING.pollMs);
     expect(old.length).toBeGreaterThan(10);
     for (const { bytes } of old)
       expect(inject(fabric, 'eth0', bytes)).toEqual({ out: [], dropped: ['poll-stale'], same: true });
   });
 
-  it('an own frame that came back is a loop, one of an earlier start is foreign', () => {
+  it("a node's own reflected link poll frame is dropped as a loop, and one from its daemon's previous run is dropped as foreign", () => {
     const fabric = settled();
     expect(inject(fabric, 'eth1', from(fabric, 'alpha/eth1', 'beta/eth1')).dropped).toEqual(['poll-loop']);
     const old = from(fabric, 'alpha/eth1', 'alpha/eth0');
@@ -57,7 +60,7 @@ describe('bad input is inert (S5)', () => {
     expect(inject(fabric, 'eth0', old)).toEqual({ out: [], dropped: ['poll-foreign-incarnation'], same: true });
   });
 
-  it('an earlier start is no copy that lives, whatever of a peer is played back beside it', () => {
+  it("a poll frame from a node's previous run is not mistaken for a running clone, even alongside replayed frames from a peer", () => {
     const fabric = settled();
     const { incarnation } = fabric.hosts['beta']!.world;
     const ofBeta = fabric.frames.filter((it) => it.from === 'beta/eth1' && it.to === 'alpha/eth0');
@@ -65,7 +68,7 @@ describe('bad input is inert (S5)', () => {
     fabric.hosts['beta']!.stopped = true;
     const { world, state } = fabric.boot('alpha', 'aaaaaaaaaaaaaaaa');
     const moment = { world, state, now: fabric.now };
-    expect(admitSession(moment, 'beta', incarnation, { namesUs: true, echoed: 0, by: 'beat' })).toBe(null);
+    expect(admitPeerIncarnation(moment, 'beta', incarnation, { namesUs: true, echoed: 0, by: 'beat' })).toBe(null);
     for (const { bytes } of ofBeta.slice(0, 3)) {
       expect(inject(fabric, 'eth0', bytes).dropped).toEqual([]);
       fabric.run(2 * world.cluster.timing.nodeTimeoutMs);
@@ -74,9 +77,9 @@ describe('bad input is inert (S5)', () => {
     expect(state.double).toBe(null);
   });
 
-  it('a long frame that comes before all small ones of its sender says nothing, however often', () => {
+  it('a full-size poll frame that arrives before any small frame from its sender changes nothing', () => {
     const fabric = settled();
-    fabric.run(30 * DEFAULT.pollMs);
+    fabric.run(30 * DEFAULT_TIMING.pollMs);
     const long = fabric.frames.filter((it) => it.from === 'beta/eth1' && it.to === 'alpha/eth0').at(-1)!;
     const longest = fabric.frames.reduce((a, b) => (a.bytes.length >= b.bytes.length ? a : b)).bytes.length;
     const { bytes } = fabric.frames.findLast((it) => it.from === long.from && it.bytes.length === longest)!;
@@ -85,7 +88,7 @@ describe('bad input is inert (S5)', () => {
     expect(inject(fabric, 'eth0', bytes)).toEqual({ out: [], dropped: [], same: true });
   });
 
-  it('recordings from before the own start prove nothing', () => {
+  it("poll frames recorded before a node's restart do not count as evidence of connectivity", () => {
     const fabric = settled();
     const recorded = fabric.frames.filter((it) => it.from.startsWith('beta') && it.to === 'alpha/eth0');
     fabric.hosts['beta']!.stopped = true;
@@ -94,7 +97,7 @@ describe('bad input is inert (S5)', () => {
     expect(Object.keys(host.state.nics['eth0']!.hears).filter((key) => key.startsWith('beta'))).toEqual([]);
   });
 
-  it('an incarnation that was replaced never counts again', () => {
+  it("a link poll frame from an earlier run of a peer's daemon is never accepted again", () => {
     const fabric = settled();
     const recorded = fabric.frames.filter((it) => it.from.startsWith('beta') && it.to === 'alpha/eth0').at(-1)!;
     fabric.boot('beta', 'bbbbbbbbbbbbbbbb');
@@ -103,7 +106,7 @@ describe('bad input is inert (S5)', () => {
     expect(inject(fabric, 'eth0', recorded.bytes)).toEqual({ out: [], dropped: ['poll-retired'], same: true });
   });
 
-  it('a restart of a peer moves nobody', () => {
+  it("a peer's restart does not mark any NIC down", () => {
     const fabric = settled();
     fabric.boot('beta', 'bbbbbbbbbbbbbbbb');
     fabric.run(3000);
@@ -112,23 +115,25 @@ describe('bad input is inert (S5)', () => {
     expect(downs).toEqual([]);
   });
 
-  it('a sealed frame of a node or NIC that is not in the cluster file is dropped', () => {
+  it('an authenticated poll frame from a node or NIC that is not in the configuration file is dropped', () => {
     const fabric = settled();
-    const poll = decodePoll(from(fabric, 'beta/eth1', 'alpha/eth0'), clusterTag('shop'), seal, [KEY_ID]) as Poll;
+    const poll = decodePoll(from(fabric, 'beta/eth1', 'alpha/eth0'), clusterNameHash('shop'), fakeAuthTag, [
+      KEY_ID,
+    ]) as PollFrame;
     for (const stranger of [{ node: 'gamma' }, { nic: 'eth9' }, { node: '__proto__' }]) {
       const bytes = encodePoll(
         { ...poll, ...stranger, sequence: 1e9 },
         'shop',
-        POLL_GROUP,
+        POLL_MULTICAST_MAC,
         '02:00:00:00:00:09',
-        seal,
+        fakeAuthTag,
         KEY_ID,
       );
       expect(inject(fabric, 'eth0', bytes)).toEqual({ out: [], dropped: ['poll-unknown-sender'], same: true });
     }
   });
 
-  it('any flipped bit, of own and of others’ frames, is dropped and changes nothing', () => {
+  it('a poll frame with any flipped bit, whether from this node or a peer, is dropped and changes nothing', () => {
     const fabric = settled();
     for (const [nic, sender] of [
       ['eth0', 'beta/eth1'],

@@ -1,14 +1,17 @@
-/** A node whose polling frames come in, and whose heartbeats do not. nodeTimeout 1 s, heartbeat and poll 200 ms. */
+/**
+ * Tests a peer whose poll frames arrive but whose heartbeats do not. `nodeTimeout` is 1 s, and the heartbeat and poll
+ * intervals are 200 ms.
+ */
 import { describe, expect, test } from 'vitest';
-import type { Ms } from '../../src/input.js';
-import type { Action } from '../../src/action.js';
-import { livesUnheard } from '../../src/health/monitor.js';
-import { reviewPort } from '../../src/health/sign-of-life.js';
-import { Wire, type Peer } from './wire.js';
+import type { Ms } from '../../../src/core/input.js';
+import type { Action } from '../../../src/core/action.js';
+import { isAliveWithoutHeartbeats } from '../../../src/core/health/monitor.js';
+import { updateBlockedHeartbeatAlarm } from '../../../src/core/health/sign-of-life.js';
+import { HeartbeatNetwork, type HeartbeatNode } from './heartbeat-network.js';
 
-/** Beta was last heard at 0, and one of its frames came so much later. */
-function heardBy(wire: Wire, frameMs: Ms): Peer {
-  const [alpha] = Object.values(wire.peers) as [Peer];
+/** Sets up alpha so that beta's last heartbeat arrived at time 0, and one of its poll frames `frameMs` later. */
+function heardBy(wire: HeartbeatNetwork, frameMs: Ms): HeartbeatNode {
+  const [alpha] = Object.values(wire.peers) as [HeartbeatNode];
   const beta = alpha.state.peers['beta']!;
   Object.assign(beta, { health: 'suspect', heardAt: wire.now, silentFrom: wire.now });
   const heard = { at: wire.now + frameMs, sequence: 1, round: 1, lossNow: 0, lossHeld: 0 };
@@ -16,37 +19,42 @@ function heardBy(wire: Wire, frameMs: Ms): Peer {
   return alpha;
 }
 
-describe('does it live?', () => {
+describe('detecting a live peer whose heartbeats are missing', () => {
   test.each([
-    ['a frame with the last heartbeat: it may have died since', 200, 900, false],
-    ['a frame after two that are missing', 400, 900, false],
-    ['and a little more', 401, 900, true],
-    ['frames until now', 900, 900, true],
-    ['its last frame is as old as may be', 900, 2300, true],
-    ['and older', 900, 2301, false],
-  ])('%s', (_, frameMs, afterMs, lives) => {
-    const wire = new Wire();
+    ['is not presumed alive if its last poll frame came about when its last heartbeat did', 200, 900, false],
+    [
+      'is not presumed alive if its last poll frame came exactly two intervals after its last heartbeat',
+      400,
+      900,
+      false,
+    ],
+    ['is presumed alive if a poll frame came more than two intervals after its last heartbeat', 401, 900, true],
+    ['is presumed alive while its poll frames keep arriving', 900, 900, true],
+    ['is presumed alive if its last poll frame is exactly at the age limit', 900, 2300, true],
+    ['is not presumed alive if its last poll frame is over the age limit', 900, 2301, false],
+  ])('link poll frames can show that a peer is alive without heartbeats: the peer %s', (_, frameMs, afterMs, lives) => {
+    const wire = new HeartbeatNetwork();
     const alpha = heardBy(wire, frameMs);
-    expect(livesUnheard(alpha.world, alpha.state, 'beta', wire.now + afterMs)).toBe(lives);
+    expect(isAliveWithoutHeartbeats(alpha.world, alpha.state, 'beta', wire.now + afterMs)).toBe(lives);
   });
 
-  test('one that is heard needs no such sign', () => {
-    const wire = new Wire();
+  test('a peer whose heartbeats arrive is not reported as alive through poll frames alone', () => {
+    const wire = new HeartbeatNetwork();
     const alpha = heardBy(wire, 900);
     alpha.state.peers['beta']!.health = 'alive';
-    expect(livesUnheard(alpha.world, alpha.state, 'beta', wire.now + 900)).toBe(false);
+    expect(isAliveWithoutHeartbeats(alpha.world, alpha.state, 'beta', wire.now + 900)).toBe(false);
   });
 });
 
-test('the alarm comes once only frames came for nodeTimeout: those of a net that is whole again are there first', () => {
-  const wire = new Wire();
+test('the missing-heartbeats alarm is raised only after poll frames alone have arrived for nodeTimeout, because they return first when a network recovers', () => {
+  const wire = new HeartbeatNetwork();
   const from = wire.now;
   const { world, state } = heardBy(wire, 0);
   const beta = state.peers['beta']!;
   const alarmsAt = (ms: Ms): string[] => {
     state.nics['eth0']!.hears['beta/eth0']!.at = from + ms;
     const out: Action[] = [];
-    reviewPort({ world, state, now: from + ms, out }, beta);
+    updateBlockedHeartbeatAlarm({ world, state, now: from + ms, out }, beta);
     return out.flatMap((action) => (action.kind === 'journal' ? [action.entry.event] : []));
   };
   expect([900, 5000, 5999].flatMap(alarmsAt)).toEqual([]);

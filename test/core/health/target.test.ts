@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
-import type { Action } from '../../src/action.js';
-import { decodeArp } from '../../src/frame/arp.js';
-import { decodeEthernet, etherTypeOf, ETHERTYPE_ARP } from '../../src/frame/ethernet.js';
-import * as health from '../../src/health/monitor.js';
+import type { Action } from '../../../src/core/action.js';
+import { decodeArp } from '../../../src/core/wire/arp.js';
+import { decodeEthernet, readEtherType, ETHERTYPE_ARP } from '../../../src/core/wire/ethernet.js';
+import * as health from '../../../src/core/health/monitor.js';
 import { Fabric, type FabricOptions } from './fabric.js';
 
 const PAIR = { alpha: { eth0: 'A', eth1: 'B' }, beta: { eth0: 'A', eth1: 'B' } };
@@ -13,10 +13,10 @@ function settled(options: Partial<FabricOptions> = {}): Fabric {
   return fabric;
 }
 
-/** Of a target: by echo or by frame. */
-function isQuestion(action: Action): boolean {
+/** Returns whether the action probes a ping target, by ICMP echo or by ARP. */
+function isTargetProbe(action: Action): boolean {
   if (action.kind === 'send-echo') return true;
-  return action.kind === 'send-frame' && etherTypeOf(action.bytes) === ETHERTYPE_ARP;
+  return action.kind === 'send-frame' && readEtherType(action.bytes) === ETHERTYPE_ARP;
 }
 
 const shown = (fabric: Fabric, nic: string) => {
@@ -24,19 +24,19 @@ const shown = (fabric: Fabric, nic: string) => {
   return health.status(world, state, fabric.now).nics.find(({ name }) => name === nic)!.targets;
 };
 
-describe('targets', () => {
-  it('are still reached by a node that could not ask for a while', () => {
+describe('ping targets', () => {
+  it('a ping target still counts as reachable after a daemon stall prevented probing', () => {
     const fabric = settled();
     const { world, state } = fabric.hosts['alpha']!;
     const later = fabric.now + 5000;
-    health.take(world, state, later, { kind: 'stalled', forMs: 5000 }, []);
-    expect(health.reachesTarget(world, state)).toBe(true);
+    health.handleInput(world, state, later, { kind: 'stalled', forMs: 5000 }, []);
+    expect(health.reachesPingTarget(world, state)).toBe(true);
     fabric.targetAlive = false;
     fabric.run(5000);
-    expect(health.reachesTarget(world, state)).toBe(false);
+    expect(health.reachesPingTarget(world, state)).toBe(false);
   });
 
-  it('are asked by echo from a NIC with an address, by ARP from 0.0.0.0 without', () => {
+  it('a ping target is probed by ICMP echo from a NIC with an address, and by ARP from 0.0.0.0 from a NIC without one', () => {
     const fabric = settled();
     const asked: string[] = [];
     const perform = fabric.perform.bind(fabric);
@@ -60,19 +60,22 @@ describe('targets', () => {
   it.each([
     ['from a link-local address', false],
     ['from ::', true],
-  ])('of IPv6 are solicited %s where there is no address', (_, withoutLinkLocal) => {
-    const fabric = settled({ targets: ['fd77::fe'], withoutLinkLocal });
-    expect(shown(fabric, 'eth1')['fd77::fe']).toMatchObject({ answers: true });
-  });
+  ])(
+    'a NIC without a global address probes an IPv6 ping target with a neighbor solicitation %s',
+    (_, withoutLinkLocal) => {
+      const fabric = settled({ targets: ['fd77::fe'], withoutLinkLocal });
+      expect(shown(fabric, 'eth1')['fd77::fe']).toMatchObject({ answers: true });
+    },
+  );
 
-  it('an answer to somebody else, or none that was asked for, proves nothing', () => {
+  it('an echo reply from an address that was not probed is dropped', () => {
     const fabric = settled();
     const host = fabric.hosts['alpha']!;
-    host.take({ kind: 'echo-answered', nic: 'eth0', target: '10.77.0.253' });
+    host.handleInput({ kind: 'echo-answered', nic: 'eth0', target: '10.77.0.253' });
     expect(host.state.dropped['target-unasked']).toBe(1);
   });
 
-  it('condemn the side of a cut trunk from which none answers', () => {
+  it('after a trunk is cut, the NIC on the side without the ping target is marked down', () => {
     const fabric = settled({ side: 'B' });
     fabric.trunk = false;
     const tookMs = fabric.until(5000, () => fabric.verdicts()['alpha/eth0'] === 'down unreachable');
@@ -80,7 +83,7 @@ describe('targets', () => {
     expect(fabric.verdicts()['alpha/eth1']).toBe('up');
   });
 
-  it('are not taken to answer a dead NIC while its addresses move', () => {
+  it('a failed NIC is not assumed to reach its ping target while its addresses are being moved', () => {
     const fabric = settled();
     const { world } = fabric.hosts['alpha']!;
     Object.assign(fabric.card('alpha/eth0'), { dropIn: true, dropOut: true });
@@ -93,7 +96,7 @@ describe('targets', () => {
     expect(fabric.verdicts()['alpha/eth1']).toBe('up');
   });
 
-  it('condemn nobody when no NIC gets an answer', () => {
+  it('no NIC is marked down when the ping target answers none of them', () => {
     const fabric = settled();
     fabric.targetAlive = false;
     fabric.run(5000);
@@ -101,14 +104,14 @@ describe('targets', () => {
     expect(fabric.hosts['alpha']!.state.nets['public']!.polling).toBe('light');
   });
 
-  it('condemn one NIC a node by the testimony of a peer', () => {
+  it("a node's only NIC is marked down if it cannot reach a ping target that a peer reports as reachable", () => {
     const fabric = settled({ nodes: { alpha: { eth0: 'A' }, beta: { eth0: 'B' } }, side: 'B' });
     expect(fabric.verdicts()['alpha/eth0']).toBe('up');
     fabric.run(1000);
     const reach = fabric.hosts['alpha']!;
     const perform = fabric.perform.bind(fabric);
     fabric.perform = (host, action) => {
-      if (host !== reach || !isQuestion(action)) perform(host, action);
+      if (host !== reach || !isTargetProbe(action)) perform(host, action);
     };
     fabric.run(3000);
     expect(fabric.verdicts()['alpha/eth0']).toBe('down unreachable');
@@ -118,25 +121,28 @@ describe('targets', () => {
   it.each([
     [2900, 'up'],
     [6000, 'down unreachable'],
-  ])('S10: asked for the first time, a question that waits %i ms for its neighbour: %s', (waitsMs, verdict) => {
-    const fabric = new Fabric({ nodes: { alpha: { eth0: 'A' }, beta: { eth0: 'A' } }, targets: ['10.77.0.254'] });
-    const reach = fabric.hosts['alpha']!;
-    const perform = fabric.perform.bind(fabric);
-    const from = fabric.now;
-    fabric.perform = (host, action) => {
-      const waits = host === reach && isQuestion(action) && fabric.now - from < waitsMs;
-      if (!waits) perform(host, action);
-    };
-    const seen = new Set<string>();
-    while (fabric.now - from < 5000) {
-      fabric.run(10);
-      seen.add(fabric.verdicts()['alpha/eth0']!.replace(/^up .*/, 'up'));
-    }
-    expect(seen.has('down unreachable')).toBe(verdict !== 'up');
-    expect(fabric.verdicts()['alpha/eth0']).toBe(verdict);
-  });
+  ])(
+    'S10: when the first pings are delayed for %i ms by address resolution, the NIC is reported as "%s"',
+    (waitsMs, verdict) => {
+      const fabric = new Fabric({ nodes: { alpha: { eth0: 'A' }, beta: { eth0: 'A' } }, targets: ['10.77.0.254'] });
+      const reach = fabric.hosts['alpha']!;
+      const perform = fabric.perform.bind(fabric);
+      const from = fabric.now;
+      fabric.perform = (host, action) => {
+        const waits = host === reach && isTargetProbe(action) && fabric.now - from < waitsMs;
+        if (!waits) perform(host, action);
+      };
+      const seen = new Set<string>();
+      while (fabric.now - from < 5000) {
+        fabric.run(10);
+        seen.add(fabric.verdicts()['alpha/eth0']!.replace(/^up .*/, 'up'));
+      }
+      expect(seen.has('down unreachable')).toBe(verdict !== 'up');
+      expect(fabric.verdicts()['alpha/eth0']).toBe(verdict);
+    },
+  );
 
-  it('that answer no ping and live condemn nobody', () => {
+  it('no NIC is marked down when a live ping target ignores ICMP echo requests', () => {
     const fabric = settled();
     const perform = fabric.perform.bind(fabric);
     fabric.perform = (host, action) => {
@@ -151,7 +157,7 @@ describe('targets', () => {
     expect(shown(fabric, 'eth0')['10.77.0.254']).toMatchObject({ answers: true });
   });
 
-  it('whose probes a switch drops do not condemn a NIC for having lost its address', () => {
+  it('a NIC is not marked down after its address moves away if the switch drops its ARP probes', () => {
     const fabric = new Fabric({ nodes: PAIR, targets: ['10.77.0.254'] });
     fabric.probesBlocked = true;
     fabric.run(5000);
@@ -165,7 +171,7 @@ describe('targets', () => {
     expect(shown(fabric, 'eth0')['10.77.0.254']).toMatchObject({ answers: false, note: 'probe-blocked' });
   });
 
-  it('that were silent before the address went away still condemn', () => {
+  it('a NIC that could not reach its ping target stays down after its address moves away', () => {
     const fabric = settled({ nodes: { alpha: { eth0: 'A', eth1: 'B' }, beta: { eth0: 'B', eth1: 'A' } }, side: 'B' });
     expect(fabric.verdicts()['alpha/eth0']).toBe('up');
     fabric.inflict({ kind: 'trunk' });
@@ -176,7 +182,7 @@ describe('targets', () => {
     expect(fabric.verdicts()['alpha/eth0']).toBe('down unreachable');
   });
 
-  it('note probe-blocked where a switch drops probes, and condemn nobody for it', () => {
+  it('status shows `probe-blocked` when a switch drops ARP probes, and the NIC stays up', () => {
     const fabric = new Fabric({ nodes: PAIR, targets: ['10.77.0.254'] });
     fabric.probesBlocked = true;
     fabric.run(5000);

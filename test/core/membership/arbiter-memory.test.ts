@@ -1,9 +1,12 @@
-/** A6 for a register: restored from an older backup it is refused by whoever has seen newer. */
+/**
+ * Tests rule A6 for an etcd arbiter: a node that has seen newer data rejects an arbiter that was restored from an older
+ * backup.
+ */
 import { describe, expect, it } from 'vitest';
-import { remember, setBack } from '../../src/membership/arbiter-memory.js';
-import type { RegisterAnswer } from '../../src/membership/arbiter-record.js';
+import { snapshotArbiter, describeArbiterRollback } from '../../../src/core/membership/arbiter-memory.js';
+import type { ArbiterRegisterResponse } from '../../../src/core/membership/arbiter-record.js';
 
-type Shown = Extract<RegisterAnswer, { outcome: 'done' | 'refused' }>;
+type Shown = Extract<ArbiterRegisterResponse, { outcome: 'done' | 'refused' }>;
 interface Changes {
   storageId?: string;
   term?: number;
@@ -19,28 +22,32 @@ function shown({ storageId = 'aa', term = 4, beat = 9, revision = 2, stamp = STA
   return { outcome: 'done', stamp, record: { storageId, term, beat, votedFor: null, document } };
 }
 
-describe('A6: a register that goes back', () => {
+describe('A6: an arbiter whose data has been rolled back', () => {
   it.each<[string, Changes, RegExp | null]>([
-    ['the same', {}, null],
-    ['a write later', { beat: 10, stamp: { created: '7', modified: '11' } }, null],
-    ['a term later', { term: 5 }, null],
-    ['a term earlier', { term: 3 }, /term is 3 and was 4/],
-    ['a document earlier', { revision: 1 }, /document is 3.1 and was 3.2/],
-    ['a write earlier', { beat: 8 }, /count of writes is 8 and was 9/],
-    ['a revision earlier', { stamp: { created: '7', modified: '9' } }, /revision is 9 and was 10/],
+    ['accepts an unchanged record', {}, null],
+    ['accepts a higher write counter', { beat: 10, stamp: { created: '7', modified: '11' } }, null],
+    ['accepts a later term', { term: 5 }, null],
+    ['detects an earlier term', { term: 3 }, /term went back from 4 to 3/],
+    ['detects an older cluster state', { revision: 1 }, /cluster state went back from version 3.2 to 3.1/],
+    ['detects a lower write counter', { beat: 8 }, /write counter went back from 9 to 8/],
+    ['detects a lower etcd revision', { stamp: { created: '7', modified: '9' } }, /revision went back from 10 to 9/],
     [
-      'revisions that count further after the restoring',
+      'detects a lower write counter even if the etcd revision has advanced since the restore',
       { beat: 8, stamp: { created: '7', modified: '99' } },
-      /writes/,
+      /write counter went back/,
     ],
-    ['another voter', { storageId: 'bb', term: 0, beat: 0, stamp: { created: '1', modified: '1' } }, null],
-  ])('%s', (_, changes, told) => {
-    const found = setBack(remember(shown()), shown(changes));
+    [
+      'accepts a new arbiter with a different storage ID',
+      { storageId: 'bb', term: 0, beat: 0, stamp: { created: '1', modified: '1' } },
+      null,
+    ],
+  ])('the check for an arbiter whose data has reverted to an older version %s', (_, changes, told) => {
+    const found = describeArbiterRollback(snapshotArbiter(shown()), shown(changes));
     if (told === null) expect(found).toBeNull();
     else expect(found).toMatch(told);
   });
 
-  it('who has seen nothing cannot know', () => {
-    expect(setBack(null, shown({ term: 0, beat: 0 }))).toBeNull();
+  it("a node that has never read the arbiter cannot detect that the arbiter's data has reverted to an older version", () => {
+    expect(describeArbiterRollback(null, shown({ term: 0, beat: 0 }))).toBeNull();
   });
 });

@@ -1,28 +1,34 @@
 /**
- * The arbiter of the arena on a shared disk (rule A7): a node's write may land late, and nothing more is begun for it
- * before. `record` shows what the judge asks of any arbiter.
+ * The shared-disk arbiter of the membership simulation (rule A7). A node's write may complete late, and no further I/O
+ * starts for that node until it does. `record` exposes the state that the invariant checker needs from any kind of
+ * arbiter.
  */
-import { newestVersion } from '../../src/membership/disk-arbiter.js';
-import type { ArbiterAnswer, DiskBlock, DiskRequest, DiskView } from '../../src/membership/arbiter-record.js';
-import { ARBITER, compareVersions, type Document } from '../../src/membership/document.js';
+import { newestVersionInBlocks } from '../../../src/core/membership/disk-arbiter.js';
+import type {
+  ArbiterAnswer,
+  ArbiterDiskBlock,
+  DiskRequest,
+  ArbiterDiskReadResult,
+} from '../../../src/core/membership/arbiter-record.js';
+import { ARBITER_VOTER_NAME, compareVersions, type ClusterState } from '../../../src/core/membership/cluster-state.js';
 import type { Arena } from './world.js';
 
-/** One in so many writes or reads takes seconds. */
-const HANGS = 60;
+/** One in this many reads or writes hangs for up to several seconds. */
+const HANG_ONE_IN = 60;
 
-export class ArenaDisk {
+export class SimulatedDiskArbiter {
   readonly #arena: Arena;
   #storageId = '';
-  #blocks: Record<string, DiskBlock> = {};
-  #documents: Record<string, Document> = {};
+  #blocks: Record<string, ArbiterDiskBlock> = {};
+  #documents: Record<string, ClusterState> = {};
   readonly #busy = new Set<string>();
 
   constructor(arena: Arena) {
     this.#arena = arena;
-    this.#makeAnew();
+    this.#reinitialize();
   }
 
-  #makeAnew(): void {
+  #reinitialize(): void {
     this.#storageId = Array.from({ length: 32 }, () => Math.floor(this.#arena.random() * 16).toString(16)).join('');
     this.#blocks = {};
     this.#documents = {};
@@ -48,19 +54,24 @@ export class ArenaDisk {
   }
 
   #io(node: string, fail: () => void, done: () => void): void {
-    const hangs = !this.#arena.healed && this.#arena.random() < 1 / HANGS && this.#arena.options.calm !== true;
+    const hangs = !this.#arena.healed && this.#arena.random() < 1 / HANG_ONE_IN && this.#arena.options.calm !== true;
     const late = this.#arena.t < this.#arena.arbiterDelayTill ? this.#arena.uniform(0, 700) : 0;
     this.#arena.after(this.#arena.uniform(0.1, 3) + late + (hangs ? this.#arena.uniform(300, 10_000) : 0), () => {
-      // Its data were lost meanwhile: an operator made it anew.
-      if (this.#arena.arbiter.record === null && newestVersion(this.#blocks) !== null) this.#makeAnew();
-      if (!this.#arena.arbiter.up || this.#arena.isCut(node, ARBITER) || this.#arena.isCut(ARBITER, node)) fail();
+      // The disk's data was lost in the meantime, so an operator has reinitialized it.
+      if (this.#arena.arbiter.record === null && newestVersionInBlocks(this.#blocks) !== null) this.#reinitialize();
+      if (
+        !this.#arena.arbiter.up ||
+        this.#arena.isCut(node, ARBITER_VOTER_NAME) ||
+        this.#arena.isCut(ARBITER_VOTER_NAME, node)
+      )
+        fail();
       else done();
     });
   }
 
   #write(node: string, { storageId, block, document }: Extract<DiskRequest, { ask: 'put' }>): void {
     if (storageId !== this.#storageId) return;
-    if (newestVersion(this.#blocks) === null && document.version.term === 0) this.#arena.forget();
+    if (newestVersionInBlocks(this.#blocks) === null && document.version.term === 0) this.#arena.forget();
     this.#blocks[node] = structuredClone(block);
     this.#documents[node] = structuredClone(document);
     const { document: newest } = this.#view();
@@ -68,8 +79,8 @@ export class ArenaDisk {
     this.#arena.arbiter.record = { storageId, term, votedFor: null, document: newest!, beat: 0 };
   }
 
-  #view(): DiskView {
-    const newest = newestVersion(this.#blocks);
+  #view(): ArbiterDiskReadResult {
+    const newest = newestVersionInBlocks(this.#blocks);
     const node = Object.keys(this.#blocks).find(
       (name) => newest !== null && compareVersions(this.#blocks[name]!.version, newest) === 0,
     );

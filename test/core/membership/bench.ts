@@ -1,22 +1,30 @@
-/** One membership stage on a table: what is said to it and when is written by the test, and what it says is read back. */
-import type { Action } from '../../src/action.js';
-import type { Cluster } from '../../src/config/cluster.js';
-import { decodeMessage, documentText, encodeMessage, type Message } from '../../src/frame/dialogue.js';
-import { PART } from '../../src/frame/part.js';
-import { encodeStanding, type Standing } from '../../src/frame/standing.js';
-import type { Input, Ms } from '../../src/input.js';
-import type { ArbiterAnswer } from '../../src/membership/arbiter-record.js';
-import type { Document, Version, Voter } from '../../src/membership/document.js';
-import * as member from '../../src/membership/member.js';
-import type { DurableRecord } from '../../src/membership/state.js';
-import type { JournalEntry } from '../../src/status.js';
-import { FIRST_FILE } from '../../src/revision.js';
-import type { Job, World } from '../../src/world.js';
+/**
+ * A test bench for a single membership stage. The test decides which messages arrive and when, and reads back what the
+ * stage sends.
+ */
+import type { Action } from '../../../src/core/action.js';
+import type { Cluster } from '../../../src/config/cluster.js';
+import {
+  decodeMembershipMessage,
+  serializeClusterState,
+  encodeMembershipMessage,
+  type MembershipMessage,
+} from '../../../src/core/wire/membership-message.js';
+import { PART_KIND } from '../../../src/core/wire/part.js';
+import { encodeHeartbeatHeader, type HeartbeatHeader } from '../../../src/core/wire/heartbeat-header.js';
+import type { Input, Ms } from '../../../src/core/input.js';
+import type { ArbiterAnswer } from '../../../src/core/membership/arbiter-record.js';
+import type { ClusterState, StateVersion, Voter } from '../../../src/core/membership/cluster-state.js';
+import * as member from '../../../src/core/membership/member.js';
+import type { DurableRecord } from '../../../src/core/membership/state.js';
+import type { JournalEntry } from '../../../src/core/status.js';
+import { INITIAL_RUNNING_CONFIG } from '../../../src/core/revision.js';
+import type { LocalPackageState, NodeContext } from '../../../src/core/world.js';
 import type { FakeHealth } from './fake-health.js';
-import { clusterOf, type Mode } from './world.js';
-import { KEY_ID } from '../no-cipher.js';
+import { makeArenaCluster, type ClusterMode } from './world.js';
+import { KEY_ID } from '../../no-cipher.js';
 
-export const ids: Record<string, string> = {
+export const STORAGE_IDS: Record<string, string> = {
   alpha: 'a'.repeat(32),
   beta: 'b'.repeat(32),
   gamma: 'c'.repeat(32),
@@ -24,10 +32,14 @@ export const ids: Record<string, string> = {
   epsilon: 'e'.repeat(32),
   '@arbiter': 'f'.repeat(32),
 };
-export const voter = (name: string): Voter => ({ name, storageId: ids[name]! });
-export const v = (term: number, revision: number): Version => ({ term, revision });
+export const voter = (name: string): Voter => ({ name, storageId: STORAGE_IDS[name]! });
+export const makeVersion = (term: number, revision: number): StateVersion => ({ term, revision });
 
-export function documentOf(version: Version, placements: Document['placements'] = {}, voters?: string[]): Document {
+export function makeClusterState(
+  version: StateVersion,
+  placements: ClusterState['placements'] = {},
+  voters?: string[],
+): ClusterState {
   return {
     version,
     voters: { next: (voters ?? ['alpha', 'beta', 'gamma']).map(voter) },
@@ -37,36 +49,40 @@ export function documentOf(version: Version, placements: Document['placements'] 
   };
 }
 
-export const on = (node: string, epoch: Version, state: 'run' | 'halt' = 'run'): Document['placements'] => ({
+export const webPlacedOn = (
+  node: string,
+  epoch: StateVersion,
+  state: 'run' | 'halt' = 'run',
+): ClusterState['placements'] => ({
   web: { node, epoch, state },
 });
 
-export function whole(document: Document): { how: 'whole'; text: string } {
-  return { how: 'whole', text: documentText(document) };
+export function wholeEnclosure(document: ClusterState): { how: 'whole'; text: string } {
+  return { how: 'whole', text: serializeClusterState(document) };
 }
 
 const NONE = { how: 'none' } as const;
 
-export interface StandOptions {
-  mode?: Mode;
+export interface MembershipBenchOptions {
+  mode?: ClusterMode;
   name?: string;
   packages?: string[];
-  /** On the disk at start; null: nothing. */
+  /** The record that is on disk at startup. It is null if the disk is empty. */
   record?: Partial<DurableRecord> | null;
   hostUpMs?: Ms;
   damaged?: boolean;
-  /** Uniform in [0, 1), always this. */
+  /** The fixed value, in [0, 1), that the random number generator always returns. */
   random?: number;
-  /** What the cluster file has otherwise. */
+  /** Modifies the default cluster configuration. */
   change?: (cluster: Cluster) => Cluster;
 }
 
-export class Stand {
+export class MembershipBench {
   now = 1000;
-  readonly world: World;
+  readonly world: NodeContext;
   readonly state: member.MembershipState;
   readonly health: FakeHealth;
-  readonly said: { to: string; message: Message }[] = [];
+  readonly sentMessages: { to: string; message: MembershipMessage }[] = [];
   readonly journal: JournalEntry[] = [];
   readonly actions: Action[] = [];
   readonly packages: string[];
@@ -82,10 +98,10 @@ export class Stand {
     damaged = false,
     random = 0.5,
     change = (cluster) => cluster,
-  }: StandOptions = {}) {
+  }: MembershipBenchOptions = {}) {
     this.packages = packages;
     this.name = name;
-    const cluster = change(clusterOf(mode, packages));
+    const cluster = change(makeArenaCluster(mode, packages));
     this.world = {
       cluster,
       self: cluster.nodes.find((node) => node.name === name)!,
@@ -98,7 +114,7 @@ export class Stand {
       moving: {},
       heard: [],
       mail: [],
-      file: FIRST_FILE,
+      file: INITIAL_RUNNING_CONFIG,
       version: '0.2.0',
       jobs: {},
     };
@@ -108,109 +124,127 @@ export class Stand {
       words: [],
       spokeAt: {},
       reaches: null,
-      send: (to, parts) => {
+      send: (setTime, parts) => {
         for (const part of parts) {
-          const message = part.kind === PART.standing ? null : decodeMessage(part, packages);
-          if (message !== null) this.said.push({ to, message });
+          const message = part.kind === PART_KIND.standing ? null : decodeMembershipMessage(part, packages);
+          if (message !== null) this.sentMessages.push({ to: setTime, message });
         }
       },
     };
-    this.state = member.start(this.world, this.now);
-    const full = { storageId: ids[name]!, term: 0, votedFor: null, document: documentOf(v(0, 0)), ...record };
+    this.state = member.initialState(this.world, this.now);
+    const full = {
+      storageId: STORAGE_IDS[name]!,
+      term: 0,
+      votedFor: null,
+      document: makeClusterState(makeVersion(0, 0)),
+      ...record,
+    };
     const durable = record === null ? null : (JSON.parse(JSON.stringify(full)) as unknown);
-    this.take({ kind: 'started', run: null, durable, damaged, hostUpMs });
+    this.handleInput({ kind: 'started', run: null, durable, damaged, hostUpMs });
   }
 
-  take(input: Input): void {
+  handleInput(input: Input): void {
     const out: Action[] = [];
-    member.take(this.world, this.state, this.now, this.health as never, input, out);
+    member.handleInput(this.world, this.state, this.now, this.health as never, input, out);
     this.world.heard.length = 0;
     this.actions.push(...out);
     for (const action of out) if (action.kind === 'journal') this.journal.push(action.entry);
     if (this.syncs) this.sync();
   }
 
-  /** All that was given to the disk is on it. */
+  /** Completes all pending disk writes. */
   sync(): void {
     const id = this.state.storing.at(-1)?.id;
-    if (id !== undefined) this.take({ kind: 'persisted', id });
+    if (id !== undefined) this.handleInput({ kind: 'persisted', id });
   }
 
-  to(now: Ms): this {
+  setTime(now: Ms): this {
     this.now = now;
     return this;
   }
 
-  /** Wakes at each deadline until then. */
+  /** Advances the clock to `now`, waking the stage at each deadline on the way. */
   wakeUntil(now: Ms): this {
     for (let i = 0; i < 10_000; i++) {
       const dueAt = member.deadline(this.world, this.state);
       if (dueAt > now) break;
       this.now = Math.max(this.now, dueAt);
-      this.take({ kind: 'woke' });
+      this.handleInput({ kind: 'woke' });
     }
     this.now = now;
-    this.take({ kind: 'woke' });
+    this.handleInput({ kind: 'woke' });
     return this;
   }
 
-  hear(from: string, message: Message, incarnation = `${from}-1`): this {
-    return this.hearParts(from, [encodeMessage(message, this.packages)], incarnation);
+  receive(from: string, message: MembershipMessage, incarnation = `${from}-1`): this {
+    return this.receiveParts(from, [encodeMembershipMessage(message, this.packages)], incarnation);
   }
 
-  hearParts(from: string, parts: { kind: number; bytes: Uint8Array }[], incarnation = `${from}-1`): this {
+  receiveParts(from: string, parts: { kind: number; bytes: Uint8Array }[], incarnation = `${from}-1`): this {
     this.health.peers[from] = { health: 'alive', since: this.now, heardAt: this.now, incarnation };
     this.world.heard.push({ node: from, incarnation, sequence: 1, parts });
-    this.take({ kind: 'datagram-received', nic: 'eth0', to: '', from: '', bytes: new Uint8Array() });
+    this.handleInput({ kind: 'datagram-received', nic: 'eth0', to: '', from: '', bytes: new Uint8Array() });
     return this;
   }
 
-  hearWords(from: string, words: Partial<Standing> = {}): this {
-    const standing: Standing = {
-      storageId: ids[from]!,
+  receiveHeader(from: string, words: Partial<HeartbeatHeader> = {}): this {
+    const standing: HeartbeatHeader = {
+      storageId: STORAGE_IDS[from]!,
       term: 0,
       role: 'follower',
-      version: v(-1, 0),
+      version: makeVersion(-1, 0),
       leaving: false,
       jobs: {},
       ...words,
     };
-    return this.hearParts(from, [encodeStanding(standing, this.packages)]);
+    return this.receiveParts(from, [encodeHeartbeatHeader(standing, this.packages)]);
   }
 
-  hearAppend(from: string, term: number, sequence: number, document?: Document, committed = v(-1, 0)): this {
-    const enclosed = document === undefined ? NONE : whole(document);
-    return this.hear(from, { kind: 'append', term, sequence, committed, document: enclosed });
+  receiveAppend(
+    from: string,
+    term: number,
+    sequence: number,
+    document?: ClusterState,
+    committed = makeVersion(-1, 0),
+  ): this {
+    const enclosed = document === undefined ? NONE : wholeEnclosure(document);
+    return this.receive(from, { kind: 'append', term, sequence, committed, document: enclosed });
   }
 
-  /** To the newest append that went to that node. */
-  hearAnswer(
+  /** Delivers an answer to the latest append that was sent to that node. */
+  receiveAnswer(
     from: string,
     sequence: number,
-    version: Version,
+    version: StateVersion,
     held: string[] = [],
     change: { term?: number; echo?: number; incarnation?: string } = {},
   ): this {
     const append = this.last(from, 'append');
-    return this.hear(from, {
+    return this.receive(from, {
       kind: 'answer',
       term: change.term ?? append.term,
       echo: { incarnation: change.incarnation ?? this.world.incarnation, sequence: change.echo ?? append.sequence },
       sequence,
-      storageId: ids[from]!,
+      storageId: STORAGE_IDS[from]!,
       version,
       held,
     });
   }
 
-  /** To the newest answer that went to that node. */
-  hearGrant(
+  /** Delivers a lease grant in response to the latest answer that was sent to that node. */
+  receiveGrant(
     from: string,
     durationMs: Ms,
-    { need = v(1, 1), committed = v(1, 1), echo = 0, term = 1, incarnation = this.world.incarnation } = {},
+    {
+      need = makeVersion(1, 1),
+      committed = makeVersion(1, 1),
+      echo = 0,
+      term = 1,
+      incarnation = this.world.incarnation,
+    } = {},
   ): this {
     const sequence = echo || this.last(from, 'answer').sequence;
-    return this.hear(from, {
+    return this.receive(from, {
       kind: 'grant',
       term,
       echo: { incarnation, sequence },
@@ -221,18 +255,24 @@ export class Stand {
     });
   }
 
-  hearAsk(from: string, term: number, version: Version, pre = false, storageId = ids[from]!): this {
-    return this.hear(from, { kind: 'ask', pre, term, version, storageId, round: 77 });
+  receiveVoteRequest(
+    from: string,
+    term: number,
+    version: StateVersion,
+    pre = false,
+    storageId = STORAGE_IDS[from]!,
+  ): this {
+    return this.receive(from, { kind: 'ask', pre, term, version, storageId, round: 77 });
   }
 
-  hearReply(from: string, { pre = false, yes = true, term = 1, ageMs = 5000 } = {}): this {
+  receiveVoteReply(from: string, { pre = false, yes = true, term = 1, ageMs = 5000 } = {}): this {
     const round = this.last(from, 'ask').round;
-    return this.hear(from, { kind: 'reply', pre, yes, term, storageId: ids[from]!, round, ageMs });
+    return this.receive(from, { kind: 'reply', pre, yes, term, storageId: STORAGE_IDS[from]!, round, ageMs });
   }
 
   answerArbiter(answer: ArbiterAnswer): this {
     const asked = this.actions.filter((action) => action.kind === 'ask-arbiter').at(-1)!;
-    this.take({ kind: 'arbiter-answered', id: asked.id, answer });
+    this.handleInput({ kind: 'arbiter-answered', id: asked.id, answer });
     return this;
   }
 
@@ -240,34 +280,42 @@ export class Stand {
     return this.actions.filter((action) => action.kind === 'ask-arbiter');
   }
 
-  messages<K extends Message['kind']>(to: string, kind: K): Extract<Message, { kind: K }>[] {
-    return this.said
-      .filter((each) => each.to === to && each.message.kind === kind)
-      .map(({ message }) => message as Extract<Message, { kind: K }>);
+  messages<K extends MembershipMessage['kind']>(setTime: string, kind: K): Extract<MembershipMessage, { kind: K }>[] {
+    return this.sentMessages
+      .filter((each) => each.to === setTime && each.message.kind === kind)
+      .map(({ message }) => message as Extract<MembershipMessage, { kind: K }>);
   }
 
-  last<K extends Message['kind']>(to: string, kind: K): Extract<Message, { kind: K }> {
-    const found = this.messages(to, kind).at(-1);
-    if (found === undefined) throw new Error(`nothing of the kind ${kind} went to ${to}`);
+  last<K extends MembershipMessage['kind']>(setTime: string, kind: K): Extract<MembershipMessage, { kind: K }> {
+    const found = this.messages(setTime, kind).at(-1);
+    if (found === undefined) throw new Error(`nothing of the kind ${kind} went to ${setTime}`);
     return found;
   }
 
-  job(name: string, held: boolean, state: Job['state'] = 'halted', epoch: Version | null = null): void {
+  job(
+    name: string,
+    held: boolean,
+    state: LocalPackageState['state'] = 'halted',
+    epoch: StateVersion | null = null,
+  ): void {
     this.world.jobs[name] = { state, epoch, since: 0, held };
   }
 
   get role(): string {
-    return this.state.post.role;
+    return this.state.election.role;
   }
 
-  /** Elected in term 1 by beta, whose age is given, with the first document committed as 1.1. */
-  static coordinator(options: StandOptions = {}, ageMs = 5000): Stand {
-    const stand = new Stand(options);
-    const peer = stand.world.cluster.nodes.find(({ name }) => name !== stand.name)!.name;
-    stand.wakeUntil(1600);
-    stand.hearReply(peer, { pre: true, term: 0 });
-    stand.hearReply(peer, { ageMs });
-    stand.hearAnswer(peer, 1, v(1, 1));
-    return stand;
+  /**
+   * Returns a bench whose node was elected in term 1 by a peer that reports the age `ageMs`, and has committed its
+   * first cluster state as version 1.1.
+   */
+  static coordinator(options: MembershipBenchOptions = {}, ageMs = 5000): MembershipBench {
+    const bench = new MembershipBench(options);
+    const peer = bench.world.cluster.nodes.find(({ name }) => name !== bench.name)!.name;
+    bench.wakeUntil(1600);
+    bench.receiveVoteReply(peer, { pre: true, term: 0 });
+    bench.receiveVoteReply(peer, { ageMs });
+    bench.receiveAnswer(peer, 1, makeVersion(1, 1));
+    return bench;
   }
 }

@@ -1,10 +1,13 @@
-/** Stands for the health stage: beats go over the arena's network, peers are judged by their silence alone. */
-import type { Action } from '../../src/action.js';
-import type { Part } from '../../src/frame/part.js';
-import type { Reach } from '../../src/health/reach.js';
-import type { Ms } from '../../src/input.js';
-import type { PeerHealth } from '../../src/status.js';
-import type { World } from '../../src/world.js';
+/**
+ * Replaces the health stage in membership tests. Heartbeats travel over the simulated network, and a peer's health
+ * depends only on how long it has been silent.
+ */
+import type { Action } from '../../../src/core/action.js';
+import type { HeartbeatPart } from '../../../src/core/wire/part.js';
+import type { ClientReachability } from '../../../src/core/health/reach.js';
+import type { Ms } from '../../../src/core/input.js';
+import type { PeerHealth } from '../../../src/core/status.js';
+import type { NodeContext } from '../../../src/core/world.js';
 
 export interface FakePeer {
   health: PeerHealth | 'unheard';
@@ -16,50 +19,50 @@ export interface FakePeer {
 
 export interface FakeHealth {
   peers: Record<string, FakePeer>;
-  words: readonly Part[];
+  words: readonly HeartbeatPart[];
   spokeAt: Record<string, Ms>;
   reaches: boolean | null;
-  /** Polling frames of the other nodes come in. */
+  /** Whether poll frames from the other nodes arrive. */
   frames?: boolean;
-  /** How well clients are reached from any node; absent: well. */
-  reach?: Reach;
-  send(to: string, parts: readonly Part[]): void;
+  /** How well any node reaches the clients. The default is `'well'`. */
+  reach?: ClientReachability;
+  send(to: string, parts: readonly HeartbeatPart[]): void;
 }
 
-export function speak(
-  _world: World,
+export function sendToPeer(
+  _world: NodeContext,
   state: FakeHealth,
   now: Ms,
   node: string,
-  parts: readonly Part[],
+  parts: readonly HeartbeatPart[],
   _out: Action[],
 ): void {
   state.spokeAt[node] = now;
   state.send(node, [...state.words, ...parts]);
 }
 
-export function reachesTarget(_world: World, state: FakeHealth): boolean | null {
+export function reachesPingTarget(_world: NodeContext, state: FakeHealth): boolean | null {
   return state.reaches;
 }
 
-/** Polling frames of the others come in, heard or not. */
-export function livesUnheard(_world: World, state: FakeHealth, node: string): boolean {
+/** Returns whether poll frames arrive from a peer whose heartbeats are missing. */
+export function isAliveWithoutHeartbeats(_world: NodeContext, state: FakeHealth, node: string): boolean {
   return state.frames === true && state.peers[node]?.health !== 'alive';
 }
 
-export function seesNoTarget(): boolean {
+export function peerReachesNoTarget(): boolean {
   return false;
 }
 
-export function reachOn(_world: World, state: FakeHealth): Reach {
+export function clientReachability(_world: NodeContext, state: FakeHealth): ClientReachability {
   return state.reach ?? 'well';
 }
 
-export function setWords(state: FakeHealth, parts: readonly Part[]): void {
+export function setRecurringParts(state: FakeHealth, parts: readonly HeartbeatPart[]): void {
   state.words = parts;
 }
 
-export function peer(state: FakeHealth, node: string): Required<FakePeer> {
+export function peerInfo(state: FakeHealth, node: string): Required<FakePeer> {
   const unheard = {
     health: 'unheard',
     since: 0,
@@ -71,7 +74,7 @@ export function peer(state: FakeHealth, node: string): Required<FakePeer> {
   return { ...unheard, ...state.peers[node] };
 }
 
-/** Machines of the arena are not copied. */
-export function isSecond(): boolean {
+/** Always returns false, because simulated machines are never cloned. */
+export function isLaterClone(): boolean {
   return false;
 }

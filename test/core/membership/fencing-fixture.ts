@@ -1,11 +1,11 @@
-/** A coordinator with fence agents, whose package is on another node. */
-import type { Action } from '../../src/action.js';
-import type { Cluster, FenceAgent, Package } from '../../src/config/cluster.js';
-import type { AgentOutcome } from '../../src/input.js';
-import * as member from '../../src/membership/member.js';
-import { Stand, v, type StandOptions } from './stand.js';
+/** A test fixture for a coordinator that has fence agents and whose package runs on another node. */
+import type { Action } from '../../../src/core/action.js';
+import type { Cluster, FenceAgent, Package } from '../../../src/config/cluster.js';
+import type { AgentOutcome } from '../../../src/core/input.js';
+import * as member from '../../../src/core/membership/member.js';
+import { MembershipBench, makeVersion, type MembershipBenchOptions } from './bench.js';
 
-export function agent(command: string, change: Partial<FenceAgent> = {}): FenceAgent {
+export function fenceAgent(command: string, change: Partial<FenceAgent> = {}): FenceAgent {
   return {
     nodes: ['beta', 'gamma'],
     run: { command: [command] },
@@ -16,12 +16,12 @@ export function agent(command: string, change: Partial<FenceAgent> = {}): FenceA
   };
 }
 
-export const FIRST = agent('/sbin/first');
-export const SECOND = agent('/sbin/second');
-export const OK: AgentOutcome = { how: 'exited', code: 0 };
-export const FAILED: AgentOutcome = { how: 'exited', code: 1 };
+export const FIRST_AGENT = fenceAgent('/sbin/first');
+export const SECOND_AGENT = fenceAgent('/sbin/second');
+export const AGENT_SUCCEEDED: AgentOutcome = { how: 'exited', code: 0 };
+export const AGENT_FAILED: AgentOutcome = { how: 'exited', code: 1 };
 
-export const ADDRESS = {
+export const ADDRESS_RESOURCE = {
   kind: 'address',
   address: { family: 4, address: '10.77.0.100', prefixLength: 32 },
   net: 'public',
@@ -29,15 +29,23 @@ export const ADDRESS = {
 } as const;
 type Resources = Package['resources'];
 
-export interface Options extends StandOptions {
+export interface FencingFixtureOptions extends MembershipBenchOptions {
   agents?: FenceAgent[];
   fence?: Cluster['fence'];
   resources?: Resources;
 }
 
-/** alpha is coordinator in term 1, web is on beta as 1.2, whose last answer is of now. */
-export function stand({ agents = [FIRST], fence = 'gate', resources = [ADDRESS], ...options }: Options = {}): Stand {
-  const made = Stand.coordinator({
+/**
+ * Returns a fixture in which alpha is the coordinator in term 1, web is placed on beta as version 1.2, and beta has
+ * just answered.
+ */
+export function fencingFixture({
+  agents = [FIRST_AGENT],
+  fence = 'gate',
+  resources = [ADDRESS_RESOURCE],
+  ...options
+}: FencingFixtureOptions = {}): MembershipBench {
+  const made = MembershipBench.coordinator({
     ...options,
     change: (cluster) => ({
       ...cluster,
@@ -47,7 +55,7 @@ export function stand({ agents = [FIRST], fence = 'gate', resources = [ADDRESS],
     }),
   });
   const out: Action[] = [];
-  member.propose(
+  member.proposeStateChange(
     made.world,
     made.state,
     made.now,
@@ -57,32 +65,34 @@ export function stand({ agents = [FIRST], fence = 'gate', resources = [ADDRESS],
   );
   made.actions.push(...out);
   made.sync();
-  made.hearAnswer('gamma', 2, v(1, 2));
-  made.hearAnswer('beta', 2, v(1, 2));
+  made.receiveAnswer('gamma', 2, makeVersion(1, 2));
+  made.receiveAnswer('beta', 2, makeVersion(1, 2));
   return made;
 }
 
-export type Run = Extract<Action, { kind: 'run-agent' }>;
-export const runs = (one: Stand): Run[] => one.actions.filter((action) => action.kind === 'run-agent');
-export const released = (one: Stand): boolean => member.isReleased(one.world, one.state, one.now, 'web');
-export const grants = (one: Stand): number => one.messages('beta', 'grant').length;
-export const told = (one: Stand): string[] =>
+export type RunAgentAction = Extract<Action, { kind: 'run-agent' }>;
+export const agentRuns = (one: MembershipBench): RunAgentAction[] =>
+  one.actions.filter((action) => action.kind === 'run-agent');
+export const isWebReleased = (one: MembershipBench): boolean =>
+  member.isPackageReleasedByOwner(one.world, one.state, one.now, 'web');
+export const countGrantsToBeta = (one: MembershipBench): number => one.messages('beta', 'grant').length;
+export const fencingEvents = (one: MembershipBench): string[] =>
   one.journal.filter(({ event }) => /fencing$/.test(event)).map(({ event, to }) => `${event} ${to}`);
 
-/** gamma answers each round, beta is silent, and `lost` once that is so. */
-export function silence(one: Stand, forMs: number, node = 'beta'): Stand {
+/** Advances time while gamma answers every round and `node` stays silent, so that it becomes `suspect` and then `lost`. */
+export function runWithSilentNode(one: MembershipBench, forMs: number, node = 'beta'): MembershipBench {
   const until = one.now + forMs;
   const since = one.now;
   for (let sequence = 100; one.now < until; sequence++) {
     one.wakeUntil(Math.min(until, one.now + 100));
-    one.hearAnswer('gamma', sequence + since, one.state.durable!.document!.version);
+    one.receiveAnswer('gamma', sequence + since, one.state.durable!.document!.version);
     if (one.now - since >= 1000) one.health.peers[node]!.health = 'lost';
     else if (one.now - since >= 500) one.health.peers[node]!.health = 'suspect';
   }
   return one.wakeUntil(until);
 }
 
-export function exit(one: Stand, outcome: AgentOutcome, output = ''): Stand {
-  one.take({ kind: 'agent-exited', id: runs(one).at(-1)!.id, outcome, output, tookMs: 5 });
+export function finishAgent(one: MembershipBench, outcome: AgentOutcome, output = ''): MembershipBench {
+  one.handleInput({ kind: 'agent-exited', id: agentRuns(one).at(-1)!.id, outcome, output, tookMs: 5 });
   return one;
 }

@@ -1,59 +1,76 @@
-/** Another cluster file: leases that were given under it may be longer, and for other addresses (rules E8, C4, C8; S12). */
+/**
+ * Tests a cluster state from a different configuration file. Leases granted under that file may be longer and may cover
+ * other addresses (rules E8, C4, C8; S12).
+ */
 import { describe, expect, test, vi } from 'vitest';
-import type { Document } from '../../src/membership/document.js';
-import * as member from '../../src/membership/member.js';
-import { leaseMs, surelyOverMs } from '../../src/membership/span.js';
-import { NEVER } from '../../src/membership/state.js';
-import { documentOf, on, Stand, v } from './stand.js';
+import type { ClusterState } from '../../../src/core/membership/cluster-state.js';
+import * as member from '../../../src/core/membership/member.js';
+import { leaseMs, safeWaitForLeaseExpiryMs } from '../../../src/core/membership/lease-duration.js';
+import { NEVER } from '../../../src/core/membership/state.js';
+import { makeClusterState, webPlacedOn, MembershipBench, makeVersion } from './bench.js';
 import { Arena } from './world.js';
 
-vi.mock('../../src/health/monitor.js', () => import('./fake-health.js'));
+vi.mock('../../../src/core/health/monitor.js', () => import('./fake-health.js'));
 
 const OVER_MS = 10_000;
 
-/** A document that was written under a file whose leases are over after ten seconds; web runs on gamma, which is silent. */
-function former(change: Partial<Document> = {}): Document {
-  return { ...documentOf(v(0, 0), on('gamma', v(0, 0))), digest: 'former', overMs: OVER_MS, ...change };
+/**
+ * Returns a cluster state written under a configuration whose leases expire after ten seconds. The package web runs on
+ * gamma, which is silent.
+ */
+function former(change: Partial<ClusterState> = {}): ClusterState {
+  return {
+    ...makeClusterState(makeVersion(0, 0), webPlacedOn('gamma', makeVersion(0, 0))),
+    digest: 'former',
+    overMs: OVER_MS,
+    ...change,
+  };
 }
 
-/** Elected with a vote that is 100 ms old, E9 answered by beta. */
-function elected(document: Document): Stand {
-  const stand = new Stand({ record: { document } }).wakeUntil(1600);
-  stand.hearReply('beta', { pre: true, term: 0 });
-  stand.hearReply('beta', { ageMs: 100 });
-  stand.hearAnswer('beta', 1, v(1, 1));
+/** Returns a coordinator that was elected with a vote that is 100 ms old. Beta has answered its first append (rule E9). */
+function elected(document: ClusterState): MembershipBench {
+  const stand = new MembershipBench({ record: { document } }).wakeUntil(1600);
+  stand.receiveVoteReply('beta', { pre: true, term: 0 });
+  stand.receiveVoteReply('beta', { ageMs: 100 });
+  stand.receiveAnswer('beta', 1, makeVersion(1, 1));
   return stand;
 }
 
-const leaseEnd = (stand: Stand): number | null => member.leaseEnd(stand.world, stand.state, stand.now);
-const changeable = (stand: Stand): Document | null => member.changeable(stand.world, stand.state, stand.now);
-const released = (stand: Stand): boolean => member.isReleased(stand.world, stand.state, stand.now, 'web');
+const leaseEnd = (stand: MembershipBench): number | null => member.leaseEnd(stand.world, stand.state, stand.now);
+const changeable = (stand: MembershipBench): ClusterState | null =>
+  member.changeableClusterState(stand.world, stand.state, stand.now);
+const released = (stand: MembershipBench): boolean =>
+  member.isPackageReleasedByOwner(stand.world, stand.state, stand.now, 'web');
 
-/** Until then beta answers each append. */
-function keep(stand: Stand, until: number): void {
+/** Advances time to `until` while beta answers every append. */
+function keep(stand: MembershipBench, until: number): void {
   for (let t = stand.now + 100; t <= until; t += 100) {
     stand.wakeUntil(t);
-    stand.hearAnswer('beta', t, member.document(stand.state)!.version);
+    stand.receiveAnswer('beta', t, member.clusterState(stand.state)!.version);
   }
 }
 
-describe('a document of another cluster file', () => {
-  test('E8: it waits as long as the longest lease of that file may run', () => {
+describe('a cluster state from a different configuration file', () => {
+  test('E8: a new coordinator waits as long as the longest lease of the previous configuration can run', () => {
     const stand = elected(former());
-    expect(stand.state.post).toMatchObject({ role: 'coordinator', oldLeasesEnd: 1500 + OVER_MS });
+    expect(stand.state.election).toMatchObject({ role: 'coordinator', oldLeasesEnd: 1500 + OVER_MS });
     keep(stand, 1500 + OVER_MS - 100);
     expect(released(stand)).toBe(false);
   });
 
-  test('E8: and never shorter than its own file demands', () => {
-    const { timing } = new Stand().world.cluster;
-    const own = surelyOverMs(leaseMs(timing), timing);
-    expect(elected(former({ overMs: 100 })).state.post).toMatchObject({ oldLeasesEnd: 1500 + own });
+  test('E8: a new coordinator never waits less for old leases than its own configuration requires', () => {
+    const { timing } = new MembershipBench().world.cluster;
+    const own = safeWaitForLeaseExpiryMs(leaseMs(timing), timing);
+    expect(elected(former({ overMs: 100 })).state.election).toMatchObject({ oldLeasesEnd: 1500 + own });
   });
 
-  test('C4, C8: nobody is granted anything before, for an address may be in another package by now', () => {
+  test("C4, C8: no lease is granted until the previous configuration's leases have expired, because an address may now belong to another package", () => {
     const stand = elected(former());
-    expect(member.document(stand.state)).toMatchObject({ version: v(1, 1), digest: 'former', overMs: OVER_MS });
+    expect(member.clusterState(stand.state)).toMatchObject({
+      version: makeVersion(1, 1),
+      digest: 'former',
+      overMs: OVER_MS,
+    });
     keep(stand, 1500 + OVER_MS - 100);
     expect(stand.role).toBe('coordinator');
     expect(stand.messages('beta', 'grant')).toEqual([]);
@@ -61,67 +78,70 @@ describe('a document of another cluster file', () => {
     expect(changeable(stand)).toBe(null);
   });
 
-  test('C4, C8: nor before that file is committed, for who is elected without it waits for the leases of the former one', () => {
+  test('C4, C8: no lease is granted until the new configuration is committed, because a coordinator elected without it would wait only for the old leases', () => {
     const stand = elected(former());
     keep(stand, 1500 + OVER_MS - 100);
     stand.wakeUntil(1500 + OVER_MS + 50);
-    expect(member.document(stand.state)).toMatchObject({ version: v(1, 2), digest: 'd' });
-    stand.hearAnswer('beta', 99_999, v(1, 1));
+    expect(member.clusterState(stand.state)).toMatchObject({ version: makeVersion(1, 2), digest: 'd' });
+    stand.receiveAnswer('beta', 99_999, makeVersion(1, 1));
     expect(stand.messages('beta', 'grant')).toEqual([]);
     expect(leaseEnd(stand)).toBe(null);
   });
 
-  test('then the document takes its own file, and with that is committed all goes on', () => {
+  test("after the old leases expire, the cluster state adopts the coordinator's configuration, and leases are granted once that is committed", () => {
     const stand = elected(former());
     keep(stand, 1500 + OVER_MS + 300);
     const { timing } = stand.world.cluster;
-    const overMs = surelyOverMs(leaseMs(timing), timing);
-    expect(member.document(stand.state)).toMatchObject({ version: v(1, 2), digest: 'd', overMs });
-    expect(stand.last('beta', 'grant')).toMatchObject({ need: v(1, 2), committed: v(1, 2) });
+    const overMs = safeWaitForLeaseExpiryMs(leaseMs(timing), timing);
+    expect(member.clusterState(stand.state)).toMatchObject({ version: makeVersion(1, 2), digest: 'd', overMs });
+    expect(stand.last('beta', 'grant')).toMatchObject({ need: makeVersion(1, 2), committed: makeVersion(1, 2) });
     expect(leaseEnd(stand)).toBeGreaterThan(stand.now);
     expect(changeable(stand)).toMatchObject({ digest: 'd' });
   });
 
-  test('packages that the own file does not have are forgotten, and all that was ordered of them', () => {
+  test('packages that are not in the new configuration are removed from the cluster state, with their operator orders', () => {
     const { placements, orders } = former();
     const packages = { web: { halted: true }, mail: { at: 'beta' } };
     const stand = elected(
       former({ placements: { ...placements, mail: placements['web']! }, orders: { ...orders, packages } }),
     );
-    expect(Object.keys(member.document(stand.state)!.placements)).toEqual(['web', 'mail']);
+    expect(Object.keys(member.clusterState(stand.state)!.placements)).toEqual(['web', 'mail']);
     keep(stand, 1500 + OVER_MS + 300);
-    const own = member.document(stand.state)!;
+    const own = member.clusterState(stand.state)!;
     expect(own).toMatchObject({ digest: 'd', orders: { packages: { web: { halted: true } } } });
     expect([Object.keys(own.placements), Object.keys(own.orders.packages)]).toEqual([['web'], ['web']]);
   });
 
-  test('one of its own file delays nothing', () => {
+  test("a cluster state from the coordinator's own configuration does not delay leases", () => {
     const stand = elected(former({ digest: 'd' }));
-    expect(stand.last('beta', 'grant')).toMatchObject({ committed: v(1, 1) });
+    expect(stand.last('beta', 'grant')).toMatchObject({ committed: makeVersion(1, 1) });
     expect(changeable(stand)).not.toBe(null);
   });
 });
 
-test('a package whose node may not run it under the new file is placed anew', () => {
+test('a package is released for a new placement if the new configuration no longer allows it on its node', () => {
   const stand = elected(former());
   const web = stand.world.cluster.packages.find(({ name }) => name === 'web')!;
   Object.assign(web, { nodes: web.nodes.filter((name) => name !== 'gamma') });
   keep(stand, 1500 + OVER_MS + 300);
-  expect(member.document(stand.state)!.placements['web']).toMatchObject({ node: null, state: 'run' });
+  expect(member.clusterState(stand.state)!.placements['web']).toMatchObject({ node: null, state: 'run' });
   expect(released(stand)).toBe(true);
 });
 
-test('P3: the first document says how long leases of its file run', () => {
+test('P3: the first cluster state records how long leases of its configuration can run', () => {
   const arena = new Arena(1, { mode: 'n3', calm: true, packages: ['web'] });
   arena.runUntil(5000);
   const { timing } = arena.cluster;
-  const overMs = surelyOverMs(leaseMs(timing), timing);
-  for (const { state } of arena.nodes) expect(member.document(state)).toMatchObject({ digest: 'd', overMs });
+  const overMs = safeWaitForLeaseExpiryMs(leaseMs(timing), timing);
+  for (const { state } of arena.nodes) expect(member.clusterState(state)).toMatchObject({ digest: 'd', overMs });
   expect(arena.runsAll()).toBe(true);
 });
 
-test('8, S12: one of two nodes that is heard under another cluster file is not taken for dead', () => {
-  const stand = new Stand({ mode: 's2', record: { document: documentOf(v(0, 0), on('beta', v(0, 0)), ['alpha']) } });
+test('S12: in a two-node cluster, a peer that sends heartbeats with a different configuration is not treated as dead', () => {
+  const stand = new MembershipBench({
+    mode: 's2',
+    record: { document: makeClusterState(makeVersion(0, 0), webPlacedOn('beta', makeVersion(0, 0)), ['alpha']) },
+  });
   const heard = (t: number): void => {
     stand.health.peers['beta'] = { health: 'unheard', since: 0, heardAt: NEVER, incarnation: '', otherFileAt: t };
   };

@@ -1,8 +1,8 @@
 import { expect, test, vi } from 'vitest';
-import { flush, lead, say } from '../../src/membership/speech.js';
-import { Stand } from './stand.js';
+import { flushOutbox, enqueueCoordinatorMessage, enqueueMessage } from '../../../src/core/membership/outbox.js';
+import { MembershipBench } from './bench.js';
 
-vi.mock('../../src/health/monitor.js', () => import('./fake-health.js'));
+vi.mock('../../../src/core/health/monitor.js', () => import('./fake-health.js'));
 
 const MANY = 3000;
 const APPEND = {
@@ -13,19 +13,19 @@ const APPEND = {
   document: { how: 'none' },
 } as const;
 
-test('a document in pieces for 64 nodes leaves whole; of what waits for the disk the newest is kept', () => {
-  const { world, state, health, now, said } = new Stand();
+test('all chunks of a cluster state for 64 nodes are sent, while only the newest messages that wait for a disk sync are kept', () => {
+  const { world, state, health, now, sentMessages: said } = new MembershipBench();
   said.length = 0;
   state.storeId = state.storedId + 1;
   for (let sequence = 0; sequence < MANY; sequence++) {
-    lead(state, 'beta', { ...APPEND, sequence });
-    say(state, 'gamma', { ...APPEND, sequence });
+    enqueueCoordinatorMessage(state, 'beta', { ...APPEND, sequence });
+    enqueueMessage(state, 'gamma', { ...APPEND, sequence });
   }
-  flush({ world, state, now, out: [] }, health as never);
+  flushOutbox({ world, state, now, out: [] }, health as never);
   expect(said).toHaveLength(MANY);
   expect(said.map(({ to }) => to)).not.toContain('gamma');
   state.storedId = state.storeId;
-  flush({ world, state, now, out: [] }, health as never);
+  flushOutbox({ world, state, now, out: [] }, health as never);
   const late = said.slice(MANY);
   expect(late.length).toBeLessThan(MANY / 10);
   expect(late.at(-1)).toMatchObject({ to: 'gamma', message: { sequence: MANY - 1 } });

@@ -1,8 +1,8 @@
-/** The swarm of troubles: each seed has its own mix of them, then all is healed and everything must run again. */
-import type { Ms } from '../../src/input.js';
-import { ARBITER } from '../../src/membership/document.js';
+/** Swarm testing: each seed injects its own mix of faults. Then all faults are healed, and every package must run again. */
+import type { Ms } from '../../../src/core/input.js';
+import { ARBITER_VOTER_NAME } from '../../../src/core/membership/cluster-state.js';
 import type { SimNode } from './sim-node.js';
-import { Arena, Violation, type Mode } from './world.js';
+import { Arena, InvariantViolation, type ClusterMode } from './world.js';
 
 const FURTHER = ['alpha', 'beta', 'gamma', 'delta', 'epsilon', 'zeta'];
 
@@ -39,7 +39,7 @@ const KINDS = [
 ] as const;
 type Kind = (typeof KINDS)[number];
 
-const OF_VOTERS: Kind[] = [
+const VOTER_FAULT_KINDS: Kind[] = [
   'off',
   'off',
   'off',
@@ -57,8 +57,8 @@ const OF_VOTERS: Kind[] = [
   'arbiter-forgets',
 ];
 
-/** One seed from formation to healing. Throws a Violation. */
-export function play(seed: number, mode?: Mode, verbose = false): Arena {
+/** Runs one seed from cluster formation to recovery. Throws a `Violation` if an invariant is broken. */
+export function runRandomFaults(seed: number, mode?: ClusterMode, verbose = false): Arena {
   const arena = new Arena(seed, { ...(mode && { mode }), verbose });
   arena.loss = arena.pick([0, 0, 0.02, 0.1, 0.3]);
   arena.duplication = arena.pick([0, 0.05, 0.3]);
@@ -67,19 +67,19 @@ export function play(seed: number, mode?: Mode, verbose = false): Arena {
   const microPauses = arena.pick([0, 0, 0.0005, 0.003]);
   arena.at(2500, () => (arena.microPauses = microPauses));
   const endsAt = arena.pick([15e3, 25e3, 40e3]);
-  // Two of them in a moment are a majority of disks, and then only force helps.
+  // Two such faults in quick succession wipe a majority of the disks, and then only a forced recovery helps.
   const isRare = (kind: Kind): boolean => kind === 'lost' || kind === 'arbiter-forgets';
   const kinds = KINDS.filter((kind) => arena.random() < (isRare(kind) ? 0.3 : 0.5)).filter(
     (kind) => arena.hasArbiter || !kind.startsWith('arbiter'),
   );
-  // So that there is the time to change the voters, again and again.
+  // Half of the runs use longer gaps between faults, so that the cluster has time to change its voters repeatedly.
   const isOfVoters = arena.random() < 0.5;
   const gap = isOfVoters ? arena.pick([2500, 4000]) : arena.pick([300, 800, 2000, 4000]);
-  const changing = OF_VOTERS.filter((kind) => arena.hasArbiter || !kind.startsWith('arbiter'));
-  const drawn = isOfVoters ? changing : kinds.length > 0 ? kinds : (['crash', 'part'] as const);
+  const changing = VOTER_FAULT_KINDS.filter((kind) => arena.hasArbiter || !kind.startsWith('arbiter'));
+  const candidates = isOfVoters ? changing : kinds.length > 0 ? kinds : (['crash', 'part'] as const);
   for (let t = 2500; t < endsAt; t -= Math.log(1 - arena.random()) * gap) {
     const at = t;
-    arena.at(at, () => strike(arena, arena.pick(drawn)));
+    arena.at(at, () => injectFault(arena, arena.pick(candidates)));
   }
   arena.at(endsAt, () => heal(arena));
   let runsAt: Ms | null = null;
@@ -89,11 +89,12 @@ export function play(seed: number, mode?: Mode, verbose = false): Arena {
   }
   const runs = arena.runsAll();
   const isHelpless = arena.needsForce();
-  if (!runs && !isHelpless) arena.bad('L1: not running after healing');
-  // E10: a node that needs the arbiter waits after its host's start.
+  if (!runs && !isHelpless) arena.failInvariant('L1: not running after healing');
+  // Rule E10: a node that needs the arbiter waits for a while after its host boots.
   const boundMs = arena.hasArbiter ? 12_000 : 8000;
-  if (runs && runsAt !== null && runsAt - endsAt > boundMs && !isHelpless) arena.bad(`L1: took ${runsAt - endsAt} ms`);
-  if (runs && !isHelpless) arena.judgeVoters();
+  if (runs && runsAt !== null && runsAt - endsAt > boundMs && !isHelpless)
+    arena.failInvariant(`L1: took ${runsAt - endsAt} ms`);
+  if (runs && !isHelpless) arena.checkVoters();
   if (runsAt === null) arena.count('needs-force');
   else arena.stat['heal-ms'] = runsAt - endsAt;
   return arena;
@@ -110,13 +111,16 @@ function heal(arena: Arena): void {
   arena.atJoint = null;
   for (const node of arena.nodes) {
     node.unpause();
-    takeFile(arena, node);
+    applyNewestConfig(arena, node);
     if (arena.names.includes(node.name)) node.start();
   }
 }
 
-/** The daemon is restarted with the newest cluster file, if it has another one; a node that is not in it stays off. */
-function takeFile(arena: Arena, node: SimNode): void {
+/**
+ * Restarts the daemon with the newest configuration file if it has a different one. A node that is not listed in that
+ * file stays off.
+ */
+function applyNewestConfig(arena: Arena, node: SimNode): void {
   if (node.cluster === arena.cluster) return;
   const runs = node.up;
   const isIn = arena.names.includes(node.name);
@@ -126,7 +130,7 @@ function takeFile(arena: Arena, node: SimNode): void {
   if (runs) arena.after(arena.uniform(20, 600), () => node.start());
 }
 
-/** Nodes change to another cluster file one after another: with a node more, a node less, or the same ones. */
+/** Switches the nodes one by one to a new configuration file that adds a node, removes one or keeps the same nodes. */
 function changeFile(arena: Arena): void {
   const { names, nodes } = arena;
   const next = arena.pick(['more', 'less', 'same'] as const);
@@ -138,13 +142,13 @@ function changeFile(arena: Arena): void {
   for (const [i, node] of arena.nodes.entries())
     arena.after(i * gap, () => {
       if (arena.healed) return;
-      takeFile(arena, node);
+      applyNewestConfig(arena, node);
       if (node.starts === 0 && arena.names.includes(node.name)) node.start();
     });
 }
 
 function pairs(arena: Arena, isCut: (a: string, b: string) => boolean): string[] {
-  const all = arena.hasArbiter ? [...arena.names, ARBITER] : arena.names;
+  const all = arena.hasArbiter ? [...arena.names, ARBITER_VOTER_NAME] : arena.names;
   return all.flatMap((a) => all.filter((b) => a !== b && isCut(a, b)).map((b) => `${a}>${b}`));
 }
 
@@ -164,12 +168,12 @@ function chosen(arena: Arena, kind: Kind): SimNode {
   return any;
 }
 
-function strike(arena: Arena, kind: Kind): void {
+function injectFault(arena: Arena, kind: Kind): void {
   if (arena.healed) return;
   const node = chosen(arena, kind);
   const forMs = Math.exp(arena.uniform(Math.log(30), Math.log(6000)));
   arena.count(`fault ${kind}`);
-  arena.say(`FAULT ${kind} ${node.name} ${Math.round(forMs)} ms`);
+  arena.logLine(`FAULT ${kind} ${node.name} ${Math.round(forMs)} ms`);
   const others = arena.nodes.filter((it) => it !== node);
   const back = (it: SimNode, ms: Ms): void =>
     arena.after(ms, () => {
@@ -188,7 +192,7 @@ function strike(arena: Arena, kind: Kind): void {
       node.crash(kind === 'lost' ? arena.random() < 0.5 : kind !== 'kill', kind === 'lost');
       return back(node, forMs);
     case 'part': {
-      const group = new Set([...arena.names, ARBITER].filter(() => arena.random() < 0.5));
+      const group = new Set([...arena.names, ARBITER_VOTER_NAME].filter(() => arena.random() < 0.5));
       const links = pairs(arena, (a, b) => group.has(a) !== group.has(b));
       return cut(arena, links, forMs);
     }
@@ -203,13 +207,13 @@ function strike(arena: Arena, kind: Kind): void {
       return cut(arena, links, forMs);
     }
     case 'split': {
-      const links = pairs(arena, (a, b) => a !== ARBITER && b !== ARBITER);
+      const links = pairs(arena, (a, b) => a !== ARBITER_VOTER_NAME && b !== ARBITER_VOTER_NAME);
       return cut(arena, links, forMs);
     }
     case 'split-then-cut': {
-      const links = pairs(arena, (a, b) => a !== ARBITER && b !== ARBITER);
+      const links = pairs(arena, (a, b) => a !== ARBITER_VOTER_NAME && b !== ARBITER_VOTER_NAME);
       cut(arena, links, 4000);
-      return arena.after(arena.uniform(500, 1800), () => strike(arena, 'cut-coordinator'));
+      return arena.after(arena.uniform(500, 1800), () => injectFault(arena, 'cut-coordinator'));
     }
     case 'bounce': {
       const links = pairs(arena, (a, b) => a === node.name || b === node.name);
@@ -265,9 +269,9 @@ function strike(arena: Arena, kind: Kind): void {
       arena.arbiterDelayTill = arena.t + 2 * forMs;
       return;
     case 'at-joint': {
-      const blow = arena.pick(['crash', 'kill', 'pause', 'cut', 'arbiter', 'other'] as const);
+      const fault = arena.pick(['crash', 'kill', 'pause', 'cut', 'arbiter', 'other'] as const);
       arena.atJoint = (coordinator) =>
-        arena.after(arena.uniform(0, 25), () => strikeAtJoint(arena, coordinator, blow, forMs));
+        arena.after(arena.uniform(0, 25), () => injectAtJoint(arena, coordinator, fault, forMs));
       return;
     }
     case 'arbiter-forgets':
@@ -276,25 +280,25 @@ function strike(arena: Arena, kind: Kind): void {
   }
 }
 
-export function isViolation(error: unknown): error is Violation {
-  return error instanceof Violation;
+export function isViolation(error: unknown): error is InvariantViolation {
+  return error instanceof InvariantViolation;
 }
 
-type JointBlow = 'crash' | 'kill' | 'pause' | 'cut' | 'arbiter' | 'other';
+type JointFault = 'crash' | 'kill' | 'pause' | 'cut' | 'arbiter' | 'other';
 
-/** Between the joint document and the one that ends it. */
-function strikeAtJoint(arena: Arena, coordinator: SimNode, blow: JointBlow, forMs: Ms): void {
+/** Injects a fault during a voter change, between the joint cluster state and the final one. */
+function injectAtJoint(arena: Arena, coordinator: SimNode, fault: JointFault, forMs: Ms): void {
   if (arena.healed) return;
   const other = arena.pick(arena.nodes.filter((node) => node !== coordinator));
-  arena.count(`fault at-joint ${blow}`);
-  arena.say(`FAULT at the joint document of ${coordinator.name}: ${blow}`);
-  const struck = blow === 'other' ? other : coordinator;
-  switch (blow) {
+  arena.count(`fault at-joint ${fault}`);
+  arena.logLine(`FAULT at the joint document of ${coordinator.name}: ${fault}`);
+  const struck = fault === 'other' ? other : coordinator;
+  switch (fault) {
     case 'crash':
     case 'kill':
     case 'other':
       if (!struck.up) return;
-      struck.crash(blow !== 'kill');
+      struck.crash(fault !== 'kill');
       return arena.after(forMs, () => struck.start());
     case 'pause':
       return coordinator.pause(forMs);

@@ -1,40 +1,41 @@
 /**
- * Random troubles against the real stage. `BATON_SEEDS=5000` plays more, `BATON_SEED=17` one of them with its journal,
+ * Random troubles against the real stage. `BATON_REPEAT=50` plays more, `BATON_SEED=17` one of them with its journal,
  * `BATON_MODE=a2` only clusters of that kind.
  */
 import { expect, test, vi } from 'vitest';
-import { isViolation, play } from './troubles.js';
-import type { Mode } from './world.js';
+import { isViolation, runRandomFaults } from './random-faults.js';
+import type { ClusterMode } from './world.js';
+import { repetitions } from '../../repetitions.js';
 
-vi.mock('../../src/health/monitor.js', () => import('./fake-health.js'));
+vi.mock('../../../src/core/health/monitor.js', () => import('./fake-health.js'));
 
-const mode = process.env['BATON_MODE'] as Mode | undefined;
+const mode = process.env['BATON_MODE'] as ClusterMode | undefined;
 const one = process.env['BATON_SEED'];
 const from = Number(process.env['BATON_FROM'] ?? 1);
-const count = Number(process.env['BATON_SEEDS'] ?? 100);
+const count = repetitions(100);
 
-test.runIf(one !== undefined)('one seed, told', () => {
-  const arena = play(Number(one), mode, true);
+test.runIf(one !== undefined)('the seed given in BATON_SEED runs without a violation and prints its event log', () => {
+  const arena = runRandomFaults(Number(one), mode, true);
   console.log(arena.stat);
 });
 
 test.runIf(one === undefined && mode === undefined).each(['d2', 'd4'] as const)(
-  'an arbiter on a disk brings none of that either: %s',
+  'random faults violate no invariant in a cluster with a disk arbiter (mode %s)',
   (kind) => {
-    for (let seed = from; seed < from + Math.ceil(count / 10); seed++) play(seed, kind);
+    for (let seed = from; seed < from + Math.ceil(count / 10); seed++) runRandomFaults(seed, kind);
   },
   36_000_000,
 );
 
 test.runIf(one === undefined)(
-  'no seed brings two holders, two coordinators, a lost document, or a cluster that stays down',
+  'random faults never cause a split brain, two coordinators, a lost cluster state, or a cluster that stays down',
   () => {
     const total: Record<string, number> = {};
     const violations: string[] = [];
     const heal: number[] = [];
     for (let seed = from; seed < from + count && violations.length < 5; seed++) {
       try {
-        const { stat } = play(seed, mode);
+        const { stat } = runRandomFaults(seed, mode);
         for (const [what, times] of Object.entries(stat))
           if (what !== 'heal-ms') total[what] = (total[what] ?? 0) + times;
         if (stat['heal-ms'] !== undefined) heal.push(stat['heal-ms']);

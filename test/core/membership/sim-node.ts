@@ -1,21 +1,22 @@
 /**
- * One node of the arena: the real membership stage on a clock of its own, one thread that can be stopped between any two
- * steps, a disk, and a holder and gate by rules G1 to G5.
+ * One node of the membership simulation. It runs the real membership stage on its own clock, in a single thread that
+ * can be suspended between any two steps. It also has a disk, and a model of address ownership and the gate that
+ * follows rules G1 to G5.
  */
-import type { Action } from '../../src/action.js';
-import type { Cluster } from '../../src/config/cluster.js';
-import type { Input, Ms } from '../../src/input.js';
-import * as member from '../../src/membership/member.js';
-import { compareVersions, type Version } from '../../src/membership/document.js';
-import type { DurableRecord } from '../../src/membership/state.js';
-import { draw } from '../../src/random.js';
-import { FIRST_FILE } from '../../src/revision.js';
-import type { HeardBeat, Job, World } from '../../src/world.js';
-import type { Part } from '../../src/frame/part.js';
+import type { Action } from '../../../src/core/action.js';
+import type { Cluster } from '../../../src/config/cluster.js';
+import type { Input, Ms } from '../../../src/core/input.js';
+import * as member from '../../../src/core/membership/member.js';
+import { compareVersions, type StateVersion } from '../../../src/core/membership/cluster-state.js';
+import type { DurableRecord } from '../../../src/core/membership/state.js';
+import { nextRandom } from '../../../src/core/random.js';
+import { INITIAL_RUNNING_CONFIG } from '../../../src/core/revision.js';
+import type { AcceptedHeartbeat, LocalPackageState, NodeContext } from '../../../src/core/world.js';
+import type { HeartbeatPart } from '../../../src/core/wire/part.js';
 import type { Arena } from './world.js';
-import { planted } from './plants.js';
+import { plantedBugs } from './planted-bugs.js';
 import type { FakeHealth } from './fake-health.js';
-import { KEY_ID } from '../no-cipher.js';
+import { KEY_ID } from '../../no-cipher.js';
 
 type Task = () => void;
 
@@ -28,10 +29,10 @@ interface Pending {
 const BLANK_DISK = { term: 0, votedFor: null, document: null };
 
 export interface Datagram {
-  /** Counts the sender's starts. */
+  /** The number of times that the sender has started. */
   start: number;
   digest: string;
-  parts: readonly Part[];
+  parts: readonly HeartbeatPart[];
 }
 
 export class SimNode {
@@ -42,16 +43,16 @@ export class SimNode {
   readonly rate: number;
   readonly offset: number;
   disk: DurableRecord | null = null;
-  /** The kernel's own: outlives the daemon, not the host. */
+  /** The time until which the gate is open. This is kernel state, so it survives a daemon restart but not a reboot. */
   gateTill = 0;
   gateGeneration = 0;
-  addresses: Record<string, Version> = {};
-  /** Of the cluster file under which the gate was last opened. */
+  addresses: Record<string, StateVersion> = {};
+  /** The digest of the configuration file under which the gate was last opened. */
   gateDigest = '';
-  /** Its cluster file. */
+  /** The configuration that this node uses. */
   cluster: Cluster;
   hostSince = 0;
-  world!: World;
+  world!: NodeContext;
   state!: member.MembershipState;
   health!: FakeHealth;
   moves = new Set<string>();
@@ -61,11 +62,11 @@ export class SimNode {
   #syncedAt = 0;
   #wakeAt = Infinity;
   #token = 0;
-  #plan: { may: Record<string, Version>; left: Ms; end: Ms } | null = null;
+  #plan: { may: Record<string, StateVersion>; left: Ms; end: Ms } | null = null;
   #wroteEnd: { start: number; generation: number; end: Ms } = { start: 0, generation: 0, end: 0 };
   #busy = false;
   #halting = new Set<string>();
-  #heldBeats: HeardBeat[] = [];
+  #heldBeats: AcceptedHeartbeat[] = [];
 
   constructor(
     readonly arena: Arena,
@@ -84,7 +85,7 @@ export class SimNode {
     return this.starts.toString(16).padStart(16, '0');
   }
 
-  // --- the process
+  // --- The daemon process
 
   start(): void {
     if (this.up) return;
@@ -108,12 +109,12 @@ export class SimNode {
       keys: [KEY_ID],
       seal: () => new Uint8Array(),
       cipher: { seal: () => new Uint8Array(), open: () => null },
-      random: () => draw(random),
+      random: () => nextRandom(random),
       host: {},
       moving: {},
       heard: [],
       mail: [],
-      file: FIRST_FILE,
+      file: INITIAL_RUNNING_CONFIG,
       version: '0.2.0',
       jobs: {},
     };
@@ -124,12 +125,12 @@ export class SimNode {
       reaches: null,
       send: (to, parts) => arena.send(this.name, to, { start: this.starts, digest: this.cluster.digest, parts }),
     };
-    this.state = member.start(this.world, this.now);
-    this.#showJobs();
+    this.state = member.initialState(this.world, this.now);
+    this.#syncJobs();
     const hostUpMs = (arena.t - this.hostSince) * this.rate;
     const durable: unknown = this.disk === null ? null : JSON.parse(JSON.stringify(this.disk));
-    this.task(() => this.#take({ kind: 'started', run: null, durable, damaged: false, hostUpMs }));
-    this.#beat(this.starts);
+    this.task(() => this.#handleInput({ kind: 'started', run: null, durable, damaged: false, hostUpMs }));
+    this.#sendHeartbeats(this.starts);
   }
 
   crash(host: boolean, lost = false): void {
@@ -149,8 +150,8 @@ export class SimNode {
       this.hostSince = arena.t;
     }
     if (lost)
-      this.disk = planted.has('storage-id') && this.disk ? { ...BLANK_DISK, storageId: this.disk.storageId } : null;
-    arena.judgeHolders(this);
+      this.disk = plantedBugs.has('storage-id') && this.disk ? { ...BLANK_DISK, storageId: this.disk.storageId } : null;
+    arena.checkHolders(this);
   }
 
   pause(forMs: Ms): void {
@@ -182,7 +183,7 @@ export class SimNode {
       arena.at(this.pausedTill, () => {
         const slept = arena.t - from;
         if (this.up && start === this.starts && slept > 100)
-          this.#queue.unshift(() => this.#take({ kind: 'stalled', forMs: slept * this.rate }));
+          this.#queue.unshift(() => this.#handleInput({ kind: 'stalled', forMs: slept * this.rate }));
         this.#loop(start);
       });
       return;
@@ -192,8 +193,8 @@ export class SimNode {
     this.#kick();
   }
 
-  /** The standing heartbeat of the health stage. */
-  #beat(start: number): void {
+  /** Simulates the periodic heartbeat of the health stage. */
+  #sendHeartbeats(start: number): void {
     const { arena } = this;
     if (!this.up || start !== this.starts) return;
     const { heartbeatMs } = arena.cluster.timing;
@@ -204,7 +205,7 @@ export class SimNode {
         this.health.send(name, this.health.words);
       }
     });
-    arena.after(heartbeatMs / this.rate, () => this.#beat(start));
+    arena.after(heartbeatMs / this.rate, () => this.#sendHeartbeats(start));
   }
 
   receive(from: string, { start, digest, parts }: Datagram): void {
@@ -220,13 +221,13 @@ export class SimNode {
       if (known !== undefined && Number.parseInt(known.incarnation, 16) > start) return;
       this.health.peers[from] = { health: 'alive', since: this.now, heardAt: this.now, incarnation };
       this.#heldBeats.push({ node: from, incarnation, sequence: 0, parts: [...parts] });
-      this.#take({ kind: 'datagram-received', nic: 'eth0', to: '', from: '', bytes: new Uint8Array() });
+      this.#handleInput({ kind: 'datagram-received', nic: 'eth0', to: '', from: '', bytes: new Uint8Array() });
     });
   }
 
-  // --- the stage
+  // --- The membership stage
 
-  #take(input: Input): void {
+  #handleInput(input: Input): void {
     const { world, state, arena, now } = this;
     const { nodeTimeoutMs } = arena.cluster.timing;
     for (const [name, peer] of Object.entries(this.health.peers)) {
@@ -237,12 +238,12 @@ export class SimNode {
     world.heard.push(...this.#heldBeats.splice(0));
     const out: Action[] = [];
     const before = arena.roleOf(this);
-    member.take(world, state, now, this.health as never, input, out);
+    member.handleInput(world, state, now, this.health as never, input, out);
     world.heard.length = 0;
-    if (before !== state.post.role) arena.roleChanged(this, before);
-    arena.documentsOf(this);
+    if (before !== state.election.role) arena.roleChanged(this, before);
+    arena.trackClusterStates(this);
     this.#place(out);
-    arena.documentsOf(this);
+    arena.trackClusterStates(this);
     this.#perform(out);
     this.#reconcile();
     this.#armWake();
@@ -257,7 +258,7 @@ export class SimNode {
     this.arena.at(at, () => {
       if (!this.up || starts !== this.starts || this.#wakeAt !== at) return;
       this.#wakeAt = Infinity;
-      this.task(() => this.#take({ kind: 'woke' }));
+      this.task(() => this.#handleInput({ kind: 'woke' }));
     });
   }
 
@@ -268,7 +269,7 @@ export class SimNode {
       else if (action.kind === 'ask-arbiter')
         arena.askArbiter(this, action.request, action.withinMs / this.rate, (answer) => {
           if (this.up && starts === this.starts)
-            this.task(() => this.#take({ kind: 'arbiter-answered', id: action.id, answer }));
+            this.task(() => this.#handleInput({ kind: 'arbiter-answered', id: action.id, answer }));
         });
       else if (action.kind === 'journal') arena.journal(this, action.entry);
     }
@@ -281,14 +282,14 @@ export class SimNode {
     this.#pending.push(entry);
     const slow = !arena.healed && arena.random() < arena.slowDisks;
     this.#syncedAt = Math.max(this.#syncedAt, arena.t + (slow ? arena.uniform(50, 1500) : arena.uniform(0.2, 8)));
-    // A disk that says so before it has.
-    const isFalse = planted.has('sync');
+    // This planted bug makes the disk acknowledge a write before it is stored.
+    const isFalse = plantedBugs.has('sync');
     if (isFalse) arena.at(this.#syncedAt + 500, () => this.#write(entry));
     arena.at(this.#syncedAt, () => {
       if (!this.up || starts !== this.starts || !this.#pending.includes(entry)) return;
       if (!isFalse) this.#write(entry);
       const failure = { code: 'ENOSPC', text: 'No space left on device' };
-      this.task(() => this.#take({ kind: 'persisted', id, ...(failed && { failed: failure }) }));
+      this.task(() => this.#handleInput({ kind: 'persisted', id, ...(failed && { failed: failure }) }));
     });
   }
 
@@ -298,20 +299,20 @@ export class SimNode {
     if (!entry.failed) this.disk = entry.record;
   }
 
-  // --- placement: anywhere that answers, moved at random
+  // --- Placement: packages go to any node that answers, and are moved at random
 
   #place(out: Action[]): void {
     const { world, state, now, arena } = this;
-    const document = member.changeable(world, state, now);
-    if (document === null || state.post.role !== 'coordinator') return;
-    const { answered } = state.post;
+    const document = member.changeableClusterState(world, state, now);
+    if (document === null || state.election.role !== 'coordinator') return;
+    const { answered } = state.election;
     const { heartbeatMs } = arena.cluster.timing;
     const good = this.cluster.nodes
       .map(({ name }) => name)
       .filter((name) => name === this.name || now - (answered[name]?.at ?? -1e15) < 2 * heartbeatMs);
     const placements: Record<string, { node: string | null; state: 'run' | 'halt' }> = {};
     for (const [name, { node, state: ordered }] of Object.entries(document.placements)) {
-      const isFree = member.isReleased(world, state, now, name);
+      const isFree = member.isPackageReleasedByOwner(world, state, now, name);
       if (isFree && (node === null || node !== this.name || ordered === 'halt')) {
         const choice = good.filter((it) => it !== node);
         placements[name] = { node: arena.pick(choice.length > 0 ? choice : good), state: 'run' };
@@ -324,16 +325,16 @@ export class SimNode {
     const isOrdered = document.orders.removedNodes.join() === arena.removed.join();
     const orders = { ...document.orders, removedNodes: [...arena.removed] };
     if (isOrdered && Object.keys(placements).length === 0) return;
-    member.propose(world, state, now, { placements, ...(!isOrdered && { orders }) }, 'placed', out);
+    member.proposeStateChange(world, state, now, { placements, ...(!isOrdered && { orders }) }, 'placed', out);
   }
 
-  // --- holder and gate
+  // --- Address ownership and the gate
 
-  #showJobs(): void {
+  #syncJobs(): void {
     for (const name of this.arena.packages) {
       const epoch = this.addresses[name];
       const known = this.world.jobs[name];
-      const job: Job = {
+      const job: LocalPackageState = {
         state: known?.state ?? 'halted',
         epoch: known?.epoch ?? null,
         since: 0,
@@ -343,13 +344,13 @@ export class SimNode {
     }
   }
 
-  #setJob(name: string, state: Job['state'], epoch: Version | null): void {
+  #setJob(name: string, state: LocalPackageState['state'], epoch: StateVersion | null): void {
     const held = this.addresses[name] !== undefined;
     this.world.jobs[name] = { state, epoch: epoch ?? this.world.jobs[name]?.epoch ?? null, since: 0, held };
   }
 
   #isStopping(name: string): boolean {
-    const placement = member.document(this.state)?.placements[name];
+    const placement = member.clusterState(this.state)?.placements[name];
     const epoch = this.addresses[name];
     return (
       placement?.node === this.name &&
@@ -362,7 +363,7 @@ export class SimNode {
   #reconcile(): void {
     const { arena, world, state, now } = this;
     const end = member.leaseEnd(world, state, now);
-    const may = member.mayServe(world, state, now);
+    const may = member.packagesAllowedToServe(world, state, now);
     for (const [name, epoch] of Object.entries(this.addresses)) {
       if (this.#isStopping(name)) {
         if (this.#halting.has(name)) continue;
@@ -376,13 +377,13 @@ export class SimNode {
         this.#setJob(name, 'halted', null);
       }
     }
-    arena.judgeHolders(this);
+    arena.checkHolders(this);
     if (end === null) {
       for (const name of Object.keys(this.addresses)) {
         delete this.addresses[name];
         this.#setJob(name, this.world.jobs[name]?.state === 'running' ? 'suspended' : 'halted', null);
       }
-      arena.judgeHolders(this);
+      arena.checkHolders(this);
       return;
     }
     if (this.#busy) return;
@@ -401,13 +402,13 @@ export class SimNode {
     this.#kick();
   }
 
-  #halted(name: string, epoch: Version): void {
+  #halted(name: string, epoch: StateVersion): void {
     this.#halting.delete(name);
     const now = this.addresses[name];
     if (now === undefined || compareVersions(now, epoch) !== 0 || !this.#isStopping(name)) return;
     delete this.addresses[name];
     this.#setJob(name, 'halted', null);
-    this.arena.judgeHolders(this);
+    this.arena.checkHolders(this);
     this.#armWake();
   }
 
@@ -417,7 +418,7 @@ export class SimNode {
 
   #check(): void {
     const end = member.leaseEnd(this.world, this.state, this.now);
-    const may = member.mayServe(this.world, this.state, this.now);
+    const may = member.packagesAllowedToServe(this.world, this.state, this.now);
     const left = (end ?? 0) - this.now - this.arena.cluster.timing.renewLateMaxMs - 2;
     this.#plan = end !== null && left > 0 ? { may, left, end } : null;
   }
@@ -445,10 +446,10 @@ export class SimNode {
     const generation = ++this.gateGeneration;
     this.#wroteEnd = { start: this.starts, generation, end };
     arena.at(this.gateTill + 0.001, () => {
-      if (generation === this.gateGeneration) arena.judgeHolders(this);
+      if (generation === this.gateGeneration) arena.checkHolders(this);
     });
-    arena.judgeHolders(this);
-    arena.judgeFiles();
+    arena.checkHolders(this);
+    arena.checkSingleConfig();
     for (const [name, epoch] of Object.entries(may)) arena.served(this, name, epoch);
   }
 
@@ -458,8 +459,8 @@ export class SimNode {
       this.gateTill = 0;
       this.addresses = {};
       this.gateGeneration++;
-      this.#showJobs();
-      this.arena.judgeHolders(this);
+      this.#syncJobs();
+      this.arena.checkHolders(this);
     }
   }
 }

@@ -1,11 +1,11 @@
-/** Quorum none: each of two nodes is a quorum of itself. */
+/** Tests `quorum: none`, where each of two nodes forms a quorum on its own. */
 import { describe, expect, test, vi } from 'vitest';
-import { raiseAlarm } from '../../src/membership/alarm.js';
-import { mayBeShared } from '../../src/membership/node-view.js';
-import { documentOf, Stand, v } from './stand.js';
+import { raiseMembershipAlarm } from '../../../src/core/membership/alarm.js';
+import { mayBeServedElsewhere } from '../../../src/core/membership/node-view.js';
+import { makeClusterState, MembershipBench, makeVersion } from './bench.js';
 import { Arena } from './world.js';
 
-vi.mock('../../src/health/monitor.js', () => import('./fake-health.js'));
+vi.mock('../../../src/core/health/monitor.js', () => import('./fake-health.js'));
 
 function running(seed: number): Arena {
   const arena = new Arena(seed, { mode: 's2', calm: true, packages: ['web'], verbose: !!process.env['V'] });
@@ -20,14 +20,14 @@ function split(arena: Arena): void {
 
 const terms = (arena: Arena): number[] => arena.nodes.map(({ state }) => state.record.term);
 
-describe.each([1, 2, 3])('8, seed %i', (seed) => {
-  test('two that start together have one coordinator', () => {
+describe.each([1, 2, 3])('two nodes with `quorum: none`, seed %i', (seed) => {
+  test('two nodes that start together elect exactly one coordinator', () => {
     const arena = running(seed);
     expect(arena.nodes.map((node) => arena.roleOf(node)).sort()).toEqual(['coordinator', 'follower']);
     expect(arena.overlapAt).toBe(-1);
   });
 
-  test('a lone one serves after nodeTimeout and T(L)', () => {
+  test('with `quorum: none`, a node that starts alone serves after nodeTimeout plus the worst-case lease duration', () => {
     const arena = new Arena(seed, { mode: 's2', calm: true, packages: ['web'] });
     arena.runUntil(0.001);
     arena.node('beta').crash(true);
@@ -35,7 +35,7 @@ describe.each([1, 2, 3])('8, seed %i', (seed) => {
     expect(arena.holder('web')).toBe('alpha');
   });
 
-  test('the peer of a dead holder serves within nodeTimeout and T(L)', () => {
+  test('with `quorum: none`, the peer of a dead active node takes over within nodeTimeout plus the worst-case lease duration', () => {
     const arena = running(seed);
     const holder = arena.holder('web')!;
     arena.node(holder).crash(true);
@@ -48,7 +48,7 @@ describe.each([1, 2, 3])('8, seed %i', (seed) => {
     expect(arena.overlapAt).toBe(-1);
   });
 
-  test('a holder whose peer dies goes on without a gap', () => {
+  test('the active node keeps serving without interruption when its peer dies', () => {
     const arena = running(seed);
     const holder = arena.holder('web')!;
     arena.node(holder === 'alpha' ? 'beta' : 'alpha').crash(true);
@@ -59,7 +59,7 @@ describe.each([1, 2, 3])('8, seed %i', (seed) => {
     expect(arena.holder('web')).toBe(holder);
   });
 
-  test('cut from each other both serve; on contact the lower term yields before it answers', () => {
+  test('with `quorum: none`, both nodes serve during a partition, and on reconnection the node with the lower term yields before it answers', () => {
     const arena = running(seed);
     split(arena);
     arena.runUntil(9000);
@@ -68,7 +68,7 @@ describe.each([1, 2, 3])('8, seed %i', (seed) => {
     expect(a).not.toBe(b);
     expect(a! % 2).not.toBe(b! % 2);
     const shared = (): boolean[] =>
-      arena.nodes.map(({ world, state }) => mayBeShared(world, state, world.cluster.packages[0]!));
+      arena.nodes.map(({ world, state }) => mayBeServedElsewhere(world, state, world.cluster.packages[0]!));
     expect(shared()).toEqual([true, true]);
     arena.cut.clear();
     arena.runUntil(9000 + 250);
@@ -81,15 +81,15 @@ describe.each([1, 2, 3])('8, seed %i', (seed) => {
     expect(Object.keys(arena.nodes.flatMap(({ state }) => Object.keys(state.alarms)))).toEqual([]);
   });
 
-  test('one that heard of the other before it yielded has no alarm once it follows', () => {
+  test('a split-brain alarm on the node that yielded is cleared once that node is a follower', () => {
     const arena = running(seed);
     const follower = arena.nodes.find((node) => arena.roleOf(node) === 'follower')!;
-    raiseAlarm(follower.state, 'dual', 'both nodes were coordinator at once', 5000, []);
+    raiseMembershipAlarm(follower.state, 'dual', 'both nodes were coordinator at once', 5000, []);
     arena.runUntil(6000);
     expect(Object.keys(follower.state.alarms)).toEqual([]);
   });
 
-  test('cut from each other while polling frames pass: whoever leads goes on', () => {
+  test('the coordinator remains the only active node when heartbeats are cut but link poll frames still pass', () => {
     const arena = running(seed);
     const leader = arena.nodes.find((node) => arena.roleOf(node) === 'coordinator')!;
     const other = arena.nodes.find((node) => node !== leader)!;
@@ -101,7 +101,7 @@ describe.each([1, 2, 3])('8, seed %i', (seed) => {
     expect(arena.overlapAt).toBe(-1);
   });
 
-  test('alone for a while, then only polling frames pass again: whoever led goes on', () => {
+  test('after a split brain, the original coordinator keeps serving when link poll frames pass again but heartbeats do not', () => {
     const arena = running(seed);
     arena.node('alpha').crash(true);
     arena.runUntil(7000);
@@ -117,17 +117,20 @@ describe.each([1, 2, 3])('8, seed %i', (seed) => {
     expect(arena.holder('web')).toBe('beta');
   });
 
-  test.each(['alpha', 'beta'])('alone for a while, then %s hears nothing but polling frames: one serves', (deaf) => {
-    const arena = running(seed);
-    split(arena);
-    arena.runUntil(9000);
-    arena.nodes.find(({ name }) => name === deaf)!.health.frames = true;
-    arena.cut.delete(deaf === 'alpha' ? 'alpha>beta' : 'beta>alpha');
-    arena.runUntil(14_000);
-    expect(arena.nodes.filter((node) => arena.roleOf(node) === 'coordinator')).toHaveLength(1);
-  });
+  test.each(['alpha', 'beta'])(
+    'after a split brain, only one coordinator remains when %s receives nothing but poll frames',
+    (deaf) => {
+      const arena = running(seed);
+      split(arena);
+      arena.runUntil(9000);
+      arena.nodes.find(({ name }) => name === deaf)!.health.frames = true;
+      arena.cut.delete(deaf === 'alpha' ? 'alpha>beta' : 'beta>alpha');
+      arena.runUntil(14_000);
+      expect(arena.nodes.filter((node) => arena.roleOf(node) === 'coordinator')).toHaveLength(1);
+    },
+  );
 
-  test('that never heard each other while polling frames pass: the first of the file serves', () => {
+  test('the first node in the configuration file serves if the nodes exchange poll frames but have never exchanged heartbeats', () => {
     const arena = new Arena(seed, { mode: 's2', calm: true, packages: ['web'] });
     split(arena);
     arena.runUntil(0.001);
@@ -137,7 +140,7 @@ describe.each([1, 2, 3])('8, seed %i', (seed) => {
     expect(arena.overlapAt).toBe(-1);
   });
 
-  test('polling frames alone pass, and each has a package of its own beside a shared one: one of them serves', () => {
+  test('only one node becomes coordinator when only poll frames pass and each node has its own package besides a shared one', () => {
     const arena = new Arena(seed, { mode: 's2', calm: true, packages: ['web', 'db', 'log'] });
     for (const [i, nodes] of [['alpha', 'beta'], ['alpha'], ['beta']].entries())
       arena.cluster.packages[i]!.nodes = nodes;
@@ -149,7 +152,7 @@ describe.each([1, 2, 3])('8, seed %i', (seed) => {
     expect(arena.overlapAt).toBe(-1);
   });
 
-  test('the one that reaches no target surrenders', () => {
+  test('during a partition, the node that reaches no ping target gives up its packages', () => {
     const arena = running(seed);
     const holder = arena.holder('web')!;
     for (const node of arena.nodes) node.health.reaches = node.name !== holder;
@@ -159,9 +162,12 @@ describe.each([1, 2, 3])('8, seed %i', (seed) => {
   });
 });
 
-test('a peer that beats and has nothing on its disk keeps nobody from serving', () => {
-  const stand = new Stand({ mode: 's2', record: { term: 2, document: { ...documentOf(v(2, 1)), alone: true } } });
+test('a peer that sends heartbeats but has no stored state does not prevent this node from becoming coordinator', () => {
+  const stand = new MembershipBench({
+    mode: 's2',
+    record: { term: 2, document: { ...makeClusterState(makeVersion(2, 1)), alone: true } },
+  });
   stand.health.reaches = true;
-  while (stand.now < 4000 && stand.role !== 'coordinator') stand.wakeUntil(stand.now + 100).hearParts('beta', []);
+  while (stand.now < 4000 && stand.role !== 'coordinator') stand.wakeUntil(stand.now + 100).receiveParts('beta', []);
   expect(stand.role).toBe('coordinator');
 });

@@ -1,45 +1,49 @@
-/** Stories of voters that change, in the arena and under its judge: what random troubles seldom or never make. */
+/**
+ * Scenarios of voter changes that random faults rarely or never produce. They run in the `Arena`, which checks the
+ * invariants.
+ */
 import { afterEach, describe, expect, test, vi } from 'vitest';
-import type * as quorum from '../../src/membership/quorum.js';
-import { ARBITER, type Document } from '../../src/membership/document.js';
-import type { DurableRecord } from '../../src/membership/state.js';
-import { planted, type Plant } from './plants.js';
+import type * as quorum from '../../../src/core/membership/quorum.js';
+import { ARBITER_VOTER_NAME, type ClusterState } from '../../../src/core/membership/cluster-state.js';
+import type { DurableRecord } from '../../../src/core/membership/state.js';
+import { plantedBugs, type PlantedBug } from './planted-bugs.js';
 import type { SimNode } from './sim-node.js';
-import { documentOf, ids, on, v, voter } from './stand.js';
-import { isViolation } from './troubles.js';
-import { Arena, type ArenaOptions, type Mode } from './world.js';
+import { makeClusterState, STORAGE_IDS, webPlacedOn, makeVersion, voter } from './bench.js';
+import { isViolation } from './random-faults.js';
+import { Arena, type ArenaOptions, type ClusterMode } from './world.js';
 
-vi.mock('../../src/health/monitor.js', () => import('./fake-health.js'));
-vi.mock('../../src/membership/quorum.js', async (original) => {
+vi.mock('../../../src/core/health/monitor.js', () => import('./fake-health.js'));
+vi.mock('../../../src/core/membership/quorum.js', async (original) => {
   const real = await original<typeof quorum>();
-  const { planted: bugs } = await import('./plants.js');
-  const seen = (voters: Document['voters']): Document['voters'] => (bugs.has('joint') ? { next: voters.next } : voters);
+  const { plantedBugs: bugs } = await import('./planted-bugs.js');
+  const seen = (voters: ClusterState['voters']): ClusterState['voters'] =>
+    bugs.has('joint') ? { next: voters.next } : voters;
   return {
     ...real,
-    isQuorum: (voters: Document['voters'], has: (voter: string) => boolean) => real.isQuorum(seen(voters), has),
-    quorumTime: (voters: Document['voters'], at: (voter: string) => number | undefined) =>
+    isQuorum: (voters: ClusterState['voters'], has: (voter: string) => boolean) => real.isQuorum(seen(voters), has),
+    quorumTime: (voters: ClusterState['voters'], at: (voter: string) => number | undefined) =>
       real.quorumTime(seen(voters), at),
   };
 });
 
 const SEEDS = Array.from({ length: 3 }, (_, i) => i + 1);
 
-afterEach(() => planted.clear());
+afterEach(() => plantedBugs.clear());
 
-function begin(seed: number, mode: Mode, options: ArenaOptions = {}): Arena {
+function begin(seed: number, mode: ClusterMode, options: ArenaOptions = {}): Arena {
   return new Arena(seed, { mode, calm: true, packages: ['web'], ...options });
 }
 
-/** Up to the first placement. */
-function running(seed: number, mode: Mode): Arena {
+/** Runs a cluster until its first package placement. */
+function running(seed: number, mode: ClusterMode): Arena {
   const arena = begin(seed, mode);
   arena.runUntil(4000);
   expect(arena.runsAll()).toBe(true);
   return arena;
 }
 
-function stored(name: string, document: Document): DurableRecord {
-  return { storageId: ids[name]!, term: document.version.term, votedFor: null, document };
+function stored(name: string, document: ClusterState): DurableRecord {
+  return { storageId: STORAGE_IDS[name]!, term: document.version.term, votedFor: null, document };
 }
 
 function cutApart(arena: Arena, ...groups: string[][]): void {
@@ -62,7 +66,7 @@ function votersAt(node: SimNode): string {
   return names(next) + (previous === undefined ? '' : ` with ${names(previous)}`);
 }
 
-/** Until it is so, or this much later; says when. */
+/** Runs until the condition holds, for at most `withinMs`, and returns the time at which it held. */
 function until(arena: Arena, isSo: () => boolean, withinMs: number): number {
   const end = arena.t + withinMs;
   while (!isSo() && arena.t < end) arena.runUntil(arena.t + 10);
@@ -70,24 +74,32 @@ function until(arena: Arena, isSo: () => boolean, withinMs: number): number {
   return arena.t;
 }
 
-describe.each(SEEDS)('seed %i', (seed) => {
-  test('E2: the only newer document is on a node that it does not list: it stands, and all goes on from there', () => {
+describe.each(SEEDS)('voter changes, seed %i', (seed) => {
+  test('E2: a node that has the only copy of the newest cluster state is elected although it is not a voter in it, and the cluster continues from that state', () => {
     const all = ['alpha', 'beta', 'gamma', 'delta'];
-    const joint = documentOf(v(1, 5), on('beta', v(1, 3)), ['alpha', 'beta', 'gamma']);
+    const joint = makeClusterState(makeVersion(1, 5), webPlacedOn('beta', makeVersion(1, 3)), [
+      'alpha',
+      'beta',
+      'gamma',
+    ]);
     joint.voters.previous = all.map(voter);
-    const final = documentOf(v(1, 6), on('gamma', v(1, 6)), ['alpha', 'beta', 'gamma']);
+    const final = makeClusterState(makeVersion(1, 6), webPlacedOn('gamma', makeVersion(1, 6)), [
+      'alpha',
+      'beta',
+      'gamma',
+    ]);
     const disks = { beta: stored('beta', joint), gamma: stored('gamma', joint), delta: stored('delta', final) };
     const arena = begin(seed, 'n4', { disks, off: ['alpha'] });
     until(arena, () => arena.coordinator() !== undefined, 4000);
     expect(arena.coordinator()?.name).toBe('delta');
     until(arena, () => arena.runsAll(), 2000);
-    // What delta alone knew was not lost: web is where the final document placed it.
+    // The state that only delta had was not lost: web runs where the final cluster state placed it.
     expect(arena.holder('web')).toBe('gamma');
-    // It takes itself in again.
+    // Node delta adds itself to the voters again.
     until(arena, () => votersAt(arena.node('delta')) === 'beta delta gamma', 4000);
   });
 
-  test('S1, E8: voters change while the lease of a silent holder runs, then the coordinator dies', () => {
+  test('S1, E8: the cluster recovers safely if the voters change while an unreachable active node still has a lease and the coordinator then dies', () => {
     const arena = running(seed, 'n4');
     const coordinator = arena.coordinator()!;
     const next = others(arena, coordinator)[0]!;
@@ -95,7 +107,8 @@ describe.each(SEEDS)('seed %i', (seed) => {
     arena.runUntil(5000);
     const holder = arena.node(arena.holder('web')!);
     expect(holder).not.toBe(coordinator);
-    // It has said goodbye, serves on, and is cut off when that costs it its vote: so its lease outlives its vote.
+    // The active node has announced that it is leaving but keeps serving. It is cut off as it loses its vote, so its
+    // lease outlives its vote.
     arena.left.add(holder.name);
     arena.atJoint = () =>
       cutApart(
@@ -113,7 +126,7 @@ describe.each(SEEDS)('seed %i', (seed) => {
   });
 
   test.each([0.5, 4, 12, 30])(
-    'V3: the coordinator dies %d ms after its joint document: the next one finishes',
+    'V3: the next coordinator completes the voter change if the first dies %d ms after proposing the joint state',
     (ms) => {
       const arena = running(seed, 'n4');
       const first = arena.coordinator()!;
@@ -121,7 +134,7 @@ describe.each(SEEDS)('seed %i', (seed) => {
       const lost = others(arena, first)[0]!;
       lost.crash(true);
       until(arena, () => !first.up, 4000);
-      // Two of four: nobody, until one of them is back.
+      // With two of four nodes up, no coordinator can be elected until one of the others is back.
       arena.runUntil(arena.t + 1000);
       lost.start();
       until(arena, () => arena.coordinator() !== undefined && arena.runsAll(), 6000);
@@ -135,7 +148,7 @@ describe.each(SEEDS)('seed %i', (seed) => {
     },
   );
 
-  test('9: two nodes and an arbiter: node lost, then arbiter lost: the survivor serves on; the lost one alone waits', () => {
+  test('with two nodes and an arbiter, the survivor keeps serving after losing its peer and then the arbiter, and the peer waits if it restarts alone', () => {
     const arena = running(seed, 'k2');
     const survivor = arena.coordinator()!;
     const [lost] = others(arena, survivor) as [SimNode];
@@ -152,16 +165,20 @@ describe.each(SEEDS)('seed %i', (seed) => {
     lost.start();
     arena.runUntil(arena.t + 15_000);
     expect(arena.coordinator()).toBeUndefined();
-    // The arbiter tells it who has the newest document, and does not make up for that.
+    // The arbiter tells the node who has the newest cluster state, but cannot replace that node.
     arena.arbiter.up = true;
     arena.runUntil(arena.t + 15_000);
     expect(arena.coordinator()).toBeUndefined();
     expect(votersAt(lost)).toBe(survivor.name);
     survivor.start();
-    until(arena, () => arena.runsAll() && votersAt(arena.coordinator()!) === `${ARBITER} alpha beta`, 15_000);
+    until(
+      arena,
+      () => arena.runsAll() && votersAt(arena.coordinator()!) === `${ARBITER_VOTER_NAME} alpha beta`,
+      15_000,
+    );
   });
 
-  test('9: the arbiter dies before the change to the survivor is committed: it is dark, and goes on with the arbiter', () => {
+  test('if the arbiter dies before the surviving node is committed as the sole voter, service stops until the arbiter is back', () => {
     const arena = running(seed, 'k2');
     const survivor = arena.coordinator()!;
     others(arena, survivor)[0]!.crash(true);
@@ -176,7 +193,7 @@ describe.each(SEEDS)('seed %i', (seed) => {
     until(arena, () => votersAt(survivor) === survivor.name, 5000);
   });
 
-  test('A6, V4: an arbiter that is lost and made anew in the middle of a change is taken in, and nothing is lost', () => {
+  test('A6, V4: an arbiter that is wiped and recreated during a voter change becomes a voter again, and no state is lost', () => {
     const arena = running(seed, 'k4');
     const before = arena.arbiter.record!.storageId;
     arena.atJoint = () => (arena.arbiter.record = null);
@@ -185,19 +202,19 @@ describe.each(SEEDS)('seed %i', (seed) => {
     until(arena, () => arena.arbiter.record?.storageId !== before, 5000);
     until(arena, () => votersAt(arena.coordinator()!).split(' ').length === 3, 5000);
     lost.start();
-    until(arena, () => votersAt(arena.coordinator()!) === `${ARBITER} alpha beta delta gamma`, 5000);
+    until(arena, () => votersAt(arena.coordinator()!) === `${ARBITER_VOTER_NAME} alpha beta delta gamma`, 5000);
     const { document } = arena.coordinator()!.state.record;
-    const listed = document!.voters.next.find(({ name }) => name === ARBITER);
+    const listed = document!.voters.next.find(({ name }) => name === ARBITER_VOTER_NAME);
     expect(listed?.storageId).toBe(arena.arbiter.record!.storageId);
     expect(listed?.storageId).not.toBe(before);
     expect(arena.runsAll()).toBe(true);
   });
 
-  test('S12: nodes go over to another file one by one; nobody serves under both, and it is dark for less than two seconds', () => {
+  test('S12: when nodes switch to a new configuration file one by one, the two files never serve at once and downtime is under two seconds', () => {
     const arena = running(seed, 'n3');
     arena.file(['alpha', 'beta', 'gamma', 'delta']);
     arena.node('delta').start();
-    let dark = 0;
+    let downMs = 0;
     for (const name of ['alpha', 'beta', 'gamma']) {
       const node = arena.node(name);
       node.crash(false);
@@ -205,21 +222,21 @@ describe.each(SEEDS)('seed %i', (seed) => {
       arena.after(300, () => node.start());
       for (let i = 0; i < 600; i++) {
         arena.runUntil(arena.t + 10);
-        if (!arena.runsAll()) dark += 10;
+        if (!arena.runsAll()) downMs += 10;
       }
     }
-    expect(dark).toBeLessThan(2000);
+    expect(downMs).toBeLessThan(2000);
     expect(votersAt(arena.coordinator()!)).toBe('alpha beta delta gamma');
   });
 });
 
-/** Plays a story with that bug over some seeds: what the judge says of it, null: nothing. */
-function caught(plant: Plant | null, story: (seed: number) => void): string | null {
-  planted.clear();
-  if (plant !== null) planted.add(plant);
+/** Runs a scenario with the planted bug over several seeds. Returns the invariant violation, or null if there is none. */
+function caught(plant: PlantedBug | null, scenario: (seed: number) => void): string | null {
+  plantedBugs.clear();
+  if (plant !== null) plantedBugs.add(plant);
   for (const seed of SEEDS) {
     try {
-      story(seed);
+      scenario(seed);
     } catch (error) {
       if (!isViolation(error)) throw error;
       return error.message;
@@ -228,7 +245,7 @@ function caught(plant: Plant | null, story: (seed: number) => void): string | nu
   return null;
 }
 
-/** Five nodes; two are lost, and as the coordinator changes the voters it is left with one of the other three. */
+/** Two of five nodes are lost. While the coordinator changes the voters, a partition leaves it with only one other node. */
 function halves(seed: number): void {
   const arena = begin(seed, 'n5');
   arena.runUntil(4000);
@@ -250,7 +267,10 @@ function halves(seed: number): void {
   arena.runUntil(20_000);
 }
 
-/** What two nodes decided, while a third was cut off, is known to one of them when the other dies. */
+/**
+ * Two nodes commit a change while the third is cut off. Then one of the two dies, so only the other knows of the
+ * change.
+ */
 function stale(seed: number): void {
   const arena = running(seed, 'n3');
   const first = arena.coordinator()!;
@@ -260,14 +280,17 @@ function stale(seed: number): void {
   arena.runUntil(7000);
   arena.cut.clear();
   first.crash(true);
-  // So that the other one stands first.
+  // The pause makes the node with the stale state campaign first.
   witness.pause(900);
   arena.runUntil(10_000);
 }
 
-/** Two of three decide; of these one loses its disk, the other its power; the third knows the formation only. */
+/**
+ * Two of three nodes commit a change. Then one of them loses its disk and the other loses power, while the third has
+ * only the initial state.
+ */
 function forgetful(seed: number): void {
-  const first = documentOf(v(0, 0));
+  const first = makeClusterState(makeVersion(0, 0));
   const disks = Object.fromEntries(['alpha', 'beta', 'gamma'].map((name) => [name, stored(name, first)]));
   const arena = begin(seed, 'n3', { disks });
   cutApart(arena, ['gamma'], ['alpha', 'beta']);
@@ -281,7 +304,10 @@ function forgetful(seed: number): void {
   arena.runUntil(12_000);
 }
 
-/** A voter is killed as soon as its vote has made a coordinator, which is then cut off; another candidate asks it anew. */
+/**
+ * A voter is killed as soon as its vote has elected a coordinator. That coordinator is cut off, and another candidate
+ * asks for the vote again.
+ */
 function revoting(seed: number): void {
   const arena = running(seed, 'n3');
   const first = arena.coordinator()!;
@@ -297,14 +323,14 @@ function revoting(seed: number): void {
   arena.runUntil(12_000);
 }
 
-describe('planted bugs are found', () => {
-  test.each<[Plant, (seed: number) => void, RegExp]>([
+describe('the invariant checks detect planted bugs', () => {
+  test.each<[PlantedBug, (seed: number) => void, RegExp]>([
     ['joint', halves, /S1|fork|two coordinators/],
     ['up-to-date', stale, /S4|fork|two coordinators/],
     ['storage-id', forgetful, /S4|fork|two coordinators/],
     ['sync', revoting, /two coordinators|fork|S4/],
-  ])('%s', (plant, story, violation) => {
-    expect(caught(null, story)).toBeNull();
-    expect(caught(plant, story)).toMatch(violation);
+  ])('the invariant checks detect the planted bug "%s"', (plant, scenario, violation) => {
+    expect(caught(null, scenario)).toBeNull();
+    expect(caught(plant, scenario)).toMatch(violation);
   });
 });

@@ -1,35 +1,38 @@
-/** Voters that change (rules V1 to V4, A6, E2, Q1): a test a rule, and stories that chance does not find. */
+/**
+ * Tests voter changes (rules V1 to V4, A6, E2 and Q1), with one test per rule and scenarios that random testing does
+ * not find.
+ */
 import { describe, expect, test, vi } from 'vitest';
-import { NO_ABILITIES } from '../../src/frame/abilities.js';
-import { WELL } from '../../src/frame/ailments.js';
-import type { Document, Voter } from '../../src/membership/document.js';
-import { ARBITER } from '../../src/membership/document.js';
-import * as member from '../../src/membership/member.js';
-import { wantedVoters } from '../../src/membership/voters.js';
-import { documentOf, ids, Stand, v, voter } from './stand.js';
-import type { Mode } from './world.js';
+import { NO_CAPABILITIES } from '../../../src/core/wire/capabilities.js';
+import { NO_HEALTH_FLAGS } from '../../../src/core/wire/health-flags.js';
+import type { ClusterState, Voter } from '../../../src/core/membership/cluster-state.js';
+import { ARBITER_VOTER_NAME } from '../../../src/core/membership/cluster-state.js';
+import * as member from '../../../src/core/membership/member.js';
+import { desiredVoters } from '../../../src/core/membership/voters.js';
+import { makeClusterState, STORAGE_IDS, MembershipBench, makeVersion, voter } from './bench.js';
+import type { ClusterMode } from './world.js';
 
-vi.mock('../../src/health/monitor.js', () => import('./fake-health.js'));
+vi.mock('../../../src/core/health/monitor.js', () => import('./fake-health.js'));
 
 const OTHER = '9'.repeat(32);
 const names = (voters: readonly Voter[] | null): string | null =>
   voters === null
     ? null
     : voters
-        .map(({ name, storageId }) => `${name}${storageId === ids[name] ? '' : "'"}`)
+        .map(({ name, storageId }) => `${name}${storageId === STORAGE_IDS[name] ? '' : "'"}`)
         .sort()
         .join(' ');
 
 interface Case {
-  mode: Mode;
+  mode: ClusterMode;
   present: string[];
-  /** Besides alpha, the coordinator; `beta'`: with other storage than before. */
+  /** The nodes that answer, besides the coordinator alpha. `beta'` means beta with a different storage ID than before. */
   answer: string[];
   removed?: string[];
   left?: string[];
-  /** Storage id of the arbiter as it was last seen; null: never. */
+  /** The last seen storage ID of the arbiter. It is null if the arbiter was never seen. */
   arbiter?: string | null;
-  /** The coordinator was elected at 1000. */
+  /** The time at which the arbiter was last seen. The coordinator was elected at 1000. */
   seenAt?: number;
 }
 
@@ -39,20 +42,20 @@ function wanted({
   answer,
   removed = [],
   left = [],
-  arbiter = ids[ARBITER]!,
+  arbiter = STORAGE_IDS[ARBITER_VOTER_NAME]!,
   seenAt = 1000,
 }: Case): string | null {
-  const document: Document = { ...documentOf(v(1, 1), {}, present) };
+  const document: ClusterState = { ...makeClusterState(makeVersion(1, 1), {}, present) };
   document.orders = { ...document.orders, removedNodes: removed };
-  const stand = new Stand({ mode, record: { term: 1, document } });
-  const { state, world, now } = stand;
+  const bench = new MembershipBench({ mode, record: { term: 1, document } });
+  const { state, world, now } = bench;
   if (state.arbiter) Object.assign(state.arbiter, { storageId: arbiter, answeredAt: seenAt });
   for (const name of left)
     state.peers[name] = {
       health: 'left',
       standing: null,
-      ailments: WELL,
-      abilities: NO_ABILITIES,
+      healthFlags: NO_HEALTH_FLAGS,
+      abilities: NO_CAPABILITIES,
       incarnation: '',
       heardAt: now,
       otherFileAt: -1e15,
@@ -60,271 +63,348 @@ function wanted({
     };
   const answered = Object.fromEntries(
     answer.map((it) => {
-      const storageId = it.endsWith("'") ? OTHER : ids[it]!;
-      return [it.replace("'", ''), { at: now, incarnation: 'x', sequence: 1, storageId, version: v(1, 1), held: [] }];
+      const storageId = it.endsWith("'") ? OTHER : STORAGE_IDS[it]!;
+      return [
+        it.replace("'", ''),
+        { at: now, incarnation: 'x', sequence: 1, storageId, version: makeVersion(1, 1), held: [] },
+      ];
     }),
   );
-  return names(wantedVoters({ world, state, now }, { answered, since: now } as never));
+  return names(desiredVoters({ world, state, now }, { answered, since: now } as never));
 }
 
-describe('V1: who is to vote', () => {
+describe('V1: choosing the voters', () => {
   const [a, b, c, d, e] = ['alpha', 'beta', 'gamma', 'delta', 'epsilon'] as const;
   const all = [a, b, c, d, e];
   test.each<[string, Case, string | null]>([
-    ['three stay three when one dies', { mode: 'n3', present: [a, b, c], answer: [b] }, 'alpha beta gamma'],
-    ['four become three', { mode: 'n4', present: [a, b, c, d], answer: [b, c] }, 'alpha beta gamma'],
-    ['and stay three when another dies', { mode: 'n4', present: [a, b, c], answer: [b] }, 'alpha beta gamma'],
+    ['three voters remain three when one dies', { mode: 'n3', present: [a, b, c], answer: [b] }, 'alpha beta gamma'],
     [
-      'four that are all there stay four',
+      'four voters shrink to three when one dies',
+      { mode: 'n4', present: [a, b, c, d], answer: [b, c] },
+      'alpha beta gamma',
+    ],
+    [
+      'three voters of four nodes remain three when a second node dies',
+      { mode: 'n4', present: [a, b, c], answer: [b] },
+      'alpha beta gamma',
+    ],
+    [
+      'four voters remain four while all are online',
       { mode: 'n4', present: [a, b, c, d], answer: [b, c, d] },
       'alpha beta delta gamma',
     ],
-    ['five stay five with one loss', { mode: 'n5', present: all, answer: [b, c, d] }, 'alpha beta delta epsilon gamma'],
-    ['and become three with two', { mode: 'n5', present: all, answer: [b, c] }, 'alpha beta gamma'],
-    ['never fewer than three', { mode: 'n5', present: [a, b], answer: [b] }, null],
     [
-      'the one that is lost is one that had a vote',
+      'five voters remain five when one dies',
+      { mode: 'n5', present: all, answer: [b, c, d] },
+      'alpha beta delta epsilon gamma',
+    ],
+    ['five voters shrink to three when two die', { mode: 'n5', present: all, answer: [b, c] }, 'alpha beta gamma'],
+    ['a cluster of five never chooses fewer than three voters', { mode: 'n5', present: [a, b], answer: [b] }, null],
+    [
+      'an offline node that fills up the set is one that was already a voter',
       { mode: 'n5', present: [a, c, d], answer: [c] },
       'alpha delta gamma',
     ],
-    ['one that was removed and runs again waits for a third', { mode: 'n3', present: [a], answer: [b] }, null],
-    ['and has its vote with it', { mode: 'n3', present: [a], answer: [b, c] }, 'alpha beta gamma'],
-    ['two of a cluster of two', { mode: 'n2', present: [a, b], answer: [b] }, 'alpha beta'],
-    ['one is none of a cluster of two', { mode: 'n2', present: [a, b], answer: [] }, null],
-    ['who comes back is taken in', { mode: 'n4', present: [a, b, c], answer: [b, c, d] }, 'alpha beta delta gamma'],
     [
-      'V4: other storage is another voter',
+      'a removed node that runs again gets no vote until a third node is online',
+      { mode: 'n3', present: [a], answer: [b] },
+      null,
+    ],
+    [
+      'a removed node that runs again gets its vote once a third node is online',
+      { mode: 'n3', present: [a], answer: [b, c] },
+      'alpha beta gamma',
+    ],
+    ['both nodes of a two-node cluster vote', { mode: 'n2', present: [a, b], answer: [b] }, 'alpha beta'],
+    ['one node of a two-node cluster cannot become the sole voter', { mode: 'n2', present: [a, b], answer: [] }, null],
+    [
+      'a node that comes back becomes a voter again',
+      { mode: 'n4', present: [a, b, c], answer: [b, c, d] },
+      'alpha beta delta gamma',
+    ],
+    [
+      'V4: a node with a new storage ID counts as a different voter',
       { mode: 'n3', present: [a, b, c], answer: ["beta'", c] },
       "alpha beta' gamma",
     ],
     [
-      'who has left is not there',
+      'a node that has left counts as offline',
       { mode: 'n4', present: [a, b, c, d], answer: [b, c, d], left: [d] },
       'alpha beta gamma',
     ],
-    ['a removed node votes no more', { mode: 'n3', present: [a, b, c], answer: [b], removed: [c] }, 'alpha beta'],
-    ['even if it answers', { mode: 'n3', present: [a, b, c], answer: [b, c], removed: [c] }, 'alpha beta'],
+    ['a removed node loses its vote', { mode: 'n3', present: [a, b, c], answer: [b], removed: [c] }, 'alpha beta'],
     [
-      'even if another is lost: the last one goes on alone',
+      'a removed node loses its vote even if it answers',
+      { mode: 'n3', present: [a, b, c], answer: [b, c], removed: [c] },
+      'alpha beta',
+    ],
+    [
+      'the last node becomes the sole voter if one node is removed and another is offline',
       { mode: 'n3', present: [a, b, c], answer: [c], removed: [c] },
       'alpha',
     ],
-    ['nobody goes on if all are removed', { mode: 'n3', present: [a], answer: [], removed: [a, b, c] }, null],
     [
-      'a node that is not in the cluster file votes no more',
+      'no voters are chosen if all nodes are removed',
+      { mode: 'n3', present: [a], answer: [], removed: [a, b, c] },
+      null,
+    ],
+    [
+      'a node that is not in the configuration file loses its vote',
       { mode: 'n3', present: [a, b, d], answer: [b] },
       'alpha beta',
     ],
     [
-      'arbiter: the number is even',
-      { mode: 'k4', present: [...all.slice(0, 4), ARBITER], answer: [b] },
+      'the arbiter votes if the number of online nodes is even',
+      { mode: 'k4', present: [...all.slice(0, 4), ARBITER_VOTER_NAME], answer: [b] },
       '@arbiter alpha beta',
     ],
     [
-      'keep: the number is odd',
-      { mode: 'k4', present: [...all.slice(0, 4), ARBITER], answer: [b, c] },
+      'with onArbiterLoss keep, the arbiter does not vote if the number of online nodes is odd',
+      { mode: 'k4', present: [...all.slice(0, 4), ARBITER_VOTER_NAME], answer: [b, c] },
       'alpha beta gamma',
     ],
-    ['keep: the survivor alone', { mode: 'k2', present: [a, b, ARBITER], answer: [] }, 'alpha'],
-    ['keep: who comes back brings the arbiter', { mode: 'k2', present: [a], answer: [b] }, '@arbiter alpha beta'],
-    ['keep: but not one of which nothing is known', { mode: 'k2', present: [a], answer: [b], arbiter: null }, null],
-    ['surrender: a lost one fills up', { mode: 'a2', present: [a, b, ARBITER], answer: [] }, '@arbiter alpha beta'],
     [
-      'surrender: three of four',
-      { mode: 'a4', present: [...all.slice(0, 4), ARBITER], answer: [b, c] },
-      '@arbiter alpha beta delta gamma',
-    ],
-    [
-      'surrender: two of four',
-      { mode: 'a4', present: [...all.slice(0, 4), ARBITER], answer: [b] },
-      '@arbiter alpha beta',
-    ],
-    [
-      'surrender: not with one that is removed',
-      { mode: 'a2', present: [a, b, ARBITER], answer: [], removed: [b] },
+      'with onArbiterLoss keep, the surviving node becomes the sole voter',
+      { mode: 'k2', present: [a, b, ARBITER_VOTER_NAME], answer: [] },
       'alpha',
     ],
     [
-      'surrender: a removed node takes its vote along, though of the arbiter nothing is known',
+      'with onArbiterLoss keep, the arbiter votes again when the second node returns',
+      { mode: 'k2', present: [a], answer: [b] },
+      '@arbiter alpha beta',
+    ],
+    [
+      'with onArbiterLoss keep, an arbiter that was never seen is not added',
+      { mode: 'k2', present: [a], answer: [b], arbiter: null },
+      null,
+    ],
+    [
+      'with onArbiterLoss surrender, an offline node keeps its vote to fill up the set',
+      { mode: 'a2', present: [a, b, ARBITER_VOTER_NAME], answer: [] },
+      '@arbiter alpha beta',
+    ],
+    [
+      'with onArbiterLoss surrender, all voters remain when three of four nodes are online',
+      { mode: 'a4', present: [...all.slice(0, 4), ARBITER_VOTER_NAME], answer: [b, c] },
+      '@arbiter alpha beta delta gamma',
+    ],
+    [
+      'with onArbiterLoss surrender, two online nodes of four vote with the arbiter',
+      { mode: 'a4', present: [...all.slice(0, 4), ARBITER_VOTER_NAME], answer: [b] },
+      '@arbiter alpha beta',
+    ],
+    [
+      'with onArbiterLoss surrender, a removed node does not fill up the set',
+      { mode: 'a2', present: [a, b, ARBITER_VOTER_NAME], answer: [], removed: [b] },
+      'alpha',
+    ],
+    [
+      'with onArbiterLoss surrender, a removed node loses its vote even if the arbiter was never seen',
       { mode: 'a4', present: [a, b, c], answer: [b, c], removed: [c], arbiter: null },
       'alpha beta',
     ],
     [
-      'A6: an arbiter that was made anew',
-      { mode: 'a2', present: [a, b, ARBITER], answer: [b], arbiter: OTHER },
+      'A6: a recreated arbiter votes under its new storage ID',
+      { mode: 'a2', present: [a, b, ARBITER_VOTER_NAME], answer: [b], arbiter: OTHER },
       "@arbiter' alpha beta",
     ],
     [
-      'of which only what was seen before the election is known: as the document has it',
-      { mode: 'a2', present: [a, b, ARBITER], answer: [b], arbiter: OTHER, seenAt: 900 },
+      'an arbiter last seen before the election keeps the storage ID from the cluster state',
+      { mode: 'a2', present: [a, b, ARBITER_VOTER_NAME], answer: [b], arbiter: OTHER, seenAt: 900 },
       '@arbiter alpha beta',
     ],
     [
-      'an arbiter that was not seen since the start stays',
-      { mode: 'a2', present: [a, b, ARBITER], answer: [b], arbiter: null },
+      'an arbiter that has not been seen since startup keeps its vote',
+      { mode: 'a2', present: [a, b, ARBITER_VOTER_NAME], answer: [b], arbiter: null },
       '@arbiter alpha beta',
     ],
-  ])('%s', (_what, given, expected) => {
-    expect(wanted(given)).toBe(expected);
-  });
+  ])(
+    'the coordinator chooses the voters according to which nodes and arbiter are available (case: %s)',
+    (_what, given, expected) => {
+      expect(wanted(given)).toBe(expected);
+    },
+  );
 });
 
-/** Coordinator of n4, E9 committed by beta and gamma; delta is silent. */
-function shrinking(): Stand {
-  const stand = new Stand({
+/**
+ * Returns the coordinator of a four-node cluster, whose first state (rule E9) beta and gamma commit while delta is
+ * silent.
+ */
+function shrinking(): MembershipBench {
+  const bench = new MembershipBench({
     mode: 'n4',
-    record: { document: documentOf(v(0, 0), {}, ['alpha', 'beta', 'gamma', 'delta']) },
+    record: { document: makeClusterState(makeVersion(0, 0), {}, ['alpha', 'beta', 'gamma', 'delta']) },
   });
-  stand.wakeUntil(1600);
-  stand.hearReply('beta', { pre: true, term: 0 }).hearReply('gamma', { pre: true, term: 0 });
-  stand.hearReply('beta').hearReply('gamma');
-  return stand;
+  bench.wakeUntil(1600);
+  bench.receiveVoteReply('beta', { pre: true, term: 0 }).receiveVoteReply('gamma', { pre: true, term: 0 });
+  bench.receiveVoteReply('beta').receiveVoteReply('gamma');
+  return bench;
 }
 
-/** Until then these answer each append, with all that was said to them stored. */
-function keep(stand: Stand, until: number, ...nodes: string[]): void {
-  for (let t = stand.now + 50; t <= until; t += 50) {
-    stand.wakeUntil(t);
-    for (const node of nodes) stand.hearAnswer(node, t, member.document(stand.state)!.version);
+/** Advances the clock to `until` while the given nodes answer each append and confirm that they have stored everything. */
+function keep(bench: MembershipBench, until: number, ...nodes: string[]): void {
+  for (let t = bench.now + 50; t <= until; t += 50) {
+    bench.wakeUntil(t);
+    for (const node of nodes) bench.receiveAnswer(node, t, member.clusterState(bench.state)!.version);
   }
 }
 
-const votersOf = (stand: Stand): { next: string | null; previous?: string | null } => {
-  const { next, previous } = member.document(stand.state)!.voters;
+const votersOf = (bench: MembershipBench): { next: string | null; previous?: string | null } => {
+  const { next, previous } = member.clusterState(bench.state)!.voters;
   return { next: names(next), ...(previous && { previous: names(previous) }) };
 };
 
-describe('V2, V3', () => {
-  test('V2: not before the coordinator is older than nodeTimeout and 0.3 s, and the wanted voters 0.8 s the same', () => {
-    const stand = shrinking();
-    const { now } = stand;
-    keep(stand, now + 1250, 'beta', 'gamma');
-    expect(votersOf(stand)).toEqual({ next: 'alpha beta delta gamma' });
+describe('V2, V3: timing and steps of a voter change', () => {
+  test('V2: voters change only after the coordinator has led for nodeTimeout plus 0.3 s and the desired voters have been stable for 0.8 s', () => {
+    const bench = shrinking();
+    const { now } = bench;
+    keep(bench, now + 1250, 'beta', 'gamma');
+    expect(votersOf(bench)).toEqual({ next: 'alpha beta delta gamma' });
     const voters = (): string[] =>
-      stand.journal.filter(({ event }) => event === 'voters').map((it) => `${it.cause} ${it.to}`);
-    keep(stand, now + 1600, 'beta', 'gamma');
+      bench.journal.filter(({ event }) => event === 'voters').map((it) => `${it.cause} ${it.to}`);
+    keep(bench, now + 1600, 'beta', 'gamma');
     expect(voters()).toEqual(['joint alpha, beta, gamma with alpha, beta, gamma, delta', 'final alpha, beta, gamma']);
-    const decided = stand.state.decisions.map(({ subject, text, cause }) => `${subject} ${text}: ${cause}`);
-    expect(decided).toEqual(['delta has no vote any more: was not heard']);
+    const decided = bench.state.decisions.map(({ subject, text, cause }) => `${subject} ${text}: ${cause}`);
+    expect(decided).toEqual(['delta is no longer a voter: it has not been seen']);
   });
 
-  test('V2: whoever answers meanwhile starts the 0.8 s anew', () => {
-    const stand = shrinking();
-    const { now } = stand;
-    keep(stand, now + 1100, 'beta', 'gamma');
-    stand.hearAnswer('delta', now + 1101, v(1, 1));
-    keep(stand, now + 2800, 'beta', 'gamma');
-    expect(votersOf(stand)).toEqual({ next: 'alpha beta delta gamma' });
-    keep(stand, now + 3400, 'beta', 'gamma');
-    expect(votersOf(stand)).toEqual({ next: 'alpha beta gamma' });
+  test('V2: the 0.8 s wait before a silent node is removed from the voters restarts if that node answers', () => {
+    const bench = shrinking();
+    const { now } = bench;
+    keep(bench, now + 1100, 'beta', 'gamma');
+    bench.receiveAnswer('delta', now + 1101, makeVersion(1, 1));
+    keep(bench, now + 2800, 'beta', 'gamma');
+    expect(votersOf(bench)).toEqual({ next: 'alpha beta delta gamma' });
+    keep(bench, now + 3400, 'beta', 'gamma');
+    expect(votersOf(bench)).toEqual({ next: 'alpha beta gamma' });
   });
 
-  test('V2: not while one of those that go on is suspect: it may die, and with it their majority', () => {
-    const stand = shrinking();
-    const { now } = stand;
-    keep(stand, now + 1200, 'beta', 'gamma');
-    stand.health.peers['gamma']!.health = 'suspect';
-    keep(stand, now + 1500, 'beta');
-    expect(votersOf(stand)).toEqual({ next: 'alpha beta delta gamma' });
-    keep(stand, now + 1650, 'beta', 'gamma');
-    expect(votersOf(stand)).toEqual({ next: 'alpha beta gamma' });
+  test('V2: voters do not change while a remaining voter is suspect, because its death would cost them the majority', () => {
+    const bench = shrinking();
+    const { now } = bench;
+    keep(bench, now + 1200, 'beta', 'gamma');
+    bench.health.peers['gamma']!.health = 'suspect';
+    keep(bench, now + 1500, 'beta');
+    expect(votersOf(bench)).toEqual({ next: 'alpha beta delta gamma' });
+    keep(bench, now + 1650, 'beta', 'gamma');
+    expect(votersOf(bench)).toEqual({ next: 'alpha beta gamma' });
   });
 
-  test('V2: a node that is to become a voter has stored what is committed', () => {
-    const stand = shrinking();
-    const { now } = stand;
-    keep(stand, now + 2000, 'beta', 'gamma');
-    expect(votersOf(stand)).toEqual({ next: 'alpha beta gamma' });
-    for (let t = stand.now + 50; t <= now + 5000; t += 50) {
-      stand.wakeUntil(t);
-      for (const node of ['beta', 'gamma']) stand.hearAnswer(node, t, member.document(stand.state)!.version);
-      stand.hearAnswer('delta', t, v(-1, 0));
+  test('V2: a node becomes a voter only after it has stored the committed state', () => {
+    const bench = shrinking();
+    const { now } = bench;
+    keep(bench, now + 2000, 'beta', 'gamma');
+    expect(votersOf(bench)).toEqual({ next: 'alpha beta gamma' });
+    for (let t = bench.now + 50; t <= now + 5000; t += 50) {
+      bench.wakeUntil(t);
+      for (const node of ['beta', 'gamma']) bench.receiveAnswer(node, t, member.clusterState(bench.state)!.version);
+      bench.receiveAnswer('delta', t, makeVersion(-1, 0));
     }
-    expect(votersOf(stand)).toEqual({ next: 'alpha beta gamma' });
-    keep(stand, now + 5400, 'beta', 'gamma', 'delta');
-    expect(votersOf(stand)).toEqual({ next: 'alpha beta delta gamma' });
+    expect(votersOf(bench)).toEqual({ next: 'alpha beta gamma' });
+    keep(bench, now + 5400, 'beta', 'gamma', 'delta');
+    expect(votersOf(bench)).toEqual({ next: 'alpha beta delta gamma' });
   });
 
-  test('Q1, V3: a joint document is committed by both majorities, and only then the new voters go on alone', () => {
-    const document = documentOf(v(1, 5), {}, ['alpha', 'beta', 'gamma']);
+  test('Q1, V3: a joint state must be committed by both the old and the new majority before the new voters decide alone', () => {
+    const document = makeClusterState(makeVersion(1, 5), {}, ['alpha', 'beta', 'gamma']);
     document.voters.previous = ['alpha', 'delta', 'gamma'].map(voter);
-    const stand = new Stand({ mode: 'n4', record: { term: 1, document } });
-    stand.wakeUntil(1600);
-    stand.hearReply('beta', { pre: true, term: 1 });
-    expect(stand.role).toBe('pre-candidate');
-    stand.hearReply('delta', { pre: true, term: 1 });
-    expect(stand.role).toBe('candidate');
-    stand.hearReply('beta', { term: 2 });
-    expect(stand.role).toBe('candidate');
-    stand.hearReply('delta', { term: 2 });
-    expect(stand.role).toBe('coordinator');
-    stand.hearAnswer('beta', 1, v(2, 6));
-    expect(votersOf(stand)).toEqual({ next: 'alpha beta gamma', previous: 'alpha delta gamma' });
-    stand.hearAnswer('delta', 1, v(2, 6));
-    expect(votersOf(stand)).toEqual({ next: 'alpha beta gamma' });
-    expect(member.document(stand.state)!.version).toEqual(v(2, 7));
-    // From here on the new ones count alone.
-    expect(member.changeable(stand.world, stand.state, stand.now)).toBeNull();
-    stand.hearAnswer('delta', 2, v(2, 7));
-    expect(member.changeable(stand.world, stand.state, stand.now)).toBeNull();
-    stand.hearAnswer('beta', 2, v(2, 7));
-    expect(member.changeable(stand.world, stand.state, stand.now)).not.toBeNull();
+    const bench = new MembershipBench({ mode: 'n4', record: { term: 1, document } });
+    bench.wakeUntil(1600);
+    bench.receiveVoteReply('beta', { pre: true, term: 1 });
+    expect(bench.role).toBe('pre-candidate');
+    bench.receiveVoteReply('delta', { pre: true, term: 1 });
+    expect(bench.role).toBe('candidate');
+    bench.receiveVoteReply('beta', { term: 2 });
+    expect(bench.role).toBe('candidate');
+    bench.receiveVoteReply('delta', { term: 2 });
+    expect(bench.role).toBe('coordinator');
+    bench.receiveAnswer('beta', 1, makeVersion(2, 6));
+    expect(votersOf(bench)).toEqual({ next: 'alpha beta gamma', previous: 'alpha delta gamma' });
+    bench.receiveAnswer('delta', 1, makeVersion(2, 6));
+    expect(votersOf(bench)).toEqual({ next: 'alpha beta gamma' });
+    expect(member.clusterState(bench.state)!.version).toEqual(makeVersion(2, 7));
+    // From here on, only the new voters count.
+    expect(member.changeableClusterState(bench.world, bench.state, bench.now)).toBeNull();
+    bench.receiveAnswer('delta', 2, makeVersion(2, 7));
+    expect(member.changeableClusterState(bench.world, bench.state, bench.now)).toBeNull();
+    bench.receiveAnswer('beta', 2, makeVersion(2, 7));
+    expect(member.changeableClusterState(bench.world, bench.state, bench.now)).not.toBeNull();
   });
 
-  test('a candidate of a term takes no document of it and stays: its votes were counted by other voters', () => {
-    const stand = new Stand();
-    stand.wakeUntil(1600).hearReply('beta', { pre: true, term: 0 });
-    expect(stand.role).toBe('candidate');
-    const joint = documentOf(v(1, 2), {}, ['alpha', 'delta']);
+  test('a candidate steps down when it receives a cluster state of its own term, because its votes were counted against different voters', () => {
+    const bench = new MembershipBench();
+    bench.wakeUntil(1600).receiveVoteReply('beta', { pre: true, term: 0 });
+    expect(bench.role).toBe('candidate');
+    const joint = makeClusterState(makeVersion(1, 2), {}, ['alpha', 'delta']);
     const pieced = JSON.stringify(joint);
-    stand.hear('gamma', { kind: 'piece', founds: false, term: 1, version: v(1, 2), index: 0, count: 1, text: pieced });
-    expect(stand.role).toBe('follower');
+    bench.receive('gamma', {
+      kind: 'piece',
+      founds: false,
+      term: 1,
+      version: makeVersion(1, 2),
+      index: 0,
+      count: 1,
+      text: pieced,
+    });
+    expect(bench.role).toBe('follower');
   });
 });
 
-describe('E2: a node that its own newest document does not list', () => {
-  const unlisted = (): Stand =>
-    new Stand({ mode: 'n4', record: { term: 3, document: documentOf(v(3, 4), {}, ['beta', 'gamma', 'delta']) } });
+describe('E2: a node that is not a voter in its own newest cluster state', () => {
+  const unlisted = (): MembershipBench =>
+    new MembershipBench({
+      mode: 'n4',
+      record: { term: 3, document: makeClusterState(makeVersion(3, 4), {}, ['beta', 'gamma', 'delta']) },
+    });
 
-  test('stands, does not count its own vote, and wins with a majority of the others', () => {
-    const stand = unlisted();
-    stand.wakeUntil(1600).hearReply('beta', { pre: true, term: 3 });
-    expect(stand.role).toBe('pre-candidate');
-    stand.hearReply('gamma', { pre: true, term: 3 });
-    stand.hearReply('beta', { term: 4 });
-    expect(stand.role).toBe('candidate');
-    stand.hearReply('gamma', { term: 4 });
-    expect(stand.role).toBe('coordinator');
-    stand.hearAnswer('beta', 1, v(4, 5));
-    expect(member.changeable(stand.world, stand.state, stand.now)).toBeNull();
-    stand.hearAnswer('gamma', 1, v(4, 5));
-    expect(member.changeable(stand.world, stand.state, stand.now)).not.toBeNull();
+  test('a non-voter campaigns without counting its own vote, and wins with a majority of the voters', () => {
+    const bench = unlisted();
+    bench.wakeUntil(1600).receiveVoteReply('beta', { pre: true, term: 3 });
+    expect(bench.role).toBe('pre-candidate');
+    bench.receiveVoteReply('gamma', { pre: true, term: 3 });
+    bench.receiveVoteReply('beta', { term: 4 });
+    expect(bench.role).toBe('candidate');
+    bench.receiveVoteReply('gamma', { term: 4 });
+    expect(bench.role).toBe('coordinator');
+    bench.receiveAnswer('beta', 1, makeVersion(4, 5));
+    expect(member.changeableClusterState(bench.world, bench.state, bench.now)).toBeNull();
+    bench.receiveAnswer('gamma', 1, makeVersion(4, 5));
+    expect(member.changeableClusterState(bench.world, bench.state, bench.now)).not.toBeNull();
   });
 
-  test('waits for those that have the newest document, and says so', () => {
-    const stand = new Stand({ mode: 'k2', record: { term: 3, document: documentOf(v(3, 4), {}, ['beta']) } });
-    stand.wakeUntil(2500);
-    const { membership } = member.status(stand.world, stand.state, stand.now);
-    expect(membership).toMatchObject({ waiting: 'waits for beta: only beta has the newest document', hasVote: false });
+  test('a non-voter waits for the nodes that have the newest cluster state, and reports that in its status', () => {
+    const bench = new MembershipBench({
+      mode: 'k2',
+      record: { term: 3, document: makeClusterState(makeVersion(3, 4), {}, ['beta']) },
+    });
+    bench.wakeUntil(2500);
+    const { membership } = member.status(bench.world, bench.state, bench.now);
+    expect(membership).toMatchObject({
+      waiting: 'waiting for beta, because only beta has the latest cluster state',
+      hasVote: false,
+    });
   });
 });
 
-describe('from quorum: none to voters', () => {
-  const alone = (): Document => ({ ...documentOf(v(4, 7), {}, ['alpha']), alone: true });
+describe('switching from quorum: none to voters', () => {
+  const alone = (): ClusterState => ({ ...makeClusterState(makeVersion(4, 7), {}, ['alpha']), alone: true });
 
-  test('P3: who decided alone does not stand: the other may have done so too', () => {
-    const stand = new Stand({ mode: 'a2', record: { term: 4, document: alone() } });
-    stand.wakeUntil(4000);
-    expect(stand.role).toBe('follower');
-    expect(member.status(stand.world, stand.state, stand.now).membership?.waiting).toMatch(/^waits for an operator/);
+  test('P3: a node that made decisions without a quorum does not campaign, because its peer may have done the same', () => {
+    const bench = new MembershipBench({ mode: 'a2', record: { term: 4, document: alone() } });
+    bench.wakeUntil(4000);
+    expect(bench.role).toBe('follower');
+    expect(member.status(bench.world, bench.state, bench.now).membership?.waiting).toMatch(/^waiting for an operator/);
   });
 
-  test('P3: an operator says which of them goes on', () => {
-    const stand = new Stand({ mode: 'a2', record: { term: 4, document: alone() } });
-    stand.to(2000).hearWords('beta', { term: 3, version: v(3, 2) });
-    expect(member.force(stand.world, stand.state, stand.now, false, [])).toBeNull();
-    const document = member.document(stand.state)!;
-    expect(document).toMatchObject({ version: v(1004, 0), voters: { next: [voter('alpha'), voter('beta')] } });
+  test("P3: after running with `quorum: none`, an operator can force the cluster to continue from one node's state", () => {
+    const bench = new MembershipBench({ mode: 'a2', record: { term: 4, document: alone() } });
+    bench.setTime(2000).receiveHeader('beta', { term: 3, version: makeVersion(3, 2) });
+    expect(member.forceStartCluster(bench.world, bench.state, bench.now, false, [])).toBeNull();
+    const document = member.clusterState(bench.state)!;
+    expect(document).toMatchObject({
+      version: makeVersion(1004, 0),
+      voters: { next: [voter('alpha'), voter('beta')] },
+    });
     expect(document.alone).toBeUndefined();
   });
 });

@@ -1,38 +1,46 @@
 /**
- * Several membership stages against pauses, crashes, lost disks, drifting clocks and a bad network, and the judge of what
- * they do: one holder of a package at every instant (S1), one coordinator a term, no committed document lost, epochs that
- * rise (S4), and everything runs again after the last trouble (L1). All of it from one seed.
+ * Simulates several membership stages under pauses, crashes, lost disks, drifting clocks and a bad network, and checks
+ * these invariants: a package has at most one active node at any instant (S1), a term has one coordinator, no committed
+ * cluster state is lost, epochs increase (S4), and everything runs again after the last fault (L1). One seed determines
+ * the whole run.
  */
-import { decodeMessage, type Enclosure, type Message } from '../../src/frame/dialogue.js';
-import type { Part } from '../../src/frame/part.js';
-import type { Ms } from '../../src/input.js';
-import type { Cluster, Resource } from '../../src/config/cluster.js';
-import { profiles } from '../../src/config/timing.js';
-import type { ArbiterAnswer, ArbiterRecord, ArbiterRequest } from '../../src/membership/arbiter-record.js';
 import {
-  ARBITER,
+  decodeMembershipMessage,
+  type ClusterStateAttachment,
+  type MembershipMessage,
+} from '../../../src/core/wire/membership-message.js';
+import type { HeartbeatPart } from '../../../src/core/wire/part.js';
+import type { Ms } from '../../../src/core/input.js';
+import type { Cluster, PackageResource } from '../../../src/config/cluster.js';
+import { TIMING_PROFILES } from '../../../src/config/timing.js';
+import type { ArbiterAnswer, ArbiterRecord, ArbiterRequest } from '../../../src/core/membership/arbiter-record.js';
+import {
+  ARBITER_VOTER_NAME,
   compareVersions,
-  showVersion,
-  type Document,
-  type Version,
+  formatStateVersion,
+  type ClusterState,
+  type StateVersion,
   type Voter,
-} from '../../src/membership/document.js';
-import { isQuorum } from '../../src/membership/quorum.js';
-import type { DurableRecord } from '../../src/membership/state.js';
-import { draw } from '../../src/random.js';
-import type { JournalEntry } from '../../src/status.js';
-import { BARE, BARE_PACKAGE } from '../bare-cluster.js';
-import { boasting, planted } from './plants.js';
-import { ArenaDisk } from './arena-disk.js';
+} from '../../../src/core/membership/cluster-state.js';
+import { isQuorum } from '../../../src/core/membership/quorum.js';
+import type { DurableRecord } from '../../../src/core/membership/state.js';
+import { nextRandom } from '../../../src/core/random.js';
+import type { JournalEntry } from '../../../src/core/status.js';
+import { CLUSTER_DEFAULTS, PACKAGE_DEFAULTS } from '../../bare-cluster.js';
+import { claimNewestClusterState, plantedBugs } from './planted-bugs.js';
+import { SimulatedDiskArbiter } from './arena-disk.js';
 import { SimNode, type Datagram } from './sim-node.js';
 
-/** Two nodes each for itself; n nodes; with an arbiter that a lone node needs (a; on a disk: d), or needs no more (k). */
-export type Mode = 's2' | 'n1' | 'n2' | 'n3' | 'n4' | 'n5' | 'a2' | 'a4' | 'k2' | 'k4' | 'd2' | 'd4';
+/**
+ * The kind of cluster; the digit is the number of nodes. `s` has no quorum and `n` has no arbiter. With `a` (etcd) and
+ * `d` (disk), a lone node needs the arbiter; with `k`, it can continue without it.
+ */
+export type ClusterMode = 's2' | 'n1' | 'n2' | 'n3' | 'n4' | 'n5' | 'a2' | 'a4' | 'k2' | 'k4' | 'd2' | 'd4';
 
-export class Violation extends Error {}
+export class InvariantViolation extends Error {}
 
-/** Of each package. */
-const ADDRESS: Resource = {
+/** The floating address that every package uses. */
+const ADDRESS: PackageResource = {
   kind: 'address',
   address: { family: 4, address: '10.77.0.100', prefixLength: 32 },
   net: 'public',
@@ -41,31 +49,31 @@ const ADDRESS: Resource = {
 const NAMES = ['alpha', 'beta', 'gamma', 'delta', 'epsilon', 'zeta'];
 
 export interface ArenaOptions {
-  mode?: Mode;
-  /** No troubles but those that the test makes. */
+  mode?: ClusterMode;
+  /** Whether the only faults are those that the test injects. */
   calm?: boolean;
   verbose?: boolean;
   packages?: string[];
-  /** What is on the disks at the start; of the others nothing. */
+  /** The initial disk contents by node. Nodes that are not listed start with an empty disk. */
   disks?: Record<string, DurableRecord>;
-  /** Nodes that are not started. */
+  /** The nodes that are not started. */
   off?: string[];
-  /** Tells what is said that was not said before, into `log`. */
+  /** Whether to write each message to `log` if it differs from the previous one of its kind. */
   tells?: boolean;
 }
 
-export function clusterOf(
-  mode: Mode,
+export function makeArenaCluster(
+  mode: ClusterMode,
   packages: string[],
   names: string[] = NAMES.slice(0, Number(mode[1])),
   digest = 'd',
 ): Cluster {
   const hasArbiter = /^[akd]/.test(mode);
   return {
-    ...BARE,
+    ...CLUSTER_DEFAULTS,
     nets: [],
     nodes: names.map((name) => ({ name, nets: [] })),
-    timing: profiles.default,
+    timing: TIMING_PROFILES.default,
     ...(mode === 's2' && { quorum: 'none' }),
     ...(hasArbiter && {
       quorum: {
@@ -79,7 +87,7 @@ export function clusterOf(
     packages: packages.map((name) => ({
       name,
       nodes: names,
-      ...BARE_PACKAGE,
+      ...PACKAGE_DEFAULTS,
       resources: [ADDRESS],
     })),
     digest,
@@ -103,25 +111,25 @@ export class Arena {
   loss = 0;
   duplication = 0;
   slow = 0;
-  readonly mode: Mode;
+  readonly mode: ClusterMode;
   readonly packages: string[];
-  /** The cluster file that nodes get; those that have not got it yet run with an older one. */
+  /** The newest configuration. Nodes that have not received it yet run with an older one. */
   cluster: Cluster;
   readonly nodes: SimNode[];
-  /** Nodes that an operator calls removed. */
+  /** The nodes that an operator has declared removed. */
   removed: string[] = [];
-  /** Done as soon as a coordinator has put a joint document forward. */
+  /** Called as soon as a coordinator has proposed a joint cluster state. */
   atJoint: ((coordinator: SimNode) => void) | null = null;
-  /** Done as soon as a coordinator is elected. */
+  /** Called as soon as a coordinator is elected. */
   atElection: ((coordinator: SimNode) => void) | null = null;
   readonly stat: Record<string, number> = {};
   readonly log: string[] = [];
   readonly cut = new Set<string>();
-  /** Nodes that have said goodbye. */
+  /** The nodes that have announced that they are leaving. */
   readonly left = new Set<string>();
-  /** Quorum none: when two were last seen to hold the same. */
+  /** With `quorum: none`, the last time at which two nodes were seen to hold the same package. */
   overlapAt = -1;
-  readonly #disk: ArenaDisk | null;
+  readonly #disk: SimulatedDiskArbiter | null;
   arbiter: { up: boolean; created: number; modified: number; record: ArbiterRecord | null } = {
     up: true,
     created: 0,
@@ -134,12 +142,12 @@ export class Arena {
   #holders: Record<string, Set<string>> = {};
   #coordinators: Record<number, string> = {};
   #parents: Record<string, string | null> = {};
-  #maxCommitted: Version | null = null;
+  #maxCommitted: StateVersion | null = null;
   #servedBy: Record<string, string> = {};
-  #top: Record<string, Version> = {};
+  #top: Record<string, StateVersion> = {};
   #committedSeen: Record<string, string> = {};
-  #told: Record<string, string> = {};
-  #toldVoters = '';
+  #lastLogged: Record<string, string> = {};
+  #lastLoggedVoters = '';
 
   constructor(
     readonly seed: number,
@@ -147,9 +155,9 @@ export class Arena {
   ) {
     this.#random = { seed: Math.imul(seed, 7919) + 17 };
     this.mode = options.mode ?? this.pick(['n3', 'n3', 'n4', 'n5', 'a2', 'a2', 'k2', 'k2', 'a4', 'k4']);
-    this.#disk = this.mode.startsWith('d') ? new ArenaDisk(this) : null;
+    this.#disk = this.mode.startsWith('d') ? new SimulatedDiskArbiter(this) : null;
     this.packages = options.packages ?? this.pick([['web'], ['web', 'db'], ['web', 'db']]);
-    this.cluster = clusterOf(this.mode, this.packages);
+    this.cluster = makeArenaCluster(this.mode, this.packages);
     this.nodes = this.names.map((name) => new SimNode(this, name));
     for (const name of this.packages) {
       this.#holders[name] = new Set();
@@ -164,23 +172,23 @@ export class Arena {
     return /^[akd]/.test(this.mode);
   }
 
-  /** Of the newest cluster file. */
+  /** The node names in the newest configuration file. */
   get names(): string[] {
     return this.cluster.nodes.map(({ name }) => name);
   }
 
-  /** Another cluster file, with these nodes; each gets it when it next starts with `take`. */
+  /** Creates a new configuration file with these nodes. Each node gets it when it is next restarted with that file. */
   file(names: string[]): void {
     const digest = `d${Number(this.cluster.digest.slice(1) || 0) + 1}`;
-    this.cluster = clusterOf(this.mode, this.packages, names, digest);
+    this.cluster = makeArenaCluster(this.mode, this.packages, names, digest);
     for (const name of names)
       if (!this.nodes.some((node) => node.name === name)) this.nodes.push(new SimNode(this, name));
   }
 
-  // --- time and dice
+  // --- Time and random numbers
 
   random(): number {
-    return draw(this.#random);
+    return nextRandom(this.#random);
   }
 
   uniform(low: number, high: number): number {
@@ -229,7 +237,7 @@ export class Arena {
 
   runUntil(t: number): void {
     for (let steps = 0; this.#heap.length > 0 && this.#heap[0]!.t <= t; steps++) {
-      if (steps > 5e6) throw new Violation('endless');
+      if (steps > 5e6) throw new InvariantViolation('endless');
       const event = this.#pop()!;
       this.t = event.t;
       event.run();
@@ -253,7 +261,7 @@ export class Arena {
     this.stat[what] = (this.stat[what] ?? 0) + 1;
   }
 
-  say(...words: unknown[]): void {
+  logLine(...words: unknown[]): void {
     const line = `${this.t.toFixed(2).padStart(10)} ${words.map(String).join(' ')}`;
     this.log.push(line);
     if (this.options.verbose) console.log(line);
@@ -261,12 +269,12 @@ export class Arena {
 
   journal(node: SimNode, { event, from, to, cause, evidence }: JournalEntry): void {
     const change = from === undefined && to === undefined ? '' : ` ${from ?? '-'} → ${to ?? '-'}`;
-    this.say(`${node.name} ${event}${change}: ${cause} ${JSON.stringify(evidence ?? {})}`);
+    this.logLine(`${node.name} ${event}${change}: ${cause} ${JSON.stringify(evidence ?? {})}`);
     this.count(event);
     if (event === 'formed') this.forget();
   }
 
-  /** All disks were lost, and the cluster begins anew: so do terms and epochs. */
+  /** Resets the history after all disks were lost and the cluster formed again, because terms and epochs start over. */
   forget(): void {
     this.#coordinators = {};
     this.#parents = {};
@@ -276,7 +284,7 @@ export class Arena {
     for (const name of this.packages) this.#top[name] = { term: -1, revision: 0 };
   }
 
-  // --- network
+  // --- Network
 
   isCut(a: string, b: string): boolean {
     return !this.healed && this.cut.has(`${a}>${b}`);
@@ -288,8 +296,10 @@ export class Arena {
   }
 
   send(from: string, to: string, said: Datagram): void {
-    const datagram = planted.has('up-to-date') ? { ...said, parts: boasting(said.parts, this.packages) } : said;
-    if (this.options.tells) this.#tell(from, to, datagram.parts);
+    const datagram = plantedBugs.has('up-to-date')
+      ? { ...said, parts: claimNewestClusterState(said.parts, this.packages) }
+      : said;
+    if (this.options.tells) this.#logMessages(from, to, datagram.parts);
     if (this.isCut(from, to) || (!this.healed && this.random() < this.loss)) return;
     const arrive = (): void => {
       if (!this.isCut(from, to)) this.node(to).receive(from, datagram);
@@ -298,25 +308,25 @@ export class Arena {
     if (!this.healed && this.random() < this.duplication) this.after(this.#delay() + this.pick([0, 3, 900]), arrive);
   }
 
-  #tell(from: string, to: string, parts: readonly Part[]): void {
+  #logMessages(from: string, to: string, parts: readonly HeartbeatPart[]): void {
     for (const part of parts) {
-      const message = decodeMessage(part, this.packages);
+      const message = decodeMembershipMessage(part, this.packages);
       if (message === null) continue;
-      const text = wordsOf(message, (voters) => this.#news(voters));
+      const text = describeMessage(message, (voters) => this.#describeVoterChange(voters));
       const key = `${from}>${to} ${message.kind}`;
-      if (this.#told[key] === text) continue;
-      this.#told[key] = text;
-      this.say(`  ${from} → ${to}${this.isCut(from, to) ? ' (lost)' : ''}: ${text}`);
+      if (this.#lastLogged[key] === text) continue;
+      this.#lastLogged[key] = text;
+      this.logLine(`  ${from} → ${to}${this.isCut(from, to) ? ' (lost)' : ''}: ${text}`);
     }
   }
 
-  /** Who votes, if that is not what the newest document that was told says; else nothing. */
-  #news({ next, previous }: Document['voters']): string {
+  /** Describes the voters if they differ from the ones last logged. Otherwise, returns an empty string. */
+  #describeVoterChange({ next, previous }: ClusterState['voters']): string {
     const named = (voters: readonly Voter[]): string => voters.map(({ name }) => name).join(' ');
     const text = named(next) + (previous === undefined ? '' : ` with ${named(previous)}`);
-    if (text === this.#toldVoters) return '';
-    const isFirst = this.#toldVoters === '';
-    this.#toldVoters = text;
+    if (text === this.#lastLoggedVoters) return '';
+    const isFirst = this.#lastLoggedVoters === '';
+    this.#lastLoggedVoters = text;
     return isFirst ? '' : `; voters ${text}`;
   }
 
@@ -328,12 +338,12 @@ export class Arena {
     };
     this.after(withinMs, () => once({ outcome: 'unknown', text: 'no answer in time' }));
     if (request.ask === 'look' || request.ask === 'put') return this.#disk!.ask(node.name, request, once);
-    if (this.isCut(node.name, ARBITER) || (!this.healed && this.random() < this.loss)) return;
+    if (this.isCut(node.name, ARBITER_VOTER_NAME) || (!this.healed && this.random() < this.loss)) return;
     const late = this.t < this.arbiterDelayTill ? this.uniform(0, 700) : 0;
     this.after(this.#delay() + late, () => {
       if (!this.arbiter.up) return;
       const answer = this.#register(request);
-      if (this.isCut(ARBITER, node.name) || (!this.healed && this.random() < this.loss)) return;
+      if (this.isCut(ARBITER_VOTER_NAME, node.name) || (!this.healed && this.random() < this.loss)) return;
       this.after(this.#delay(), () => once(answer));
     });
   }
@@ -357,7 +367,7 @@ export class Arena {
         return shown();
       case 'create':
         if (arbiter.record !== null) return refused();
-        // Its answer may be lost, and with it the founder's journal line.
+        // The answer may be lost, and with it the founder's event log entry, so the history is reset here.
         if (request.record.document.version.term === 0) this.forget();
         arbiter.created = ++arbiter.modified;
         arbiter.record = request.record;
@@ -376,36 +386,36 @@ export class Arena {
     }
   }
 
-  // --- the judge
+  // --- Invariant checks
 
-  bad(what: string): never {
-    throw new Violation(`${what} at ${this.t.toFixed(1)}, seed ${this.seed}, ${this.mode}`);
+  failInvariant(what: string): never {
+    throw new InvariantViolation(`${what} at ${this.t.toFixed(1)}, seed ${this.seed}, ${this.mode}`);
   }
 
   roleOf(node: SimNode): string {
-    return node.state.post.role;
+    return node.state.election.role;
   }
 
-  judgeHolders(node: SimNode): void {
+  checkHolders(node: SimNode): void {
     for (const name of this.packages) {
       const holders = this.#holders[name]!;
       if (node.gateTill > this.t && node.addresses[name] !== undefined) {
-        if (!holders.has(node.name)) this.say(`  ${node.name} holds ${name}`);
+        if (!holders.has(node.name)) this.logLine(`  ${node.name} holds ${name}`);
         holders.add(node.name);
       } else {
-        if (holders.has(node.name)) this.say(`  ${node.name} holds ${name} no more`);
+        if (holders.has(node.name)) this.logLine(`  ${node.name} holds ${name} no more`);
         holders.delete(node.name);
       }
       if (holders.size > 1 && this.mode === 's2') this.overlapAt = this.t;
-      else if (holders.size > 1) this.bad(`S1: two holders of ${name}: ${[...holders].join(', ')}`);
+      else if (holders.size > 1) this.failInvariant(`S1: two holders of ${name}: ${[...holders].join(', ')}`);
     }
   }
 
-  /** S12: nodes that hold something at the same time do so under one cluster file. */
-  judgeFiles(): void {
+  /** Rule S12: all nodes that serve at the same time must use the same configuration file. */
+  checkSingleConfig(): void {
     const serving = this.nodes.filter((node) => node.gateTill > this.t && Object.keys(node.addresses).length > 0);
     const digests = [...new Set(serving.map(({ gateDigest }) => gateDigest))];
-    if (digests.length > 1) this.bad(`S12: leases under ${digests.join(' and ')}`);
+    if (digests.length > 1) this.failInvariant(`S12: leases under ${digests.join(' and ')}`);
   }
 
   roleChanged(node: SimNode, _before: string): void {
@@ -413,28 +423,29 @@ export class Arena {
     const { term } = node.state.record;
     const key = `${node.name}/${node.starts}`;
     const known = (this.#coordinators[term] ??= key);
-    if (known !== key) this.bad(`two coordinators in term ${term}: ${known} and ${key}`);
+    if (known !== key) this.failInvariant(`two coordinators in term ${term}: ${known} and ${key}`);
     this.count('elections');
     this.atElection?.(node);
   }
 
-  /** Learns which document followed which, and what is committed. */
-  documentsOf(node: SimNode): void {
-    const { post, record } = node.state;
-    if (record.document !== null) this.#parents[showVersion(record.document.version)] ??= null;
-    if (post.role !== 'coordinator' || record.document === null) return;
+  /** Records which cluster state succeeded which, and which versions are committed. */
+  trackClusterStates(node: SimNode): void {
+    const { election, record } = node.state;
+    if (record.document !== null) this.#parents[formatStateVersion(record.document.version)] ??= null;
+    if (election.role !== 'coordinator' || record.document === null) return;
     if (record.document.voters.previous !== undefined && this.atJoint !== null) {
       this.atJoint(node);
       this.atJoint = null;
     }
-    if (post.before !== null) this.#parents[showVersion(record.document.version)] ??= showVersion(post.before.version);
-    const committed = showVersion(post.committed);
-    if (post.committed.term !== record.term || this.#committedSeen[node.name] === committed) return;
+    if (election.before !== null)
+      this.#parents[formatStateVersion(record.document.version)] ??= formatStateVersion(election.before.version);
+    const committed = formatStateVersion(election.committed);
+    if (election.committed.term !== record.term || this.#committedSeen[node.name] === committed) return;
     this.#committedSeen[node.name] = committed;
-    this.#judgeCommitted(post.committed);
+    this.#checkCommitted(election.committed);
   }
 
-  #judgeCommitted(version: Version): void {
+  #checkCommitted(version: StateVersion): void {
     const max = this.#maxCommitted;
     if (max === null || compareVersions(version, max) === 0) {
       this.#maxCommitted = version;
@@ -442,24 +453,24 @@ export class Arena {
     }
     const grows = this.#descends(version, max);
     if (!grows && !this.#descends(max, version))
-      this.bad(`committed documents fork: ${showVersion(max)} and ${showVersion(version)}`);
+      this.failInvariant(`committed documents fork: ${formatStateVersion(max)} and ${formatStateVersion(version)}`);
     if (grows) this.#maxCommitted = version;
   }
 
-  #descends(from: Version, ancestor: Version): boolean {
-    const wanted = showVersion(ancestor);
-    for (let at: string | null = showVersion(from); at !== null; at = this.#parents[at] ?? null)
+  #descends(from: StateVersion, ancestor: StateVersion): boolean {
+    const wanted = formatStateVersion(ancestor);
+    for (let at: string | null = formatStateVersion(from); at !== null; at = this.#parents[at] ?? null)
       if (at === wanted) return true;
     return false;
   }
 
-  served(node: SimNode, name: string, epoch: Version): void {
-    const key = `${name}/${showVersion(epoch)}`;
+  served(node: SimNode, name: string, epoch: StateVersion): void {
+    const key = `${name}/${formatStateVersion(epoch)}`;
     const by = (this.#servedBy[key] ??= node.name);
-    if (by !== node.name) this.bad(`S4: epoch ${key} on ${by} and ${node.name}`);
+    if (by !== node.name) this.failInvariant(`S4: epoch ${key} on ${by} and ${node.name}`);
     const top = this.#top[name]!;
     if (compareVersions(epoch, top) < 0 && this.mode !== 's2')
-      this.bad(`S4: epoch of ${name} went back to ${showVersion(epoch)}`);
+      this.failInvariant(`S4: epoch of ${name} went back to ${formatStateVersion(epoch)}`);
     if (compareVersions(epoch, top) > 0) this.count('placements');
     this.#top[name] = epoch;
   }
@@ -468,54 +479,57 @@ export class Arena {
     return this.packages.every((name) => this.#holders[name]!.size === 1);
   }
 
-  /** Only an operator's force helps: a majority of the newest document's voters lost its state. */
+  /**
+   * Returns whether only a forced recovery helps, because a majority of the voters in the newest cluster state have
+   * lost their storage.
+   */
   needsForce(): boolean {
     const nodes = this.nodes.filter(({ name }) => this.names.includes(name));
     const documents = nodes.map((node) => node.disk?.document ?? null);
     if (this.arbiter.record !== null) documents.push(this.arbiter.record.document);
-    const present = documents.filter((document): document is Document => document !== null);
+    const present = documents.filter((document): document is ClusterState => document !== null);
     const best = present.sort((a, b) => compareVersions(b.version, a.version))[0];
     if (best === undefined) return nodes.some((node) => node.disk?.document) || this.arbiter.record !== null;
     const have = new Set(nodes.map((node) => `${node.name}/${node.disk?.storageId ?? ''}`));
-    if (this.arbiter.record !== null) have.add(`${ARBITER}/${this.arbiter.record.storageId}`);
+    if (this.arbiter.record !== null) have.add(`${ARBITER_VOTER_NAME}/${this.arbiter.record.storageId}`);
     return !isQuorum(best.voters, (voter) => have.has(voter));
   }
 
-  /** V1: what the voters are to be once everybody is there. */
-  judgeVoters(): void {
+  /** Rule V1: checks that the voters are the expected ones once every node is online. */
+  checkVoters(): void {
     const { document } = this.coordinator()!.state.record;
     const keys = this.names.map((name) => `${name}/${this.node(name).state.record.storageId}`);
-    if (this.hasArbiter && keys.length % 2 === 0) keys.push(`${ARBITER}/${this.arbiter.record?.storageId}`);
+    if (this.hasArbiter && keys.length % 2 === 0) keys.push(`${ARBITER_VOTER_NAME}/${this.arbiter.record?.storageId}`);
     const { next, previous } = document!.voters;
     const have = next.map(({ name, storageId }) => `${name}/${storageId}`);
     if (previous !== undefined || have.sort().join() !== keys.sort().join())
-      this.bad(`V1: the voters are ${have.join(' ')}${previous ? ', joint' : ''}, not ${keys.join(' ')}`);
+      this.failInvariant(`V1: the voters are ${have.join(' ')}${previous ? ', joint' : ''}, not ${keys.join(' ')}`);
   }
 }
 
-/** What is new in it: without sequences, lengths of leases and ages. */
-function wordsOf(message: Message, votersText: (voters: Document['voters']) => string): string {
-  const enclosed = (it: Enclosure): string => {
+/** Describes a message for the log, omitting the fields that always change: sequence numbers, lease durations and ages. */
+function describeMessage(message: MembershipMessage, votersText: (voters: ClusterState['voters']) => string): string {
+  const enclosed = (it: ClusterStateAttachment): string => {
     if (it.how !== 'whole') return it.how === 'none' ? '' : ', document in pieces';
-    const { version, placements, voters } = JSON.parse(it.text) as Document;
+    const { version, placements, voters } = JSON.parse(it.text) as ClusterState;
     const placed = Object.entries(placements).map(
-      ([name, { node, state, epoch }]) => `${name} at ${node ?? 'no node'} ${state} ${showVersion(epoch)}`,
+      ([name, { node, state, epoch }]) => `${name} at ${node ?? 'no node'} ${state} ${formatStateVersion(epoch)}`,
     );
-    return `, document ${showVersion(version)} (${placed.join('; ')}${votersText(voters)})`;
+    return `, document ${formatStateVersion(version)} (${placed.join('; ')}${votersText(voters)})`;
   };
   switch (message.kind) {
     case 'append':
-      return `append, term ${message.term}, committed ${showVersion(message.committed)}${enclosed(message.document)}`;
+      return `append, term ${message.term}, committed ${formatStateVersion(message.committed)}${enclosed(message.document)}`;
     case 'answer':
-      return `answer, term ${message.term}, has ${showVersion(message.version)}, holds ${message.held.join(' ') || 'nothing'}`;
+      return `answer, term ${message.term}, has ${formatStateVersion(message.version)}, holds ${message.held.join(' ') || 'nothing'}`;
     case 'grant':
-      return `grant, term ${message.term}, needs ${showVersion(message.need)}, committed ${showVersion(message.committed)}${enclosed(message.document)}`;
+      return `grant, term ${message.term}, needs ${formatStateVersion(message.need)}, committed ${formatStateVersion(message.committed)}${enclosed(message.document)}`;
     case 'ask':
-      return `ask${message.pre ? ' before the vote' : ''}, term ${message.term}, has ${showVersion(message.version)}, round ${message.round}`;
+      return `ask${message.pre ? ' before the vote' : ''}, term ${message.term}, has ${formatStateVersion(message.version)}, round ${message.round}`;
     case 'reply':
       return `reply${message.pre ? ' before the vote' : ''}, term ${message.term}: ${message.yes ? 'yes' : 'no'}, round ${message.round}`;
     case 'piece':
-      return `piece ${message.index + 1} of ${message.count} of ${showVersion(message.version)}${message.founds ? ', founding' : ''}`;
+      return `piece ${message.index + 1} of ${message.count} of ${formatStateVersion(message.version)}${message.founds ? ', founding' : ''}`;
   }
 }
 

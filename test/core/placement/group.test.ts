@@ -1,44 +1,64 @@
-/** Packages that are where others are, or are not: `dependsOn`, `excludes`, `capacity`. */
+/** Tests the placement constraints between packages: `dependsOn`, `excludes` and `capacity`. */
 import { describe, expect, test } from 'vitest';
-import { inOrder } from '../../src/package/group.js';
-import { changes, decided, packageNamed, type Row, type Told } from './pictures.js';
+import { inDependencyOrder } from '../../../src/core/placement/group.js';
+import {
+  placementChangesFor,
+  decidePlacementFor,
+  makePackage,
+  type PlacementCase,
+  type SnapshotSetup,
+} from './snapshots.js';
 
 const lost = { health: 'lost' as const };
 
-describe('excludes, dependsOn, capacity, priority', () => {
-  const rivals = [packageNamed('web', { excludes: ['db'] }), packageNamed('db')];
-  const follower = [packageNamed('web', { dependsOn: ['db'] }), packageNamed('db', { nodes: ['beta', 'gamma'] })];
-  const heavy = [packageNamed('web', { weight: 3 }), packageNamed('db', { weight: 2, priority: 5 })];
-  test.each<Row>([
-    { what: 'two that exclude each other are placed apart', packages: rivals, change: ['web@alpha', 'db@beta'] },
-    { what: 'also if only the other says so', packages: rivals, placements: ['web@alpha'], change: ['db@beta'] },
+describe('placement with excludes, dependsOn, capacity and priority', () => {
+  const mutuallyExclusive = [makePackage('web', { excludes: ['db'] }), makePackage('db')];
+  const follower = [makePackage('web', { dependsOn: ['db'] }), makePackage('db', { nodes: ['beta', 'gamma'] })];
+  const heavy = [makePackage('web', { weight: 3 }), makePackage('db', { weight: 2, priority: 5 })];
+  test.each<PlacementCase>([
     {
-      what: 'also while the other is still halting',
-      packages: rivals,
+      what: 'two packages that exclude each other are placed on different nodes',
+      packages: mutuallyExclusive,
+      change: ['web@alpha', 'db@beta'],
+    },
+    {
+      what: 'an exclusion applies even if only the other package declares it',
+      packages: mutuallyExclusive,
+      placements: ['web@alpha'],
+      change: ['db@beta'],
+    },
+    {
+      what: 'an exclusion applies while the other package is still stopping',
+      packages: mutuallyExclusive,
       placements: ['web@alpha halt'],
       orders: { packages: { web: { halted: true } } },
       nodes: { alpha: { jobs: { web: { state: 'halting', epoch: null, held: true } } } },
       change: ['db@beta'],
     },
-    { what: 'what it depends on comes first', packages: follower, change: ['db@beta'] },
+    { what: 'a dependency is placed before its dependent', packages: follower, change: ['db@beta'] },
     {
-      what: 'not before that runs',
+      what: 'a dependent is not placed until its dependency is running',
       packages: follower,
       placements: ['db@beta'],
       nodes: { beta: { jobs: { db: { state: 'starting', epoch: null, held: true } } } },
       young: /not-running/,
       change: [],
     },
-    { what: 'then on the same node', packages: follower, placements: ['db@beta'], change: ['web@beta'] },
     {
-      what: 'the dependent is halted first',
+      what: 'a dependent is placed on the node where its dependency runs',
+      packages: follower,
+      placements: ['db@beta'],
+      change: ['web@beta'],
+    },
+    {
+      what: 'a dependent is stopped before its dependency',
       packages: follower,
       placements: ['db@beta', 'web@beta'],
       orders: { haltedNodes: ['beta'] },
       change: ['web@beta halt'],
     },
     {
-      what: 'then the other',
+      what: 'a dependency is stopped once its dependent is released',
       packages: follower,
       placements: ['db@beta', 'web@beta halt'],
       released: ['web'],
@@ -46,7 +66,7 @@ describe('excludes, dependsOn, capacity, priority', () => {
       change: ['db@beta halt'],
     },
     {
-      what: 'then it follows',
+      what: 'a dependent follows its dependency to the new node',
       packages: follower,
       placements: ['db@gamma', 'web@beta halt'],
       released: ['web'],
@@ -54,7 +74,7 @@ describe('excludes, dependsOn, capacity, priority', () => {
       change: ['web@gamma'],
     },
     {
-      what: 'both at once from a dead node, one after the other',
+      what: 'from a dead node, the dependency moves first while its dependent is stopped',
       packages: follower,
       placements: ['db@beta', 'web@beta'],
       nodes: { beta: lost },
@@ -62,64 +82,77 @@ describe('excludes, dependsOn, capacity, priority', () => {
       change: ['db@gamma', 'web@beta halt'],
     },
     {
-      what: 'capacity: the more important one first',
+      what: 'limited capacity goes to the package with the higher priority',
       packages: heavy,
       capacities: { alpha: 4, beta: 9, gamma: 9 },
       change: ['db@alpha', 'web@beta'],
     },
     {
-      what: 'capacity: what fits exactly fits',
+      what: 'packages may use exactly the full capacity of a node',
       packages: heavy,
       capacities: { alpha: 5 },
       change: ['db@alpha', 'web@alpha'],
     },
-    { what: 'capacity: nowhere', packages: heavy, capacities: { alpha: 4, beta: 2, gamma: 2 }, change: ['db@alpha'] },
-  ])('$what', ({ change, ...told }) => expect(changes(told)).toEqual(change));
+    {
+      what: 'a package is not placed if no node has enough capacity',
+      packages: heavy,
+      capacities: { alpha: 4, beta: 2, gamma: 2 },
+      change: ['db@alpha'],
+    },
+  ])(
+    'packages are assigned to nodes in keeping with their dependencies, mutual exclusions and node capacity: $what',
+    ({ change, ...setup }) => expect(placementChangesFor(setup)).toEqual(change),
+  );
 
-  test('order: dependencies, then priority, then the file', () => {
-    const all = [packageNamed('a', { dependsOn: ['c'] }), packageNamed('b', { priority: 1 }), packageNamed('c')];
-    expect(inOrder(all).map(({ name }) => name)).toEqual(['b', 'c', 'a']);
+  test('packages are placed in order of dependencies, then priority, then position in the configuration file', () => {
+    const all = [makePackage('a', { dependsOn: ['c'] }), makePackage('b', { priority: 1 }), makePackage('c')];
+    expect(inDependencyOrder(all).map(({ name }) => name)).toEqual(['b', 'c', 'a']);
   });
 });
 
-describe('packages that are tied to one node, and packages in the way of others', () => {
-  const web = packageNamed('web', { nodes: ['gamma', 'alpha'] });
-  const mail = packageNamed('mail', { nodes: ['gamma', 'alpha'], dependsOn: ['web'] });
-  const wiki = packageNamed('wiki', { nodes: ['beta', 'alpha'], excludes: ['mail'] });
+describe('dependency groups, and packages that block others', () => {
+  const web = makePackage('web', { nodes: ['gamma', 'alpha'] });
+  const mail = makePackage('mail', { nodes: ['gamma', 'alpha'], dependsOn: ['web'] });
+  const wiki = makePackage('wiki', { nodes: ['beta', 'alpha'], excludes: ['mail'] });
   const packages = [web, mail, wiki];
   const stuck = ['web@alpha', 'mail@gamma halt', 'wiki@alpha'];
-  const stay = [web, mail, packageNamed('wiki', { ...wiki, failover: 'manual' })];
+  const stay = [web, mail, makePackage('wiki', { ...wiki, failover: 'manual' })];
   const placed = (at: string) => ({ packages: { web: { at } } });
-  const returning = [packageNamed('web', { ...web, failback: 'automatic' }), mail, { ...wiki, nodes: ['gamma'] }];
+  const returning = [makePackage('web', { ...web, failback: 'automatic' }), mail, { ...wiki, nodes: ['gamma'] }];
   const two = [
-    packageNamed('web', { nodes: ['alpha', 'beta'] }),
-    packageNamed('db', { nodes: ['beta', 'alpha'] }),
-    packageNamed('mail', { dependsOn: ['web', 'db'] }),
+    makePackage('web', { nodes: ['alpha', 'beta'] }),
+    makePackage('db', { nodes: ['beta', 'alpha'] }),
+    makePackage('mail', { dependsOn: ['web', 'db'] }),
   ];
-  test.each<Row>([
-    { what: 'what is in the way gives way', packages, placements: stuck, change: ['wiki@alpha halt'] },
+  test.each<PlacementCase>([
+    {
+      what: 'a package that blocks another is stopped so that it can move',
+      packages,
+      placements: stuck,
+      change: ['wiki@alpha halt'],
+    },
     { what: 'not at once', packages, placements: stuck, young: /in the way of mail/, change: [] },
     {
-      what: 'also to one that never ran',
+      what: 'a blocking package also makes room for one that has never run',
       packages,
       placements: ['web@alpha', 'mail@', 'wiki@alpha'],
       change: ['wiki@alpha halt'],
     },
     {
-      what: 'also to one that is started by itself on its first node only',
+      what: 'a blocking package makes room for a manual-failover package on its primary node',
       packages: [
         web,
-        packageNamed('shop', { failover: 'manual', nodes: ['alpha', 'beta'] }),
+        makePackage('shop', { failover: 'manual', nodes: ['alpha', 'beta'] }),
         { ...wiki, excludes: ['shop'] },
       ],
       placements: ['web@gamma', 'shop@', 'wiki@alpha'],
       change: ['wiki@alpha halt'],
     },
     {
-      what: 'not to one that an operator alone starts again',
+      what: 'a blocking package does not make room for one that only an operator may restart',
       packages: [
         web,
-        packageNamed('shop', { failover: 'manual', nodes: ['alpha', 'beta'] }),
+        makePackage('shop', { failover: 'manual', nodes: ['alpha', 'beta'] }),
         { ...wiki, excludes: ['shop'] },
       ],
       placements: ['web@gamma', 'shop@beta halt', 'wiki@alpha'],
@@ -127,21 +160,21 @@ describe('packages that are tied to one node, and packages in the way of others'
       change: [],
     },
     {
-      what: 'and both have a place then',
+      what: 'both packages are placed once the blocking one is released',
       packages,
       placements: ['web@alpha', 'mail@gamma halt', 'wiki@alpha halt'],
       released: ['mail', 'wiki'],
       change: ['mail@alpha', 'wiki@beta'],
     },
     {
-      what: 'it goes on its way when the other is there already',
+      what: 'the blocking package completes its move when the other is already placed',
       packages,
       placements: ['web@alpha', 'mail@alpha', 'wiki@alpha halt'],
       released: ['wiki'],
       change: ['wiki@beta'],
     },
     {
-      what: 'nothing returns to a node on which by now something runs that excludes it',
+      what: 'a package does not return to a node that now runs a package that excludes it',
       packages,
       placements: ['web@alpha', 'mail@alpha', 'wiki@alpha halt'],
       nodes: { beta: lost, gamma: lost },
@@ -149,43 +182,48 @@ describe('packages that are tied to one node, and packages in the way of others'
       change: [],
     },
     {
-      what: 'it stays if it has nowhere to go; then the other group goes where all of it can run',
+      what: 'if the blocking package cannot move, the blocked group moves to a node where all of it can run',
       packages,
       placements: stuck,
       nodes: { beta: lost },
       change: ['web@alpha halt'],
     },
     {
-      what: 'if nobody can go nobody goes',
+      what: 'nothing changes if no package has another node available',
       packages,
       placements: stuck,
       nodes: { beta: lost, gamma: lost },
       change: [],
     },
-    { what: 'manual: it stays, and the group goes', packages: stay, placements: stuck, change: ['web@alpha halt'] },
+    {
+      what: 'a blocking package with manual failover stays, and the blocked group moves',
+      packages: stay,
+      placements: stuck,
+      change: ['web@alpha halt'],
+    },
     { what: 'not at once', packages: stay, placements: stuck, young: /apart web/, change: [] },
     {
-      what: 'not from where an operator put it',
+      what: 'a blocked group does not leave the node that an operator chose',
       packages: stay,
       placements: stuck,
       orders: placed('alpha'),
       change: [],
     },
     {
-      what: 'and the others follow',
+      what: 'the dependents follow once their dependency has moved',
       packages: stay,
       placements: ['web@gamma', 'mail@gamma halt', 'wiki@alpha'],
       released: ['mail'],
       change: ['mail@gamma'],
     },
     {
-      what: 'a package is placed where what depends on it can run, too',
-      packages: [packageNamed('web'), packageNamed('mail', { dependsOn: ['web'] }), wiki],
+      what: 'a package is placed on a node where its dependents can also run',
+      packages: [makePackage('web'), makePackage('mail', { dependsOn: ['web'] }), wiki],
       placements: ['wiki@alpha'],
       change: ['web@beta'],
     },
     {
-      what: 'and elsewhere if there is no such node',
+      what: 'a package is still placed if no node can also run its dependents',
       packages,
       placements: ['web@gamma', 'mail@gamma', 'wiki@alpha'],
       nodes: { gamma: lost, beta: lost },
@@ -193,17 +231,17 @@ describe('packages that are tied to one node, and packages in the way of others'
       change: ['web@alpha', 'mail@gamma halt'],
     },
     {
-      what: 'failback: not to where something that runs could not run on',
+      what: 'a package does not fail back to a node where a running dependent could not follow',
       packages: returning,
       placements: ['web@alpha', 'mail@alpha', 'wiki@gamma'],
       change: [],
     },
     {
-      what: 'failback: not to where what depends on it could not run, though it is down yet',
+      what: 'a package does not fail back to a node where a dependent that is still down could not run',
       packages: [
-        packageNamed('web', { failback: 'automatic' }),
-        packageNamed('mail', { dependsOn: ['web'] }),
-        packageNamed('wiki', { excludes: ['mail'], nodes: ['alpha'] }),
+        makePackage('web', { failback: 'automatic' }),
+        makePackage('mail', { dependsOn: ['web'] }),
+        makePackage('wiki', { excludes: ['mail'], nodes: ['alpha'] }),
       ],
       placements: ['web@gamma', 'wiki@alpha'],
       nodes: { gamma: { jobs: { web: { state: 'starting', epoch: null, held: true } } } },
@@ -211,52 +249,61 @@ describe('packages that are tied to one node, and packages in the way of others'
       change: [],
     },
     {
-      what: 'failback: not to where one that is down may be about to run',
+      what: 'a package does not fail back to a node where an excluding package may be about to start',
       packages: [
-        packageNamed('web', { failback: 'automatic' }),
-        packageNamed('wiki', { excludes: ['web'], nodes: ['alpha', 'beta'] }),
+        makePackage('web', { failback: 'automatic' }),
+        makePackage('wiki', { excludes: ['web'], nodes: ['alpha', 'beta'] }),
       ],
       placements: ['web@gamma', 'wiki@beta'],
       nodes: { beta: lost },
       change: [],
     },
     {
-      what: 'failback: else all of it',
+      what: 'a whole dependency group fails back if nothing blocks it',
       packages: returning,
       placements: ['web@alpha', 'mail@alpha', 'wiki@'],
       nodes: { gamma: { jobs: {} } },
       orders: { packages: { wiki: { halted: true } } },
       change: ['mail@alpha halt'],
     },
-    { what: 'two that one depends on are placed together', packages: two, change: ['web@alpha', 'db@alpha'] },
     {
-      what: 'and brought together',
+      what: 'two dependencies of one package are placed on the same node',
+      packages: two,
+      change: ['web@alpha', 'db@alpha'],
+    },
+    {
+      what: 'two dependencies of one package are moved to the same node',
       packages: two,
       placements: ['web@alpha', 'db@beta'],
       change: ['db@beta halt'],
     },
     {
-      what: 'not if that one is halted',
+      what: 'two dependencies stay apart if their common dependent is stopped',
       packages: two,
       placements: ['web@alpha', 'db@beta'],
       orders: { packages: { mail: { halted: true } } },
       change: [],
     },
-  ])('$what', ({ change, ...told }) => expect(changes(told)).toEqual(change));
+  ])(
+    'packages move to join their dependencies or to make room for a blocked package, where that is allowed: $what',
+    ({ change, ...setup }) => expect(placementChangesFor(setup)).toEqual(change),
+  );
 
-  test.each<Told & { what: string; why: string }>([
+  test.each<SnapshotSetup & { what: string; why: string }>([
     {
-      what: 'what it depends on runs where only an operator starts it',
-      packages: [web, packageNamed('mail', { ...mail, failover: 'manual' })],
+      what: 'its dependency runs on a node where only an operator may start it',
+      packages: [web, makePackage('mail', { ...mail, failover: 'manual' })],
       placements: ['web@alpha'],
-      why: 'web runs on alpha; its failover is manual: it starts on gamma by itself, and on no other node',
+      why: 'web runs on alpha; the package is configured with "failover: manual", so it starts automatically only on gamma',
     },
     {
-      what: 'what it depends on runs on none of its nodes',
-      packages: [web, packageNamed('mail', { ...mail, nodes: ['gamma'] })],
+      what: 'its dependency runs on a node that is not in its node list',
+      packages: [web, makePackage('mail', { ...mail, nodes: ['gamma'] })],
       placements: ['web@alpha'],
       orders: placed('alpha'),
-      why: 'web runs on alpha, where mail may not run',
+      why: 'web runs on alpha, where mail is not allowed to run',
     },
-  ])('why it is down: $what', ({ why, ...told }) => expect(decided(told).verdicts['mail']!.why).toEqual([why]));
+  ])('the status explains that a package is down because $what', ({ why, ...setup }) =>
+    expect(decidePlacementFor(setup).verdicts['mail']!.why).toEqual([why]),
+  );
 });

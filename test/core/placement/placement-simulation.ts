@@ -1,68 +1,74 @@
-/** What becomes of packages in time, if all that is decided is carried out: each start and each halt takes a moment. */
-import type { Package } from '../../src/config/cluster.js';
-import { decide } from '../../src/package/placement.js';
-import type { Picture } from '../../src/package/state.js';
-import { ORDERS, picture, shown, type Told } from './pictures.js';
+/**
+ * Simulates package placement over time, assuming that every decision is carried out and each start or stop takes a
+ * moment.
+ */
+import type { Package } from '../../../src/config/cluster.js';
+import { decidePlacements } from '../../../src/core/placement/placement.js';
+import type { ClusterSnapshot } from '../../../src/core/placement/state.js';
+import { EMPTY_ORDERS, makeSnapshot, formatPlacementChanges, type SnapshotSetup } from './snapshots.js';
 
 const MOMENT_MS = 100;
 
-export class Course {
-  /** All changes of the document, as `shown`. */
+export class PlacementSimulation {
+  /** All changes to the cluster state, as formatted by `shown`. */
   readonly changes: string[] = [];
-  readonly #picture: Picture;
+  readonly #snapshot: ClusterSnapshot;
   #since: Record<string, number> = {};
 
-  constructor(packages: Package[], told: Told = {}) {
-    this.#picture = picture({ ...told, packages });
+  constructor(packages: Package[], setup: SnapshotSetup = {}) {
+    this.#snapshot = makeSnapshot({ ...setup, packages });
   }
 
-  /** `web@alpha`, `web@alpha halt`, of each that was ever placed. */
+  /** The placement of every package that was ever placed, such as `web@alpha` or `web@alpha halt`. */
   get placements(): string[] {
-    return shown({ verdicts: {}, change: this.#picture.document.placements });
+    return formatPlacementChanges({ verdicts: {}, change: this.#snapshot.document.placements });
   }
 
-  /** Where it runs, or is to run; null: nowhere. */
+  /** Returns the node on which the package runs or is about to run, or null if there is none. */
   nodeOf(name: string): string | null {
-    const { node = null, state = 'halt' } = this.#picture.document.placements[name] ?? {};
+    const { node = null, state = 'halt' } = this.#snapshot.document.placements[name] ?? {};
     return state === 'run' ? node : null;
   }
 
-  /** From now on. A lost node has lost its packages, and one that is back runs what is still placed there. */
-  set(node: string, is: Partial<Picture['nodes'][string]>): void {
-    const there = this.#picture.nodes[node]!;
+  /**
+   * Changes a node's state from now on. An offline node releases its packages, and a returning node runs whatever is
+   * still placed on it.
+   */
+  set(node: string, is: Partial<ClusterSnapshot['nodes'][string]>): void {
+    const there = this.#snapshot.nodes[node]!;
     Object.assign(there, is);
     if (is.health === undefined) return;
     there.jobs = {};
-    for (const [name, { node: at, state, epoch }] of Object.entries(this.#picture.document.placements)) {
+    for (const [name, { node: at, state, epoch }] of Object.entries(this.#snapshot.document.placements)) {
       if (at !== node) continue;
-      this.#picture.released[name] = is.health === 'lost' || state === 'halt';
+      this.#snapshot.released[name] = is.health === 'lost' || state === 'halt';
       if (is.health === 'alive' && state === 'run') there.jobs[name] = { state: 'running', epoch, held: true };
     }
   }
 
-  /** Until nothing is due any more; false: after so many changes something still was. */
+  /** Runs until no decision is pending. Returns false if placement has not converged after `changesMax` changes. */
   settle(changesMax: number): boolean {
-    const seen = this.#picture;
+    const snapshot = this.#snapshot;
     for (const last = this.changes.length + changesMax; this.changes.length <= last;) {
       const since: Record<string, number> = {};
       let dueAt = Infinity;
-      seen.lasts = (condition, forMs) => {
-        const at = (since[condition] ??= this.#since[condition] ?? seen.now) + forMs;
-        if (seen.now < at) dueAt = Math.min(dueAt, at);
-        return seen.now >= at;
+      snapshot.lasts = (condition, forMs) => {
+        const at = (since[condition] ??= this.#since[condition] ?? snapshot.now) + forMs;
+        if (snapshot.now < at) dueAt = Math.min(dueAt, at);
+        return snapshot.now >= at;
       };
-      const decided = decide(seen, ORDERS);
+      const decided = decidePlacements(snapshot, EMPTY_ORDERS);
       this.#since = since;
-      this.changes.push(...shown(decided));
+      this.changes.push(...formatPlacementChanges(decided));
       if (Object.keys(decided.change).length === 0 && dueAt === Infinity) return true;
-      seen.now = Object.keys(decided.change).length === 0 ? dueAt : seen.now + MOMENT_MS;
+      snapshot.now = Object.keys(decided.change).length === 0 ? dueAt : snapshot.now + MOMENT_MS;
       this.#carryOut(decided.change);
     }
     return false;
   }
 
-  #carryOut(change: ReturnType<typeof decide>['change']): void {
-    const { document, nodes, released } = this.#picture;
+  #carryOut(change: ReturnType<typeof decidePlacements>['change']): void {
+    const { document, nodes, released } = this.#snapshot;
     for (const [name, next] of Object.entries(change)) {
       const epoch = { term: 4, revision: this.changes.length };
       document.placements[name] = { node: next.node, state: next.state, epoch };

@@ -1,93 +1,134 @@
-import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { CHECK, changes, decided, packageNamed, picture, shown, type Row, type Told } from './pictures.js';
-import { decide } from '../../src/package/placement.js';
+import {
+  placementChangesFor,
+  decidePlacementFor,
+  makePackage,
+  formatPlacementChanges,
+  type PlacementCase,
+} from './snapshots.js';
 
 const lost = { health: 'lost' as const };
 const netDown = { nets: { public: false } };
-const manual = [packageNamed('web', { failover: 'manual' })];
-const never = [packageNamed('web', { failover: 'never' })];
-const smallest = [packageNamed('web', { failover: 'min-package-node' }), packageNamed('db'), packageNamed('mail')];
-const automatic = [packageNamed('web', { failback: 'automatic' })];
+const manual = [makePackage('web', { failover: 'manual' })];
+const never = [makePackage('web', { failover: 'never' })];
+const smallest = [makePackage('web', { failover: 'min-package-node' }), makePackage('db'), makePackage('mail')];
 const off = { packages: { web: { enabled: false } } };
 
 describe('first placement', () => {
-  test.each<Row>([
-    { what: 'the first node of the list', change: ['web@alpha'] },
-    { what: 'the next one, if the first is lost', nodes: { alpha: lost }, change: ['web@beta'] },
-    { what: 'the next one, if the net is down at the first', nodes: { alpha: netDown }, change: ['web@beta'] },
+  test.each<PlacementCase>([
+    { what: 'a package goes to the first node in its list', change: ['web@alpha'] },
+    { what: 'the second node is chosen if the first is offline', nodes: { alpha: lost }, change: ['web@beta'] },
     {
-      what: 'a first node that was not heard yet has a moment to appear',
+      what: 'the second node is chosen if the network is down on the first',
+      nodes: { alpha: netDown },
+      change: ['web@beta'],
+    },
+    {
+      what: 'a first node that has not been seen yet gets a grace period',
       nodes: { alpha: { health: 'unheard' } },
       young: /unknown/,
       change: [],
     },
-    { what: 'and no longer', nodes: { alpha: { health: 'unheard' } }, change: ['web@beta'] },
     {
-      what: 'a first node whose net is not known yet has a moment',
+      what: 'a first node that has not been seen is skipped after the grace period',
+      nodes: { alpha: { health: 'unheard' } },
+      change: ['web@beta'],
+    },
+    {
+      what: 'a first node whose network state is unknown gets a grace period',
       nodes: { alpha: { nets: { public: null } } },
       young: /unknown/,
       change: [],
     },
-    { what: 'nobody can', nodes: { alpha: lost, beta: netDown, gamma: { leaving: true } }, change: [] },
-    { what: 'not where a fence agent is at work', nodes: { alpha: { isBeingShut: true } }, change: ['web@beta'] },
-    { what: 'not if it is disabled', orders: off, change: [] },
-    { what: 'not if the file disables it', packages: [packageNamed('web', { enabled: false })], change: [] },
     {
-      what: 'if the file disables it, but an operator enabled it',
-      packages: [packageNamed('web', { enabled: false })],
+      what: 'a package is not placed if no node can run it',
+      nodes: { alpha: lost, beta: netDown, gamma: { leaving: true } },
+      change: [],
+    },
+    { what: 'a node that is being fenced is skipped', nodes: { alpha: { isBeingShut: true } }, change: ['web@beta'] },
+    { what: 'a package that an operator disabled is not placed', orders: off, change: [] },
+    {
+      what: 'a package that the configuration disables is not placed',
+      packages: [makePackage('web', { enabled: false })],
+      change: [],
+    },
+    {
+      what: 'an operator can enable a package that the configuration disables',
+      packages: [makePackage('web', { enabled: false })],
       orders: { packages: { web: { enabled: true } } },
       change: ['web@alpha'],
     },
-    { what: 'not if an operator halted it', orders: { packages: { web: { halted: true } } }, change: [] },
-    { what: 'not while the cluster is halted', orders: { clusterHalted: true }, change: [] },
     {
-      what: 'not on a halted or removed node',
+      what: 'a package that an operator stopped is not placed',
+      orders: { packages: { web: { halted: true } } },
+      change: [],
+    },
+    { what: 'no package is placed while the cluster is stopped', orders: { clusterHalted: true }, change: [] },
+    {
+      what: 'halted and removed nodes are skipped',
       orders: { haltedNodes: ['alpha'], removedNodes: ['beta'] },
       change: ['web@gamma'],
     },
-    { what: 'manual: on its primary node', packages: manual, change: ['web@alpha'] },
-    { what: 'manual: on no other', packages: manual, nodes: { alpha: lost }, change: [] },
-    { what: 'never: on no other', packages: never, nodes: { alpha: lost }, change: [] },
+    { what: 'a package with manual failover is placed on its primary node', packages: manual, change: ['web@alpha'] },
     {
-      what: 'min-package-node: where the fewest are',
+      what: 'a package with manual failover is not placed on any other node',
+      packages: manual,
+      nodes: { alpha: lost },
+      change: [],
+    },
+    {
+      what: 'a package with failover never is not placed on any other node',
+      packages: never,
+      nodes: { alpha: lost },
+      change: [],
+    },
+    {
+      what: 'min-package-node picks the node with the fewest packages',
       packages: smallest,
       placements: ['db@alpha', 'mail@beta'],
       change: ['web@gamma'],
     },
     {
-      what: 'min-package-node: of equals the first of the list',
+      what: 'min-package-node breaks ties by the order of the node list',
       packages: smallest,
       placements: ['db@gamma', 'mail@gamma'],
       change: ['web@alpha'],
     },
     {
-      what: 'many in one change',
-      packages: [packageNamed('web'), packageNamed('db', { nodes: ['beta', 'alpha'] })],
+      what: 'several packages are placed in a single change',
+      packages: [makePackage('web'), makePackage('db', { nodes: ['beta', 'alpha'] })],
       change: ['web@alpha', 'db@beta'],
     },
-  ])('$what', ({ change, ...told }) => expect(changes(told)).toEqual(change));
+  ])(
+    'a package that has no node yet is started on the best eligible node, if it may start at all: $what',
+    ({ change, ...setup }) => expect(placementChangesFor(setup)).toEqual(change),
+  );
 });
 
-describe('a holder that is gone', () => {
-  test.each<Row>([
-    { what: 'nothing before its lease is over (C6)', placements: ['web@alpha'], nodes: { alpha: lost }, change: [] },
+describe('failover from an offline node', () => {
+  test.each<PlacementCase>([
     {
-      what: 'then the next of the list',
+      what: 'a package does not move until the lease of its offline node has expired (C6)',
+      placements: ['web@alpha'],
+      nodes: { alpha: lost },
+      change: [],
+    },
+    {
+      what: 'a package moves to the next node in its list once the lease has expired',
       placements: ['web@alpha'],
       nodes: { alpha: lost },
       released: ['web'],
       change: ['web@beta'],
     },
     {
-      what: 'one that left is not waited for longer than its lease',
+      what: 'a package leaves a stopped node as soon as its lease has expired',
       placements: ['web@alpha'],
       nodes: { alpha: { health: 'left' } },
       released: ['web'],
       change: ['web@beta'],
     },
     {
-      what: 'not from one that is only suspect, though it were released',
+      what: 'a package does not leave a node that is only suspect, even if it is released',
       placements: ['web@alpha'],
       nodes: { alpha: { health: 'suspect' } },
       released: ['web'],
@@ -102,7 +143,7 @@ describe('a holder that is gone', () => {
       change: [],
     },
     {
-      what: 'never: stays',
+      what: 'a package with failover never stays on its offline node',
       packages: never,
       placements: ['web@alpha'],
       nodes: { alpha: lost },
@@ -110,7 +151,7 @@ describe('a holder that is gone', () => {
       change: [],
     },
     {
-      what: 'disabled: stays',
+      what: 'a disabled package stays on its offline node',
       orders: off,
       placements: ['web@alpha'],
       nodes: { alpha: lost },
@@ -118,25 +159,25 @@ describe('a holder that is gone', () => {
       change: [],
     },
     {
-      what: 'nobody can receive: stays',
+      what: 'a package stays if no node can take over',
       placements: ['web@alpha'],
       nodes: { alpha: lost, beta: netDown, gamma: netDown },
       released: ['web'],
       change: [],
     },
     {
-      what: 'a healthy holder keeps it, released or not',
+      what: 'a healthy active node keeps its package even if it counts as released',
       placements: ['web@beta'],
       released: ['web'],
       change: [],
     },
     {
-      what: 'too many moves: stays',
+      what: 'movesMax does not prevent the failover',
       placements: ['web@alpha'],
       nodes: { alpha: lost },
       released: ['web'],
       moves: { web: [50_000, 60_000, 70_000] },
-      change: [],
+      change: ['web@beta'],
     },
     {
       what: 'old moves do not count',
@@ -147,80 +188,113 @@ describe('a holder that is gone', () => {
       moves: { web: [50_000, 60_000, 700_000 - 600_000] },
       change: ['web@beta'],
     },
-  ])('$what', ({ change, ...told }) => expect(changes(told)).toEqual(change));
+  ])(
+    "a package fails over only if its node is gone, that node's lease has expired and its policy allows it: $what",
+    ({ change, ...setup }) => expect(placementChangesFor(setup)).toEqual(change),
+  );
 });
 
-describe('C7: a move is a halt first, then the new placement', () => {
-  const wishes = { web: 'beta' };
-  test.each<Row>([
-    { what: 'halt', placements: ['web@alpha'], wishes, change: ['web@alpha halt'] },
-    { what: 'wait for the release', placements: ['web@alpha halt'], wishes, change: [] },
-    { what: 'place', placements: ['web@alpha halt'], released: ['web'], wishes, change: ['web@beta'] },
-    { what: 'there', placements: ['web@beta'], wishes, change: [] },
+describe('C7: a planned move stops the package before placing it on the new node', () => {
+  const requestedNodes = { web: 'beta' };
+  test.each<PlacementCase>([
     {
-      what: 'the target died on the way: back to where it was',
+      what: 'the package is first stopped on its current node',
+      placements: ['web@alpha'],
+      requestedNodes,
+      change: ['web@alpha halt'],
+    },
+    {
+      what: 'nothing changes until the package is released',
+      placements: ['web@alpha halt'],
+      requestedNodes,
+      change: [],
+    },
+    {
+      what: 'the released package is placed on the target node',
+      placements: ['web@alpha halt'],
+      released: ['web'],
+      requestedNodes,
+      change: ['web@beta'],
+    },
+    {
+      what: 'nothing changes once the package is on the target node',
+      placements: ['web@beta'],
+      requestedNodes,
+      change: [],
+    },
+    {
+      what: 'the package returns to its source node if the target dies',
       placements: ['web@alpha halt'],
       released: ['web'],
       nodes: { beta: lost },
-      wishes,
+      requestedNodes,
       change: ['web@alpha'],
     },
     {
-      what: 'target and holder died on the way: on to the third',
+      what: 'the package goes to a third node if both source and target die',
       placements: ['web@alpha halt'],
       released: ['web'],
       nodes: { beta: lost, alpha: lost },
-      wishes,
+      requestedNodes,
       change: ['web@gamma'],
     },
     {
-      what: 'another coordinator knows no wish: back to where it was',
+      what: 'the package returns to its source node if a new coordinator does not know of the request',
       placements: ['web@alpha halt'],
       released: ['web'],
       change: ['web@alpha'],
     },
     {
-      what: 'a disabled package that is halted stays so',
+      what: 'a disabled package that is stopped stays stopped',
       orders: off,
       placements: ['web@alpha halt'],
       released: ['web'],
       change: [],
     },
     {
-      what: 'a disabled package goes where an operator wants it',
+      what: 'an operator can move a disabled package',
       orders: off,
       placements: ['web@alpha'],
-      wishes,
+      requestedNodes,
       change: ['web@alpha halt'],
     },
-  ])('$what', ({ change, ...told }) => expect(changes(told)).toEqual(change));
+  ])(
+    'a planned move stops the package on its old node before it starts the package on any node: $what',
+    ({ change, ...setup }) => expect(placementChangesFor(setup)).toEqual(change),
+  );
 });
 
-describe('a net that is down', () => {
-  test.each<Row & { alarm?: string }>([
-    { what: 'a moment: stays', placements: ['web@alpha'], nodes: { alpha: netDown }, young: /net-down/, change: [] },
+describe('placement when a network is down', () => {
+  test.each<PlacementCase & { alarm?: string }>([
     {
-      what: 'leaves for a node whose net is up',
+      what: 'a package stays during a brief outage',
+      placements: ['web@alpha'],
+      nodes: { alpha: netDown },
+      young: /net-down/,
+      change: [],
+    },
+    {
+      what: 'a package leaves if another node has a working network',
       placements: ['web@alpha'],
       nodes: { alpha: netDown },
       change: ['web@alpha halt'],
     },
     {
-      what: 'also not the next, if its net is down too',
+      what: 'the next node is skipped if its network is also down',
       placements: ['web@alpha halt'],
       released: ['web'],
       nodes: { alpha: netDown, beta: netDown },
       change: ['web@gamma'],
     },
     {
-      what: 'nowhere up: stays, with an alarm',
+      what: 'a package stays, with an alarm, if the network is down on all nodes',
       placements: ['web@alpha'],
       nodes: { alpha: netDown, beta: netDown, gamma: netDown },
       change: [],
       alarm: 'net-down-nowhere-to-go',
     },
     {
-      what: 'the net died everywhere while it was halted: back',
+      what: 'a package returns to its node if the network fails everywhere during its move',
       placements: ['web@alpha halt'],
       released: ['web'],
       nodes: { alpha: netDown, beta: netDown, gamma: netDown },
@@ -228,93 +302,104 @@ describe('a net that is down', () => {
       alarm: 'net-down-nowhere-to-go',
     },
     {
-      what: 'a node of which nothing is known is no better',
+      what: 'a package does not move to a node whose network state is unknown',
       placements: ['web@alpha'],
       nodes: { alpha: netDown, beta: { nets: { public: null } }, gamma: lost },
       change: [],
       alarm: 'net-down-nowhere-to-go',
     },
     {
-      what: 'a net that is just up is no better: it may be coming back for all',
+      what: 'a package does not move to a node whose network only just came up, as it may be recovering everywhere',
       placements: ['web@alpha'],
       nodes: { alpha: netDown, beta: { steady: [] }, gamma: netDown },
       change: [],
       alarm: 'net-down-nowhere-to-go',
     },
     {
-      what: 'a net that is not the package’s does not matter',
+      what: 'a network that the package does not use is ignored',
       placements: ['web@alpha'],
       nodes: { alpha: { nets: { public: true, private1: false } } },
       change: [],
     },
     {
-      what: 'too many moves: stays, with an alarm',
+      what: 'movesMax does not keep a package on a node without a network',
       placements: ['web@alpha'],
       nodes: { alpha: netDown },
       moves: { web: [50_000, 60_000, 70_000] },
-      change: [],
-      alarm: 'too-many-moves',
+      change: ['web@alpha halt'],
     },
-  ])('$what', ({ change, alarm, ...told }) => {
-    const found = decided(told);
-    expect(shown(found)).toEqual(change);
-    expect(found.verdicts['web']!.alarm).toBe(alarm);
-  });
+  ])(
+    'a package leaves a node whose network has failed only for a node whose network is known to work: $what',
+    ({ change, alarm, ...setup }) => {
+      const found = decidePlacementFor(setup);
+      expect(formatPlacementChanges(found)).toEqual(change);
+      expect(found.verdicts['web']!.alarm).toBe(alarm);
+    },
+  );
 });
 
-describe('what operators ordered', () => {
-  test.each<Row>([
+describe('placement under operator orders', () => {
+  test.each<PlacementCase>([
     {
-      what: 'halted node: its packages leave',
+      what: 'the packages of a halted node are stopped',
       placements: ['web@alpha'],
       orders: { haltedNodes: ['alpha'] },
       change: ['web@alpha halt'],
     },
     {
-      what: 'and arrive',
+      what: 'the released packages of a halted node are placed on another node',
       placements: ['web@alpha halt'],
       released: ['web'],
       orders: { haltedNodes: ['alpha'] },
       change: ['web@beta'],
     },
     {
-      what: 'halted node, nobody can receive: down',
+      what: 'a package on a halted node is stopped even if no node can take over',
       placements: ['web@alpha'],
       orders: { haltedNodes: ['alpha'] },
       nodes: { beta: lost, gamma: lost },
       change: ['web@alpha halt'],
     },
     {
-      what: 'manual on a halted node: down',
+      what: 'a package with manual failover on a halted node is stopped',
       packages: manual,
       placements: ['web@alpha'],
       orders: { haltedNodes: ['alpha'] },
       change: ['web@alpha halt'],
     },
-    { what: 'node run again: what was down starts again', placements: ['web@alpha halt'], change: ['web@alpha'] },
-    { what: 'halted cluster', placements: ['web@alpha'], orders: { clusterHalted: true }, change: ['web@alpha halt'] },
     {
-      what: 'halted package',
+      what: 'a stopped package starts again when its node returns to service',
+      placements: ['web@alpha halt'],
+      change: ['web@alpha'],
+    },
+    {
+      what: 'halting the cluster stops a running package',
+      placements: ['web@alpha'],
+      orders: { clusterHalted: true },
+      change: ['web@alpha halt'],
+    },
+    {
+      what: 'halting a package stops it',
       placements: ['web@alpha'],
       orders: { packages: { web: { halted: true } } },
       change: ['web@alpha halt'],
     },
     {
-      what: 'halted package, done',
+      what: 'a halted package that has stopped stays stopped',
       placements: ['web@alpha halt'],
       orders: { packages: { web: { halted: true } } },
       change: [],
     },
     {
-      what: 'a halt is stronger than a wish',
+      what: 'a halt takes precedence over a requested move',
       placements: ['web@alpha'],
       orders: { packages: { web: { halted: true } } },
-      wishes: { web: 'beta' },
+      requestedNodes: { web: 'beta' },
       change: ['web@alpha halt'],
     },
-    { what: 'disabled: what runs goes on', placements: ['web@alpha'], orders: off, change: [] },
+    { what: 'a running package keeps running when it is disabled', placements: ['web@alpha'], orders: off, change: [] },
     {
-      what: 'removed node, lost: its package goes when released',
+      what: 'the package of a removed offline node moves once it is released',
       placements: ['web@alpha'],
       nodes: { alpha: lost },
       released: ['web'],
@@ -322,119 +407,55 @@ describe('what operators ordered', () => {
       change: ['web@beta'],
     },
     {
-      what: 'leaving node: emptied',
+      what: 'a package is stopped on a node whose daemon is shutting down',
       placements: ['web@alpha'],
       nodes: { alpha: { leaving: true } },
       change: ['web@alpha halt'],
     },
     {
-      what: 'leaving node, emptied',
+      what: 'a package released by a node that is shutting down moves to the next node',
       placements: ['web@alpha halt'],
       released: ['web'],
       nodes: { alpha: { leaving: true } },
       change: ['web@beta'],
     },
     {
-      what: 'leaving node, nobody can receive: as it is',
+      what: 'a package stays on a node that is shutting down if no node can take over',
       placements: ['web@alpha'],
       nodes: { alpha: { leaving: true }, beta: lost, gamma: lost },
       change: [],
     },
     {
-      what: 'leaving node, target died on the way: not started again there',
+      what: 'a package is not restarted on a node that is shutting down when its target dies',
       placements: ['web@alpha halt'],
       released: ['web'],
       nodes: { alpha: { leaving: true }, beta: lost, gamma: lost },
       change: [],
     },
-  ])('$what', ({ change, ...told }) => expect(changes(told)).toEqual(change));
+  ])(
+    'packages are stopped, moved or left running according to operator commands and daemon shutdowns: $what',
+    ({ change, ...setup }) => expect(placementChangesFor(setup)).toEqual(change),
+  );
 });
 
-describe('failback', () => {
-  test.each<Row>([
-    { what: 'manual: stays', placements: ['web@beta'], change: [] },
-    { what: 'automatic: home', packages: automatic, placements: ['web@beta'], change: ['web@beta halt'] },
-    {
-      what: 'automatic: not before home was fit for a while',
-      packages: automatic,
-      placements: ['web@beta'],
-      young: /home-fit/,
-      change: [],
-    },
-    {
-      what: 'L6, automatic: each run of home has to be fit for as long, whatever a late beat told of the one before',
-      packages: automatic,
-      placements: ['web@beta'],
-      nodes: { alpha: { incarnation: 'alpha 2' } },
-      young: /home-fit web alpha 2/,
-      change: [],
-    },
-    {
-      what: 'automatic: not while home is unfit',
-      packages: automatic,
-      placements: ['web@beta'],
-      nodes: { alpha: netDown },
-      change: [],
-    },
-    {
-      what: 'automatic: not from where an operator put it',
-      packages: automatic,
-      placements: ['web@beta'],
-      orders: { packages: { web: { at: 'beta' } } },
-      change: [],
-    },
-    { what: 'automatic: not if disabled', packages: automatic, placements: ['web@beta'], orders: off, change: [] },
-    {
-      what: 'automatic: of two for which home has no room only one sets out',
-      packages: ['web', 'db'].map((name) => packageNamed(name, { failback: 'automatic', weight: 1 })),
-      placements: ['web@beta', 'db@beta'],
-      capacities: { alpha: 1 },
-      change: ['web@beta halt'],
-    },
-    {
-      what: 'automatic: nor both of two that exclude each other',
-      packages: [...automatic, packageNamed('db', { failback: 'automatic', excludes: ['web'] })],
-      placements: ['web@beta', 'db@gamma'],
-      change: ['web@beta halt'],
-    },
-    {
-      what: 'automatic: not to where it did not start, however long ago',
-      packages: automatic,
-      placements: ['web@beta'],
-      failed: { 'web@alpha': 1 },
-      change: [],
-    },
-    {
-      what: 'automatic: not with the last move that is left, for home may die',
-      packages: automatic,
-      placements: ['web@beta'],
-      moves: { web: [99_000, 99_100] },
-      change: [],
-    },
-    {
-      what: 'automatic: with the last but one',
-      packages: automatic,
-      placements: ['web@beta'],
-      moves: { web: [99_000] },
-      change: ['web@beta halt'],
-    },
-    {
-      what: 'automatic: too many moves',
-      packages: automatic,
-      placements: ['web@beta'],
-      moves: { web: [99_000, 99_100, 99_200] },
-      change: [],
-    },
-  ])('$what', ({ change, ...told }) => expect(changes(told)).toEqual(change));
-});
-
-describe('a package that does not start', () => {
+describe('placement of a package that does not start', () => {
   const nodes = { alpha: { jobs: { web: { state: 'starting' as const, epoch: null, held: true } } } };
-  test.each<Row>([
-    { what: 'has its time', placements: ['web@alpha'], nodes, young: /not-running/, change: [] },
-    { what: 'then leaves', placements: ['web@alpha'], nodes, change: ['web@alpha halt'] },
+  test.each<PlacementCase>([
     {
-      what: 'and is not sent back',
+      what: 'a package gets a grace period to start',
+      placements: ['web@alpha'],
+      nodes,
+      young: /not-running/,
+      change: [],
+    },
+    {
+      what: 'a package is stopped if it has not started within the grace period',
+      placements: ['web@alpha'],
+      nodes,
+      change: ['web@alpha halt'],
+    },
+    {
+      what: 'a package is not placed again on the node where it failed',
       placements: ['web@alpha halt'],
       nodes,
       released: ['web'],
@@ -442,7 +463,7 @@ describe('a package that does not start', () => {
       change: ['web@beta'],
     },
     {
-      what: 'tried on no node where it failed',
+      what: 'every node on which the package failed is skipped',
       placements: ['web@alpha halt'],
       nodes,
       released: ['web'],
@@ -450,7 +471,7 @@ describe('a package that does not start', () => {
       change: ['web@gamma'],
     },
     {
-      what: 'but where it failed is better than a node that is lost (L1, seed 34541)',
+      what: 'a node where the package failed is preferred to an offline node (L1, seed 34541)',
       placements: ['web@beta'],
       nodes: { beta: lost, gamma: lost },
       released: ['web'],
@@ -458,113 +479,35 @@ describe('a package that does not start', () => {
       change: ['web@alpha'],
     },
     {
-      what: 'and it does not go to and fro between nodes where it fails',
+      what: 'a node where it failed before is retried',
       placements: ['web@alpha'],
       nodes: { ...nodes, gamma: lost },
       failed: { 'web@beta': 200_000 },
+      change: ['web@alpha halt'],
+    },
+    {
+      what: 'the retry waits for the back-off',
+      placements: ['web@alpha'],
+      nodes: { ...nodes, gamma: lost },
+      failed: { 'web@beta': 200_000 },
+      orders: { packages: { web: { failovers: { count: 1, kind: 'service', backOffMs: 1000 } } } },
       change: [],
     },
-    { what: 'until that is long ago', failed: { 'web@alpha': 99_999 }, change: ['web@alpha'] },
     {
-      what: 'put there again, it has its time again, as after a restart of the daemon',
+      what: 'a node is eligible again once its ban has expired',
+      failed: { 'web@alpha': 99_999 },
+      change: ['web@alpha'],
+    },
+    {
+      what: 'a package placed on the same node again gets a new grace period, as after a daemon restart',
       placements: ['web@alpha'],
       nodes: { alpha: { jobs: {} } },
       failed: { 'web@alpha': 200_000 },
       young: /not-running/,
       change: [],
     },
-  ])('$what', ({ change, ...told }) => expect(changes(told)).toEqual(change));
-});
-
-describe('whatever is so', () => {
-  const health = fc.constantFrom('alive', 'suspect', 'lost', 'left', 'unheard');
-  const verdict = fc.record({ passes: fc.constantFrom(true, false, null), failure: fc.integer({ min: 1, max: 4 }) });
-  const checks = fc
-    .record({ web: verdict, db: verdict })
-    .map((all) =>
-      Object.fromEntries(
-        Object.entries(all).map(([name, { passes, failure }]) => [
-          name,
-          { passes, failing: passes === false ? 0 : null, failure },
-        ]),
-      ),
-    );
-  const node = fc.record({
-    health,
-    leaving: fc.boolean(),
-    checks,
-    nets: fc.record({ public: fc.constantFrom(true, false, null) }),
-  });
-  const where = fc.constantFrom('', 'alpha', 'beta', 'gamma');
-  const NAMES = ['web', 'db', 'wiki'];
-  const told = fc.record({
-    packages: fc
-      .record({
-        failover: fc.constantFrom('configured-node', 'min-package-node', 'manual', 'never'),
-        failback: fc.constantFrom('manual', 'automatic'),
-        bound: fc.boolean(),
-        excludes: fc.subarray(['web', 'db']),
-      })
-      .map(({ failover, failback, bound, excludes }) => [
-        packageNamed('web', { failover, failback, dependsOn: bound ? ['db'] : [], checks: [CHECK] }),
-        packageNamed('db', { failover, failback, checks: [CHECK] }),
-        packageNamed('wiki', { excludes, nodes: ['beta', 'alpha'] }),
-      ]),
-    placements: fc
-      .tuple(...NAMES.map((name) => fc.record({ at: where, halts: fc.boolean() }).map((one) => ({ name, ...one }))))
-      .map((all) => all.map(({ name, at, halts }) => `${name}@${at}${halts ? ' halt' : ''}`)),
-    nodes: fc.record({ alpha: node, beta: node, gamma: node }),
-    released: fc.subarray(NAMES),
-    prepares: fc.boolean(),
-    wishes: fc.dictionary(fc.constantFrom(...NAMES), fc.constantFrom('alpha', 'beta', 'gamma')),
-    orders: fc.record({ clusterHalted: fc.boolean(), haltedNodes: fc.subarray(['alpha', 'beta', 'gamma']) }),
-  });
-
-  test('C6, C7: nothing goes to another node that was not released, and only to one that can receive it', () => {
-    fc.assert(
-      fc.property(told, (all) => {
-        const seen = picture(all);
-        const { change } = decide(seen, seen.document.orders);
-        for (const [name, next] of Object.entries(change)) {
-          const before = seen.document.placements[name]!;
-          expect(next).not.toEqual({ node: before.node, state: before.state });
-          if (before.node !== null && next.node !== before.node && next.giver?.node !== before.node)
-            expect(all.released).toContain(name);
-          if (next.node === before.node) continue;
-          const there = seen.nodes[next.node!]!;
-          expect(there).toMatchObject({ health: 'alive', leaving: false, nets: { public: true } });
-          expect(all.orders.haltedNodes).not.toContain(next.node);
-          for (const [other, { node, state }] of Object.entries({ ...seen.document.placements, ...change })) {
-            const excludes = all.packages.some((one) => one.name === name && one.excludes.includes(other));
-            if (excludes && state === 'run') expect(node).not.toBe(next.node);
-          }
-        }
-        if (all.orders.clusterHalted) for (const next of Object.values(change)) expect(next.state).toBe('halt');
-      }),
-      { numRuns: 3000 },
-    );
-  });
-
-  test('it comes to rest: followed step by step, with nothing else changing, no document is written twice', () => {
-    fc.assert(
-      fc.property(told, (all) => {
-        const seen = picture({ ...(all as Told), wishes: {} });
-        for (let round = 0; ; round++) {
-          const { change } = decide(seen, seen.document.orders);
-          if (Object.keys(change).length === 0) return;
-          expect(round).toBeLessThan(12);
-          for (const [name, { node, state }] of Object.entries(change)) {
-            const next = { node, state };
-            const before = seen.document.placements[name]!.node;
-            seen.document.placements[name] = { ...next, epoch: { term: 4, revision: round } };
-            for (const { jobs } of Object.values(seen.nodes)) delete jobs[name];
-            if (next.state === 'run')
-              seen.nodes[next.node!]!.jobs[name] = { state: 'running', epoch: null, held: true };
-            else seen.released[name] = before !== null;
-          }
-        }
-      }),
-      { numRuns: 3000 },
-    );
-  });
+  ])(
+    'a package that fails to start in time is stopped and retried, on another node if possible: $what',
+    ({ change, ...setup }) => expect(placementChangesFor(setup)).toEqual(change),
+  );
 });

@@ -1,81 +1,84 @@
 import { describe, expect, test } from 'vitest';
-import { changes, packageNamed, type Row } from './pictures.js';
+import { placementChangesFor, makePackage, type PlacementCase } from './snapshots.js';
 
 const lost = { health: 'lost' as const };
 
-describe('C7: a move that can be prepared is one change', () => {
-  const wishes = { web: 'beta' };
+describe('C7: a prepared move needs only one change of the cluster state', () => {
+  const requestedNodes = { web: 'beta' };
   const prepares = true;
-  const moving = { placements: ['web@beta from alpha'], wishes };
-  const together = [packageNamed('web'), packageNamed('db', { dependsOn: ['web'] })];
-  test.each<Row>([
+  const moving = { placements: ['web@beta from alpha'], requestedNodes };
+  const together = [makePackage('web'), makePackage('db', { dependsOn: ['web'] })];
+  test.each<PlacementCase>([
     {
-      what: 'the new node, and who gives',
+      what: 'one change names both the target node and the source node',
       placements: ['web@alpha'],
       prepares,
-      wishes,
+      requestedNodes,
       change: ['web@beta from alpha'],
     },
     {
-      what: 'one that was halted half way waits for its giver',
-      ...{ placements: ['web@beta halt from alpha'], wishes, prepares },
+      what: 'a package that was stopped in the middle of a move waits for its source node',
+      ...{ placements: ['web@beta halt from alpha'], requestedNodes, prepares },
       change: [],
     },
-    { what: 'there is nothing to do until it has come', prepares, ...moving, change: [] },
+    { what: 'nothing changes while the package is on its way to the target', prepares, ...moving, change: [] },
     {
-      what: 'its holder is not heard: a halt could only be late',
+      what: 'the package is only stopped if its active node is suspect',
       placements: ['web@alpha'],
       nodes: { alpha: { health: 'suspect' } },
       prepares,
-      wishes,
+      requestedNodes,
       change: ['web@alpha halt'],
     },
     {
-      what: 'what hangs together is halted first',
+      what: 'the dependents of the package are stopped first',
       packages: together,
       placements: ['web@alpha', 'db@alpha'],
       prepares,
-      wishes,
+      requestedNodes,
       change: ['db@alpha halt'],
     },
     {
-      what: 'who is about to receive one gives none meanwhile',
-      packages: [packageNamed('web'), packageNamed('db')],
+      what: 'a node that is receiving one package does not start a prepared move of another',
+      packages: [makePackage('web'), makePackage('db')],
       placements: ['web@beta from alpha', 'db@beta'],
       prepares,
-      wishes: { web: 'beta', db: 'gamma' },
+      requestedNodes: { web: 'beta', db: 'gamma' },
       change: ['db@beta halt'],
     },
     {
-      what: 'the new node dies before it was told: back',
+      what: 'the package returns if the target dies before it was told to start',
       ...moving,
       nodes: { beta: lost },
-      givers: { web: 'alpha' },
+      sourceNodes: { web: 'alpha' },
       prepares,
       change: ['web@alpha'],
     },
     {
-      what: 'the new node does not store the order: back',
+      what: 'the package returns if the target does not store the new placement',
       ...moving,
       nodes: { beta: { hasStored: false, isBehind: true } },
-      givers: { web: 'alpha' },
+      sourceNodes: { web: 'alpha' },
       prepares,
       change: ['web@alpha'],
     },
     {
-      what: 'the new node dies, and the giver can store nothing: no way back',
+      what: 'the package does not return if the target dies and the source cannot write its state',
       ...moving,
       nodes: { alpha: { stores: false }, beta: lost },
-      givers: { web: 'alpha' },
+      sourceNodes: { web: 'alpha' },
       prepares,
       change: [],
     },
     {
-      what: 'the new node dies after it was told: it may have it until its lease is over',
+      what: 'if the target dies after it was told to start, the package waits for its lease to expire',
       ...moving,
       nodes: { beta: lost },
       prepares,
       change: [],
     },
-  ])('$what', ({ change, ...told }) => expect(changes(told)).toEqual(change));
+  ])(
+    'a two-phase package move, which records the target before the source stops, is used, completed or undone only when safe: $what',
+    ({ change, ...setup }) => expect(placementChangesFor(setup)).toEqual(change),
+  );
 });

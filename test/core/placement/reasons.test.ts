@@ -1,15 +1,18 @@
-/** Every node can say why a package is where it is, after a restart too, and when whoever decided is dead. */
+/**
+ * Tests that every node can report why a package is where it is, even after a restart and after the deciding
+ * coordinator has died.
+ */
 import { expect, it } from 'vitest';
-import { SimulatorLab } from '../../drivers/simulator/lab.js';
-import { loadScenario } from '../../src/drill/load.js';
-import { parseFault } from '../../src/drill/scenario.js';
-import type { PackageStatus } from '../../src/status.js';
+import { SimulatorLab } from '../../../drivers/simulator/lab.js';
+import { loadScenario } from '../../../src/simulation/load.js';
+import { parseFault } from '../../../drivers/scenario/scenario.js';
+import type { PackageStatus } from '../../../src/core/status.js';
 
 async function webOn(lab: SimulatorLab, node: string): Promise<PackageStatus | undefined> {
   return (await lab.status(node))?.packages.find(({ name }) => name === 'web');
 }
 
-it('after the coordinator died and the others were started anew', async () => {
+it('every node still reports why a package moved after the coordinator died and the other nodes restarted', async () => {
   const lab = new SimulatorLab({ seed: 1 });
   const scenario = loadScenario('node-off-three');
   await lab.build(scenario);
@@ -19,10 +22,10 @@ it('after the coordinator died and the others were started anew', async () => {
   const { coordinator } = (await lab.status('alpha'))!.membership!;
   const others = ['alpha', 'beta', 'gamma'].filter((node) => node !== coordinator);
   const to = others.find((node) => node !== 'alpha')!;
-  expect((await lab.operate('gamma', ['package', 'move', 'web', '--to', to])).code).toBe(0);
-  await lab.inflict(parseFault(`power-off ${coordinator}`));
+  expect((await lab.runCommand('gamma', ['package', 'move', 'web', '--to', to])).code).toBe(0);
+  await lab.injectFault(parseFault(`power-off ${coordinator}`));
   await lab.runUntil(lab.now() + 3000);
-  for (const node of others) await lab.inflict(parseFault(`restart ${node}`));
+  for (const node of others) await lab.injectFault(parseFault(`restart ${node}`));
   await lab.runUntil(lab.now() + 4000);
   for (const node of others)
     expect(await webOn(lab, node)).toMatchObject({

@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
-import type { ClusterRequest } from '../../src/request.js';
-import { missing } from '../../src/package/missing.js';
-import { planOf, withoutStale } from '../../src/package/order.js';
-import { EPOCH, ORDERS, packageNamed, picture, type Told } from './pictures.js';
+import type { ClusterRequest } from '../../../src/core/request.js';
+import { unmetRequestConditions } from '../../../src/core/placement/request-progress.js';
+import { planRequest, withoutStalePackageNodePins } from '../../../src/core/placement/request-planning.js';
+import { SAMPLE_EPOCH, EMPTY_ORDERS, makePackage, makeSnapshot, type SnapshotSetup } from './snapshots.js';
 
 const lost = { health: 'lost' as const };
 const netDown = { nets: { public: false } };
@@ -11,11 +11,11 @@ const halted = { packages: { web: { halted: true } } };
 interface Row {
   what: string;
   request: ClusterRequest;
-  told?: Told;
-  /** Node that was asked. */
+  told?: SnapshotSetup;
+  /** The node that received the request. */
   node?: string;
   at?: Record<string, string>;
-  /** `refused: ...`, `done: ...`, or the text of the plan. */
+  /** The expected outcome: `refused: ...`, `done: ...`, or the text of the plan. */
   says: string;
 }
 
@@ -23,354 +23,398 @@ const move = (to?: string): ClusterRequest => ({ ask: 'package-move', package: '
 const start = (to?: string): ClusterRequest => ({ ask: 'package-start', package: 'web', ...(to ? { to } : {}) });
 const placements = ['web@alpha'];
 
-function said({ request, told, node = 'alpha', at = {} }: Row): string {
-  const planned = planOf(picture(told), { node, request, at });
+function outcomeText({ request, told, node = 'alpha', at = {} }: Row): string {
+  const planned = planRequest(makeSnapshot(told), { node, request, at });
   if ('refused' in planned) return `refused: ${planned.refused}`;
   return 'done' in planned ? `done: ${planned.done}` : planned.plan.text;
 }
 
-describe('what comes of a request', () => {
+describe('planning an operator request', () => {
   test.each<Row>([
-    { what: 'move', request: move(), told: { placements }, says: 'web goes from alpha to beta' },
-    { what: 'move to a node', request: move('gamma'), told: { placements }, says: 'web goes from alpha to gamma' },
     {
-      what: 'move to where it runs',
+      what: 'a move without a target picks the next node',
+      request: move(),
+      told: { placements },
+      says: 'web moves from alpha to beta',
+    },
+    {
+      what: 'a move goes to the requested node',
+      request: move('gamma'),
+      told: { placements },
+      says: 'web moves from alpha to gamma',
+    },
+    {
+      what: 'a move to the current node is reported as already done',
       request: move('alpha'),
       told: { placements },
-      says: 'done: web runs on alpha already',
+      says: 'done: web is already running on alpha',
     },
     {
-      what: 'move, nobody can receive',
+      what: 'a move is refused if no node can take over',
       request: move(),
       told: { placements, nodes: { beta: lost, gamma: netDown } },
-      says: 'refused: no other node can receive web: beta is lost, gamma has its net public down',
+      says: 'refused: no other node can take over web: beta is offline; network public is down on gamma',
     },
     {
-      what: 'move to a node that cannot receive',
+      what: 'a move to a node that is out of service is refused',
       request: move('beta'),
       told: { placements, orders: { haltedNodes: ['beta'] } },
-      says: 'refused: no other node can receive web: beta is halted',
+      says: 'refused: no other node can take over web: an operator took beta out of service',
     },
     {
-      what: 'move to a node that is none of its own',
+      what: 'a move to a node outside the node list of the package is refused',
       request: move('gamma'),
-      told: { placements, packages: [packageNamed('web', { nodes: ['alpha', 'beta'] })] },
-      says: 'refused: no other node can receive web: gamma is not a node of web',
+      told: { placements, packages: [makePackage('web', { nodes: ['alpha', 'beta'] })] },
+      says: 'refused: no other node can take over web: gamma is not in the node list of web',
     },
     {
-      what: 'move, asked again after another coordinator has done it',
+      what: 'a repeated move is reported as done if another coordinator completed it',
       request: move(),
       at: { web: 'alpha' },
       told: { placements: ['web@beta'] },
-      says: 'done: web runs on beta now',
+      says: 'done: web is now running on beta',
     },
     {
-      what: 'move, asked again while another coordinator has only begun it',
+      what: 'a repeated move continues if another coordinator only began it',
       request: move(),
       at: { web: 'alpha' },
       told: { placements: ['web@beta'], nodes: { beta: { jobs: {} } } },
-      says: 'web goes from alpha to beta',
+      says: 'web moves from alpha to beta',
     },
     {
-      what: 'move, asked again after the node that another coordinator chose is lost',
+      what: 'a repeated move picks a new target if the earlier target is offline',
       request: move(),
       at: { web: 'alpha' },
       told: { placements: ['web@beta'], nodes: { beta: lost } },
-      says: 'web goes from beta to alpha',
+      says: 'web moves from beta to alpha',
     },
     {
-      what: 'move of a halted package',
+      what: 'a move of a stopped package is refused',
       request: move(),
       told: { placements: ['web@alpha halt'], orders: halted },
-      says: 'refused: web is halted; do: baton package start web',
+      says: 'refused: web is stopped. To start it, run: baton package start web',
     },
     {
-      what: 'move in a halted cluster',
+      what: 'a move in a stopped cluster is refused',
       request: move(),
       told: { placements, orders: { clusterHalted: true } },
-      says: 'refused: the cluster is halted; do: baton cluster run',
+      says: 'refused: the cluster is stopped. To start it, run: baton cluster run',
     },
     {
-      what: 'move of one that never moves',
+      what: 'a move of a package with failover never is refused',
       request: move('beta'),
-      told: { placements, packages: [packageNamed('web', { failover: 'never' })] },
-      says: 'refused: the failover of web is never: it runs on alpha only',
+      told: { placements, packages: [makePackage('web', { failover: 'never' })] },
+      says: 'refused: web is configured with "failover: never", so it can run only on alpha',
     },
     {
-      what: 'move of one that is moved by hand only',
+      what: 'a move of a package with manual failover is accepted',
       request: move(),
-      told: { placements, packages: [packageNamed('web', { failover: 'manual' })] },
-      says: 'web goes from alpha to beta',
+      told: { placements, packages: [makePackage('web', { failover: 'manual' })] },
+      says: 'web moves from alpha to beta',
     },
     {
-      what: 'start of what was halted: where it was',
+      what: 'a stopped package starts on its previous node',
       request: start(),
       told: { placements: ['web@beta halt'], orders: halted },
       says: 'web starts on beta',
     },
     {
-      what: 'start of what was never placed',
+      what: 'a package that was never placed starts on its first node',
       request: start(),
       told: { orders: { packages: { web: { enabled: false } } } },
       says: 'web starts on alpha',
     },
     {
-      what: 'start of what ran on a node that is lost, as it said last',
+      what: 'a package last reported running on an offline node starts on another node',
       request: start(),
-      told: { placements, packages: [packageNamed('web', { failover: 'manual' })], nodes: { alpha: lost } },
+      told: { placements, packages: [makePackage('web', { failover: 'manual' })], nodes: { alpha: lost } },
       says: 'web starts on beta',
     },
     {
-      what: 'move to a node that is lost, where it ran, as it said last',
+      what: 'a move to the offline node that last ran the package is refused',
       request: move('alpha'),
       told: { placements, nodes: { alpha: lost } },
-      says: 'refused: no other node can receive web: no other node may run it',
+      says: 'refused: no other node can take over web: no other node is allowed to run the package',
     },
     {
-      what: 'move to a node that is heard while it is being shut (seed 204080)',
+      what: 'a move to an online node that is being fenced is refused (seed 204080)',
       request: move('beta'),
       told: { placements, nodes: { beta: { isBeingShut: true } } },
-      says: 'refused: no other node can receive web: beta is being shut by a fence agent',
+      says: 'refused: no other node can take over web: beta is being fenced',
     },
-    { what: 'start of what runs', request: start(), told: { placements }, says: 'done: web runs on alpha already' },
     {
-      what: 'start elsewhere of what runs',
+      what: 'a start of a running package is reported as already done',
+      request: start(),
+      told: { placements },
+      says: 'done: web is already running on alpha',
+    },
+    {
+      what: 'a start of a running package on another node is refused',
       request: start('beta'),
       told: { placements },
-      says: 'refused: web runs on alpha; do: baton package move web --to beta',
+      says: 'refused: web is already running on alpha. To move it, run: baton package move web --to beta',
     },
     {
-      what: 'start, nobody can',
+      what: 'a start is refused if no node can run the package',
       request: start(),
       told: { nodes: { alpha: lost, beta: lost, gamma: { leaving: true } } },
-      says: 'refused: no node can start web: alpha is lost, beta is lost, gamma is about to stop',
+      says: 'refused: no node can start web: alpha is offline; beta is offline; batond on gamma is stopping',
     },
     {
-      what: 'takeover',
+      what: 'a takeover moves the packages to the requesting node',
       request: { ask: 'takeover', node: 'alpha' },
       node: 'gamma',
       told: { placements },
-      says: 'web goes from alpha to gamma',
+      says: 'web moves from alpha to gamma',
     },
     {
-      what: 'takeover of nothing',
+      what: 'a takeover from a node without packages is reported as done',
       request: { ask: 'takeover', node: 'beta' },
       node: 'gamma',
       told: { placements },
-      says: 'done: beta runs nothing',
+      says: 'done: beta is not running any packages',
     },
     {
-      what: 'takeover of itself',
+      what: 'a takeover from the requesting node itself is refused',
       request: { ask: 'takeover', node: 'alpha' },
       told: { placements },
-      says: 'refused: alpha is this node; to empty it, do: baton surrender',
+      says: 'refused: alpha is this node. To move its packages to other nodes, run: baton surrender',
     },
     {
-      what: 'takeover that cannot be',
+      what: 'a takeover is refused if the network of the requesting node is down',
       request: { ask: 'takeover', node: 'alpha' },
       node: 'gamma',
       told: { placements, nodes: { gamma: netDown } },
-      says: 'refused: gamma cannot receive web: gamma has its net public down',
+      says: 'refused: gamma cannot take over web: network public is down on gamma',
     },
-    { what: 'surrender', request: { ask: 'surrender' }, told: { placements }, says: 'web goes from alpha to beta' },
     {
-      what: 'surrender to a node',
+      what: 'a surrender moves the packages to the next node',
+      request: { ask: 'surrender' },
+      told: { placements },
+      says: 'web moves from alpha to beta',
+    },
+    {
+      what: 'a surrender moves the packages to the requested node',
       request: { ask: 'surrender', to: 'gamma' },
       told: { placements },
-      says: 'web goes from alpha to gamma',
+      says: 'web moves from alpha to gamma',
     },
     {
-      what: 'surrender: all or nothing',
+      what: 'a surrender is refused if any one package cannot move',
       request: { ask: 'surrender' },
       told: {
         placements: ['web@alpha', 'db@alpha'],
-        packages: [packageNamed('web'), packageNamed('db', { nodes: ['alpha', 'gamma'] })],
+        packages: [makePackage('web'), makePackage('db', { nodes: ['alpha', 'gamma'] })],
         nodes: { gamma: lost },
       },
-      says: 'refused: no other node can receive db: gamma is lost',
+      says: 'refused: no other node can take over db: gamma is offline',
     },
     {
-      what: 'surrender: what it gives counts where it gives it',
+      what: 'a surrender counts each moved package against the capacity of its target',
       request: { ask: 'surrender' },
       told: {
         placements: ['web@alpha', 'db@alpha'],
-        packages: [packageNamed('web', { weight: 1 }), packageNamed('db', { weight: 1 })],
+        packages: [makePackage('web', { weight: 1 }), makePackage('db', { weight: 1 })],
         capacities: { beta: 1 },
       },
-      says: 'web goes from alpha to beta, db goes from alpha to gamma',
+      says: 'web moves from alpha to beta, db moves from alpha to gamma',
     },
     {
-      what: 'node halt',
+      what: 'halting a node moves its packages away',
       request: { ask: 'node-halt', node: 'alpha' },
       told: { placements },
-      says: 'alpha is halted: web goes to beta',
+      says: 'alpha is out of service: web moves to beta',
     },
     {
-      what: 'node halt with nobody to receive',
+      what: 'halting a node leaves its package down if no other node can take it',
       request: { ask: 'node-halt', node: 'alpha' },
       told: { placements, nodes: { beta: lost, gamma: lost } },
-      says: 'alpha is halted: web is down (alpha is halted; beta is lost; gamma is lost)',
+      says: 'alpha is out of service: web is down (an operator took alpha out of service; beta is offline; gamma is offline)',
     },
     {
-      what: 'removal of a node that lives',
+      what: 'removing an online node that is still in service is refused',
       request: { ask: 'node-remove', node: 'beta' },
       says:
-        'refused: beta is alive: first say baton node halt beta, then remove it, and stop batond there last; ' +
-        'if it is stopped before, the others may be left without quorum',
+        'refused: beta is online and has not been taken out of service. First run "baton node halt beta", then remove the node, and stop batond on it last. ' +
+        'If you stop batond earlier, the other nodes may lose their quorum',
     },
     {
-      what: 'removal of a node that lives and is halted',
+      what: 'removing an online node that is halted is accepted',
       request: { ask: 'node-remove', node: 'beta' },
       told: { orders: { haltedNodes: ['beta'] } },
-      says: 'beta is removed: it runs nothing; now batond can be stopped there',
+      says: 'beta is removed from the cluster: it has no packages to move. You can now stop batond on beta',
     },
     {
-      what: 'removal of the last node that lives',
+      what: 'removing the last online node is refused',
       request: { ask: 'node-remove', node: 'beta' },
       told: { orders: { haltedNodes: ['beta'], removedNodes: ['alpha'] }, nodes: { gamma: lost } },
       says:
-        'refused: beta is alive, and no other node that is alive could go on without it; ' +
-        'to stop all packages: baton cluster halt',
+        'refused: beta cannot be removed, because no other node is online. ' +
+        'To stop all packages, run: baton cluster halt',
     },
     {
-      what: 'removal of a lost node',
+      what: 'removing an offline node is accepted',
       request: { ask: 'node-remove', node: 'beta' },
       told: { nodes: { beta: lost } },
-      says: 'beta is removed: it runs nothing',
+      says: 'beta is removed from the cluster: it has no packages to move',
     },
-    { what: 'cluster halt', request: { ask: 'cluster-halt' }, told: { placements }, says: 'halted: web' },
-  ])('$what', (row) => expect(said(row)).toBe(row.says));
+    {
+      what: 'halting the cluster stops its packages',
+      request: { ask: 'cluster-halt' },
+      told: { placements },
+      says: 'the cluster is stopped (stopped packages: web)',
+    },
+  ])("an operator's command is planned, reported as already done, or refused with a reason: $what", (row) =>
+    expect(outcomeText(row)).toBe(row.says),
+  );
 
-  test.each<[string, ClusterRequest, Told, object]>([
-    ['disable', { ask: 'package-disable', package: 'web' }, {}, { packages: { web: { enabled: false } } }],
+  test.each<[string, ClusterRequest, SnapshotSetup, object]>([
     [
-      'enable keeps the rest',
+      'disabling a package marks it as disabled',
+      { ask: 'package-disable', package: 'web' },
+      {},
+      { packages: { web: { enabled: false } } },
+    ],
+    [
+      'enabling a package keeps its other settings',
       { ask: 'package-enable', package: 'web' },
       { orders: halted },
       { packages: { web: { halted: true, enabled: true } } },
     ],
-    ['start', start(), { orders: halted }, { packages: { web: { halted: false } } }],
-    ['a move is remembered against failback', move('gamma'), { placements }, { packages: { web: { at: 'gamma' } } }],
     [
-      'node run takes back halt and removal',
+      'starting a package clears its halted flag',
+      start(),
+      { orders: halted },
+      { packages: { web: { halted: false } } },
+    ],
+    [
+      'a move records the chosen node, to prevent a failback',
+      move('gamma'),
+      { placements },
+      { packages: { web: { at: 'gamma' } } },
+    ],
+    [
+      'node run undoes both a halt and a removal',
       { ask: 'node-run', node: 'beta' },
       { orders: { haltedNodes: ['beta', 'gamma'], removedNodes: ['beta'] } },
       { haltedNodes: ['gamma'], removedNodes: [] },
     ],
     [
-      'node halt, twice is once',
+      'halting a node twice lists it only once',
       { ask: 'node-halt', node: 'beta' },
       { orders: { haltedNodes: ['beta'] } },
       { haltedNodes: ['beta'] },
     ],
-  ])('orders: %s', (_what, request, told, orders) => {
-    const planned = planOf(picture(told), { node: 'alpha', request, at: {} });
+  ])("an operator's command updates the settings stored in the cluster state: %s", (_what, request, told, orders) => {
+    const planned = planRequest(makeSnapshot(told), { node: 'alpha', request, at: {} });
     expect('plan' in planned && planned.plan.orders).toMatchObject(orders);
   });
 });
 
-describe('packages that others depend on, or exclude', () => {
-  const web = packageNamed('web', { nodes: ['gamma', 'alpha'] });
-  const mail = packageNamed('mail', { nodes: ['alpha', 'gamma'], dependsOn: ['web'] });
-  const wiki = packageNamed('wiki', { nodes: ['beta', 'alpha'], excludes: ['mail'] });
+describe('requests for packages with dependencies or exclusions', () => {
+  const web = makePackage('web', { nodes: ['gamma', 'alpha'] });
+  const mail = makePackage('mail', { nodes: ['alpha', 'gamma'], dependsOn: ['web'] });
+  const wiki = makePackage('wiki', { nodes: ['beta', 'alpha'], excludes: ['mail'] });
   const packages = [web, mail, wiki];
   const startMail = (to?: string): ClusterRequest => ({ ask: 'package-start', package: 'mail', ...(to ? { to } : {}) });
-  const byHand = [web, packageNamed('mail', { ...mail, failover: 'manual' })];
+  const byHand = [web, makePackage('mail', { ...mail, failover: 'manual' })];
   test.each<Row>([
     {
-      what: 'start: where what it depends on runs',
+      what: 'a package starts on the node where its dependency runs',
       request: startMail(),
       told: { packages: byHand, placements: ['web@gamma'] },
       says: 'mail starts on gamma',
     },
     {
-      what: 'start: nowhere else',
+      what: 'a start on a node that does not run the dependency is refused',
       request: startMail('alpha'),
       told: { packages, placements: ['web@gamma'] },
       says: 'refused: no node can start mail: mail depends on web, which runs on gamma',
     },
     {
-      what: 'start: before what it depends on',
+      what: 'a start is deferred until the dependency runs',
       request: startMail(),
       told: { packages, placements: ['web@gamma halt'] },
-      says: 'mail starts once it can: mail depends on web, which does not run',
+      says: 'mail will start as soon as possible: mail depends on web, which is not running',
     },
     {
-      what: 'start, by hand only: not before what it depends on',
+      what: 'a start of a manual-failover package is refused while its dependency is down',
       request: startMail(),
       told: { packages: byHand },
-      says: 'refused: no node can start mail: mail depends on web, which does not run',
+      says: 'refused: no node can start mail: mail depends on web, which is not running',
     },
     {
-      what: 'start: in place of one that can go elsewhere',
+      what: 'a start waits for an excluding package to move away',
       request: startMail(),
       told: { packages, placements: ['web@alpha', 'wiki@alpha'] },
-      says: 'mail starts once wiki has gone from alpha to beta',
+      says: 'mail will start when wiki has moved from alpha to beta',
     },
     {
-      what: 'start, by hand only: nobody gives way to it',
+      what: 'a start of a manual-failover package does not displace an excluding package',
       request: startMail(),
       told: { packages: [...byHand, wiki], placements: ['web@alpha', 'mail@gamma halt', 'wiki@alpha'] },
-      says: 'refused: no node can start mail: alpha runs wiki, and the two exclude each other',
+      says: 'refused: no node can start mail: alpha runs wiki, and the two packages exclude each other',
     },
     {
-      what: 'start: not in place of one that cannot',
+      what: 'a start is refused if the excluding package cannot move',
       request: startMail(),
       told: { packages, placements: ['web@alpha', 'wiki@alpha'], nodes: { beta: lost } },
-      says: 'refused: no node can start mail: alpha runs wiki, and the two exclude each other',
+      says: 'refused: no node can start mail: alpha runs wiki, and the two packages exclude each other',
     },
     {
-      what: 'move: not away from what it depends on',
+      what: 'a move away from the dependency is refused',
       request: { ask: 'package-move', package: 'mail' },
       told: { packages, placements: ['web@gamma', 'mail@gamma'] },
-      says: 'refused: no other node can receive mail: mail depends on web, which runs on gamma',
+      says: 'refused: no other node can take over mail: mail depends on web, which runs on gamma',
     },
     {
-      what: 'move: not to where something that runs could not follow',
+      what: 'a move is refused if a running dependent could not follow',
       request: move('alpha'),
       told: { packages, placements: ['web@gamma', 'mail@gamma', 'wiki@alpha'] },
-      says: 'refused: no other node can receive web: mail cannot run there: alpha runs wiki, and the two exclude each other',
+      says: 'refused: no other node can take over web: mail cannot run there: alpha runs wiki, and the two packages exclude each other',
     },
     {
-      what: 'move: what depends on it comes along, also if only an operator moves that',
+      what: 'a move takes the dependents along, even those with manual failover',
       request: move('beta'),
       told: {
-        packages: [packageNamed('web'), packageNamed('mail', { dependsOn: ['web'], failover: 'manual' })],
+        packages: [makePackage('web'), makePackage('mail', { dependsOn: ['web'], failover: 'manual' })],
         placements: ['web@alpha', 'mail@alpha'],
       },
-      says: 'web goes from alpha to beta, mail goes from alpha to beta',
+      says: 'web moves from alpha to beta, mail moves from alpha to beta',
     },
     {
-      what: 'surrender: also of what a coordinator before this one had begun to move',
+      what: 'a surrender includes a package that the previous coordinator began to move',
       request: { ask: 'surrender' },
       told: { placements: ['web@alpha halt'], orders: { packages: { web: { at: 'beta' } } } },
-      says: 'web goes from alpha to beta',
+      says: 'web moves from alpha to beta',
     },
     {
-      what: 'surrender: not of what is halted',
+      what: 'a surrender ignores stopped packages',
       request: { ask: 'surrender' },
       told: { placements: ['web@alpha halt'], orders: { packages: { web: { halted: true } } } },
-      says: 'done: alpha runs nothing',
+      says: 'done: alpha is not running any packages',
     },
     {
-      what: 'surrender: all of it to one node',
+      what: 'a surrender moves a dependency group to a single node',
       request: { ask: 'surrender' },
       told: { packages: [mail, web], placements: ['web@alpha', 'mail@alpha'] },
-      says: 'web goes from alpha to gamma, mail goes from alpha to gamma',
+      says: 'web moves from alpha to gamma, mail moves from alpha to gamma',
     },
-  ])('$what', (row) => expect(said(row)).toBe(row.says));
+  ])("an operator's command is accepted only if it respects package dependencies and exclusions: $what", (row) =>
+    expect(outcomeText(row)).toBe(row.says),
+  );
 });
 
-describe('what an order waits for', () => {
-  const packages = [packageNamed('web'), packageNamed('db')];
+describe('the packages that a request waits for', () => {
+  const packages = [makePackage('web'), makePackage('db')];
   test.each<[ClusterRequest, string[]]>([
     [{ ask: 'cluster-run' }, ['web', 'db']],
     [{ ask: 'node-run', node: 'alpha' }, ['web']],
     [{ ask: 'node-halt', node: 'alpha' }, ['web']],
     [{ ask: 'package-enable', package: 'web' }, ['web']],
     [{ ask: 'package-disable', package: 'web' }, []],
-  ])('$ask', (request, awaits) => {
-    const planned = planOf(picture({ packages, placements: ['web@alpha', 'db@beta'] }), {
+  ])('the operator command $ask waits only for the packages that it affects', (request, awaits) => {
+    const planned = planRequest(makeSnapshot({ packages, placements: ['web@alpha', 'db@beta'] }), {
       node: 'alpha',
       request,
       at: {},
@@ -379,83 +423,95 @@ describe('what an order waits for', () => {
   });
 });
 
-describe('what is still missing', () => {
-  test('V1: of a removal, as long as the node has a vote, be it in a joint document', () => {
+describe('the remaining steps of a request', () => {
+  test('V1: a node removal is incomplete while the node is still a voter, even in a joint voter set', () => {
     const [alpha, beta] = ['alpha', 'beta'].map((name) => ({ name, storageId: 'a'.repeat(32) }));
     const still = (voters: object): string[] => {
-      const seen = picture({ placements: [] });
-      const document = { ...seen.document, voters: voters as typeof seen.document.voters };
+      const snapshot = makeSnapshot({ placements: [] });
+      const document = { ...snapshot.document, voters: voters as typeof snapshot.document.voters };
       const orders = { ...document.orders, clusterHalted: true };
-      return missing(
-        { ...seen, document: { ...document, orders } },
+      return unmetRequestConditions(
+        { ...snapshot, document: { ...document, orders } },
         { request: { ask: 'node-remove', node: 'beta' }, targets: {}, awaits: ['web'] },
       );
     };
-    expect(still({ next: [alpha, beta] })).toEqual(['beta still has its vote']);
-    expect(still({ next: [alpha], previous: [alpha, beta] })).toEqual(['beta still has its vote']);
+    expect(still({ next: [alpha, beta] })).toEqual(['beta is still a voter']);
+    expect(still({ next: [alpha], previous: [alpha, beta] })).toEqual(['beta is still a voter']);
     expect(still({ next: [alpha] })).toEqual([]);
   });
 
   const targets = { web: { to: 'beta', from: 'alpha' } };
-  const old = { jobs: { web: { state: 'running' as const, epoch: { ...EPOCH, revision: 1 }, held: true } } };
-  test.each<[string, ClusterRequest, Told, string[]]>([
+  const old = { jobs: { web: { state: 'running' as const, epoch: { ...SAMPLE_EPOCH, revision: 1 }, held: true } } };
+  test.each<[string, ClusterRequest, SnapshotSetup, string[]]>([
     [
-      'a move that was not placed',
+      'says that a moving package is not assigned to its target yet',
       move('beta'),
       { placements: ['web@alpha halt'] },
-      ['web is not placed on beta yet, it is being halted on alpha'],
+      ['web is not assigned to beta yet and is still stopping on alpha'],
     ],
     [
-      'a move that was placed',
+      'says that a moved package has not started on its target yet',
       move('beta'),
       { placements: ['web@beta'], nodes: { beta: { jobs: {} } } },
       ['web has not started on beta yet'],
     ],
     [
-      'what runs by an older placement does not count',
+      'ignores an instance that runs under an older placement',
       move('beta'),
       { placements: ['web@beta'], nodes: { beta: old } },
       ['web has not started on beta yet'],
     ],
-    ['nothing', move('beta'), { placements: ['web@beta'] }, []],
+    ['is empty once the move is complete', move('beta'), { placements: ['web@beta'] }, []],
     [
-      'halt, but held',
+      'says that a package being stopped is still held',
       { ask: 'package-halt', package: 'web' },
       { placements: ['web@alpha halt'], orders: halted, nodes: { alpha: old } },
-      ['web is not halted on alpha yet'],
+      ['web has not stopped on alpha yet'],
     ],
-    ['halt, done', { ask: 'package-halt', package: 'web' }, { placements: ['web@alpha halt'], orders: halted }, []],
     [
-      'halt on a node that is lost: nothing can be known',
+      'is empty once the package has stopped',
+      { ask: 'package-halt', package: 'web' },
+      { placements: ['web@alpha halt'], orders: halted },
+      [],
+    ],
+    [
+      'is empty for a stop on an offline node, whose state is unknown',
       { ask: 'package-halt', package: 'web' },
       { placements: ['web@alpha halt'], orders: halted, nodes: { alpha: { ...lost, ...old } } },
       [],
     ],
     [
-      'cluster run',
+      'lists the packages that have not started after cluster run',
       { ask: 'cluster-run' },
       { placements: ['web@alpha'], nodes: { alpha: { jobs: {} } }, young: /not-running/ },
       ['web has not started on alpha yet'],
     ],
     [
-      'cluster run with nobody to run it',
+      'is empty after cluster run if no node can run the package',
       { ask: 'cluster-run' },
       { nodes: { alpha: lost, beta: lost, gamma: lost } },
       [],
     ],
-  ])('%s', (_what, request, told, expected) => {
-    expect(missing(picture(told), { request, targets, awaits: ['web'] })).toEqual(expected);
-  });
+  ])(
+    "the progress report of an operator's command lists what is still pending: it %s",
+    (_what, request, told, expected) => {
+      expect(unmetRequestConditions(makeSnapshot(told), { request, targets, awaits: ['web'] })).toEqual(expected);
+    },
+  );
 });
 
-describe('where an operator put a package', () => {
-  const orders = { ...ORDERS, packages: { web: { at: 'beta', enabled: true }, db: { at: 'beta' } } };
+describe('the node that an operator chose for a package', () => {
+  const orders = { ...EMPTY_ORDERS, packages: { web: { at: 'beta', enabled: true }, db: { at: 'beta' } } };
   test.each([
-    { what: 'counts on the way there', web: { node: 'alpha', state: 'halt' as const }, at: 'beta' },
-    { what: 'counts while it runs there', web: { node: 'beta', state: 'run' as const }, at: 'beta' },
-    { what: 'is forgotten once it runs elsewhere', web: { node: 'alpha', state: 'run' as const }, at: undefined },
-  ])('$what', ({ web, at }) => {
-    const { packages } = withoutStale(orders, { web });
+    { what: 'is remembered while the package moves there', web: { node: 'alpha', state: 'halt' as const }, at: 'beta' },
+    { what: 'is remembered while the package runs there', web: { node: 'beta', state: 'run' as const }, at: 'beta' },
+    {
+      what: 'is forgotten once the package runs elsewhere',
+      web: { node: 'alpha', state: 'run' as const },
+      at: undefined,
+    },
+  ])("an operator's choice of node lasts only until the package runs elsewhere: the choice $what", ({ web, at }) => {
+    const { packages } = withoutStalePackageNodePins(orders, { web });
     expect(packages).toEqual({ web: { enabled: true, ...(at && { at }) }, db: { at: 'beta' } });
   });
 });

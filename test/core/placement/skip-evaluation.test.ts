@@ -1,9 +1,9 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { SimulatorLab } from '../../drivers/simulator/lab.js';
-import type { Node } from '../../src/node.js';
-import { scaleNetwork } from '../bench/network.js';
+import { SimulatorLab } from '../../../drivers/simulator/lab.js';
+import type { Node } from '../../../src/core/node.js';
+import { scaleNetwork } from '../../bench/network.js';
 
-describe('a coordinator at rest', () => {
+describe('an idle coordinator', () => {
   const lab = new SimulatorLab({});
   let node: Node;
 
@@ -13,12 +13,12 @@ describe('a coordinator at rest', () => {
     lab.begin();
     await lab.runUntil(20_000);
     const nodes = [...lab.network.daemons.values()].map((daemon) => daemon.node!);
-    node = nodes.find(({ state }) => state.membership.post.role === 'coordinator')!;
+    node = nodes.find(({ state }) => state.membership.election.role === 'coordinator')!;
   });
   afterAll(() => lab.destroy());
 
   const wake = (): void => void node.step(node.state.membership.now, { kind: 'woke' });
-  const restsOn = (): boolean => {
+  const staysIdle = (): boolean => {
     const { lookedAt } = node.state.packages;
     node.state.packages.lookedAt = -1;
     wake();
@@ -27,17 +27,17 @@ describe('a coordinator at rest', () => {
     return rested;
   };
 
-  it('rests on beside requests that are answered', () => {
-    expect(restsOn()).toBe(true);
+  it('an idle coordinator does not recompute placement because of requests that it has already answered', () => {
+    expect(staysIdle()).toBe(true);
     const request = { ask: 'package-halt', package: node.options.cluster.packages[0]!.name, dryRun: true } as const;
     node.step(node.state.membership.now, { kind: 'operator-asked', id: 1, request });
     expect(Object.values(node.state.packages.tasks)).toMatchObject([{ answer: { ok: true } }]);
     wake();
-    expect(restsOn()).toBe(true);
+    expect(staysIdle()).toBe(true);
   });
 
-  it('looks again once nets of a peer are not known any more, as after a frame of its new daemon', () => {
+  it('an idle coordinator recomputes placement when the network state of a peer becomes unknown, as after its daemon restarts', () => {
     Object.values(node.state.health.peers)[0]!.nics = [];
-    expect(restsOn()).toBe(false);
+    expect(staysIdle()).toBe(false);
   });
 });

@@ -1,15 +1,15 @@
-/** Pictures of a cluster for tables: all is well unless said otherwise. */
-import { BARE_PACKAGE } from '../bare-cluster.js';
-import type { Check, Package } from '../../src/config/cluster.js';
-import type { Orders, Placement } from '../../src/membership/document.js';
-import { decide, type Decided } from '../../src/package/placement.js';
-import type { NodePicture, Picture } from '../../src/package/state.js';
+/** Builds cluster snapshots for table-driven placement tests. Everything is healthy unless the test specifies otherwise. */
+import { PACKAGE_DEFAULTS } from '../../bare-cluster.js';
+import type { HealthCheck, Package } from '../../../src/config/cluster.js';
+import type { OperatorOverrides, Placement } from '../../../src/core/membership/cluster-state.js';
+import { decidePlacements, type PlacementDecision } from '../../../src/core/placement/placement.js';
+import type { NodeSnapshot, ClusterSnapshot } from '../../../src/core/placement/state.js';
 
-export function packageNamed(name: string, more: Partial<Package> = {}): Package {
+export function makePackage(name: string, more: Partial<Package> = {}): Package {
   return {
     name,
     nodes: ['alpha', 'beta', 'gamma'],
-    ...BARE_PACKAGE,
+    ...PACKAGE_DEFAULTS,
     resources: [
       {
         kind: 'address',
@@ -22,36 +22,45 @@ export function packageNamed(name: string, more: Partial<Package> = {}): Package
   };
 }
 
-export const ORDERS: Orders = { clusterHalted: false, haltedNodes: [], removedNodes: [], packages: {} };
-export const EPOCH = { term: 3, revision: 2 };
+export const EMPTY_ORDERS: OperatorOverrides = {
+  clusterHalted: false,
+  haltedNodes: [],
+  removedNodes: [],
+  packages: {},
+};
+export const SAMPLE_EPOCH = { term: 3, revision: 2 };
 
-/** `web@alpha`, `web@alpha halt`, `web@`, and of a prepared move `web@beta from alpha`. */
-export function placed(text: string): [string, Placement] {
+/** Parses `web@alpha`, `web@alpha halt`, `web@` (not placed), or `web@beta from alpha` (a prepared move). */
+export function parsePlacement(text: string): [string, Placement] {
   const [, name, node, halt, giver] = /^(\w+)@(\w*)( halt)?(?: from (\w+))?$/.exec(text)!;
   const state = halt === undefined ? 'run' : 'halt';
-  const from = giver === undefined ? {} : { giver: { node: giver, epoch: EPOCH } };
-  return [name!, { node: node === '' ? null : node!, epoch: EPOCH, state, ...from }];
+  const from = giver === undefined ? {} : { giver: { node: giver, epoch: SAMPLE_EPOCH } };
+  return [name!, { node: node === '' ? null : node!, epoch: SAMPLE_EPOCH, state, ...from }];
 }
 
-export interface Told {
+export interface SnapshotSetup {
   now?: number;
   packages?: Package[];
-  /** As `placed`. A package that is placed to run does so, unless `jobs` says otherwise. */
+  /**
+   * The placements, in the format of `parsePlacement`. A package that is placed to run is running, unless `jobs`
+   * overrides that.
+   */
   placements?: string[];
-  orders?: Partial<Orders>;
-  nodes?: Record<string, Partial<NodePicture>>;
+  orders?: Partial<OperatorOverrides>;
+  nodes?: Record<string, Partial<NodeSnapshot>>;
   released?: string[];
-  wishes?: Record<string, string>;
+  requestedNodes?: Record<string, string>;
   moves?: Record<string, number[]>;
   failed?: Record<string, number>;
+  failovers?: NonNullable<ClusterSnapshot['memory']['failovers']>;
   prepares?: boolean;
-  givers?: Record<string, string>;
+  sourceNodes?: Record<string, string>;
   capacities?: Record<string, number>;
-  /** Conditions that have not lasted yet. */
+  /** Matches the conditions that have not yet lasted long enough to take effect. */
   young?: RegExp;
 }
 
-export const CHECK: Check = {
+export const TCP_CHECK: HealthCheck = {
   target: { kind: 'tcp', host: '127.0.0.1', port: 80 },
   everyMs: 2000,
   timeoutMs: 1000,
@@ -59,26 +68,26 @@ export const CHECK: Check = {
   rise: 2,
 };
 
-/** A line of a table. */
-export interface Row extends Told {
+/** One row of a test table. */
+export interface PlacementCase extends SnapshotSetup {
   what: string;
   change: string[];
 }
 
-export function picture(told: Told = {}): Picture {
-  const placements = Object.fromEntries((told.placements ?? []).map(placed));
+export function makeSnapshot(setup: SnapshotSetup = {}): ClusterSnapshot {
+  const placements = Object.fromEntries((setup.placements ?? []).map(parsePlacement));
   const names = ['alpha', 'beta', 'gamma'];
-  const jobsOf = (node: string): NodePicture['jobs'] =>
+  const jobsOf = (node: string): NodeSnapshot['jobs'] =>
     Object.fromEntries(
       Object.entries(placements)
         .filter(([, placement]) => placement.node === node && placement.state === 'run')
         .map(([name, { epoch }]) => [name, { state: 'running' as const, epoch, held: true }]),
     );
   return {
-    now: told.now ?? 100_000,
+    now: setup.now ?? 100_000,
     nodeTimeoutMs: 1000,
     netDownMs: 600,
-    packages: told.packages ?? [packageNamed('web')],
+    packages: setup.packages ?? [makePackage('web')],
     nodes: Object.fromEntries(
       names.map((name) => [
         name,
@@ -95,38 +104,44 @@ export function picture(told: Told = {}): Picture {
           jobs: jobsOf(name),
           nets: { public: true },
           checks: {},
-          steady: told.nodes?.[name]?.nets?.['public'] === false ? [] : ['public'],
-          ...told.nodes?.[name],
+          steady: setup.nodes?.[name]?.nets?.['public'] === false ? [] : ['public'],
+          ...setup.nodes?.[name],
         },
       ]),
     ),
-    capacities: told.capacities ?? {},
-    mayPrepare: () => told.prepares ?? false,
-    givers: told.givers ?? {},
+    capacities: setup.capacities ?? {},
+    mayPrepare: () => setup.prepares ?? false,
+    sourceNodes: setup.sourceNodes ?? {},
     document: {
-      version: EPOCH,
+      version: SAMPLE_EPOCH,
       voters: { next: [] },
       placements,
-      orders: { ...ORDERS, ...told.orders },
+      orders: { ...EMPTY_ORDERS, ...setup.orders },
       digest: '00',
     },
-    released: Object.fromEntries((told.released ?? []).map((name) => [name, true])),
-    memory: { wishes: told.wishes ?? {}, moves: told.moves ?? {}, failed: told.failed ?? {} },
-    lasts: (condition) => told.young?.test(condition) !== true,
+    released: Object.fromEntries((setup.released ?? []).map((name) => [name, true])),
+    memory: {
+      requestedNodes: setup.requestedNodes ?? {},
+      moves: setup.moves ?? {},
+      failed: setup.failed ?? {},
+      failovers: setup.failovers ?? {},
+    },
+    wakeAt: () => undefined,
+    lasts: (condition) => setup.young?.test(condition) !== true,
   };
 }
 
-/** The change in the form of `placed`. */
-export function changes(told: Told): string[] {
-  return shown(decided(told));
+/** Returns the placement changes that are decided for the setup, in the format of `parsePlacement`. */
+export function placementChangesFor(setup: SnapshotSetup): string[] {
+  return formatPlacementChanges(decidePlacementFor(setup));
 }
 
-export function decided(told: Told): Decided {
-  const seen = picture(told);
-  return decide(seen, seen.document.orders);
+export function decidePlacementFor(setup: SnapshotSetup): PlacementDecision {
+  const snapshot = makeSnapshot(setup);
+  return decidePlacements(snapshot, snapshot.document.orders);
 }
 
-export function shown({ change }: Decided): string[] {
+export function formatPlacementChanges({ change }: PlacementDecision): string[] {
   return Object.entries(change).map(
     ([name, { node, state, giver }]) =>
       `${name}@${node ?? ''}${state === 'halt' ? ' halt' : ''}${giver ? ` from ${giver.node}` : ''}`,

@@ -1,81 +1,113 @@
-/** Nodes that are heard, and yet no place for a package: whoever is there leaves, whoever is on the way goes elsewhere. */
+/**
+ * Tests nodes that are online but not eligible to run a package: packages there leave, and packages on their way there
+ * go elsewhere.
+ */
 import { describe, expect, test } from 'vitest';
-import { planOf } from '../../src/package/order.js';
-import { failure } from '../../src/package/placement.js';
-import { changes, packageNamed, picture, type Row, type Told } from './pictures.js';
+import { planRequest } from '../../../src/core/placement/request-planning.js';
+import { whyPackageWillNotRun } from '../../../src/core/placement/placement.js';
+import { placementChangesFor, makePackage, makeSnapshot, type PlacementCase, type SnapshotSetup } from './snapshots.js';
 
 const full = { stores: false };
 const silent = { answers: false };
 const slow = { keepsLease: false };
 const behind = { hasStored: false, isBehind: true };
-/** It owes its word for a moment only. */
+/** A node that has not confirmed storing the latest state yet, but is not overdue. */
 const storing = { hasStored: false };
 const lost = { health: 'lost' as const };
 const placements = ['web@alpha'];
 const halting = ['web@alpha halt'];
 const released = ['web'];
-const wishes = { web: 'gamma' };
+const requestedNodes = { web: 'gamma' };
 
-describe('where a package goes', () => {
-  test.each<Row>([
-    { what: 'not where the disk takes nothing', nodes: { alpha: full }, change: ['web@beta'] },
-    { what: 'not where the coordinator gets no answer', nodes: { alpha: silent }, change: ['web@beta'] },
-    { what: 'not where leases do not last', nodes: { alpha: slow }, change: ['web@beta'] },
-    { what: 'but rather there than nowhere', nodes: { alpha: slow, beta: lost, gamma: full }, change: ['web@alpha'] },
+describe('choosing a target when some nodes are not eligible', () => {
+  test.each<PlacementCase>([
+    { what: 'a node that cannot write to its disk is skipped', nodes: { alpha: full }, change: ['web@beta'] },
+    { what: 'a node that does not answer the coordinator is skipped', nodes: { alpha: silent }, change: ['web@beta'] },
+    { what: 'a node that keeps losing its lease is skipped', nodes: { alpha: slow }, change: ['web@beta'] },
     {
-      what: 'not to where the order to halt is still not stored after a heartbeat',
+      what: 'a node that keeps losing its lease is used as a last resort',
+      nodes: { alpha: slow, beta: lost, gamma: full },
+      change: ['web@alpha'],
+    },
+    {
+      what: 'a node that has not stored the stop order after a heartbeat is skipped',
       placements: halting,
       released,
-      wishes,
+      requestedNodes,
       nodes: { gamma: behind },
       change: ['web@alpha'],
     },
     {
-      what: 'and it waits for that word as long',
+      what: 'a move waits briefly for the target to confirm that it stored the stop order',
       placements: halting,
       released,
-      wishes,
+      requestedNodes,
       nodes: { gamma: storing },
       change: [],
     },
     {
-      what: 'but not if its former node is lost: nothing could be taken back',
+      what: 'a failover from an offline node does not wait for the target to confirm storing the state',
       placements,
       released,
       nodes: { alpha: lost, beta: storing },
       change: ['web@beta'],
     },
-  ])('$what', ({ change, ...told }) => expect(changes(told)).toEqual(change));
+  ])(
+    'a node that is unresponsive, unstable or unable to write its state is avoided as the target for a package: $what',
+    ({ change, ...told }) => expect(placementChangesFor(told)).toEqual(change),
+  );
 });
 
-describe('what is there', () => {
-  test.each<Row>([
-    { what: 'is not told to halt where no order is stored', placements, nodes: { alpha: full }, change: [] },
-    { what: 'but goes when that lease is over', placements, released, nodes: { alpha: full }, change: ['web@beta'] },
+describe('packages that already run on an ineligible node', () => {
+  test.each<PlacementCase>([
     {
-      what: 'the same where no answer comes',
+      what: 'is not ordered to stop on a node that cannot store the order',
+      placements,
+      nodes: { alpha: full },
+      change: [],
+    },
+    {
+      what: 'leaves a node that cannot write its state once the lease has expired',
+      placements,
+      released,
+      nodes: { alpha: full },
+      change: ['web@beta'],
+    },
+    {
+      what: 'leaves a node that does not answer the coordinator once the lease has expired',
       placements,
       released,
       nodes: { alpha: silent },
       change: ['web@beta'],
     },
-    { what: 'leaves a node that keeps no lease', placements, nodes: { alpha: slow }, change: ['web@alpha halt'] },
-    { what: 'which has a moment', placements, nodes: { alpha: slow }, young: /loses-lease/, change: [] },
     {
-      what: 'and stays where no other node keeps one',
+      what: 'leaves a node that keeps losing its lease',
+      placements,
+      nodes: { alpha: slow },
+      change: ['web@alpha halt'],
+    },
+    {
+      what: 'stays for a grace period on a node that keeps losing its lease',
+      placements,
+      nodes: { alpha: slow },
+      young: /loses-lease/,
+      change: [],
+    },
+    {
+      what: 'stays if all nodes keep losing their leases',
       placements,
       nodes: { alpha: slow, beta: slow, gamma: slow },
       change: [],
     },
     {
-      what: 'or where it was moved too often',
+      what: 'stays on an unstable node during the back-off',
       placements,
       nodes: { alpha: slow },
-      moves: { web: [99_000, 99_100, 99_200] },
+      orders: { packages: { web: { failovers: { count: 3, kind: 'service', backOffMs: 4000 } } } },
       change: [],
     },
     {
-      what: 'stays on a node that is behind: that says nothing of what runs',
+      what: 'stays on a node that merely lacks the latest cluster state',
       placements,
       nodes: { alpha: behind },
       change: [],
@@ -84,80 +116,86 @@ describe('what is there', () => {
       what: 'leaves a dead node though an operator has just sent it there',
       placements: ['web@gamma'],
       released,
-      wishes,
+      requestedNodes,
       nodes: { gamma: lost },
       change: ['web@alpha'],
     },
     {
-      what: 'and one whose disk takes nothing',
+      what: 'leaves a node that cannot write its state, even if an operator just chose that node',
       placements: ['web@gamma'],
       released,
-      wishes,
+      requestedNodes,
       nodes: { gamma: full },
       change: ['web@alpha'],
     },
     {
-      what: 'but not one that is only suspect',
+      what: 'stays on the node that an operator chose while that node is only suspect',
       placements: ['web@gamma'],
-      wishes,
+      requestedNodes,
       nodes: { gamma: { health: 'suspect' } },
       change: [],
     },
     {
-      what: 'is not halted while its node is silent: what is known of that is old',
+      what: 'is not stopped while its node is suspect, because the reports of that node are stale',
       placements,
       nodes: { alpha: { health: 'suspect', ...slow } },
       change: [],
     },
     {
-      what: 'unless an operator wants it',
+      what: 'is stopped on a suspect node if an operator requests it',
       placements,
       nodes: { alpha: { health: 'suspect' } },
       orders: { packages: { web: { halted: true } } },
       change: ['web@alpha halt'],
     },
-  ])('$what', ({ change, ...told }) => expect(changes(told)).toEqual(change));
+  ])(
+    'a package is moved off an unreliable node only when that is safe and useful: the package $what',
+    ({ change, ...told }) => expect(placementChangesFor(told)).toEqual(change),
+  );
 
-  test('what depends on it is not halted either while their node is silent', () => {
-    const packages = [packageNamed('db'), packageNamed('web', { dependsOn: ['db'] })];
-    const told: Told = { packages, placements: ['db@alpha', 'web@alpha'] };
-    expect(changes({ ...told, nodes: { alpha: slow } })).toEqual(['web@alpha halt']);
-    expect(changes({ ...told, nodes: { alpha: { health: 'suspect', ...slow } } })).toEqual([]);
+  test('the dependents of a package are not stopped either while their node is suspect', () => {
+    const packages = [makePackage('db'), makePackage('web', { dependsOn: ['db'] })];
+    const told: SnapshotSetup = { packages, placements: ['db@alpha', 'web@alpha'] };
+    expect(placementChangesFor({ ...told, nodes: { alpha: slow } })).toEqual(['web@alpha halt']);
+    expect(placementChangesFor({ ...told, nodes: { alpha: { health: 'suspect', ...slow } } })).toEqual([]);
   });
 
-  test('all that depends on it comes along from a node that takes no orders', () => {
-    const packages = [packageNamed('db'), packageNamed('web', { dependsOn: ['db'] })];
-    const told: Told = { packages, placements: ['db@alpha', 'web@alpha'], released: ['db', 'web'] };
-    expect(changes({ ...told, nodes: { alpha: full } })).toContain('db@beta');
+  test('a package with dependents fails over from a node that cannot store new orders', () => {
+    const packages = [makePackage('db'), makePackage('web', { dependsOn: ['db'] })];
+    const told: SnapshotSetup = { packages, placements: ['db@alpha', 'web@alpha'], released: ['db', 'web'] };
+    expect(placementChangesFor({ ...told, nodes: { alpha: full } })).toContain('db@beta');
   });
 });
 
-describe('an operator', () => {
+describe('operator requests that involve ineligible nodes', () => {
   const move = { ask: 'package-move', package: 'web', to: 'gamma' } as const;
-  const said = (told: Told): unknown =>
-    planOf(picture({ placements, ...told }), { node: 'alpha', request: move, at: {} });
-  const refused = (why: string): unknown => ({ refused: `no other node can receive web: ${why}` });
+  const planMove = (told: SnapshotSetup): unknown =>
+    planRequest(makeSnapshot({ placements, ...told }), { node: 'alpha', request: move, at: {} });
+  const refused = (why: string): unknown => ({ refused: `no other node can take over web: ${why}` });
 
-  test('is told why a node is no place for it', () => {
-    expect(said({ nodes: { gamma: full } })).toEqual(refused('gamma cannot store: its state directory takes nothing'));
-    expect(said({ nodes: { gamma: silent } })).toEqual(refused('gamma is heard, but does not answer the coordinator'));
+  test('a refused move tells the operator why the target node is not eligible', () => {
+    expect(planMove({ nodes: { gamma: full } })).toEqual(refused('gamma cannot write to its state directory'));
+    expect(planMove({ nodes: { gamma: silent } })).toEqual(
+      refused('gamma is online, but does not answer the coordinator'),
+    );
     const dying = { ...silent, health: 'suspect' as const };
-    expect(said({ nodes: { gamma: dying } })).toEqual(refused('gamma does not answer the coordinator'));
-    expect(said({ nodes: { gamma: slow } })).toEqual(refused('gamma loses its lease again and again'));
-    expect(said({ nodes: { gamma: behind } })).toEqual(refused('gamma has not stored the last order yet'));
+    expect(planMove({ nodes: { gamma: dying } })).toEqual(refused('gamma does not answer the coordinator'));
+    expect(planMove({ nodes: { gamma: slow } })).toEqual(refused('gamma keeps losing its lease'));
+    expect(planMove({ nodes: { gamma: behind } })).toEqual(refused('gamma has not saved the latest cluster state yet'));
   });
 
-  test('may send it from one slow node to another, and start there what is down', () => {
-    expect(said({ nodes: { alpha: slow, gamma: slow } })).toHaveProperty('plan');
-    expect(said({ placements: halting, nodes: { gamma: slow } })).toHaveProperty('plan');
+  test('an operator may move a package between nodes that keep losing their leases, and may start a stopped package on one', () => {
+    expect(planMove({ nodes: { alpha: slow, gamma: slow } })).toHaveProperty('plan');
+    expect(planMove({ placements: halting, nodes: { gamma: slow } })).toHaveProperty('plan');
   });
 
-  test('waits no longer for a package whose new node died', () => {
-    const at = (told: Told): string | null => failure(picture({ placements: ['web@gamma'], ...told }), 'web', 'gamma');
+  test('a move is reported as failed when the target node dies or the package does not start there', () => {
+    const at = (told: SnapshotSetup): string | null =>
+      whyPackageWillNotRun(makeSnapshot({ placements: ['web@gamma'], ...told }), 'web', 'gamma');
     expect(at({})).toBeNull();
-    expect(at({ nodes: { gamma: lost } })).toBe('gamma is lost');
+    expect(at({ nodes: { gamma: lost } })).toBe('gamma is offline');
     const jobs = { web: { state: 'starting' as const, epoch: null, held: true } };
-    expect(at({ nodes: { gamma: { jobs } } })).toBe('it did not start on gamma');
+    expect(at({ nodes: { gamma: { jobs } } })).toBe('the package did not start on gamma');
     expect(at({ nodes: { gamma: { jobs } }, young: /not-running/ })).toBeNull();
   });
 });

@@ -1,17 +1,20 @@
-/** The local switch on a test stand: the model kernel below it, verdicts set by hand, hands that can be stopped, refused or killed. */
-import { BARE, BARE_NET } from '../bare-cluster.js';
-import { KEY_ID, noCipher } from '../no-cipher.js';
-import type { Action, RunRecord, Step } from '../../src/action.js';
-import type { Cluster } from '../../src/config/cluster.js';
-import { profiles } from '../../src/config/timing.js';
-import type { Verdict } from '../../src/health/nic-state.js';
-import type { Input, Ms } from '../../src/input.js';
-import type { HealthReason, JournalEntry, NicHealth } from '../../src/status.js';
-import type { OperatorAnswer, OperatorRequest } from '../../src/request.js';
-import { startState, type TakeoverState } from '../../src/takeover/state.js';
-import { nextTurnAt, takeTurn } from '../../src/takeover/turn.js';
-import { FIRST_FILE } from '../../src/revision.js';
-import type { World } from '../../src/world.js';
+/**
+ * A test bench for interface failover. It has a model kernel, health verdicts that the test sets, and a netlink worker
+ * that can be paused, refused or killed.
+ */
+import { CLUSTER_DEFAULTS, NET_DEFAULTS } from '../../bare-cluster.js';
+import { KEY_ID, throwingCipher } from '../../no-cipher.js';
+import type { Action, RunDirectoryRecord, KernelNetworkChange } from '../../../src/core/action.js';
+import type { Cluster } from '../../../src/config/cluster.js';
+import { TIMING_PROFILES } from '../../../src/config/timing.js';
+import type { NicHealthVerdict } from '../../../src/core/health/nic-state.js';
+import type { Input, Ms } from '../../../src/core/input.js';
+import type { HealthReason, JournalEntry, NicHealth } from '../../../src/core/status.js';
+import type { OperatorAnswer, OperatorRequest } from '../../../src/core/request.js';
+import { initialTakeoverState, type TakeoverState } from '../../../src/core/takeover/state.js';
+import { nextTakeoverStepAt, runTakeoverStep } from '../../../src/core/takeover/step.js';
+import { INITIAL_RUNNING_CONFIG } from '../../../src/core/revision.js';
+import type { NodeContext } from '../../../src/core/world.js';
 import { KernelError, ModelKernel } from './model-kernel.js';
 
 export const SETTINGS_AT_BOOT: Record<string, string> = {
@@ -26,7 +29,7 @@ export const SETTINGS_AT_BOOT: Record<string, string> = {
 
 const RANK: Record<NicHealth, number> = { up: 0, suspect: 3, down: 4 };
 
-export interface StandOptions {
+export interface TakeoverBenchOptions {
   addresses?: string[];
   primary?: string;
   standby?: string[];
@@ -35,25 +38,25 @@ export interface StandOptions {
   targets?: string[];
 }
 
-export class Killed extends Error {}
+export class WorkerKilled extends Error {}
 
-export function cluster({
+export function makeBenchCluster({
   addresses = ['10.77.0.1/24', 'fd77::1/64'],
   primary = 'eth0',
   standby = ['eth1'],
   autoSwitchBack = true,
   mac,
   targets = [],
-}: StandOptions): Cluster {
+}: TakeoverBenchOptions): Cluster {
   const prefixes = addresses.map((text) => {
     const [address = '', length] = text.split('/');
     return { family: address.includes(':') ? (6 as const) : (4 as const), address, prefixLength: Number(length) };
   });
   return {
-    ...BARE,
+    ...CLUSTER_DEFAULTS,
     nets: [
       {
-        ...BARE_NET,
+        ...NET_DEFAULTS,
         name: 'public',
         autoSwitchBack,
         ...(mac && { mac }),
@@ -61,12 +64,12 @@ export function cluster({
       },
     ],
     nodes: [{ name: 'alpha', nets: [{ net: 'public', primary, standby, addresses: prefixes }] }],
-    timing: profiles.default,
+    timing: TIMING_PROFILES.default,
   };
 }
 
-/** As the first node of that file. */
-export function worldOf(file: Cluster): World {
+/** Returns the `SimulationEnvironment` of the first node in that configuration. */
+export function makeBenchWorld(file: Cluster): NodeContext {
   return {
     cluster: file,
     self: file.nodes[0]!,
@@ -76,35 +79,38 @@ export function worldOf(file: Cluster): World {
     random: () => 0.5,
     host: {},
     moving: {},
-    cipher: noCipher,
+    cipher: throwingCipher,
     heard: [],
     mail: [],
-    file: FIRST_FILE,
+    file: INITIAL_RUNNING_CONFIG,
     version: '0.2.0',
     jobs: {},
   };
 }
 
-/** As the node does before any stage takes the input. */
-export function noteHost(world: World, input: Input): void {
+/** Records a host observation in `world`, as the node does before any stage handles the input. */
+export function recordHostObservation(world: NodeContext, input: Input): void {
   if (input.kind !== 'host-observed') return;
   const host = world.host as Record<string, unknown>;
   for (const nic of input.missing) delete host[nic];
   for (const seen of input.nics) host[seen.nic] = seen;
 }
 
-/** One step, by a kernel that is let to refuse it. */
-export function attempt({ kernel, refuses }: Pick<Stand, 'kernel' | 'refuses'>, step: Step): void {
+/** Applies one step to the kernel, or throws EPERM if `refuses` rejects it. */
+export function applyUnlessRefused(
+  { kernel, refuses }: Pick<TakeoverBench, 'kernel' | 'refuses'>,
+  step: KernelNetworkChange,
+): void {
   if (refuses(step)) throw new KernelError('EPERM', 'Operation not permitted');
   kernel.apply(step);
 }
 
-/** A host with an ordinary configuration on eth0, and eth1 (and eth2) idle. */
-export function ordinaryKernel(): ModelKernel {
+/** Returns a host with a typical configuration on eth0, and with eth1 and eth2 unconfigured. */
+export function makeTypicalKernel(): ModelKernel {
   const kernel = new ModelKernel();
   for (const [i, nic] of ['eth0', 'eth1', 'eth2', 'mgmt0'].entries())
     kernel.addNic(nic, i + 2, { ...SETTINGS_AT_BOOT });
-  const steps: Step[] = [
+  const steps: KernelNetworkChange[] = [
     {
       do: 'add-address',
       nic: 'eth0',
@@ -143,34 +149,34 @@ export function ordinaryKernel(): ModelKernel {
   return kernel;
 }
 
-export class Stand {
+export class TakeoverBench {
   now: Ms = 10_000;
   state: TakeoverState;
-  readonly world: World;
-  readonly verdicts: Record<string, Verdict> = {};
+  readonly world: NodeContext;
+  readonly verdicts: Record<string, NicHealthVerdict> = {};
   readonly journal: JournalEntry[] = [];
   readonly answers: Record<number, OperatorAnswer> = {};
   readonly frames: { nic: string; at: Ms }[] = [];
-  /** Every step done, over all runs. */
-  readonly done: Step[] = [];
-  run: RunRecord = {};
+  /** Every step that was applied, across all daemon runs. */
+  readonly done: KernelNetworkChange[] = [];
+  run: RunDirectoryRecord = {};
   exited: number | null = null;
-  /** The hands are killed when this many steps more were done. */
+  /** The number of further steps after which the netlink worker is killed. */
   killAfter = Infinity;
-  /** Steps that the kernel refuses. */
-  refuses: (step: Step) => boolean = () => false;
-  /** Do the hands answer? Else their work waits. */
+  /** Selects the steps that the kernel refuses. */
+  refuses: (step: KernelNetworkChange) => boolean = () => false;
+  /** Whether the netlink worker responds. If it does not, its work is queued. */
   idle = true;
   readonly waiting: Extract<Action, { kind: 'change-host' }>[] = [];
 
   constructor(
-    readonly kernel: ModelKernel = ordinaryKernel(),
-    readonly options: StandOptions = {},
+    readonly kernel: ModelKernel = makeTypicalKernel(),
+    readonly options: TakeoverBenchOptions = {},
   ) {
-    const file = cluster(options);
-    this.world = worldOf(file);
+    const file = makeBenchCluster(options);
+    this.world = makeBenchWorld(file);
     for (const nic of ['eth0', 'eth1', 'eth2']) this.health(nic, 'up');
-    this.state = startState(this.world, this.now);
+    this.state = initialTakeoverState(this.world, this.now);
   }
 
   health(nic: string, health: NicHealth, reason?: HealthReason, holdUntil: Ms = -1e15): void {
@@ -183,9 +189,9 @@ export class Stand {
     };
   }
 
-  /** A new run of the daemon over what the last one left. */
+  /** Starts a new run of the daemon on the state that the previous run left behind. */
   start(): this {
-    this.state = startState(this.world, this.now);
+    this.state = initialTakeoverState(this.world, this.now);
     this.exited = null;
     for (const nic of Object.keys(this.world.host)) delete (this.world.host as Record<string, unknown>)[nic];
     const { switch: left, ledger } = this.run;
@@ -196,12 +202,12 @@ export class Stand {
             switch: unknown;
             ledger: unknown;
           });
-    this.give({ kind: 'started', run, durable: null, damaged: false, hostUpMs: 0 });
+    this.handleInput({ kind: 'started', run, durable: null, damaged: false, hostUpMs: 0 });
     this.observe();
     return this;
   }
 
-  /** The cable of that NIC: the verdict follows it at once, unless `health` says otherwise. */
+  /** Plugs or unplugs the NIC's cable. The verdict follows immediately, unless `health` overrides it. */
   carrier(nic: string, carrier: boolean, health: NicHealth = 'up', holdUntil?: Ms): void {
     this.kernel.nics[nic]!.carrier = carrier;
     if (carrier) this.health(nic, health, undefined, holdUntil);
@@ -211,40 +217,40 @@ export class Stand {
 
   observe(): void {
     const mine = [this.options.primary ?? 'eth0', ...(this.options.standby ?? ['eth1'])];
-    this.give(this.kernel.look(mine));
+    this.handleInput(this.kernel.observeHost(mine));
   }
 
-  /** The operator's answer, or undefined while it is not there. */
+  /** Sends an operator request. Returns the answer, or undefined if there is none yet. */
   ask(request: OperatorRequest): OperatorAnswer | undefined {
     const id = Object.keys(this.answers).length + 100;
-    this.give({ kind: 'operator-asked', id, request });
+    this.handleInput({ kind: 'operator-asked', id, request });
     return this.answers[id];
   }
 
-  /** Time passes; the stage is woken whenever it wants to be. */
+  /** Advances the clock, waking the stage at each of its deadlines. */
   pass(ms: Ms): void {
     const until = this.now + ms;
     for (let i = 0; i < 10_000; i++) {
-      const at = nextTurnAt(this.world, this.state);
+      const at = nextTakeoverStepAt(this.world, this.state);
       if (at > until) break;
       if (at < this.now) throw new Error(`deadline ${at} is behind ${this.now}`);
       this.now = Math.max(at, this.now);
-      this.give({ kind: 'woke' });
+      this.handleInput({ kind: 'woke' });
     }
-    if (nextTurnAt(this.world, this.state) <= this.now) throw new Error('the deadline does not move');
+    if (nextTakeoverStepAt(this.world, this.state) <= this.now) throw new Error('the deadline does not move');
     this.now = until;
   }
 
-  give(input: Input): void {
+  handleInput(input: Input): void {
     const actions: Action[] = [];
-    noteHost(this.world, input);
-    takeTurn(
+    recordHostObservation(this.world, input);
+    runTakeoverStep(
       {
         world: this.world,
         state: this.state,
         now: this.now,
         verdict: (nic) => this.verdicts[nic]!,
-        mandate: { may: {}, leaseEnd: null, document: null, mayGo: true },
+        servingPermission: { may: {}, leaseEnd: null, document: null, mayGo: true, passesRequiredChecks: () => true },
         peers: { askable: () => [], tell: () => undefined, nodeOf: () => null, mayShare: () => false },
         out: actions,
       },
@@ -254,8 +260,8 @@ export class Stand {
     for (const action of actions) this.perform(action);
   }
 
-  /** Lets hands that were held up do what waits. */
-  work(): void {
+  /** Resumes a paused netlink worker and performs its queued work. */
+  resumeWorker(): void {
     this.idle = true;
     for (const action of this.waiting.splice(0)) this.change(action);
   }
@@ -320,11 +326,11 @@ export class Stand {
   private change(action: Extract<Action, { kind: 'change-host' }>): void {
     this.run = { ...this.run, ...action.record };
     const done = this.kernel.change(action, (step) => {
-      if (this.killAfter-- <= 0) throw new Killed();
-      attempt(this, step);
+      if (this.killAfter-- <= 0) throw new WorkerKilled();
+      applyUnlessRefused(this, step);
       this.done.push(step);
     });
-    this.give(done);
+    this.handleInput(done);
     this.observe();
   }
 }

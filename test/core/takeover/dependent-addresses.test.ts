@@ -1,21 +1,27 @@
-/** A service address that stood before the host's own goes alone: addresses and routes of the host stay. */
+/**
+ * Tests removing a service address that is the interface's primary IPv4 address: the host's own addresses and routes
+ * must survive.
+ */
 import { expect, it } from 'vitest';
-import type { Route } from '../../src/input.js';
-import { FloatingStand, packageOf, V4 } from './floating/floating-stand.js';
+import type { Route } from '../../../src/core/input.js';
+import { FloatingBench, packageWithAddresses, FLOATING_V4 } from './floating/floating-bench.js';
 import type { ModelKernel } from './model-kernel.js';
-import { ordinaryKernel } from './stand.js';
+import { makeTypicalKernel } from './bench.js';
 
 const PROMOTE = 'ipv4/conf/{nic}/promote_secondaries';
 const ROUTE = { family: 4, table: 254, protocol: 4, scope: 0, type: 1, tos: 0, nic: 'eth0', flags: 0 } as const;
 
-/** As a move from another cluster program leaves it. */
+/**
+ * Returns a kernel in which the service address precedes the host's own, as after a migration from other cluster
+ * software.
+ */
 function foreignFirst(): ModelKernel {
-  const kernel = ordinaryKernel();
+  const kernel = makeTypicalKernel();
   const nic = kernel.nics['eth0']!;
   nic.settings[PROMOTE] = '0';
   nic.addresses = nic.addresses.filter(({ family }) => family === 6);
   kernel.routes = kernel.routes.filter(({ family }) => family === 6);
-  for (const local of [V4, '10.77.0.1', '10.77.0.5'])
+  for (const local of [FLOATING_V4, '10.77.0.1', '10.77.0.5'])
     kernel.apply({
       do: 'add-address',
       nic: 'eth0',
@@ -23,7 +29,7 @@ function foreignFirst(): ModelKernel {
     });
   kernel.apply({
     do: 'append-route',
-    route: { ...ROUTE, destination: '0.0.0.0/0', gateway: '10.77.0.254', preferredSource: V4 },
+    route: { ...ROUTE, destination: '0.0.0.0/0', gateway: '10.77.0.254', preferredSource: FLOATING_V4 },
   });
   return kernel;
 }
@@ -38,38 +44,44 @@ function defaultRoute({ routes }: ModelKernel): Route | undefined {
 
 it.each([
   ['served elsewhere', false, ['10.77.0.1/24', '10.77.0.5/24']],
-  ['served here', true, ['10.77.0.1/24', `${V4}/32`, '10.77.0.5/24']],
-])('%s: the host keeps its addresses and its default route', (_, isServed, addresses) => {
-  const stand = new FloatingStand({ packages: [packageOf('web', V4)] }, foreignFirst()).start();
-  if (isServed) stand.grant({ web: 5 });
-  stand.pass(3000);
-  expect(has(stand.kernel).sort()).toEqual(addresses);
-  expect(defaultRoute(stand.kernel)).toMatchObject({ gateway: '10.77.0.254' });
-  const order = stand.orders.filter((each) => /promote|set-sysctl eth0|delete-address/.test(each));
-  expect(order.at(-1)).toBe(`delete-address eth0 ${V4}`);
-  stand.mandate.mayGo = true;
-  stand.give({ kind: 'stop-asked', how: 'stop' });
-  stand.pass(2000);
-  expect(stand.exited).toBe(0);
-  expect(has(stand.kernel).sort()).toEqual(['10.77.0.1/24', '10.77.0.5/24']);
-  expect(defaultRoute(stand.kernel)).toBeDefined();
-  expect(stand.kernel.nics['eth0']!.settings[PROMOTE]).toBe('0');
+  ['served here', true, ['10.77.0.1/24', `${FLOATING_V4}/32`, '10.77.0.5/24']],
+])(
+  'the host keeps its own addresses and default route when a pre-existing service address is %s',
+  (_, isServed, addresses) => {
+    const bench = new FloatingBench({ packages: [packageWithAddresses('web', FLOATING_V4)] }, foreignFirst()).start();
+    if (isServed) bench.grant({ web: 5 });
+    bench.pass(3000);
+    expect(has(bench.kernel).sort()).toEqual(addresses);
+    expect(defaultRoute(bench.kernel)).toMatchObject({ gateway: '10.77.0.254' });
+    const order = bench.orders.filter((each) => /promote|set-sysctl eth0|delete-address/.test(each));
+    expect(order.at(-1)).toBe(`delete-address eth0 ${FLOATING_V4}`);
+    bench.servingPermission.mayGo = true;
+    bench.handleInput({ kind: 'stop-asked', how: 'stop' });
+    bench.pass(2000);
+    expect(bench.exited).toBe(0);
+    expect(has(bench.kernel).sort()).toEqual(['10.77.0.1/24', '10.77.0.5/24']);
+    expect(defaultRoute(bench.kernel)).toBeDefined();
+    expect(bench.kernel.nics['eth0']!.settings[PROMOTE]).toBe('0');
+  },
+);
+
+it('promote_secondaries is enabled when baton renews an existing service address, so that its expiry removes no other address', () => {
+  const bench = new FloatingBench(
+    { packages: [packageWithAddresses('web', `${FLOATING_V4}/24`)] },
+    foreignFirst(),
+  ).start();
+  bench.grant({ web: 5 });
+  bench.pass(1000);
+  expect(has(bench.kernel)).toContain(`${FLOATING_V4}/24`);
+  expect(bench.kernel.nics['eth0']!.settings[PROMOTE]).toBe('1');
 });
 
-it('one that baton prolongs where it stands ends alone, too, should no daemon come back', () => {
-  const stand = new FloatingStand({ packages: [packageOf('web', `${V4}/24`)] }, foreignFirst()).start();
-  stand.grant({ web: 5 });
-  stand.pass(1000);
-  expect(has(stand.kernel)).toContain(`${V4}/24`);
-  expect(stand.kernel.nics['eth0']!.settings[PROMOTE]).toBe('1');
-});
-
-it('a NIC on which nothing stands behind a floating address keeps its setting', () => {
-  const kernel = ordinaryKernel();
+it('promote_secondaries is left unchanged on an interface where no address is secondary to a floating address', () => {
+  const kernel = makeTypicalKernel();
   kernel.nics['eth0']!.settings[PROMOTE] = '0';
-  const stand = new FloatingStand({}, kernel).start();
-  stand.grant({ web: 5 });
-  stand.pass(1000);
-  stand.halt();
-  expect(stand.kernel.nics['eth0']!.settings[PROMOTE]).toBe('0');
+  const bench = new FloatingBench({}, kernel).start();
+  bench.grant({ web: 5 });
+  bench.pass(1000);
+  bench.halt();
+  expect(bench.kernel.nics['eth0']!.settings[PROMOTE]).toBe('0');
 });

@@ -1,14 +1,17 @@
-/** Packages that no two nodes may run, on whole simulated clusters. Each test fails, too, if the simulated disk is harmed. */
+/**
+ * Tests exclusive packages, which must never run on two nodes, on whole simulated clusters. Each test also fails if the
+ * simulated disk is corrupted.
+ */
 import { describe, expect, test } from 'vitest';
-import type { ProgramRun } from '../../src/input.js';
-import { findingOf, resultOf, sightOf } from '../../src/takeover/program/result.js';
-import { ADDRESS, disk, exec, fencedBy, NODES, programLab } from './program-lab.js';
+import type { ProgramRun } from '../../../src/core/input.js';
+import { monitorResult, commandResult, interpretProgramProbe } from '../../../src/core/takeover/program/result.js';
+import { ADDRESS, filesystemResource, execResource, withFenceAgents, NODES, startProgramLab } from './program-lab.js';
 
-const DB = { exclusive: true, resources: [disk(), ADDRESS, exec('db')] };
+const DB = { exclusive: true, resources: [filesystemResource(), ADDRESS, execResource('db')] };
 const CUT_OFF = 'split alpha|beta,gamma';
 const WATCHDOG = { file: { watchdog: { timeout: '4s' } } };
 
-describe('X1: when it leaves a node that is lost', () => {
+describe('X1: failover of an exclusive package from an offline node', () => {
   test.each([
     [[], null, 'alpha'],
     [['ports'], null, 'alpha'],
@@ -16,20 +19,23 @@ describe('X1: when it leaves a node that is lost', () => {
     [['ports', 'power'], 'beta', 'beta'],
     [['storage'], 'beta', 'alpha,beta'],
     [['storage', 'power'], 'beta', 'beta'],
-  ])('agents that cut %j: holder %s', async (cuts, holder, mounted) => {
-    const it = await programLab(DB, fencedBy(...cuts));
-    await it.strike('freeze alpha');
-    await it.wait(6000);
-    expect([it.holder(), it.mounted()]).toEqual([holder, mounted]);
-    if (holder !== null) return;
-    expect(await it.alarms()).toContain('only if alpha is surely off: baton node fenced alpha');
-    await it.strike('power-off alpha');
-    expect((await it.operate('node fenced alpha')).code).toBe(0);
-    expect(it.mounted()).toBe('beta');
-  });
+  ])(
+    'a package with shared storage fails over from a frozen node only if fencing makes that safe (agents cut %j, new active node: %s)',
+    async (cuts, holder, mounted) => {
+      const it = await startProgramLab(DB, withFenceAgents(...cuts));
+      await it.strike('freeze alpha');
+      await it.wait(6000);
+      expect([it.holder(), it.mounted()]).toEqual([holder, mounted]);
+      if (holder !== null) return;
+      expect(await it.alarms()).toContain('If you are certain that alpha is powered off, run: baton node fenced alpha');
+      await it.strike('power-off alpha');
+      expect((await it.operate('node fenced alpha')).code).toBe(0);
+      expect(it.mounted()).toBe('beta');
+    },
+  );
 
-  test('a goodbye with the disk mounted is fenced', async () => {
-    const it = await programLab(DB, fencedBy('power'));
+  test('a node whose daemon stops with the disk still mounted is fenced', async () => {
+    const it = await startProgramLab(DB, withFenceAgents('power'));
     await it.strike('program-fail alpha web halt 2');
     await it.strike('stop alpha');
     await it.wait(6000);
@@ -37,43 +43,46 @@ describe('X1: when it leaves a node that is lost', () => {
   });
 });
 
-test('X2: a renamed package waits for the node that may have it under its old name', async () => {
+test('X2: a renamed exclusive package waits for an offline node that may still run it under its old name', async () => {
   const later = { packages: { db: { nodes: NODES, ...DB } } };
-  const it = await programLab(DB, { story: { later } });
+  const it = await startProgramLab(DB, { story: { later } });
   await it.strike('kill alpha');
   for (const node of NODES) await it.strike(`new-file ${node}`);
   for (const node of ['beta', 'gamma']) await it.strike(`restart ${node}`);
   it.commands();
   await it.wait(8000);
-  expect(await it.alarms()).toContain('alpha is not heard, and may have db');
+  expect(await it.alarms()).toContain('alpha is offline and may still be running db');
   await it.heal('kill alpha');
   await it.wait(3000);
   expect(it.commands()).toEqual(['alpha halt db', 'alpha halt Filesystem', 'alpha start Filesystem', 'alpha start db']);
 });
 
-test.each(['alpha', 'beta'])('X3: what %s let go at its stop starts elsewhere later, without a fence', async (node) => {
-  const it = await programLab(DB);
-  await it.operate(`package move web --to ${node}`);
-  await it.operate('package disable web');
-  await it.strike(`stop ${node}`);
-  await it.wait(4000);
-  expect((await it.operate('package start web --to gamma')).code).toBe(0);
-});
+test.each(['alpha', 'beta'])(
+  'X3: a package with shared storage that node %s stopped cleanly at shutdown can later start elsewhere without fencing',
+  async (node) => {
+    const it = await startProgramLab(DB);
+    await it.operate(`package move web --to ${node}`);
+    await it.operate('package disable web');
+    await it.strike(`stop ${node}`);
+    await it.wait(4000);
+    expect((await it.operate('package start web --to gamma')).code).toBe(0);
+  },
+);
 
-test('X4: a mount without a record is found, and never touched', async () => {
-  const it = await programLab(DB);
+test('X4: a mount that baton has no record of is detected and left alone', async () => {
+  const it = await startProgramLab(DB);
   await it.strike('keeper-forget alpha');
   await it.strike('restart alpha');
   await it.wait(4000);
   expect([(await it.web()).state, it.mounted()]).toEqual(['unclean', 'alpha']);
-  expect(await it.alarms('alpha')).toContain('Filesystem is there, and baton did not start it');
+  expect(await it.alarms('alpha')).toContain('Filesystem is active, but baton did not start it');
 });
 
-describe('X5: a halt that fails', () => {
+describe('X5: a failed stop command', () => {
   test.each(['program-fail alpha web halt 2', 'program-hang alpha web halt'])(
-    '%s: unclean until seen gone',
+    'after the fault "%s", a package with shared storage counts as possibly still running until its program is seen to be gone',
     async (fault) => {
-      const it = await programLab({ ...DB, forceHalt: true });
+      const it = await startProgramLab({ ...DB, forceHalt: true });
       await it.strike(fault);
       it.commands();
       expect((await it.operate('package move web')).code).toBe(1);
@@ -90,8 +99,8 @@ describe('X5: a halt that fails', () => {
     },
   );
 
-  test('what nobody can look at waits for an operator, and what is below it is halted only then', async () => {
-    const it = await programLab({ ...DB, resources: [disk(), ADDRESS, { script: '/db' }] });
+  test('a program that cannot be probed counts as possibly still running until an operator clears it, and only then are the resources that it depends on stopped', async () => {
+    const it = await startProgramLab({ ...DB, resources: [filesystemResource(), ADDRESS, { script: '/db' }] });
     await it.strike('program-fail alpha web halt 2');
     await it.operate('package halt web');
     await it.heal('program-fail alpha web halt 2');
@@ -103,8 +112,8 @@ describe('X5: a halt that fails', () => {
   });
 });
 
-test('X6: a node that wakes up cut from the storage kills, does not unmount, and stays cut until it has booted', async () => {
-  const it = await programLab(DB, fencedBy('storage'));
+test('X6: a node that resumes while fenced from storage kills its programs, does not unmount, and stays fenced until it reboots', async () => {
+  const it = await startProgramLab(DB, withFenceAgents('storage'));
   await it.strike('freeze-for alpha 4s');
   it.commands();
   await it.wait(8000);
@@ -121,8 +130,8 @@ test('X6: a node that wakes up cut from the storage kills, does not unmount, and
   expect((await it.operate('package move web --to alpha')).code).toBe(0);
 });
 
-test('a node that is elected while it is cut from the storage opens itself', async () => {
-  const it = await programLab(DB, fencedBy('storage'));
+test('a node that becomes coordinator while fenced from storage unfences itself', async () => {
+  const it = await startProgramLab(DB, withFenceAgents('storage'));
   await it.strike('power-off alpha');
   await it.wait(3000);
   await it.strike('fence-fail storage');
@@ -144,18 +153,25 @@ test.each([
   [[CUT_OFF], 'beta', 0],
   [['program-hang alpha web halt', CUT_OFF], 'beta', 1],
   [['kill alpha', CUT_OFF], 'beta', 1],
-])('X7: the watchdog after %j: holder %s, %i resets', async (faults, holder, resets) => {
-  const it = await programLab({ ...DB, onLeaseLoss: 'reboot' }, WATCHDOG);
-  for (const fault of faults) await it.strike(fault);
-  await it.wait(16_000);
-  expect([it.holder(), it.lab.network.hosts.get('alpha')!.boot]).toEqual([holder, resets]);
-});
+])(
+  'X7: the watchdog resets a node only if it cannot release its shared storage (faults %j, active node afterward %s, resets %i)',
+  async (faults, holder, resets) => {
+    const it = await startProgramLab({ ...DB, onLeaseLoss: 'reboot' }, WATCHDOG);
+    for (const fault of faults) await it.strike(fault);
+    await it.wait(16_000);
+    expect([it.holder(), it.lab.network.hosts.get('alpha')!.boot]).toEqual([holder, resets]);
+  },
+);
 
 test.each([
   ['halt', 2],
   ['kill', 1],
-])('onLeaseLoss: %s leaves %i programs to a halt that hangs', async (onLeaseLoss, left) => {
-  const it = await programLab({ ...DB, onLeaseLoss, resources: [disk(), ADDRESS, exec('db', { timeout: '9s' })] });
+])('with onLeaseLoss: %s and a stop command that hangs, %i programs are left running', async (onLeaseLoss, left) => {
+  const it = await startProgramLab({
+    ...DB,
+    onLeaseLoss,
+    resources: [filesystemResource(), ADDRESS, execResource('db', { timeout: '9s' })],
+  });
   await it.strike('program-hang alpha web halt');
   await it.strike(CUT_OFF);
   await it.wait(5000);
@@ -175,13 +191,16 @@ test.each([
   [9, 'here', 'ill', 'unknown'],
   [190, 'here', 'degraded', 'there'],
   [191, 'here', 'degraded', 'there'],
-])('OCF code %i of a start, a monitor, a look: %s, %s, %s', (code, ...meanings) => {
+])('OCF exit code %i is interpreted as %s for a start, %s for a monitor and %s for a probe', (code, ...meanings) => {
   const run = { kind: 'ocf', outcome: { how: 'exited', code } } as ProgramRun;
-  expect([resultOf(run), findingOf(run), sightOf(run)]).toEqual(meanings);
+  expect([commandResult(run), monitorResult(run), interpretProgramProbe(run)]).toEqual(meanings);
 });
 
-test('an OCF monitor goes deeper as often as the file says', async () => {
-  const it = await programLab({ ...DB, resources: [disk({ depths: { 10: '900ms', 20: '1900ms' } }), ADDRESS] });
+test('an OCF monitor runs each deeper check level at its configured interval', async () => {
+  const it = await startProgramLab({
+    ...DB,
+    resources: [filesystemResource({ depths: { 10: '900ms', 20: '1900ms' } }), ADDRESS],
+  });
   await it.wait(2000);
   const levels = it.ran.flatMap(({ run, environment }) =>
     run.does === 'monitor' ? environment['OCF_CHECK_LEVEL'] : [],
@@ -189,11 +208,11 @@ test('an OCF monitor goes deeper as often as the file says', async () => {
   expect(levels.slice(0, 6).join()).toBe('0,0,10,0,20,10');
 });
 
-test('a halt that ends with 1 because onLeaseLoss has killed its program disables nothing', async () => {
-  const it = await programLab({
+test('a stop command that exits with 1 because onLeaseLoss killed its program does not disable the package', async () => {
+  const it = await startProgramLab({
     ...DB,
     onLeaseLoss: 'kill',
-    resources: [disk(), ADDRESS, exec('db', { timeout: '9s' })],
+    resources: [filesystemResource(), ADDRESS, execResource('db', { timeout: '9s' })],
   });
   await it.strike('program-slow alpha web halt 2s');
   it.lab.network.daemons.get('gamma')!.ask({ ask: 'package-move', package: 'web' }, () => {});
@@ -206,8 +225,8 @@ test('a halt that ends with 1 because onLeaseLoss has killed its program disable
   expect(await it.web()).toMatchObject({ state: 'running', enabled: true });
 });
 
-test('a halt that ends with 1 because its program went with the keeper disables nothing', async () => {
-  const it = await programLab({ resources: [exec('a'), ADDRESS] });
+test('a stop command that exits with 1 because its program died with the process supervisor does not disable the package', async () => {
+  const it = await startProgramLab({ resources: [execResource('a'), ADDRESS] });
   await it.strike('program-slow alpha web halt 500ms');
   it.lab.network.daemons.get('gamma')!.ask({ ask: 'package-move', package: 'web' }, () => {});
   await it.wait(200);

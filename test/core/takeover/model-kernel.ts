@@ -1,14 +1,15 @@
 /**
- * A kernel of a hundred lines that does to addresses and routes what Linux does, for proving plans: deleting
- * a primary address takes its secondaries along, deleting the last IPv4 address of a NIC its routes, an address its
- * `src` routes; IPv4 replace hits the first route of its key whatever its NIC; IPv6 append makes a multipath.
+ * A small model of how Linux handles addresses and routes, used to verify change plans. Deleting a primary address also
+ * deletes its secondaries. Deleting a NIC's last IPv4 address deletes its routes, and deleting any address deletes the
+ * routes that use it as `src`. An IPv4 replace hits the first route with the same key on any NIC. An IPv6 append
+ * creates a multipath route.
  */
-import type { Action, Step } from '../../src/action.js';
-import { samePrefix } from '../../src/frame/ip.js';
-import type { Address, Input, Neighbour, NicObservation, Route, SwitchFailure } from '../../src/input.js';
-import { routeText } from '../../src/takeover/identity.js';
-import { routeKey } from '../../src/takeover/identity.js';
-import { addressKey } from '../../src/takeover/identity.js';
+import type { Action, KernelNetworkChange } from '../../../src/core/action.js';
+import { samePrefix } from '../../../src/core/wire/ip.js';
+import type { Address, Input, Neighbour, NicObservation, Route, KernelStepFailure } from '../../../src/core/input.js';
+import { canonicalRouteText } from '../../../src/core/takeover/identity.js';
+import { routeKey } from '../../../src/core/takeover/identity.js';
+import { addressKey } from '../../../src/core/takeover/identity.js';
 
 const SECONDARY = 0x01;
 const TENTATIVE = 0x40;
@@ -34,9 +35,9 @@ export interface ModelNic {
   mac: string;
   addresses: Address[];
   neighbours: Neighbour[];
-  /** Joined by receivers on the host. */
+  /** The multicast groups that applications on the host have joined. */
   groups: string[];
-  /** Joined by the hands. */
+  /** The multicast groups that the netlink worker has joined. */
   joined: string[];
   settings: Record<string, string>;
   master?: string;
@@ -73,7 +74,7 @@ export class ModelKernel {
     return copy;
   }
 
-  /** Everything, to compare two states. */
+  /** Returns a copy of the whole state, for comparing two states. */
   snapshot(): unknown {
     return structuredClone({ nics: this.nics, routes: this.routes });
   }
@@ -97,18 +98,21 @@ export class ModelKernel {
     this.routes = this.routes.filter((route) => !onNic(route, name));
   }
 
-  look(nics: readonly string[]): Extract<Input, { kind: 'host-observed' }> {
+  observeHost(nics: readonly string[]): Extract<Input, { kind: 'host-observed' }> {
     const present = nics.filter((nic) => nic in this.nics);
     const missing = nics.filter((nic) => !(nic in this.nics));
     return { kind: 'host-observed', nics: present.map((nic) => this.observe(nic)), missing };
   }
 
-  /** Step by step as the hands do it, and back from the first that fails, if there is a way back. */
+  /**
+   * Applies a change step by step, as the netlink worker does. If a step fails and undo steps are given, the earlier
+   * steps are rolled back.
+   */
   change(
     { id, steps, undo }: Extract<Action, { kind: 'change-host' }>,
-    attempt: (step: Step) => void,
+    attempt: (step: KernelNetworkChange) => void,
   ): Extract<Input, { kind: 'host-changed' }> {
-    let failed: SwitchFailure | undefined;
+    let failed: KernelStepFailure | undefined;
     for (const [i, step] of steps.entries()) {
       try {
         attempt(step);
@@ -123,7 +127,7 @@ export class ModelKernel {
     return { kind: 'host-changed', id, undone, ...(failed && { failed }) };
   }
 
-  apply(step: Step): void {
+  apply(step: KernelNetworkChange): void {
     switch (step.do) {
       case 'add-address':
         return this.addAddress(step.nic, structuredClone(step.address), step.renew === true);
@@ -134,7 +138,7 @@ export class ModelKernel {
         return this.addRoute(structuredClone(step.route), step.do);
       case 'delete-route':
         this.nic(step.route.nic);
-        this.routes = this.routes.filter((route) => routeText(route) !== routeText(step.route));
+        this.routes = this.routes.filter((route) => canonicalRouteText(route) !== canonicalRouteText(step.route));
         return;
       case 'set-neighbour':
       case 'delete-neighbour': {
@@ -162,6 +166,8 @@ export class ModelKernel {
         this.nic(step.nic).mac = step.mac;
         return;
       case 'set-link':
+        this.nics[step.nic]!.admin = step.up;
+        return;
       case 'add-macvlan':
       case 'delete-macvlan':
         throw new Error(`this stand has no macvlans: ${step.do}`);
@@ -193,7 +199,8 @@ export class ModelKernel {
     address.flags |= lasting;
     if (address.family === 6) {
       if (!(address.flags & NODAD)) address.flags |= TENTATIVE;
-      // Newest first within a scope: before all global ones, and the link-local one stays behind.
+      // Within a scope, the newest address comes first. So it goes before all global addresses, and the link-local one
+      // stays last.
       nic.addresses.splice(nic.addresses.findIndex((x) => x.family === 6) >>> 0, 0, address);
     } else {
       const primary = nic.addresses.some((x) => x.family === 4 && !(x.flags & SECONDARY) && sameSubnet(x, address));
@@ -203,7 +210,7 @@ export class ModelKernel {
       if (primary) return;
     }
     const route = prefixRoute(name, address);
-    if (route && !this.routes.some((x) => routeText(x) === routeText(route))) this.insert(route);
+    if (route && !this.routes.some((x) => canonicalRouteText(x) === canonicalRouteText(route))) this.insert(route);
   }
 
   private deleteAddress(name: string, given: Address): void {
@@ -217,10 +224,10 @@ export class ModelKernel {
     nic.addresses = nic.addresses.filter((x) => !gone.includes(x));
     const route = prefixRoute(name, found);
     const shared = nic.addresses.some((x) => found.family === 6 && x.family === 6 && sameSubnet(x, found));
-    if (route && !shared) this.routes = this.routes.filter((x) => routeText(x) !== routeText(route));
-    const heir = isFirst && promotes ? secondaries[0] : undefined;
-    const inherited = heir && prefixRoute(name, heir);
-    if (heir) heir.flags &= ~SECONDARY;
+    if (route && !shared) this.routes = this.routes.filter((x) => canonicalRouteText(x) !== canonicalRouteText(route));
+    const promoted = isFirst && promotes ? secondaries[0] : undefined;
+    const inherited = promoted && prefixRoute(name, promoted);
+    if (promoted) promoted.flags &= ~SECONDARY;
     if (inherited) this.insert(inherited);
     for (const { local, family } of gone) {
       if (Object.values(this.nics).some((x) => x.addresses.some((y) => y.local === local))) continue;
@@ -235,7 +242,7 @@ export class ModelKernel {
   private addRoute(route: Route, how: 'replace-route' | 'append-route'): void {
     this.nic(route.nic);
     this.check(route);
-    if (this.routes.some((x) => routeText(x) === routeText(route))) return;
+    if (this.routes.some((x) => canonicalRouteText(x) === canonicalRouteText(route))) return;
     const twin = this.routes.findIndex(
       (x) => routeKey(x) === routeKey(route) && (route.family === 4 || joins(x) === joins(route)),
     );
@@ -244,7 +251,7 @@ export class ModelKernel {
     else this.insert(route);
   }
 
-  /** Behind those of its key. */
+  /** Inserts a route after the existing routes with the same key. */
   private insert(route: Route): void {
     const last = this.routes.map(routeKey).lastIndexOf(routeKey(route));
     this.routes.splice(last < 0 ? this.routes.length : last + 1, 0, route);
@@ -282,8 +289,11 @@ function sameSubnet(one: Address, other: Address): boolean {
   return same && samePrefix(one.local, other.local, one.prefixLength);
 }
 
-/** The text of the network that an address lies in, for the prefix lengths that the tests use (multiples of 8 and 16). */
-export function network(address: string, prefixLength: number): string {
+/**
+ * Returns the network prefix of an address as text. Only the prefix lengths that the tests use (multiples of 8 and 16)
+ * are supported.
+ */
+export function networkPrefixText(address: string, prefixLength: number): string {
   if (address.includes(':'))
     return prefixLength === 128 ? `${address}/128` : `${address.split('::')[0]}::/${prefixLength}`;
   const kept = address.split('.').slice(0, prefixLength / 8);
@@ -292,7 +302,7 @@ export function network(address: string, prefixLength: number): string {
 
 function prefixRoute(nic: string, { family, local, prefixLength, flags, metric }: Address): Route | null {
   if (flags & NO_PREFIX_ROUTE || (family === 4 && prefixLength === 32)) return null;
-  const destination = network(local, prefixLength);
+  const destination = networkPrefixText(local, prefixLength);
   const common = { destination, table: 254, protocol: 2, type: 1, tos: 0, nic, flags: 0 };
   if (family === 6) return { family, ...common, scope: 0, metric: metric ?? 256 };
   return { family, ...common, scope: 253, preferredSource: local, ...(metric === undefined ? {} : { metric }) };

@@ -1,9 +1,12 @@
-/** Random hosts: two NICs of one net, one of another, and on the first a random portfolio that the model kernel accepts. */
+/**
+ * Generates random hosts with two NICs on one network and a third on another. The first NIC has a random configuration
+ * that the model kernel accepts.
+ */
 import fc from 'fast-check';
-import type { Address, NextHop, Route } from '../../src/input.js';
+import type { Address, NextHop, Route } from '../../../src/core/input.js';
 import { ModelKernel } from './model-kernel.js';
 
-export interface Host {
+export interface RandomHost {
   kernel: ModelKernel;
 }
 
@@ -25,7 +28,10 @@ const address4 = fc
     return address;
   });
 
-/** Addresses with and without a prefix route in one prefix undo in an order in which the kernel leaves that route behind. */
+/**
+ * Each prefix has only addresses with a prefix route or only addresses without. A mix would be undone in an order that
+ * makes the kernel leave that route behind.
+ */
 const address6 = fc
   .record({
     net: fc.constantFrom('fd77', 'fd78'),
@@ -52,7 +58,7 @@ const common = {
 const gateway4 = fc.constantFrom('10.77.0.254', '10.77.0.253', '10.78.0.254', '192.0.2.1');
 const gateway6 = fc.constantFrom('fd77::fe', 'fe80::fe');
 
-/** Of the destinations that routes with a gateway share with routes without one, none says that a gateway is on-link. */
+/** No destination that is shared by routes with and without a gateway makes a gateway on-link. */
 const route4 = fc.oneof(
   fc.record({ ...common, destination: fc.constantFrom('0.0.0.0/0', '10.9.0.0/16', '10.10.0.0/16'), gateway: gateway4 }),
   fc.record({
@@ -105,7 +111,7 @@ const MGMT: Route = {
   flags: 0,
 };
 
-export const hosts: fc.Arbitrary<Host> = fc
+export const randomHosts: fc.Arbitrary<RandomHost> = fc
   .record({
     addresses: fc.array(fc.oneof(address4, address4, address6), { maxLength: 6 }),
     routes4: fc.array(route4, { maxLength: 6 }),
@@ -149,11 +155,11 @@ function tryStep(kernel: ModelKernel, step: Parameters<ModelKernel['apply']>[0])
   try {
     kernel.apply(step);
   } catch {
-    // The kernel refuses it: such a host does not exist.
+    // The kernel rejects the step, so such a host cannot exist.
   }
 }
 
-/** Duplicate-address detection is over. */
+/** Completes duplicate address detection for all addresses. */
 function settle(kernel: ModelKernel): void {
   for (const nic of Object.values(kernel.nics)) for (const address of nic.addresses) address.flags &= ~0x40;
 }

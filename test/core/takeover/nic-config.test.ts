@@ -1,25 +1,25 @@
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { isSamePortfolio, type Portfolio } from '../../src/takeover/portfolio.js';
+import { isSameNicConfig, type NicConfig } from '../../../src/core/takeover/nic-config.js';
 
-const empty: Portfolio = { at: 5, addresses: [], routes: [], neighbours: [], groups: [] };
+const empty: NicConfig = { at: 5, addresses: [], routes: [], neighbours: [], groups: [] };
 const address = { family: 4, local: '10.77.0.1', prefixLength: 24, scope: 0, flags: 0 } as const;
-const whole: Portfolio = {
+const whole: NicConfig = {
   ...empty,
   addresses: [{ ...address, validS: 60 }],
   neighbours: [{ family: 4, address: '10.77.0.9', mac: '02:00:00:00:00:09', state: 128, flags: 0 }],
   groups: ['239.1.2.3'],
 };
 
-it('the same at another time', () => {
-  fc.assert(fc.property(fc.nat(), (at) => isSamePortfolio(whole, { ...structuredClone(whole), at })));
+it('two interface configurations that differ only in their timestamp are equal', () => {
+  fc.assert(fc.property(fc.nat(), (at) => isSameNicConfig(whole, { ...structuredClone(whole), at })));
 });
 
-it.each<[string, Portfolio]>([
-  ['a lifetime that ran on', { ...whole, addresses: [{ ...address, validS: 59 }] }],
-  ['an address less', { ...whole, addresses: [] }],
-  ['a neighbour less', { ...whole, neighbours: [] }],
-  ['a group less', { ...whole, groups: [] }],
-])('%s is another one', (_, other) => {
-  expect(isSamePortfolio(whole, other)).toBe(false);
+it.each<[string, NicConfig]>([
+  ['a shorter remaining address lifetime', { ...whole, addresses: [{ ...address, validS: 59 }] }],
+  ['one address fewer', { ...whole, addresses: [] }],
+  ['one neighbor fewer', { ...whole, neighbours: [] }],
+  ['one multicast group fewer', { ...whole, groups: [] }],
+])('an interface configuration with %s is not equal to the original', (_, other) => {
+  expect(isSameNicConfig(whole, other)).toBe(false);
 });

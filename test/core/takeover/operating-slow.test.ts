@@ -1,18 +1,26 @@
-/** What operators and programs can tell a cluster about its packages, on whole simulated clusters. */
+/** Tests the commands and reports that operators and programs send about packages, on whole simulated clusters. */
 import { describe, expect, test } from 'vitest';
-import { checkCluster } from '../../src/cli/cluster-check.js';
-import { ADDRESS, disk, exec, fencedBy, NODES, programLab, service } from './program-lab.js';
+import { checkClusterPrerequisites } from '../../../src/cli/cluster-check.js';
+import {
+  ADDRESS,
+  filesystemResource,
+  execResource,
+  withFenceAgents,
+  NODES,
+  startProgramLab,
+  serviceResource,
+} from './program-lab.js';
 
-const DB = { exclusive: true, resources: [disk(), ADDRESS, exec('db')] };
+const DB = { exclusive: true, resources: [filesystemResource(), ADDRESS, execResource('db')] };
 
 describe('locks', () => {
-  test('a locked package is left alone until its time is up', async () => {
-    const it = await programLab(DB, { privates: 0 });
+  test('a locked package is not moved, stopped or restarted until its lock expires', async () => {
+    const it = await startProgramLab(DB, { privates: 0 });
     await it.operate('package lock web --for 70s --owner jürgen --reason index');
     await it.strike('program-die alpha web 2');
     for (const command of ['package move web', 'node halt alpha', 'cluster halt', 'package lock web'])
       expect(Object.values(await it.operate(command)).join()).toContain(
-        'locked by jürgen (index); do: baton package unlock web',
+        'locked by jürgen (index). To unlock it, run: baton package unlock web',
       );
     await it.wait(62_000);
     const { locks, now } = (await it.lab.status('beta'))!;
@@ -21,8 +29,8 @@ describe('locks', () => {
     expect([it.holder(), (await it.web()).locked]).toEqual(['beta', false]);
   });
 
-  test('it holds over a restart of the daemon, with a service that the operator has stopped', async () => {
-    const it = await programLab({ resources: [service('a'), ADDRESS] });
+  test('a package lock survives a daemon restart, so a service that the operator stopped stays stopped', async () => {
+    const it = await startProgramLab({ resources: [serviceResource('a'), ADDRESS] });
     await it.operate('package lock web');
     await it.strike('program-die alpha web 1');
     await it.strike('restart alpha');
@@ -33,8 +41,8 @@ describe('locks', () => {
   test.each([
     ['cluster halt', 'cluster run'],
     ['package halt web', 'package enable web'],
-  ])('one that is down after %s stays down at %s', async (halt, run) => {
-    const it = await programLab(DB);
+  ])('a locked package that was stopped by the command "%s" is not started by the command "%s"', async (halt, run) => {
+    const it = await startProgramLab(DB);
     for (const command of [halt, 'package lock web --for 70s', run]) await it.operate(command);
     await it.wait(65_000);
     expect(it.mounted()).toBe('');
@@ -43,11 +51,15 @@ describe('locks', () => {
     expect(it.mounted()).toBe('alpha');
   });
 
-  test('one that has failed is not tried again while its disk is repaired', async () => {
-    const it = await programLab({ ...DB, nodes: ['alpha'], movesWindow: '5s' });
+  test('a failed package is not retried while it is locked, for example for a disk repair', async () => {
+    const it = await startProgramLab({ ...DB, nodes: ['alpha'], movesWindow: '5s' });
+    await it.strike('program-fail alpha web start 2');
     await it.strike('program-die alpha web 2');
-    await it.wait(2000);
-    expect(Object.values(await it.operate('package lock web')).join()).toContain('it is down, and stays so');
+    await it.wait(2500);
+    expect(Object.values(await it.operate('package lock web')).join()).toContain(
+      'is not running, and will not start while it is locked',
+    );
+    await it.heal('program-fail alpha web start 2');
     await it.wait(8000);
     expect(it.mounted()).toBe('');
     await it.operate('package unlock web');
@@ -55,15 +67,15 @@ describe('locks', () => {
     expect(it.mounted()).toBe('alpha');
   });
 
-  test('a halted package does not start again on a node that was locked meanwhile', async () => {
-    const it = await programLab(DB);
+  test('a stopped package does not start again on a node that was locked in the meantime', async () => {
+    const it = await startProgramLab(DB);
     for (const command of ['cluster halt', 'node lock alpha', 'cluster run'])
       expect((await it.operate(command)).code).toBe(0);
     expect(it.mounted()).toBe('beta');
   });
 
-  test('it leaves a lost node all the same, but not for a locked one', async () => {
-    const it = await programLab(DB, fencedBy('power'));
+  test('a locked package still fails over from an offline node, but not to a locked node', async () => {
+    const it = await startProgramLab(DB, withFenceAgents('power'));
     await it.operate('package lock web');
     await it.operate('node lock beta');
     await it.strike('power-off alpha');
@@ -76,10 +88,10 @@ describe('locks', () => {
 
 describe('maintenance', () => {
   test.each(['alpha', 'beta'])(
-    'K1, K2: all daemons stop and start, and %s serves on, neither shut nor reset',
+    'K1, K2: during maintenance %s keeps serving while all daemons stop and start, and is neither fenced nor reset',
     async (holder) => {
-      const { topology, file } = fencedBy('power');
-      const it = await programLab(
+      const { topology, file } = withFenceAgents('power');
+      const it = await startProgramLab(
         { ...DB, onLeaseLoss: 'reboot' },
         { topology, file: { ...file, watchdog: { timeout: '4s' } } },
       );
@@ -101,19 +113,22 @@ describe('maintenance', () => {
     },
   );
 
-  test.each([0, 1, 3, 10, 30, 300])('K3: the holder freezes %i ms into the end: never two holders', async (afterMs) => {
-    const it = await programLab({ resources: [ADDRESS, exec('a')] });
-    await it.operate('package move web --to beta');
-    await it.operate('cluster halt --keep-packages');
-    it.lab.network.daemons.get('gamma')!.ask({ ask: 'cluster-run' }, () => {});
-    await it.wait(afterMs);
-    await it.strike('freeze-for beta 4s');
-    await it.wait(7000);
-    expect([it.lab.overlaps(), (await it.web()).state]).toEqual([[], 'running']);
-  });
+  test.each([0, 1, 3, 10, 30, 300])(
+    'K3: there are never two active nodes if the active node freezes %i ms after maintenance is ended',
+    async (afterMs) => {
+      const it = await startProgramLab({ resources: [ADDRESS, execResource('a')] });
+      await it.operate('package move web --to beta');
+      await it.operate('cluster halt --keep-packages');
+      it.lab.network.daemons.get('gamma')!.ask({ ask: 'cluster-run' }, () => {});
+      await it.wait(afterMs);
+      await it.strike('freeze-for beta 4s');
+      await it.wait(7000);
+      expect([it.lab.overlaps(), (await it.web()).state]).toEqual([[], 'running']);
+    },
+  );
 
-  test('K2: a holder that boots with the document of a maintenance that is over starts nothing', async () => {
-    const it = await programLab({ ...DB, failover: 'manual' });
+  test('K2: a formerly active node starts nothing if it boots with a stored cluster state from a maintenance period that has since ended', async () => {
+    const it = await startProgramLab({ ...DB, failover: 'manual' });
     await it.operate('cluster halt --keep-packages');
     await it.strike('power-off alpha');
     await it.wait(3000);
@@ -126,12 +141,14 @@ describe('maintenance', () => {
   });
 });
 
-test('a program that reports: degraded is an alarm, failed a restart, and silence moves it', async () => {
-  const it = await programLab({ resources: [ADDRESS, { ...service('a', { restarts: 1 }), reportsWithin: '5s' }] });
+test('a program that reports degraded raises an alarm, one that reports failed is restarted, and one that stops reporting fails over', async () => {
+  const it = await startProgramLab({
+    resources: [ADDRESS, { ...serviceResource('a', { restarts: 1 }), reportsWithin: '5s' }],
+  });
   it.commands();
   expect((await it.operate('agent report web ok')).code).toBe(1);
   for (const [said, alarm, commands] of [
-    ['degraded --text slow', 'program-degraded: web is degraded: a reports degraded: slow', []],
+    ['degraded --text slow', 'program-degraded: web (10.77.0.100, a) is degraded: a reports degraded: slow', []],
     ['ok', '', []],
     ['failed', '', ['alpha start a']],
   ] as const) {
@@ -143,8 +160,11 @@ test('a program that reports: degraded is an alarm, failed a restart, and silenc
   expect(it.holder()).toBe('beta');
 });
 
-test('a warm program runs wherever the package may come, and a move does not touch it', async () => {
-  const it = await programLab({ ...DB, resources: [{ ...exec('cache'), warm: true }, disk(), ADDRESS] });
+test('a warm-standby program runs on every node that may take over the package, and a move does not touch it', async () => {
+  const it = await startProgramLab({
+    ...DB,
+    resources: [{ ...execResource('cache'), warm: true }, filesystemResource(), ADDRESS],
+  });
   it.commands();
   await it.operate('package move web');
   expect([it.commands(), await it.living()]).toEqual([
@@ -164,31 +184,37 @@ test('a warm program runs wherever the package may come, and a move does not tou
 test.each([
   [true, 'beta', null],
   [false, null, 'beta'],
-])('givesWay: %s', async (givesWay, ...holders) => {
-  const web = { addresses: [ADDRESS], nodes: ['alpha', 'beta'], priority: 1 };
-  const batch = { addresses: ['10.77.0.110'], nodes: ['beta'], excludes: ['web'], givesWay };
-  const it = await programLab({}, { packages: { web, batch } });
-  await it.strike('power-off alpha');
-  await it.wait(6000);
-  expect([it.holder(), it.lab.holder('10.77.0.110')]).toEqual(holders);
-  await it.heal('power-off alpha');
-  await it.wait(9000);
-  expect([it.holder(), it.lab.holder('10.77.0.110')]).toEqual(['alpha', 'beta']);
-});
+])(
+  'a lower-priority package is stopped to make room for a failover only if it sets givesWay (givesWay: %s)',
+  async (givesWay, ...holders) => {
+    const web = { addresses: [ADDRESS], nodes: ['alpha', 'beta'], priority: 1 };
+    const batch = { addresses: ['10.77.0.110'], nodes: ['beta'], excludes: ['web'], givesWay };
+    const it = await startProgramLab({}, { packages: { web, batch } });
+    await it.strike('power-off alpha');
+    await it.wait(6000);
+    expect([it.holder(), it.lab.currentOwner('10.77.0.110')]).toEqual(holders);
+    await it.heal('power-off alpha');
+    await it.wait(9000);
+    expect([it.holder(), it.lab.currentOwner('10.77.0.110')]).toEqual(['alpha', 'beta']);
+  },
+);
 
 test.each(['package move web', 'node halt alpha', 'takeover alpha', 'package halt web', 'cluster halt'])(
-  '%s does what --dry-run says, in that order',
+  '"%s" performs the steps that --dry-run lists, in the same order',
   async (command) => {
     const shop = {
       addresses: [],
       exclusive: false,
       dependsOn: ['web'],
-      resources: [{ ...exec('late'), deferred: true }, exec('shop')],
+      resources: [{ ...execResource('late'), deferred: true }, execResource('shop')],
     };
-    const it = await programLab({}, { packages: { shop, web: { addresses: [ADDRESS], ...DB } } });
+    const it = await startProgramLab({}, { packages: { shop, web: { addresses: [ADDRESS], ...DB } } });
     it.commands();
     const said = Object.values(await it.operate(`${command} --dry-run`)).join();
-    const steps = [...said.matchAll(/\d\. on (\w+): (\w+ \S+)/g)].map(([, node, step]) => `${node} ${step}`);
+    // The text says "stop" for the action that programs and JSON call "halt".
+    const steps = [...said.matchAll(/\d\. on (\w+): (\w+ \S+)/g)].map(
+      ([, node, step]) => `${node} ${step!.replace(/^stop/, 'halt')}`,
+    );
     await it.operate(command);
     await it.wait(2000);
     const has: Record<string, boolean> = { alpha: true };
@@ -204,12 +230,17 @@ test.each(['package move web', 'node halt alpha', 'takeover alpha', 'package hal
   },
 );
 
-test('--dry-run names the warm programs that are halted and started', async () => {
-  const it = await programLab({ resources: [{ ...exec('cache'), warm: true }, exec('a'), ADDRESS] });
+test('--dry-run lists the warm-standby programs that will be stopped and started', async () => {
+  const it = await startProgramLab({
+    resources: [{ ...execResource('cache'), warm: true }, execResource('a'), ADDRESS],
+  });
   for (const command of ['node halt gamma', 'package halt web', 'package start web', 'node run gamma']) {
     it.commands();
     const said = Object.values(await it.operate(`${command} --dry-run`)).join();
-    const steps = [...said.matchAll(/\d\. on (\w+): (\w+ [a-z]+)/g)].map(([, node, step]) => `${node} ${step}`);
+    // The text says "stop" for the action that programs and JSON call "halt".
+    const steps = [...said.matchAll(/\d\. on (\w+): (\w+ [a-z]+)/g)].map(
+      ([, node, step]) => `${node} ${step!.replace(/^stop/, 'halt')}`,
+    );
     await it.operate(command);
     await it.wait(2000);
     expect(steps.join()).toContain('cache');
@@ -217,8 +248,8 @@ test('--dry-run names the warm programs that are halted and started', async () =
   }
 });
 
-test('every node tells what another one lacks, or has otherwise than the holder', async () => {
-  const it = await programLab(DB);
+test("every node reports prerequisites that are missing on another node or differ from the active node's", async () => {
+  const it = await startProgramLab(DB);
   const see = async (...digests: (string | null)[]) => {
     for (const [i, node] of NODES.entries()) {
       const daemon = it.lab.network.daemons.get(node)!;
@@ -229,15 +260,15 @@ test('every node tells what another one lacks, or has otherwise than the holder'
   await see('1', '2', null);
   for (const node of NODES)
     expect(await it.alarms(node)).toMatch(
-      /^adoptive-not-ready: .* db on beta differs from that on alpha; .* missing or unusable on gamma$/,
+      /^adoptive-not-ready: .* db on beta differs from the one on alpha; .* missing or unusable on gamma$/,
     );
-  expect(checkCluster((await it.lab.status('beta'))!)).toHaveLength(2);
+  expect(checkClusterPrerequisites((await it.lab.status('beta'))!)).toHaveLength(2);
   await see('1', '1', '1');
-  expect([await it.alarms('alpha'), checkCluster((await it.lab.status('beta'))!)]).toEqual(['', []]);
+  expect([await it.alarms('alpha'), checkClusterPrerequisites((await it.lab.status('beta'))!)]).toEqual(['', []]);
 });
 
-test('S9: a package that came up while its cable was out is announced when that is back', async () => {
-  const it = await programLab({ resources: [ADDRESS, exec('a')] });
+test('S9: a package that started while its cable was unplugged is announced when the link returns', async () => {
+  const it = await startProgramLab({ resources: [ADDRESS, execResource('a')] });
   await it.operate('package disable web');
   await it.strike('program-slow beta web start 800ms');
   it.lab.network.daemons.get('gamma')!.ask({ ask: 'package-move', package: 'web', to: 'beta' }, () => {});

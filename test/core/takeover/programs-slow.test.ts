@@ -1,35 +1,36 @@
-/** The life of a package with programs, on whole simulated clusters. */
+/** Tests the life cycle of a package with programs, on whole simulated clusters. */
 import { describe, expect, test } from 'vitest';
-import { ADDRESS, exec, NODES, programLab, service } from './program-lab.js';
+import { ADDRESS, execResource, NODES, startProgramLab, serviceResource } from './program-lab.js';
 
 const ENDS = ['0', '1', '2', 'time-out', 'killed'];
-const trouble = (node: string, command: string, end: string): string =>
+const commandFault = (node: string, command: string, end: string): string =>
   end === 'time-out' ? `program-hang ${node} web ${command}` : `program-fail ${node} web ${command} ${end}`;
 
-describe('R6: what each end of a command leads to', () => {
-  // What happens, whose command ends so, and who runs the package afterwards.
+describe('R6: the effect of each outcome of a command', () => {
+  // The columns are the case, the event that triggers it, the command that gets the outcome, and the node that runs the
+  // package afterwards.
   // prettier-ignore
   const TABLE = [
     //                                                             0        1           2        time-out killed
     ['start',        'package move web',        'beta start',    ['beta',  'disabled', 'alpha', 'alpha', 'alpha']],
     ['halt',         'package move web',        'alpha halt',    ['beta',  'disabled', 'beta',  'beta',  'beta']],
     ['monitor',      '',                        'alpha monitor', ['alpha', 'beta',     'beta',  'beta',  'beta']],
-    // A service that does not end has no time-out: it runs.
+    // A service that does not exit has no timeout, because it is simply running.
     ['service died', 'program-die alpha web 2', 'alpha start',   ['beta',  'beta',     'beta',  'alpha', 'beta']],
     ['net down',     'cut alpha.eth0',          'alpha halt',    ['beta',  'disabled', 'beta',  'beta',  'beta']],
     ['node lost',    'split alpha|beta,gamma',  'alpha halt',    ['beta',  'beta',     'beta',  'beta',  'beta']],
     ['node lost',    'power-off alpha',         'beta start',    ['beta',  'disabled', 'gamma', 'gamma', 'gamma']],
   ] as const;
 
-  test.each(TABLE.flatMap(([what, blow, whose, after]) => ENDS.map((end, i) => [what, whose, end, after[i]!, blow])))(
-    '%s, %s ends with %s: %s',
-    async (what, whose, end, after, blow) => {
-      const services = what === 'service died' ? [service('b', { restarts: 2 })] : [];
-      const it = await programLab({ resources: [ADDRESS, exec('a', { restarts: 1 }), ...services] });
+  test.each(TABLE.flatMap(([what, fault, whose, after]) => ENDS.map((end, i) => [what, whose, end, after[i]!, fault])))(
+    'the exit status of a resource\'s command determines where the package ends up (case "%s", command "%s", ends with %s, resulting node or state: %s)',
+    async (what, whose, end, after, fault) => {
+      const services = what === 'service died' ? [serviceResource('b', { restarts: 2 })] : [];
+      const it = await startProgramLab({ resources: [ADDRESS, execResource('a', { restarts: 1 }), ...services] });
       const [node, command] = whose.split(' ');
-      await it.strike(trouble(node!, command!, end));
-      if (blow.startsWith('package')) expect((await it.operate(blow)).code).toBe(after === 'beta' ? 0 : 1);
-      else if (blow !== '') await it.strike(blow);
+      await it.strike(commandFault(node!, command!, end));
+      if (fault.startsWith('package')) expect((await it.operate(fault)).code).toBe(after === 'beta' ? 0 : 1);
+      else if (fault !== '') await it.strike(fault);
       await it.wait(8000);
       expect(it.holder() ?? 'disabled').toBe(after);
       expect(await it.web()).toMatchObject(
@@ -41,31 +42,36 @@ describe('R6: what each end of a command leads to', () => {
   );
 });
 
-describe('R3: order', () => {
-  const resources = [{ ...exec('late'), deferred: true }, exec('a'), ADDRESS, exec('b')];
+describe('R3: start and stop order', () => {
+  const resources = [{ ...execResource('late'), deferred: true }, execResource('a'), ADDRESS, execResource('b')];
 
   test.each([
     ['whole', 'there'],
     ['in-order', 'answers'],
-  ])('answers: %s', async (answers, atStart) => {
-    const it = await programLab({ resources, answers });
-    it.commands();
-    await it.operate('package move web');
-    await it.wait(200);
-    const steps = it.ran.filter(({ run }) => run.does !== 'monitor');
-    expect(
-      steps.map(
-        (one) =>
-          `${one.node} ${one.run.does} ${one.run.name}: ${!one.hasAddress ? 'off' : one.answers ? 'answers' : 'there'}`,
-      ),
-    ).toEqual([
-      ...['alpha halt late: answers', 'alpha halt b: answers', 'alpha halt a: off'],
-      ...['beta start a: off', `beta start b: ${atStart}`, 'beta start late: answers'],
-    ]);
-  });
+  ])(
+    "during a move, a package's programs and address stop in reverse order and start in order (setting `answers: %s`)",
+    async (answers, atStart) => {
+      const it = await startProgramLab({ resources, answers });
+      it.commands();
+      await it.operate('package move web');
+      await it.wait(200);
+      const steps = it.ran.filter(({ run }) => run.does !== 'monitor');
+      expect(
+        steps.map(
+          (one) =>
+            `${one.node} ${one.run.does} ${one.run.name}: ${!one.hasAddress ? 'off' : one.answers ? 'answers' : 'there'}`,
+        ),
+      ).toEqual([
+        ...['alpha halt late: answers', 'alpha halt b: answers', 'alpha halt a: off'],
+        ...['beta start a: off', `beta start b: ${atStart}`, 'beta start late: answers'],
+      ]);
+    },
+  );
 
-  test('a restart takes along what was started later, and leaves the address', async () => {
-    const it = await programLab({ resources: [exec('a'), exec('b', { restarts: 1 }), ADDRESS, exec('c')] });
+  test('restarting a program also restarts the programs started after it, but leaves the address up', async () => {
+    const it = await startProgramLab({
+      resources: [execResource('a'), execResource('b', { restarts: 1 }), ADDRESS, execResource('c')],
+    });
     it.commands();
     await it.strike('program-die alpha web 2');
     await it.wait(2000);
@@ -74,19 +80,22 @@ describe('R3: order', () => {
     expect((await it.web('alpha')).programs![1]).toEqual({ name: 'b', kind: 'exec', state: 'running', restarts: 1 });
   });
 
-  test('a package needs no address', async () => {
-    const it = await programLab({ resources: [service('a')] });
-    expect((await it.operate('package move web')).stdout).toBe('web runs on beta\n');
+  test('a package without an address can be moved', async () => {
+    const it = await startProgramLab({ resources: [serviceResource('a')] });
+    expect((await it.operate('package move web')).stdout).toBe('web is running on beta\n');
     expect(await it.living()).toEqual([0, 1, 0]);
   });
 });
 
-test('scripts are told where, why, and what went before', async () => {
-  const it = await programLab({ resources: [ADDRESS, exec('a')] });
+test('scripts receive the node, the reason, the previous node and the last failure in environment variables', async () => {
+  const it = await startProgramLab({ resources: [ADDRESS, execResource('a')] });
   await it.strike('program-die alpha web 1');
   await it.wait(3000);
   const [, halt, start] = it.ran.filter(({ run }) => run.does !== 'monitor').map(({ environment }) => environment);
-  expect(halt).toMatchObject({ BATON_ACTION: 'halt', BATON_LAST_FAILURE: 'the monitor of a ended with exit code 1' });
+  expect(halt).toMatchObject({
+    BATON_ACTION: 'halt',
+    BATON_LAST_FAILURE: 'the monitor command of a exited with code 1',
+  });
   expect(start).toEqual({
     ...{ BATON_PACKAGE: 'web', BATON_PROGRAM: 'a', BATON_ACTION: 'start', BATON_NODE: 'beta' },
     ...{ BATON_EPOCH: (await it.web()).epoch, BATON_ADDRESSES: '10.77.0.100' },
@@ -94,8 +103,10 @@ test('scripts are told where, why, and what went before', async () => {
   });
 });
 
-test('restarts count within their window only', async () => {
-  const it = await programLab({ resources: [ADDRESS, service('a', { restarts: 1, restartWindow: '3s' })] });
+test('only restarts within restartWindow count toward the restart limit', async () => {
+  const it = await startProgramLab({
+    resources: [ADDRESS, serviceResource('a', { restarts: 1, restartWindow: '3s' })],
+  });
   const holders = [];
   for (const ms of [4000, 1000, 1000]) {
     await it.strike('program-die alpha web 1');
@@ -105,8 +116,8 @@ test('restarts count within their window only', async () => {
   expect(holders).toEqual(['alpha', 'alpha', 'beta']);
 });
 
-test('one monitor that hangs is no failure', async () => {
-  const it = await programLab({ resources: [ADDRESS, exec('a')] });
+test('a single monitor timeout does not count as a failure', async () => {
+  const it = await startProgramLab({ resources: [ADDRESS, execResource('a')] });
   await it.strike('program-hang alpha web monitor');
   await it.wait(600);
   await it.heal('program-hang alpha web monitor');
@@ -117,46 +128,56 @@ test('one monitor that hangs is no failure', async () => {
 test.each([
   ['halt', 'alpha'],
   ['kill', 'beta'],
-])('onFailure: %s, and a halt that is slow: a second later %s has it', async (onFailure, holder) => {
-  const it = await programLab({ onFailure, resources: [ADDRESS, exec('a', { timeout: '9s' }), service('b')] });
-  await it.strike('program-slow alpha web halt 4s');
-  await it.strike('program-die alpha web 2');
-  await it.wait(1000);
-  expect(it.holder()).toBe(holder);
-  await it.wait(5000);
-  expect(it.commands()).toContain('alpha halt a');
-  expect(await it.living()).toEqual([0, 2, 0]);
-});
+])(
+  'the onFailure setting determines whether failover waits for a slow stop command (onFailure: %s, active node one second after a program dies: %s)',
+  async (onFailure, holder) => {
+    const it = await startProgramLab({
+      onFailure,
+      resources: [ADDRESS, execResource('a', { timeout: '9s' }), serviceResource('b')],
+    });
+    await it.strike('program-slow alpha web halt 4s');
+    await it.strike('program-die alpha web 2');
+    await it.wait(1000);
+    expect(it.holder()).toBe(holder);
+    await it.wait(5000);
+    expect(it.commands()).toContain('alpha halt a');
+    expect(await it.living()).toEqual([0, 2, 0]);
+  },
+);
 
-test('a start that takes long is no failure, and raises no alarm', async () => {
-  const it = await programLab({ resources: [ADDRESS, exec('a', { timeout: '60s' })] });
+test('a slow start within its timeout is not a failure and raises no alarm', async () => {
+  const it = await startProgramLab({ resources: [ADDRESS, execResource('a', { timeout: '60s' })] });
   await it.strike('program-slow beta web start 30s');
-  it.lab.ask('gamma', ['package', 'move', 'web']);
+  it.lab.startCommand('gamma', ['package', 'move', 'web']);
   await it.wait(32_000);
   const told = it.lab.journal().filter(({ at, event }) => at > 4000 && ['operator', 'alarm-raised'].includes(event));
-  expect(told.map(({ evidence }) => evidence!['text'])).toEqual(['web runs on beta']);
+  expect(told.map(({ evidence }) => evidence!['text'])).toEqual(['web is running on beta']);
 });
 
 test.each([
   ['1', 'package enable web'],
   ['2', 'package start web'],
-])('down after exit code %s on every node: each says so, and %s brings it back', async (code, command) => {
-  const it = await programLab({ resources: [ADDRESS, exec('a')] });
-  for (const node of NODES) await it.strike(trouble(node, 'start', code));
-  await it.operate('package move web');
-  await it.wait(6000);
-  expect(it.commands().filter((one) => one.includes('start'))).toHaveLength(code === '1' ? 2 : 4);
-  for (const node of NODES) {
-    expect((await it.lab.status(node))!.alarms.map(({ what }) => what)).toContain('package-down');
-    await it.heal(trouble(node, 'start', code));
-  }
-  expect((await it.operate(command)).code).toBe(0);
-  await it.wait(1000);
-  expect(await it.web()).toMatchObject({ state: 'running', enabled: true });
-});
+])(
+  'if the start exits with %s on every node, each node reports the package as down, and "%s" brings it back',
+  async (code, command) => {
+    const it = await startProgramLab({ resources: [ADDRESS, execResource('a')] });
+    for (const node of NODES) await it.strike(commandFault(node, 'start', code));
+    await it.operate('package move web');
+    await it.wait(6000);
+    // After exit code 2, all three nodes have tried, and the first retry has followed its back-off.
+    expect(it.commands().filter((one) => one.includes('start'))).toHaveLength(code === '1' ? 2 : 5);
+    for (const node of NODES) {
+      expect((await it.lab.status(node))!.alarms.map(({ what }) => what)).toContain('package-down');
+      await it.heal(commandFault(node, 'start', code));
+    }
+    expect((await it.operate(command)).code).toBe(0);
+    await it.wait(1000);
+    expect(await it.web()).toMatchObject({ state: 'running', enabled: true });
+  },
+);
 
-test('a node that is barred is better than none', async () => {
-  const it = await programLab({ nodes: ['alpha', 'beta'], resources: [ADDRESS, service('a')] });
+test('a package fails over to a node that an earlier failure had ruled out if no other node is available', async () => {
+  const it = await startProgramLab({ nodes: ['alpha', 'beta'], resources: [ADDRESS, serviceResource('a')] });
   await it.strike('program-die alpha web 1');
   await it.wait(2000);
   expect(await it.web()).toMatchObject({ node: 'beta', barred: ['alpha'] });
@@ -165,18 +186,18 @@ test('a node that is barred is better than none', async () => {
   expect(it.holder()).toBe('alpha');
 });
 
-test('a unit that does not stop is killed', async () => {
-  const it = await programLab({ resources: [ADDRESS, { systemd: { unit: 'a', timeout: '1s' } }] });
+test('a systemd unit that does not stop is killed', async () => {
+  const it = await startProgramLab({ resources: [ADDRESS, { systemd: { unit: 'a', timeout: '1s' } }] });
   await it.strike('program-hang alpha web halt');
   await it.operate('package move web');
   expect(it.commands()).toEqual(['alpha start a', 'alpha halt a', 'alpha kill a', 'beta start a']);
 });
 
-test('a daemon that stops waits for a slow halt, with or without a node to go to', async () => {
+test('a daemon that is shutting down waits for slow stop commands, whether or not another node can take over', async () => {
   for (const nodes of [['alpha'], NODES]) {
-    const it = await programLab({
+    const it = await startProgramLab({
       nodes,
-      resources: [ADDRESS, exec('a', { timeout: '30s' }), exec('b', { timeout: '30s' })],
+      resources: [ADDRESS, execResource('a', { timeout: '30s' }), execResource('b', { timeout: '30s' })],
     });
     await it.strike('program-slow alpha web halt 10s');
     await it.strike('stop alpha');
@@ -186,12 +207,12 @@ test('a daemon that stops waits for a slow halt, with or without a node to go to
   }
 });
 
-describe('R7: without a lease', () => {
+describe('R7: programs on a node without a lease', () => {
   test.each([
     [1500, []],
     [5000, ['alpha halt a', 'alpha start a']],
-  ])('cut off for %i ms', async (ms, commands) => {
-    const it = await programLab({ nodes: ['alpha'], resources: [ADDRESS, exec('a')] });
+  ])('after a partition of %i ms, programs are restarted only if the lease was lost for long', async (ms, commands) => {
+    const it = await startProgramLab({ nodes: ['alpha'], resources: [ADDRESS, execResource('a')] });
     it.commands();
     await it.strike('split alpha|beta,gamma');
     await it.wait(ms);
@@ -205,65 +226,77 @@ describe('R7: without a lease', () => {
     web: { nodes: ['alpha'], exclusive: false, resources: [ADDRESS, ...programs] },
   });
   test.each([
-    ['another time-out', web(exec('a', { timeout: '2s' }), exec('b')), []],
-    ['another program', web(exec('a'), exec('c')), ['alpha halt b', 'alpha start c']],
-    ['another order', web(exec('b'), exec('a')), ['alpha halt b', 'alpha halt a', 'alpha start b', 'alpha start a']],
+    ['a different timeout', web(execResource('a', { timeout: '2s' }), execResource('b')), []],
+    ['a different program', web(execResource('a'), execResource('c')), ['alpha halt b', 'alpha start c']],
+    [
+      'a different program order',
+      web(execResource('b'), execResource('a')),
+      ['alpha halt b', 'alpha halt a', 'alpha start b', 'alpha start a'],
+    ],
     ['no programs', { web: { nodes: ['alpha'], resources: [ADDRESS] } }, ['alpha halt b', 'alpha halt a']],
     ['no packages', {}, ['alpha halt b', 'alpha halt a']],
-  ])('restarted under a cluster file with %s', async (_, packages, commands) => {
-    const it = await programLab(web(exec('a'), exec('b')).web, { story: { later: { packages } } });
-    it.commands();
-    for (const node of NODES) for (const blow of ['new-file', 'restart']) await it.strike(`${blow} ${node}`);
-    await it.wait(12_000);
-    expect(it.commands()).toEqual(commands);
-  });
+  ])(
+    'after a daemon restart with a configuration that has %s, only the affected programs are stopped and started',
+    async (_, packages, commands) => {
+      const it = await startProgramLab(web(execResource('a'), execResource('b')).web, {
+        story: { later: { packages } },
+      });
+      it.commands();
+      for (const node of NODES) for (const fault of ['new-file', 'restart']) await it.strike(`${fault} ${node}`);
+      await it.wait(12_000);
+      expect(it.commands()).toEqual(commands);
+    },
+  );
 });
 
-test('R2: programs that do no harm twice do not wait for a fence agent', async () => {
+test('R2: a package that may safely run on two nodes at once fails over without waiting for the fence agent', async () => {
   const fenced = {
     topology: { fences: { pdu: { shuts: 'power' } } },
     file: { fenceAgents: [{ command: ['/lab/pdu'] }] },
   };
-  const it = await programLab({ resources: [ADDRESS, exec('a')] }, fenced);
+  const it = await startProgramLab({ resources: [ADDRESS, execResource('a')] }, fenced);
   await it.strike('fence-hang pdu');
   await it.strike('power-off alpha');
   await it.wait(2000);
   expect(it.holder()).toBe('beta');
 });
 
-describe('a halt that ends with 1 disables nothing', () => {
+describe('a stop command that exits with 1 after a failure', () => {
   test.each([
     ['after a failed check', 'service-off alpha web'],
     ['after the death of another program', 'program-die alpha web 1'],
     ['after a time without quorum', 'split alpha|beta|gamma'],
-  ])('%s', async (_, blow) => {
-    const it = await programLab({
+  ])('a stop command that exits with 1 %s does not disable the package', async (_, fault) => {
+    const it = await startProgramLab({
       checks: [{ tcp: 80, every: '200ms' }],
-      resources: [ADDRESS, service('a'), exec('b')],
+      resources: [ADDRESS, serviceResource('a'), execResource('b')],
     });
     await it.strike('program-fail alpha web halt 1');
-    await it.strike(blow);
+    await it.strike(fault);
     await it.wait(5000);
-    if (blow.startsWith('split')) await it.heal(blow);
+    if (fault.startsWith('split')) await it.heal(fault);
     await it.wait(4000);
     expect(it.commands()).toContain('alpha halt b');
     expect(await it.web()).toMatchObject({ state: 'running', enabled: true });
   });
 });
 
-test.each(['restart', 'power-off'])('a disabled package keeps its alarm after a %s of its node', async (blow) => {
-  const it = await programLab({ resources: [ADDRESS, exec('a')] });
-  await it.strike('program-fail beta web start 1');
-  await it.operate('package move web');
-  await it.wait(1000);
-  await it.strike(`${blow} beta`);
-  await it.wait(6000);
-  expect((await it.web()).state).toBe('failed');
-  expect((await it.lab.status('gamma'))!.alarms.map(({ what }) => what)).toContain('package-down');
-});
+test.each(['restart', 'power-off'])(
+  'a package that was disabled by a failed start keeps its alarm after a %s of its node',
+  async (fault) => {
+    const it = await startProgramLab({ resources: [ADDRESS, execResource('a')] });
+    await it.strike('program-fail beta web start 1');
+    await it.operate('package move web');
+    await it.wait(1000);
+    await it.strike(`${fault} beta`);
+    await it.wait(6000);
+    expect((await it.web()).state).toBe('failed');
+    expect((await it.lab.status('gamma'))!.alarms.map(({ what }) => what)).toContain('package-down');
+  },
+);
 
-test('a service that dies while no daemon runs has failed', async () => {
-  const it = await programLab({ resources: [ADDRESS, service('a')] });
+test('a service that dies while no daemon is running counts as failed', async () => {
+  const it = await startProgramLab({ resources: [ADDRESS, serviceResource('a')] });
   await it.strike('kill alpha');
   await it.strike('program-die alpha web 1');
   await it.heal('kill alpha');
@@ -271,22 +304,26 @@ test('a service that dies while no daemon runs has failed', async () => {
   expect(await it.web()).toMatchObject({ node: 'beta', barred: ['alpha'] });
 });
 
-test('a halt that ends with its keeper is run again', async () => {
-  const it = await programLab({ resources: [ADDRESS, exec('a')] });
+test('a stop command that dies with the process supervisor is run again', async () => {
+  const it = await startProgramLab({ resources: [ADDRESS, execResource('a')] });
   await it.strike('program-slow alpha web halt 700ms');
-  it.lab.ask('gamma', ['package', 'move', 'web']);
+  it.lab.startCommand('gamma', ['package', 'move', 'web']);
   await it.wait(400);
   await it.strike('keeper-kill alpha');
   await it.wait(2000);
   expect(it.commands()).toEqual(['alpha start a', 'alpha halt a', 'alpha halt a', 'beta start a']);
 });
 
-test('a package that was renamed starts after it was halted under its former name', async () => {
-  const web = { nodes: ['alpha'], exclusive: false, resources: [ADDRESS, exec('a'), exec('b', { timeout: '9s' })] };
-  const it = await programLab(web, { story: { later: { packages: { www: web } } } });
+test('a renamed package starts only after it was stopped under its old name', async () => {
+  const web = {
+    nodes: ['alpha'],
+    exclusive: false,
+    resources: [ADDRESS, execResource('a'), execResource('b', { timeout: '9s' })],
+  };
+  const it = await startProgramLab(web, { story: { later: { packages: { www: web } } } });
   it.commands();
   await it.strike('program-slow alpha web halt 6s');
-  for (const node of NODES) for (const blow of ['new-file', 'restart']) await it.strike(`${blow} ${node}`);
+  for (const node of NODES) for (const fault of ['new-file', 'restart']) await it.strike(`${fault} ${node}`);
   await it.wait(12_000);
   expect(it.commands()).toEqual(['alpha halt b', 'alpha halt a', 'alpha start a', 'alpha start b']);
 });

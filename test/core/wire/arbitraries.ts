@@ -1,27 +1,27 @@
 import fc from 'fast-check';
-import type { Arp } from '../../src/frame/arp.js';
-import { formatIp, solicitedNode } from '../../src/frame/ip.js';
-import { readMac } from '../../src/frame/mac.js';
-import type { Ndp, NeighbourAdvertisement, NeighbourSolicitation } from '../../src/frame/ndp.js';
+import type { ArpPacket } from '../../../src/core/wire/arp.js';
+import { formatIp, solicitedNodeAddress } from '../../../src/core/wire/ip.js';
+import { readMac } from '../../../src/core/wire/mac.js';
+import type { NdpMessage, NeighborAdvertisement, NeighborSolicitation } from '../../../src/core/wire/ndp.js';
 
 const octets = (length: number) => fc.uint8Array({ minLength: length, maxLength: length });
 
 export const anyMac = octets(6).map((bytes) => readMac(bytes, 0));
-/** Of one card, not of a group. */
-export const cardMac = octets(6).map((bytes) =>
+/** Generates a unicast MAC address. */
+export const unicastMac = octets(6).map((bytes) =>
   readMac(Uint8Array.of((bytes[0] ?? 0) & 0xfe, ...bytes.subarray(1)), 0),
 );
 export const ipv4 = octets(4).map(formatIp);
-/** Runs of zero groups are as likely as not, for they make the text interesting. */
+/** Generates IPv6 addresses in which about half the groups are zero, because runs of zeros exercise the text formatting. */
 export const ipv6Bytes = fc
   .array(fc.oneof(fc.constant(0), fc.integer({ min: 0, max: 0xffff })), { minLength: 8, maxLength: 8 })
   .map((groups) => Uint8Array.from(groups.flatMap((group) => [group >> 8, group & 0xff])));
 const unicastBytes = ipv6Bytes.map((bytes) => Uint8Array.of(0xfd, ...bytes.subarray(1)));
 export const ipv6 = unicastBytes.map(formatIp);
 
-export const arp: fc.Arbitrary<Arp> = fc.record({
+export const arp: fc.Arbitrary<ArpPacket> = fc.record({
   op: fc.constantFrom('request' as const, 'reply' as const),
-  sha: cardMac,
+  sha: unicastMac,
   spa: ipv4,
   tha: anyMac,
   tpa: ipv4,
@@ -29,7 +29,7 @@ export const arp: fc.Arbitrary<Arp> = fc.record({
 
 const nonce = octets(6).map((bytes) => Array.from(bytes, (octet) => octet.toString(16).padStart(2, '0')).join(''));
 
-export const solicitation: fc.Arbitrary<NeighbourSolicitation> = fc.oneof(
+export const solicitation: fc.Arbitrary<NeighborSolicitation> = fc.oneof(
   fc.record(
     {
       type: fc.constant('neighbour-solicitation' as const),
@@ -44,13 +44,13 @@ export const solicitation: fc.Arbitrary<NeighbourSolicitation> = fc.oneof(
   fc.record({ target: ipv6, nonce: fc.option(nonce, { nil: undefined }) }).map(({ target, nonce }) => ({
     type: 'neighbour-solicitation' as const,
     source: '::',
-    destination: solicitedNode(target),
+    destination: solicitedNodeAddress(target),
     target,
     ...(nonce === undefined ? {} : { nonce }),
   })),
 );
 
-export const advertisement: fc.Arbitrary<NeighbourAdvertisement> = fc
+export const advertisement: fc.Arbitrary<NeighborAdvertisement> = fc
   .record(
     {
       type: fc.constant('neighbour-advertisement' as const),
@@ -66,4 +66,4 @@ export const advertisement: fc.Arbitrary<NeighbourAdvertisement> = fc
   )
   .map((sent) => (sent.destination.startsWith('ff') ? { ...sent, solicited: false } : sent));
 
-export const ndp: fc.Arbitrary<Ndp> = fc.oneof(solicitation, advertisement);
+export const ndp: fc.Arbitrary<NdpMessage> = fc.oneof(solicitation, advertisement);

@@ -1,16 +1,16 @@
 import { expect, it } from 'vitest';
-import { abilitiesIn, encodeAbilities, NO_ABILITIES } from '../../src/frame/abilities.js';
-import { PART } from '../../src/frame/part.js';
+import { decodeCapabilities, encodeCapabilities, NO_CAPABILITIES } from '../../../src/core/wire/capabilities.js';
+import { PART_KIND } from '../../../src/core/wire/part.js';
 
-const said = (...bytes: number[]) => abilitiesIn([{ kind: PART.abilities, bytes: Uint8Array.from(bytes) }]);
+const said = (...bytes: number[]) => decodeCapabilities([{ kind: PART_KIND.abilities, bytes: Uint8Array.from(bytes) }]);
 
-it('what is read is what was written, byte for byte', () => {
-  expect(encodeAbilities('1.2.3-rc.1')).toEqual({ kind: 24, bytes: Uint8Array.of(7, 1, 2, 3) });
+it("a node's capabilities and version are encoded to the expected bytes and decoded back", () => {
+  expect(encodeCapabilities('1.2.3-rc.1')).toEqual({ kind: 24, bytes: Uint8Array.of(7, 1, 2, 3) });
   expect(said(7, 1, 2, 3)).toEqual({ handsOver: true, obeysLocks: true, awaitsRestarts: true, version: '1.2.3' });
 });
 
-it('who names no version is of 0.1.0, and a later version may say more', () => {
-  expect(abilitiesIn([])).toEqual(NO_ABILITIES);
+it('a peer that sends no version is assumed to be 0.1.0, and unknown flags and bytes from later versions are ignored', () => {
+  expect(decodeCapabilities([])).toEqual(NO_CAPABILITIES);
   expect(said(3)).toEqual({ handsOver: true, obeysLocks: true, awaitsRestarts: false, version: '0.1.0' });
   expect(said(0x81, 9, 0, 0, 7)).toEqual({
     handsOver: true,

@@ -1,22 +1,29 @@
 /**
- * A million mutated frames over all decoders: none may throw, and what is taken for a message must be one, that is,
- * written and read again it is the same. `FUZZ_SEED=n npx vitest run test/frame/fuzz` repeats a run.
+ * Runs a million mutated frames through all decoders. No decoder may throw, and every accepted message must be
+ * unchanged by encoding and decoding it again. `FUZZ_SEED=n npx vitest run test/core/wire/fuzz-slow` repeats a run.
  */
 import { createHmac } from 'node:crypto';
 import { describe, expect, test } from 'vitest';
-import * as arp from '../../src/frame/arp.js';
-import { checksumV6 } from '../../src/frame/checksum.js';
-import { decodeEthernet, encodeEthernet, type EthernetFrame } from '../../src/frame/ethernet.js';
-import * as ndp from '../../src/frame/ndp.js';
-import { clusterTag, decodePoll, encodePoll, POLL_GROUP, POLL_LENGTH_MAX, SEAL_LENGTH } from '../../src/frame/poll.js';
-import type { Poll } from '../../src/frame/poll-content.js';
-import { Mutator } from './mutator.js';
+import * as arp from '../../../src/core/wire/arp.js';
+import { checksumV6 } from '../../../src/core/wire/checksum.js';
+import { decodeEthernet, encodeEthernet, type EthernetFrame } from '../../../src/core/wire/ethernet.js';
+import * as ndp from '../../../src/core/wire/ndp.js';
+import {
+  clusterNameHash,
+  decodePoll,
+  encodePoll,
+  POLL_MULTICAST_MAC,
+  POLL_LENGTH_MAX,
+  POLL_HMAC_LENGTH,
+} from '../../../src/core/wire/poll.js';
+import type { PollFrame } from '../../../src/core/wire/poll-content.js';
+import { FrameMutator } from './mutator.js';
 import * as vector from './vectors.js';
-import { ONE } from './vectors.js';
-import { KEY_ID } from '../no-cipher.js';
+import { MAC_ONE } from './vectors.js';
+import { KEY_ID } from '../../no-cipher.js';
 
 const seed = Number(process.env['FUZZ_SEED'] ?? Math.floor(Math.random() * 2 ** 32));
-console.log(`FUZZ_SEED=${seed} npx vitest run test/frame/fuzz`);
+console.log(`FUZZ_SEED=${seed} npx vitest run test/core/wire/fuzz-slow`);
 
 const payload = (bytes: Uint8Array): Uint8Array => (decodeEthernet(bytes) as EthernetFrame).payload;
 
@@ -25,20 +32,20 @@ const ARP_FRAMES = [
   vector.ARP_REPLY,
   vector.ARP_PROBE_OF_ARPING,
   vector.ARP_REPLY_TO_PROBE,
-  arp.arpProbe(ONE, '10.77.0.254'),
-  arp.gratuitousReply(ONE, '10.77.0.1'),
+  arp.arpProbe(MAC_ONE, '10.77.0.254'),
+  arp.gratuitousArpReply(MAC_ONE, '10.77.0.1'),
 ];
 
 const NDP_FRAMES = [
-  vector.NS,
+  vector.NEIGHBOR_SOLICITATION,
   vector.NS_PROBE,
   vector.NA_SOLICITED,
   vector.NA_UNSOLICITED,
-  ndp.neighbourProbe(ONE, 'fd77::254'),
-  ndp.unsolicitedAdvertisement(ONE, 'fd77::1', true),
+  ndp.neighborProbeFrame(MAC_ONE, 'fd77::254'),
+  ndp.unsolicitedAdvertisement(MAC_ONE, 'fd77::1', true),
 ];
 
-/** Makes the ICMPv6 checksum right, so that the checks behind it are reached. */
+/** Recomputes the ICMPv6 checksum, so that the checks after it are reached. */
 function repairChecksum(packet: Uint8Array): void {
   if (packet.length < 48) return;
   const length = ((packet[4] ?? 0) << 8) | (packet[5] ?? 0);
@@ -54,7 +61,7 @@ interface Codec {
   decode: (bytes: Uint8Array) => unknown;
   encode: (decoded: never) => Uint8Array;
   repair?: (bytes: Uint8Array) => void;
-  /** Reasons that must have been met: a fuzz that gets stuck at the first check proves little. */
+  /** The drop reasons that must all occur. A fuzz run that never gets past the first check proves little. */
   reasons: string[];
 }
 
@@ -97,9 +104,9 @@ const CODECS: Record<string, Codec> = {
   },
 };
 
-describe.each(Object.entries(CODECS))('%s', (_name, codec) => {
-  test(`${codec.inputs} mutants: no exception, and what is taken is a message`, () => {
-    const mutator = new Mutator(seed);
+describe.each(Object.entries(CODECS))('fuzzing the %s decoder', (_name, codec) => {
+  test(`the decoder never throws on ${codec.inputs} mutated frames, and every accepted frame survives re-encoding`, () => {
+    const mutator = new FrameMutator(seed);
     const met = new Map<string, number>();
     for (let i = 0; i < codec.inputs; i++) {
       const mutant = mutator.mutate(mutator.pick(codec.corpus), mutator.pick(codec.corpus));
@@ -109,7 +116,7 @@ describe.each(Object.entries(CODECS))('%s', (_name, codec) => {
       met.set(kind, (met.get(kind) ?? 0) + 1);
       if (typeof decoded === 'string') continue;
       const again = codec.decode(codec.encode(decoded as never));
-      // expect() for each of a million inputs takes a minute.
+      // Compare directly first, because calling `expect()` for each of a million inputs takes a minute.
       if (JSON.stringify(again) !== JSON.stringify(decoded))
         expect(again, Buffer.from(mutant).toString('hex')).toEqual(decoded);
     }
@@ -120,14 +127,14 @@ describe.each(Object.entries(CODECS))('%s', (_name, codec) => {
   }, 60_000);
 });
 
-describe('poll', () => {
+describe('fuzzing the poll frame decoder', () => {
   const CLUSTER = 'shop';
-  const tag = clusterTag(CLUSTER);
+  const tag = clusterNameHash(CLUSTER);
   const sealWith = (key: string) => (bytes: Uint8Array) =>
-    new Uint8Array(createHmac('sha256', key).update(bytes).digest().subarray(0, SEAL_LENGTH));
+    new Uint8Array(createHmac('sha256', key).update(bytes).digest().subarray(0, POLL_HMAC_LENGTH));
   const seal = sealWith('the key of this cluster');
 
-  const bare: Poll = {
+  const bare: PollFrame = {
     kind: 'poll',
     asks: false,
     poller: true,
@@ -143,7 +150,7 @@ describe('poll', () => {
   };
   const sessions = ['beta', 'gamma'].map((node) => ({ node, incarnation: 'fedcba9876543210', heard: 1 }));
   const heard = ['alpha', 'beta', 'gamma'].map((node) => ({ node, nic: 'eth0', agoMs: 40 }));
-  const polls: Poll[] = [
+  const polls: PollFrame[] = [
     bare,
     { ...bare, kind: 'answer', nic: 'eth0', poller: false, sequence: 2 ** 40 },
     {
@@ -154,14 +161,17 @@ describe('poll', () => {
       rows: ['eth1', 'eth0'].map((nic) => ({ nic, target: 'answers', lossPermille: 300, heard })),
     },
   ];
-  const frames = polls.map((poll) => encodePoll(poll, CLUSTER, POLL_GROUP, ONE, seal, KEY_ID));
+  const frames = polls.map((poll) => encodePoll(poll, CLUSTER, POLL_MULTICAST_MAC, MAC_ONE, seal, KEY_ID));
 
-  /** Padding after the seal is nobody's message. */
+  /**
+   * Returns whether the bytes begin with a genuine frame. Padding after the authentication tag is not part of the
+   * message.
+   */
   const isSealed = (bytes: Uint8Array): boolean =>
     frames.some((frame) => Buffer.compare(bytes.subarray(0, frame.length), frame) === 0);
 
-  test('300000 mutants: no exception, and no forgery is taken', () => {
-    const mutator = new Mutator(seed);
+  test('the poll frame decoder never throws on 300000 mutated frames and accepts no forgery', () => {
+    const mutator = new FrameMutator(seed);
     const met = new Map<string, number>();
     for (let i = 0; i < 300_000; i++) {
       const mutant = mutator.mutate(mutator.pick(frames), mutator.pick(frames));
@@ -184,18 +194,20 @@ describe('poll', () => {
     expect(met.get('poll-seal')).toBeGreaterThan(100_000);
   }, 60_000);
 
-  test('100000 mutants sealed by a peer gone mad: no exception, and what is taken can be written', () => {
-    const mutator = new Mutator(seed);
+  test('the poll frame decoder never throws on 100000 mutated but correctly authenticated frames, and every accepted frame can be re-encoded', () => {
+    const mutator = new FrameMutator(seed);
     const met = new Map<string, number>();
     for (let i = 0; i < 100_000; i++) {
       const mutant = mutator.mutate(mutator.pick(frames), mutator.pick(frames)).slice(0, POLL_LENGTH_MAX);
-      const end = mutant.length - SEAL_LENGTH;
+      const end = mutant.length - POLL_HMAC_LENGTH;
       if (end < 20) continue;
       mutant.set([(end + 2) >> 8, (end + 2) & 0xff], 18);
       mutant.set(seal(mutant.subarray(0, end)), end);
       const decoded = decodePoll(mutant, tag, seal, [KEY_ID]);
       if (typeof decoded !== 'string') {
-        const again = decodePoll(encodePoll(decoded, CLUSTER, POLL_GROUP, ONE, seal, KEY_ID), tag, seal, [KEY_ID]);
+        const again = decodePoll(encodePoll(decoded, CLUSTER, POLL_MULTICAST_MAC, MAC_ONE, seal, KEY_ID), tag, seal, [
+          KEY_ID,
+        ]);
         if (typeof again === 'string') expect.fail(`${again}: ${Buffer.from(mutant).toString('hex')}`);
       }
       const kind = typeof decoded === 'string' ? decoded : 'taken';
@@ -206,13 +218,13 @@ describe('poll', () => {
     expect(met.get('taken')).toBeGreaterThan(1000);
   }, 60_000);
 
-  test('frames of another key or cluster are not taken', () => {
+  test('poll frames with a different key or from a different cluster are rejected', () => {
     for (const poll of polls) {
-      const otherKey = encodePoll(poll, CLUSTER, POLL_GROUP, ONE, sealWith('another key'), KEY_ID);
+      const otherKey = encodePoll(poll, CLUSTER, POLL_MULTICAST_MAC, MAC_ONE, sealWith('another key'), KEY_ID);
       expect(decodePoll(otherKey, tag, seal, [KEY_ID])).toBe('poll-seal');
-      expect(decodePoll(encodePoll(poll, 'depot', POLL_GROUP, ONE, seal, KEY_ID), tag, seal, [KEY_ID])).toBe(
-        'poll-cluster',
-      );
+      expect(
+        decodePoll(encodePoll(poll, 'depot', POLL_MULTICAST_MAC, MAC_ONE, seal, KEY_ID), tag, seal, [KEY_ID]),
+      ).toBe('poll-cluster');
     }
   });
 });

@@ -1,42 +1,42 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { cipherWith } from '../../drivers/cipher.js';
+import { createCipher } from '../../../drivers/cipher.js';
 import {
-  AGO_MAX_MS,
-  channelText,
-  checkNames,
-  checkStart,
-  decodeBeat,
-  encodeBeat,
+  HEARTBEAT_ECHO_AGE_MAX_MS,
+  channelKeyDerivationInfo,
+  validateHeartbeatNames,
+  validateHeartbeatPrefix,
+  decodeHeartbeatBody,
+  encodeHeartbeatBody,
   headerLength,
   HEARTBEAT_LENGTH_MAX,
-  incarnationIn,
-  openBeat,
-  putEcho,
-  roomForParts,
-  sealBeat,
-  sequenceIn,
-  type Beat,
-  type Channel,
-} from '../../src/frame/heartbeat.js';
-import { decodeNicReport, encodeNicReport, healthIn, packNic } from '../../src/frame/nic-report.js';
-import { lengthOf } from '../../src/frame/part.js';
-import { clusterTag } from '../../src/frame/poll.js';
-import type { HealthReason, NicHealth } from '../../src/status.js';
-import { KEY_ID } from '../no-cipher.js';
+  readHeartbeatIncarnation,
+  decryptHeartbeat,
+  writeHeartbeatEcho,
+  maxPartsLength,
+  encryptHeartbeat,
+  readHeartbeatSequence,
+  type Heartbeat,
+  type HeartbeatChannel,
+} from '../../../src/core/wire/heartbeat.js';
+import { decodeNicReport, encodeNicReport, unpackNicHealth, packNicHealth } from '../../../src/core/wire/nic-report.js';
+import { encodedPartLength } from '../../../src/core/wire/part.js';
+import { clusterNameHash } from '../../../src/core/wire/poll.js';
+import type { HealthReason, NicHealth } from '../../../src/core/status.js';
+import { KEY_ID } from '../../no-cipher.js';
 
-const cipher = cipherWith(Uint8Array.from({ length: 32 }, (_, i) => i));
+const cipher = createCipher(Uint8Array.from({ length: 32 }, (_, i) => i));
 const hex = (bytes: Uint8Array): string => Buffer.from(bytes).toString('hex');
 const bytesOf = (text: string): Uint8Array => new Uint8Array(Buffer.from(text.replace(/ /g, ''), 'hex'));
 
-const channel: Channel = {
+const channel: HeartbeatChannel = {
   cluster: 'shop',
   source: 'alpha',
   destination: 'beta',
   net: 'hb0',
   incarnation: '0011223344556677',
 };
-const beat: Beat = {
+const beat: Heartbeat = {
   digest: '0123456789abcdef'.repeat(2),
   asks: true,
   left: false,
@@ -55,30 +55,33 @@ const PLAIN = [
   '0123456789abcdef0123456789abcdef 05 8899aabbccddeeff 0000000000000000',
   '000000000203 0fa0 02 10 0003 00ff07 01 0004 00000005',
 ].join(' ');
-/** By Python's cryptography 48 (OpenSSL): HKDF-SHA-256, salt "baton", AES-256-GCM, the header associated. */
+/**
+ * Computed with Python's cryptography 48 (OpenSSL): HKDF-SHA-256 with the salt "baton", and AES-256-GCM with the header
+ * as associated data.
+ */
 const SEALED = [
   'c49cdc29ae00415df75144ac821977eb30de2b85c915b7dcf66662d9492685d4bf300270fb191a5d',
   'c10d2b6443d10a335d8ef46ab6b0369395c988fccc7fdb6bc5113cede9acd7',
 ].join('');
 
-const text = channelText(channel);
+const text = channelKeyDerivationInfo(channel);
 
-describe('heartbeat', () => {
-  it('is these bytes', () => {
-    expect(hex(encodeBeat(beat))).toBe(hex(bytesOf(PLAIN)));
-    const datagram = sealBeat(channel, text, 0x102, encodeBeat(beat), cipher, KEY_ID);
+describe('the heartbeat wire format', () => {
+  it('a heartbeat is encoded and encrypted to the reference bytes', () => {
+    expect(hex(encodeHeartbeatBody(beat))).toBe(hex(bytesOf(PLAIN)));
+    const datagram = encryptHeartbeat(channel, text, 0x102, encodeHeartbeatBody(beat), cipher, KEY_ID);
     expect(hex(datagram)).toBe(hex(bytesOf(`${HEADER}${SEALED}`)));
   });
 
-  it('is read from these bytes', () => {
+  it('the reference bytes are decrypted and decoded to the original heartbeat', () => {
     const datagram = bytesOf(`${HEADER}${SEALED}`);
-    expect(checkStart(datagram, clusterTag('shop'))).toBe(null);
-    expect(checkNames(datagram, 'alpha', 'beta', 'hb0')).toBe(null);
-    expect(sequenceIn(datagram)).toBe(0x102);
+    expect(validateHeartbeatPrefix(datagram, clusterNameHash('shop'))).toBe(null);
+    expect(validateHeartbeatNames(datagram, 'alpha', 'beta', 'hb0')).toBe(null);
+    expect(readHeartbeatSequence(datagram)).toBe(0x102);
     for (const likely of ['', '0011223344556677', '0011223344556678'])
-      expect(incarnationIn(datagram, likely)).toBe('0011223344556677');
-    const plain = openBeat(datagram, headerLength('alpha', 'beta', 'hb0'), text, cipher, KEY_ID)!;
-    expect(decodeBeat(plain)).toEqual(beat);
+      expect(readHeartbeatIncarnation(datagram, likely)).toBe('0011223344556677');
+    const plain = decryptHeartbeat(datagram, headerLength('alpha', 'beta', 'hb0'), text, cipher, KEY_ID)!;
+    expect(decodeHeartbeatBody(plain)).toEqual(beat);
   });
 
   it.each([
@@ -87,8 +90,8 @@ describe('heartbeat', () => {
     ['heartbeat-magic', bytesOf(`ff${HEADER.slice(2)}${SEALED}`)],
     ['heartbeat-version', bytesOf(`62740200${HEADER.slice(8)}${SEALED}`)],
     ['heartbeat-other-cluster', bytesOf(`62740100 a847e0aa${HEADER.slice(17)}${SEALED}`)],
-  ])('%s is told by the first bytes', (reason, bytes) => {
-    expect(checkStart(bytes, clusterTag('shop'))).toBe(reason);
+  ])('a heartbeat with an invalid length or prefix is dropped with the reason %s', (reason, bytes) => {
+    expect(validateHeartbeatPrefix(bytes, clusterNameHash('shop'))).toBe(reason);
   });
 
   it.each([
@@ -96,74 +99,86 @@ describe('heartbeat', () => {
     ['heartbeat-not-for-us', 'alpha', 'bet', 'hb0'],
     ['heartbeat-wrong-net', 'alpha', 'beta', 'hb1'],
     ['heartbeat-short', 'alpha', 'beta', 'x'.repeat(60)],
-  ])('%s is told by the names', (reason, source, destination, net) => {
-    expect(checkNames(bytesOf(`${HEADER}${SEALED}`), source, destination, net)).toBe(reason);
-  });
+  ])(
+    'a heartbeat whose node or network names do not match is dropped with the reason %s',
+    (reason, source, destination, net) => {
+      expect(validateHeartbeatNames(bytesOf(`${HEADER}${SEALED}`), source, destination, net)).toBe(reason);
+    },
+  );
 
-  it('opens in its own channel only: each part of it, the sequence, and every bit', () => {
-    const datagram = sealBeat(channel, text, 0x102, encodeBeat(beat), cipher, KEY_ID);
+  it('a heartbeat fails to decrypt if the key, any field of its channel, or any bit of the datagram differs', () => {
+    const datagram = encryptHeartbeat(channel, text, 0x102, encodeHeartbeatBody(beat), cipher, KEY_ID);
     const length = headerLength('alpha', 'beta', 'hb0');
-    for (const key of Object.keys(channel) as (keyof Channel)[]) {
-      const other = channelText({ ...channel, [key]: key === 'incarnation' ? '0011223344556678' : 'other' });
-      expect(openBeat(datagram, length, other, cipher, KEY_ID)).toBe(null);
+    for (const key of Object.keys(channel) as (keyof HeartbeatChannel)[]) {
+      const other = channelKeyDerivationInfo({
+        ...channel,
+        [key]: key === 'incarnation' ? '0011223344556678' : 'other',
+      });
+      expect(decryptHeartbeat(datagram, length, other, cipher, KEY_ID)).toBe(null);
     }
     for (let bit = 0; bit < datagram.length * 8; bit++) {
       const bad = datagram.slice();
       bad[bit >> 3]! ^= 1 << (bit & 7);
-      expect(openBeat(bad, length, text, cipher, KEY_ID)).toBe(null);
+      expect(decryptHeartbeat(bad, length, text, cipher, KEY_ID)).toBe(null);
     }
-    expect(openBeat(datagram, length, text, cipherWith(new Uint8Array(32)), KEY_ID)).toBe(null);
+    expect(decryptHeartbeat(datagram, length, text, createCipher(new Uint8Array(32)), KEY_ID)).toBe(null);
   });
 
-  it('the echo is written over in place', () => {
-    const plain = encodeBeat(beat);
-    putEcho(plain, { sequence: 2 ** 48 - 1, agoMs: 1e9 });
-    expect(decodeBeat(plain)!.echo).toEqual({ sequence: 2 ** 48 - 1, agoMs: AGO_MAX_MS });
-    expect(decodeBeat(plain)).toEqual({ ...beat, echo: { sequence: 2 ** 48 - 1, agoMs: AGO_MAX_MS } });
+  it('the echo field of an encoded heartbeat can be overwritten in place', () => {
+    const plain = encodeHeartbeatBody(beat);
+    writeHeartbeatEcho(plain, { sequence: 2 ** 48 - 1, agoMs: 1e9 });
+    expect(decodeHeartbeatBody(plain)!.echo).toEqual({ sequence: 2 ** 48 - 1, agoMs: HEARTBEAT_ECHO_AGE_MAX_MS });
+    expect(decodeHeartbeatBody(plain)).toEqual({
+      ...beat,
+      echo: { sequence: 2 ** 48 - 1, agoMs: HEARTBEAT_ECHO_AGE_MAX_MS },
+    });
   });
 
-  it('parts that fill the room make a datagram of the greatest length', () => {
-    const room = roomForParts('alpha', 'beta', 'hb0');
+  it('a heartbeat whose parts use all available space has exactly the maximum datagram length', () => {
+    const room = maxPartsLength('alpha', 'beta', 'hb0');
     const parts = [{ kind: 17, bytes: new Uint8Array(room - 3) }];
-    expect(lengthOf(parts[0]!)).toBe(room);
-    const datagram = sealBeat(channel, text, 1, encodeBeat({ ...beat, parts }), cipher, KEY_ID);
+    expect(encodedPartLength(parts[0]!)).toBe(room);
+    const datagram = encryptHeartbeat(channel, text, 1, encodeHeartbeatBody({ ...beat, parts }), cipher, KEY_ID);
     expect(datagram.length).toBe(HEARTBEAT_LENGTH_MAX);
-    expect(checkStart(datagram, clusterTag('shop'))).toBe(null);
+    expect(validateHeartbeatPrefix(datagram, clusterNameHash('shop'))).toBe(null);
   });
 
   const digits = (length: number): fc.Arbitrary<string> =>
     fc.uint8Array({ minLength: length, maxLength: length }).map(hex);
   const incarnation = fc.oneof(fc.constant(''), digits(8)).map((it) => (/^0*$/.test(it) ? '' : it));
-  const arbitrary: fc.Arbitrary<Beat> = fc.record({
+  const arbitrary: fc.Arbitrary<Heartbeat> = fc.record({
     digest: digits(16),
     asks: fc.boolean(),
     left: fc.boolean(),
     rerouted: fc.boolean(),
     accepted: incarnation,
     claimed: incarnation,
-    echo: fc.record({ sequence: fc.maxSafeNat().map((it) => it % 2 ** 48), agoMs: fc.nat(AGO_MAX_MS) }),
+    echo: fc.record({ sequence: fc.maxSafeNat().map((it) => it % 2 ** 48), agoMs: fc.nat(HEARTBEAT_ECHO_AGE_MAX_MS) }),
     parts: fc.array(fc.record({ kind: fc.nat(255), bytes: fc.uint8Array({ maxLength: 40 }) }), { maxLength: 20 }),
   });
 
-  it('reads what it wrote', () => {
-    fc.assert(fc.property(arbitrary, (any) => void expect(decodeBeat(encodeBeat(any))).toEqual(any)));
+  it('any heartbeat is unchanged by encoding and decoding', () => {
+    fc.assert(fc.property(arbitrary, (any) => void expect(decodeHeartbeatBody(encodeHeartbeatBody(any))).toEqual(any)));
   });
 
-  it('never throws on any plain bytes, and what it reads it would write', () => {
+  it('the heartbeat decoder never throws on random plaintext, and what it accepts re-encodes to the same bytes', () => {
     fc.assert(
       fc.property(fc.uint8Array({ minLength: 38, maxLength: 90 }), (bytes) => {
-        const read = decodeBeat(bytes);
+        const read = decodeHeartbeatBody(bytes);
         if (read === null) return;
         bytes[16]! &= 7;
-        expect(hex(encodeBeat(read))).toBe(hex(bytes));
+        expect(hex(encodeHeartbeatBody(read))).toBe(hex(bytes));
       }),
     );
   });
 });
 
 describe('NIC report', () => {
-  it('is one byte a NIC', () => {
-    const part = encodeNicReport({ first: 258, nics: [packNic('up', undefined), packNic('down', 'carrier')] });
+  it('a NIC report uses one byte per NIC', () => {
+    const part = encodeNicReport({
+      first: 258,
+      nics: [packNicHealth('up', undefined), packNicHealth('down', 'carrier')],
+    });
     expect([part.kind, ...part.bytes]).toEqual([1, 1, 2, 0, 0x0e]);
     expect(decodeNicReport(part.bytes)).toEqual({ first: 258, nics: [0, 0x0e] });
     expect(decodeNicReport(Uint8Array.of(1))).toBe(null);
@@ -174,10 +189,13 @@ describe('NIC report', () => {
     ['up', 'unproven', 0x2c],
     ['suspect', 'waiting', 0x35],
     ['down', 'missing', 0x06],
-  ])('%s %s is written so, and its health read as written', (health, reason, packed) => {
-    expect(packNic(health, reason)).toBe(packed);
-    expect(healthIn(packed)).toBe(health);
-  });
+  ])(
+    'the NIC health %s with the reason %s is packed into the expected byte, from which the health can be read back',
+    (health, reason, packed) => {
+      expect(packNicHealth(health, reason)).toBe(packed);
+      expect(unpackNicHealth(packed)).toBe(health);
+    },
+  );
 
-  it('an unknown health counts as down', () => expect(healthIn(3)).toBe('down'));
+  it('an unknown NIC health code is read as down', () => expect(unpackNicHealth(3)).toBe('down'));
 });

@@ -1,15 +1,22 @@
 import { isIP } from 'node:net';
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { formatIp, groupMac, ipBytes, parseIp, samePrefix, solicitedNode } from '../../src/frame/ip.js';
-import { isGroupMac, parseMac, readMac, writeMac } from '../../src/frame/mac.js';
+import {
+  formatIp,
+  multicastMacAddress,
+  ipBytes,
+  parseIp,
+  samePrefix,
+  solicitedNodeAddress,
+} from '../../../src/core/wire/ip.js';
+import { isMulticastMac, parseMac, readMac, writeMac } from '../../../src/core/wire/mac.js';
 import { ipv6Bytes } from './arbitraries.js';
 
 test.each([
   ['10.77.0.1', [10, 77, 0, 1]],
   ['0.0.0.0', [0, 0, 0, 0]],
   ['255.255.255.255', [255, 255, 255, 255]],
-])('IPv4 %s', (text, bytes) => {
+])('the IPv4 address %s is parsed and formatted back to the same text', (text, bytes) => {
   expect([...(parseIp(text) ?? [])]).toEqual(bytes);
   expect(formatIp(Uint8Array.from(bytes))).toBe(text);
 });
@@ -24,11 +31,11 @@ test.each([
   '10.77.0. 1',
   '10.77.0.1/24',
   'a.b.c.d',
-])('not an IPv4 address: "%s"', (text) => {
+])('the invalid IPv4 address "%s" is rejected', (text) => {
   expect(parseIp(text)).toBeNull();
 });
 
-// RFC 5952: section 4 with its own examples, all forms of one address come out as one text.
+// The examples from RFC 5952 section 4. All forms of an address must produce the same text.
 test.each([
   ['2001:db8:0:0:1:0:0:1', '2001:db8::1:0:0:1', '4.2.3 the first of two equal runs'],
   ['2001:0db8:0:0:0:0:2:1', '2001:db8::2:1', '4.1 no leading zeros'],
@@ -43,7 +50,7 @@ test.each([
   ['::ffff:192.0.2.1', '::ffff:192.0.2.1', '5 mapped IPv4'],
   ['1:2:3:4:5:6:7::', '1:2:3:4:5:6:7:0', ':: for one group is read'],
   ['64:ff9b::192.0.2.33', '64:ff9b::c000:221', 'dotted end'],
-])('RFC 5952: %s is written %s (%s)', (text, canonical) => {
+])('RFC 5952: the canonical form of %s is %s (%s)', (text, canonical) => {
   expect(formatIp(ipBytes(text))).toBe(canonical);
 });
 
@@ -63,23 +70,23 @@ test.each([
   '::1.2.3',
   '::1.2.3.4.5',
   '::1.2.3.4:5',
-])('not an IPv6 address: "%s"', (text) => {
+])('the invalid IPv6 address "%s" is rejected', (text) => {
   expect(parseIp(text)).toBeNull();
 });
 
-test('any IPv6 address comes back from its text, and its text is one', () => {
+test('any IPv6 address is formatted canonically and parsed back to the same bytes', () => {
   fc.assert(
     fc.property(ipv6Bytes, (bytes) => {
       const text = formatIp(bytes);
       expect(isIP(text)).toBe(6);
       expect(parseIp(text)).toEqual(bytes);
-      // The URL standard serializes by RFC 5952 too, but for mapped IPv4.
+      // The URL standard also serializes addresses according to RFC 5952, except for IPv4-mapped addresses.
       if (!text.startsWith('::ffff:')) expect(new URL(`http://[${text}]/`).hostname).toBe(`[${text}]`);
     }),
   );
 });
 
-test('any text is an address exactly if Node says so', () => {
+test("the IP parser accepts exactly the strings that Node's `isIP` accepts", () => {
   const pieces = fc.array(
     fc.constantFrom('0', '1', 'fd77', 'ffff', ':', ':', '::', '.', '1.2.3.4', '255', '256', 'g'),
     {
@@ -97,11 +104,11 @@ test('any text is an address exactly if Node says so', () => {
   );
 });
 
-test('groups: RFC 4291 2.7.1, RFC 2464 7, RFC 1112 6.4', () => {
-  expect(solicitedNode('4037::1:800:200e:8c6c')).toBe('ff02::1:ff0e:8c6c');
-  expect(groupMac('ff02::1:ff0e:8c6c')).toBe('33:33:ff:0e:8c:6c');
-  expect(groupMac('ff02::1')).toBe('33:33:00:00:00:01');
-  expect(groupMac('239.129.1.2')).toBe('01:00:5e:01:01:02');
+test('solicited-node addresses and multicast MACs follow RFC 4291 2.7.1, RFC 2464 7 and RFC 1112 6.4', () => {
+  expect(solicitedNodeAddress('4037::1:800:200e:8c6c')).toBe('ff02::1:ff0e:8c6c');
+  expect(multicastMacAddress('ff02::1:ff0e:8c6c')).toBe('33:33:ff:0e:8c:6c');
+  expect(multicastMacAddress('ff02::1')).toBe('33:33:00:00:00:01');
+  expect(multicastMacAddress('239.129.1.2')).toBe('01:00:5e:01:01:02');
 });
 
 test.each([
@@ -115,11 +122,11 @@ test.each([
   ['fd77::1', 'fd77:0:0:1::1', 64, false],
   ['fd77::1', 'fd77:0:0:1::1', 63, true],
   ['fd77::1', '10.77.0.1', 0, false],
-])('%s and %s in one /%d: %s', (one, other, length, same) => {
+])('the check whether %s and %s are in the same /%d subnet returns %s', (one, other, length, same) => {
   expect(samePrefix(one, other, length)).toBe(same);
 });
 
-test('MAC', () => {
+test('MAC addresses are parsed, formatted in lower case, rejected if malformed, and classified as unicast or multicast', () => {
   const bytes = new Uint8Array(8);
   writeMac(bytes, 1, '02:AB:00:00:00:ff');
   expect([...bytes]).toEqual([0, 2, 0xab, 0, 0, 0, 0xff, 0]);
@@ -133,6 +140,6 @@ test('MAC', () => {
     '02:00:00:00:00:01:02',
   ])
     expect(parseMac(text)).toBeNull();
-  expect(isGroupMac('01:80:c2:00:00:00')).toBe(true);
-  expect(isGroupMac('02:00:00:00:00:01')).toBe(false);
+  expect(isMulticastMac('01:80:c2:00:00:00')).toBe(true);
+  expect(isMulticastMac('02:00:00:00:00:01')).toBe(false);
 });

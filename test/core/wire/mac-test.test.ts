@@ -1,35 +1,38 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { parseMac, spareMac } from '../../src/frame/mac.js';
-import { isMacvlanName, macvlanAlias, macvlanName, MACVLAN_MARK } from '../../src/frame/macvlan.js';
-import { decodeMacTest, encodeMacTest, TESTED_MACS_MAX } from '../../src/frame/mac-test.js';
+import { parseMac, derivePlaceholderMac } from '../../../src/core/wire/mac.js';
+import { isMacvlanName, macvlanAlias, macvlanName, MACVLAN_ALIAS_PREFIX } from '../../../src/core/wire/macvlan.js';
+import { decodeMacTest, encodeMacTest, MAX_MACS_PER_TEST_MESSAGE } from '../../../src/core/wire/mac-test.js';
 
 const mac = fc
   .uint8Array({ minLength: 6, maxLength: 6 })
   .map((bytes) => [...bytes].map((octet) => octet.toString(16).padStart(2, '0')).join(':'));
 
-describe('trial of a MAC', () => {
-  it('one MAC, byte for byte', () => {
+describe('the MAC test message', () => {
+  it('a MAC test message with one MAC is encoded to the expected bytes and decoded back', () => {
     const trial = { token: 0x01020304, macs: ['02:ba:73:00:00:64'] };
     expect(Buffer.from(encodeMacTest(trial)).toString('hex')).toBe('0102030401' + '02ba73000064');
     expect(decodeMacTest(encodeMacTest(trial))).toEqual(trial);
   });
 
-  it('what is read is what was written', () => {
-    const trial = fc.record({ token: fc.nat(2 ** 31 - 1), macs: fc.array(mac, { maxLength: TESTED_MACS_MAX }) });
+  it('any MAC test message is unchanged by encoding and decoding', () => {
+    const trial = fc.record({
+      token: fc.nat(2 ** 31 - 1),
+      macs: fc.array(mac, { maxLength: MAX_MACS_PER_TEST_MESSAGE }),
+    });
     fc.assert(fc.property(trial, (each) => void expect(decodeMacTest(encodeMacTest(each))).toEqual(each)));
   });
 
-  it('any other length is damaged', () => {
+  it('a MAC test message with the wrong length or too many MACs is rejected', () => {
     const whole = encodeMacTest({ token: 7, macs: ['02:ba:73:00:00:64'] });
     for (let length = 0; length < whole.length; length++) expect(decodeMacTest(whole.slice(0, length))).toBeNull();
     expect(decodeMacTest(Uint8Array.of(...whole, 0))).toBeNull();
-    expect(decodeMacTest(Uint8Array.of(0, 0, 0, 1, TESTED_MACS_MAX + 1, ...new Uint8Array(54)))).toBeNull();
+    expect(decodeMacTest(Uint8Array.of(0, 0, 0, 1, MAX_MACS_PER_TEST_MESSAGE + 1, ...new Uint8Array(54)))).toBeNull();
   });
 });
 
-describe('names', () => {
-  it('of a macvlan: the same each time, another one for each card and MAC, short enough for the kernel', () => {
+describe('macvlan names and spare MACs', () => {
+  it("a macvlan name is deterministic, unique for each NIC and MAC, and within the kernel's 15-character limit", () => {
     expect(macvlanName('eth0', '02:ba:73:00:00:64')).toBe(macvlanName('eth0', '02:ba:73:00:00:64'));
     const names = new Set<string>();
     for (const nic of ['eth0', 'eth1', 'enp3s0f1', 'bond0'])
@@ -40,16 +43,16 @@ describe('names', () => {
       expect(name.length).toBeLessThanOrEqual(15);
     }
     expect(isMacvlanName('eth0')).toBe(false);
-    expect(macvlanAlias('eth0', '02:ba:73:00:00:64').startsWith(MACVLAN_MARK)).toBe(true);
+    expect(macvlanAlias('eth0', '02:ba:73:00:00:64').startsWith(MACVLAN_ALIAS_PREFIX)).toBe(true);
   });
 
-  it('a spare MAC is one that a card may have: locally administered, unicast, and not the one it stands in for', () => {
+  it('a spare MAC is deterministic, locally administered, unicast, and different from the MAC that it replaces', () => {
     fc.assert(
       fc.property(mac, (each) => {
-        const spare = spareMac(each);
+        const spare = derivePlaceholderMac(each);
         const [first] = parseMac(spare) ?? [];
         expect(first! & 0x03).toBe(0x02);
-        expect(spare).toBe(spareMac(each));
+        expect(spare).toBe(derivePlaceholderMac(each));
         expect(spare).not.toBe(each);
       }),
     );

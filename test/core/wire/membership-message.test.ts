@@ -1,17 +1,21 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import {
-  decodeMessage,
-  documentText,
-  encodeMessage,
-  ENCLOSED_MAX,
-  piecesOf,
-  type Enclosure,
-  type Message,
-  type WireVersion,
-} from '../../src/frame/dialogue.js';
-import { PART_MAX } from '../../src/frame/part.js';
-import { decodeStanding, encodeStanding, type Standing } from '../../src/frame/standing.js';
+  decodeMembershipMessage,
+  serializeClusterState,
+  encodeMembershipMessage,
+  INLINE_CLUSTER_STATE_MAX_BYTES,
+  splitIntoStateChunks,
+  type ClusterStateAttachment,
+  type MembershipMessage,
+  type WireStateVersion,
+} from '../../../src/core/wire/membership-message.js';
+import { PART_MAX_BYTES } from '../../../src/core/wire/part.js';
+import {
+  decodeHeartbeatHeader,
+  encodeHeartbeatHeader,
+  type HeartbeatHeader,
+} from '../../../src/core/wire/heartbeat-header.js';
 
 const PACKAGES = ['web', 'db', 'nfs', 'mail', 'dns', 'ldap', 'ntp', 'git', 'wiki'];
 
@@ -20,24 +24,24 @@ const hex = (bytes: number): fc.Arbitrary<string> =>
     .array(fc.integer({ min: 0, max: 255 }), { minLength: bytes, maxLength: bytes })
     .map((them) => them.map((byte) => byte.toString(16).padStart(2, '0')).join(''));
 const number = fc.integer({ min: 0, max: 2 ** 48 - 2 });
-const version: fc.Arbitrary<WireVersion> = fc.record({
+const version: fc.Arbitrary<WireStateVersion> = fc.record({
   term: fc.integer({ min: -1, max: 2 ** 48 - 2 }),
   revision: number,
 });
-/** Whole microseconds that are still whole when they are multiplied out again. */
+/** Generates durations in whole microseconds that are unchanged by conversion to milliseconds and back. */
 const micros = fc
   .integer({ min: 0, max: 1e12 })
   .map((us) => us / 1000)
   .filter((ms) => Math.floor(ms * 1000) / 1000 === ms);
-const ascii = fc.string({ unit: 'grapheme-ascii', maxLength: ENCLOSED_MAX });
-const enclosure: fc.Arbitrary<Enclosure> = fc.oneof(
-  fc.constant<Enclosure>({ how: 'none' }),
-  fc.constant<Enclosure>({ how: 'pieces' }),
-  ascii.map((text): Enclosure => ({ how: 'whole', text })),
+const ascii = fc.string({ unit: 'grapheme-ascii', maxLength: INLINE_CLUSTER_STATE_MAX_BYTES });
+const enclosure: fc.Arbitrary<ClusterStateAttachment> = fc.oneof(
+  fc.constant<ClusterStateAttachment>({ how: 'none' }),
+  fc.constant<ClusterStateAttachment>({ how: 'pieces' }),
+  ascii.map((text): ClusterStateAttachment => ({ how: 'whole', text })),
 );
 const echo = fc.record({ incarnation: hex(8), sequence: number });
 const held = fc.subarray(PACKAGES);
-const message: fc.Arbitrary<Message> = fc.oneof(
+const message: fc.Arbitrary<MembershipMessage> = fc.oneof(
   fc.record({
     kind: fc.constant('append' as const),
     term: number,
@@ -82,12 +86,12 @@ const message: fc.Arbitrary<Message> = fc.oneof(
   }),
   fc
     .record({ founds: fc.boolean(), term: number, version, text: ascii, count: fc.integer({ min: 1, max: 900 }) })
-    .map(({ count, ...rest }): Message => ({ kind: 'piece', ...rest, index: count - 1, count })),
+    .map(({ count, ...rest }): MembershipMessage => ({ kind: 'piece', ...rest, index: count - 1, count })),
 );
 
-describe('the parts of the dialogue', () => {
-  test('the bytes of a reply', () => {
-    const part = encodeMessage(
+describe('consensus messages', () => {
+  test('a vote reply is encoded to the expected bytes', () => {
+    const part = encodeMembershipMessage(
       {
         kind: 'reply',
         pre: false,
@@ -105,8 +109,8 @@ describe('the parts of the dialogue', () => {
     );
   });
 
-  test('the bytes of an answer: the blank version is 0, one bit a package from the left', () => {
-    const part = encodeMessage(
+  test("a follower's answer encodes the initial version as zeros and has one bit per package, most significant bit first", () => {
+    const part = encodeMembershipMessage(
       {
         kind: 'answer',
         term: 1,
@@ -132,21 +136,21 @@ describe('the parts of the dialogue', () => {
     );
   });
 
-  test('what is encoded is decoded to the same, and fits in a part', () => {
+  test('any consensus message fits in one heartbeat part and is unchanged by encoding and decoding', () => {
     fc.assert(
       fc.property(message, (said) => {
-        const part = encodeMessage(said, PACKAGES);
-        expect(part.bytes.length).toBeLessThanOrEqual(PART_MAX);
-        expect(decodeMessage(part, PACKAGES)).toEqual(said);
+        const part = encodeMembershipMessage(said, PACKAGES);
+        expect(part.bytes.length).toBeLessThanOrEqual(PART_MAX_BYTES);
+        expect(decodeMembershipMessage(part, PACKAGES)).toEqual(said);
       }),
     );
   });
 
-  test('a lease is rounded down, never up', () => {
+  test('encoding a lease grant rounds its duration down, never up', () => {
     fc.assert(
       fc.property(fc.double({ min: 0, max: 1e6, noNaN: true }), (durationMs) => {
         const blank = { term: 0, revision: 0 };
-        const grant: Message = {
+        const grant: MembershipMessage = {
           kind: 'grant',
           term: 1,
           echo: { incarnation: '0'.repeat(16), sequence: 1 },
@@ -155,53 +159,54 @@ describe('the parts of the dialogue', () => {
           committed: blank,
           document: { how: 'none' },
         };
-        const read = decodeMessage(encodeMessage(grant, []), []);
+        const read = decodeMembershipMessage(encodeMembershipMessage(grant, []), []);
         expect(read?.kind === 'grant' && read.durationMs).toBeLessThanOrEqual(durationMs);
       }),
     );
   });
 
-  test('no bytes make it throw, and what it accepts it writes again', () => {
+  test('the consensus message decoder never throws on random bytes, and any message that it accepts can be re-encoded', () => {
     fc.assert(
       fc.property(fc.integer({ min: 16, max: 23 }), fc.uint8Array({ maxLength: 200 }), (kind, bytes) => {
-        const read = decodeMessage({ kind, bytes }, PACKAGES);
-        if (read !== null) expect(decodeMessage(encodeMessage(read, PACKAGES), PACKAGES)).toEqual(read);
+        const read = decodeMembershipMessage({ kind, bytes }, PACKAGES);
+        if (read !== null)
+          expect(decodeMembershipMessage(encodeMembershipMessage(read, PACKAGES), PACKAGES)).toEqual(read);
       }),
       { numRuns: 2000 },
     );
   });
 
-  test('one byte less or more is damaged', () => {
+  test('a fixed-length consensus message with one byte missing or added is rejected', () => {
     fc.assert(
       fc.property(message, (said) => {
-        const { kind, bytes } = encodeMessage(said, PACKAGES);
+        const { kind, bytes } = encodeMembershipMessage(said, PACKAGES);
         const takesText = said.kind === 'piece' || ('document' in said && said.document.how === 'whole');
         if (takesText) return;
-        expect(decodeMessage({ kind, bytes: bytes.slice(0, -1) }, PACKAGES)).toBeNull();
-        expect(decodeMessage({ kind, bytes: Uint8Array.from([...bytes, 0]) }, PACKAGES)).toBeNull();
+        expect(decodeMembershipMessage({ kind, bytes: bytes.slice(0, -1) }, PACKAGES)).toBeNull();
+        expect(decodeMembershipMessage({ kind, bytes: Uint8Array.from([...bytes, 0]) }, PACKAGES)).toBeNull();
       }),
     );
   });
 
-  test('a long document comes together again from its pieces, whatever characters it has', () => {
+  test('a large cluster state with non-ASCII characters is reassembled correctly from its chunks', () => {
     const document = {
       placements: Object.fromEntries(Array.from({ length: 200 }, (_, i) => [`pàckage-${i}`, 'élan'])),
     };
-    const text = documentText(document);
-    const pieces = piecesOf(text, { founds: false, term: 3, version: { term: 3, revision: 9 } });
+    const text = serializeClusterState(document);
+    const pieces = splitIntoStateChunks(text, { founds: false, term: 3, version: { term: 3, revision: 9 } });
     expect(pieces.length).toBeGreaterThan(5);
-    const read = pieces.map((piece) => decodeMessage(encodeMessage(piece, []), []));
+    const read = pieces.map((piece) => decodeMembershipMessage(encodeMembershipMessage(piece, []), []));
     expect(JSON.parse(read.map((piece) => (piece?.kind === 'piece' ? piece.text : '')).join(''))).toEqual(document);
   });
 });
 
-describe('standing words', () => {
+describe('the heartbeat header', () => {
   const job = fc.record({
     state: fc.constantFrom('starting', 'running', 'halting', 'suspended'),
     epoch: fc.option(fc.record({ term: number, revision: number })),
     held: fc.boolean(),
   });
-  const standing: fc.Arbitrary<Standing> = fc.record({
+  const standing: fc.Arbitrary<HeartbeatHeader> = fc.record({
     storageId: hex(16),
     term: number,
     role: fc.constantFrom('follower', 'pre-candidate', 'candidate', 'coordinator'),
@@ -212,16 +217,16 @@ describe('standing words', () => {
       .map((jobs) => Object.fromEntries(jobs.map((each, i) => [PACKAGES[i]!, each]))),
   });
 
-  test('what is encoded is decoded to the same', () => {
+  test('any heartbeat header is unchanged by encoding and decoding', () => {
     fc.assert(
       fc.property(standing, (said) => {
-        expect(decodeStanding(encodeStanding(said, PACKAGES), PACKAGES)).toEqual(said);
+        expect(decodeHeartbeatHeader(encodeHeartbeatHeader(said, PACKAGES), PACKAGES)).toEqual(said);
       }),
     );
   });
 
-  test('a package without a job is held', () => {
-    const said: Standing = {
+  test('a package whose local state is not known yet is encoded in the heartbeat header as stopped but possibly still holding addresses', () => {
+    const said: HeartbeatHeader = {
       storageId: '0'.repeat(32),
       term: 0,
       role: 'follower',
@@ -229,17 +234,17 @@ describe('standing words', () => {
       leaving: false,
       jobs: {},
     };
-    expect(decodeStanding(encodeStanding(said, ['web']), ['web'])?.jobs).toEqual({
+    expect(decodeHeartbeatHeader(encodeHeartbeatHeader(said, ['web']), ['web'])?.jobs).toEqual({
       web: { state: 'halted', epoch: null, held: true },
     });
   });
 
-  test('800 packages fit, some without their epoch', () => {
+  test('a heartbeat header with 800 packages fits in one heartbeat section by omitting some assignment numbers (epochs)', () => {
     const names = Array.from({ length: 800 }, (_, i) => `p${i}`);
     const jobs = Object.fromEntries(
       names.map((name) => [name, { state: 'running' as const, epoch: { term: 1, revision: 1 }, held: true }]),
     );
-    const said: Standing = {
+    const said: HeartbeatHeader = {
       storageId: '0'.repeat(32),
       term: 1,
       role: 'follower',
@@ -247,17 +252,17 @@ describe('standing words', () => {
       leaving: false,
       jobs,
     };
-    const part = encodeStanding(said, names);
-    expect(part.bytes.length).toBeLessThanOrEqual(PART_MAX);
-    const read = decodeStanding(part, names);
+    const part = encodeHeartbeatHeader(said, names);
+    expect(part.bytes.length).toBeLessThanOrEqual(PART_MAX_BYTES);
+    const read = decodeHeartbeatHeader(part, names);
     expect(Object.keys(read!.jobs)).toHaveLength(800);
     expect(read!.jobs['p799']).toEqual({ state: 'running', epoch: null, held: true });
   });
 
-  test('no bytes make it throw', () => {
+  test('the heartbeat header decoder never throws on random bytes', () => {
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 120 }), (bytes) => {
-        decodeStanding({ kind: 16, bytes }, PACKAGES);
+        decodeHeartbeatHeader({ kind: 16, bytes }, PACKAGES);
       }),
       { numRuns: 2000 },
     );

@@ -1,8 +1,8 @@
-/** Seeded damage to frames: what a bad cable, a strange switch or an enemy makes of them. */
-export class Mutator {
+/** Corrupts frames in a seeded, reproducible way, as a bad cable, a faulty switch or an attacker might. */
+export class FrameMutator {
   constructor(private seed: number) {}
 
-  /** Uniform integer in [0, bound). Mulberry32. */
+  /** Returns a uniformly distributed integer in [0, bound), using Mulberry32. */
   below(bound: number): number {
     this.seed = (this.seed + 0x6d2b79f5) | 0;
     let word = Math.imul(this.seed ^ (this.seed >>> 15), 1 | this.seed);
@@ -14,7 +14,7 @@ export class Mutator {
     return list[this.below(list.length)]!;
   }
 
-  /** A damaged copy; `other` lends bytes to it. */
+  /** Returns a corrupted copy of `bytes`. Some mutations splice in bytes from `other`. */
   mutate(bytes: Uint8Array, other: Uint8Array): Uint8Array {
     let mutant: Uint8Array = bytes.slice();
     for (let left = 1 + this.below(3); left > 0; left--) mutant = this.damage(mutant, other);

@@ -1,10 +1,10 @@
 import { describe, expect, it } from 'vitest';
-import { cutBytes } from '../../src/frame/octet.js';
+import { allocateFromSlab } from '../../../src/core/wire/octet.js';
 
-describe('bytes of frames and datagrams', () => {
-  it('are zeros, and nobody else writes into them', () => {
+describe('buffer allocation for frames and datagrams', () => {
+  it('allocated frame buffers are zero-filled and do not overlap', () => {
     const all = Array.from({ length: 200 }, (_, i) => {
-      const bytes = cutBytes(1000 + i);
+      const bytes = allocateFromSlab(1000 + i);
       expect(bytes.length).toBe(1000 + i);
       expect(bytes.every((byte) => byte === 0)).toBe(true);
       return bytes.fill(i);

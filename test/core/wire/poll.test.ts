@@ -2,24 +2,24 @@ import { createHmac } from 'node:crypto';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import {
-  clusterTag,
+  clusterNameHash,
   decodePoll,
   encodePoll,
-  NOT_HEARD,
+  AGE_NO_FRAME_RECEIVED,
   padPoll,
-  POLL_GROUP,
+  POLL_MULTICAST_MAC,
   POLL_LENGTH_MAX,
-} from '../../src/frame/poll.js';
-import type { Poll } from '../../src/frame/poll-content.js';
-import { KEY_ID } from '../no-cipher.js';
+} from '../../../src/core/wire/poll.js';
+import type { PollFrame } from '../../../src/core/wire/poll-content.js';
+import { KEY_ID } from '../../no-cipher.js';
 
 const seal = (bytes: Uint8Array): Uint8Array =>
   new Uint8Array(createHmac('sha256', 'test key').update(bytes).digest()).subarray(0, 16);
 const MAC = '02:00:00:00:00:01';
-const encode = (poll: Poll): Uint8Array => encodePoll(poll, 'shop', POLL_GROUP, MAC, seal, KEY_ID);
-const decode = (bytes: Uint8Array): Poll | string => decodePoll(bytes, clusterTag('shop'), seal, [KEY_ID]);
+const encode = (poll: PollFrame): Uint8Array => encodePoll(poll, 'shop', POLL_MULTICAST_MAC, MAC, seal, KEY_ID);
+const decode = (bytes: Uint8Array): PollFrame | string => decodePoll(bytes, clusterNameHash('shop'), seal, [KEY_ID]);
 
-const plain: Poll = {
+const plain: PollFrame = {
   kind: 'full',
   asks: true,
   poller: true,
@@ -38,22 +38,22 @@ const plain: Poll = {
       lossPermille: 300,
       heard: [
         { node: 'beta', nic: 'eth0', agoMs: 12 },
-        { node: 'alpha', nic: 'eth0', agoMs: NOT_HEARD },
+        { node: 'alpha', nic: 'eth0', agoMs: AGE_NO_FRAME_RECEIVED },
       ],
     },
     { nic: 'eth0', target: 'silent', lossPermille: 0, heard: [] },
   ],
 };
 
-describe('poll frame', () => {
-  it('goes to a group address that is locally administered and not link-local', () => {
-    const first = parseInt(POLL_GROUP.slice(0, 2), 16);
+describe('the poll frame', () => {
+  it('poll frames are sent to a multicast MAC that is locally administered and not link-local', () => {
+    const first = parseInt(POLL_MULTICAST_MAC.slice(0, 2), 16);
     expect(first & 1).toBe(1);
     expect(first & 2).toBe(2);
-    expect(POLL_GROUP.startsWith('01:80:c2')).toBe(false);
+    expect(POLL_MULTICAST_MAC.startsWith('01:80:c2')).toBe(false);
   });
 
-  it('is these bytes', () => {
+  it('a poll frame is encoded to the expected bytes', () => {
     const body = [
       '036261746f6e 020000000001 88b5',
       '01 02 07 00 0079',
@@ -68,19 +68,19 @@ describe('poll frame', () => {
     ]
       .join('')
       .replaceAll(' ', '');
-    const tag = clusterTag('shop').toString(16).padStart(8, '0');
+    const tag = clusterNameHash('shop').toString(16).padStart(8, '0');
     const bytes = Uint8Array.from(Buffer.from(body.replace('54f26d3e', tag), 'hex'));
     bytes.set([0, bytes.length - 14 + 16], 18);
     expect(Buffer.from(encode(plain)).toString('hex')).toBe(Buffer.concat([bytes, seal(bytes)]).toString('hex'));
   });
 
-  it("has the cluster tag of FNV-1a's own test vectors", () => {
-    expect(clusterTag('')).toBe(0x811c9dc5);
-    expect(clusterTag('a')).toBe(0xe40c292c);
-    expect(clusterTag('foobar')).toBe(0xbf9cf968);
+  it('the hash that identifies the cluster in a link poll frame matches the FNV-1a test vectors', () => {
+    expect(clusterNameHash('')).toBe(0x811c9dc5);
+    expect(clusterNameHash('a')).toBe(0xe40c292c);
+    expect(clusterNameHash('foobar')).toBe(0xbf9cf968);
   });
 
-  it('is read in spite of Ethernet padding', () => {
+  it('a poll frame with Ethernet padding is decoded correctly', () => {
     const bytes = encode(plain);
     const padded = new Uint8Array(bytes.length + 20).fill(0xaa);
     padded.set(bytes);
@@ -112,7 +112,7 @@ describe('poll frame', () => {
     })
     .chain((head) => {
       const nodes = [head.node, ...head.sessions.map((s) => s.node)];
-      const entry = fc.record({ node: fc.constantFrom(...nodes), nic: word, agoMs: fc.nat(NOT_HEARD) });
+      const entry = fc.record({ node: fc.constantFrom(...nodes), nic: word, agoMs: fc.nat(AGE_NO_FRAME_RECEIVED) });
       const row = fc.record({
         nic: word,
         target: fc.constantFrom('not-asked' as const, 'answers' as const, 'silent' as const),
@@ -122,23 +122,23 @@ describe('poll frame', () => {
       return fc.record({ rows: fc.array(row, { maxLength: 4 }) }).map((rest) => ({ ...head, ...rest }));
     });
 
-  it('comes out as it went in', () => {
+  it('any poll frame is unchanged by encoding and decoding', () => {
     fc.assert(
       fc.property(frames, (poll) => {
         const back = decode(encode(poll));
         expect(typeof back).toBe('object');
-        const read = back as Poll;
-        // Sessions take turns, so their order is that of the sequence.
+        const read = back as PollFrame;
+        // Sessions are rotated, so their order depends on the sequence number.
         expect(new Set(read.sessions.map((s) => s.node))).toEqual(new Set(poll.sessions.map((s) => s.node)));
         expect({ ...read, sessions: [] }).toEqual({ ...poll, sessions: [] });
       }),
     );
   });
 
-  it('stays below its limit and keeps the own row when there is too much to say', () => {
+  it("a link poll frame with too much data stays within its size limit, keeps the sending NIC's own results, and includes the peer sessions in rotation", () => {
     const nodes = Array.from({ length: 64 }, (_, i) => `node-${i}`);
     const heard = nodes.map((node) => ({ node, nic: 'eth0', agoMs: 5 }));
-    const big: Poll = {
+    const big: PollFrame = {
       ...plain,
       sessions: nodes.map((node) => ({ node, incarnation: '00'.repeat(8), heard: 1 })),
       rows: ['eth1', 'eth0', 'eth2', 'eth3'].map((nic) => ({ nic, target: 'answers', lossPermille: 0, heard })),
@@ -147,7 +147,7 @@ describe('poll frame', () => {
     for (let sequence = 0; sequence < 64; sequence++) {
       const bytes = encode({ ...big, sequence });
       expect(bytes.length).toBeLessThanOrEqual(POLL_LENGTH_MAX);
-      const back = decode(bytes) as Poll;
+      const back = decode(bytes) as PollFrame;
       expect(back.rows[0]?.nic).toBe('eth1');
       expect(back.rows[0]?.heard.length).toBe(back.sessions.length);
       for (const session of back.sessions) seen.add(session.node);
@@ -155,7 +155,7 @@ describe('poll frame', () => {
     expect(seen.size).toBe(64);
   });
 
-  it('says the same with padding up to the longest MTU', () => {
+  it('a poll frame padded to any length up to the largest MTU decodes to the same content', () => {
     const bytes = encode(plain);
     for (const length of [0, 60, 1514, 9230]) {
       const padded = padPoll(bytes, length);
@@ -178,8 +178,8 @@ describe('poll frame', () => {
     ['poll-seal', (b: Uint8Array) => b.with(b.length - 1, b[b.length - 1]! ^ 1)],
     ['poll-malformed', (b: Uint8Array) => resealed(b.with(15, 9))],
     ['poll-malformed', (b: Uint8Array) => resealed(b.with(42, 255))],
-  ])('is dropped as %s', (reason, spoil) => {
-    expect(decode(spoil(encode(plain)))).toBe(reason);
+  ])('a corrupted poll frame is dropped with the reason %s', (reason, corrupt) => {
+    expect(decode(corrupt(encode(plain)))).toBe(reason);
   });
 
   function resealed(bytes: Uint8Array): Uint8Array {
@@ -187,20 +187,20 @@ describe('poll frame', () => {
     return bytes;
   }
 
-  it('of another key is dropped as poll-seal', () => {
-    const other = encodePoll(plain, 'shop', POLL_GROUP, MAC, (b) => seal(b).map((x) => x ^ 1), KEY_ID);
+  it('a poll frame authenticated with a different key is dropped with the reason `poll-seal`', () => {
+    const other = encodePoll(plain, 'shop', POLL_MULTICAST_MAC, MAC, (b) => seal(b).map((x) => x ^ 1), KEY_ID);
     expect(decode(other)).toBe('poll-seal');
   });
 
-  it('of a key that is not known is dropped as poll-key, before its seal is looked at', () => {
-    const other = encodePoll(plain, 'shop', POLL_GROUP, MAC, seal, '01abcdef');
+  it('a poll frame with an unknown key ID is dropped with the reason `poll-key` before its authentication tag is checked', () => {
+    const other = encodePoll(plain, 'shop', POLL_MULTICAST_MAC, MAC, seal, '01abcdef');
     const never = (): Uint8Array => expect.fail('the seal was looked at');
-    expect(decodePoll(other, clusterTag('shop'), never, [KEY_ID])).toBe('poll-key');
-    const both = decodePoll(other, clusterTag('shop'), seal, [KEY_ID, '01abcdef']) as Poll;
+    expect(decodePoll(other, clusterNameHash('shop'), never, [KEY_ID])).toBe('poll-key');
+    const both = decodePoll(other, clusterNameHash('shop'), seal, [KEY_ID, '01abcdef']) as PollFrame;
     expect(both.keys.sealedWith).toBe('01abcdef');
   });
 
-  it('never throws and is never accepted when any byte before the padding was changed', () => {
+  it('a poll frame with any changed byte before the padding is rejected without an exception', () => {
     const good = encode(plain);
     fc.assert(
       fc.property(
@@ -216,7 +216,7 @@ describe('poll frame', () => {
     );
   });
 
-  it('never throws over sealed nonsense', () => {
+  it('the poll frame decoder never throws on random content with a valid authentication tag', () => {
     fc.assert(
       fc.property(fc.uint8Array({ minLength: 45, maxLength: 200 }), (noise) => {
         const bytes = new Uint8Array(14 + 10 + noise.length + 16);

@@ -1,12 +1,15 @@
-/** What we send, judged by Wireshark's dissectors: fields as meant, checksums right, no complaint. */
+/**
+ * Checks baton's frames with Wireshark's dissectors: the fields are as intended, the checksums are correct, and no
+ * frame is malformed.
+ */
 import { spawnSync } from 'node:child_process';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import * as arp from '../../src/frame/arp.js';
-import * as ndp from '../../src/frame/ndp.js';
-import { ONE, TWO } from './vectors.js';
+import * as arp from '../../../src/core/wire/arp.js';
+import * as ndp from '../../../src/core/wire/ndp.js';
+import { MAC_ONE, MAC_TWO } from './vectors.js';
 
 const FIELDS = [
   'eth.dst',
@@ -32,9 +35,9 @@ const FIELDS = [
   '_ws.expert.severity',
   '_ws.malformed',
 ] as const;
-type Judgement = Partial<Record<(typeof FIELDS)[number], string>>;
+type DissectedFields = Partial<Record<(typeof FIELDS)[number], string>>;
 
-/** Classic pcap, link type Ethernet. */
+/** Builds a classic pcap file with the Ethernet link type. */
 function pcap(frames: Uint8Array[]): Buffer {
   const header = Buffer.alloc(24);
   header.writeUInt32LE(0xa1b2c3d4, 0);
@@ -51,7 +54,7 @@ function pcap(frames: Uint8Array[]): Buffer {
   return Buffer.concat([header, ...records]);
 }
 
-function judge(frames: Uint8Array[]): Judgement[] {
+function dissect(frames: Uint8Array[]): DissectedFields[] {
   const folder = mkdtempSync(join(tmpdir(), 'baton-tshark-'));
   try {
     const file = join(folder, 'frames.pcap');
@@ -65,10 +68,10 @@ function judge(frames: Uint8Array[]): Judgement[] {
       .split('\n')
       .slice(0, -1)
       .map((line) => {
-        // Wireshark before 4.2 writes flags as 1 and 0, later ones as words.
+        // Wireshark before 4.2 prints flags as 1 and 0, and later versions print True and False.
         const plain = line.replaceAll('True', '1').replaceAll('False', '0');
         const values = plain.split('|').map((value, i) => [FIELDS[i], value] as const);
-        return Object.fromEntries(values.filter(([, value]) => value !== '')) as Judgement;
+        return Object.fromEntries(values.filter(([, value]) => value !== '')) as DissectedFields;
       });
   } finally {
     rmSync(folder, { recursive: true, force: true });
@@ -78,51 +81,51 @@ function judge(frames: Uint8Array[]): Judgement[] {
 const CHECKSUM_GOOD = '1';
 const missing = spawnSync('tshark', ['--version']).status !== 0;
 
-describe.skipIf(missing)('tshark, skipped where it is not installed', () => {
-  const asked: ndp.NeighbourSolicitation = {
+describe.skipIf(missing)('frames dissected by tshark (skipped if it is not installed)', () => {
+  const asked: ndp.NeighborSolicitation = {
     type: 'neighbour-solicitation',
     source: 'fd77::1',
     destination: 'ff02::1:ff00:2',
     target: 'fd77::2',
-    sourceLinkLayer: ONE,
+    sourceLinkLayer: MAC_ONE,
   };
-  const probing: ndp.NeighbourSolicitation = {
+  const probing: ndp.NeighborSolicitation = {
     type: 'neighbour-solicitation',
     source: '::',
     destination: 'ff02::1:ff00:2',
     target: 'fd77::2',
   };
 
-  const cases: [string, Uint8Array, Judgement][] = [
+  const cases: [string, Uint8Array, DissectedFields][] = [
     [
       'ARP request',
-      arp.arpRequest(ONE, '10.77.0.1', '10.77.0.2'),
+      arp.arpRequest(MAC_ONE, '10.77.0.1', '10.77.0.2'),
       { 'eth.dst': 'ff:ff:ff:ff:ff:ff', 'arp.opcode': '1', 'arp.src.proto_ipv4': '10.77.0.1' },
     ],
     [
       'ARP reply',
-      arp.arpReply(TWO, '10.77.0.2', ONE, '10.77.0.1'),
-      { 'eth.dst': ONE, 'arp.opcode': '2', 'arp.src.hw_mac': TWO, 'arp.dst.hw_mac': ONE },
+      arp.arpReply(MAC_TWO, '10.77.0.2', MAC_ONE, '10.77.0.1'),
+      { 'eth.dst': MAC_ONE, 'arp.opcode': '2', 'arp.src.hw_mac': MAC_TWO, 'arp.dst.hw_mac': MAC_ONE },
     ],
-    ['ARP probe', arp.arpProbe(ONE, '10.77.0.2'), { 'arp.isprobe': '1', 'arp.dst.proto_ipv4': '10.77.0.2' }],
+    ['ARP probe', arp.arpProbe(MAC_ONE, '10.77.0.2'), { 'arp.isprobe': '1', 'arp.dst.proto_ipv4': '10.77.0.2' }],
     [
       'announcement in request form',
-      arp.gratuitousRequest(ONE, '10.77.0.1'),
-      { 'arp.opcode': '1', 'arp.isgratuitous': '1', 'arp.src.hw_mac': ONE },
+      arp.gratuitousArpRequest(MAC_ONE, '10.77.0.1'),
+      { 'arp.opcode': '1', 'arp.isgratuitous': '1', 'arp.src.hw_mac': MAC_ONE },
     ],
     [
       'announcement in reply form',
-      arp.gratuitousReply(ONE, '10.77.0.1'),
-      { 'arp.opcode': '2', 'arp.isgratuitous': '1', 'arp.dst.hw_mac': ONE, 'eth.dst': 'ff:ff:ff:ff:ff:ff' },
+      arp.gratuitousArpReply(MAC_ONE, '10.77.0.1'),
+      { 'arp.opcode': '2', 'arp.isgratuitous': '1', 'arp.dst.hw_mac': MAC_ONE, 'eth.dst': 'ff:ff:ff:ff:ff:ff' },
     ],
     [
       'solicitation',
-      ndp.neighbourSolicitation(ONE, 'fd77::1', 'fd77::2'),
-      { 'icmpv6.type': '135', 'icmpv6.nd.ns.target_address': 'fd77::2', 'icmpv6.opt.linkaddr': ONE },
+      ndp.neighborSolicitationFrame(MAC_ONE, 'fd77::1', 'fd77::2'),
+      { 'icmpv6.type': '135', 'icmpv6.nd.ns.target_address': 'fd77::2', 'icmpv6.opt.linkaddr': MAC_ONE },
     ],
     [
       'probe',
-      ndp.neighbourProbe(ONE, 'fd77::2'),
+      ndp.neighborProbeFrame(MAC_ONE, 'fd77::2'),
       { 'eth.dst': '33:33:ff:00:00:02', 'icmpv6.type': '135', 'ipv6.src': '::', 'ipv6.dst': 'ff02::1:ff00:2' },
     ],
     [
@@ -132,12 +135,12 @@ describe.skipIf(missing)('tshark, skipped where it is not installed', () => {
     ],
     [
       'answer of a router',
-      ndp.neighbourAnswer(TWO, asked, ONE, true),
-      { 'icmpv6.nd.na.flag.r': '1', 'icmpv6.nd.na.flag.s': '1', 'icmpv6.opt.linkaddr': TWO, 'eth.dst': ONE },
+      ndp.neighborAdvertisementReply(MAC_TWO, asked, MAC_ONE, true),
+      { 'icmpv6.nd.na.flag.r': '1', 'icmpv6.nd.na.flag.s': '1', 'icmpv6.opt.linkaddr': MAC_TWO, 'eth.dst': MAC_ONE },
     ],
     [
       'unsolicited advertisement with override',
-      ndp.unsolicitedAdvertisement(ONE, 'fd77::1', false),
+      ndp.unsolicitedAdvertisement(MAC_ONE, 'fd77::1', false),
       {
         'eth.dst': '33:33:00:00:00:01',
         'ipv6.src': 'fd77::1',
@@ -147,17 +150,17 @@ describe.skipIf(missing)('tshark, skipped where it is not installed', () => {
         'icmpv6.nd.na.flag.r': '0',
         'icmpv6.nd.na.flag.s': '0',
         'icmpv6.nd.na.flag.o': '1',
-        'icmpv6.opt.linkaddr': ONE,
+        'icmpv6.opt.linkaddr': MAC_ONE,
       },
     ],
   ];
 
-  function ndpFrame(message: ndp.NeighbourSolicitation): Uint8Array {
-    return Uint8Array.of(...ndp.neighbourProbe(ONE, message.target).subarray(0, 14), ...ndp.encodeNdp(message));
+  function ndpFrame(message: ndp.NeighborSolicitation): Uint8Array {
+    return Uint8Array.of(...ndp.neighborProbeFrame(MAC_ONE, message.target).subarray(0, 14), ...ndp.encodeNdp(message));
   }
 
-  test('our frames', () => {
-    const judgements = judge(cases.map(([, bytes]) => bytes));
+  test("tshark dissects baton's ARP and neighbor discovery frames with the intended fields and valid checksums", () => {
+    const judgements = dissect(cases.map(([, bytes]) => bytes));
     expect(judgements).toHaveLength(cases.length);
     for (const [i, [name, bytes, meant]] of cases.entries()) {
       const found = judgements[i] ?? {};
@@ -168,11 +171,11 @@ describe.skipIf(missing)('tshark, skipped where it is not installed', () => {
     }
   });
 
-  test('the judge is awake: it sees a wrong checksum and a cut frame', () => {
-    const wrong = ndp.unsolicitedAdvertisement(ONE, 'fd77::1', false);
+  test('tshark detects a wrong checksum and a truncated frame, so the dissection test is able to fail', () => {
+    const wrong = ndp.unsolicitedAdvertisement(MAC_ONE, 'fd77::1', false);
     wrong[60] = 0x55;
-    const short = arp.arpProbe(ONE, '10.77.0.2').subarray(0, 30);
-    const [checksum, malformed] = judge([wrong, short]);
+    const short = arp.arpProbe(MAC_ONE, '10.77.0.2').subarray(0, 30);
+    const [checksum, malformed] = dissect([wrong, short]);
     expect(checksum?.['icmpv6.checksum.status']).not.toBe(CHECKSUM_GOOD);
     expect(malformed?.['_ws.malformed']).toBeDefined();
   });

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { readRequest } from '../../src/daemon/control-request.js';
+import { parseControlRequest } from '../../../src/daemon/control/control-request.js';
 
 const order = (request: unknown): unknown => ({ id: 1, ask: 'operator', request });
 const note = (more: object): unknown => ({ id: 1, ask: 'note', note: { event: 'drill', cause: 'passed', ...more } });
@@ -21,48 +21,48 @@ test.each([
   [order({ ask: 'cluster-run', force: true })],
   [order({ ask: 'surrender' })],
   [order({ ask: 'package-move', package: 'web', to: 'beta' })],
-])('%j is taken as it is', (request) => {
-  expect(readRequest(request)).toBe(request);
+])('the valid control request %j is accepted unchanged', (request) => {
+  expect(parseControlRequest(request)).toBe(request);
 });
 
 test.each([
-  [null, 'a request is an object'],
-  [[], 'a request is an object'],
-  [{ ask: 'status' }, 'id: a number is wanted'],
-  [{ id: 1 }, 'ask: one of status, cluster-file, events, moves, ready, operator, note, file is wanted'],
+  [null, 'a request must be a JSON object'],
+  [[], 'a request must be a JSON object'],
+  [{ ask: 'status' }, 'id must be a number'],
+  [{ id: 1 }, 'ask must be one of status, cluster-file, events, moves, ready, operator, note, file'],
   [
     { id: 1, ask: 'constructor' },
-    'ask: one of status, cluster-file, events, moves, ready, operator, note, file is wanted',
+    'ask must be one of status, cluster-file, events, moves, ready, operator, note, file',
   ],
-  [{ id: 1, ask: 'status', more: 1 }, 'status knows no more'],
-  [{ id: 1, ask: 'status', request: {} }, 'status knows no request'],
-  [{ id: 1, ask: 'events' }, 'follow: true or false is wanted'],
-  [{ id: 1, ask: 'events', follow: true, last: -1 }, 'last: a whole number from 0 is wanted'],
-  [{ id: 1, ask: 'events', follow: true, after: 'noon' }, 'after: an object is wanted'],
-  [moves(30_001), 'readyWithinMs: a number above 0 and up to 30000 is wanted'],
-  [moves(0), 'readyWithinMs: a number above 0 and up to 30000 is wanted'],
-  [moves(undefined), 'readyWithinMs: a number above 0 and up to 30000 is wanted'],
-  [{ id: 1, ask: 'ready' }, 'warning: a whole number from 0 is wanted'],
-  [{ id: 1, ask: 'note' }, 'note: an object is wanted'],
-  [{ id: 1, ask: 'status', note: {} }, 'status knows no note'],
-  [note({ event: 'placed' }), 'note: event: console, notify, drill, copy is wanted'],
-  [note({ cause: undefined }), 'note: cause: a text is wanted'],
-  [note({ node: 'beta', at: 1 }), 'note: a note knows no node, at'],
-  [note({ evidence: [] }), 'note: evidence: an object of at most 8192 characters is wanted'],
-  [{ id: 1, ask: 'operator' }, 'request: an object is wanted'],
-  [order({ ask: 'node-run' }), 'request: node: a text is wanted'],
-  [order({ ask: 'node-run', node: 7 }), 'request: node: a text is wanted'],
-  [order({ ask: 'poll-now', dryRun: true }), 'request: poll-now knows no dryRun'],
+  [{ id: 1, ask: 'status', more: 1 }, 'status does not accept these fields: more'],
+  [{ id: 1, ask: 'status', request: {} }, 'status does not accept these fields: request'],
+  [{ id: 1, ask: 'events' }, 'follow must be true or false'],
+  [{ id: 1, ask: 'events', follow: true, last: -1 }, 'last must be a non-negative integer'],
+  [{ id: 1, ask: 'events', follow: true, after: 'noon' }, 'after must be an object'],
+  [moves(30_001), 'readyWithinMs must be a number above 0 and up to 30000'],
+  [moves(0), 'readyWithinMs must be a number above 0 and up to 30000'],
+  [moves(undefined), 'readyWithinMs must be a number above 0 and up to 30000'],
+  [{ id: 1, ask: 'ready' }, 'warning must be a non-negative integer'],
+  [{ id: 1, ask: 'note' }, 'note must be an object'],
+  [{ id: 1, ask: 'status', note: {} }, 'status does not accept these fields: note'],
+  [note({ event: 'placed' }), 'note: event must be one of console, notify, drill, copy'],
+  [note({ cause: undefined }), 'note: cause must be a string'],
+  [note({ node: 'beta', at: 1 }), 'note: a note does not accept these fields: node, at'],
+  [note({ evidence: [] }), 'note: evidence must be an object of at most 8192 characters'],
+  [{ id: 1, ask: 'operator' }, 'request must be an object'],
+  [order({ ask: 'node-run' }), 'request: node must be a string'],
+  [order({ ask: 'node-run', node: 7 }), 'request: node must be a string'],
+  [order({ ask: 'poll-now', dryRun: true }), 'request: poll-now does not accept these fields: dryRun'],
   [
     order({ ask: 'link-lock', nic: 'eth1', owner: 'a', reason: 'b', forMs: 0 }),
-    'request: forMs: a number above 0 is wanted',
+    'request: forMs must be a number above 0',
   ],
-])('%j is refused: %s', (request, why) => {
-  expect(readRequest(request)).toBe(why);
+])('the control request %j is rejected with: %s', (request, why) => {
+  expect(parseControlRequest(request)).toBe(why);
 });
 
-test('the evidence of a note may have 8192 characters, and no more', () => {
+test('the details of a note that a client adds to the event log are limited to 8192 characters', () => {
   const withLength = (length: number) => note({ evidence: { a: 'x'.repeat(length - '{"a":""}'.length) } });
-  expect(readRequest(withLength(8192))).toBeTypeOf('object');
-  expect(readRequest(withLength(8193))).toMatch(/at most 8192/);
+  expect(parseControlRequest(withLength(8192))).toBeTypeOf('object');
+  expect(parseControlRequest(withLength(8193))).toMatch(/at most 8192/);
 });

@@ -1,11 +1,11 @@
 import { describe, expect, it } from 'vitest';
-import { shadowed, type ShadowAnswer } from '../../src/daemon/shadow.js';
-import type { Action } from '../../src/action.js';
+import { suppressActionsInShadowMode, type ReplyToSuppressedAction } from '../../../src/daemon/engine/shadow.js';
+import type { Action } from '../../../src/core/action.js';
 
 const record = { storageId: 'a'.repeat(32), term: 1, votedFor: null, document: null };
 
-describe('in shadow', () => {
-  it.each<[Action, ShadowAnswer | null]>([
+describe('shadow mode', () => {
+  it.each<[Action, ReplyToSuppressedAction | null]>([
     [{ kind: 'send-frame', nic: 'eth0', bytes: new Uint8Array(60) }, null],
     [{ kind: 'send-datagram', nic: 'eth0', from: '10.7.0.1', to: '10.7.0.2', bytes: new Uint8Array(60) }, null],
     [{ kind: 'persist', record: { switch: null } }, null],
@@ -35,16 +35,19 @@ describe('in shadow', () => {
         afterMs: 1000,
       },
     ],
-  ])('P1: $0.kind is not done, and never told as done', (action, answer) => {
-    const answers: ShadowAnswer[] = [];
-    expect(shadowed(7, [action], answers)).toEqual([]);
-    expect(answers).toEqual(answer === null ? [] : [answer]);
-  });
+  ])(
+    'P1: observe-only (shadow) mode neither performs the action $0.kind nor reports it as successful',
+    (action, answer) => {
+      const answers: ReplyToSuppressedAction[] = [];
+      expect(suppressActionsInShadowMode(7, [action], answers)).toEqual([]);
+      expect(answers).toEqual(answer === null ? [] : [answer]);
+    },
+  );
 
-  it('a change of the host becomes a line of the journal, and fails', () => {
-    const answers: ShadowAnswer[] = [];
+  it('observe-only (shadow) mode logs a network change instead of applying it, and reports it as failed', () => {
+    const answers: ReplyToSuppressedAction[] = [];
     const change: Action = { kind: 'change-host', id: 4, steps: [{ do: 'flush-neighbours', nic: 'eth0' }] };
-    expect(shadowed(7, [change], answers)).toEqual([
+    expect(suppressActionsInShadowMode(7, [change], answers)).toEqual([
       {
         kind: 'journal',
         entry: { at: 7, event: 'shadow', cause: 'held-back', evidence: { steps: ['flush-neighbours eth0'] } },
@@ -53,20 +56,20 @@ describe('in shadow', () => {
     expect(answers).toMatchObject([{ input: { kind: 'host-changed', id: 4, failed: { code: 'ECANCELED' } } }]);
   });
 
-  it('the failures that it has caused itself are not told, and others are', () => {
+  it('observe-only (shadow) mode hides the failures that it causes itself but logs other failures', () => {
     const failed = (text: string): Action => ({
       kind: 'journal',
       entry: { at: 7, event: 'gate', cause: 'failed', evidence: { text } },
     });
     const actions = [failed('ECANCELED shadow: nothing is changed'), failed('no such device')];
-    expect(shadowed(7, actions, [])).toEqual([actions[1]]);
+    expect(suppressActionsInShadowMode(7, actions, [])).toEqual([actions[1]]);
   });
 
-  it('what neither changes nor sends is done', () => {
+  it('observe-only (shadow) mode still performs actions that neither change nor send anything', () => {
     const actions: Action[] = [
       { kind: 'observe', nics: ['eth0'] },
       { kind: 'exit', code: 0 },
     ];
-    expect(shadowed(7, actions, [])).toEqual(actions);
+    expect(suppressActionsInShadowMode(7, actions, [])).toEqual(actions);
   });
 });

@@ -2,20 +2,20 @@ import { appendFileSync, mkdirSync, mkdtempSync, readFileSync, rmSync, statSync,
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
-import { Journal } from '../../src/daemon/journal.js';
-import type { JournalEntry } from '../../src/status.js';
+import { Journal } from '../../../src/daemon/logging/journal.js';
+import type { JournalEntry } from '../../../src/core/status.js';
 
 const entry = (cause: string): JournalEntry => ({ at: 5, event: 'operator', cause });
 const fail = (error: Error | null): void => {
   if (error) throw error;
 };
 
-describe('journal', () => {
+describe('the event log', () => {
   let stateDir: string;
   beforeEach(() => (stateDir = mkdtempSync(join(tmpdir(), 'baton-journal-'))));
   afterEach(() => rmSync(stateDir, { recursive: true, force: true }));
 
-  it('keeps entries over a restart, and passes over a line that was cut by a crash', async () => {
+  it('the event log survives a restart and skips a line truncated by a crash', async () => {
     const first = new Journal(stateDir, 'alpha', fail);
     first.add(entry('one'));
     await first.close();
@@ -25,7 +25,7 @@ describe('journal', () => {
     await second.close();
   });
 
-  it('is for its owner and group, also where it was there before', async () => {
+  it('the event log file is accessible only to its owner and group, even if it already existed', async () => {
     const path = join(stateDir, 'journal.jsonl');
     for (const before of [0o644, null]) {
       if (before !== null) writeFileSync(path, '', { mode: before });
@@ -37,17 +37,17 @@ describe('journal', () => {
     }
   });
 
-  it('goes on in memory where the file of before cannot be read', async () => {
+  it('the event log continues in memory if the existing file cannot be read', async () => {
     mkdirSync(join(stateDir, 'journal.jsonl'));
-    const told: string[] = [];
-    const journal = new Journal(stateDir, 'alpha', (error) => told.push(String(error)));
+    const errors: string[] = [];
+    const journal = new Journal(stateDir, 'alpha', (error) => errors.push(String(error)));
     journal.add(entry('after'));
-    await expect.poll(() => told[0]).toContain('it is not a file');
+    await expect.poll(() => errors[0]).toContain('it is not a file');
     expect(journal.last()).toHaveLength(1);
     await journal.close();
   });
 
-  it('starts a line of its own after one that was cut', async () => {
+  it('the event log starts a new line after a truncated one', async () => {
     appendFileSync(join(stateDir, 'journal.jsonl'), '{"at":6,"event":"op');
     const journal = new Journal(stateDir, 'alpha', fail);
     journal.add(entry('after'));
@@ -58,39 +58,39 @@ describe('journal', () => {
     await again.close();
   });
 
-  it('tells followers each new entry, until they leave', async () => {
+  it('the event log delivers each new entry to subscribers until they unsubscribe', async () => {
     const journal = new Journal(stateDir, 'alpha', fail);
-    const heard: string[] = [];
-    const leave = journal.follow((line) => heard.push(line.cause));
+    const received: string[] = [];
+    const leave = journal.follow((line) => received.push(line.cause));
     journal.add(entry('one'));
     journal.flush();
     leave();
     journal.add(entry('two'));
-    expect(heard).toEqual(['one']);
+    expect(received).toEqual(['one']);
     expect(journal.last(1).map((line) => line.cause)).toEqual(['two']);
     await journal.close();
   });
 
   it.each([
-    ['until none has come for a while', 2, 10 + 15],
-    ['but not for long', 100, 60],
-  ])('holds entries back %s, and they keep their time', async (_, count, toldAtMs) => {
+    ['until there is a pause', 2, 10 + 15],
+    ['for a limited time under a steady stream', 100, 60],
+  ])('the event log buffers entries %s, and they keep their timestamps', async (_, count, flushedAtMs) => {
     const journal = new Journal(stateDir, 'alpha', fail);
-    const heard: { time: string; atMs: number }[] = [];
+    const received: { time: string; atMs: number }[] = [];
     vi.useFakeTimers({ now: 0, toFake: ['setTimeout', 'clearTimeout', 'Date', 'hrtime', 'performance'] });
-    journal.follow(({ time }) => heard.push({ time, atMs: Date.now() }));
+    journal.follow(({ time }) => received.push({ time, atMs: Date.now() }));
     for (let i = 0; i < count; i++) {
       journal.add(entry('one'));
       vi.advanceTimersByTime(10);
     }
     vi.runAllTimers();
     vi.useRealTimers();
-    expect(heard[0]).toEqual({ time: new Date(0).toISOString(), atMs: toldAtMs });
-    expect(heard).toHaveLength(count);
+    expect(received[0]).toEqual({ time: new Date(0).toISOString(), atMs: flushedAtMs });
+    expect(received).toHaveLength(count);
     await journal.close();
   });
 
-  it('has the entries of the run before once, even when their file has gone since', async () => {
+  it("the event log lists the previous run's entries once, even if their file has since been deleted", async () => {
     const path = join(stateDir, 'journal.jsonl');
     writeFileSync(path, `${JSON.stringify(entry('before'))}\n`);
     const journal = new Journal(stateDir, 'alpha', fail);
@@ -107,14 +107,14 @@ describe('journal', () => {
     await journal.close();
   });
 
-  it('goes on in memory, and says so once, when the directory takes no files', async () => {
-    const troubles: (Error | null)[] = [];
-    const journal = new Journal('/sys/kernel', 'alpha', (error) => troubles.push(error));
+  it('the event log continues in memory and reports the error once if its directory is not writable', async () => {
+    const errors: (Error | null)[] = [];
+    const journal = new Journal('/sys/kernel', 'alpha', (error) => errors.push(error));
     journal.add(entry('one'));
-    await expect.poll(() => troubles.length).toBe(1);
+    await expect.poll(() => errors.length).toBe(1);
     journal.add(entry('two'));
     expect(journal.last().map((line) => line.cause)).toEqual(['one', 'two']);
     await journal.close();
-    expect(troubles).toHaveLength(1);
+    expect(errors).toHaveLength(1);
   });
 });

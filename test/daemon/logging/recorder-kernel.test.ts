@@ -3,15 +3,15 @@ import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, it, vi } from 'vitest';
-import { Recorder } from '../../src/daemon/recorder.js';
-import { asRoot } from '../drivers/linux/inside.js';
+import { FlightRecorder } from '../../../src/daemon/logging/recorder.js';
+import { asRoot } from '../../drivers/linux/inside.js';
 
 describe('recorder', () => {
-  it('goes on in a new file past 64 MiB, and keeps four', async () => {
+  it('the recorder asks for a new file after 64 MiB and keeps the last four files', async () => {
     const folder = mkdtempSync(join(tmpdir(), 'baton-recorder-'));
     try {
       let full = 0;
-      const recorder = new Recorder(
+      const recorder = new FlightRecorder(
         folder,
         () => full++,
         (error) => expect(error).toBeNull(),
@@ -33,22 +33,22 @@ describe('recorder', () => {
   });
 
   it.skipIf(!asRoot)(
-    'on a full disk no try takes the place of what was recorded before (needs root: a tmpfs)',
+    'on a full disk, failed recordings do not displace earlier ones (needs root: a tmpfs)',
     async () => {
       const folder = mkdtempSync(join(tmpdir(), 'baton-recorder-'));
       execFileSync('mount', ['-t', 'tmpfs', '-o', 'size=64k', 'none', folder]);
       try {
-        const told: string[] = [];
-        const recorder = new Recorder(folder, vi.fn(), (error) =>
-          told.push((error as NodeJS.ErrnoException).code ?? ''),
+        const errors: string[] = [];
+        const recorder = new FlightRecorder(folder, vi.fn(), (error) =>
+          errors.push((error as NodeJS.ErrnoException).code ?? ''),
         );
         writeFileSync(join(folder, 'recording-000001.jsonl'), 'x'.repeat(60 * 1024));
         for (let i = 1; i <= 5; i++) {
           recorder.begin('y'.repeat(20 * 1024));
-          await vi.waitFor(() => expect(told).toHaveLength(i));
+          await vi.waitFor(() => expect(errors).toHaveLength(i));
         }
         await recorder.close();
-        expect([new Set(told), readdirSync(folder)]).toEqual([new Set(['ENOSPC']), ['recording-000001.jsonl']]);
+        expect([new Set(errors), readdirSync(folder)]).toEqual([new Set(['ENOSPC']), ['recording-000001.jsonl']]);
       } finally {
         execFileSync('umount', [folder]);
         rmSync(folder, { recursive: true });
@@ -56,12 +56,12 @@ describe('recorder', () => {
     },
   );
 
-  it('wants a snapshot for a new file half a minute after trouble, once', () => {
+  it('30 s after a write error, the recorder requests one snapshot for a new file', () => {
     vi.useFakeTimers();
     try {
       let wanted = 0;
       const folder = join(tmpdir(), 'baton-no-such-directory');
-      const recorder = new Recorder(folder, () => wanted++, vi.fn());
+      const recorder = new FlightRecorder(folder, () => wanted++, vi.fn());
       for (const start of ['one\n', 'two\n']) recorder.begin(start);
       vi.advanceTimersByTime(29_000);
       expect(wanted).toBe(0);
@@ -72,16 +72,16 @@ describe('recorder', () => {
     }
   });
 
-  it('tells that the state directory is gone, and ends nothing', async () => {
-    const told: string[] = [];
-    const recorder = new Recorder(
+  it('the recorder reports a missing state directory without throwing', async () => {
+    const errors: string[] = [];
+    const recorder = new FlightRecorder(
       join(tmpdir(), 'baton-no-such-directory'),
       () => expect.unreachable(),
-      (error) => told.push((error as NodeJS.ErrnoException).code ?? ''),
+      (error) => errors.push((error as NodeJS.ErrnoException).code ?? ''),
     );
     expect(recorder.begin('start\n')).toBe(null);
     recorder.add('line\n');
     await recorder.close();
-    expect(told).toEqual(['ENOENT']);
+    expect(errors).toEqual(['ENOENT']);
   });
 });

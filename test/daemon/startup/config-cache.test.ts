@@ -2,9 +2,9 @@ import { chmodSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync }
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeEach, expect, test } from 'vitest';
-import { parseCluster } from '../../src/config/parse.js';
-import { keepReading, lastReading } from '../../src/daemon/last-reading.js';
-import { askReader } from '../../src/daemon/reader.js';
+import { parseCluster } from '../../../src/config/parse.js';
+import { cacheParsedConfig, readCachedConfig } from '../../../src/daemon/startup/config-cache.js';
+import { runConfigReaderProcess } from '../../../src/daemon/startup/reader.js';
 
 const runDir = mkdtempSync(join(tmpdir(), 'baton-reading-'));
 afterAll(() => rmSync(runDir, { recursive: true }));
@@ -15,34 +15,34 @@ const reading = { cluster: parseCluster(text), text, shown: '' };
 
 beforeEach(() => {
   writeFileSync(file, text);
-  keepReading(runDir, reading);
+  cacheParsedConfig(runDir, reading);
 });
 
-test('a restart finds what the first start has read, and nobody else may see it', () => {
-  expect(lastReading(runDir, file)).toEqual(reading);
+test('a restart reuses the cached parse of the configuration, which only its owner can read', () => {
+  expect(readCachedConfig(runDir, file)).toEqual(reading);
   expect(statSync(kept).mode & 0o777).toBe(0o600);
 });
 
 test.each([
   ['the cluster file was edited', () => writeFileSync(file, text.replace('shop', 'shoe'))],
   ['the cluster file is gone', () => rmSync(file)],
-  ['another baton has read it', () => writeFileSync(kept, JSON.stringify({ ...reading, reader: 'other' }))],
-  ['it was cut short', () => writeFileSync(kept, readFileSync(kept).subarray(0, 500))],
-  ['others may write it', () => chmodSync(kept, 0o666)],
-])('the file is read anew if %s', (_, change) => {
+  ['another baton version wrote the cache', () => writeFileSync(kept, JSON.stringify({ ...reading, reader: 'other' }))],
+  ['the cache is truncated', () => writeFileSync(kept, readFileSync(kept).subarray(0, 500))],
+  ['the cache is writable by other users', () => chmodSync(kept, 0o666)],
+])('the configuration file is parsed again if %s', (_, change) => {
   change();
-  expect(lastReading(runDir, file)).toBeNull();
+  expect(readCachedConfig(runDir, file)).toBeNull();
 });
 
-test('nothing of a file with every key is lost on its way from the reader', async () => {
+test('a configuration with every key arrives intact from the child process that parses it', async () => {
   const served = readFileSync('src/config/reference.yaml', 'utf8').replace(/^(?:console|notify):.*(?:\n[ #].*)*/gm, '');
   writeFileSync(file, served);
-  expect((await askReader({ ask: 'file', path: file })).cluster).toEqual(parseCluster(served));
+  expect((await runConfigReaderProcess({ ask: 'file', path: file })).cluster).toEqual(parseCluster(served));
 });
 
-test('what is wrong with a file comes from the reader with its place, and exit code 2', async () => {
+test('a configuration error from the child process that parses the file has its position and exit code 2', async () => {
   writeFileSync(file, text.replace('nets:', 'nest:'));
-  const refusal: unknown = await askReader({ ask: 'file', path: file }).catch((error: unknown) => error);
+  const refusal: unknown = await runConfigReaderProcess({ ask: 'file', path: file }).catch((error: unknown) => error);
   expect(refusal).toMatchObject({ exitCode: 2 });
   expect(String(refusal)).toMatch(/cluster\.yaml:\d+:\d+.*nest/);
 });

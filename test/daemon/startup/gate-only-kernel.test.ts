@@ -1,11 +1,11 @@
-/** `baton daemon --gate-only` on the real kernel, in a namespace of its own. */
+/** Tests `baton daemon --gate-only` on the real kernel, in a separate namespace. */
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { asRoot, Namespace } from '../drivers/linux/inside.js';
+import { asRoot, Namespace } from '../../drivers/linux/inside.js';
 
-const MODULE = new URL('../../src/daemon/gate-only.ts', import.meta.url);
+const MODULE = new URL('../../../src/daemon/startup/gate-only.ts', import.meta.url);
 const TIMEOUT_MS = 60_000;
 
 const FILE = `cluster: shop
@@ -44,33 +44,45 @@ describe.skipIf(!asRoot)('the gate before any daemon (needs root)', () => {
   function makeGateOf(file: string, ...node: string[]): Promise<string> {
     const config = join(folder, 'cluster.yaml');
     writeFileSync(config, file);
-    return ns.call<string>(MODULE, 'makeGate', config, ...node);
+    return ns.call<string>(MODULE, 'createClosedGate', config, ...node);
   }
 
   it(
-    'stands closed when the command has ended, and a second one leaves it as it is',
+    '--gate-only installs the firewall rules that block the virtual IPs, and running it again changes nothing',
     { timeout: TIMEOUT_MS },
     async () => {
-      expect(await makeGate('beta')).toBe('the gate of 2 floating addresses is there, closed');
+      expect(await makeGate('beta')).toBe(
+        'The gate for 2 virtual IPs (a set of nftables rules) was created, and blocks traffic until this node holds a lease.',
+      );
       const made = ns.run('nft', 'list', 'ruleset');
       expect(made).toContain('10.77.0.100');
       expect(made).toContain('fd77::100');
       expect(made).toContain('elements = { "eth1" }');
-      expect(await makeGate('beta')).toBe('the gate of 2 floating addresses is there already');
+      expect(await makeGate('beta')).toBe('The gate for 2 virtual IPs already exists.');
       expect(ns.run('nft', 'list', 'ruleset')).toBe(made);
     },
   );
 
-  it('keeps what a former cluster file had shut, for it may still be on a NIC', { timeout: TIMEOUT_MS }, async () => {
-    await makeGate('alpha');
-    await makeGateOf(FILE.replace('10.77.0.100', '10.77.0.101'), 'alpha');
-    const listed = ns.run('nft', 'list', 'set', 'inet', 'baton', 'floating4');
-    expect(listed.match(/10\.77\.0\.\d+/g)?.sort()).toEqual(['10.77.0.100', '10.77.0.101']);
-  });
+  it(
+    'the firewall keeps blocking a virtual IP from an earlier configuration, because it may still be on a NIC',
+    { timeout: TIMEOUT_MS },
+    async () => {
+      await makeGate('alpha');
+      await makeGateOf(FILE.replace('10.77.0.100', '10.77.0.101'), 'alpha');
+      const listed = ns.run('nft', 'list', 'set', 'inet', 'baton', 'floating4');
+      expect(listed.match(/10\.77\.0\.\d+/g)?.sort()).toEqual(['10.77.0.100', '10.77.0.101']);
+    },
+  );
 
-  it('knows the NICs of all nodes where the host does not have its name yet', { timeout: TIMEOUT_MS }, async () => {
-    expect(await makeGate()).toBe('the gate of 2 floating addresses is there, closed');
-    const nics = ns.run('nft', 'list', 'set', 'inet', 'baton', 'nic');
-    expect(nics.match(/"\w+"/g)?.sort()).toEqual(['"eth0"', '"eth1"']);
-  });
+  it(
+    "the firewall rules that block virtual IPs cover the NICs of all nodes if the host's node name is not known yet",
+    { timeout: TIMEOUT_MS },
+    async () => {
+      expect(await makeGate()).toBe(
+        'The gate for 2 virtual IPs (a set of nftables rules) was created, and blocks traffic until this node holds a lease.',
+      );
+      const nics = ns.run('nft', 'list', 'set', 'inet', 'baton', 'nic');
+      expect(nics.match(/"\w+"/g)?.sort()).toEqual(['"eth0"', '"eth1"']);
+    },
+  );
 });

@@ -1,29 +1,29 @@
 import { spawnSync } from 'node:child_process';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
-import { OptimizerPace } from '../../src/daemon/optimizer.js';
+import { V8OptimizerScheduler } from '../../../src/daemon/startup/optimizer.js';
 
 let set: [atS: number, flags: string][];
-let pace: OptimizerPace;
+let pace: V8OptimizerScheduler;
 const ticks = () => set.map(([atS, flags]) => [atS, Number(/ticks-before-optimization=(\d+)/.exec(flags)![1])]);
 
 beforeEach(() => {
   vi.useFakeTimers({ now: 0 });
   set = [];
-  pace = new OptimizerPace((flags) => set.push([Date.now() / 1000, flags]));
+  pace = new V8OptimizerScheduler((flags) => set.push([Date.now() / 1000, flags]));
 });
 afterEach(() => vi.useRealTimers());
 
-test('no flag is set before the threads have started', () => {
-  pace.disturb();
+test('no V8 optimizer flag is set before the threads have started', () => {
+  pace.noteActivity();
   vi.runAllTimers();
   expect(set).toEqual([]);
 });
 
-test('it is eager in peace only, and only for a while', () => {
+test('V8 optimizes eagerly only in the steady state, and only for a limited time', () => {
   pace.begin();
   for (const ms of [5000, 15_000]) {
     vi.advanceTimersByTime(ms);
-    pace.disturb();
+    pace.noteActivity();
   }
   vi.runAllTimers();
   expect(ticks()).toEqual([
@@ -35,7 +35,7 @@ test('it is eager in peace only, and only for a while', () => {
   ]);
 });
 
-test.skipIf(!process.versions.v8.startsWith('11.3.'))('V8 knows the flags (needs Node 20)', () => {
+test.skipIf(!process.versions.v8.startsWith('11.3.'))('V8 accepts the optimizer flags (needs Node 20)', () => {
   pace.begin();
   vi.runAllTimers();
   for (const [, flags] of set) expect(spawnSync(process.execPath, [...flags.split(' '), '-e', '']).status).toBe(0);

@@ -1,13 +1,16 @@
-/** Real daemons of one state directory: two would be one voter with two memories, and vote twice in a term (rule E5). */
+/**
+ * Starts real daemons on one state directory. Two of them would be one voter with two states, and could vote twice in a
+ * term (rule E5).
+ */
 import { spawn, type ChildProcess } from 'node:child_process';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { asRoot, Namespace } from '../drivers/linux/inside.js';
+import { asRoot, Namespace } from '../../drivers/linux/inside.js';
 
-const baton = fileURLToPath(new URL('../../bin/baton.js', import.meta.url));
+const baton = fileURLToPath(new URL('../../../bin/baton.js', import.meta.url));
 const TIMEOUT_MS = 90_000;
 
 describe.skipIf(!asRoot)('the state directory (needs root: network namespaces)', { timeout: TIMEOUT_MS }, () => {
@@ -31,25 +34,25 @@ describe.skipIf(!asRoot)('the state directory (needs root: network namespaces)',
     rmSync(folder, { recursive: true, force: true });
   });
 
-  /** Resolves when it is ready, or with what it said at its end. */
+  /** Starts a daemon, and resolves when it is ready or with its error output when it exits. */
   function start(runDir: string): Promise<{ child: ChildProcess; refusal?: string }> {
     const places = ['--config', at('cluster.yaml'), '--run-dir', at(runDir), '--state-dir', at('state')];
     const command = [process.execPath, baton, 'daemon', '--node', 'alpha', ...places];
     const child = spawn('ip', ['netns', 'exec', ns.name, ...command], { stdio: ['ignore', 'pipe', 'pipe'] });
     started.push(child);
-    let said = '';
-    child.stderr.on('data', (text) => (said += String(text)));
+    let stderr = '';
+    child.stderr.on('data', (text) => (stderr += String(text)));
     return new Promise((resolve) => {
       child.stdout.on('data', (text) => String(text).includes('"msg":"ready"') && resolve({ child }));
-      child.on('close', () => resolve({ child, refusal: said }));
+      child.on('close', () => resolve({ child, refusal: stderr }));
     });
   }
 
-  it('has one daemon, of two that start at once and whatever their run directories; killed, it lets go', async () => {
+  it('only one of two daemons gets the state directory lock, even with different run directories, and a kill releases it', async () => {
     const both = await Promise.all([start('run'), start('other-run')]);
     const refusals = both.flatMap(({ refusal }) => refusal ?? []);
     expect(refusals).toEqual([
-      `baton: another batond has the state directory ${at('state')}\nbaton: stop it first; a --shadow beside it wants a --run-dir and a --state-dir of its own\n`,
+      `baton: another batond is using the state directory ${at('state')}\nbaton: Stop that batond first. To run with --shadow beside it, pass a separate --run-dir and --state-dir.\n`,
     ]);
     const { child } = both.find(({ refusal }) => refusal === undefined)!;
     const ended = new Promise((resolve) => child.on('close', resolve));

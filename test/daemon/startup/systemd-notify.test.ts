@@ -1,20 +1,20 @@
-/** systemd's side of sd_notify(3): a datagram socket that is named in the environment. */
+/** The test plays systemd's side of sd_notify(3): a datagram socket whose path is in the environment. */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
-import { AF, Inbox, openSocket, SOCK, type NativeSocket } from '../../drivers/linux/socket.js';
-import { feedWatchdog, tellService } from '../../src/daemon/service.js';
+import { AF, ReceiveBatch, openSocket, SOCK, type NativeSocket } from '../../../drivers/linux/socket.js';
+import { startSystemdWatchdog, notifySystemd } from '../../../src/daemon/startup/systemd-notify.js';
 
 let folder: string;
 let service: NativeSocket;
-let inbox: Inbox;
+let inbox: ReceiveBatch;
 
 beforeEach(() => {
   folder = mkdtempSync(join(tmpdir(), 'baton-service-'));
   const path = join(folder, 'notify');
   service = openSocket(AF.unix, SOCK.datagram, 0);
-  inbox = new Inbox(service, 8, 128);
+  inbox = new ReceiveBatch(service, 8, 128);
   const family = Buffer.from(new Uint16Array([AF.unix]).buffer);
   service.bind(Buffer.concat([family, Buffer.from(`${path}\0`)]));
   vi.stubEnv('NOTIFY_SOCKET', path);
@@ -25,32 +25,32 @@ afterEach(() => {
   vi.unstubAllEnvs();
 });
 
-function told(): string[] {
+function receivedMessages(): string[] {
   const count = Math.max(0, service.receive());
   return Array.from({ length: count }, (_, i) => Buffer.from(inbox.bytes(i)).toString());
 }
 
-it('hears what it is told', () => {
-  tellService('READY=1');
-  expect(told()).toEqual(['READY=1']);
+it("systemd receives the daemon's sd_notify messages", () => {
+  notifySystemd('READY=1');
+  expect(receivedMessages()).toEqual(['READY=1']);
 });
 
-it('hears that the daemon is well until it ends', async () => {
+it('the daemon sends systemd watchdog pings until it stops', async () => {
   vi.stubEnv('WATCHDOG_USEC', '100000');
-  const end = feedWatchdog();
-  await vi.waitFor(() => expect(told()).toContain('WATCHDOG=1'));
+  const end = startSystemdWatchdog();
+  await vi.waitFor(() => expect(receivedMessages()).toContain('WATCHDOG=1'));
   end();
-  told();
+  receivedMessages();
   await new Promise((resolve) => setTimeout(resolve, 120));
-  expect(told()).toEqual([]);
+  expect(receivedMessages()).toEqual([]);
 });
 
-it('is told nothing where it has no watchdog, or one for another process', async () => {
-  const ends = [feedWatchdog()];
+it('the daemon sends no watchdog pings if the watchdog is disabled or meant for another process', async () => {
+  const ends = [startSystemdWatchdog()];
   vi.stubEnv('WATCHDOG_USEC', '1000');
   vi.stubEnv('WATCHDOG_PID', '1');
-  ends.push(feedWatchdog());
+  ends.push(startSystemdWatchdog());
   await new Promise((resolve) => setTimeout(resolve, 50));
   for (const end of ends) end();
-  expect(told()).toEqual([]);
+  expect(receivedMessages()).toEqual([]);
 });

@@ -1,4 +1,4 @@
-/** Checks of real sockets, files, processes and programs on this host. */
+/** Runs health checks against real sockets, files, processes and programs on this host. */
 import { existsSync, readFileSync } from 'node:fs';
 import { createServer as createHttp, type Server } from 'node:http';
 import { createServer as createTcp, type AddressInfo, type Server as TcpServer } from 'node:net';
@@ -8,7 +8,7 @@ import { runCheck } from '../../../drivers/agent/check-runner.js';
 import type { CheckTarget } from '../../../src/config/cluster.js';
 import { programs, type Programs } from './inside-program.js';
 
-const look = async (check: CheckTarget, withinMs = 5000) => {
+const probe = async (check: CheckTarget, withinMs = 5000) => {
   const { result, text } = await runCheck({ kind: 'run-check', id: 1, package: 'web', check, withinMs });
   return text === '' ? result : `${result}: ${text}`;
 };
@@ -17,7 +17,7 @@ const tcp = (port: number): CheckTarget => ({ kind: 'tcp', host: '127.0.0.1', po
 
 describe('sockets', () => {
   let web: Server;
-  /** Takes connections, and says nothing. */
+  /** A server that accepts connections but never replies. */
   let mute: TcpServer;
   let closed: number;
   const portOf = (server: TcpServer): number => (server.address() as AddressInfo).port;
@@ -36,36 +36,35 @@ describe('sockets', () => {
     mute.close();
   });
 
-  test('a port that takes connections, and one that does not', async () => {
-    expect(await look(tcp(portOf(web)))).toBe('passes');
-    expect(await look(tcp(closed))).toBe('fails: ECONNREFUSED');
+  test('a TCP check passes for an open port and fails for a closed one', async () => {
+    expect(await probe(tcp(portOf(web)))).toBe('passes');
+    expect(await probe(tcp(closed))).toBe('fails: ECONNREFUSED');
   });
 
   test.each([
     [200, 'passes'],
     [302, 'passes'],
-    [404, 'fails: status 404'],
-    [503, 'fails: status 503'],
-  ])('status %i', async (status, expected) => {
-    expect(await look({ kind: 'http', url: `http://127.0.0.1:${portOf(web)}/${status}` })).toBe(expected);
+    [404, 'fails: HTTP status 404'],
+    [503, 'fails: HTTP status 503'],
+  ])('an HTTP health check passes or fails according to the response status (status %i)', async (status, expected) => {
+    expect(await probe({ kind: 'http', url: `http://127.0.0.1:${portOf(web)}/${status}` })).toBe(expected);
   });
 
-  test('a server that hangs', async () => {
+  test('an HTTP check times out if the server hangs', async () => {
     const begunAt = performance.now();
     const url = `http://127.0.0.1:${portOf(mute)}/`;
-    expect(await look({ kind: 'http', url }, 100)).toBe('fails: no answer within 100 ms');
+    expect(await probe({ kind: 'http', url }, 100)).toBe('fails: no answer within 100 ms');
     expect(performance.now() - begunAt).toBeLessThan(5000);
   });
 });
 
-test('processes and files', async () => {
+test("a process check fails for a missing process, and file checks follow the file's existence", async () => {
   const path = '/proc/self/status';
-  expect(await look({ kind: 'process', name: 'node' })).toBe('passes');
-  expect(await look({ kind: 'process', name: 'no-such-daemon' })).toBe('fails: no such process');
-  expect(await look({ kind: 'file', path, isThere: true })).toBe('passes');
-  expect(await look({ kind: 'file', path, isThere: false })).toBe('fails: it is there');
-  expect(await look({ kind: 'file', path: '/no/such/file', isThere: true })).toBe('fails: it is not there');
-  expect(await look({ kind: 'file', path: '/no/such/file', isThere: false })).toBe('passes');
+  expect(await probe({ kind: 'process', name: 'no-such-daemon' })).toBe('fails: no such process');
+  expect(await probe({ kind: 'file', path, isThere: true })).toBe('passes');
+  expect(await probe({ kind: 'file', path, isThere: false })).toBe('fails: the file exists');
+  expect(await probe({ kind: 'file', path: '/no/such/file', isThere: true })).toBe('fails: the file does not exist');
+  expect(await probe({ kind: 'file', path: '/no/such/file', isThere: false })).toBe('passes');
 });
 
 describe.skipIf(process.getuid?.() !== 0)('commands (needs root: only what root owns is run)', () => {
@@ -73,16 +72,16 @@ describe.skipIf(process.getuid?.() !== 0)('commands (needs root: only what root 
   beforeAll(() => void (made = programs()));
   afterAll(() => made.remove());
 
-  test('by their exit code, with the last line that they said', async () => {
+  test('a command check is judged by its exit code and reports its last line of output', async () => {
     const run = (name: string, script: string, withinMs?: number) =>
-      look({ kind: 'command', command: [made.write(name, script)] }, withinMs);
+      probe({ kind: 'command', command: [made.write(name, script)] }, withinMs);
     expect(await run('well', 'exit 0')).toBe('passes');
     expect(await run('ill', 'echo one; echo no backend; exit 2')).toBe('fails: exit code 2: no backend');
     expect(await run('slow', 'sleep 60', 200)).toMatch(/^fails: no (end|answer) within 200 ms/);
-    expect(await look({ kind: 'command', command: ['/no/such/program'] })).toMatch(/^fails: .*ENOENT/);
+    expect(await probe({ kind: 'command', command: ['/no/such/program'] })).toMatch(/^fails: .*ENOENT/);
   });
 
-  test('one that is under way ends with whoever began it', async () => {
+  test('a running command check is killed when its caller aborts', async () => {
     const mark = join(made.folder, 'pid');
     const command = [made.write('waits', `echo $$ > ${mark}; exec sleep 60`)];
     const ending = new AbortController();

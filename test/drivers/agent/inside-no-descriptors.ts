@@ -1,4 +1,4 @@
-/** What runner.test.ts has done by a process that has no descriptor left: a program is run, its outcome printed. */
+/** A child process for runner.test.ts. It uses up all file descriptors, runs a program and prints the outcome. */
 import { openSync } from 'node:fs';
 import { AgentRunner } from '../../../drivers/agent/runner.js';
 

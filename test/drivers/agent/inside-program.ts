@@ -1,4 +1,4 @@
-/** Programs of root's alone, for tests: a folder below /run, since nothing below /tmp is trusted. */
+/** A folder of root-owned test programs. It is below /run, because nothing below /tmp is trusted. */
 import { chmodSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 

@@ -1,9 +1,9 @@
-/** Whether files in the temporary folder take direct I/O: those of a tmpfs do not before Linux 6.6. */
+/** Returns whether files in the temporary directory support direct I/O. Files on a tmpfs do not before Linux 6.6. */
 import { closeSync, constants, openSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
-function isTaken(): boolean {
+function probeDirectIo(): boolean {
   const path = join(tmpdir(), `baton-direct-${process.pid}`);
   try {
     closeSync(openSync(path, constants.O_CREAT | constants.O_RDWR | constants.O_DIRECT));
@@ -15,4 +15,4 @@ function isTaken(): boolean {
   }
 }
 
-export const takesDirect = isTaken();
+export const supportsDirectIo = probeDirectIo();

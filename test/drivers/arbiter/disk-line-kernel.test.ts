@@ -1,20 +1,20 @@
-/** The way to the process that does the I/O: answers by the deadline, keys that are replaced, a disk that hangs. */
+/** Tests the channel to the disk I/O process: responses by the deadline, key rotation, and a disk that hangs. */
 import { execFileSync } from 'node:child_process';
 import { mkdtempSync, rmSync, utimesSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { diskKey } from '../../../drivers/arbiter/disk/layout.js';
-import { prepare } from '../../../drivers/arbiter/disk/preparation.js';
-import { takesDirect } from './direct.js';
-import type { ArbiterAnswer } from '../../../src/membership/arbiter-record.js';
+import { deriveDiskKey } from '../../../drivers/arbiter/disk/layout.js';
+import { initializeArbiterDisks } from '../../../drivers/arbiter/disk/preparation.js';
+import { supportsDirectIo } from './direct-io.js';
+import type { ArbiterAnswer } from '../../../src/core/membership/arbiter-record.js';
 
 const TYPESCRIPT = fileURLToPath(new URL('../linux/typescript.js', import.meta.url));
 const CASES = fileURLToPath(new URL('./inside-disk-line.ts', import.meta.url));
 const hex = (byte: string): string => byte.repeat(32);
 
-describe.skipIf(!takesDirect)('the process that reads and writes the disks', { timeout: 120_000 }, () => {
+describe.skipIf(!supportsDirectIo)("the disk arbiter's I/O process", { timeout: 120_000 }, () => {
   let folder: string;
   beforeEach(() => {
     folder = mkdtempSync(join(tmpdir(), 'baton-line-'));
@@ -31,17 +31,23 @@ describe.skipIf(!takesDirect)('the process that reads and writes the disks', { t
       execFileSync(process.execPath, ['--import', TYPESCRIPT, CASES, name, folder], { encoding: 'utf8' }),
     ) as ArbiterAnswer[];
 
-  it('answers, by the deadline while the disk hangs, and under every key since its start, in a new process too', () => {
+  it('the disk I/O process responds by the deadline while the disk hangs, and accepts every key used since startup, even after a restart', () => {
     keyFile(hex('01'));
-    prepare([join(folder, 'disk')], {
+    initializeArbiterDisks([join(folder, 'disk')], {
       ...{ cluster: 'shop', nodes: ['alpha'], documentBytes: 65536 },
-      keys: [diskKey(Buffer.from(hex('01'), 'hex'))],
+      keys: [deriveDiskKey(Buffer.from(hex('01'), 'hex'))],
     });
     const [first, rotated, hanging, waiting, after, anew] = call('story');
     expect(first).toMatchObject({ outcome: 'blocks', blocks: {} });
     expect(rotated).toMatchObject({ outcome: 'blocks', blocks: { alpha: { writes: 1 } } });
-    expect(hanging).toMatchObject({ outcome: 'unknown', text: expect.stringMatching(/no answer for/) as string });
-    expect(waiting).toMatchObject({ outcome: 'unknown', text: expect.stringMatching(/no answer for/) as string });
+    expect(hanging).toMatchObject({
+      outcome: 'unknown',
+      text: expect.stringMatching(/has not responded for/) as string,
+    });
+    expect(waiting).toMatchObject({
+      outcome: 'unknown',
+      text: expect.stringMatching(/has not responded for/) as string,
+    });
     expect(after).toMatchObject({ outcome: 'blocks', blocks: { alpha: { writes: 2 } } });
     expect(anew).toEqual(after);
   });

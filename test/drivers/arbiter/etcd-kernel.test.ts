@@ -4,15 +4,15 @@ import { createServer as createPlainServer, type AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
-import { Etcd } from '../../../drivers/arbiter/etcd.js';
-import { hasProgram } from '../../../src/daemon/program.js';
+import { EtcdArbiter } from '../../../drivers/arbiter/etcd.js';
+import { isProgramInPath } from '../../../drivers/program.js';
 import { asRoot, Namespace } from '../linux/inside.js';
-import { sample } from './sample.js';
+import { sampleArbiterRecord } from './sample-record.js';
 
-const hasAll = ['etcd', 'etcdctl', 'openssl'].every(hasProgram);
+const hasAll = ['etcd', 'etcdctl', 'openssl'].every(isProgramInPath);
 
 describe.skipIf(!asRoot || !hasAll)(
-  "Debian's etcd as arbiter (needs root, etcd-server, etcd-client and openssl)",
+  "Debian's etcd as the arbiter (needs root, etcd-server, etcd-client and openssl)",
   () => {
     const module = new URL('./inside.ts', import.meta.url);
     let ns: Namespace;
@@ -27,25 +27,29 @@ describe.skipIf(!asRoot || !hasAll)(
     });
     const call = (name: string): Promise<Record<string, unknown>> => ns.call(module, name, folder);
 
-    it('7: one key with compare and swap; A6: a missing key is missing, and is made only where there is none', async () => {
+    it('A6: the etcd arbiter updates one key by compare-and-swap, reports a missing key as missing, and creates it only if it does not exist', async () => {
       const said = await call('register');
       expect(said).toMatchObject({
         'read of none': 'missing',
         'write of none': 'missing',
-        create: { outcome: 'done', record: sample(1) },
+        create: { outcome: 'done', record: sampleArbiterRecord(1) },
         'create again': 'refused 1',
         write: 'done 2',
         'late write': 'refused 2',
-        read: { outcome: 'done', record: sample(2) },
+        read: { outcome: 'done', record: sampleArbiterRecord(2) },
         'same stamp': true,
         'foreign cluster': 'missing',
-        'on disk': { ...sample(2), writtenAt: expect.any(String) as string },
+        'on disk': { ...sampleArbiterRecord(2), writtenAt: expect.any(String) as string },
         dead: 'unknown',
         restarted: true,
         frozen: 'unknown',
-        // Was the write that got no answer done? Either way the two do not both count.
+        // The write that timed out may or may not have been applied. In either case, only one of the two writes
+        // succeeds.
         thawed: expect.stringMatching(/^(?:done 4|refused 3)$/) as string,
-        garbage: { outcome: 'unknown', text: 'the key /baton/shop/voter holds no record of baton: garbage' },
+        garbage: {
+          outcome: 'unknown',
+          text: 'the etcd key /baton/shop/voter contains a value that baton did not write: garbage',
+        },
         'refused by garbage': 'unknown',
         deleted: 'missing',
         'made anew': true,
@@ -54,13 +58,14 @@ describe.skipIf(!asRoot || !hasAll)(
       expect(said['frozenMs']).toBeGreaterThanOrEqual(299);
     }, 60_000);
 
-    it('several endpoints: the next one after a failure, and what is there is compared too', async () => {
+    it('the etcd client tries the next endpoint after a failure, and compares the stored value as well as its revisions', async () => {
       expect(await call('endpoints')).toEqual({
         'past a dead one': 'done 1',
         'on the next': 'done 1',
         'same revisions': true,
         frozen: 'unknown',
-        // Where the machine was so slow that the second was given up with the first: nothing is counted.
+        // The result is `unknown` on a machine so slow that the second endpoint timed out together with the first. The
+        // write does not count in either case.
         'another etcd of the same revisions': expect.stringMatching(/^(?:refused 8|unknown)$/) as string,
         remembered: 'done 8',
         round: 'done 1',
@@ -68,7 +73,7 @@ describe.skipIf(!asRoot || !hasAll)(
       });
     }, 60_000);
 
-    it('TLS: both sides are proven, and renewed certificates are read', async () => {
+    it('the etcd client uses mutual TLS authentication and reloads renewed certificates', async () => {
       expect(await call('tls')).toEqual({
         good: 'missing',
         'other ca': expect.stringMatching(/^unknown: .*certificate/) as string,
@@ -84,34 +89,40 @@ describe.skipIf(!asRoot || !hasAll)(
       });
     }, 60_000);
 
-    it('one that is set up wrongly: the cause and the cure', async () => {
+    it('the host check reports the cause and the fix for each kind of misconfigured etcd', async () => {
       const said = (text: string): unknown =>
-        expect.stringContaining(`error: the arbiter cannot be asked: URL: ${text}`);
+        expect.stringContaining(`error: the etcd arbiter cannot be reached: URL: ${text}`);
       const gatewayOff = said(
-        'HTTP 404: its JSON gateway is switched off, as it is by default with a configuration file; write "enable-grpc-gateway: true"',
+        'HTTP 404: the JSON gateway of etcd is disabled, which is the default when etcd uses a configuration file; add "enable-grpc-gateway: true"',
       );
       expect(await call('refusals')).toEqual({
         well: '',
         'certificate for both': '',
         'certificate for servers only': said(
-          'HTTP 503: its certificate is for servers only, and its JSON gateway uses it as a client, too; make one with extendedKeyUsage = serverAuth, clientAuth',
+          'HTTP 503: the certificate of etcd is valid for servers only, but the JSON gateway also uses it as a client certificate; give etcd a certificate with extendedKeyUsage = serverAuth, clientAuth',
         ),
-        'no certificate shown': said("it does not take this node's certificate, or got none; name cert and key"),
-        'http to TLS': said('it ends the connection without an answer; if it speaks TLS, write https://'),
-        'https to plain': said('it ends the connection before TLS is agreed; if it speaks none, write http://'),
+        'no certificate shown': said(
+          "etcd rejected this node's client certificate, or none was sent; set cert and key",
+        ),
+        'http to TLS': said(
+          'the server closed the connection without responding; if etcd uses TLS, change the endpoint to https://',
+        ),
+        'https to plain': said(
+          'the server closed the connection during the TLS handshake; if etcd does not use TLS, change the endpoint to http://',
+        ),
         'configuration file': gatewayOff,
         'configuration file with its gateway': '',
         'gateway off': gatewayOff,
         'with users': said(
-          'it asks for a user (auth enable), and its JSON gateway takes none from a certificate; etcdctl auth disable',
+          'etcd has user authentication enabled, and its JSON gateway cannot take the user name from a certificate; to disable user authentication, run: etcdctl auth disable',
         ),
-        'nothing there': said('ECONNREFUSED: nothing listens there; start etcd, and let it listen there'),
+        'nothing there': said('connection refused (ECONNREFUSED); start etcd and add this address'),
       });
     }, 90_000);
   },
 );
 
-describe('what is no etcd', () => {
+describe('the etcd client with a server that does not behave like etcd', () => {
   const servers: Server[] = [];
   afterEach(() => {
     for (const server of servers.splice(0)) {
@@ -126,17 +137,17 @@ describe('what is no etcd', () => {
     await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
     return `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
   };
-  const askAt = async (endpoints: string[], request: Parameters<Etcd['ask']>[0], withinMs = 2000) => {
-    const etcd = new Etcd({ cluster: 'shop', arbiter: { kind: 'etcd', endpoints } });
+  const askAt = async (endpoints: string[], request: Parameters<EtcdArbiter['ask']>[0], withinMs = 2000) => {
+    const etcd = new EtcdArbiter({ cluster: 'shop', arbiter: { kind: 'etcd', endpoints } });
     const answer = await etcd.ask(request, withinMs);
     etcd.close();
     return answer;
   };
-  const write = { ask: 'write', expect: { created: '2', modified: '3' }, record: sample(1) } as const;
+  const write = { ask: 'write', expect: { created: '2', modified: '3' }, record: sampleArbiterRecord(1) } as const;
   const kv = {
     create_revision: '2',
     mod_revision: '3',
-    value: Buffer.from(JSON.stringify(sample(1))).toString('base64'),
+    value: Buffer.from(JSON.stringify(sampleArbiterRecord(1))).toString('base64'),
   };
 
   it.each<[string, string]>([
@@ -144,26 +155,34 @@ describe('what is no etcd', () => {
     ['an empty object', '{}'],
     ['null', 'null'],
     ['a list', '[]'],
-    ['no revision', JSON.stringify({ header: {}, kvs: [{ ...kv, create_revision: undefined }] })],
-    ['a revision that is a number', JSON.stringify({ header: {}, kvs: [{ ...kv, mod_revision: 3 }] })],
-    ['revision zero', JSON.stringify({ header: {}, kvs: [{ ...kv, mod_revision: '0' }] })],
-    ['a value that is a number', JSON.stringify({ header: {}, kvs: [{ ...kv, value: 7 }] })],
+    ['a key without a creation revision', JSON.stringify({ header: {}, kvs: [{ ...kv, create_revision: undefined }] })],
+    ['a key with a numeric revision', JSON.stringify({ header: {}, kvs: [{ ...kv, mod_revision: 3 }] })],
+    ['a key with revision zero', JSON.stringify({ header: {}, kvs: [{ ...kv, mod_revision: '0' }] })],
+    ['a key with a numeric value', JSON.stringify({ header: {}, kvs: [{ ...kv, value: 7 }] })],
     ['two keys', JSON.stringify({ header: {}, kvs: [kv, kv] })],
-    ['no text', JSON.stringify({ header: {}, kvs: [{ ...kv, value: undefined }] })],
-  ])('%s is unknown', async (_, body) => {
+    ['a key without a value', JSON.stringify({ header: {}, kvs: [{ ...kv, value: undefined }] })],
+  ])('the outcome of an etcd request is unknown if the response body is %s', async (_, body) => {
     const url = await serve((__, answer) => answer.end(body));
     expect((await askAt([url], { ask: 'read' })).outcome).toBe('unknown');
     expect((await askAt([url], write)).outcome).toBe('unknown');
   });
 
   it.each<[string, RequestListener, RegExp]>([
-    ['an error', (_, answer) => answer.writeHead(503).end('{"error":"etcdserver: no leader"}'), /HTTP 503.*no leader/],
-    ['another place', (_, answer) => answer.writeHead(307, { location: 'http://127.0.0.1:1/' }).end(), /HTTP 307/],
-    ['a cut', (_, answer) => (answer.writeHead(200, { 'content-length': 100 }).write('{'), answer.destroy()), /./],
-    ['silence', () => undefined, /no answer within 200 ms/],
-    ['an answer without end', (_, answer) => void answer.write('{'), /no answer within 200 ms/],
-    ['a flood', (_, answer) => void answer.end('x'.repeat(5 << 20)), /more than 4 MB/],
-  ])('%s is unknown', async (_, listener, text) => {
+    [
+      'returns an error',
+      (_, answer) => answer.writeHead(503).end('{"error":"etcdserver: no leader"}'),
+      /HTTP 503.*no leader/,
+    ],
+    ['returns a redirect', (_, answer) => answer.writeHead(307, { location: 'http://127.0.0.1:1/' }).end(), /HTTP 307/],
+    [
+      'closes the connection mid-response',
+      (_, answer) => (answer.writeHead(200, { 'content-length': 100 }).write('{'), answer.destroy()),
+      /./,
+    ],
+    ['never responds', () => undefined, /no answer within 200 ms/],
+    ['never finishes its response', (_, answer) => void answer.write('{'), /no answer within 200 ms/],
+    ['sends an oversized response', (_, answer) => void answer.end('x'.repeat(5 << 20)), /larger than 4 MB/],
+  ])('the outcome of an etcd write is unknown if the server %s', async (_, listener, text) => {
     const url = await serve(listener);
     const withinMs = text.source.includes('200 ms') ? 200 : 10_000;
     expect(await askAt([url], write, withinMs)).toEqual({
@@ -172,7 +191,7 @@ describe('what is no etcd', () => {
     });
   });
 
-  it('a write that was sent is not sent again, a read is', async () => {
+  it('the etcd client retries a read on the next endpoint, but never resends a write', async () => {
     const asked: string[] = [];
     const broken = await serve((question, answer) => (asked.push(`first ${question.url}`), void answer.destroy()));
     const sound = await serve((question, answer) => {
@@ -185,7 +204,7 @@ describe('what is no etcd', () => {
     expect(asked.slice(1)).toEqual(['first /v3/kv/range', 'second /v3/kv/range']);
   });
 
-  it('an endpoint that took the whole time leaves none to the next', async () => {
+  it('the etcd client does not send a write to the next endpoint if the first one used up the timeout', async () => {
     let asked = 0;
     const frozen = await serve(() => undefined);
     const sound = await serve((_, answer) => (asked++, void answer.end(JSON.stringify({ header: {}, kvs: [kv] }))));
@@ -193,14 +212,14 @@ describe('what is no etcd', () => {
     expect(asked).toBe(0);
   });
 
-  it('a read goes to the next endpoint beside one that is silent, and that one is asked first from then on', async () => {
+  it('the etcd client also sends a read to the next endpoint while one is silent, and then prefers the endpoint that responded', async () => {
     const asked: string[] = [];
     const frozen = await serve(() => void asked.push('frozen'));
     const sound = await serve((_, answer) => {
       asked.push('sound');
       answer.end(JSON.stringify({ header: {}, kvs: [kv] }));
     });
-    const etcd = new Etcd({ cluster: 'shop', arbiter: { kind: 'etcd', endpoints: [frozen, frozen, sound] } });
+    const etcd = new EtcdArbiter({ cluster: 'shop', arbiter: { kind: 'etcd', endpoints: [frozen, frozen, sound] } });
     const startedAt = performance.now();
     expect((await etcd.ask({ ask: 'read' }, 4000)).outcome).toBe('done');
     expect(performance.now() - startedAt).toBeLessThan(3900);
@@ -210,28 +229,31 @@ describe('what is no etcd', () => {
   });
 
   it.each([
-    ['http', 'end', 'if it speaks TLS, write https://'],
-    ['http', 'reset', 'if it speaks TLS, write https://'],
-    ['https', 'end', 'if it speaks none, write http://'],
-    ['https', 'reset', 'if it speaks none, write http://'],
-  ])('%s: one that ends the connection (%s) may speak the other', async (scheme, how, advice) => {
-    const server = createPlainServer((socket) => {
-      socket.on('error', () => undefined);
-      socket.once('data', () => (how === 'end' ? socket.end() : socket.resetAndDestroy()));
-    });
-    await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
-    const answer = await askAt([`${scheme}://127.0.0.1:${(server.address() as AddressInfo).port}`], { ask: 'read' });
-    server.close();
-    expect(answer).toEqual({ outcome: 'unknown', text: expect.stringContaining(advice) as string });
-  });
+    ['http', 'end', 'if etcd uses TLS, change the endpoint to https://'],
+    ['http', 'reset', 'if etcd uses TLS, change the endpoint to https://'],
+    ['https', 'end', 'if etcd does not use TLS, change the endpoint to http://'],
+    ['https', 'reset', 'if etcd does not use TLS, change the endpoint to http://'],
+  ])(
+    'if an %s endpoint closes the connection (%s), the error suggests the other URL scheme',
+    async (scheme, how, advice) => {
+      const server = createPlainServer((socket) => {
+        socket.on('error', () => undefined);
+        socket.once('data', () => (how === 'end' ? socket.end() : socket.resetAndDestroy()));
+      });
+      await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
+      const answer = await askAt([`${scheme}://127.0.0.1:${(server.address() as AddressInfo).port}`], { ask: 'read' });
+      server.close();
+      expect(answer).toEqual({ outcome: 'unknown', text: expect.stringContaining(advice) as string });
+    },
+  );
 
-  it('one that ends a connection that it answered on before speaks what it spoke', async () => {
+  it('the error does not suggest another URL scheme if the endpoint responded earlier on the connection that it closed', async () => {
     let asked = 0;
     const url = await serve((question, answer) => {
       if (asked++ === 0) answer.end(JSON.stringify({ header: {}, kvs: [kv] }));
       else question.socket.destroy();
     });
-    const etcd = new Etcd({ cluster: 'shop', arbiter: { kind: 'etcd', endpoints: [url] } });
+    const etcd = new EtcdArbiter({ cluster: 'shop', arbiter: { kind: 'etcd', endpoints: [url] } });
     expect((await etcd.ask({ ask: 'read' }, 2000)).outcome).toBe('done');
     expect(await etcd.ask(write, 2000)).toEqual({
       outcome: 'unknown',
@@ -240,16 +262,16 @@ describe('what is no etcd', () => {
     etcd.close();
   });
 
-  it('a host without an address is unknown', async () => {
+  it('the outcome of an etcd request is unknown if the host name does not resolve', async () => {
     const answer = await askAt(['http://arbiter.invalid:2379'], { ask: 'read' });
     expect(answer.outcome).toBe('unknown');
   });
 
-  it('one connection is kept for all questions', async () => {
+  it('the etcd client reuses one connection for all requests', async () => {
     const url = await serve((_, answer) => answer.end(JSON.stringify({ header: {}, kvs: [kv] })));
     let connections = 0;
     servers[0]!.on('connection', () => connections++);
-    const etcd = new Etcd({ cluster: 'shop', arbiter: { kind: 'etcd', endpoints: [url] } });
+    const etcd = new EtcdArbiter({ cluster: 'shop', arbiter: { kind: 'etcd', endpoints: [url] } });
     for (let i = 0; i < 5; i++) expect((await etcd.ask({ ask: 'read' }, 2000)).outcome).toBe('done');
     etcd.close();
     expect(connections).toBe(1);

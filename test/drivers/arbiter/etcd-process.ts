@@ -1,4 +1,7 @@
-/** Debian's etcd for a test: one member, own data, on the loopback of whatever namespace this process is in. */
+/**
+ * Runs Debian's etcd for a test, as a single member with its own data directory, on the loopback interface of the
+ * current network namespace.
+ */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { connect } from 'node:net';
@@ -10,43 +13,48 @@ export class EtcdProcess {
   readonly url: string;
   readonly #port: number;
   readonly #data: string;
-  readonly #more: string[];
-  readonly #byFile: boolean;
+  readonly #extraArgs: string[];
+  readonly #useConfigFile: boolean;
   #child: ChildProcess | undefined;
-  #said = '';
+  #output = '';
 
-  /** `byFile`: the same settings in a configuration file, as pairs of words. */
-  constructor(data: string, port: number, more: string[] = [], byFile = false) {
-    this.#byFile = byFile;
+  /**
+   * If `useConfigFile` is true, the settings are passed in a configuration file. The arguments must then be pairs of a
+   * flag and its value.
+   */
+  constructor(data: string, port: number, more: string[] = [], useConfigFile = false) {
+    this.#useConfigFile = useConfigFile;
     this.#data = data;
     this.#port = port;
-    this.#more = more;
+    this.#extraArgs = more;
     this.url = `${more.includes('--cert-file') ? 'https' : 'http'}://127.0.0.1:${port}`;
   }
 
-  /** Resolves when it takes connections. */
+  /** Starts etcd and resolves when it accepts connections. */
   async start(): Promise<this> {
     const peer = `http://127.0.0.1:${this.#port + 1}`;
-    const words = [
+    const args = [
       ...['--name', 'arbiter', '--data-dir', this.#data, '--log-level', 'error'],
       ...['--listen-client-urls', this.url, '--advertise-client-urls', this.url],
       ...['--listen-peer-urls', peer, '--initial-advertise-peer-urls', peer, '--initial-cluster', `arbiter=${peer}`],
-      ...this.#more,
+      ...this.#extraArgs,
     ];
-    const child = spawn('etcd', this.#byFile ? this.#file(words) : words, { stdio: ['ignore', 'pipe', 'pipe'] });
+    const child = spawn('etcd', this.#useConfigFile ? this.#writeConfigFile(args) : args, {
+      stdio: ['ignore', 'pipe', 'pipe'],
+    });
     this.#child = child;
-    for (const stream of [child.stdout, child.stderr]) stream.on('data', (chunk) => (this.#said += String(chunk)));
+    for (const stream of [child.stdout, child.stderr]) stream.on('data', (chunk) => (this.#output += String(chunk)));
     for (const end = performance.now() + READY_WITHIN_MS; performance.now() < end; await sleep(20)) {
       if (child.exitCode !== null) break;
-      if (await accepts(this.#port)) return this;
+      if (await acceptsConnections(this.#port)) return this;
     }
     await this.end();
-    throw new Error(`etcd does not answer: ${this.#said}`);
+    throw new Error(`etcd does not answer: ${this.#output}`);
   }
 
-  #file(words: string[]): string[] {
+  #writeConfigFile(args: string[]): string[] {
     const path = `${this.#data}.yml`;
-    const lines = words.flatMap((word, i) => (i % 2 === 0 ? [`${word.slice(2)}: ${words[i + 1]!}\n`] : []));
+    const lines = args.flatMap((arg, i) => (i % 2 === 0 ? [`${arg.slice(2)}: ${args[i + 1]!}\n`] : []));
     writeFileSync(path, lines.join(''));
     return ['--config-file', path];
   }
@@ -65,7 +73,7 @@ export class EtcdProcess {
   }
 }
 
-function accepts(port: number): Promise<boolean> {
+function acceptsConnections(port: number): Promise<boolean> {
   return new Promise((resolve) => {
     const socket = connect(port, '127.0.0.1');
     socket.once('connect', () => (socket.destroy(), resolve(true)));

@@ -1,9 +1,9 @@
-/** Run by disk-line.test.ts in a process of its own: `story FOLDER` prints the answers as JSON. */
+/** disk-line-kernel.test.ts runs this file in a separate process. `story FOLDER` prints the arbiter's responses as JSON. */
 import { readdirSync, readFileSync, readlinkSync, utimesSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { DiskLine } from '../../../drivers/arbiter/disk/disk-line.js';
-import type { ArbiterAnswer, DiskRequest } from '../../../src/membership/arbiter-record.js';
+import { DiskArbiterClient } from '../../../drivers/arbiter/disk/disk-client.js';
+import type { ArbiterAnswer, DiskRequest } from '../../../src/core/membership/arbiter-record.js';
 
 const folder = process.argv[3]!;
 const keyFile = join(folder, 'key');
@@ -19,7 +19,7 @@ function put(storageId: string, writes: number): DiskRequest {
   return { ask: 'put', storageId, block, document, mend: false };
 }
 
-/** Process id of the child that has the disk open. */
+/** Returns the PID of the child process that has the disk open. */
 function ioProcess(): number {
   for (const pid of readdirSync('/proc').filter((name) => /^\d+$/.test(name)))
     try {
@@ -28,21 +28,21 @@ function ioProcess(): number {
       const opened = readdirSync(`/proc/${pid}/fd`).map((fd) => readlinkSync(`/proc/${pid}/fd/${fd}`));
       if (parent === process.pid && opened.includes(join(folder, 'disk'))) return Number(pid);
     } catch {
-      // It ended meanwhile.
+      // The process has exited in the meantime.
     }
   throw new Error('nobody has the disk open');
 }
 
-/** Of the process that comes after one that was killed. */
-async function afterItsEnd(): Promise<ArbiterAnswer> {
+/** Returns the first response of the I/O process that replaces the killed one. */
+async function readAfterRestart(): Promise<ArbiterAnswer> {
   for (;;) {
     const answer = await line.ask({ ask: 'look' }, SOON_MS);
-    if (answer.outcome !== 'unknown' || !/ended/.test(answer.text)) return answer;
+    if (answer.outcome !== 'unknown' || !/exited/.test(answer.text)) return answer;
     await sleep(50);
   }
 }
 
-const line = new DiskLine({
+const line = new DiskArbiterClient({
   paths: [join(folder, 'disk')],
   cluster: 'shop',
   node: 'alpha',
@@ -53,7 +53,7 @@ const answers: ArbiterAnswer[] = [];
 const first = await line.ask({ ask: 'look' }, SOON_MS);
 answers.push(first);
 const { storageId } = first as Extract<ArbiterAnswer, { outcome: 'blocks' }>;
-// A second key, then the first is gone: the header is still under it.
+// Add a second key, then remove the first. The disk header is still signed with the first key.
 writeFileSync(keyFile, `${hex('01')}\n${hex('02')}\n`);
 utimesSync(keyFile, 2, 2);
 await line.ask({ ask: 'look' }, SOON_MS);
@@ -67,6 +67,6 @@ process.kill(child, 'SIGCONT');
 await sleep(50);
 answers.push(await line.ask({ ask: 'look' }, SOON_MS));
 process.kill(child, 'SIGKILL');
-answers.push(await afterItsEnd());
+answers.push(await readAfterRestart());
 line.close();
 console.log(JSON.stringify(answers));

@@ -1,24 +1,24 @@
-/** What etcd.test.ts has done inside a namespace, with etcds of its own. */
+/** Test cases that etcd-kernel.test.ts runs inside a network namespace. Each starts its own etcd servers. */
 import { execFileSync } from 'node:child_process';
 import { copyFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { Etcd } from '../../../drivers/arbiter/etcd.js';
-import { recordText } from '../../../drivers/arbiter/record.js';
-import type { ArbiterAnswer, ArbiterStamp } from '../../../src/membership/arbiter-record.js';
+import { EtcdArbiter } from '../../../drivers/arbiter/etcd.js';
+import { serializeArbiterRecord } from '../../../drivers/arbiter/record.js';
+import type { ArbiterAnswer, ArbiterCompareAndSwapToken } from '../../../src/core/membership/arbiter-record.js';
 import { EtcdProcess } from './etcd-process.js';
 import { clearArbiter } from '../../../src/daemon/arbiter-clearing.js';
-import { arbiterAsked } from '../../../src/daemon/arbiter-readiness.js';
+import { checkArbiterEndpoints } from '../../../src/host/quorum/arbiter-readiness.js';
 import type { Cluster } from '../../../src/config/cluster.js';
-import { sample } from './sample.js';
+import { sampleArbiterRecord } from './sample-record.js';
 
 const SOON_MS = 5000;
 
-const stampOf = (answer: ArbiterAnswer): ArbiterStamp => {
+const stampOf = (answer: ArbiterAnswer): ArbiterCompareAndSwapToken => {
   if (answer.outcome !== 'done' && answer.outcome !== 'refused') throw new Error(JSON.stringify(answer));
   return answer.stamp;
 };
 
-/** `refused 4`, with the beat of the record. */
+/** Formats a response as its outcome followed by the record's heartbeat counter, such as `refused 4`. */
 const show = (answer: ArbiterAnswer): string =>
   'record' in answer ? `${answer.outcome} ${answer.record.beat}` : answer.outcome;
 
@@ -27,25 +27,30 @@ const control = (url: string, ...words: string[]): string =>
 
 export async function register(folder: string) {
   const server = await new EtcdProcess(join(folder, 'plain'), 2379).start();
-  const etcd = new Etcd({ cluster: 'shop', arbiter: { kind: 'etcd', endpoints: [server.url] } });
-  const other = new Etcd({ cluster: 'shop', arbiter: { kind: 'etcd', endpoints: [server.url] } });
-  const foreign = new Etcd({ cluster: 'bank', arbiter: { kind: 'etcd', endpoints: [server.url] } });
+  const etcd = new EtcdArbiter({ cluster: 'shop', arbiter: { kind: 'etcd', endpoints: [server.url] } });
+  const other = new EtcdArbiter({ cluster: 'shop', arbiter: { kind: 'etcd', endpoints: [server.url] } });
+  const foreign = new EtcdArbiter({ cluster: 'bank', arbiter: { kind: 'etcd', endpoints: [server.url] } });
   const key = '/baton/shop/voter';
   const said: Record<string, unknown> = {};
-  const stamps: ArbiterStamp[] = [];
+  const stamps: ArbiterCompareAndSwapToken[] = [];
   try {
     said['read of none'] = show(await etcd.ask({ ask: 'read' }, SOON_MS));
     said['write of none'] = show(
-      await etcd.ask({ ask: 'write', expect: { created: '5', modified: '5' }, record: sample(1) }, SOON_MS),
+      await etcd.ask(
+        { ask: 'write', expect: { created: '5', modified: '5' }, record: sampleArbiterRecord(1) },
+        SOON_MS,
+      ),
     );
-    const created = await etcd.ask({ ask: 'create', record: sample(1) }, SOON_MS);
+    const created = await etcd.ask({ ask: 'create', record: sampleArbiterRecord(1) }, SOON_MS);
     stamps.push(stampOf(created));
     said['create'] = created;
-    said['create again'] = show(await other.ask({ ask: 'create', record: sample(2) }, SOON_MS));
-    const written = await other.ask({ ask: 'write', expect: stamps[0]!, record: sample(2) }, SOON_MS);
+    said['create again'] = show(await other.ask({ ask: 'create', record: sampleArbiterRecord(2) }, SOON_MS));
+    const written = await other.ask({ ask: 'write', expect: stamps[0]!, record: sampleArbiterRecord(2) }, SOON_MS);
     stamps.push(stampOf(written));
     said['write'] = show(written);
-    said['late write'] = show(await etcd.ask({ ask: 'write', expect: stamps[0]!, record: sample(9) }, SOON_MS));
+    said['late write'] = show(
+      await etcd.ask({ ask: 'write', expect: stamps[0]!, record: sampleArbiterRecord(9) }, SOON_MS),
+    );
     const read = await etcd.ask({ ask: 'read' }, SOON_MS);
     said['read'] = read;
     said['same stamp'] = JSON.stringify(stampOf(read)) === JSON.stringify(stamps[1]);
@@ -62,20 +67,28 @@ export async function register(folder: string) {
 
     server.signal('SIGSTOP');
     const begin = performance.now();
-    said['frozen'] = show(await etcd.ask({ ask: 'write', expect: stamps[1]!, record: sample(3) }, 300));
+    said['frozen'] = show(await etcd.ask({ ask: 'write', expect: stamps[1]!, record: sampleArbiterRecord(3) }, 300));
     said['frozenMs'] = performance.now() - begin;
     server.signal('SIGCONT');
-    said['thawed'] = show(await etcd.ask({ ask: 'write', expect: stamps[1]!, record: sample(4) }, SOON_MS));
+    said['thawed'] = show(
+      await etcd.ask({ ask: 'write', expect: stamps[1]!, record: sampleArbiterRecord(4) }, SOON_MS),
+    );
 
     control(server.url, 'put', key, 'garbage');
     said['garbage'] = await etcd.ask({ ask: 'read' }, SOON_MS);
-    said['refused by garbage'] = show(await etcd.ask({ ask: 'write', expect: stamps[1]!, record: sample(5) }, SOON_MS));
+    said['refused by garbage'] = show(
+      await etcd.ask({ ask: 'write', expect: stamps[1]!, record: sampleArbiterRecord(5) }, SOON_MS),
+    );
     control(server.url, 'del', key);
-    said['deleted'] = show(await etcd.ask({ ask: 'write', expect: stamps[1]!, record: sample(5) }, SOON_MS));
-    const anew = stampOf(await other.ask({ ask: 'create', record: sample(6) }, SOON_MS));
+    said['deleted'] = show(
+      await etcd.ask({ ask: 'write', expect: stamps[1]!, record: sampleArbiterRecord(5) }, SOON_MS),
+    );
+    const anew = stampOf(await other.ask({ ask: 'create', record: sampleArbiterRecord(6) }, SOON_MS));
     said['made anew'] = anew.created !== stamps[1]!.created;
     const mixed = { created: stamps[1]!.created, modified: anew.modified };
-    said['only modified agrees'] = show(await etcd.ask({ ask: 'write', expect: mixed, record: sample(7) }, SOON_MS));
+    said['only modified agrees'] = show(
+      await etcd.ask({ ask: 'write', expect: mixed, record: sampleArbiterRecord(7) }, SOON_MS),
+    );
     return said;
   } finally {
     etcd.close();
@@ -85,25 +98,28 @@ export async function register(folder: string) {
   }
 }
 
-/** Two etcds that know nothing of each other, which nobody should configure; and dead and frozen endpoints. */
+/**
+ * Tests dead and frozen endpoints, and two unrelated etcd servers used as endpoints of one arbiter, which is a
+ * misconfiguration.
+ */
 export async function endpoints(folder: string) {
   const one = await new EtcdProcess(join(folder, 'one'), 2389).start();
   const two = await new EtcdProcess(join(folder, 'two'), 2399).start();
   const both = { kind: 'etcd' as const, endpoints: ['http://127.0.0.1:9', one.url, two.url] };
-  const only = (url: string) => new Etcd({ cluster: 'shop', arbiter: { kind: 'etcd', endpoints: [url] } });
-  const etcd = new Etcd({ cluster: 'shop', arbiter: both });
+  const only = (url: string) => new EtcdArbiter({ cluster: 'shop', arbiter: { kind: 'etcd', endpoints: [url] } });
+  const etcd = new EtcdArbiter({ cluster: 'shop', arbiter: both });
   const said: Record<string, unknown> = {};
   try {
-    const created = await etcd.ask({ ask: 'create', record: sample(1) }, SOON_MS);
+    const created = await etcd.ask({ ask: 'create', record: sampleArbiterRecord(1) }, SOON_MS);
     said['past a dead one'] = show(created);
     said['on the next'] = show(await only(one.url).ask({ ask: 'read' }, SOON_MS));
-    const twin = await only(two.url).ask({ ask: 'create', record: sample(8) }, SOON_MS);
+    const twin = await only(two.url).ask({ ask: 'create', record: sampleArbiterRecord(8) }, SOON_MS);
     said['same revisions'] = JSON.stringify(stampOf(twin)) === JSON.stringify(stampOf(created));
     one.signal('SIGSTOP');
-    // Refused, should it be done after all.
-    const late = { ask: 'write' as const, expect: { created: '1', modified: '1' }, record: sample(9) };
+    // This write has a stale revision, so etcd refuses it even if it is processed later.
+    const late = { ask: 'write' as const, expect: { created: '1', modified: '1' }, record: sampleArbiterRecord(9) };
     said['frozen'] = show(await etcd.ask(late, 300));
-    const write = { ask: 'write' as const, expect: stampOf(created), record: sample(2) };
+    const write = { ask: 'write' as const, expect: stampOf(created), record: sampleArbiterRecord(2) };
     said['another etcd of the same revisions'] = show(await etcd.ask(write, SOON_MS));
     said['remembered'] = show(await etcd.ask({ ask: 'read' }, SOON_MS));
     await two.end();
@@ -119,7 +135,7 @@ export async function endpoints(folder: string) {
   }
 }
 
-/** A CA, a certificate of the server, one of a client, and another CA. */
+/** Creates a CA with server and client certificates, and a second, untrusted CA. */
 function makeCertificates(folder: string): (name: string) => string {
   const at = (name: string): string => join(folder, name);
   const openssl = (...words: string[]): void => void execFileSync('openssl', words, { stdio: 'pipe' });
@@ -171,7 +187,7 @@ export async function tls(folder: string) {
     ...['--cert-file', at('server.pem'), '--key-file', at('server.key')],
   ]).start();
   const ask = async (files: { ca?: string; cert?: string; key?: string }, url = server.url): Promise<string> => {
-    const etcd = new Etcd({ cluster: 'shop', arbiter: { kind: 'etcd', endpoints: [url], ...files } });
+    const etcd = new EtcdArbiter({ cluster: 'shop', arbiter: { kind: 'etcd', endpoints: [url], ...files } });
     const answer = await etcd.ask({ ask: 'read' }, SOON_MS);
     etcd.close();
     return answer.outcome === 'unknown' ? `unknown: ${answer.text}` : answer.outcome;
@@ -186,7 +202,7 @@ export async function tls(folder: string) {
     said['certificate of a stranger'] = await ask({ ...good, cert: at('intruder.pem'), key: at('intruder.key') });
     said['other name'] = await ask(good, server.url.replace('127.0.0.1', 'localhost'));
     said['no file'] = await ask({ ...good, key: at('none.key') });
-    const etcd = new Etcd({
+    const etcd = new EtcdArbiter({
       cluster: 'shop',
       arbiter: { kind: 'etcd', endpoints: [server.url], ...good, ca: at('changing.pem') },
     });
@@ -195,7 +211,7 @@ export async function tls(folder: string) {
     writeFileSync(at('changing.pem'), execFileSync('cat', [at('ca.pem')]));
     said['renewed'] = show(await etcd.ask({ ask: 'read' }, SOON_MS));
     etcd.close();
-    const half = new Etcd({
+    const half = new EtcdArbiter({
       cluster: 'shop',
       arbiter: { kind: 'etcd', endpoints: [server.url], ...good, key: at('half.key') },
     });
@@ -211,7 +227,7 @@ export async function tls(folder: string) {
   }
 }
 
-/** What `check --host` and `doctor` say of etcds that are set up in ways that do not work. */
+/** Returns what `check --host` and `doctor` report for etcd servers that are misconfigured in various ways. */
 export async function refusals(folder: string) {
   const at = makeCertificates(folder);
   const files = { ca: at('ca.pem'), cert: at('client.pem'), key: at('client.key') };
@@ -219,7 +235,12 @@ export async function refusals(folder: string) {
   let port = 2419;
   const ask = async (what: string, url: string, more: Partial<typeof files> = {}): Promise<void> => {
     const quorum = { arbiter: { kind: 'etcd', endpoints: [url], ...more } };
-    const found = await arbiterAsked({ name: 'shop', nodes: [{}], packages: [{}], quorum } as unknown as Cluster);
+    const found = await checkArbiterEndpoints({
+      name: 'shop',
+      nodes: [{}],
+      packages: [{}],
+      quorum,
+    } as unknown as Cluster);
     said[what] = found
       .map(({ severity, text, fix }) => `${severity}: ${text.replace(/127.0.0.1:\d+/, 'URL')}; ${fix}`)
       .join('\n');
@@ -257,7 +278,10 @@ export async function refusals(folder: string) {
   return said;
 }
 
-/** `baton arbiter clear` at an etcd: what it did and whose record it found, or why it did nothing. */
+/**
+ * Runs `baton arbiter clear` against etcd. For each case, returns what it did and whose record it found, or why it did
+ * nothing.
+ */
 export async function clearing(folder: string) {
   const server = await new EtcdProcess(join(folder, 'clearing'), 2379).start();
   const arbiter = { kind: 'etcd' as const, endpoints: [server.url] };
@@ -272,16 +296,16 @@ export async function clearing(folder: string) {
   };
   try {
     await clear('nothing there');
-    const etcd = new Etcd({ cluster: 'shop', arbiter });
-    await etcd.ask({ ask: 'create', record: sample(1) }, SOON_MS);
+    const etcd = new EtcdArbiter({ cluster: 'shop', arbiter });
+    await etcd.ask({ ask: 'create', record: sampleArbiterRecord(1) }, SOON_MS);
     etcd.close();
     await clear('written just now');
     await clear('written just now, dry run', { dryRun: true });
     await clear('written just now, forced', { force: true });
-    control(server.url, 'put', key, recordText(sample(1), new Date('2026-01-02')));
+    control(server.url, 'put', key, serializeArbiterRecord(sampleArbiterRecord(1), new Date('2026-01-02')));
     await clear('written long ago, dry run', { dryRun: true });
     await clear('written long ago');
-    control(server.url, 'put', key, JSON.stringify(sample(1)));
+    control(server.url, 'put', key, JSON.stringify(sampleArbiterRecord(1)));
     await clear('by a baton that told no time');
     control(server.url, 'put', key, 'garbage');
     await clear('not of baton');

@@ -1,7 +1,7 @@
-import type { ArbiterRecord } from '../../../src/membership/arbiter-record.js';
+import type { ArbiterRecord } from '../../../src/core/membership/arbiter-record.js';
 
-/** A whole record, as of beat `beat`. */
-export const sample = (beat: number): ArbiterRecord => ({
+/** Returns a complete arbiter record whose heartbeat counter is `beat`. */
+export const sampleArbiterRecord = (beat: number): ArbiterRecord => ({
   storageId: '0123456789abcdef0123456789abcdef',
   term: 3,
   votedFor: { name: 'alpha', storageId: 'a'.repeat(32) },

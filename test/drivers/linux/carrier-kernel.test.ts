@@ -2,16 +2,16 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest';
-import { Carrier } from '../../../drivers/linux/carrier.js';
-import { Nics } from '../../../drivers/linux/nics.js';
+import { CarrierPoller } from '../../../drivers/linux/carrier.js';
+import { NicRegistry } from '../../../drivers/linux/nics.js';
 import type * as cases from './inside/carrier.js';
 import { asRoot, Namespace } from './inside.js';
 
 const module = new URL('./inside/carrier.ts', import.meta.url);
 type Cases = typeof cases;
 
-describe('carrier from files', () => {
-  // The loopback device lends its name and ifindex; all else is said by files of ours.
+describe('carrier detection from simulated sysfs files', () => {
+  // The loopback device provides only the name and ifindex. Everything else comes from files that the test writes.
   const sysfs = mkdtempSync(join(tmpdir(), 'baton-carrier-'));
   const write = (files: Record<string, string | number>): void => {
     mkdirSync(join(sysfs, 'lo'), { recursive: true });
@@ -23,12 +23,12 @@ describe('carrier from files', () => {
     carrier_changes: ups + downs,
   });
   const settled = (): Promise<void> => new Promise((resolve) => setTimeout(resolve, 50));
-  const opened: Carrier[] = [];
-  const open = (): { carrier: Carrier; told: string[] } => {
+  const opened: CarrierPoller[] = [];
+  const open = (): { carrier: CarrierPoller; told: string[] } => {
     const told: string[] = [];
-    const carrier = new Carrier(new Nics(['lo'], sysfs), (_nic, state) => told.push(state));
+    const carrier = new CarrierPoller(new NicRegistry(['lo'], sysfs), (_nic, state) => told.push(state));
     opened.push(carrier);
-    carrier.hint(['lo']);
+    carrier.checkNow(['lo']);
     return { carrier, told };
   };
   beforeEach(() => write({ ifindex: 1, flags: '0x1003', carrier: 1, ...counted(0, 0) }));
@@ -40,26 +40,29 @@ describe('carrier from files', () => {
   it.each([
     [1, 'up', [0, 1], 'down'],
     [0, 'down', [1, 0], 'up'],
-  ] as const)('asks once when nothing was counted: born with carrier %i', async (carrier, first, counts, second) => {
-    write({ carrier });
-    const { carrier: watched, told } = open();
-    expect(told).toEqual([]);
-    await settled();
-    expect(told).toEqual([first]);
-    write({ carrier: 'x', ...counted(counts[0], counts[1]) });
-    watched.poll();
-    expect(told).toEqual([first, second]);
-  });
+  ] as const)(
+    'the carrier file is read only once, while the change counters are zero, for a NIC created with carrier %i',
+    async (carrier, first, counts, second) => {
+      write({ carrier });
+      const { carrier: watched, told } = open();
+      expect(told).toEqual([]);
+      await settled();
+      expect(told).toEqual([first]);
+      write({ carrier: 'x', ...counted(counts[0], counts[1]) });
+      watched.poll();
+      expect(told).toEqual([first, second]);
+    },
+  );
 
   it.each([
     [6, 5, 'up'],
     [5, 6, 'down'],
-  ])('needs not ask after %i gains and %i losses', (ups, downs, state) => {
+  ])('the link state is derived from the counters alone after %i carrier gains and %i losses', (ups, downs, state) => {
     write({ carrier: 'x', ...counted(ups, downs) });
     expect(open().told).toEqual([state]);
   });
 
-  it('does not believe counts that do not belong together', async () => {
+  it('the carrier monitor ignores change counters that are inconsistent with each other', async () => {
     const { carrier, told } = open();
     await settled();
     write({ carrier_up_count: 0, carrier_down_count: 1, carrier_changes: 2 });
@@ -70,7 +73,7 @@ describe('carrier from files', () => {
     expect(told).toEqual(['up']);
   });
 
-  it('tells that a carrier was lost and came back between two looks', async () => {
+  it('the carrier monitor reports a carrier that was lost and restored between two polls', async () => {
     const { carrier, told } = open();
     await settled();
     write(counted(1, 1));
@@ -84,14 +87,14 @@ describe('carrier from files', () => {
     expect(told).toEqual(['up', 'blinked', 'down']);
   });
 
-  it('tells admin state before carrier, and nothing twice', async () => {
+  it('the carrier monitor reports admin down in preference to the carrier state, and reports each state only once', async () => {
     write({ flags: '0x1002' });
     const { carrier, told } = open();
     carrier.poll();
     carrier.poll();
     expect(told).toEqual(['admin']);
     write({ flags: '0x1003' });
-    // Admin state is looked at once in so many polls.
+    // The admin state is read only once every several polls.
     for (let i = 0; i < 50; i++) carrier.poll();
     await settled();
     carrier.poll();
@@ -100,11 +103,12 @@ describe('carrier from files', () => {
 });
 
 /**
+ * The test network:
  *   here: eth0 ── there: peer0     plain: iflink differs from ifindex
- *   here: eth1 ── there: peer1     physical: both have ifindex 77, events are held back as on a card
+ *   here: eth1 ── there: peer1     physical: both have ifindex 77, so events are delayed as on a physical NIC
  *   here: eth2 ── there: peer2     peer2 is down
  */
-describe.skipIf(!asRoot)('carrier and counters from sysfs (needs root)', () => {
+describe.skipIf(!asRoot)('carrier state and packet counters from sysfs (needs root)', () => {
   let here: Namespace;
   let there: Namespace;
   beforeAll(() => {
@@ -130,7 +134,7 @@ describe.skipIf(!asRoot)('carrier and counters from sysfs (needs root)', () => {
   it.each([
     ['plain', 'eth0', 'peer0'],
     ['physical', 'eth1', 'peer1'],
-  ])('tells each loss and return of a %s NIC, once', async (kind, nic, peer) => {
+  ])('the carrier monitor reports each carrier loss and recovery of a %s NIC exactly once', async (kind, nic, peer) => {
     const got = await call('flaps', nic, `-n ${there.name} link set ${peer}`, 5);
     expect(got.kind).toBe(kind);
     const round = [
@@ -138,11 +142,11 @@ describe.skipIf(!asRoot)('carrier and counters from sysfs (needs root)', () => {
       [nic, 'up'],
     ];
     expect(got.told).toEqual([[nic, 'up'], ...Array.from({ length: 5 }, () => round).flat()]);
-    // The point of polling: where events are held back, operstate still says up.
+    // This is the reason for polling: while the kernel delays link events, operstate still shows up.
     if (kind === 'physical') expect(got.held).toBeGreaterThan(0);
   });
 
-  it('finds the same when a poll reads a part of the NICs', async () => {
+  it('the carrier monitor reports the same changes when each poll reads only some of the NICs', async () => {
     const peers = ['peer0', 'peer1'].map((peer) => `-n ${there.name} link set ${peer}`);
     const told = await call('inParts', 'eth0', 'eth1', peers);
     const each = (nic: string): [string, string][] => [
@@ -153,7 +157,7 @@ describe.skipIf(!asRoot)('carrier and counters from sysfs (needs root)', () => {
     expect(told).toEqual([...each('eth0'), ...each('eth1')]);
   });
 
-  it('begins with what is', async () => {
+  it('the carrier monitor starts by reporting the current state of each NIC', async () => {
     const told = await call('beginnings', 'eth2', 'nosuch');
     expect(told.sort()).toEqual([
       ['eth2', 'down'],
@@ -161,12 +165,12 @@ describe.skipIf(!asRoot)('carrier and counters from sysfs (needs root)', () => {
     ]);
   });
 
-  it('knows the carrier of a NIC that never lost it', async () => {
+  it('the carrier monitor knows the state of a NIC that has never lost its carrier', async () => {
     const told = await call('neverCounted', 'eth3');
     expect(told.map(([, state]) => state)).toEqual(['missing', 'admin', 'up', 'down', 'up', 'missing']);
   });
 
-  it('follows admin state, renaming, deletion and re-creation', async () => {
+  it('the carrier monitor follows a NIC through admin state changes, renaming, deletion and re-creation', async () => {
     const told = await call('lives', 'eth1', `link add eth1 type veth peer name peer9 netns ${there.name}`);
     const states = told.map(([, state]) => state);
     expect(states[0]).toBe('up');
@@ -174,7 +178,7 @@ describe.skipIf(!asRoot)('carrier and counters from sysfs (needs root)', () => {
     expect(states.filter((state) => state === 'missing')).toHaveLength(2);
   });
 
-  it('reads packets of NICs that exist, as numbers', async () => {
+  it('packet counters are read as numbers, and only for NICs that exist', async () => {
     const { before, after, gone, refreshed } = await call('counters', 'eth0', '10.1.1.2');
     expect(before).toHaveLength(1);
     expect(after[0]).toMatchObject({ nic: 'eth0', rxLinkLocal: 7 });

@@ -1,8 +1,11 @@
-/** The addon's own calls into OpenSSL give what `node:crypto` gives, with which daemons of other versions seal. */
+/**
+ * Checks that the addon's OpenSSL calls give the same results as `node:crypto`, which other versions of the daemon use
+ * to protect messages.
+ */
 import { createCipheriv, createHash, createHmac, hkdfSync } from 'node:crypto';
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { cipherWith } from '../../../drivers/cipher.js';
+import { createCipher } from '../../../drivers/cipher.js';
 import { decrypt, encrypt, hmac, randomBytes, sha256 } from '../../../drivers/linux/crypto.js';
 
 const hex = (bytes: Uint8Array): string => Buffer.from(bytes).toString('hex');
@@ -15,7 +18,7 @@ function encryptedByNode(key: Uint8Array, nonce: Uint8Array, associated: Uint8Ar
   return hex(Buffer.concat([cipher.update(plain), cipher.final(), cipher.getAuthTag()]));
 }
 
-test('sums, each under its own key', () => {
+test("the addon's SHA-256 and HMAC match node:crypto for any key and data", () => {
   fc.assert(
     fc.property(fc.uint8Array({ minLength: 1, maxLength: 100, size: 'max' }), some, (key, bytes) => {
       const sums = [sha256(bytes), hmac(key, bytes), hmac(key, bytes, 16)];
@@ -25,7 +28,7 @@ test('sums, each under its own key', () => {
   );
 });
 
-test('what is encrypted comes back, and not with one bit of any part changed', () => {
+test('encrypted data decrypts correctly, and decryption fails if one bit of the key, nonce, associated data or ciphertext changes', () => {
   fc.assert(
     fc.property(exactly(32), exactly(12), some, some, fc.nat(), (key, nonce, associated, plain, bit) => {
       const sealed = encrypt(key, nonce, associated, plain);
@@ -42,12 +45,12 @@ test('what is encrypted comes back, and not with one bit of any part changed', (
   );
 });
 
-test('the key of a channel is that of HKDF', () => {
+test('the encryption key of a channel is derived with HKDF', () => {
   fc.assert(
     fc.property(exactly(32), fc.string({ unit: 'grapheme' }), some, (key, channel, plain) => {
       const derived = new Uint8Array(hkdfSync('sha256', key, 'baton', channel, 32));
       const nonce = Buffer.from('000000000000000000000102', 'hex');
-      const sealed = cipherWith(key).seal(channel, 0x102, plain, NOTHING);
+      const sealed = createCipher(key).seal(channel, 0x102, plain, NOTHING);
       expect(hex(sealed)).toBe(encryptedByNode(derived, nonce, NOTHING, plain));
     }),
   );
@@ -57,12 +60,12 @@ test.each([
   ['an empty key', () => hmac(NOTHING, NOTHING)],
   ['a short key', () => encrypt(new Uint8Array(16), new Uint8Array(12), NOTHING, NOTHING)],
   ['a short nonce', () => decrypt(new Uint8Array(32), new Uint8Array(8), NOTHING, new Uint8Array(16))],
-  ['more random bytes than come at once', () => randomBytes(257)],
-])('refuses %s', (_, call) => {
+  ['a request for more than 256 random bytes', () => randomBytes(257)],
+])('the crypto addon rejects %s with EINVAL', (_, call) => {
   expect(call).toThrow(/EINVAL/);
 });
 
-test('random bytes are others each time, up to the last', () => {
+test('random bytes differ on each call, including the last bytes of the buffer', () => {
   const ends = Array.from({ length: 20 }, () => hex(randomBytes(256).subarray(-8)));
   expect(new Set(ends).size).toBe(20);
 });

@@ -2,20 +2,20 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { Lateness } from '../../../drivers/linux/lateness.js';
+import { WakeLatenessStats } from '../../../drivers/linux/wake-timer.js';
 import type * as cases from './inside/driver.js';
 import { asRoot, Namespace } from './inside.js';
 
 const module = new URL('./inside/driver.ts', import.meta.url);
 type Cases = typeof cases;
 
-describe('lateness', () => {
-  it('is nothing before the first wake-up', () => {
-    expect(new Lateness().summary()).toEqual({ p99Ms: 0, maxMs: 0 });
+describe('scheduling delay statistics', () => {
+  it('the scheduling delay is zero before the first wake-up', () => {
+    expect(new WakeLatenessStats().summary()).toEqual({ p99Ms: 0, maxMs: 0 });
   });
 
-  it('forgets old wake-ups in p99, but never the worst', () => {
-    const lateness = new Lateness();
+  it('old wake-ups drop out of the p99 scheduling delay, but the maximum is kept', () => {
+    const lateness = new WakeLatenessStats();
     lateness.add(500);
     for (let i = 1; i <= 3000; i++) lateness.add(i / 1000);
     expect(lateness.summary()).toEqual({ p99Ms: 2.971, maxMs: 500 });
@@ -35,7 +35,7 @@ describe.skipIf(!asRoot)('the Linux driver in a namespace (needs root)', () => {
   const call = <K extends keyof Cases>(name: K, ...args: unknown[]): Promise<Awaited<ReturnType<Cases[K]>>> =>
     ns.call(module, name, ...args);
 
-  it('begins with what the hands found, then tells carriers and counters', async () => {
+  it("the Linux driver first sends the state machine `started` with the host's initial network state, then carrier states and counters", async () => {
     const got = await call('beginning');
     expect(got.early).toEqual([]);
     expect(got.first).toEqual(['started']);
@@ -47,18 +47,18 @@ describe.skipIf(!asRoot)('the Linux driver in a namespace (needs root)', () => {
     expect(got.lateness.maxMs).toBeGreaterThan(0);
   });
 
-  it('says stalled first, then what waited, then woke', async () => {
+  it('after the daemon stalls, the Linux driver sends the state machine `stalled` first, then the queued inputs, then the timer event `woke`', async () => {
     const heard = await call('stall');
     expect(heard[0]).toBeGreaterThan(200);
     expect(heard.filter((each) => typeof each === 'number').slice(1)).toEqual([1, 2, 3]);
     expect(heard.at(-1)).toBe('woke');
   });
 
-  it('says stalled first, also when the thread slept in the middle of a turn', async () => {
+  it('the driver delivers `stalled` first even if the thread stalled in the middle of an event loop turn', async () => {
     expect(await call('stallWithinTurn')).toEqual(['stalled', 'woke']);
   });
 
-  it('hands inputs in one at a time; exit waits for the hands and is the last', async () => {
+  it('the driver delivers inputs one at a time, and performs `exit` last, after the netlink worker has finished', async () => {
     const got = await call('performing');
     expect(got.nested).toBe(0);
     expect(got.heard).toEqual(['host-changed', 'host-observed']);
@@ -67,7 +67,7 @@ describe.skipIf(!asRoot)('the Linux driver in a namespace (needs root)', () => {
     expect(got.local).toEqual(['journal', 'exit']);
   });
 
-  it('carries what membership and gate ask for; `started` is first, and exit waits for the gate', async () => {
+  it('the Linux driver performs storage, arbiter and firewall actions, delivers `started` first, and delays `exit` until the firewall is updated', async () => {
     const folder = mkdtempSync(join(tmpdir(), 'baton-driver-'));
     const got = await call('voting', folder).finally(() => rmSync(folder, { recursive: true }));
     expect(got.first).toEqual(['started', 'gate-lost']);
@@ -81,25 +81,28 @@ describe.skipIf(!asRoot)('the Linux driver in a namespace (needs root)', () => {
     expect(got.local).toEqual(['exit']);
   });
 
-  it('without a gate every write-gate is done, never within perform; what cannot be done is counted', async () => {
+  it('with the virtual IP firewall disabled, `write-gate` succeeds asynchronously, and actions that cannot be performed are counted as drops', async () => {
     const got = await call('alone');
     expect(got.within).toBe(0);
     expect(got.came).toEqual([{ kind: 'gate-written', id: 3, outcome: { ok: true }, tookMs: 0 }]);
     expect(got.drops).toEqual({ 'store-nowhere': 1, 'ask-nobody': 1 });
   });
 
-  it('has a heartbeat socket before the machine hears of the address', async () => {
+  it('the driver opens a heartbeat socket before it reports the address to the state machine', async () => {
     expect(await call('heartbeat')).toEqual({ heard: [[7]], drops: {} });
   });
 
   it.each([
     [{ kind: 'host-changed', id: 1, undone: false }, ['host-changed', 'woke']],
     [{ kind: 'host-observed', nics: [], missing: [] }, ['host-observed']],
-  ])('wakes without the timer only where an address may be dark: %o', async (input, heard) => {
-    expect(await call('following', input)).toEqual(heard);
-  });
+  ])(
+    'the driver wakes the state machine without the timer only after an input that may leave an address unreachable: %o',
+    async (input, heard) => {
+      expect(await call('following', input)).toEqual(heard);
+    },
+  );
 
-  it('wakes when asked, never before', async () => {
+  it('the driver wakes the state machine at the requested time and never earlier', async () => {
     const { late } = await call('waking', 50);
     expect(late).toHaveLength(50);
     expect(late[0]).toBeGreaterThanOrEqual(0);

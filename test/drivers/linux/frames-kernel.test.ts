@@ -6,10 +6,11 @@ const module = new URL('./inside/frames.ts', import.meta.url);
 type Cases = typeof cases;
 
 /**
- *   here: eth0 ── eth1, eth2 ── eth3, without IPv6, so that nothing is sent but by the test
- *   here: eth0 ── there: far0 (10.1.1.2, fd00::2), indexes apart, so that links are told up at once
+ * The test networks:
+ *   here: eth0 ── eth1, eth2 ── eth3, with IPv6 disabled so that only the test sends frames
+ *   here: eth0 ── there: far0 (10.1.1.2, fd00::2), with different ifindexes so that the kernel reports link-up immediately
  */
-describe.skipIf(!asRoot)('frames and echo (needs root)', () => {
+describe.skipIf(!asRoot)('packet sockets and ICMP echo (needs root)', () => {
   let here: Namespace;
   let there: Namespace;
   beforeEach(() => {
@@ -33,7 +34,7 @@ describe.skipIf(!asRoot)('frames and echo (needs root)', () => {
   const call = <K extends keyof Cases>(name: K, ...args: unknown[]): Promise<Awaited<ReturnType<Cases[K]>>> =>
     here.call(module, name, ...args);
 
-  it('sends and receives poll frames in order and in batches', async () => {
+  it('packet sockets send and receive poll frames in order and in batches', async () => {
     pair('eth0', 'eth1');
     const { got, entered, drops } = await call('many');
     expect(got).toEqual(Array.from({ length: 200 }, (_, i) => `eth1 88b5 ${i}`));
@@ -41,16 +42,16 @@ describe.skipIf(!asRoot)('frames and echo (needs root)', () => {
     expect(drops).toEqual({});
   });
 
-  it('G7: leaves out what must not be said any more when it is sent', async () => {
+  it('G7: a queued frame is dropped if its send deadline has passed when its batch is sent', async () => {
     pair('eth0', 'eth1');
     const { got, drops } = await call('late');
-    // The first 64 left as a full batch before that moment came.
+    // The first 64 frames were sent as a full batch before the deadline.
     const inTime = Array.from({ length: 101 }, (_, i) => i).filter((i) => i < 64 || i % 2 === 0);
     expect(got).toEqual(inTime.map((i) => `eth1 88b5 ${i}`));
     expect(drops).toEqual({ 'send-too-late': 18 });
   });
 
-  it('counts what is not for us', async () => {
+  it('frames for another host or an unconfigured NIC, and frames that cannot be sent, are dropped and counted by reason', async () => {
     pair('eth0', 'eth1');
     pair('eth2', 'eth3');
     const { got, drops } = await call('foreign');
@@ -63,7 +64,7 @@ describe.skipIf(!asRoot)('frames and echo (needs root)', () => {
     });
   });
 
-  it('takes ARP and neighbour discovery with hop limit 255, and counts link-local group frames', async () => {
+  it('packet sockets accept ARP, accept neighbor discovery only with hop limit 255, and count link-local multicast frames', async () => {
     pair('eth0', 'eth1');
     const { got, linkLocal } = await call('protocols');
     expect(got.sort()).toEqual(['eth1 806', 'eth1 86dd', 'eth1 86dd']);
@@ -74,12 +75,15 @@ describe.skipIf(!asRoot)('frames and echo (needs root)', () => {
     ['replies', ['reply']],
     ['claims', ['question', 'announcement', 'reply']],
     ['probes', ['probe', 'question', 'announcement', 'reply']],
-  ] as const)('has the kernel drop ARP that is of no use: %s', async (arp, wanted) => {
-    pair('eth0', 'eth1');
-    expect(await call('heardArp', arp)).toEqual({ heard: wanted, expected: wanted });
-  });
+  ] as const)(
+    'the kernel socket filter passes only the ARP packets that are needed in mode %s',
+    async (arp, wanted) => {
+      pair('eth0', 'eth1');
+      expect(await call('heardArp', arp)).toEqual({ heard: wanted, expected: wanted });
+    },
+  );
 
-  it('goes on after a NIC was down, or deleted and made again', async () => {
+  it('packet sockets work again after a NIC was down, or was deleted and recreated', async () => {
     pair('eth2', 'eth3');
     const { first, whileDown, again, whileGone, reborn, drops } = await call('comesBack');
     expect({ first, whileDown, again, whileGone, reborn }).toEqual({
@@ -92,7 +96,7 @@ describe.skipIf(!asRoot)('frames and echo (needs root)', () => {
     expect(drops).toEqual({ 'send-enetdown': 1, 'send-nic-missing': 1 });
   });
 
-  it('hears echoes of IPv4, IPv6 and link-local targets over the NIC asked, and of no other', async () => {
+  it('echo replies from IPv4, IPv6 and link-local ping targets are accepted only on the NIC that sent the request', async () => {
     for (const ns of [here, there]) ns.run('sysctl', '-qw', 'net.ipv6.conf.default.disable_ipv6=0');
     here.ip(`link add eth0 index 50 type veth peer name far0 index 60 netns ${there.name}`);
     here.ip(`link add eth1 index 51 type veth peer name far1 index 61 netns ${there.name}`);

@@ -1,9 +1,15 @@
-/** A kernel before 6.9 knows no persist flag: that is how it says so, and the gate is then made without. */
+/**
+ * Kernels before 6.9 reject the nftables persist flag with one of these errors. The gate is then created without the
+ * flag.
+ */
 import { constants } from 'node:os';
 import { expect, it } from 'vitest';
-import { UNKNOWN_FLAGS } from '../../../drivers/linux/gate/gatekeeper.js';
+import { OWNER_FLAG_UNSUPPORTED_ERRNOS } from '../../../drivers/linux/gate/gatekeeper.js';
 import { NetlinkError } from '../../../drivers/linux/netlink/message.js';
 
-it.each(['EOPNOTSUPP', 'EINVAL'] as const)('%s means that the flags are unknown, whatever libuv calls it', (name) => {
-  expect(UNKNOWN_FLAGS).toContain(NetlinkError.fromErrno(constants.errno[name]).code);
-});
+it.each(['EOPNOTSUPP', 'EINVAL'] as const)(
+  '%s is recognized as "unsupported nftables table flags", whatever name libuv gives to the errno',
+  (name) => {
+    expect(OWNER_FLAG_UNSUPPORTED_ERRNOS).toContain(NetlinkError.fromErrno(constants.errno[name]).code);
+  },
+);

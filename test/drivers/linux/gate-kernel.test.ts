@@ -1,16 +1,17 @@
 /**
- * The gate on the real kernel: node `a` with floating addresses, a client `b` at the other end of the cable, and where a test
- * wants it a host `c` that `a` routes for, on a NIC of no net.
+ * Tests the gate on the real kernel. Node `a` has the floating addresses, and client `b` is at the other end of the
+ * link. Some tests add a host `c` that `a` routes for, on a NIC that belongs to no configured network.
  */
 import { execFileSync } from 'node:child_process';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import type { FromWriter, ToWriter, WriterSetting } from './inside/gate-process.js';
-import { ARP, INET } from '../../../drivers/linux/gate/rules.js';
-import { macvlanName } from '../../../src/frame/macvlan.js';
+import { ARP_GATE_TABLE, INET_GATE_TABLE } from '../../../drivers/linux/gate/rules.js';
+import { macvlanName } from '../../../src/core/wire/macvlan.js';
 import { asRoot, Namespace } from './inside.js';
-import { asNftShows } from './nft-shows.js';
-import { Process } from './process.js';
+import { formatAsNftDebug } from './nft-debug-format.js';
+import { NamespaceProcess } from './process.js';
+import { repetitions } from '../../repetitions.js';
 
 const WRITER = new URL('./inside/gate-process.ts', import.meta.url);
 const DATAGRAMS = new URL('./inside/datagrams.js', import.meta.url);
@@ -19,12 +20,12 @@ const V6 = 'fd77:9::200';
 const BOTH = [V4, V6];
 const BEHIND = '10.79.9.3';
 const TIMEOUT_MS = 180_000;
-/** Repetitions of the directed test for each place. */
-const TIMES = Number(process.env['BATON_GATE_STOPS'] ?? 10);
-/** Least margin that a cluster file may have: the gate itself may be that late. */
+/** How often the test that pauses the gate writer is repeated for each pause point. */
+const TIMES = repetitions(10);
+/** The smallest margin that a configuration file may set. The gate itself may close this much too late. */
 const MARGIN_MIN_MS = 15;
 
-type Writer = Process<ToWriter, FromWriter>;
+type Writer = NamespaceProcess<ToWriter, FromWriter>;
 const is =
   <K extends FromWriter['kind']>(kind: K) =>
   (said: FromWriter): said is Extract<FromWriter, { kind: K }> =>
@@ -74,7 +75,8 @@ function buildBehind(): Namespace {
     ns.ip(`addr add 10.79.9.${n}/24 dev ${nic}`);
     ns.ip(`addr add fd79:9::${n}/64 dev ${nic} nodad`);
   }
-  // For what it forwards the kernel asks neighbours under such an address, and its own is tentative for a second.
+  // For forwarded packets, the kernel sends neighbor solicitations from a link-local address, and the automatic one is
+  // tentative for a second.
   for (const nic of ['eth0', 'inner0']) a.ip(`addr add fe80::a/64 dev ${nic} nodad`);
   a.run('sysctl', '-qw', 'net/ipv4/ip_forward=1', 'net/ipv6/conf/all/forwarding=1');
   c.ip('route add default via 10.79.9.1');
@@ -90,15 +92,15 @@ async function destroy(): Promise<void> {
   c = undefined;
 }
 
-function start<In, Out>(ns: Namespace, program: URL, ...args: string[]): Process<In, Out> {
-  const it = new Process<In, Out>(ns, program, ...args);
+function start<In, Out>(ns: Namespace, program: URL, ...args: string[]): NamespaceProcess<In, Out> {
+  const it = new NamespaceProcess<In, Out>(ns, program, ...args);
   processes.push(it);
   return it;
 }
 
 type FromDatagrams = { kind: 'ready' } | { kind: 'asked'; sentAt: number[] };
 
-/** When the questions were sent that were answered since the last time. */
+/** Returns the send times of the requests that were answered since the last call. */
 type Asker = () => Promise<number[]>;
 
 async function startServer(role: 'echo' | 'pour', addresses = BOTH, on = a): Promise<void> {
@@ -130,19 +132,19 @@ async function write(writer: Writer, held: string[], forMs: number | null) {
   return writer.next(is('gate-written'));
 }
 
-/** The floating addresses, on the node. */
+/** Adds the floating addresses to the node. */
 function addAddresses(addresses = BOTH): void {
   for (const address of addresses)
     a.ip(address.includes(':') ? `addr add ${address}/128 dev eth0 nodad` : `addr add ${address}/32 dev eth0`);
 }
 
-/** Clients that know the MAC already: what is measured is not how often they ask for it. */
-function makeKnown(): void {
+/** Gives the client permanent neighbor entries, so that address resolution does not affect the measurement. */
+function addStaticNeighbors(): void {
   const mac = /link\/ether (\S+)/.exec(a.ip('link show eth0'))![1]!;
   for (const address of BOTH) b.ip(`neigh replace ${address} lladdr ${mac} dev eth0 nud permanent`);
 }
 
-/** Does it answer somebody who must first ask for its MAC? */
+/** Returns whether the address answers a client that must first resolve its MAC. */
 function answers(address: string, from = b): boolean {
   from.ip('neigh flush dev eth0');
   try {
@@ -154,7 +156,7 @@ function answers(address: string, from = b): boolean {
 }
 
 const nft = (ns: Namespace, text: string): string => ns.run('nft', text);
-function refusalOf(what: () => unknown): string {
+function errorOutput(what: () => unknown): string {
   try {
     what();
     return '';
@@ -163,11 +165,11 @@ function refusalOf(what: () => unknown): string {
   }
 }
 
-describe.skipIf(!asRoot)('gate on this kernel (needs root)', { timeout: TIMEOUT_MS }, () => {
+describe.skipIf(!asRoot)('the nftables gate on the running kernel (needs root)', { timeout: TIMEOUT_MS }, () => {
   beforeEach(build);
   afterEach(destroy);
 
-  it('is made closed; opens; closes by itself while the daemon is stopped', async () => {
+  it('the gate starts closed, opens with a lease, and closes by itself when the lease expires while the daemon is suspended', async () => {
     const writer = await startWriter();
     addAddresses();
     expect(BOTH.map((address) => answers(address))).toEqual([false, false]);
@@ -185,7 +187,7 @@ describe.skipIf(!asRoot)('gate on this kernel (needs root)', { timeout: TIMEOUT_
     expect(BOTH.map((address) => answers(address))).toEqual([false, false]);
   });
 
-  it('G1: lets speak only what is held, and answers for neither ARP nor neighbours otherwise', async () => {
+  it('G1: the gate passes traffic only for owned addresses, and blocks ARP and neighbor discovery replies for the others', async () => {
     const writer = await startWriter();
     addAddresses();
     await write(writer, [V6], 60_000);
@@ -198,10 +200,10 @@ describe.skipIf(!asRoot)('gate on this kernel (needs root)', { timeout: TIMEOUT_
     expect(b.ip(`neigh show ${V6} dev eth0`)).toMatch(/FAILED|INCOMPLETE/);
   });
 
-  it('drops what a client with an old neighbour entry sends, and what the node itself would send', async () => {
+  it('a closed gate drops packets from a client with a stale neighbor entry, and packets that the node sends from a virtual IP', async () => {
     await startWriter();
     addAddresses();
-    makeKnown();
+    addStaticNeighbors();
     for (const address of BOTH) {
       expect(() => b.run('ping', '-c', '2', '-i', '0.05', '-W', '0.3', address)).toThrow();
       const client = address === V4 ? '10.77.9.2' : 'fd77:9::2';
@@ -209,9 +211,9 @@ describe.skipIf(!asRoot)('gate on this kernel (needs root)', { timeout: TIMEOUT_
     }
   });
 
-  it('G1: drops the advertisement of a floating address by any other address, too', async () => {
+  it('G1: the gate drops a neighbor advertisement for a virtual IP even if it is sent from another source address', async () => {
     const writer = await startWriter();
-    // The kernel answers for a proxied address under one of its own.
+    // The kernel answers for a proxied address from one of its own addresses.
     for (const setting of ['conf/all/forwarding=1', 'conf/eth0/proxy_ndp=1', 'neigh/eth0/proxy_delay=0'])
       a.run('sysctl', '-qw', `net/ipv6/${setting}`);
     a.ip(`neigh add proxy ${V6} dev eth0`);
@@ -226,7 +228,7 @@ describe.skipIf(!asRoot)('gate on this kernel (needs root)', { timeout: TIMEOUT_
     expect(isKnown()).toBe(true);
   });
 
-  it('holds on a macvlan just the same, and not one frame leaves under its MAC without lease', async () => {
+  it('the gate also applies to a macvlan, and no frame is sent from its MAC without a lease', async () => {
     const writer = await startWriter();
     const mac = '02:ba:73:00:00:64';
     const nic = macvlanName('eth0', mac);
@@ -242,7 +244,7 @@ describe.skipIf(!asRoot)('gate on this kernel (needs root)', { timeout: TIMEOUT_
     ] as const)
       a.run('sysctl', '-qw', `net/${setting.replace('NIC', nic)}=${value}`);
     a.ip(`link set ${nic} up`);
-    // The kernel tells routers at once which groups it joins for an IPv6 address.
+    // When an IPv6 address is added, the kernel immediately reports the multicast groups that it joins.
     a.ip(`addr add ${V4}/32 dev ${nic}`);
     a.ip(`addr add ${V6}/128 dev ${nic} nodad`);
     expect(BOTH.map((address) => answers(address))).toEqual([false, false]);
@@ -259,7 +261,7 @@ describe.skipIf(!asRoot)('gate on this kernel (needs root)', { timeout: TIMEOUT_
     expect(BOTH.map((address) => answers(address))).toEqual([false, false]);
   });
 
-  it('a service behind DNAT goes dark, too, be it on the node or beyond', async () => {
+  it('a service behind DNAT becomes unreachable when the gate closes', async () => {
     const writer = await startWriter();
     addAddresses([V4]);
     for (const line of [
@@ -276,9 +278,9 @@ describe.skipIf(!asRoot)('gate on this kernel (needs root)', { timeout: TIMEOUT_
 
   it.each([
     ['on the node', '10.77.9.1'],
-    ['behind it', BEHIND],
+    ['behind the node', BEHIND],
   ])(
-    'a service %s that goes on sending through DNAT goes dark, too: its source is the floating one only at the end',
+    'a closed gate blocks a service %s that keeps sending through DNAT, although its source becomes the virtual IP only after translation',
     async (_, at) => {
       const on = at === BEHIND ? buildBehind() : a;
       const writer = await startWriter();
@@ -305,14 +307,14 @@ describe.skipIf(!asRoot)('gate on this kernel (needs root)', { timeout: TIMEOUT_
     },
   );
 
-  it('a node that does not hold an address may be its client', async () => {
+  it('a node that does not own a virtual IP can connect to it as a client', async () => {
     await startWriter();
     b.ip(`addr add ${V4}/32 dev eth0`);
     b.ip(`addr add ${V6}/128 dev eth0 nodad`);
     expect(BOTH.map((address) => answers(address, a))).toEqual([true, true]);
   });
 
-  it('a host that the node routes for may be a client of the holder', async () => {
+  it('a host routed through a node with a closed gate can connect to the active node', async () => {
     const behind = buildBehind();
     await startWriter();
     b.ip(`addr add ${V4}/32 dev eth0`);
@@ -320,7 +322,7 @@ describe.skipIf(!asRoot)('gate on this kernel (needs root)', { timeout: TIMEOUT_
     expect(BOTH.map((address) => answers(address, behind))).toEqual([true, true]);
   });
 
-  it('of 500 addresses all open with one write, and their renewal is as small as that of one', async () => {
+  it('one gate write opens all of 500 addresses, and their lease renewal is as small as for one address', async () => {
     const many = Array.from({ length: 500 }, (_, i) =>
       i % 2 ? `fd77:9::${(0x1000 + i).toString(16)}` : `10.78.${i >> 8}.${i & 255}`,
     );
@@ -335,23 +337,28 @@ describe.skipIf(!asRoot)('gate on this kernel (needs root)', { timeout: TIMEOUT_
     expect((await writer.next(is('inspected'))).held.sort()).toEqual([...many].sort());
   });
 
-  it('nft(8) shows the expressions that were meant', async () => {
+  it('nft(8) lists exactly the expressions that the gate was meant to install', async () => {
     await startWriter();
     const shown = a.run('nft', '--debug=netlink', 'list', 'ruleset').match(/^ {2}\[ .* \]$/gm) ?? [];
-    const meant = [ARP, INET].flatMap(({ chains }) => chains.flatMap(({ rules }) => rules.flat().map(asNftShows)));
+    const meant = [ARP_GATE_TABLE, INET_GATE_TABLE].flatMap(({ chains }) =>
+      chains.flatMap(({ rules }) => rules.flat().map(formatAsNftDebug)),
+    );
     expect(shown.map((line) => line.trim()).sort()).toEqual(meant.sort());
   });
 
-  it.each([true, false])('loads again with a firewall that was saved while it stood (owned: %s)', async (owned) => {
-    const writer = await startWriter({ owned });
-    await write(writer, BOTH, 60_000);
-    const saved = a.run('nft', 'list', 'ruleset');
-    await writer.end();
-    nft(a, 'flush ruleset');
-    expect(refusalOf(() => nft(a, saved))).toBe('');
-  });
+  it.each([true, false])(
+    'a firewall ruleset that was saved while the gate was installed can be loaded again (owned: %s)',
+    async (owned) => {
+      const writer = await startWriter({ owned });
+      await write(writer, BOTH, 60_000);
+      const saved = a.run('nft', 'list', 'ruleset');
+      await writer.end();
+      nft(a, 'flush ruleset');
+      expect(errorOutput(() => nft(a, saved))).toBe('');
+    },
+  );
 
-  it('touches no table of others, and no rule of theirs ends ours', async () => {
+  it('the gate leaves other nftables tables unchanged, and their accept rules do not override it', async () => {
     const foreign = [
       'add table inet filter',
       'add chain inet filter input { type filter hook input priority 0; policy accept; }',
@@ -364,13 +371,13 @@ describe.skipIf(!asRoot)('gate on this kernel (needs root)', { timeout: TIMEOUT_
       'add rule ip baton x accept',
     ];
     for (const line of foreign) nft(a, line);
-    const portrait = (): string =>
+    const listOtherTables = (): string =>
       a
         .run('nft', '-s', '-t', 'list', 'ruleset')
         .split(/^(?=table )/m)
         .filter((table) => !/^table (?:arp|inet) baton /.test(table))
         .join('');
-    const before = portrait();
+    const before = listOtherTables();
     const elements = a.run('nft', '-s', 'list', 'set', 'inet', 'filter', 'seen').match(/192\.0\.2\.\d/g);
     const writer = await startWriter();
     addAddresses();
@@ -378,11 +385,11 @@ describe.skipIf(!asRoot)('gate on this kernel (needs root)', { timeout: TIMEOUT_
     expect(BOTH.map((address) => answers(address))).toEqual([true, true]);
     await write(writer, [], null);
     expect(BOTH.map((address) => answers(address))).toEqual([false, false]);
-    expect(portrait()).toBe(before);
+    expect(listOtherTables()).toBe(before);
     expect(a.run('nft', '-s', 'list', 'set', 'inet', 'filter', 'seen').match(/192\.0\.2\.\d/g)).toEqual(elements);
   });
 
-  it('belongs to its daemon where the kernel knows owners: nobody else flushes or alters it', async () => {
+  it('on a kernel that supports table ownership, no other process can flush or change the gate', async () => {
     const writer = await startWriter();
     writer.send({ ask: 'inspect' });
     const { flags } = await writer.next(is('inspected'));
@@ -391,33 +398,34 @@ describe.skipIf(!asRoot)('gate on this kernel (needs root)', { timeout: TIMEOUT_
     await write(writer, BOTH, 60_000);
     nft(a, 'flush ruleset');
     for (const line of ['delete table inet baton', 'flush chain inet baton in', 'add rule arp baton out accept'])
-      expect(refusalOf(() => nft(a, line))).toMatch(/Operation not permitted/);
+      expect(errorOutput(() => nft(a, line))).toMatch(/Operation not permitted/);
     expect(BOTH.map((address) => answers(address))).toEqual([true, true]);
     const second = start<ToWriter, FromWriter>(a, WRITER, setting());
     expect((await second.next(is('noted'))).text).toMatch(
-      /^the gate cannot be made: EPERM: .* belong to another process/,
+      /^cannot create the nftables rules .*: EPERM: .* are owned by another process/,
     );
     await second.next(is('ready'));
     expect((await write(second, BOTH, 1000)).outcome).toMatchObject({ ok: false, why: 'failed' });
-    // After a failed write it tries to make a closed gate, which it could once the first is gone.
+    // After a failed write, the second daemon tries to create a closed gate, which can succeed only once the first
+    // daemon has exited.
     await second.next(is('gate-lost'));
     await writer.end();
-    // The second daemon takes over what the first left.
+    // The second daemon adopts the rules that the first one left behind.
     expect((await second.next(is('noted'))).text).toMatch(
-      /taken over, open for \d+ ms for 10\.77\.9\.200, fd77:9::200/,
+      /previous run, which allow 10\.77\.9\.200, fd77:9::200 for another \d+ ms/,
     );
     expect((await write(second, [], null)).outcome).toEqual({ ok: true });
   });
 
   it.each([
     ['flush ruleset', /table arp baton is missing; table inet baton is missing/],
-    ['flush chain inet baton in', /rules of chain inet baton in are others/],
-    ['delete element inet baton floating4 { 10.77.9.200 }', /floating addresses are others/],
-    ['flush set inet baton nic', /the NICs are others/],
-    ['flush set inet baton held4', /held addresses are others/],
-    ['add rule inet baton out accept', /rules of chain inet baton out are others/],
-    ['add chain arp baton more', /chains of table arp baton are others/],
-  ])('without owners it is put back, closed, after: %s', async (line, words) => {
+    ['flush chain inet baton in', /rules of chain inet baton in were changed/],
+    ['delete element inet baton floating4 { 10.77.9.200 }', /set of virtual IPs was changed/],
+    ['flush set inet baton nic', /set of interfaces was changed/],
+    ['flush set inet baton held4', /set of active virtual IPs was changed/],
+    ['add rule inet baton out accept', /rules of chain inet baton out were changed/],
+    ['add chain arp baton more', /chains of table arp baton were changed/],
+  ])('without table ownership, the gate is restored in the closed state after `nft %s`', async (line, words) => {
     const writer = await startWriter({ owned: false });
     addAddresses();
     await write(writer, BOTH, 60_000);
@@ -431,24 +439,24 @@ describe.skipIf(!asRoot)('gate on this kernel (needs root)', { timeout: TIMEOUT_
     expect(BOTH.map((address) => answers(address))).toEqual([true, true]);
   });
 
-  it('without owners a change is found among thousands of chains of others, which take many answers', async () => {
+  it('without table ownership, a change to the gate is detected among thousands of other chains that span many netlink replies', async () => {
     const chains = Array.from({ length: 3000 }, (_, i) => `chain c${i} {}`);
     const input = `table inet other {\n${chains.join('\n')}\n}\n`;
     execFileSync('ip', ['netns', 'exec', a.name, 'nft', '-f', '-'], { input });
     const writer = await startWriter({ owned: false });
     expect((await write(writer, BOTH, 60_000)).outcome).toEqual({ ok: true });
     nft(a, 'add chain inet baton more');
-    expect((await writer.next(is('gate-lost'))).text).toBe('the chains of table inet baton are others');
+    expect((await writer.next(is('gate-lost'))).text).toBe('the chains of table inet baton were changed');
   });
 
-  it('without owners the tables are put back after a flush, also where nothing was ever held', async () => {
+  it("without table ownership, the gate's tables are restored after a flush even if no address was ever owned", async () => {
     const writer = await startWriter({ owned: false });
     await write(writer, [], null);
     nft(a, 'flush ruleset');
     expect((await writer.next(is('gate-lost'))).text).toMatch(/is missing/);
   });
 
-  it('N7: a daemon killed and started anew finds its gate open; one with a set of others is replaced, closed', async () => {
+  it('N7: the gate stays open when the daemon is killed and restarted, but a gate with an unknown set is replaced by a closed one', async () => {
     addAddresses();
     await startServer('echo');
     const first = await startWriter();
@@ -471,7 +479,7 @@ describe.skipIf(!asRoot)('gate on this kernel (needs root)', { timeout: TIMEOUT_
     expect(await third.next(is('inspected'))).toMatchObject({ wrong: [], held: [], leftMs: 0 });
   });
 
-  it('N7: a gate with fewer sets and other rules, as of an earlier version, gets ours and stays open', async () => {
+  it('N7: a gate left by an earlier version, with fewer sets and different rules, is upgraded and stays open', async () => {
     addAddresses();
     const first = await startWriter();
     await write(first, [V4], 60_000);
@@ -483,7 +491,7 @@ describe.skipIf(!asRoot)('gate on this kernel (needs root)', { timeout: TIMEOUT_
     expect(BOTH.map((address) => answers(address))).toEqual([true, false]);
   });
 
-  it('N7: another cluster file leaves an open gate open, and what only the former one has is shut until the first write', async () => {
+  it('N7: a restart with a new configuration keeps an open gate open, and blocks removed addresses until the first write', async () => {
     const former = '10.77.9.201';
     const all = [V4, V6, former];
     const nics = (): string[] | undefined =>
@@ -504,7 +512,7 @@ describe.skipIf(!asRoot)('gate on this kernel (needs root)', { timeout: TIMEOUT_
     expect(nics()).toEqual(['"eth0"']);
   });
 
-  it('what a former cluster file had stays shut where rules are replaced, and where a daemon is killed before it wrote', async () => {
+  it('addresses from an earlier configuration stay blocked when the rules are replaced, and when a daemon is killed before its first write', async () => {
     addAddresses([V4, V6]);
     await (await startWriter({ addresses: [V4] })).end();
     nft(a, 'add chain inet baton strange');
@@ -515,12 +523,12 @@ describe.skipIf(!asRoot)('gate on this kernel (needs root)', { timeout: TIMEOUT_
     expect(BOTH.map((address) => answers(address))).toEqual([true, false]);
   });
 
-  it('G3: a lease that leaves too little is not written, and of orders that wait only the newest is', async () => {
+  it('G3: the gate rejects a lease with too little time left, and writes only the newest of several queued requests', async () => {
     const writer = await startWriter();
     addAddresses();
     expect((await write(writer, BOTH, 20)).outcome).toEqual({ ok: false, why: 'late' });
     expect((await write(writer, BOTH, -1000)).outcome).toEqual({ ok: false, why: 'late' });
-    writer.heard();
+    writer.drainMessages();
     const far = Number(process.hrtime.bigint()) / 1e6 + 60_000;
     writer.send({
       ask: 'burst',
@@ -547,10 +555,10 @@ describe.skipIf(!asRoot)('gate on this kernel (needs root)', { timeout: TIMEOUT_
   });
 
   it.each(['armed', 'checked', 'acted'] as const)(
-    `G2 to G4: stopped where it has %s, ${TIMES} times, the gate never opens beyond the lease`,
+    `G2 to G4: the gate never stays open past the lease when its writer is suspended at the step "%s", in ${TIMES} attempts`,
     async (place) => {
       addAddresses();
-      makeKnown();
+      addStaticNeighbors();
       const writer = await startWriter();
       await startServer('echo');
       const asker = await startAsker(V4);

@@ -1,4 +1,4 @@
-/** The hands' thread on the real kernel, in a namespace of its own for each test. */
+/** Tests the netlink worker thread on the real kernel, with a new network namespace for each test. */
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import type * as cases from './inside/hands-cases.js';
 import { asRoot, Namespace } from './inside.js';
@@ -6,10 +6,10 @@ import { asRoot, Namespace } from './inside.js';
 const module = new URL('./inside/hands-cases.ts', import.meta.url);
 type Cases = typeof cases;
 
-/** Each starts one process or two that transpile what they load. */
+/** Each test starts one or two processes, which transpile the modules that they load. */
 const TIMEOUT_MS = 120_000;
 
-describe.skipIf(!asRoot)('hands on this kernel (needs root)', { timeout: TIMEOUT_MS }, () => {
+describe.skipIf(!asRoot)('the netlink worker on the running kernel (needs root)', { timeout: TIMEOUT_MS }, () => {
   let ns: Namespace;
   beforeEach(() => {
     ns = new Namespace('hands', 'a');
@@ -18,7 +18,7 @@ describe.skipIf(!asRoot)('hands on this kernel (needs root)', { timeout: TIMEOUT
   const call = <K extends keyof Cases>(name: K, ...args: unknown[]) =>
     ns.call<Awaited<ReturnType<Cases[K]>>>(module, name, ...args);
 
-  it('tells what an earlier run left, then all of the NICs and which are missing', async () => {
+  it("at startup the netlink worker reports the previous run's records, then the state of all NICs and which ones are missing", async () => {
     const { started, look, threads } = await call('firstLook');
     expect(started).toMatchObject({ kind: 'started', run: { switch: { net: 'public' }, ledger: null } });
     expect(threads).toContain('baton-hands');
@@ -28,7 +28,7 @@ describe.skipIf(!asRoot)('hands on this kernel (needs root)', { timeout: TIMEOUT
     expect(eth1).toMatchObject({ master: 'br0', masterKind: 'bridge', kind: 'veth', linkType: 1, mtu: 1500 });
     expect(eth0).toMatchObject({ children: ['mv0'], admin: true, carrier: true, groups: [] });
     expect(eth0?.settings).toMatchObject({ 'ipv4/conf/{nic}/arp_ignore': '0', 'ipv6/conf/{nic}/accept_ra': '1' });
-    // Of the learnt ones those of gateway and peer only.
+    // Learned neighbor entries are reported only for the gateway and the peer.
     expect(eth0?.neighbours.map(({ address, state }) => [address, state])).toEqual([
       ['10.7.0.11', 0x80],
       ['10.7.0.254', 0x04],
@@ -36,7 +36,7 @@ describe.skipIf(!asRoot)('hands on this kernel (needs root)', { timeout: TIMEOUT
     ]);
   });
 
-  it('hundreds of addresses come and go together, and one that is refused holds up no other', async () => {
+  it('the netlink worker adds and removes hundreds of addresses in one batch, and a rejected address does not block the others', async () => {
     const { said, added, taken, left } = await call('addressesTogether');
     expect(said).toMatchObject({ kind: 'host-changed', failed: { step: 2, code: 'EINVAL' } });
     expect(added).toBe(149);
@@ -44,16 +44,16 @@ describe.skipIf(!asRoot)('hands on this kernel (needs root)', { timeout: TIMEOUT
     expect(left).toBe(0);
   });
 
-  it('sees an IPv6 address that it has just added, of which the kernel tells later', async () => {
+  it('the netlink worker reports an IPv6 address that it just added before the kernel sends its notification', async () => {
     expect(await call('addressesUnseen')).toBe(0);
   });
 
-  it('tells the gate for which addresses the host is a real server: on a NIC that tells nobody, and on no other', async () => {
+  it("the netlink worker treats the host as a load balancer's back end only for addresses on an interface that does not advertise them", async () => {
     const both = ['10.7.0.100', 'fd07::100'];
     expect(await call('realServer')).toEqual([['10.7.0.100'], [], ['10.7.0.100'], both, ['fd07::100'], []]);
   });
 
-  it('switches: record first, routes as before, then says so, then what is there', async () => {
+  it('an interface failover writes its crash-recovery record, preserves the routes, reports completion, and then reports the new host state', async () => {
     const run = await call('wholeSwitch');
     expect(run.said).toMatchObject({ kind: 'host-changed', id: 7, undone: false });
     expect(run.said).not.toHaveProperty('failed');
@@ -68,12 +68,12 @@ describe.skipIf(!asRoot)('hands on this kernel (needs root)', { timeout: TIMEOUT
       ['switch.json', 0o600],
     ]);
     expect(run.records).toEqual({ switch: { id: 7 }, ledger: ['x'] });
-    // The same order again changes nothing and fails nowhere.
+    // Repeating the same request changes nothing and causes no error.
     expect(run.again).not.toHaveProperty('failed');
     expect(run.left).toEqual({ switch: null, ledger: ['x'] });
   });
 
-  it('takes back what it did when a step fails, and says why in the words of the kernel', async () => {
+  it("the netlink worker rolls back earlier steps when a step fails, and reports the kernel's error message", async () => {
     const { before, after, words, arpIgnore, note } = await call('failures');
     const [rolledBack, noUndo, stuck, nonsense, badText, sysctl, noFile, noRecord] = words;
     expect(after).toEqual(before);
@@ -94,14 +94,14 @@ describe.skipIf(!asRoot)('hands on this kernel (needs root)', { timeout: TIMEOUT
     expect(note).toMatchObject({ text: expect.stringMatching(/run directory.*(EISDIR|ENOTEMPTY)/) as string });
   });
 
-  it('sees what others do to the NICs, also what the kernel does not tell', async () => {
+  it('the netlink worker detects external changes to NICs, including those for which the kernel sends no notification', async () => {
     const { took, twin } = await call('strangers');
     console.log('milliseconds from the end of `ip` to the observation:', rounded(Object.values(took)));
     expect(Object.keys(took)).toHaveLength(13);
     expect(twin).toMatchObject({ ifindex: 4000, routes: [{ destination: '10.7.0.0/24' }] });
   });
 
-  it('joins groups, more of them than one socket holds, and sees who joins what', async () => {
+  it('the netlink worker joins more multicast groups than one socket can hold, and reports group memberships', async () => {
     const { joined, said, moved, left } = await call('groups');
     expect(joined).toEqual(['239.7.7.7', 'ff15::77']);
     expect(said).not.toHaveProperty('failed');
@@ -109,21 +109,21 @@ describe.skipIf(!asRoot)('hands on this kernel (needs root)', { timeout: TIMEOUT
     expect(left).toEqual([]);
   });
 
-  it('sees sysctls change, those that the kernel does not tell too', async () => {
+  it('the netlink worker detects sysctl changes, including those for which the kernel sends no notification', async () => {
     const { rpFilter, arpIgnore } = await call('sysctls');
     console.log(`seen after: rp_filter ${rpFilter.toFixed(1)} ms, arp_ignore ${arpIgnore.toFixed(1)} ms`);
     expect([rpFilter, arpIgnore]).toHaveLength(2);
   });
 
-  it('is silent while nothing changes that matters', async () => {
+  it('the netlink worker reports nothing while no relevant state changes', async () => {
     expect(await call('quiet')).toEqual({ said: 0 });
   });
 
-  it('looks at everything anew when news were lost', async () => {
+  it('the netlink worker rereads all state after netlink notifications were lost', async () => {
     expect(await call('overflow')).toBe(603);
   });
 
-  it('switches while 300 links are being deleted', async () => {
+  it('an interface failover succeeds while 300 links are being deleted', async () => {
     const { took, heldMs, before, after, seen, links } = await call('rtnlBusy', 300);
     console.log(`300 links deleted in ${heldMs.toFixed(0)} ms; switches meanwhile, ms: ${rounded(took)}`);
     expect(after).toEqual(before);
@@ -131,7 +131,7 @@ describe.skipIf(!asRoot)('hands on this kernel (needs root)', { timeout: TIMEOUT
     expect(links).toBeLessThan(10);
   });
 
-  it('killed between two steps, it leaves the record, and the next one finishes', async () => {
+  it('a netlink worker that is killed between two steps leaves its record, and the next worker completes the change', async () => {
     const run = await call('killed');
     expect(run.signal).toBe('SIGKILL');
     expect(run.there).toBeGreaterThan(0);
@@ -142,12 +142,12 @@ describe.skipIf(!asRoot)('hands on this kernel (needs root)', { timeout: TIMEOUT
     expect(run.finished).toBe(400);
   });
 
-  it('is quick', async () => {
+  it('the median latency of interface failovers and of change notifications is below 500 ms', async () => {
     const { switches, news } = await call('latency', 40);
     console.log(
       `switch, ms: first ${switches[0]?.toFixed(2)}, then ${rounded(switches.slice(1))}; news, ms: ${rounded(news)}`,
     );
-    // A bound that tells a wait from work, on a machine however busy.
+    // This bound is loose enough for a very busy machine, but still catches an unintended wait.
     expect(median(switches)).toBeLessThan(500);
     expect(median(news)).toBeLessThan(500);
   });

@@ -2,12 +2,12 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
-import { heartbeatAddresses } from '../../../drivers/linux/datagrams.js';
+import { heartbeatAddresses } from '../../../drivers/linux/heartbeat-sockets.js';
 import type { Cluster, ClusterNode } from '../../../src/config/cluster.js';
 import * as cases from './inside/heartbeat-sockets.js';
 import { asRoot, Namespace } from './inside.js';
 
-describe('addresses that carry heartbeat', () => {
+describe('heartbeat addresses', () => {
   const alpha: ClusterNode = {
     name: 'alpha',
     nets: [
@@ -25,7 +25,7 @@ describe('addresses that carry heartbeat', () => {
     return { family: address.includes(':') ? 6 : 4, address, prefixLength: 24 } as const;
   }
 
-  it('are those of the file on every net with `heartbeat:`, with the NICs of that net', () => {
+  it("a node's heartbeat addresses are its configured addresses on every network with `heartbeat:`, each with the NICs of that network", () => {
     expect(heartbeatAddresses(cluster, alpha)).toEqual([
       { address: '10.77.0.1', nics: ['eth0', 'eth1'] },
       { address: 'fd77::1', nics: ['eth0', 'eth1'] },
@@ -33,7 +33,7 @@ describe('addresses that carry heartbeat', () => {
     ]);
   });
 
-  it('are none where there is no other node', () => {
+  it('a single-node cluster has no heartbeat addresses', () => {
     expect(heartbeatAddresses({ ...cluster, nodes: [alpha] }, alpha)).toEqual([]);
   });
 });
@@ -64,7 +64,7 @@ describe.skipIf(!asRoot)('heartbeat sockets between two namespaces (needs root)'
     folder = mkdtempSync(join(tmpdir(), 'baton-datagrams-'));
     listening = beta.call(module, 'listen', folder);
     listening.catch(() => undefined);
-    await vi.waitFor(() => expect(cases.heardBy(folder)).toEqual([]), { timeout: 10_000 });
+    await vi.waitFor(() => expect(cases.readReceivedDatagrams(folder)).toEqual([]), { timeout: 10_000 });
   });
   afterAll(async () => {
     writeFileSync(join(folder, 'end'), '');
@@ -76,9 +76,9 @@ describe.skipIf(!asRoot)('heartbeat sockets between two namespaces (needs root)'
   const call = <K extends keyof typeof cases>(name: K, ...args: unknown[]) =>
     alpha.call<Awaited<ReturnType<(typeof cases)[K]>>>(module, name, ...args);
 
-  it('carries both families, more than a batch in one turn, and says where each came in', async () => {
+  it('heartbeat sockets carry IPv4 and IPv6, handle more than one batch per event loop turn, and report the receiving NIC', async () => {
     expect(await call('sendMany', folder)).toEqual({});
-    const heard = cases.heardBy(folder);
+    const heard = cases.readReceivedDatagrams(folder);
     expect(heard.filter((line) => line.includes('v4-'))).toEqual(
       Array.from({ length: 70 }, (_, i) => `hb0 10.7.0.1 10.7.0.2 v4-${i}`),
     );
@@ -87,25 +87,26 @@ describe.skipIf(!asRoot)('heartbeat sockets between two namespaces (needs root)'
     );
   });
 
-  it('reaches the living while much waits for the dead', async () => {
+  it('heartbeats reach live peers while many datagrams are queued for dead peers', async () => {
     expect(await call('amongDead', folder)).toEqual({});
   });
 
-  it('never sends by another NIC than its own while that is down; what comes in by another one is shown as such', async () => {
+  it('a heartbeat socket never sends through another NIC while its own is down, and reports datagrams that arrive on another NIC', async () => {
     const { drops, answers } = await call('down', folder);
-    const heard = cases.heardBy(folder);
+    const heard = cases.readReceivedDatagrams(folder);
     expect(heard).toContain('pub0 10.77.0.1 10.7.0.2 stray');
     expect(heard.filter((line) => line.includes('leaked'))).toEqual([]);
     expect(drops['datagram-unsent-enetunreach'] ?? drops['datagram-unsent-enetdown']).toBeGreaterThanOrEqual(20);
-    // No "port unreachable", which tells a stranger that nobody listens.
+    // No ICMP port unreachable is sent, because it would reveal to another host that nothing is listening.
     expect(answers).toEqual([]);
   });
 
-  it('is bound anew where the address goes, and nothing is sent under it from elsewhere', async () => {
-    // Beta's addresses stay on hb0: what alpha sends by hb1 shows there where it came in.
+  it('a heartbeat socket is rebound when its address moves to another NIC, and never sends from a NIC that lacks the address', async () => {
+    // Beta's addresses stay on hb0, so datagrams that alpha sends through hb1 are identified by the NIC on which they
+    // arrive.
     const mac = /ether (\S+)/.exec(beta.ip('link show dev hb1'))![1];
     const drops = await call('move', folder, mac);
-    const heard = cases.heardBy(folder);
+    const heard = cases.readReceivedDatagrams(folder);
     expect(drops['datagram-from-nowhere']).toBe(2);
     expect(heard.filter((line) => /(gone|old|new|back)$/.test(line))).toEqual([
       'hb1 10.7.0.1 10.7.0.2 new',
@@ -115,22 +116,22 @@ describe.skipIf(!asRoot)('heartbeat sockets between two namespaces (needs root)'
     ]);
   });
 
-  it('keeps the kernel from doubting the MAC of a peer that gets what is sent to it', async () => {
+  it("a heartbeat socket keeps the kernel's neighbor entry REACHABLE for a peer that is known to receive its datagrams", async () => {
     const mac = /ether (\S+)/.exec(beta.ip('link show dev hb0'))![1];
     expect(await call('confirm', mac, true)).toEqual(['REACHABLE', 'REACHABLE']);
     expect(await call('confirm', mac, false)).not.toContain('REACHABLE');
   });
 
-  it('cannot be taken from us by a local process', async () => {
+  it('another local process cannot bind to the port of a heartbeat socket', async () => {
     expect(await call('steal')).toBe('EADDRINUSE');
   });
 
-  it('waits for a port that another program has, and tells whose address it is', async () => {
+  it('a heartbeat socket waits while another program holds its port, and reports the affected address', async () => {
     expect(await call('wait', folder)).toEqual({ whileTaken: [['10.7.0.1']], taken: [['10.7.0.1'], []] });
-    expect(cases.heardBy(folder).filter((line) => line.endsWith('while taken'))).toEqual([]);
+    expect(cases.readReceivedDatagrams(folder).filter((line) => line.endsWith('while taken'))).toEqual([]);
   });
 
-  it('drops by name what has no socket or no target', async () => {
+  it('datagrams without a socket or a valid destination are dropped and counted by reason', async () => {
     expect(await call('vanish')).toEqual({
       'datagram-from-nowhere': 2,
       'datagram-target': 1,

@@ -1,4 +1,7 @@
-/** Other half of `inside.ts`: `inside-call.ts MODULE NAME ARGUMENTS` calls that function and sends its value to the parent. */
+/**
+ * The child process side of `inside.ts`. `inside-call.ts MODULE NAME ARGUMENTS` calls the named function and sends its
+ * return value to the parent.
+ */
 const [module, name, text] = process.argv.slice(2) as [string, string, string];
 const exported = (await import(module)) as Record<string, (...given: unknown[]) => unknown>;
 const called = exported[name];

@@ -1,23 +1,23 @@
 /**
- * Network namespaces for tests, and functions called inside them.
+ * Creates network namespaces for tests, and calls functions inside them.
  *
  *   const ns = new Namespace('sock', 'a');
  *   const names = await ns.call<string[]>(new URL('./inside/socket.ts', import.meta.url), 'listNics', 'eth0');
  *
- * The function runs in a process of its own within the namespace; its arguments and value travel as JSON.
+ * The function runs in a separate process in the namespace. Its arguments and return value are passed as JSON.
  */
 import { execFileSync, spawn } from 'node:child_process';
 import { existsSync, readdirSync } from 'node:fs';
 import { release } from 'node:os';
 import { fileURLToPath } from 'node:url';
-import { mayIsolate } from '../../../drivers/namespaces/isolation.js';
+import { canCreateNamespaces } from '../../../drivers/namespaces/prerequisites.js';
 
-/** Root that may make namespaces. */
-export const asRoot = mayIsolate();
+/** Whether the tests run as root with permission to create namespaces. */
+export const asRoot = canCreateNamespaces();
 
 const [major = 0, minor = 0] = release().split('.').map(Number);
 
-/** Is the running kernel older than that one? */
+/** Returns whether the running kernel is older than the given version. */
 export function isKernelBefore(wantedMajor: number, wantedMinor: number): boolean {
   return major < wantedMajor || (major === wantedMajor && minor < wantedMinor);
 }
@@ -27,25 +27,31 @@ const beside = (name: string): string => fileURLToPath(new URL(name, import.meta
 export class Namespace {
   readonly name: string;
 
-  /** `bt-<test>-<pid>-<which>`; what killed runs of the same test left is removed first. */
+  /** Creates the namespace `bt-<test>-<pid>-<which>`, after removing namespaces left by killed runs of the same test. */
   constructor(test: string, which: string) {
-    sweep(test);
+    removeStaleNamespaces(test);
     this.name = `bt-${test}-${process.pid}-${which}`;
     ip('netns', 'add', this.name);
     this.ip('link set lo up');
   }
 
-  /** `ns.ip('link add eth0 type veth peer name eth1')`; returns what it prints. */
+  /**
+   * Runs an `ip` command in the namespace and returns its output, as in `ns.ip('link add eth0 type veth peer name
+   * eth1')`.
+   */
   ip(line: string): string {
     return ip('-n', this.name, ...line.split(' '));
   }
 
-  /** A program of the system, inside. */
+  /** Runs a system program in the namespace and returns its output. */
   run(program: string, ...args: string[]): string {
     return ip('netns', 'exec', this.name, program, ...args);
   }
 
-  /** Calls the exported function of a TypeScript module; rejects with its error and what it printed. */
+  /**
+   * Calls an exported function of a TypeScript module in the namespace. On failure, rejects with the error and the
+   * process's output.
+   */
   call<T>(module: URL, name: string, ...args: unknown[]): Promise<T> {
     const node = [process.execPath, '--enable-source-maps', '--import', beside('typescript.js')];
     const child = spawn(
@@ -67,7 +73,7 @@ export class Namespace {
     });
   }
 
-  /** Throws when it is still there afterwards. */
+  /** Deletes the namespace. Throws if it still exists afterward. */
   remove(): void {
     try {
       ip('netns', 'del', this.name);
@@ -90,7 +96,7 @@ const isAlive = (pid: number): boolean => {
   }
 };
 
-function sweep(test: string): void {
+function removeStaleNamespaces(test: string): void {
   let names: string[];
   try {
     names = readdirSync('/run/netns');

@@ -1,7 +1,10 @@
-import type { Expression } from '../../../drivers/linux/netlink/nftables-expression.js';
+import type { NftExpression } from '../../../drivers/linux/netlink/nftables-expression.js';
 
-/** As `nft --debug=netlink` does. It shows a value by words of this machine. */
-export function asNftShows(expression: Expression): string {
+/**
+ * Formats an expression as `nft --debug=netlink` prints it. That output shows values as 32-bit words in host byte
+ * order.
+ */
+export function formatAsNftDebug(expression: NftExpression): string {
   switch (expression.do) {
     case 'meta':
       return `[ meta load ${{ 1: 'protocol', 7: 'oifname', 15: 'nfproto', 16: 'l4proto' }[expression.key]} => reg 1 ]`;
@@ -14,7 +17,7 @@ export function asNftShows(expression: Expression): string {
     case 'remember':
       return `[ dynset update reg_key 1 set ${expression.set} timeout ${expression.forMs}ms ]`;
     case 'equal':
-      return `[ cmp eq reg 1 ${wordsOf(expression.bytes).join(' ')} ]`;
+      return `[ cmp eq reg 1 ${toHostWords(expression.bytes).join(' ')} ]`;
     case 'type-of-destination':
       return '[ fib daddr type => reg 1 ]';
     case 'count':
@@ -26,8 +29,8 @@ export function asNftShows(expression: Expression): string {
   }
 }
 
-/** In words of four bytes, as numbers of this machine. */
-function wordsOf(hex: string): string[] {
+/** Splits hex bytes into 32-bit words and formats each as a number in host byte order. */
+function toHostWords(hex: string): string[] {
   return (hex.match(/.{1,8}/g) ?? []).map((word) => {
     const number = Buffer.from(word.padEnd(8, '0'), 'hex').readUInt32LE();
     return `0x${number.toString(16).padStart(8, '0')}`;

@@ -1,4 +1,4 @@
-/** What the kernel says of the threads, after they asked. */
+/** Checks the scheduling priorities that the kernel reports for threads after they request a change. */
 import { spawnSync } from 'node:child_process';
 import { readdirSync } from 'node:fs';
 import { getPriority } from 'node:os';
@@ -11,8 +11,8 @@ const loader = fileURLToPath(new URL('typescript.js', import.meta.url));
 
 const WITHOUT_NICE = ['setpriv', '--bounding-set', '-sys_nice', '--inh-caps', '-sys_nice'];
 
-describe.skipIf(!asRoot)('priority (needs root)', () => {
-  test('an event loop that spins goes to sleep again and again', () => {
+describe.skipIf(!asRoot)('scheduling priority (needs root)', () => {
+  test('a spinning event loop is made to sleep regularly', () => {
     const said = inProcess(`
       import { setImmediate } from 'node:timers/promises';
       import { pauseWhenSpinning } from './drivers/linux/socket.js';
@@ -23,14 +23,14 @@ describe.skipIf(!asRoot)('priority (needs root)', () => {
     expect(Number(said)).toBeGreaterThan(150);
   });
 
-  test('every thread of the process gets the share, those of the pool included', () => {
+  test('raising the process priority sets the nice value of every thread, including the thread pool', () => {
     const said = inProcess(`
       import { readdirSync } from 'node:fs';
       import { getPriority } from 'node:os';
       import { readFile } from 'node:fs/promises';
-      import { raiseProcess } from './drivers/linux/priority.js';
+      import { raiseProcessPriority } from './drivers/linux/priority.js';
       await readFile('/proc/self/stat');
-      raiseProcess();
+      raiseProcessPriority();
       console.log(JSON.stringify(readdirSync('/proc/self/task').map((task) => getPriority(Number(task)))));`);
     const shares = JSON.parse(said) as number[];
     expect(shares.length).toBeGreaterThan(4);
@@ -40,19 +40,22 @@ describe.skipIf(!asRoot)('priority (needs root)', () => {
 
   test.each([
     ['as root', [], true],
-    ['not at all', ['prlimit', '--rtprio=0', ...WITHOUT_NICE], false],
-  ])('whether real time is allowed is tried and leaves no trace: %s', (_, as, isAllowed) => {
-    const said = inProcess(
-      `
+    ['without permission', ['prlimit', '--rtprio=0', ...WITHOUT_NICE], false],
+  ])(
+    'the check for real-time scheduling permission leaves the scheduling policy unchanged (%s)',
+    (_, as, isAllowed) => {
+      const said = inProcess(
+        `
       import { readFileSync } from 'node:fs';
-      import { mayAskForRealTime } from './drivers/linux/priority.js';
-      const may = mayAskForRealTime();
+      import { canUseRealTimeScheduling } from './drivers/linux/priority.js';
+      const may = canUseRealTimeScheduling();
       const policy = Number(readFileSync('/proc/self/stat', 'latin1').split(') ')[1].split(' ')[38]);
       console.log(JSON.stringify([may, policy]));`,
-      as,
-    );
-    expect(JSON.parse(said)).toEqual([isAllowed, 0]);
-  });
+        as,
+      );
+      expect(JSON.parse(said)).toEqual([isAllowed, 0]);
+    },
+  );
 });
 
 function inProcess(program: string, as: readonly string[] = []): string {

@@ -1,17 +1,20 @@
-/** A program in TypeScript or JavaScript that runs in a namespace until it is ended, and talks with the test by messages. */
+/**
+ * Runs a TypeScript or JavaScript program in a network namespace until it is killed. The program exchanges IPC messages
+ * with the test.
+ */
 import { spawn, type ChildProcess } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import type { Namespace } from './inside.js';
 
 const loader = fileURLToPath(new URL('typescript.js', import.meta.url));
 
-export class Process<In, Out> {
+export class NamespaceProcess<In, Out> {
   readonly #child: ChildProcess;
-  readonly #said: Out[] = [];
-  #awake: () => void = () => undefined;
+  readonly #messages: Out[] = [];
+  #wakeWaiter: () => void = () => undefined;
   #printed = '';
   #ended: Promise<void>;
-  #isOver = false;
+  #hasExited = false;
 
   constructor(namespace: Namespace, program: URL, ...args: string[]) {
     const file = fileURLToPath(program);
@@ -23,13 +26,13 @@ export class Process<In, Out> {
     for (const stream of [this.#child.stdout, this.#child.stderr])
       stream?.on('data', (chunk) => (this.#printed += String(chunk)));
     this.#child.on('message', (message) => {
-      this.#said.push(message as Out);
-      this.#awake();
+      this.#messages.push(message as Out);
+      this.#wakeWaiter();
     });
     this.#ended = new Promise((resolve) => {
       this.#child.on('close', () => {
-        this.#isOver = true;
-        this.#awake();
+        this.#hasExited = true;
+        this.#wakeWaiter();
         resolve();
       });
     });
@@ -43,27 +46,30 @@ export class Process<In, Out> {
     this.#child.send(message as never);
   }
 
-  /** Takes what was said up to the first that is wanted, and returns that. Rejects when the process ends, or says nothing of it in time. */
+  /**
+   * Consumes messages up to the first one that matches, and returns that message. Rejects if the process exits or no
+   * matching message arrives in time.
+   */
   async next<T extends Out = Out>(
-    isWanted: ((said: Out) => said is T) | ((said: Out) => boolean),
+    isWanted: ((message: Out) => message is T) | ((message: Out) => boolean),
     ms = 60_000,
   ): Promise<T> {
     for (const deadline = performance.now() + ms; ;) {
-      for (let said = this.#said.shift(); said !== undefined; said = this.#said.shift())
-        if (isWanted(said)) return said as T;
-      if (this.#isOver) throw new Error(`the process ended\n${this.#printed}`);
+      for (let message = this.#messages.shift(); message !== undefined; message = this.#messages.shift())
+        if (isWanted(message)) return message as T;
+      if (this.#hasExited) throw new Error(`the process ended\n${this.#printed}`);
       const left = deadline - performance.now();
       if (left <= 0) throw new Error(`not said within ${ms} ms\n${this.#printed}`);
       await new Promise<void>((resolve) => {
         const timer = setTimeout(resolve, left);
-        this.#awake = () => (clearTimeout(timer), resolve());
+        this.#wakeWaiter = () => (clearTimeout(timer), resolve());
       });
     }
   }
 
-  /** All that was said since. */
-  heard(): Out[] {
-    return this.#said.splice(0);
+  /** Removes and returns all messages that have not been consumed yet. */
+  drainMessages(): Out[] {
+    return this.#messages.splice(0);
   }
 
   signal(name: NodeJS.Signals): void {

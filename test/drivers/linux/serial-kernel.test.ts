@@ -1,23 +1,26 @@
-/** Lines between two pseudo terminals, as the kernel lab joins them. No root needed: a pseudo terminal is its user's own. */
+/**
+ * Tests serial lines between two pseudoterminals, connected as in the kernel lab. Root is not needed, because a
+ * pseudoterminal belongs to its user.
+ */
 import { spawn } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
-import { SerialLine } from '../../../drivers/namespaces/serial-line.js';
-import { type LineRefused, openLine } from '../../../drivers/linux/serial/device.js';
-import { Line } from '../../../drivers/linux/serial/line.js';
-import type { SerialNews } from '../../../drivers/linux/serial-port.js';
-import { encodeSerialFrame, SerialReader } from '../../../src/frame/serial.js';
+import { EmulatedSerialLine } from '../../../drivers/namespaces/serial-line.js';
+import { type SerialDeviceError, openSerialDevice } from '../../../drivers/linux/serial/device.js';
+import { SerialLine } from '../../../drivers/linux/serial/line.js';
+import type { SerialThreadEvent } from '../../../drivers/linux/serial-port.js';
+import { encodeSerialFrame, SerialReader } from '../../../src/core/wire/serial.js';
 
 let folder: string;
-let wire: SerialLine;
-const opened: Line[] = [];
+let wire: EmulatedSerialLine;
+const opened: SerialLine[] = [];
 const device = (node: string): string => join(folder, node);
 
 interface End {
-  line: Line;
+  line: SerialLine;
   states: string[];
   payloads: string[];
   reader: SerialReader;
@@ -26,12 +29,12 @@ interface End {
 
 function end(node: string): End {
   const made: Omit<End, 'line'> = { states: [], payloads: [], reader: new SerialReader(), lost: 0 };
-  const hear = (news: SerialNews): void => {
+  const hear = (news: SerialThreadEvent): void => {
     if (news.kind === 'serial-changed') made.states.push(`${news.state} ${news.text}`.trim());
     else if (news.kind === 'serial-lost') made.lost += news.frames;
     else made.payloads.push(...made.reader.read(news.bytes).map((it) => Buffer.from(it).toString()));
   };
-  const line = new Line({ device: device(node), baud: 115_200 }, hear);
+  const line = new SerialLine({ device: device(node), baud: 115_200 }, hear);
   opened.push(line);
   return Object.assign(made, { line });
 }
@@ -46,7 +49,7 @@ async function until(holds: () => boolean): Promise<void> {
 
 beforeEach(async () => {
   folder = mkdtempSync(join(tmpdir(), 'baton-serial-'));
-  wire = await SerialLine.open(['alpha', 'beta'], ['alpha', 'beta'].map(device), 115_200);
+  wire = await EmulatedSerialLine.open(['alpha', 'beta'], ['alpha', 'beta'].map(device), 115_200);
 }, 60_000);
 
 afterEach(async () => {
@@ -55,8 +58,8 @@ afterEach(async () => {
   rmSync(folder, { recursive: true, force: true });
 });
 
-describe('a serial line', () => {
-  test('brings frames both ways, every byte as it is', async () => {
+describe('a serial heartbeat line', () => {
+  test('a serial line carries frames in both directions without altering any byte', async () => {
     const [alpha, beta] = [end('alpha'), end('beta')];
     const all = Buffer.from(Array.from({ length: 256 }, (_, i) => i));
     alpha.line.send(encodeSerialFrame(all));
@@ -67,11 +70,11 @@ describe('a serial line', () => {
     expect(alpha.states).toEqual(['up']);
   });
 
-  test('goes down when it is unplugged, and comes back by itself', async () => {
+  test('a serial line goes down when it is unplugged and recovers automatically', async () => {
     const [alpha, beta] = [end('alpha'), end('beta')];
-    const plug = await wire.strike({ fault: 'serial-unplug', node: 'beta' });
+    const plug = await wire.injectFault({ fault: 'serial-unplug', node: 'beta' });
     await until(() => beta.states.length >= 3);
-    expect(beta.states.slice(0, 2)).toEqual(['up', expect.stringMatching(/^down (EIO|it was hung up)/)]);
+    expect(beta.states.slice(0, 2)).toEqual(['up', expect.stringMatching(/^down (EIO|the device was disconnected)/)]);
     expect(beta.states[2]).toMatch(/^down ENOENT/);
     send(beta, 'to nobody');
     await plug();
@@ -81,9 +84,9 @@ describe('a serial line', () => {
     expect(beta.payloads).toEqual(['hello again']);
   });
 
-  test('takes nothing that noise has made', async () => {
+  test('a serial line discards frames that were corrupted by noise', async () => {
     const [alpha, beta] = [end('alpha'), end('beta')];
-    const quiet = await wire.strike({ fault: 'serial-noise', percent: 2 });
+    const quiet = await wire.injectFault({ fault: 'serial-noise', percent: 2 });
     for (let i = 0; i < 40; i++) send(alpha, `frame ${i} ${'x'.repeat(60)}`);
     await sleep(800);
     await quiet();
@@ -93,11 +96,11 @@ describe('a serial line', () => {
     expect(beta.reader.damaged).toBeGreaterThan(0);
   });
 
-  test('loses the oldest on a line that takes nothing, and never waits', async () => {
+  test('a blocked serial line drops the oldest frames and never blocks the sender', async () => {
     const alpha = end('alpha');
     process.kill(wire.pid, 'SIGSTOP');
     try {
-      // The kernel keeps some.
+      // The kernel buffers some of the frames.
       for (let i = 0; i < 400; i++) send(alpha, `${i} ${'x'.repeat(1000)}`);
     } finally {
       process.kill(wire.pid, 'SIGCONT');
@@ -106,22 +109,24 @@ describe('a serial line', () => {
     expect(alpha.states).toEqual(['up']);
   });
 
-  test('is for one program alone', () => {
+  test('a serial device can be opened by only one program at a time', () => {
     end('alpha');
-    expect(() => openLine(device('alpha'), 115_200)).toThrow(/in use: another program has it (locked|for itself)/);
+    expect(() => openSerialDevice(device('alpha'), 115_200)).toThrow(
+      /in use: another program has (locked it|opened it exclusively)/,
+    );
   });
 
-  test('is not taken from a login', async () => {
+  test('a serial device is not opened if it is the terminal of a login session', async () => {
     const shell = spawn('setsid', ['sh', '-c', `exec 3<>${device('beta')}; sleep 30`], { stdio: 'ignore' });
     try {
       let refused = '';
       await until(() => {
         try {
-          openLine(device('beta'), 115_200);
+          openSerialDevice(device('beta'), 115_200);
         } catch (error) {
-          refused = (error as LineRefused).message;
+          refused = (error as SerialDeviceError).message;
         }
-        return refused.startsWith('it is in use: it is the terminal of');
+        return refused.startsWith('the device is in use: it is the terminal of');
       });
     } finally {
       shell.kill('SIGKILL');
@@ -129,7 +134,9 @@ describe('a serial line', () => {
   });
 
   test.each([
-    ['/dev/null', /^it is no serial line/],
+    ['/dev/null', /^the device is not a serial port/],
     ['/dev/baton-no-such-line', /^ENOENT: no such file or directory$/],
-  ])('%s is refused', (path, text) => expect(() => openLine(path, 115_200)).toThrow(text));
+  ])('opening %s as a serial line fails with an explanation', (path, text) =>
+    expect(() => openSerialDevice(path, 115_200)).toThrow(text),
+  );
 });

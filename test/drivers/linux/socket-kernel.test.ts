@@ -2,7 +2,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type * as cases from './inside/socket.js';
 import {
   AF,
-  bpf,
+  assembleBpf,
   ERRNO,
   openSocket,
   openTimer,
@@ -10,7 +10,7 @@ import {
   readBatch,
   readNames,
   SOCK,
-  startCourier,
+  startNetlinkRequestThread,
 } from '../../../drivers/linux/socket.js';
 import { decodeMessages, encodeMessage, NLM_F_REQUEST } from '../../../drivers/linux/netlink/message.js';
 import { encodeLinkByName, RTM_GETLINK } from '../../../drivers/linux/netlink/link.js';
@@ -26,7 +26,7 @@ type Cases = typeof cases;
 type Value<K extends keyof Cases> = Awaited<ReturnType<Extract<Cases[K], (...args: never[]) => unknown>>>;
 
 describe('readBatch', () => {
-  it('reads each file from its beginning, again and again, and says what failed', () => {
+  it('readBatch rereads each file from its beginning and reports an error code for each failed read', () => {
     const dir = mkdtempSync(join(tmpdir(), 'baton-socket-'));
     const write = (name: string, text: string): string => (writeFileSync(join(dir, name), text), join(dir, name));
     const fds = Int32Array.of(openSync(write('a', '12\n'), 'r'), -1, openSync(write('b', '345678'), 'r'));
@@ -45,12 +45,12 @@ describe('readBatch', () => {
     [new Uint8Array(7), 4, new Int32Array(2)],
     [new Uint8Array(8), 0, new Int32Array(2)],
     [new Uint8Array(8), 4, new Int32Array(1)],
-  ])('refuses room that is too small', (slab, slot, lengths) => {
+  ])('readBatch rejects buffers that are too small', (slab, slot, lengths) => {
     expect(() => readBatch(Int32Array.of(1, 2), slab, slot, lengths)).toThrow(/EINVAL/);
   });
 });
 
-it('a beat that has nothing to tell holds up neither timers, immediates nor the pool', async () => {
+it('a native polling tick with no changes to report does not block timers, immediates or the thread pool', async () => {
   const timer = openTimer();
   const due = new Float64Array(1);
   timer.watch(Int32Array.of(-1), new Uint8Array(16), 16, 1, 1e9);
@@ -62,16 +62,16 @@ it('a beat that has nothing to tell holds up neither timers, immediates nor the 
   expect(due[0]).toBeGreaterThan(first + 50);
 });
 
-it('a courier takes one request at a time, and brings its answer later', async () => {
+it('the native netlink request thread accepts one request at a time and delivers its reply asynchronously', async () => {
   const socket = openSocket(AF.netlink, SOCK.raw, 0);
   const answers: (Buffer | number)[] = [];
-  const courier = startCourier(socket, 'courier', (answer) => answers.push(answer));
+  const courier = startNetlinkRequestThread(socket, 'courier', (answer) => answers.push(answer));
   const request = encodeMessage(RTM_GETLINK, NLM_F_REQUEST, 7, encodeLinkByName('lo'));
   courier.ask(request);
   expect(() => courier.ask(request)).toThrow(/EBUSY/);
   await expect.poll(() => answers.length).toBe(1);
   expect(decodeMessages(answers[0] as Buffer).map(({ sequence }) => sequence)).toEqual([7]);
-  // More than the socket's buffer takes.
+  // This request is larger than the socket's buffer.
   courier.ask(new Uint8Array(64 << 20));
   await expect.poll(() => answers[1]).toBe(-ERRNO.EMSGSIZE);
   courier.ask(request);
@@ -81,18 +81,18 @@ it('a courier takes one request at a time, and brings its answer later', async (
   await sleep(20);
   expect(answers).toHaveLength(2);
   socket.close();
-  expect(() => startCourier(socket, 'courier', () => undefined)).toThrow(/EBADF/);
+  expect(() => startNetlinkRequestThread(socket, 'courier', () => undefined)).toThrow(/EBADF/);
 });
 
-it('names NICs by ifindex', () => {
+it('readNames resolves ifindexes to NIC names, and leaves unknown ones empty', () => {
   const slab = new Uint8Array(48).fill(1);
   readNames(Int32Array.of(1, 999_999, 0), slab);
   expect(new TextDecoder().decode(slab)).toBe('lo'.padEnd(48, '\0'));
 });
 
-it('lays out struct sockaddr_ll and struct sock_filter (little-endian host)', () => {
+it("struct sockaddr_ll and struct sock_filter are encoded in the kernel's layout (little-endian host)", () => {
   expect(Buffer.from(packetAddress(258, 0x88b5)).toString('hex')).toBe('110088b502010000' + '00'.repeat(12));
-  expect(Buffer.from(bpf([[0x28, 1, 2, 12]])).toString('hex')).toBe('280001020c000000');
+  expect(Buffer.from(assembleBpf([[0x28, 1, 2, 12]])).toString('hex')).toBe('280001020c000000');
 });
 
 describe.skipIf(!asRoot)('native socket in a namespace (needs root)', () => {
@@ -110,7 +110,7 @@ describe.skipIf(!asRoot)('native socket in a namespace (needs root)', () => {
   const call = <K extends keyof Cases>(name: K, ...args: unknown[]): Promise<Value<K>> =>
     ns.call<Value<K>>(module, name, ...args);
 
-  it('sends 100 frames in one batch and receives them in order, at most 16 a turn, with their senders', async () => {
+  it('a native socket sends 100 frames in one batch and receives them in order with their senders, at most 16 per event loop turn', async () => {
     const { sent, numbers, batches, last, eth1 } = await call('batch', 100);
     expect(sent).toBe(100);
     expect(numbers).toEqual(Array.from({ length: 101 }, (_, i) => i));
@@ -118,41 +118,41 @@ describe.skipIf(!asRoot)('native socket in a namespace (needs root)', () => {
     expect(last).toEqual({ ifindex: eth1, type: 1, length: 300, cut: true });
   });
 
-  it('goes on after ENETDOWN', async () => {
+  it('a native socket keeps receiving after ENETDOWN', async () => {
     const { errors, frames, whileDown } = await call('survivesDown');
     expect(errors).toEqual([-ERRNO.ENETDOWN]);
     expect(whileDown).toBe(-ERRNO.ENETDOWN);
     expect(frames).toBeGreaterThan(0);
   });
 
-  it('goes on after ENOBUFS; the kernel has port id 0', async () => {
+  it('a netlink socket keeps receiving after ENOBUFS, and messages from the kernel have port ID 0', async () => {
     const { errors, heardLater, portIds } = await call('survivesOverrun');
     expect(errors).toContain(-ERRNO.ENOBUFS);
     expect(heardLater).toBe(true);
     expect(portIds).toEqual([0]);
   });
 
-  it('waits for an answer in a blocking call, and no longer than asked', async () => {
+  it('a blocking receive waits for a reply, but no longer than its timeout', async () => {
     const got = await call('blockingReceive');
     expect(got).toMatchObject({ quiet: 0, sent: 32, portId: 0, family: 16, empty: -ERRNO.EAGAIN });
     expect(got.answered).toBeGreaterThan(0);
     expect(got.bytes).toBeGreaterThan(100);
   });
 
-  it('loads in several threads at once, and what they opened ends with them', async () => {
+  it("the addon loads in several threads at once, and a thread's descriptors are closed when it exits", async () => {
     const { ends, left } = await call('threads', 3);
     expect(ends).toEqual(Array.from({ length: 3 }, () => 'ended'));
     expect(left).toBe(0);
   });
 
-  it('wakes at the moment asked, at once if it is past, never if disarmed', async () => {
+  it('the native timer fires at the requested time, fires immediately if that time has passed, and never fires when disarmed', async () => {
     const { ahead, past, disarmed } = await call('timer');
     expect(ahead).toBeGreaterThanOrEqual(0);
     expect(past).toBe(true);
     expect(disarmed).toBe(null);
   });
 
-  it('says what failed in which system call', async () => {
+  it('a native socket error names the error code and the system call that failed', async () => {
     const got = await call('errors');
     expect(got.family).toEqual({ code: 'EAFNOSUPPORT', syscall: 'socket', errno: -97 });
     expect(got.bind).toEqual({ code: 'ENODEV', syscall: 'bind', errno: -19 });

@@ -1,36 +1,37 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import {
-  freshSlots,
-  nextWrite,
-  readSlots,
-  SECTOR,
-  type Slots,
-  type SlotWrite,
+  encodeNewSlotFile,
+  planSlotWrite,
+  decodeSlotFile,
+  SECTOR_BYTES,
+  type StateFileSlotPosition,
+  type StateFileSlotWrite,
 } from '../../../drivers/linux/state-slots.js';
 
-const textOf = (read: ReturnType<typeof readSlots>): string | null => ('text' in read ? read.text.toString() : null);
-const wrongOf = (read: ReturnType<typeof readSlots>): string | null => ('wrong' in read ? read.wrong : null);
+const textOf = (read: ReturnType<typeof decodeSlotFile>): string | null =>
+  'text' in read ? read.text.toString() : null;
+const readError = (read: ReturnType<typeof decodeSlotFile>): string | null => ('wrong' in read ? read.wrong : null);
 
-/** A disk, which writes sectors whole and in any order. */
+/** Simulates a disk that writes each sector atomically, but in any order. */
 class Disk {
   bytes: Buffer = Buffer.alloc(0);
-  slots: Slots = { sectors: 0, newest: 0, write: 0 };
+  slots: StateFileSlotPosition = { sectors: 0, newest: 0, write: 0 };
 
   constructor(text: string) {
-    const { bytes, slots } = freshSlots(Buffer.from(text), 1);
+    const { bytes, slots } = encodeNewSlotFile(Buffer.from(text), 1);
     this.bytes = bytes;
     this.slots = slots;
   }
 
-  planned(text: string): SlotWrite {
-    return nextWrite(this.slots, Buffer.from(text))!;
+  planned(text: string): StateFileSlotWrite {
+    return planSlotWrite(this.slots, Buffer.from(text))!;
   }
 
-  /** All of it, or only the sectors that `has` names. */
-  write({ at, bytes, slots }: SlotWrite, has: (sector: number) => boolean = () => true): void {
-    for (let from = 0; from < bytes.length; from += SECTOR)
-      if (has(from / SECTOR)) bytes.copy(this.bytes, at + from, from, from + SECTOR);
+  /** Writes all sectors, or only those for which `has` returns true. */
+  write({ at, bytes, slots }: StateFileSlotWrite, has: (sector: number) => boolean = () => true): void {
+    for (let from = 0; from < bytes.length; from += SECTOR_BYTES)
+      if (has(from / SECTOR_BYTES)) bytes.copy(this.bytes, at + from, from, from + SECTOR_BYTES);
     this.slots = slots;
   }
 
@@ -39,9 +40,9 @@ class Disk {
   }
 }
 
-describe('the slots of the durable record', () => {
-  it('have these bytes', () => {
-    const { bytes, at, slots } = freshSlots(Buffer.from('{"term":1}'), 0x010203);
+describe('the two slots of the state file', () => {
+  it('a new state file has exactly the expected byte layout', () => {
+    const { bytes, at, slots } = encodeNewSlotFile(Buffer.from('{"term":1}'), 0x010203);
     expect({ at, slots, length: bytes.length }).toEqual({
       at: 0,
       slots: { sectors: 16, newest: 0, write: 0x010203 },
@@ -58,38 +59,38 @@ describe('the slots of the durable record', () => {
       '9d870ed9615af77b0715c3848dd80765',
       Buffer.from('{"term":1}').toString('hex'),
     ]);
-    expect(bytes.subarray(58, SECTOR)).toEqual(Buffer.alloc(SECTOR - 58));
+    expect(bytes.subarray(58, SECTOR_BYTES)).toEqual(Buffer.alloc(SECTOR_BYTES - 58));
   });
 
-  it('take records by turns, each with the next number', () => {
+  it('records are written to the two slots alternately, with increasing sequence numbers', () => {
     const disk = new Disk('a');
     const second = disk.planned('b');
     expect(second).toMatchObject({ at: 8192, slots: { sectors: 16, newest: 1, write: 2 } });
-    expect(second.bytes.length).toBe(SECTOR);
+    expect(second.bytes.length).toBe(SECTOR_BYTES);
     disk.write(second);
     expect(disk.planned('c')).toMatchObject({ at: 0, slots: { newest: 0, write: 3 } });
-    expect(readSlots(disk.bytes)).toEqual({ text: Buffer.from('b'), slots: { sectors: 16, newest: 1, write: 2 } });
+    expect(decodeSlotFile(disk.bytes)).toEqual({ text: Buffer.from('b'), slots: { sectors: 16, newest: 1, write: 2 } });
   });
 
-  it('are doubled for a record that does not fit', () => {
+  it('the slot size is doubled for a record that does not fit', () => {
     const room = 16 * 464;
-    expect(nextWrite(new Disk('').slots, Buffer.alloc(room))).not.toBeNull();
-    expect(nextWrite(new Disk('').slots, Buffer.alloc(room + 1))).toBeNull();
-    const { bytes, slots } = freshSlots(Buffer.alloc(room + 1, 'x'), 9);
+    expect(planSlotWrite(new Disk('').slots, Buffer.alloc(room))).not.toBeNull();
+    expect(planSlotWrite(new Disk('').slots, Buffer.alloc(room + 1))).toBeNull();
+    const { bytes, slots } = encodeNewSlotFile(Buffer.alloc(room + 1, 'x'), 9);
     expect(slots.sectors).toBe(32);
-    expect(textOf(readSlots(bytes))).toBe('x'.repeat(room + 1));
+    expect(textOf(decodeSlotFile(bytes))).toBe('x'.repeat(room + 1));
   });
 
-  it('P2: prove nothing when the newest record was damaged after it was synced, although the other slot is whole', () => {
+  it('P2: the state file is rejected if the newest record was damaged after it was synced, even if the other slot is intact', () => {
     const disk = new Disk('a');
     disk.store('b');
     disk.bytes[8192 + 300]! ^= 1;
-    expect(wrongOf(readSlots(disk.bytes))).toBe('a checksum fails');
-    disk.bytes.fill(0, 8192, 8192 + SECTOR);
-    expect(wrongOf(readSlots(disk.bytes))).toBe('a checksum fails');
+    expect(readError(decodeSlotFile(disk.bytes))).toBe('a checksum does not match');
+    disk.bytes.fill(0, 8192, 8192 + SECTOR_BYTES);
+    expect(readError(decodeSlotFile(disk.bytes))).toBe('a checksum does not match');
   });
 
-  it('P2: prove nothing when a sector is that of another place, or of another time', () => {
+  it('P2: the state file is rejected if a sector is misplaced or is left over from an earlier write', () => {
     const long = (letter: string): string => letter.repeat(1000);
     const disk = new Disk(long('a'));
     disk.store(long('b'));
@@ -97,21 +98,21 @@ describe('the slots of the durable record', () => {
     disk.store(long('c'));
     disk.store(long('d'));
     const swapped = Buffer.from(disk.bytes);
-    disk.bytes.copy(swapped, 0, SECTOR, 2 * SECTOR);
-    expect(wrongOf(readSlots(swapped))).toBe('a checksum fails');
+    disk.bytes.copy(swapped, 0, SECTOR_BYTES, 2 * SECTOR_BYTES);
+    expect(readError(decodeSlotFile(swapped))).toBe('a checksum does not match');
     const crossed = Buffer.from(disk.bytes);
-    disk.bytes.copy(crossed, 0, 8192, 8192 + SECTOR);
-    expect(wrongOf(readSlots(crossed))).toBe('a checksum fails');
-    // Slot 0 lost a part of what it had synced before slot 1 was written.
+    disk.bytes.copy(crossed, 0, 8192, 8192 + SECTOR_BYTES);
+    expect(readError(decodeSlotFile(crossed))).toBe('a checksum does not match');
+    // Slot 0 loses part of the data that was synced before slot 1 was written.
     const lost = Buffer.from(disk.bytes);
-    early.copy(lost, SECTOR, SECTOR, 2 * SECTOR);
-    expect(wrongOf(readSlots(lost))).toBe('its records do not follow each other');
-    // Both of them.
-    early.copy(lost, 8192 + SECTOR, 8192 + SECTOR, 8192 + 2 * SECTOR);
-    expect(wrongOf(readSlots(lost))).toBe('no record in it is whole');
+    early.copy(lost, SECTOR_BYTES, SECTOR_BYTES, 2 * SECTOR_BYTES);
+    expect(readError(decodeSlotFile(lost))).toBe('the records in the file are out of sequence');
+    // Now both slots have lost data.
+    early.copy(lost, 8192 + SECTOR_BYTES, 8192 + SECTOR_BYTES, 8192 + 2 * SECTOR_BYTES);
+    expect(readError(decodeSlotFile(lost))).toBe('the file contains no complete record');
   });
 
-  it('P2: prove nothing once any byte is another one', () => {
+  it('P2: the state file is rejected if any single byte is changed', () => {
     fc.assert(
       fc.property(
         fc.array(fc.string({ maxLength: 2000 }), { minLength: 1, maxLength: 5 }),
@@ -121,16 +122,16 @@ describe('the slots of the durable record', () => {
           const disk = new Disk(first!);
           for (const text of rest) disk.store(text);
           disk.bytes[at]! ^= by;
-          expect(wrongOf(readSlots(disk.bytes))).not.toBeNull();
+          expect(readError(decodeSlotFile(disk.bytes))).not.toBeNull();
         },
       ),
     );
   });
 
-  it('P1: with the power lost within any write, again and again, hold what was synced last, or what was being written', () => {
+  it('P1: after repeated power losses during writes, the state file holds either the last synced record or the one being written', () => {
     const write = fc.record({
       text: fc.string({ maxLength: 3000, size: 'max' }),
-      // Null: it is synced. Else those sectors are on the disk when the power is gone.
+      // It is null if the write is synced. Otherwise it selects the sectors that are on the disk when the power fails.
       cut: fc.option(fc.array(fc.boolean(), { minLength: 1, maxLength: 8 })),
     });
     fc.assert(
@@ -139,18 +140,18 @@ describe('the slots of the durable record', () => {
         let synced = first;
         for (const { text, cut } of writes) {
           disk.write(disk.planned(text), (sector) => cut === null || cut[sector % cut.length] === true);
-          const read = readSlots(disk.bytes);
+          const read = decodeSlotFile(disk.bytes);
           expect([...(cut === null ? [] : [synced]), text]).toContain(textOf(read));
           synced = textOf(read)!;
-          // The next daemon knows only what it reads.
-          if (cut !== null) disk.slots = (read as { slots: Slots }).slots;
+          // The restarted daemon knows only what it reads from the disk.
+          if (cut !== null) disk.slots = (read as { slots: StateFileSlotPosition }).slots;
         }
       }),
       { numRuns: 200 },
     );
   });
 
-  it('P1: go on after a write that the disk refused half done', () => {
+  it('P1: the state file stays readable and writable after a write fails partway through', () => {
     fc.assert(
       fc.property(fc.array(fc.array(fc.boolean(), { minLength: 7, maxLength: 7 }), { maxLength: 5 }), (tries) => {
         const disk = new Disk('synced');
@@ -158,12 +159,12 @@ describe('the slots of the durable record', () => {
           const { newest } = disk.slots;
           disk.write(disk.planned(String(i).repeat(3000)), (sector) => has[sector]!);
           if (has.every(Boolean)) return;
-          // Refused: the number is used up, the slot is not the newest.
+          // The write failed, so its sequence number is used up but its slot does not become the newest.
           disk.slots = { ...disk.slots, newest };
-          expect(textOf(readSlots(disk.bytes))).toBe('synced');
+          expect(textOf(decodeSlotFile(disk.bytes))).toBe('synced');
         }
         disk.store('next');
-        expect(textOf(readSlots(disk.bytes))).toBe('next');
+        expect(textOf(decodeSlotFile(disk.bytes))).toBe('next');
       }),
     );
   });

@@ -14,9 +14,9 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import fc from 'fast-check';
 import { afterAll, afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
-import { freshSlots, SECTOR } from '../../../drivers/linux/state-slots.js';
-import { readState, StateStore, type Persisted } from '../../../drivers/linux/state-store.js';
-import { hasProgram } from '../../../src/daemon/program.js';
+import { encodeNewSlotFile, SECTOR_BYTES } from '../../../drivers/linux/state-slots.js';
+import { readDurableState, StateStore, type StateWriteCompletedInput } from '../../../drivers/linux/state-store.js';
+import { isProgramInPath } from '../../../drivers/program.js';
 import { asRoot } from './inside.js';
 
 const root = mkdtempSync(join(tmpdir(), 'baton-state-'));
@@ -25,17 +25,17 @@ afterAll(() => rmSync(root, { recursive: true, force: true }));
 let folder: string;
 let file: string;
 let made = 0;
-let told: Persisted[];
+let results: StateWriteCompletedInput[];
 beforeEach(() => {
   folder = join(root, String(made++));
   mkdirSync(folder);
   file = join(folder, 'state.record');
-  told = [];
+  results = [];
 });
 
 const opened: StateStore[] = [];
 const open = (directory = folder): StateStore => {
-  const store = new StateStore(directory, (input) => told.push(input));
+  const store = new StateStore(directory, (input) => results.push(input));
   opened.push(store);
   return store;
 };
@@ -44,26 +44,26 @@ const closeAll = async (): Promise<void> => {
 };
 afterEach(closeAll);
 
-const fileOf = (value: unknown): Buffer => freshSlots(Buffer.from(JSON.stringify(value)), 1).bytes;
-const toldOf = (id: number) => vi.waitFor(() => expect(told.at(-1)?.id).toBe(id));
+const encodeStateFile = (value: unknown): Buffer => encodeNewSlotFile(Buffer.from(JSON.stringify(value)), 1).bytes;
+const waitForPersisted = (id: number) => vi.waitFor(() => expect(results.at(-1)?.id).toBe(id));
 const record = { storageId: 'f'.repeat(32), term: 3, votedFor: null, document: { voters: { next: [] } } };
 
-describe('the durable record', () => {
-  it('is read as it was written, by its owner alone', async () => {
+describe('the durable state record', () => {
+  it('the state record is read back as it was written, and only its owner can read the file', async () => {
     open().store(1, record);
-    await toldOf(1);
-    expect(told).toEqual([{ kind: 'persisted', id: 1 }]);
-    expect(readState(folder)).toEqual({ durable: record, damaged: false });
+    await waitForPersisted(1);
+    expect(results).toEqual([{ kind: 'persisted', id: 1 }]);
+    expect(readDurableState(folder)).toEqual({ durable: record, damaged: false });
     expect(statSync(file).mode & 0o777).toBe(0o600);
     expect(readdirSync(folder)).toEqual(['state.record']);
   });
 
-  it('is none, and not damaged, where there was never one', () => {
-    expect(readState(folder)).toEqual({ durable: null, damaged: false });
+  it('a state record that was never written is reported as absent, not as damaged', () => {
+    expect(readDurableState(folder)).toEqual({ durable: null, damaged: false });
   });
 
-  it('P2: is damaged when it is empty, cut, no JSON, altered in any byte, or cannot be read', () => {
-    const bytes = fileOf(record);
+  it('P2: the state record is reported as damaged if its file is empty, truncated, malformed, altered in any byte, or unreadable', () => {
+    const bytes = encodeStateFile(record);
     for (const wrong of [
       '',
       '{}',
@@ -74,166 +74,166 @@ describe('the durable record', () => {
       JSON.stringify(record),
     ]) {
       writeFileSync(file, wrong);
-      expect(readState(folder)).toMatchObject({ durable: null, damaged: true });
+      expect(readDurableState(folder)).toMatchObject({ durable: null, damaged: true });
     }
-    for (let at = 0; at < bytes.length; at += at < SECTOR ? 7 : 331) {
+    for (let at = 0; at < bytes.length; at += at < SECTOR_BYTES ? 7 : 331) {
       const altered = Buffer.from(bytes);
       altered[at]! ^= 1;
       writeFileSync(file, altered);
-      expect(readState(folder), `byte ${at}`).toMatchObject({ durable: null, damaged: true });
+      expect(readDurableState(folder), `byte ${at}`).toMatchObject({ durable: null, damaged: true });
     }
     rmSync(file);
     mkdirSync(file);
-    expect(readState(folder)).toMatchObject({
+    expect(readDurableState(folder)).toMatchObject({
       durable: null,
       damaged: true,
       trouble: expect.stringContaining('EISDIR') as string,
     });
   });
 
-  it('survives any plain data', () => {
+  it('the state record preserves any JSON value', () => {
     fc.assert(
       fc.property(fc.jsonValue(), (value) => {
-        writeFileSync(file, fileOf(value));
-        expect(JSON.stringify(readState(folder).durable)).toBe(JSON.stringify(value));
+        writeFileSync(file, encodeStateFile(value));
+        expect(JSON.stringify(readDurableState(folder).durable)).toBe(JSON.stringify(value));
       }),
       { numRuns: 200 },
     );
   });
 
-  it('is as it was when it was asked for, although the state goes on', async () => {
+  it('the state store writes the value as it was at the time of the request, even if the object changes afterward', async () => {
     const state = { term: 1 };
     const store = open();
     store.store(1, state);
     state.term = 2;
-    await toldOf(1);
-    expect(readState(folder).durable).toEqual({ term: 1 });
+    await waitForPersisted(1);
+    expect(readDurableState(folder).durable).toEqual({ term: 1 });
   });
 
-  it('is written in order; of those that wait only the newest, which stands for the others', async () => {
+  it('the state store writes records in order, and writes only the newest of several queued records', async () => {
     const store = open();
     await store.prepare();
     for (let id = 1; id <= 50; id++) store.store(id, { term: id });
-    await toldOf(50);
-    expect(told.map(({ id }) => id)).toEqual([1, 50]);
-    expect(readState(folder).durable).toEqual({ term: 50 });
+    await waitForPersisted(50);
+    expect(results.map(({ id }) => id)).toEqual([1, 50]);
+    expect(readDurableState(folder).durable).toEqual({ term: 50 });
     store.store(51, { term: 51 });
-    await toldOf(51);
-    expect(readState(folder).durable).toEqual({ term: 51 });
+    await waitForPersisted(51);
+    expect(readDurableState(folder).durable).toEqual({ term: 51 });
   });
 
-  it('stays whole when the process died while it wrote the new one', async () => {
+  it('the state record stays intact if a process died while writing its replacement file', async () => {
     const store = open();
     store.store(1, record);
-    await toldOf(1);
-    writeFileSync(`${file}.new`, fileOf({ ...record, term: 4 }).subarray(0, 40));
-    expect(readState(folder).durable).toEqual(record);
+    await waitForPersisted(1);
+    writeFileSync(`${file}.new`, encodeStateFile({ ...record, term: 4 }).subarray(0, 40));
+    expect(readDurableState(folder).durable).toEqual(record);
     store.store(2, { ...record, term: 5 });
-    await toldOf(2);
-    expect(readState(folder).durable).toEqual({ ...record, term: 5 });
+    await waitForPersisted(2);
+    expect(readDurableState(folder).durable).toEqual({ ...record, term: 5 });
   });
 
-  it('says why it could not be stored, and goes on with the next', async () => {
+  it('the state store reports why a write failed, and the next write can succeed', async () => {
     const store = open(join(folder, 'sub'));
     store.store(1, record);
-    await toldOf(1);
-    expect(told[0]).toMatchObject({
+    await waitForPersisted(1);
+    expect(results[0]).toMatchObject({
       id: 1,
       failed: { code: 'ENOENT', text: expect.stringContaining('sub') as string },
     });
     mkdirSync(join(folder, 'sub'));
     store.store(2, record);
-    await toldOf(2);
-    expect(told[1]).toEqual({ kind: 'persisted', id: 2 });
+    await waitForPersisted(2);
+    expect(results[1]).toEqual({ kind: 'persisted', id: 2 });
   });
 
-  it('never follows a link that somebody laid', async () => {
+  it('the state store never writes through a symbolic link', async () => {
     writeFileSync(join(root, 'precious'), 'untouched');
     symlinkSync(join(root, 'precious'), `${file}.new`);
     const store = open();
     store.store(1, record);
-    await toldOf(1);
-    expect(told[0]?.failed?.code).toBe('ELOOP');
+    await waitForPersisted(1);
+    expect(results[0]?.failed?.code).toBe('ELOOP');
     expect(readFileSync(join(root, 'precious'), 'utf8')).toBe('untouched');
     rmSync(`${file}.new`);
-    writeFileSync(join(root, 'precious'), fileOf(record));
+    writeFileSync(join(root, 'precious'), encodeStateFile(record));
     symlinkSync(join(root, 'precious'), file);
     store.store(2, { ...record, term: 8 });
-    await toldOf(2);
-    expect(readFileSync(join(root, 'precious'))).toEqual(fileOf(record));
-    expect(readState(folder).durable).toEqual({ ...record, term: 8 });
+    await waitForPersisted(2);
+    expect(readFileSync(join(root, 'precious'))).toEqual(encodeStateFile(record));
+    expect(readDurableState(folder).durable).toEqual({ ...record, term: 8 });
   });
 
-  it('goes on in the same file, from daemon to daemon', async () => {
+  it('the state store keeps using the same file across daemon restarts', async () => {
     open().store(1, { term: 0 });
-    await toldOf(1);
+    await waitForPersisted(1);
     const { ino } = statSync(file);
     for (let term = 1; term <= 5; term++) {
       await closeAll();
       const store = open();
       store.store(2 * term, { term });
-      await toldOf(2 * term);
+      await waitForPersisted(2 * term);
       store.store(2 * term + 1, { term, more: true });
-      await toldOf(2 * term + 1);
-      expect(readState(folder).durable).toEqual({ term, more: true });
+      await waitForPersisted(2 * term + 1);
+      expect(readDurableState(folder).durable).toEqual({ term, more: true });
     }
     expect(statSync(file).ino).toBe(ino);
   });
 
-  it('moves to a larger file when it has outgrown its own, and stays there', async () => {
+  it('the state store moves to a larger file when a record outgrows the current one, and does not shrink back', async () => {
     const store = open();
     store.store(1, record);
-    await toldOf(1);
+    await waitForPersisted(1);
     const { size } = statSync(file);
     store.store(2, { ...record, ballast: 'x'.repeat(50_000) });
-    await toldOf(2);
+    await waitForPersisted(2);
     expect(statSync(file).size).toBeGreaterThan(2 * 50_000);
     store.store(3, record);
-    await toldOf(3);
-    expect(readState(folder).durable).toEqual(record);
+    await waitForPersisted(3);
+    expect(readDurableState(folder).durable).toEqual(record);
     expect(statSync(file).size).toBeGreaterThan(size);
   });
 
-  it('gets a new file where somebody removed the old one, or put another in its place', async () => {
+  it('the state store creates a new file if its file was deleted or replaced', async () => {
     const store = open();
     store.store(1, record);
-    await toldOf(1);
+    await waitForPersisted(1);
     rmSync(file);
     store.store(2, { ...record, term: 7 });
-    await toldOf(2);
-    expect(readState(folder).durable).toEqual({ ...record, term: 7 });
+    await waitForPersisted(2);
+    expect(readDurableState(folder).durable).toEqual({ ...record, term: 7 });
     rmSync(file);
     writeFileSync(file, 'not ours');
     store.store(3, { ...record, term: 8 });
-    await toldOf(3);
-    expect(readState(folder).durable).toEqual({ ...record, term: 8 });
+    await waitForPersisted(3);
+    expect(readDurableState(folder).durable).toEqual({ ...record, term: 8 });
   });
 
-  it('P2: is replaced where it was damaged', async () => {
+  it('P2: a damaged state file is replaced by the next write', async () => {
     writeFileSync(file, 'not a record');
     open().store(1, record);
-    await toldOf(1);
-    expect(readState(folder)).toEqual({ durable: record, damaged: false });
+    await waitForPersisted(1);
+    expect(readDurableState(folder)).toEqual({ durable: record, damaged: false });
   });
 });
 
-describe.skipIf(!asRoot)('the durable record on a file system of its own (needs root)', () => {
-  it('on a full disk the old one stays, and ENOSPC is told', async () => {
+describe.skipIf(!asRoot)('the durable state record on a dedicated file system (needs root)', () => {
+  it('on a full disk, the state store reports ENOSPC and keeps the previous record', async () => {
     execFileSync('mount', ['-t', 'tmpfs', '-o', 'size=64k', 'baton-state', folder]);
     try {
       const store = open();
       store.store(1, record);
-      await toldOf(1);
+      await waitForPersisted(1);
       store.store(2, { ...record, ballast: 'x'.repeat(100_000) });
-      await toldOf(2);
-      expect(told[1]?.failed?.code).toBe('ENOSPC');
-      expect(readState(folder).durable).toEqual(record);
+      await waitForPersisted(2);
+      expect(results[1]?.failed?.code).toBe('ENOSPC');
+      expect(readDurableState(folder).durable).toEqual(record);
       expect(() => writeFileSync(join(folder, 'filler'), Buffer.alloc(1 << 16))).toThrow('ENOSPC');
       store.store(3, { ...record, term: 9 });
-      await toldOf(3);
-      // What it has it has: a record of the same size needs no room.
-      expect(told[2]).toEqual({ kind: 'persisted', id: 3 });
-      expect(readState(folder).durable).toEqual({ ...record, term: 9 });
+      await waitForPersisted(3);
+      // The slots are already allocated, so a record of the same size needs no free space.
+      expect(results[2]).toEqual({ kind: 'persisted', id: 3 });
+      expect(readDurableState(folder).durable).toEqual({ ...record, term: 9 });
       expect(readdirSync(folder).sort()).toEqual(['filler', 'state.record']);
       await closeAll();
     } finally {
@@ -241,37 +241,40 @@ describe.skipIf(!asRoot)('the durable record on a file system of its own (needs 
     }
   });
 
-  it('on a read-only file system EROFS is told', async () => {
+  it('the state store reports EROFS on a read-only file system', async () => {
     execFileSync('mount', ['-t', 'tmpfs', '-o', 'ro', 'baton-state', folder]);
     try {
       open().store(1, record);
-      await toldOf(1);
-      expect(told[0]?.failed?.code).toBe('EROFS');
+      await waitForPersisted(1);
+      expect(results[0]?.failed?.code).toBe('EROFS');
       await closeAll();
     } finally {
       execFileSync('umount', [folder]);
     }
   });
 
-  it('on a file system that has become read-only EROFS is told, and the record is still read', async () => {
+  it('after the file system is remounted read-only, writes report EROFS and the state record can still be read', async () => {
     execFileSync('mount', ['-t', 'tmpfs', '-o', 'size=64k', 'baton-state', folder]);
     try {
       open().store(1, record);
-      await toldOf(1);
+      await waitForPersisted(1);
       await closeAll();
       execFileSync('mount', ['-o', 'remount,ro', folder]);
-      expect(readState(folder)).toEqual({ durable: record, damaged: false });
+      expect(readDurableState(folder)).toEqual({ durable: record, damaged: false });
       open().store(2, { ...record, term: 9 });
-      await toldOf(2);
-      expect(told[1]?.failed?.code).toBe('EROFS');
-      expect(readState(folder).durable).toEqual(record);
+      await waitForPersisted(2);
+      expect(results[1]?.failed?.code).toBe('EROFS');
+      expect(readDurableState(folder).durable).toEqual(record);
       await closeAll();
     } finally {
       execFileSync('umount', [folder]);
     }
   });
 
-  /** The system calls of two records in a process of its own, which is killed at one of them. */
+  /**
+   * Returns the system calls of a separate process that stores two records. `inject` kills the process at one of the
+   * calls.
+   */
   const traced = (inject?: string): string[] => {
     const log = join(folder, '..', `strace-${made}`);
     const beside = (name: string): string => fileURLToPath(new URL(name, import.meta.url));
@@ -282,22 +285,22 @@ describe.skipIf(!asRoot)('the durable record on a file system of its own (needs 
       'trace=openat,write,pwrite64,fsync,fdatasync,rename',
       ...(inject ? ['-e', `inject=${inject}`] : []),
     ];
-    // One thread in the pool: strace counts calls by thread.
+    // The thread pool is limited to one thread, because strace counts calls per thread.
     const env = { ...process.env, UV_THREADPOOL_SIZE: '1' };
     spawnSync('strace', ['-f', '-qq', '-y', '-o', log, ...trace, ...node, ...call], { env });
     const lines = readFileSync(log, 'utf8').split('\n');
     return lines.filter((line) => line.includes(folder)).flatMap((line) => /^\d+ +(\w+)\(/.exec(line)?.slice(1) ?? []);
   };
 
-  it.skipIf(!hasProgram('strace'))(
-    'gets a file that is written, synced, renamed, and its directory synced; then it is overwritten in place',
+  it.skipIf(!isProgramInPath('strace'))(
+    'the state store creates its file by write, fsync, rename and directory fsync, and afterward overwrites it in place',
     () => {
       const first = ['openat', 'openat', 'pwrite64', 'fsync', 'rename', 'openat', 'fsync'];
       expect(traced()).toEqual([...first, 'pwrite64']);
-      expect(readState(folder).durable).toEqual({ term: 2 });
-      // As a daemon does that starts again: the same once more, then the new ones.
+      expect(readDurableState(folder).durable).toEqual({ term: 2 });
+      // A restarted daemon first rewrites the existing record, and then writes the new ones.
       expect(traced()).toEqual(['openat', 'pwrite64', 'pwrite64', 'pwrite64']);
-      expect(readState(folder).durable).toEqual({ term: 2 });
+      expect(readDurableState(folder).durable).toEqual({ term: 2 });
       const opened = readFileSync(join(folder, '..', `strace-${made}`), 'utf8').split('\n');
       expect(opened.find((line) => line.includes('state.record'))).toMatch(/O_RDWR\|O_DSYNC\|O_NOFOLLOW/);
     },
@@ -309,10 +312,10 @@ describe.skipIf(!asRoot)('the durable record on a file system of its own (needs 
     ['pwrite64:signal=KILL:when=2', 2],
     ['rename:signal=KILL:when=1', 1],
   ])(
-    'killed at %s, the old or the new one is whole',
+    'either the old or the new state record is intact after the process is killed at %s',
     (inject, latest) => {
       traced(inject);
-      const found = readState(folder);
+      const found = readDurableState(folder);
       expect(found.damaged).toBe(false);
       expect([null, 1, latest]).toContain((found.durable as { term: number } | null)?.term ?? null);
       if (latest > 1) expect(found.durable).not.toBeNull();

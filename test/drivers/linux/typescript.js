@@ -1,7 +1,7 @@
 /**
- * `node --import ./typescript.js script.ts` runs TypeScript as it stands, in worker threads too: each import of `x.js` that
- * is `x.ts` is transpiled when loaded, once for all such processes. For tests that need a process of their own (another network
- * namespace).
+ * `node --import ./typescript.js script.ts` runs TypeScript without a build, including in worker threads. Each import
+ * of `x.js` for which `x.ts` exists is transpiled on load, and the result is cached for all such processes. Tests use
+ * this when they need a separate process, such as one in another network namespace.
  */
 import { createHash } from 'node:crypto';
 import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
@@ -27,7 +27,10 @@ export async function load(url, context, next) {
   return { format: 'module', source: await transpiled(path, readFileSync(path, 'utf8')), shortCircuit: true };
 }
 
-/** TypeScript itself takes longer to load than all else. */
+/**
+ * Returns the transpiled source, from the cache if possible, because loading the TypeScript compiler takes longer than
+ * everything else.
+ */
 async function transpiled(path, text) {
   const cached = `${CACHE}${createHash('sha256').update(`${path}\n${text}`).digest('hex')}.js`;
   if (existsSync(cached)) return readFileSync(cached, 'utf8');

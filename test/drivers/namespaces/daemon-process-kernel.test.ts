@@ -1,12 +1,12 @@
 import { existsSync } from 'node:fs';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { NamespacesLab } from '../../../drivers/namespaces/lab.js';
-import { attempt } from '../../../drivers/namespaces/shell.js';
-import { parseFault, scenarioSchema, type Scenario } from '../../../src/drill/scenario.js';
-import { hasProgram } from '../../../src/daemon/program.js';
+import { runUnchecked } from '../../../drivers/namespaces/shell.js';
+import { parseFault, scenarioSchema, type Scenario } from '../../../drivers/scenario/scenario.js';
+import { isProgramInPath } from '../../../drivers/program.js';
 import { asRoot } from '../linux/inside.js';
 
-const cannot = !asRoot || !existsSync(new URL('../../../dist/src/cli/commands', import.meta.url));
+const cannotRun = !asRoot || !existsSync(new URL('../../../dist/src/cli/commands', import.meta.url));
 
 function scenario(cluster: Record<string, unknown> = {}): Scenario {
   const parsed = scenarioSchema.parse({
@@ -23,15 +23,15 @@ function scenario(cluster: Record<string, unknown> = {}): Scenario {
   return { ...parsed, name: 'one-node' };
 }
 
-/** What this process started and what is still there. */
+/** Returns the PIDs of the processes that are still running in alpha's namespace. */
 async function daemonsOf(lab: NamespacesLab): Promise<string[]> {
-  return (await attempt('ip', ['netns', 'pids', lab.namespaceOf('alpha')])).stdout.split(/\s+/).filter(Boolean);
+  return (await runUnchecked('ip', ['netns', 'pids', lab.namespaceOf('alpha')])).stdout.split(/\s+/).filter(Boolean);
 }
 
-describe.skipIf(cannot)('a daemon in the kernel lab (needs root and a built dist)', () => {
+describe.skipIf(cannotRun)('a daemon in the network namespace lab (needs root and a built dist)', () => {
   let lab: NamespacesLab;
-  const strike = (fault: string): Promise<void> => lab.inflict(parseFault(fault));
-  const heal = (fault: string): Promise<void> => lab.heal(parseFault(fault));
+  const inject = (fault: string): Promise<void> => lab.injectFault(parseFault(fault));
+  const heal = (fault: string): Promise<void> => lab.clearFault(parseFault(fault));
   const starts = (): number => lab.journal().filter((entry) => entry.event === 'node-started').length;
   const untilStarts = async (n: number): Promise<void> => {
     const deadline = performance.now() + 5000;
@@ -44,56 +44,61 @@ describe.skipIf(cannot)('a daemon in the kernel lab (needs root and a built dist
   });
   afterEach(() => lab.destroy());
 
-  it('starts, answers, is killed, stopped and restarted, and tells its journal once', async () => {
+  it('the lab can start, query, kill, stop, restart and freeze a daemon, and collects each event log entry once', async () => {
     await lab.build(scenario());
     await lab.startDaemon('alpha');
     lab.begin();
     expect(await lab.status('alpha')).toMatchObject({ node: 'alpha', cluster: 'drill' });
     await untilStarts(1);
-    // It began before the drill did, on the same clock.
+    // The daemon started before the scenario run did, and both use the same clock.
     expect(lab.journal()[0]!.at).toBeLessThanOrEqual(0);
     expect(lab.journal()[0]!.at).toBeGreaterThan(-30_000);
 
-    await strike('kill alpha');
+    await inject('kill alpha');
     expect([await lab.status('alpha'), await daemonsOf(lab)]).toEqual([null, []]);
     await heal('kill alpha');
     await untilStarts(2);
-    await strike('restart alpha');
+    await inject('restart alpha');
     await untilStarts(3);
     expect(await lab.status('alpha')).not.toBeNull();
-    await strike('stop alpha');
+    await inject('stop alpha');
     expect([await lab.status('alpha'), await daemonsOf(lab)]).toEqual([null, []]);
     await heal('stop alpha');
     await untilStarts(4);
 
-    await strike('freeze alpha');
-    expect((await attempt('ps', ['-o', 'state=', '-p', (await daemonsOf(lab))[0]!])).stdout.trim()).toBe('T');
+    await inject('freeze alpha');
+    expect((await runUnchecked('ps', ['-o', 'state=', '-p', (await daemonsOf(lab))[0]!])).stdout.trim()).toBe('T');
     await heal('freeze alpha');
     expect(await lab.status('alpha')).not.toBeNull();
   });
 
-  it.skipIf(!hasProgram('strace'))('kills it at a change of the hands, and says when there was none', async () => {
-    await lab.build(scenario());
-    await lab.startDaemon('alpha');
-    await strike('kill-at alpha 1');
-    await strike('remove-address alpha 10.77.0.1');
-    const deadline = performance.now() + 5000;
-    while ((await lab.status('alpha')) !== null && performance.now() < deadline) await lab.runUntil(lab.now() + 50);
-    expect(await daemonsOf(lab)).toEqual([]);
-    await heal('kill-at alpha 1');
-    await strike('kill-at alpha 99');
-    await expect(heal('kill-at alpha 99')).rejects.toThrow('alpha lives: its hands sent fewer than 99 messages');
-    expect(await lab.status('alpha')).not.toBeNull();
-  });
+  it.skipIf(!isProgramInPath('strace'))(
+    'the `kill-at` fault kills the daemon at a given netlink message, and reports if that message was never sent',
+    async () => {
+      await lab.build(scenario());
+      await lab.startDaemon('alpha');
+      await inject('kill-at alpha 1');
+      await inject('remove-address alpha 10.77.0.1');
+      const deadline = performance.now() + 5000;
+      while ((await lab.status('alpha')) !== null && performance.now() < deadline) await lab.runUntil(lab.now() + 50);
+      expect(await daemonsOf(lab)).toEqual([]);
+      await heal('kill-at alpha 1');
+      await inject('kill-at alpha 99');
+      await expect(heal('kill-at alpha 99')).rejects.toThrow(
+        'batond on alpha was not killed, because it sent fewer than 99 netlink messages',
+      );
+      expect(await lab.status('alpha')).not.toBeNull();
+    },
+  );
 
-  it('obeys an operator, and says why it does not start', async () => {
+  it('the lab runs operator commands against a daemon, and reports why a daemon fails to start', async () => {
     await lab.build(scenario());
     await lab.startDaemon('alpha');
-    expect(await lab.operate('alpha', ['status', '--json'])).toMatchObject({ code: 0, stderr: '' });
-    expect(await lab.operate('alpha', ['no-such-word'])).not.toMatchObject({ code: 0 });
+    expect(await lab.runCommand('alpha', ['status', '--json'])).toMatchObject({ code: 0, stderr: '' });
+    expect(await lab.runCommand('alpha', ['no-such-word'])).not.toMatchObject({ code: 0 });
     await lab.destroy();
     lab = new NamespacesLab();
     await lab.build(scenario({ colour: 'blue' }));
-    await expect(lab.startDaemon('alpha')).rejects.toThrow(/alpha: batond ended at its start\n[^]*colour/);
+    await expect(lab.startDaemon('alpha')).rejects.toThrow(/alpha: batond exited during startup\n[^]*colour/);
   });
 });

@@ -1,9 +1,9 @@
-import { readFileSync, readdirSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
-import { planWiring } from '../../../drivers/namespaces/wiring.js';
+import { planCabling } from '../../../drivers/namespaces/wiring.js';
 import { parseRoute } from '../../../drivers/route-text.js';
-import { listScenarios, loadScenario, scenarioDirectory } from '../../../src/drill/load.js';
-import { parseFault, type Fault } from '../../../src/drill/scenario.js';
+import { listScenarios, loadScenario, scenarioDirectory, scenarioPath } from '../../../src/simulation/load.js';
+import { parseFault, type Fault } from '../../../drivers/scenario/scenario.js';
 
 const names = listScenarios();
 const scenarios = names.map(loadScenario);
@@ -14,7 +14,7 @@ function faultsOf(scenario: (typeof scenarios)[number]): Fault[] {
   );
 }
 
-/** NICs that a story names in its expectations. */
+/** Returns the NICs that a scenario names in its expectations. */
 function nicsNamed(scenario: (typeof scenarios)[number]): string[] {
   return scenario.steps.flatMap(({ expect: e }) => [
     ...Object.values(e?.carried ?? {}),
@@ -22,34 +22,33 @@ function nicsNamed(scenario: (typeof scenarios)[number]): string[] {
   ]);
 }
 
-describe('every scenario that comes with baton', () => {
-  it('is listed in the README, and no other', () => {
+describe('the scenarios that ship with baton', () => {
+  it('the scenario README lists exactly the scenarios that ship with baton', () => {
     const readme = readFileSync(`${scenarioDirectory()}README.md`, 'utf8');
-    const listed = [...readme.matchAll(/\[([a-z0-9-]+)\]\(\1\.yaml\)/g)].map((match) => match[1]).sort();
+    const listed = [...readme.matchAll(/\[([a-z0-9-]+)\]\([a-z-]+\/\1\.yaml\)/g)].map((match) => match[1]).sort();
     expect(listed).toEqual(names);
   });
 
-  it('has its title in the README', () => {
+  it('the title of every scenario appears in the README', () => {
     const readme = readFileSync(`${scenarioDirectory()}README.md`, 'utf8');
     for (const { name, title } of scenarios) expect(readme, name).toContain(title);
   });
 
-  it('draws its topology on top', () => {
-    for (const file of readdirSync(scenarioDirectory()).filter((f) => f.endsWith('.yaml')))
-      expect(readFileSync(scenarioDirectory() + file, 'utf8'), file).toMatch(/^#[^]*[─│][^]*\ntitle: /);
+  it('every scenario file starts with a diagram of its topology', () => {
+    for (const name of names) expect(readFileSync(scenarioPath(name), 'utf8'), name).toMatch(/^#[^]*[─│][^]*\ntitle: /);
   });
 
-  it('together they deal every blow that the language knows', () => {
+  it('every fault type of the scenario language is used by at least one scenario', () => {
     const dealt = new Set(scenarios.flatMap(faultsOf).map((fault) => fault.fault));
     const known = /known: (.*)$/.exec(unknownFault())![1]!.split(', ');
     expect([...dealt].sort()).toEqual(known.sort());
   });
 
   it.each(scenarios.map((scenario) => [scenario.name, scenario] as const))(
-    '%s fits its own topology',
+    'the steps of scenario %s are consistent with its topology and duration',
     (_name, scenario) => {
       const { topology } = scenario;
-      const wiring = planWiring(topology);
+      const wiring = planCabling(topology);
       const lags = Object.entries(topology.lags).flatMap(([node, own]) =>
         Object.keys(own).map((lag) => `${node}.${lag}`),
       );

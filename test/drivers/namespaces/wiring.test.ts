@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { cableAt, planWiring, portsOf } from '../../../drivers/namespaces/wiring.js';
-import { scenarioSchema, type Scenario } from '../../../src/drill/scenario.js';
+import { cableAtNic, planCabling, switchPorts } from '../../../drivers/namespaces/wiring.js';
+import { scenarioSchema, type Scenario } from '../../../drivers/scenario/scenario.js';
 
 function topology(changes: Record<string, unknown> = {}): Scenario['topology'] {
   return scenarioSchema.shape.topology.parse({
@@ -12,24 +12,24 @@ function topology(changes: Record<string, unknown> = {}): Scenario['topology'] {
   });
 }
 
-describe('the plan of a network', () => {
-  it('gives every end of every cable a port of its own and every NIC a MAC of its own', () => {
-    const wiring = planWiring(topology());
+describe("the lab's wiring plan", () => {
+  it('the wiring plan gives each cable end its own switch port and each NIC its own MAC', () => {
+    const wiring = planCabling(topology());
     const ends = [...wiring.cables.map((c) => c.port), ...wiring.trunks.flatMap((t) => t.ends)];
     expect(new Set(ends.map((port) => `${port.switch}.${port.name}`)).size).toBe(6);
     expect(new Set(wiring.cables.map((c) => c.mac)).size).toBe(4);
-    expect(portsOf(wiring, 'left')).toHaveLength(4);
-    expect(portsOf(wiring, 'right')).toHaveLength(2);
+    expect(switchPorts(wiring, 'left')).toHaveLength(4);
+    expect(switchPorts(wiring, 'right')).toHaveLength(2);
   });
 
   it.each(['plain', 'physical'] as const)(
-    '%s cards: no number is given twice in a namespace, and both ends are equal only where they must be',
+    'with %s NICs, ifindexes are unique within a namespace, and both ends of a cable share one only if the NIC is physical',
     (cards) => {
-      const wiring = planWiring(topology({ cards }));
+      const wiring = planCabling(topology({ cards }));
       for (const cable of wiring.cables) expect(cable.ifindex === cable.port.ifindex).toBe(cards === 'physical');
       for (const { ends } of wiring.trunks) expect(ends[0].ifindex).not.toBe(ends[1].ifindex);
       for (const name of wiring.switches) {
-        const numbers = portsOf(wiring, name).map((port) => port.ifindex);
+        const numbers = switchPorts(wiring, name).map((port) => port.ifindex);
         expect(new Set(numbers).size).toBe(numbers.length);
       }
     },
@@ -38,13 +38,15 @@ describe('the plan of a network', () => {
   it.each([
     [{ trunks: ['left-middle'] }, /trunk left-middle: there is no switch "middle"/],
     [{ nodes: { alpha: { eth0: 'attic' } } }, /alpha.eth0: there is no switch "attic"/],
-    [{ nodes: { left: { eth0: 'left' } } }, /"left" names two things/],
-  ])('refuses %j', (changes, message) => expect(() => planWiring(topology(changes))).toThrow(message));
+    [{ nodes: { left: { eth0: 'left' } } }, /"left" is used twice/],
+  ])('the wiring plan rejects the invalid topology %j', (changes, message) =>
+    expect(() => planCabling(topology(changes))).toThrow(message),
+  );
 
-  it('names a NIC or switch that is not there', () => {
-    const wiring = planWiring(topology());
-    expect(cableAt(wiring, { node: 'beta', nic: 'eth0' }).port.switch).toBe('left');
-    expect(() => cableAt(wiring, { node: 'beta', nic: 'eth1' })).toThrow('no NIC beta.eth1');
-    expect(() => portsOf(wiring, 'attic')).toThrow('no switch "attic"');
+  it('looking up a missing NIC or switch throws an error that names it', () => {
+    const wiring = planCabling(topology());
+    expect(cableAtNic(wiring, { node: 'beta', nic: 'eth0' }).port.switch).toBe('left');
+    expect(() => cableAtNic(wiring, { node: 'beta', nic: 'eth1' })).toThrow('no interface beta.eth1');
+    expect(() => switchPorts(wiring, 'attic')).toThrow('no switch "attic"');
   });
 });

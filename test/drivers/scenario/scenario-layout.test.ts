@@ -1,20 +1,22 @@
-/** What stands in a drill, as pictures draw it. */
+/** Tests the topology of a scenario as HTML reports draw it. */
 import { expect, it } from 'vitest';
-import { loadScenario } from '../../src/drill/load.js';
-import { settingOf } from '../../src/drill/setting.js';
+import { loadScenario } from '../../../src/simulation/load.js';
+import { describeScenarioLayout } from '../../../drivers/scenario/scenario-layout.js';
 
-it('a cluster file that is half written is drawn as far as it goes', () => {
+it('the report topology includes whatever an incomplete configuration defines', () => {
   const scenario = loadScenario('cable-pulled');
   const cluster = { nodes: { alpha: { public: null } }, packages: { web: null } };
-  expect(settingOf({ ...scenario, cluster })).toMatchObject({ packages: [{ name: 'web', nodes: [], addresses: [] }] });
+  expect(describeScenarioLayout({ ...scenario, cluster })).toMatchObject({
+    packages: [{ name: 'web', nodes: [], addresses: [] }],
+  });
 });
 
 it.each([
   ['left-right', ['left', 'right']],
   ['rack-1-core', ['rack-1', 'core']],
   ['core-rack-1', ['core', 'rack-1']],
-])('the trunk %s joins %j', (name, ends) => {
+])('the trunk name %s resolves to the switches %j', (name, ends) => {
   const scenario = loadScenario('cable-pulled');
   const topology = { ...scenario.topology, switches: ['left', 'right', 'core', 'rack-1'], trunks: [name] };
-  expect(settingOf({ ...scenario, topology }).trunks).toEqual([{ name, ends }]);
+  expect(describeScenarioLayout({ ...scenario, topology }).trunks).toEqual([{ name, ends }]);
 });

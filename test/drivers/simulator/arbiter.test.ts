@@ -1,12 +1,12 @@
-/** The simulated etcd: compare-and-swap on one key over the network, as the real one is used. */
+/** Tests the simulated etcd, which offers compare-and-swap on one key over the network, as baton uses the real one. */
 import { beforeEach, expect, test } from 'vitest';
 import { addAddress } from '../../../drivers/simulator/addresses.js';
 import { Arbiter } from '../../../drivers/simulator/arbiter.js';
-import { ArbiterCalls } from '../../../drivers/simulator/arbiter-calls.js';
+import { SimulatedEtcdClient } from '../../../drivers/simulator/arbiter-calls.js';
 import { Bridge } from '../../../drivers/simulator/bridge.js';
 import { Host } from '../../../drivers/simulator/host.js';
-import { World } from '../../../drivers/simulator/wire.js';
-import type { ArbiterAnswer, ArbiterRecord, ArbiterRequest } from '../../../src/membership/arbiter-record.js';
+import { SimulationEnvironment } from '../../../drivers/simulator/wire.js';
+import type { ArbiterAnswer, ArbiterRecord, ArbiterRequest } from '../../../src/core/membership/arbiter-record.js';
 
 const WITHIN_MS = 1000;
 const RECORD: ArbiterRecord = {
@@ -23,12 +23,12 @@ const RECORD: ArbiterRecord = {
   beat: 0,
 };
 
-let world: World;
+let world: SimulationEnvironment;
 let node: Host;
 let arbiter: Arbiter;
-let calls: ArbiterCalls;
+let calls: SimulatedEtcdClient;
 
-function raise(name: string, n: number, bridge: Bridge): Host {
+function createHost(name: string, n: number, bridge: Bridge): Host {
   const host = new Host(world, name);
   const nic = host.plug('eth0', `02:00:00:00:00:0${n}`, bridge.port(), false);
   addAddress(host, nic, { family: 4, local: `10.77.0.${n}`, prefixLength: 24, scope: 0, flags: 0 });
@@ -43,15 +43,15 @@ function ask(request: ArbiterRequest): ArbiterAnswer {
 }
 
 beforeEach(() => {
-  world = new World(1);
+  world = new SimulationEnvironment(1);
   const bridge = new Bridge(world, 'sw');
-  node = raise('alpha', 1, bridge);
-  arbiter = new Arbiter(raise('etcd', 9, bridge));
-  calls = new ArbiterCalls(node, '10.77.0.9', 'alpha 1');
-  node.onUdp = (_, { content }) => calls.hear(content);
+  node = createHost('alpha', 1, bridge);
+  arbiter = new Arbiter(createHost('etcd', 9, bridge));
+  calls = new SimulatedEtcdClient(node, '10.77.0.9', 'alpha 1');
+  node.onUdp = (_, { content }) => calls.receive(content);
 });
 
-test('a missing key is said to be missing, by read and write; it is created once', () => {
+test('the simulated etcd reports a missing key to reads and writes, and creates the key only once', () => {
   expect(ask({ ask: 'read' })).toEqual({ outcome: 'missing' });
   expect(ask({ ask: 'write', expect: { created: '1', modified: '1' }, record: RECORD })).toEqual({
     outcome: 'missing',
@@ -61,7 +61,7 @@ test('a missing key is said to be missing, by read and write; it is created once
   expect(ask({ ask: 'create', record: { ...RECORD, term: 9 } })).toEqual({ ...created, outcome: 'refused' });
 });
 
-test('a write is done only on the state that it expects, and moves the stamp on', () => {
+test('the simulated etcd applies a write only at the expected revision, and then advances the revision', () => {
   const created = ask({ ask: 'create', record: RECORD });
   if (created.outcome !== 'done') throw new Error(created.outcome);
   const written = ask({ ask: 'write', expect: created.stamp, record: { ...RECORD, beat: 1 } });
@@ -70,7 +70,7 @@ test('a write is done only on the state that it expects, and moves the stamp on'
   expect(again).toEqual({ ...written, outcome: 'refused' });
 });
 
-test('no answer in time is unknown; a frozen one does late what it was asked', () => {
+test('a request to a frozen simulated etcd times out as unknown, and is applied after the etcd resumes', () => {
   arbiter.freeze();
   expect(ask({ ask: 'create', record: RECORD })).toMatchObject({ outcome: 'unknown' });
   expect(arbiter.record).toBeNull();
@@ -79,7 +79,7 @@ test('no answer in time is unknown; a frozen one does late what it was asked', (
   expect(arbiter.record).toEqual(RECORD);
 });
 
-test('stopped, it keeps its data; forgotten, they are gone', () => {
+test('the simulated etcd keeps its data across a restart, and loses it after `forget`', () => {
   ask({ ask: 'create', record: RECORD });
   arbiter.stop();
   expect(ask({ ask: 'read' })).toMatchObject({ outcome: 'unknown' });
@@ -89,7 +89,7 @@ test('stopped, it keeps its data; forgotten, they are gone', () => {
   expect(ask({ ask: 'read' })).toEqual({ outcome: 'missing' });
 });
 
-test('a lost request is sent again, and done once', () => {
+test('a lost request to the simulated etcd is retransmitted and applied only once', () => {
   const { cable } = node.nics.get('eth0')!;
   ask({ ask: 'read' });
   cable!.lose(60);

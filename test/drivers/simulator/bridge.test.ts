@@ -1,24 +1,24 @@
-/** Learning, staleness and flooding of the simulated bridge, and the faults of its cables. */
+/** Tests MAC learning, aging and flooding in the simulated bridge, and faults on its cables. */
 import { beforeEach, describe, expect, test } from 'vitest';
-import { Bridge, trunk, type Port } from '../../../drivers/simulator/bridge.js';
+import { Bridge, connectBridgesWithTrunk, type Port } from '../../../drivers/simulator/bridge.js';
 import { Cable, type CableEnd } from '../../../drivers/simulator/cable.js';
-import { World, type Frame } from '../../../drivers/simulator/wire.js';
-import { BROADCAST } from '../../../src/frame/mac.js';
+import { SimulationEnvironment, type Frame } from '../../../drivers/simulator/wire.js';
+import { BROADCAST_MAC } from '../../../src/core/wire/mac.js';
 
-/** A plug that writes down what it hears. */
+/** An endpoint on a cable that records the frames it receives. */
 class Plug implements CableEnd {
   readonly mac: string;
-  readonly heard: string[] = [];
+  readonly received: string[] = [];
   readonly cable: Cable;
   readonly port: Port;
   carrier = false;
 
-  constructor(world: World, bridge: Bridge, mac: string) {
+  constructor(world: SimulationEnvironment, bridge: Bridge, mac: string) {
     this.mac = mac;
     this.port = bridge.port();
     this.cable = new Cable(world, mac, this, this.port);
     this.port.cable = this.cable;
-    this.cable.look();
+    this.cable.updateCarrier();
   }
 
   powered(): boolean {
@@ -30,15 +30,15 @@ class Plug implements CableEnd {
   }
 
   receive(frame: Frame): void {
-    this.heard.push(`${frame.source}>${frame.destination}`);
+    this.received.push(`${frame.source}>${frame.destination}`);
   }
 
-  say(destination: string, source = this.mac): void {
+  sendTo(destination: string, source = this.mac): void {
     this.cable.send(this, { destination, source, etherType: 0x0800, bytes: new Uint8Array(0) }, 0);
   }
 }
 
-let world: World;
+let world: SimulationEnvironment;
 let left: Bridge;
 let right: Bridge;
 let cable: Cable;
@@ -46,123 +46,129 @@ let a: Plug;
 let b: Plug;
 let c: Plug;
 
-/** a and b on the left switch, c on the right one, a trunk between them. */
+/** Connects `a` and `b` to the left switch and `c` to the right one, with a trunk between the switches. */
 beforeEach(() => {
-  world = new World(1);
+  world = new SimulationEnvironment(1);
   left = new Bridge(world, 'left');
   right = new Bridge(world, 'right');
-  cable = trunk(world, left, right);
+  cable = connectBridgesWithTrunk(world, left, right);
   a = new Plug(world, left, '02:00:00:00:00:0a');
   b = new Plug(world, left, '02:00:00:00:00:0b');
   c = new Plug(world, right, '02:00:00:00:00:0c');
 });
 
-describe('learning (IEEE 802.1Q, 8.7 and 8.8)', () => {
-  test('a frame to an unknown MAC is flooded, but not back', () => {
-    a.say(c.mac);
-    expect([a.heard.length, b.heard.length, c.heard.length]).toEqual([0, 1, 1]);
+describe('MAC learning (IEEE 802.1Q, 8.7 and 8.8)', () => {
+  test('the simulated bridge floods a frame for an unknown MAC to all ports except the one it came from', () => {
+    a.sendTo(c.mac);
+    expect([a.received.length, b.received.length, c.received.length]).toEqual([0, 1, 1]);
   });
 
-  test('a frame to a known MAC goes to its port alone, over the trunk too', () => {
-    c.say(BROADCAST);
-    b.heard.length = 0;
-    a.say(c.mac);
-    expect(b.heard).toEqual([]);
-    expect(c.heard).toEqual([`${a.mac}>${c.mac}`]);
+  test('the simulated bridge forwards a frame for a known MAC only to that port, including across a trunk', () => {
+    c.sendTo(BROADCAST_MAC);
+    b.received.length = 0;
+    a.sendTo(c.mac);
+    expect(b.received).toEqual([]);
+    expect(c.received).toEqual([`${a.mac}>${c.mac}`]);
   });
 
-  test('group addresses are always flooded', () => {
-    a.say('33:33:00:00:00:01');
-    expect([b.heard.length, c.heard.length]).toEqual([1, 1]);
+  test('the simulated bridge always floods multicast frames', () => {
+    a.sendTo('33:33:00:00:00:01');
+    expect([b.received.length, c.received.length]).toEqual([1, 1]);
   });
 
-  test.each(['01:80:c2:00:00:00', '01:80:c2:00:00:0e'])('%s is not forwarded', (group) => {
-    a.say(group);
-    expect([b.heard.length, c.heard.length]).toEqual([0, 0]);
-  });
+  test.each(['01:80:c2:00:00:00', '01:80:c2:00:00:0e'])(
+    'the simulated bridge does not forward frames for the reserved link-local address %s',
+    (group) => {
+      a.sendTo(group);
+      expect([b.received.length, c.received.length]).toEqual([0, 0]);
+    },
+  );
 
-  test('a MAC stays on its old port until a frame leaves the new one', () => {
+  test('the simulated bridge keeps a moved MAC on its old port until a frame from it arrives on the new port', () => {
     const moved = '02:00:00:00:00:77';
-    a.say(BROADCAST, moved);
-    b.heard.length = 0;
-    c.say(moved);
-    expect(a.heard).toEqual([`${c.mac}>${moved}`]);
-    expect(b.heard).toEqual([]);
-    b.say(BROADCAST, moved);
-    c.say(moved);
-    expect(a.heard.filter((frame) => frame.endsWith(moved))).toHaveLength(1);
-    expect(b.heard).toEqual([`${c.mac}>${moved}`]);
+    a.sendTo(BROADCAST_MAC, moved);
+    b.received.length = 0;
+    c.sendTo(moved);
+    expect(a.received).toEqual([`${c.mac}>${moved}`]);
+    expect(b.received).toEqual([]);
+    b.sendTo(BROADCAST_MAC, moved);
+    c.sendTo(moved);
+    expect(a.received.filter((frame) => frame.endsWith(moved))).toHaveLength(1);
+    expect(b.received).toEqual([`${c.mac}>${moved}`]);
   });
 
-  test('an entry that is too old is flooded again', () => {
-    b.say(BROADCAST);
+  test('the simulated bridge floods frames again after a MAC table entry has aged out', () => {
+    b.sendTo(BROADCAST_MAC);
     world.clock.runUntil(299_000);
-    a.say(b.mac);
-    expect(c.heard.filter((frame) => frame.startsWith(a.mac))).toEqual([]);
+    a.sendTo(b.mac);
+    expect(c.received.filter((frame) => frame.startsWith(a.mac))).toEqual([]);
     world.clock.runUntil(301_000);
-    a.say(b.mac);
-    expect(c.heard.filter((frame) => frame.startsWith(a.mac))).toHaveLength(1);
+    a.sendTo(b.mac);
+    expect(c.received.filter((frame) => frame.startsWith(a.mac))).toHaveLength(1);
   });
 });
 
-describe('faults', () => {
-  test('a cut cable takes the carrier from both ends, and its entries from the bridge', () => {
-    b.say(BROADCAST);
+describe('switch and cable faults', () => {
+  test("cutting a cable drops the carrier at both ends and removes the port's MAC table entries", () => {
+    b.sendTo(BROADCAST_MAC);
     b.cable.cut = true;
-    expect([b.carrier, left.whereIs(b.mac)]).toEqual([false, undefined]);
+    expect([b.carrier, left.lookupPort(b.mac)]).toEqual([false, undefined]);
     b.cable.cut = false;
     expect(b.carrier).toBe(true);
-    expect(left.whereIs(b.mac)).toBeUndefined();
+    expect(left.lookupPort(b.mac)).toBeUndefined();
   });
 
-  test('a switch without power takes the carrier from all its ports, that of the trunk too', () => {
-    c.say(BROADCAST);
+  test('powering off a switch drops the carrier on all its ports, including the trunk', () => {
+    c.sendTo(BROADCAST_MAC);
     right.powered = false;
     expect([a.carrier, c.carrier, cable.carrier]).toEqual([true, false, false]);
-    expect(left.whereIs(c.mac)).toBeUndefined();
+    expect(left.lookupPort(c.mac)).toBeUndefined();
     right.powered = true;
-    a.say(c.mac);
-    expect(c.heard).toHaveLength(1);
+    a.sendTo(c.mac);
+    expect(c.received).toHaveLength(1);
   });
 
-  test('a mute switch keeps carriers and forwards nothing', () => {
+  test('a muted switch keeps its links up but forwards no frames', () => {
     right.mute = true;
-    a.say(BROADCAST);
-    expect([c.carrier, b.heard.length, c.heard.length]).toEqual([true, 1, 0]);
+    a.sendTo(BROADCAST_MAC);
+    expect([c.carrier, b.received.length, c.received.length]).toEqual([true, 1, 0]);
   });
 
   test.each([
-    ['towards the plug', 0, 'deaf'],
-    ['towards the port', 1, 'mute'],
-  ] as const)('drop %s makes it %s', (_, end, result) => {
-    b.cable.drop(end, true);
-    a.say(BROADCAST);
-    b.say(BROADCAST);
-    expect(b.carrier).toBe(true);
-    expect([b.heard.length, a.heard.length]).toEqual(result === 'deaf' ? [0, 1] : [1, 0]);
-  });
+    ['toward an endpoint', 0, 'deaf'],
+    ['toward the switch port', 1, 'mute'],
+  ] as const)(
+    'dropping frames in one direction (%s) keeps the carrier up but leaves the endpoint unable to receive or to send (%s)',
+    (_, end, result) => {
+      b.cable.drop(end, true);
+      a.sendTo(BROADCAST_MAC);
+      b.sendTo(BROADCAST_MAC);
+      expect(b.carrier).toBe(true);
+      expect([b.received.length, a.received.length]).toEqual(result === 'deaf' ? [0, 1] : [1, 0]);
+    },
+  );
 
-  test('30 % loss loses about 30 %', () => {
+  test('a cable with 30 % loss drops about 30 % of its frames', () => {
     b.cable.lose(30);
-    for (let i = 0; i < 10_000; i++) a.say(BROADCAST);
-    expect(b.heard.length / 10_000).toBeCloseTo(0.7, 1);
-    expect(c.heard).toHaveLength(10_000);
+    for (let i = 0; i < 10_000; i++) a.sendTo(BROADCAST_MAC);
+    expect(b.received.length / 10_000).toBeCloseTo(0.7, 1);
+    expect(c.received).toHaveLength(10_000);
   });
 
-  test('a loop of switches does not hang the world', () => {
-    trunk(world, left, right);
-    a.say(BROADCAST);
-    expect(b.heard.length).toBeGreaterThan(0);
+  test('a switching loop does not hang the simulation', () => {
+    connectBridgesWithTrunk(world, left, right);
+    a.sendTo(BROADCAST_MAC);
+    expect(b.received.length).toBeGreaterThan(0);
   });
 
-  test('a replay brings heartbeats and polls once more, and nothing of what was said over TCP (seed 3101440)', () => {
+  test('a replay resends heartbeats and poll frames, but no TCP traffic (seed 3101440)', () => {
     left.record();
     const datagram = (port: number) => ({ family: 4 as const, source: '', destination: '', port, content: null });
     for (const more of [{ datagram: datagram(7789) }, { datagram: datagram(2379) }, { etherType: 0x88b5 }, {}])
       a.cable.send(a, { destination: b.mac, source: a.mac, etherType: 0x0800, bytes: new Uint8Array(0), ...more }, 0);
-    const before = b.heard.length;
+    const before = b.received.length;
     left.replay();
     world.clock.runUntil(10);
-    expect([before, b.heard.length - before]).toEqual([4, 2]);
+    expect([before, b.received.length - before]).toEqual([4, 2]);
   });
 });

@@ -1,18 +1,21 @@
-/** Outages as clients measure them: to the millisecond, whether or not each probe was walked. */
+/**
+ * Tests outages as simulated clients measure them. They are exact to the millisecond, whether or not each probe is
+ * simulated individually.
+ */
 import { beforeEach, describe, expect, test } from 'vitest';
-import { addAddress, deleteAddress, setDown } from '../../../drivers/simulator/addresses.js';
+import { addAddress, deleteAddress, setNicAdminDown } from '../../../drivers/simulator/addresses.js';
 import { Bridge } from '../../../drivers/simulator/bridge.js';
 import { Client, CLIENT_NIC } from '../../../drivers/simulator/client.js';
 import { Host } from '../../../drivers/simulator/host.js';
 import type { Nic } from '../../../drivers/simulator/nic.js';
-import { World } from '../../../drivers/simulator/wire.js';
-import { gratuitousRequest, gratuitousReply } from '../../../src/frame/arp.js';
-import { unsolicitedAdvertisement } from '../../../src/frame/ndp.js';
+import { SimulationEnvironment } from '../../../drivers/simulator/wire.js';
+import { gratuitousArpRequest, gratuitousArpReply } from '../../../src/core/wire/arp.js';
+import { unsolicitedAdvertisement } from '../../../src/core/wire/ndp.js';
 
 const FOUR = { family: 4, local: '10.77.0.1', prefixLength: 24, scope: 0, flags: 0 } as const;
 const SIX = { family: 6, local: 'fd77::1', prefixLength: 64, scope: 0, flags: 2 } as const;
 
-let world: World;
+let world: SimulationEnvironment;
 let host: Host;
 let eth0: Nic;
 let eth1: Nic;
@@ -33,7 +36,7 @@ function client(stuck = false): Client {
   return made;
 }
 
-/** Moves both addresses, and tells nobody. */
+/** Moves both addresses to eth1 without announcing the move. */
 function move(): void {
   for (const address of [FOUR, SIX]) {
     addAddress(host, eth1, address);
@@ -42,10 +45,10 @@ function move(): void {
 }
 
 beforeEach(() => {
-  world = new World(1);
+  world = new SimulationEnvironment(1);
 });
 
-test('a link-local address asks its own link only, whichever address came first (RFC 6724 section 5, rule 2)', () => {
+test('a link-local source address is chosen only for link-local destinations, regardless of address order (RFC 6724 section 5, rule 2)', () => {
   const { host: asking, nic } = client();
   const linkLocal = { ...SIX, local: 'fe80::fe' };
   for (const held of nic.addresses.filter(({ family }) => family === 6)) deleteAddress(asking, nic, held);
@@ -54,15 +57,15 @@ test('a link-local address asks its own link only, whichever address came first 
   expect(asking.sourceOn(nic, 'fe80::1')).toBe('fe80::fe');
 });
 
-describe('prober', () => {
-  test('each millisecond one probe, and no gap in a quiet world', () => {
+describe('the simulated prober', () => {
+  test('the prober sends one probe per millisecond and reports no outage on a healthy network', () => {
     const prober = probing(client(), '10.77.0.1');
     world.clock.runUntil(63_000);
     const { sent, answered, gaps } = prober.report();
     expect([sent, answered, gaps]).toEqual([60_001, 60_000, []]);
   });
 
-  test.each(['10.77.0.1', 'fd77::1'])('a gap of %s is measured to the millisecond', (address) => {
+  test.each(['10.77.0.1', 'fd77::1'])('the prober measures an outage of %s to the millisecond', (address) => {
     const prober = probing(client(), address);
     world.clock.runUntil(4000.5);
     eth0.cable!.drop(1, true);
@@ -72,7 +75,7 @@ describe('prober', () => {
     expect(prober.report().gaps).toEqual([{ fromMs: 4000, toMs: 4124 }]);
   });
 
-  test('gaps of up to 5 ms are none', () => {
+  test('the prober ignores outages of up to 5 ms', () => {
     const prober = probing(client(), '10.77.0.1');
     for (const at of [4000, 4100]) {
       world.clock.runUntil(at + 0.5);
@@ -84,17 +87,17 @@ describe('prober', () => {
     expect(prober.report().gaps).toEqual([{ fromMs: 4100, toMs: 4106 }]);
   });
 
-  test('an outage that lasts ends when one asks', () => {
+  test('an ongoing outage is reported as lasting until the time of the report', () => {
     const prober = probing(client(), '10.77.0.1');
     world.clock.runUntil(4000.5);
-    setDown(host, eth0);
+    setNicAdminDown(host, eth0);
     world.clock.runUntil(4700.5);
     expect(prober.report().gaps).toEqual([{ fromMs: 4000, toMs: 4700.5 }]);
   });
 
-  test('what it finds does not depend on how often one looks', () => {
+  test("the prober's results do not depend on how often a report is requested", () => {
     const outcome = (looks: number): unknown => {
-      world = new World(5);
+      world = new SimulationEnvironment(5);
       const prober = probing(client(), '10.77.0.1');
       eth0.cable!.lose(40);
       for (let at = 3000; at < 4000; at += looks) {
@@ -107,7 +110,7 @@ describe('prober', () => {
     expect(outcome(1)).toEqual(outcome(1000));
   });
 
-  test('random loss loses about that share, in both directions', () => {
+  test('random packet loss affects both the probes and their replies at about the configured rate', () => {
     const prober = probing(client(), '10.77.0.1');
     world.clock.runUntil(4000.5);
     const before = prober.report();
@@ -117,7 +120,7 @@ describe('prober', () => {
     expect((answered - before.answered) / (sent - before.sent)).toBeCloseTo(0.49, 1);
   });
 
-  test('its packets count at both ends', () => {
+  test('probe packets are included in the packet counters of the probed NIC', () => {
     const prober = probing(client(), '10.77.0.1');
     world.clock.runUntil(3100);
     prober.asker.settle();
@@ -128,40 +131,47 @@ describe('prober', () => {
   });
 });
 
-describe('neighbour cache of a client', () => {
-  const announce = [gratuitousRequest, gratuitousReply] as const;
+describe('the neighbor cache of a simulated client', () => {
+  const announce = [gratuitousArpRequest, gratuitousArpReply] as const;
 
-  test.each([0, 1])('a move that is announced in form %i is seen at once, and not before', (form) => {
-    const prober = probing(client(), '10.77.0.1');
-    world.clock.runUntil(5000.5);
-    move();
-    world.clock.runUntil(5050.5);
-    eth1.transmitBytes(announce[form]!(eth1.mac, '10.77.0.1'));
-    world.clock.runUntil(6000);
-    // The weak host takes packets for the address on its old NIC as well, and answers from the new one.
-    expect(prober.report().gaps).toEqual([]);
-    expect(host.neighbours.of('eth1', '10.77.0.254')).toBeDefined();
-  });
+  test.each([0, 1])(
+    'a client sees no outage when an address moves between two working NICs and is announced with gratuitous ARP form %i',
+    (form) => {
+      const prober = probing(client(), '10.77.0.1');
+      world.clock.runUntil(5000.5);
+      move();
+      world.clock.runUntil(5050.5);
+      eth1.transmitBytes(announce[form]!(eth1.mac, '10.77.0.1'));
+      world.clock.runUntil(6000);
+      // Under the weak host model, the host still accepts packets for the address on the old NIC, and replies from the
+      // new one.
+      expect(prober.report().gaps).toEqual([]);
+      expect(host.neighbours.of('eth1', '10.77.0.254')).toBeDefined();
+    },
+  );
 
   test.each([
-    ['10.77.0.1', (mac: string) => gratuitousRequest(mac, '10.77.0.1')],
+    ['10.77.0.1', (mac: string) => gratuitousArpRequest(mac, '10.77.0.1')],
     ['fd77::1', (mac: string) => unsolicitedAdvertisement(mac, 'fd77::1', false)],
-  ] as const)('%s behind a dead NIC comes back with the announcement', (address, announcement) => {
-    const prober = probing(client(), address);
-    world.clock.runUntil(5000.5);
-    eth0.cable!.cut = true;
-    move();
-    world.clock.runUntil(5050.5);
-    eth1.transmitBytes(announcement(eth1.mac));
-    world.clock.runUntil(6000);
-    const [gap, ...others] = prober.report().gaps;
-    expect(others).toEqual([]);
-    expect(gap).toMatchObject({ fromMs: 5000 });
-    expect(gap!.toMs).toBeGreaterThanOrEqual(5051);
-    expect(gap!.toMs).toBeLessThan(5054);
-  });
+  ] as const)(
+    'after a NIC failure, %s becomes reachable again as soon as its move is announced',
+    (address, announcement) => {
+      const prober = probing(client(), address);
+      world.clock.runUntil(5000.5);
+      eth0.cable!.cut = true;
+      move();
+      world.clock.runUntil(5050.5);
+      eth1.transmitBytes(announcement(eth1.mac));
+      world.clock.runUntil(6000);
+      const [gap, ...others] = prober.report().gaps;
+      expect(others).toEqual([]);
+      expect(gap).toMatchObject({ fromMs: 5000 });
+      expect(gap!.toMs).toBeGreaterThanOrEqual(5051);
+      expect(gap!.toMs).toBeLessThan(5054);
+    },
+  );
 
-  test('a client that nobody tells asks again by itself, after its entry has aged', () => {
+  test('a client that receives no announcement resolves the address again after its neighbor entry has aged', () => {
     const prober = probing(client(), '10.77.0.1');
     world.clock.runUntil(5000.5);
     eth0.cable!.cut = true;
@@ -169,26 +179,27 @@ describe('neighbour cache of a client', () => {
     world.clock.runUntil(80_000);
     const [gap, ...others] = prober.report().gaps;
     expect(others).toEqual([]);
-    // Reachable 15 to 45 s, 5 s of doubt, three unicast questions of a second.
+    // The entry stays REACHABLE for 15 to 45 s, then in DELAY for 5 s, and then three unicast probes take a second
+    // each.
     expect(gap!.toMs - gap!.fromMs).toBeGreaterThan(8000);
     expect(gap!.toMs - gap!.fromMs).toBeLessThan(55_000);
   });
 
-  test('a stuck client never does, but learns when it is told', () => {
+  test('a client with a stuck neighbor cache never resolves the address again, but accepts an announcement', () => {
     const prober = probing(client(true), '10.77.0.1');
     world.clock.runUntil(5000.5);
     eth0.cable!.cut = true;
     move();
     world.clock.runUntil(600_000);
     expect(prober.report().gaps).toEqual([{ fromMs: 5000, toMs: 600_000 }]);
-    eth1.transmitBytes(gratuitousRequest(eth1.mac, '10.77.0.1'));
+    eth1.transmitBytes(gratuitousArpRequest(eth1.mac, '10.77.0.1'));
     world.clock.runUntil(601_000);
     expect(prober.report().gaps[0]!.toMs).toBeLessThan(600_010);
   });
 });
 
-describe('TCP connection', () => {
-  test('a line that is lost is sent again after 200 ms, then 400', () => {
+describe('a simulated TCP connection', () => {
+  test('a simulated TCP connection retransmits lost data after 200 ms, and again after another 400 ms', () => {
     const made = client();
     made.connect('10.77.0.1');
     const connection = made.connections[0]!;
@@ -197,11 +208,11 @@ describe('TCP connection', () => {
     world.clock.runUntil(4300);
     eth0.cable!.drop(1, false);
     world.clock.runUntil(5600);
-    // Lost at 4010 and at 4210, through at 4610; the last answer before came at 4000.
+    // The data is lost at 4010 and 4210, and gets through at 4610. The previous reply arrived at 4000.
     expect(connection.report()).toMatchObject({ alive: true, pauseMaxMs: 610 });
   });
 
-  test('what it waits for before its first echo is no pause', () => {
+  test("the wait before a TCP connection's first echo does not count as a pause", () => {
     const made = client();
     eth0.cable!.cut = true;
     made.connect('10.77.0.1');
@@ -212,7 +223,7 @@ describe('TCP connection', () => {
     expect(connection.report()).toMatchObject({ alive: true, pauseMaxMs: 10 });
   });
 
-  test('without an answer for a second it is not alive', () => {
+  test('a TCP connection without a reply for one second is reported as not alive', () => {
     const made = client();
     made.connect('10.77.0.1');
     world.clock.runUntil(4000);
@@ -222,10 +233,10 @@ describe('TCP connection', () => {
   });
 });
 
-test('announcements are seen with their form', () => {
+test('a client records each announcement as an ARP request, an ARP reply or a neighbor advertisement', () => {
   const made = client();
-  eth1.transmitBytes(gratuitousRequest(eth1.mac, '10.77.0.1'));
-  eth1.transmitBytes(gratuitousReply(eth1.mac, '10.77.0.1'));
+  eth1.transmitBytes(gratuitousArpRequest(eth1.mac, '10.77.0.1'));
+  eth1.transmitBytes(gratuitousArpReply(eth1.mac, '10.77.0.1'));
   eth1.transmitBytes(unsolicitedAdvertisement(eth1.mac, 'fd77::1', false));
   world.clock.runUntil(3100);
   expect(made.announcements.map(({ form, address, mac }) => [form, address, mac])).toEqual([

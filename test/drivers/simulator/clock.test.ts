@@ -3,8 +3,8 @@ import { describe, expect, test } from 'vitest';
 import { Clock } from '../../../drivers/simulator/clock.js';
 import { Random } from '../../../drivers/simulator/random.js';
 
-describe('clock', () => {
-  test('events run by time, and those of one moment in the order in which they were asked for', () => {
+describe('the simulated clock', () => {
+  test('the simulated clock runs events in time order, and simultaneous events in the order in which they were scheduled', () => {
     fc.assert(
       fc.property(fc.array(fc.integer({ min: 0, max: 20 }), { maxLength: 60 }), (times) => {
         const clock = new Clock();
@@ -18,7 +18,7 @@ describe('clock', () => {
     );
   });
 
-  test('what an event asks for within the time runs too; what is cancelled does not', () => {
+  test('the simulated clock runs events that other events schedule within the interval, and skips canceled events', () => {
     const clock = new Clock();
     const ran: string[] = [];
     const cancelled = clock.at(7, () => ran.push('cancelled'));
@@ -34,7 +34,7 @@ describe('clock', () => {
   });
 });
 
-test('what the last of a row asks for at once runs after whatever else is due then', () => {
+test('an event scheduled with zero delay runs after all events that are already due at that time', () => {
   const clock = new Clock();
   const ran: string[] = [];
   clock.at(5, () => ran.push('a'));
@@ -47,23 +47,23 @@ test('what the last of a row asks for at once runs after whatever else is due th
   expect(ran).toEqual(['a', 'b', 'c', 'd', 'elsewhere']);
 });
 
-describe('random', () => {
+describe('the seeded random generator', () => {
   const draw = (random: Random): number[] => Array.from({ length: 5 }, () => random.unit());
 
-  test('the same seed gives the same numbers, another seed others, all in [0, 1)', () => {
+  test('the random generator gives the same numbers for the same seed and different ones for another seed, all in [0, 1)', () => {
     expect(draw(new Random(7))).toEqual(draw(new Random(7)));
     expect(draw(new Random(7))).not.toEqual(draw(new Random(8)));
     fc.assert(fc.property(fc.integer(), (seed) => draw(new Random(seed)).every((x) => x >= 0 && x < 1)));
   });
 
-  test('a stream depends on seed and name alone, not on what was drawn elsewhere', () => {
+  test('a named random stream depends only on the seed and its name, not on numbers generated elsewhere', () => {
     const used = new Random(7);
     draw(used);
     expect(draw(used.stream('hands'))).toEqual(draw(new Random(7).stream('hands')));
     expect(draw(used.stream('hands'))).not.toEqual(draw(used.stream('feet')));
   });
 
-  test('the mean is where it belongs', () => {
+  test('the mean of 10,000 random numbers is close to 0.5', () => {
     const random = new Random(3);
     const sum = Array.from({ length: 10_000 }, () => random.unit()).reduce((a, b) => a + b, 0);
     expect(sum / 10_000).toBeCloseTo(0.5, 1);

@@ -1,10 +1,13 @@
-/** A durable record outlives a crash only if it was synced; what was under way may be there or not. */
+/**
+ * Tests the simulated disk. A record is certain to survive a crash only if it was synced. A write in progress may or
+ * may not survive.
+ */
 import { beforeEach, expect, test } from 'vitest';
-import { Disk } from '../../../drivers/simulator/disk.js';
-import { World } from '../../../drivers/simulator/wire.js';
+import { SimulatedStateDisk } from '../../../drivers/simulator/disk.js';
+import { SimulationEnvironment } from '../../../drivers/simulator/wire.js';
 
-let world: World;
-let disk: Disk;
+let world: SimulationEnvironment;
+let disk: SimulatedStateDisk;
 let told: [number, string?][];
 
 function write(id: number): void {
@@ -12,14 +15,14 @@ function write(id: number): void {
 }
 
 function fresh(seed: number): void {
-  world = new World(seed);
-  disk = new Disk(world, world.random.stream('disk'));
+  world = new SimulationEnvironment(seed);
+  disk = new SimulatedStateDisk(world, world.random.stream('disk'));
   told = [];
 }
 
 beforeEach(() => fresh(1));
 
-test('a write is told once it is synced, and is there then', () => {
+test('the simulated disk acknowledges a write once it is synced, and the record then survives a crash', () => {
   expect(disk.read()).toEqual({ durable: null, damaged: false });
   write(1);
   expect(disk.read().durable).toBeNull();
@@ -29,13 +32,13 @@ test('a write is told once it is synced, and is there then', () => {
   expect(disk.read().durable).toEqual({ id: 1 });
 });
 
-test('of several that wait only the newest is written', () => {
+test('the simulated disk writes only the newest of several queued records', () => {
   for (const id of [1, 2, 3]) write(id);
   world.clock.runUntil(20);
   expect(told).toEqual([[1], [3]]);
 });
 
-test('a crash leaves the write under way done or undone, and never the one behind it', () => {
+test('after a crash, the write in progress may or may not be on the disk, and a queued write never is', () => {
   const found = new Set<unknown>();
   for (let seed = 1; seed <= 40; seed++) {
     fresh(seed);
@@ -51,7 +54,7 @@ test('a crash leaves the write under way done or undone, and never the one behin
   expect([...found].sort()).toEqual([1, 2]);
 });
 
-test('a full disk refuses and keeps what it has; a lost one is empty; a damaged one says so', () => {
+test('a full simulated disk rejects writes and keeps its record, a damaged one reports damage, and a lost one is empty', () => {
   write(1);
   world.clock.runUntil(10);
   disk.refusal = { code: 'ENOSPC', text: 'No space left on device' };

@@ -1,41 +1,41 @@
-/** The inputs that the simulated driver brings, and what it makes of actions: as the Linux driver does. */
+/** Tests that the simulator driver delivers inputs and performs actions as the Linux driver does. */
 import { beforeEach, describe, expect, test } from 'vitest';
 import { addAddress } from '../../../drivers/simulator/addresses.js';
 import { Bridge } from '../../../drivers/simulator/bridge.js';
 import { SimulatorDriver } from '../../../drivers/simulator/driver.js';
-import type { RunDirectory } from '../../../drivers/simulator/hands.js';
-import { Disk } from '../../../drivers/simulator/disk.js';
+import type { RunDirectory } from '../../../drivers/simulator/netlink-worker.js';
+import { SimulatedStateDisk } from '../../../drivers/simulator/disk.js';
 import { Host } from '../../../drivers/simulator/host.js';
 import { NUD } from '../../../drivers/simulator/neighbours.js';
 import type { Nic } from '../../../drivers/simulator/nic.js';
-import { World } from '../../../drivers/simulator/wire.js';
-import type { Step } from '../../../src/action.js';
-import { profiles } from '../../../src/config/timing.js';
-import { gratuitousRequest } from '../../../src/frame/arp.js';
-import type { Address, Input, Ms } from '../../../src/input.js';
+import { SimulationEnvironment } from '../../../drivers/simulator/wire.js';
+import type { KernelNetworkChange } from '../../../src/core/action.js';
+import { TIMING_PROFILES } from '../../../src/config/timing.js';
+import { gratuitousArpRequest } from '../../../src/core/wire/arp.js';
+import type { Address, Input, Ms } from '../../../src/core/input.js';
 
 const ADDRESS: Address = { family: 4, local: '10.77.0.1', prefixLength: 24, scope: 0, flags: 0 };
 const OFFSET_MS = 5000;
 
-let world: World;
+let world: SimulationEnvironment;
 let bridge: Bridge;
 let host: Host;
 let eth0: Nic;
 let driver: SimulatorDriver;
 let runDirectory: RunDirectory;
-let disk: Disk;
+let disk: SimulatedStateDisk;
 let seen: { at: Ms; input: Input }[];
 let killedAt: number;
 
-function raise(physical: boolean): void {
-  world = new World(1);
+function setUpHost(physical: boolean): void {
+  world = new SimulationEnvironment(1);
   bridge = new Bridge(world, 'sw');
   host = new Host(world, 'alpha');
   eth0 = host.plug('eth0', '02:00:00:00:00:01', bridge.port(), physical);
   host.plug('eth1', '02:00:00:00:00:02', bridge.port(), physical);
   world.clock.runUntil(3000);
   runDirectory = {};
-  disk = new Disk(world, world.random.stream('disk'));
+  disk = new SimulatedStateDisk(world, world.random.stream('disk'));
   killedAt = Infinity;
   open();
 }
@@ -45,7 +45,7 @@ function open(also: (input: Input) => void = () => {}): void {
   driver = new SimulatorDriver({
     host,
     nics: ['eth0', 'eth1'],
-    timing: profiles.default,
+    timing: TIMING_PROFILES.default,
     random: world.random.stream('driver'),
     runDirectory,
     macvlans: [],
@@ -74,21 +74,21 @@ function since(at: Ms): { at: Ms; input: Input }[] {
   return seen.filter((one) => one.at > at);
 }
 
-beforeEach(() => raise(false));
+beforeEach(() => setUpHost(false));
 
-test('it begins with started, the whole host, and each carrier', () => {
+test("the simulator driver first delivers `started`, then an observation of the host, then each NIC's carrier state", () => {
   expect(kinds()).toEqual(['started', 'host-observed', 'eth0 up', 'eth1 up']);
   expect(seen[0]!.input).toEqual({ kind: 'started', run: null, durable: null, damaged: false, hostUpMs: 3000 });
   expect(driver.now()).toBe(3000 + OFFSET_MS);
 });
 
-test('counters are read each poll', () => {
+test('the simulator driver reads the packet counters once per poll interval', () => {
   world.clock.runUntil(4000);
   const counted = seen.filter(({ input }) => input.kind === 'counters-read');
   expect(counted.map(({ at }) => at)).toEqual([3200, 3400, 3600, 3800, 4000]);
 });
 
-test('a neighbour is told when its MAC is learnt or another one, not each time the kernel doubts it', () => {
+test('the simulator driver reports a neighbor when its MAC is learned or changes, but not when its entry only changes state', () => {
   const told = (): string[] =>
     since(3100).flatMap(({ input }) =>
       input.kind === 'host-observed'
@@ -105,8 +105,8 @@ test('a neighbour is told when its MAC is learnt or another one, not each time t
   expect(told().slice(1)).toEqual([`02:00:00:00:00:0a ${NUD.stale}`]);
 });
 
-describe('a cut cable', () => {
-  test('is seen on the carrierPoll grid, and observed within milliseconds', () => {
+describe('a cut cable in the simulator', () => {
+  test('a cut cable is detected at the next `carrierPoll` tick, and appears in a host observation within milliseconds', () => {
     world.clock.runUntil(3107);
     eth0.cable!.cut = true;
     world.clock.runUntil(3150);
@@ -118,8 +118,8 @@ describe('a cut cable', () => {
     expect(observed!.input).toMatchObject({ nics: [{ nic: 'eth0', carrier: false }] });
   });
 
-  test('of a physical card: the second event within a second is held back, the counters know at once', () => {
-    raise(true);
+  test('on a simulated physical NIC, a second link event within a second is delayed, but carrier polling detects each change promptly', () => {
+    setUpHost(true);
     world.clock.runUntil(5007);
     eth0.cable!.cut = true;
     world.clock.runUntil(5100);
@@ -143,7 +143,7 @@ describe('a cut cable', () => {
   });
 });
 
-test('a NIC that is set down, deleted, and put back', () => {
+test('the simulator driver reports a deleted NIC as missing, and as up once it is recreated', () => {
   host.unplug('eth1');
   world.clock.runUntil(3050);
   expect(since(3000).map(({ input }) => input)).toEqual(
@@ -157,14 +157,14 @@ test('a NIC that is set down, deleted, and put back', () => {
   expect(kinds().at(-1)).toBe('eth1 up');
 });
 
-describe('hands', () => {
-  const steps: Step[] = [
+describe('the simulated netlink worker', () => {
+  const steps: KernelNetworkChange[] = [
     { do: 'add-address', nic: 'eth1', address: ADDRESS },
     { do: 'join-group', nic: 'eth1', group: '239.1.1.1' },
     { do: 'set-sysctl', nic: 'eth1', name: 'ipv4/conf/eth1/arp_ignore', value: '1' },
   ];
 
-  test('make the steps one after the other, then say so, then show the NICs', () => {
+  test('the simulated netlink worker performs the steps in order, reports completion, and then reports the changed NICs', () => {
     driver.perform([{ kind: 'change-host', id: 7, steps, record: { ledger: { mine: 1 } } }]);
     world.clock.runUntil(3005);
     const after = since(3000).map(({ input }) => input);
@@ -184,15 +184,15 @@ describe('hands', () => {
     expect(runDirectory).toEqual({ ledger: '{"mine":1}' });
   });
 
-  test('what is done already counts as done', () => {
+  test('the simulated netlink worker treats a step that is already applied as successful', () => {
     driver.perform([{ kind: 'change-host', id: 1, steps: [...steps, ...steps] }]);
     driver.perform([{ kind: 'change-host', id: 2, steps: [{ do: 'delete-address', nic: 'eth0', address: ADDRESS }] }]);
     world.clock.runUntil(3010);
     expect(seen.filter(({ input }) => input.kind === 'host-changed' && input.failed)).toEqual([]);
   });
 
-  test('a failed step takes back those before it, last first', () => {
-    const gateway: Step = {
+  test('when a step fails, the simulated netlink worker undoes the earlier steps in reverse order', () => {
+    const gateway: KernelNetworkChange = {
       do: 'replace-route',
       route: {
         family: 4,
@@ -207,7 +207,7 @@ describe('hands', () => {
         flags: 0,
       },
     };
-    const undo: Step[] = [
+    const undo: KernelNetworkChange[] = [
       { do: 'delete-address', nic: 'eth1', address: ADDRESS },
       { do: 'leave-group', nic: 'eth1', group: '239.1.1.1' },
       { do: 'delete-route', route: gateway.route },
@@ -224,7 +224,7 @@ describe('hands', () => {
     expect(host.owns('10.77.0.1')).toBe(false);
   });
 
-  test('killed as they are about to make their second change: one is made, nobody hears of it, the groups are left', () => {
+  test('a daemon killed before its second host change leaves the first change and its record in place, and reports no completion', () => {
     killedAt = 2;
     driver.perform([{ kind: 'change-host', id: 3, steps, record: { switch: { to: 'eth1' } } }]);
     world.clock.runUntil(3500);
@@ -235,7 +235,7 @@ describe('hands', () => {
     expect(seen[0]!.input).toMatchObject({ kind: 'started', run: { switch: { to: 'eth1' }, ledger: null } });
   });
 
-  test('groups end with the process', () => {
+  test('multicast group memberships end when the simulated daemon exits', () => {
     driver.perform([{ kind: 'change-host', id: 1, steps }]);
     world.clock.runUntil(3010);
     expect(host.nics.get('eth1')!.joined('239.1.1.1')).toBe(true);
@@ -244,8 +244,8 @@ describe('hands', () => {
   });
 });
 
-describe('time', () => {
-  test('it wakes at the deadline or a little later, once, and never before', () => {
+describe('timers and freezes in the simulator driver', () => {
+  test('the simulator driver wakes the daemon once, at or shortly after the deadline and never before it', () => {
     driver.wakeAt(3050 + OFFSET_MS);
     driver.wakeAt(3050 + OFFSET_MS);
     world.clock.runUntil(3150);
@@ -255,7 +255,7 @@ describe('time', () => {
     expect(woke[0]!.at).toBeLessThan(3051);
   });
 
-  test('a new deadline takes the place of the old one', () => {
+  test('a new wake-up deadline replaces the previous one', () => {
     driver.wakeAt(3050 + OFFSET_MS);
     driver.wakeAt(3100 + OFFSET_MS);
     driver.wakeAt(Infinity);
@@ -263,11 +263,11 @@ describe('time', () => {
     expect(kinds()).not.toContain('woke');
   });
 
-  test('after a freeze: the stall first, then timers, then what the sockets hold, then the deadline', () => {
+  test('after a freeze, the driver delivers the stall first, then timer inputs, then queued socket data, then the wake-up', () => {
     driver.wakeAt(3050 + OFFSET_MS);
     world.clock.runUntil(3010);
     driver.freeze();
-    host.nics.get('eth1')!.transmitBytes(gratuitousRequest('02:00:00:00:00:02', '10.77.0.9'));
+    host.nics.get('eth1')!.transmitBytes(gratuitousArpRequest('02:00:00:00:00:02', '10.77.0.9'));
     world.clock.runUntil(3300);
     eth0.cable!.cut = true;
     world.clock.runUntil(4010);
@@ -284,7 +284,7 @@ describe('time', () => {
     expect(since(3010)[0]!.input).toEqual({ kind: 'stalled', forMs: 1000 });
   });
 
-  test('frozen while it looks at the carriers: what it had not handed on yet it does not say after newer words (seed 204434)', () => {
+  test('a driver frozen during a carrier poll does not deliver stale carrier states after it resumes (seed 204434)', () => {
     eth0.cable!.cut = true;
     const cable = host.nics.get('eth1')!.cable!;
     cable.cut = true;
@@ -300,7 +300,7 @@ describe('time', () => {
     expect(kinds().filter((kind) => kind.startsWith('eth1'))).toEqual(['eth1 up']);
   });
 
-  test('frozen hands do nothing', () => {
+  test('the simulated netlink worker makes no changes while the daemon is frozen', () => {
     driver.freeze();
     driver.perform([{ kind: 'change-host', id: 1, steps: [{ do: 'add-address', nic: 'eth1', address: ADDRESS }] }]);
     world.clock.runUntil(3500);
@@ -311,7 +311,7 @@ describe('time', () => {
   });
 });
 
-test('an echo to a target on the link comes back, if the NIC has an address', () => {
+test('a ping to an on-link target is answered only if the sending NIC has an address', () => {
   const target = new Host(world, 'target');
   const nic = target.plug('eth0', '02:00:00:00:00:fe', bridge.port(), false);
   addAddress(target, nic, { ...ADDRESS, local: '10.77.0.254' });

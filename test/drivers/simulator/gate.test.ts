@@ -1,43 +1,43 @@
-/** The gate of a simulated kernel and the hand that writes it (rules G1 to G4), as the real ones do. */
+/** Tests that the gate of the simulated kernel and its writer behave like the real ones (rules G1 to G4). */
 import { beforeEach, describe, expect, test } from 'vitest';
 import { addAddress, deleteAddress } from '../../../drivers/simulator/addresses.js';
 import { Bridge } from '../../../drivers/simulator/bridge.js';
-import { GateHand } from '../../../drivers/simulator/gate-hand.js';
+import { SimulatedGateWorker } from '../../../drivers/simulator/gate-worker.js';
 import { Host } from '../../../drivers/simulator/host.js';
 import type { Nic } from '../../../drivers/simulator/nic.js';
-import { World } from '../../../drivers/simulator/wire.js';
-import { Watcher } from '../../../drivers/simulator/watcher.js';
-import type { GateOutcome, Ms } from '../../../src/input.js';
+import { SimulationEnvironment } from '../../../drivers/simulator/wire.js';
+import { AddressOwnerWatcher } from '../../../drivers/simulator/watcher.js';
+import type { GateOutcome, Ms } from '../../../src/core/input.js';
 
 const FLOATING = '10.77.0.100';
 const FLOATING6 = 'fd77::100';
 const TOKEN_MS = 20;
-/** Expiry is late by a few milliseconds, a commit may be held up. */
+/** Allows for expiry being a few milliseconds late, and for a delayed commit. */
 const SLACK_MS = 100;
 
-let world: World;
+let world: SimulationEnvironment;
 let host: Host;
 let other: Host;
 let nic: Nic;
-let hand: GateHand;
+let writer: SimulatedGateWorker;
 let written: { id: number; outcome: GateOutcome; at: Ms }[];
 let lost: string[];
-/** Pauses to come, one for each place where the process may stand still. */
+/** The upcoming pauses, one for each point at which the process may be suspended. */
 let pauses: Ms[];
 
-function raise(name: string, n: number, bridge: Bridge): Host {
+function createHost(name: string, n: number, bridge: Bridge): Host {
   const raised = new Host(world, name);
   const plugged = raised.plug('eth0', `02:00:00:00:00:0${n}`, bridge.port(), false);
   addAddress(raised, plugged, { family: 4, local: `10.77.0.${n}`, prefixLength: 24, scope: 0, flags: 0 });
   return raised;
 }
 
-function hold(): void {
+function addFloatingAddresses(): void {
   addAddress(host, nic, { family: 4, local: FLOATING, prefixLength: 32, scope: 0, flags: 0 });
   addAddress(host, nic, { family: 6, local: FLOATING6, prefixLength: 128, scope: 0, flags: 0x02 });
 }
 
-/** Does the host answer somebody who asks anew? */
+/** Returns whether the host answers a client that has no neighbor entry for the floating address. */
 function answers(): boolean {
   let answered = false;
   other.neighbours.flush('eth0', false);
@@ -56,16 +56,16 @@ function answers(): boolean {
 }
 
 beforeEach(() => {
-  world = new World(3);
+  world = new SimulationEnvironment(3);
   const bridge = new Bridge(world, 'sw');
-  host = raise('alpha', 1, bridge);
-  other = raise('beta', 2, bridge);
+  host = createHost('alpha', 1, bridge);
+  other = createHost('beta', 2, bridge);
   nic = host.nics.get('eth0')!;
   world.clock.runUntil(3000);
   written = [];
   lost = [];
   pauses = [];
-  hand = new GateHand({
+  writer = new SimulatedGateWorker({
     host,
     random: world.random.stream('hand'),
     floating: [FLOATING, FLOATING6],
@@ -76,45 +76,45 @@ beforeEach(() => {
     mayPause: () => {
       const ms = pauses.shift() ?? 0;
       if (ms === 0) return;
-      hand.freeze();
-      world.clock.after(ms, () => hand.thaw());
+      writer.freeze();
+      world.clock.after(ms, () => writer.thaw());
     },
   });
 });
 
-describe('what it lets through', () => {
-  test('G1 nothing without a lease; what is not floating passes', () => {
-    hold();
+describe('traffic through the simulated gate', () => {
+  test('G1: without a lease, the simulated firewall blocks floating addresses and passes all other addresses', () => {
+    addFloatingAddresses();
     expect(answers()).toBe(false);
-    expect(host.gate.lets('10.77.0.1')).toBe(true);
+    expect(host.gate.allowsAddress('10.77.0.1')).toBe(true);
   });
 
-  test('G1 under a lease only what is held', () => {
-    hold();
-    hand.post({ kind: 'write-gate', id: 1, held: [FLOATING6], leaseEnd: 4000 });
+  test('G1: with a lease, the simulated firewall passes only the floating addresses that the node owns', () => {
+    addFloatingAddresses();
+    writer.post({ kind: 'write-gate', id: 1, held: [FLOATING6], leaseEnd: 4000 });
     world.clock.runUntil(3100);
     expect(answers()).toBe(false);
-    hand.post({ kind: 'write-gate', id: 2, held: [FLOATING, FLOATING6], leaseEnd: 4000 });
+    writer.post({ kind: 'write-gate', id: 2, held: [FLOATING, FLOATING6], leaseEnd: 4000 });
     world.clock.runUntil(3200);
     expect(answers()).toBe(true);
-    expect(host.gate.lets(FLOATING6)).toBe(true);
+    expect(host.gate.allowsAddress(FLOATING6)).toBe(true);
   });
 
-  test('it closes by itself at the end of the lease, not later than the margin allows, by the clock of the host', () => {
-    hold();
+  test("the simulated firewall blocks the virtual IPs by itself when the lease ends on the host's clock, within the allowed margin", () => {
+    addFloatingAddresses();
     host.clock.drift(-100_000);
     const leaseEnd = host.clock.now + 900;
-    hand.post({ kind: 'write-gate', id: 1, held: [FLOATING], leaseEnd });
-    const closedBy = host.clock.worldAt(leaseEnd + 15);
+    writer.post({ kind: 'write-gate', id: 1, held: [FLOATING], leaseEnd });
+    const closedBy = host.clock.toWorldTime(leaseEnd + 15);
     world.clock.runUntil(closedBy - 60);
-    expect(host.gate.lets(FLOATING)).toBe(true);
+    expect(host.gate.allowsAddress(FLOATING)).toBe(true);
     world.clock.runUntil(closedBy);
-    expect(host.gate.lets(FLOATING)).toBe(false);
+    expect(host.gate.allowsAddress(FLOATING)).toBe(false);
     expect(closedBy).toBeGreaterThan(4000);
   });
 
-  test('frames that speak for a closed address do not leave: ARP with it as sender, advertisements of it', () => {
-    hold();
+  test('the simulated firewall blocks outgoing ARP frames whose sender is a blocked address', () => {
+    addFloatingAddresses();
     const heard: string[] = [];
     other.onFrame = (_, bytes) => heard.push(`${bytes[12]}`);
     const before = nic.tx;
@@ -125,15 +125,15 @@ describe('what it lets through', () => {
   });
 });
 
-describe('arm, check, act', () => {
-  test('G2 to G4 a write is done and told', () => {
-    hand.post({ kind: 'write-gate', id: 7, held: [FLOATING], leaseEnd: 4000 });
+describe('the arm, check and act steps of a gate write', () => {
+  test('G2 to G4: a firewall update with a valid lease is applied and reported as successful', () => {
+    writer.post({ kind: 'write-gate', id: 7, held: [FLOATING], leaseEnd: 4000 });
     world.clock.runUntil(3000 + SLACK_MS);
     expect(written.map(({ id, outcome }) => ({ id, outcome }))).toEqual([{ id: 7, outcome: { ok: true } }]);
   });
 
-  test('G3 a lease that leaves no more than the token opens nothing', () => {
-    hand.post({ kind: 'write-gate', id: 1, held: [FLOATING], leaseEnd: 3000 + TOKEN_MS });
+  test('G3: a firewall update allows no virtual IP if the remaining lease is no longer than the time that the update may take', () => {
+    writer.post({ kind: 'write-gate', id: 1, held: [FLOATING], leaseEnd: 3000 + TOKEN_MS });
     world.clock.runUntil(3200);
     expect(written[0]!.outcome).toEqual({ ok: false, why: 'late' });
     expect(host.gate.held.size).toBe(0);
@@ -142,17 +142,20 @@ describe('arm, check, act', () => {
   test.each([
     ['between arm and check', [200, 0, 0]],
     ['between check and act', [0, 200, 0]],
-  ])('G4 stopped %s, the kernel refuses the late write whole', (_, stops) => {
-    pauses = stops;
-    hand.post({ kind: 'write-gate', id: 1, held: [FLOATING], leaseEnd: 3150 });
-    world.clock.runUntil(3700);
-    expect(written[0]!.outcome).toEqual({ ok: false, why: 'late' });
-    expect(host.gate.held.size).toBe(0);
-  });
+  ])(
+    'G4: if the thread that updates the firewall is suspended %s, the kernel rejects the entire late update',
+    (_, stops) => {
+      pauses = stops;
+      writer.post({ kind: 'write-gate', id: 1, held: [FLOATING], leaseEnd: 3150 });
+      world.clock.runUntil(3700);
+      expect(written[0]!.outcome).toEqual({ ok: false, why: 'late' });
+      expect(host.gate.held.size).toBe(0);
+    },
+  );
 
-  test('stopped after the act, it stands; the word of it comes late', () => {
+  test('if the thread that updates the firewall is suspended after its final transaction, the virtual IP is allowed and only the report is delayed', () => {
     pauses = [0, 0, 500];
-    hand.post({ kind: 'write-gate', id: 1, held: [FLOATING], leaseEnd: 4000 });
+    writer.post({ kind: 'write-gate', id: 1, held: [FLOATING], leaseEnd: 4000 });
     world.clock.runUntil(3000 + SLACK_MS);
     expect(host.gate.isOpen()).toBe(true);
     expect(written).toEqual([]);
@@ -160,71 +163,71 @@ describe('arm, check, act', () => {
     expect(written).toHaveLength(1);
   });
 
-  test('a frozen hand does nothing until it is thawed; then the token has expired', () => {
-    hand.post({ kind: 'write-gate', id: 1, held: [FLOATING], leaseEnd: 3300 });
-    hand.freeze();
+  test('a frozen firewall-update thread does nothing, and its update is rejected as late after it resumes', () => {
+    writer.post({ kind: 'write-gate', id: 1, held: [FLOATING], leaseEnd: 3300 });
+    writer.freeze();
     world.clock.runUntil(3250);
     expect(host.gate.isOpen()).toBe(false);
-    hand.thaw();
+    writer.thaw();
     world.clock.runUntil(3400);
     expect(written[0]!.outcome).toEqual({ ok: false, why: 'late' });
   });
 
-  test('G5 a lease that ended while the write was on its way is closed at once', () => {
+  test('G5: the virtual IPs are blocked immediately if the lease ended while the firewall update was in progress', () => {
     pauses = [0, 0, 200];
-    hand.post({ kind: 'write-gate', id: 1, held: [FLOATING], leaseEnd: 3150 });
+    writer.post({ kind: 'write-gate', id: 1, held: [FLOATING], leaseEnd: 3150 });
     world.clock.runUntil(3000 + 200 + SLACK_MS);
     expect(written.map(({ outcome }) => outcome)).toEqual([{ ok: false, why: 'late' }]);
     expect(host.gate.isOpen()).toBe(false);
   });
 
-  test('closing needs no arming; of several orders only the newest is written (G3)', () => {
-    hand.post({ kind: 'write-gate', id: 1, held: [FLOATING], leaseEnd: 5000 });
-    hand.post({ kind: 'write-gate', id: 2, held: [FLOATING, FLOATING6], leaseEnd: 5000 });
-    hand.post({ kind: 'write-gate', id: 3, held: [], leaseEnd: null });
+  test('blocking the virtual IPs needs no preparatory transaction, and only the newest of several queued firewall updates is written (G3)', () => {
+    writer.post({ kind: 'write-gate', id: 1, held: [FLOATING], leaseEnd: 5000 });
+    writer.post({ kind: 'write-gate', id: 2, held: [FLOATING, FLOATING6], leaseEnd: 5000 });
+    writer.post({ kind: 'write-gate', id: 3, held: [], leaseEnd: null });
     world.clock.runUntil(3300);
     expect(written.map(({ id }) => id)).toEqual([3]);
     expect(host.gate.isOpen()).toBe(false);
   });
 });
 
-describe('what others do to it', () => {
-  test('flushed rules let everything speak, until they are put back, closed, and told', () => {
-    hold();
+describe('external changes to the simulated gate', () => {
+  test('a flushed firewall passes all traffic until the daemon restores its rules with the virtual IPs blocked and reports the loss', () => {
+    addFloatingAddresses();
     host.gate.flush();
-    expect(host.gate.lets(FLOATING)).toBe(true);
+    expect(host.gate.allowsAddress(FLOATING)).toBe(true);
     world.clock.runUntil(3000 + SLACK_MS);
-    expect(host.gate.lets(FLOATING)).toBe(false);
+    expect(host.gate.allowsAddress(FLOATING)).toBe(false);
     expect(lost).toHaveLength(1);
   });
 
-  test('a daemon that is gone puts nothing back', () => {
-    hand.end();
+  test('flushed firewall rules are not restored after the daemon has exited', () => {
+    writer.end();
     host.gate.flush();
     world.clock.runUntil(4000);
-    expect(host.gate.stands).toBe(false);
+    expect(host.gate.isInstalled).toBe(false);
   });
 
-  test('a new hand takes over rules that stand open', () => {
-    hand.post({ kind: 'write-gate', id: 1, held: [FLOATING], leaseEnd: 4000 });
+  test('a restarted daemon adopts firewall rules that allow a virtual IP without blocking it in between', () => {
+    writer.post({ kind: 'write-gate', id: 1, held: [FLOATING], leaseEnd: 4000 });
     world.clock.runUntil(3200);
-    hand.end();
+    writer.end();
     const next = { host, random: world.random.stream('next'), floating: [FLOATING], tokenMs: TOKEN_MS };
-    new GateHand({ ...next, now: () => 0, written: () => {}, lost: () => {}, mayPause: () => {} });
-    expect(host.gate.lets(FLOATING)).toBe(true);
+    new SimulatedGateWorker({ ...next, now: () => 0, written: () => {}, lost: () => {}, mayPause: () => {} });
+    expect(host.gate.allowsAddress(FLOATING)).toBe(true);
   });
 
-  test('power off takes it along', () => {
-    hand.post({ kind: 'write-gate', id: 1, held: [FLOATING], leaseEnd: 4000 });
+  test('powering off the host removes its firewall rules and abandons the pending update', () => {
+    writer.post({ kind: 'write-gate', id: 1, held: [FLOATING], leaseEnd: 4000 });
     host.powerOff();
     world.clock.runUntil(3200);
-    expect(host.gate.stands).toBe(false);
+    expect(host.gate.isInstalled).toBe(false);
     expect(written).toEqual([]);
   });
 });
 
-test('the watcher sees who answers, and overlaps to the moment', () => {
-  const watcher = new Watcher(
+test("the simulator's watcher reports which nodes answer for an address, and the exact times of a split brain", () => {
+  const watcher = new AddressOwnerWatcher(
     world,
     new Map([
       ['alpha', host],
@@ -232,8 +235,8 @@ test('the watcher sees who answers, and overlaps to the moment', () => {
     ]),
     [FLOATING],
   );
-  hold();
-  hand.post({ kind: 'write-gate', id: 1, held: [FLOATING], leaseEnd: 4000 });
+  addFloatingAddresses();
+  writer.post({ kind: 'write-gate', id: 1, held: [FLOATING], leaseEnd: 4000 });
   world.clock.runUntil(3500);
   expect(watcher.answering(FLOATING)).toEqual(['alpha']);
   expect(watcher.holder(FLOATING)).toBe('alpha');
@@ -246,9 +249,9 @@ test('the watcher sees who answers, and overlaps to the moment', () => {
   expect(overlap!.toMs).toBeLessThan(4010);
 });
 
-test('the watcher knows who answers in the very moment of a change (seed 218256)', () => {
+test("the simulator's watcher is up to date at the very moment an address is added or removed (seed 218256)", () => {
   const hosts = new Map([['beta', other]]);
-  const watcher = new Watcher(world, hosts, [FLOATING]);
+  const watcher = new AddressOwnerWatcher(world, hosts, [FLOATING]);
   const address = { family: 4, local: FLOATING, prefixLength: 32, scope: 0, flags: 0 } as const;
   addAddress(other, other.nics.get('eth0')!, address);
   expect(watcher.answering(FLOATING)).toEqual(['beta']);
@@ -258,10 +261,10 @@ test('the watcher knows who answers in the very moment of a change (seed 218256)
   expect(watcher.answering('10.77.0.2')).toEqual([]);
 });
 
-test('the watcher knows that a port was closed whose cable was cut before', () => {
+test("the simulator's watcher notices that a switch port was disabled even if its cable was already cut", () => {
   const nic = other.nics.get('eth0')!;
   addAddress(other, nic, { family: 4, local: FLOATING, prefixLength: 32, scope: 0, flags: 0 });
-  const watcher = new Watcher(world, new Map([['beta', other]]), [FLOATING]);
+  const watcher = new AddressOwnerWatcher(world, new Map([['beta', other]]), [FLOATING]);
   nic.cable!.cut = true;
   world.clock.runUntil(1);
   expect(watcher.answering(FLOATING)).toEqual(['beta']);
@@ -270,7 +273,7 @@ test('the watcher knows that a port was closed whose cable was cut before', () =
   expect(watcher.answering(FLOATING)).toEqual([]);
 });
 
-/** Header, then an ARP reply with that sender. */
+/** Builds an Ethernet header followed by an ARP reply with the given sender address. */
 function arpFrame(sender: number[]): number[] {
   const header = [2, 0, 0, 0, 0, 2, 2, 0, 0, 0, 0, 1, 0x08, 0x06];
   return [...header, 0, 1, 8, 0, 6, 4, 0, 2, 2, 0, 0, 0, 0, 1, ...sender, 2, 0, 0, 0, 0, 2, 10, 77, 0, 2];

@@ -1,20 +1,20 @@
-/** The table of kernel facts, played on the simulated kernel and, as root, on this one. */
+/** Runs the table of kernel behaviors on the simulated kernel and, as root, on the running kernel. */
 import { execFileSync, spawnSync } from 'node:child_process';
 import { afterAll, describe, expect, test } from 'vitest';
-import { addAddress, deleteAddress, setDown, setUp } from '../../../drivers/simulator/addresses.js';
+import { addAddress, deleteAddress, setNicAdminDown, setNicAdminUp } from '../../../drivers/simulator/addresses.js';
 import { Bridge } from '../../../drivers/simulator/bridge.js';
 import { Host } from '../../../drivers/simulator/host.js';
 import { isLinkLocal } from '../../../drivers/simulator/prefix.js';
 import type { Errno } from '../../../drivers/simulator/routes.js';
-import { World } from '../../../drivers/simulator/wire.js';
-import { parseRoute, routeText } from '../../../drivers/route-text.js';
-import type { Route } from '../../../src/input.js';
-import { FACTS, type Fact } from './kernel-facts.js';
-import { makeScratch, removeScratch, scratchName } from './scratch-namespace.js';
+import { SimulationEnvironment } from '../../../drivers/simulator/wire.js';
+import { parseRoute, formatRoute } from '../../../drivers/route-text.js';
+import type { Route } from '../../../src/core/input.js';
+import { KERNEL_BEHAVIORS, type KernelBehavior } from './kernel-facts.js';
+import { createScratchNamespace, removeScratchNamespace, scratchNamespaceName } from './scratch-namespace.js';
 import { asRoot, isKernelBefore } from '../linux/inside.js';
 
 interface Outcome {
-  /** Operation → errno, as the table writes it. */
+  /** Each operation, followed by its errno if it failed, in the notation of the table. */
   did: string[];
   left: string[];
 }
@@ -22,7 +22,7 @@ interface Outcome {
 const bare = (does: string): string => does.replace(/ !\w+$/, '');
 
 function onSimulator(does: string[]): Outcome {
-  const world = new World(1);
+  const world = new SimulationEnvironment(1);
   const bridge = new Bridge(world, 'sw');
   const host = new Host(world, 'alpha');
   for (const [i, name] of ['eth0', 'eth1'].entries()) host.plug(name, `02:00:00:00:00:0${i + 1}`, bridge.port(), false);
@@ -37,7 +37,7 @@ function onSimulator(does: string[]): Outcome {
       .filter((held) => !isLinkLocal(held.local))
       .map((held) => `${nic.name} ${held.local}/${held.prefixLength}`),
   );
-  return { did, left: [...addresses, ...host.routes.list.filter(isCompared).map(routeText)] };
+  return { did, left: [...addresses, ...host.routes.list.filter(isCompared).map(formatRoute)] };
 }
 
 function operate(host: Host, operation: string): Errno | null {
@@ -66,7 +66,7 @@ function operate(host: Host, operation: string): Errno | null {
       return host.sysctls.write(verb, words[0]!) ? null : 'ENOENT';
     case 'link':
       if (verb === 'delete') host.unplug(words[0]!);
-      else (words[1] === 'up' ? setUp : setDown)(host, nicOf(words[0]!));
+      else (words[1] === 'up' ? setNicAdminUp : setNicAdminDown)(host, nicOf(words[0]!));
       return null;
     case 'cable':
       nicOf(verb).cable!.cut = true;
@@ -79,12 +79,12 @@ function operate(host: Host, operation: string): Errno | null {
   }
 }
 
-/** All but the kernel's local and multicast routes, and those of link-local addresses. */
+/** Returns whether a route is compared. The kernel's local and multicast routes and link-local routes are excluded. */
 function isCompared(route: Route): boolean {
   return route.table !== 255 && route.type === 1 && !/^(fe80|ff00)::/.test(route.destination);
 }
 
-const NAMESPACE = scratchName('facts');
+const NAMESPACE = scratchNamespaceName('facts');
 const ERRNOS: [RegExp, Errno][] = [
   [/File exists|already assigned/, 'EEXIST'],
   [/Cannot assign requested address|ddress not found/i, 'EADDRNOTAVAIL'],
@@ -107,7 +107,7 @@ function must(words: string): void {
 }
 
 function onThisKernel(does: string[]): Outcome {
-  makeScratch('facts');
+  createScratchNamespace('facts');
   for (const n of [0, 1]) {
     must(`-n ${NAMESPACE} link add eth${n} type veth peer name p${n}`);
     must(`-n ${NAMESPACE} link set p${n} up`);
@@ -163,7 +163,7 @@ function kernelState(): string[] {
   const routes = ([4, 6] as const).flatMap((family) =>
     ask<ShownRoute>(`-N -details -${family} route show table all`).map((shown) => routeOf(family, shown)),
   );
-  return [...addresses, ...routes.filter(isCompared).map(routeText)];
+  return [...addresses, ...routes.filter(isCompared).map(formatRoute)];
 }
 
 function routeOf(family: 4 | 6, shown: ShownRoute): Route {
@@ -194,8 +194,8 @@ function routeOf(family: 4 | 6, shown: ShownRoute): Route {
   };
 }
 
-/** Is this kernel old enough to differ? */
-function isOlder({ since }: Fact): boolean {
+/** Returns whether the running kernel is too old to show this behavior. */
+function isOlder({ since }: KernelBehavior): boolean {
   return since !== undefined && isKernelBefore(...since);
 }
 
@@ -204,12 +204,12 @@ const worlds = [
   { world: 'this kernel (needs root)', play: onThisKernel, skip: !asRoot },
 ];
 
-describe.each(worlds)('kernel facts on $world', ({ play, skip }) => {
+describe.each(worlds)('address and route behavior of $world', ({ play, skip }) => {
   afterAll(() => {
-    if (!skip) removeScratch('facts');
+    if (!skip) removeScratchNamespace('facts');
   });
 
-  test.skipIf(skip).each(FACTS)('$name', (fact) => {
+  test.skipIf(skip).each(KERNEL_BEHAVIORS)('the simulated kernel and the real kernel agree that $name', (fact) => {
     if (play === onThisKernel && isOlder(fact)) return;
     const { does, leaves } = fact;
     const { did, left } = play(does);

@@ -1,36 +1,39 @@
 /**
- * What a Linux kernel does with addresses and routes, as a table: operations in the words of `ip`, the errno of each that
- * fails, and the state in which they leave the host. The same rows are played on the simulated kernel and on this one.
- * Source: docs/how-it-decides.md, and the kernel functions named in the rows.
+ * A table of how the Linux kernel handles addresses and routes. Each row has operations in `ip` syntax, the errno of
+ * each one that fails, and the resulting state of the host. The same rows run on the simulated kernel and on the real
+ * one. The sources are docs/reference/internals/decisions.md and the kernel functions named in the rows.
  *
- * The host has eth0 and eth1, up and with carrier. `cable eth0 out` takes the carrier away.
+ * The host has eth0 and eth1, both up and with carrier. `cable eth0 out` removes the carrier.
  */
-export interface Fact {
+export interface KernelBehavior {
   name: string;
-  /** Operations that fail are followed by ` !ERRNO`. */
+  /** The operations to run. One that is expected to fail is followed by ` !ERRNO`. */
   does: string[];
-  /** `eth0 10.77.0.1/24`, then routes, in canonical text; kernel-made ones (`proto 2`) among them, link-local ones not. */
+  /**
+   * The expected addresses (such as `eth0 10.77.0.1/24`) and then routes, in canonical form. Routes created by the
+   * kernel (`proto 2`) are included, and link-local ones are not.
+   */
   leaves: string[];
-  /** Kernels before this version differ. */
+  /** The first kernel version that has this behavior. */
   since?: [major: number, minor: number];
 }
 
 const PREFIX = (nic: string, source: string): string => `10.77.0.0/24 dev ${nic} src ${source} proto 2`;
 const PREFIX6 = (nic: string): string => `fd77::/64 dev ${nic} metric 256 proto 2`;
 
-export const FACTS: Fact[] = [
+export const KERNEL_BEHAVIORS: KernelBehavior[] = [
   {
-    name: 'an IPv4 address brings its prefix route',
+    name: 'adding an IPv4 address creates its prefix route',
     does: ['address add 10.77.0.1/24 dev eth0'],
     leaves: ['eth0 10.77.0.1/24', PREFIX('eth0', '10.77.0.1')],
   },
   {
-    name: 'a /32 brings no route',
+    name: 'adding a /32 address creates no route',
     does: ['address add 10.77.0.1/32 dev eth0'],
     leaves: ['eth0 10.77.0.1/32'],
   },
   {
-    name: 'the same address twice is EEXIST',
+    name: 'adding the same address twice fails with EEXIST',
     does: ['address add 10.77.0.1/24 dev eth0', 'address add 10.77.0.1/24 dev eth0 !EEXIST'],
     leaves: ['eth0 10.77.0.1/24', PREFIX('eth0', '10.77.0.1')],
   },
@@ -40,7 +43,7 @@ export const FACTS: Fact[] = [
     leaves: [],
   },
   {
-    name: 'both NICs may carry the address; the older prefix route stands first, and goes with its address',
+    name: 'two NICs can have the same address, and deleting it from one removes only the prefix route of that NIC',
     does: [
       'address add 10.77.0.1/24 dev eth0',
       'address add 10.77.0.1/24 dev eth1',
@@ -59,7 +62,7 @@ export const FACTS: Fact[] = [
     leaves: [],
   },
   {
-    name: 'with another address left the static routes stay',
+    name: 'static routes remain while the NIC still has another IPv4 address',
     does: [
       'address add 10.77.0.1/24 dev eth0',
       'address add 10.78.0.1/24 dev eth0',
@@ -69,7 +72,7 @@ export const FACTS: Fact[] = [
     leaves: ['eth0 10.78.0.1/24', '10.78.0.0/24 dev eth0 src 10.78.0.1 proto 2', '10.9.0.0/16 via 10.77.0.9 dev eth0'],
   },
   {
-    name: 'a second address of the subnet is secondary, and goes with the first',
+    name: 'a second address in a subnet is secondary and is deleted together with the primary',
     does: [
       'address add 10.77.0.1/24 dev eth0',
       'address add 10.77.0.2/24 dev eth0',
@@ -78,7 +81,7 @@ export const FACTS: Fact[] = [
     leaves: [],
   },
   {
-    name: 'with promote_secondaries the secondary becomes the first',
+    name: 'with promote_secondaries, a secondary address replaces the deleted primary',
     does: [
       'sysctl ipv4/conf/eth0/promote_secondaries 1',
       'address add 10.77.0.1/24 dev eth0',
@@ -88,7 +91,7 @@ export const FACTS: Fact[] = [
     leaves: ['eth0 10.77.0.2/24', PREFIX('eth0', '10.77.0.2')],
   },
   {
-    name: 'deleting a secondary leaves the rest',
+    name: 'deleting a secondary address keeps the primary and its route',
     does: [
       'address add 10.77.0.1/24 dev eth0',
       'address add 10.77.0.2/24 dev eth0',
@@ -97,7 +100,7 @@ export const FACTS: Fact[] = [
     leaves: ['eth0 10.77.0.1/24', PREFIX('eth0', '10.77.0.1')],
   },
   {
-    name: 'routes with that src go with the address, from every NIC',
+    name: 'deleting an IPv4 address removes the routes that use it as src, on every NIC',
     does: [
       'address add 10.77.0.1/24 dev eth0',
       'address add 10.78.0.1/24 dev eth1',
@@ -113,7 +116,7 @@ export const FACTS: Fact[] = [
     ],
   },
   {
-    name: 'routes with that src stay while another NIC has the address',
+    name: 'routes that use an address as src remain while another NIC has that address',
     does: [
       'address add 10.77.0.1/24 dev eth0',
       'address add 10.78.0.1/24 dev eth1',
@@ -130,12 +133,12 @@ export const FACTS: Fact[] = [
     ],
   },
   {
-    name: 'a route with a src that the host has not is EINVAL',
+    name: 'adding a route whose src is not a local address fails with EINVAL',
     does: ['address add 10.77.0.1/24 dev eth0', 'route add 10.9.0.0/16 via 10.77.0.9 dev eth0 src 10.77.0.5 !EINVAL'],
     leaves: ['eth0 10.77.0.1/24', PREFIX('eth0', '10.77.0.1')],
   },
   {
-    name: 'IPv4: adding a second default is EEXIST, also over another NIC (fib_table_insert)',
+    name: 'IPv4: adding a second default route fails with EEXIST, even on another NIC (fib_table_insert)',
     does: [
       'address add 10.77.0.1/24 dev eth0',
       'address add 10.77.0.1/24 dev eth1',
@@ -151,7 +154,7 @@ export const FACTS: Fact[] = [
     ],
   },
   {
-    name: 'IPv4: replace takes the place of the route with the same key, over whichever NIC',
+    name: 'IPv4: replace overwrites the route with the same key, whichever NIC it uses',
     does: [
       'address add 10.77.0.1/24 dev eth0',
       'address add 10.77.0.1/24 dev eth1',
@@ -162,7 +165,7 @@ export const FACTS: Fact[] = [
     leaves: ['eth1 10.77.0.1/24', PREFIX('eth1', '10.77.0.1'), 'default via 10.77.0.254 dev eth1'],
   },
   {
-    name: 'IPv4: another metric is another key',
+    name: 'IPv4: replace does not overwrite a route with a different metric',
     does: [
       'address add 10.77.0.1/24 dev eth0',
       'route add default via 10.77.0.254 dev eth0 metric 100',
@@ -176,7 +179,7 @@ export const FACTS: Fact[] = [
     ],
   },
   {
-    name: 'IPv4: append puts a second one behind the first; replace of the second over again is EEXIST',
+    name: 'IPv4: append adds a second route after the first, and appending or replacing it again fails with EEXIST',
     does: [
       'address add 10.77.0.1/24 dev eth0',
       'route add default via 10.77.0.254 dev eth0',
@@ -193,7 +196,7 @@ export const FACTS: Fact[] = [
     ],
   },
   {
-    name: 'IPv4: a gateway that is not on the link of that NIC is ENETUNREACH, unless onlink says so',
+    name: 'IPv4: a route through an off-link gateway fails with ENETUNREACH unless onlink is set',
     does: [
       'address add 10.77.0.1/24 dev eth0',
       'address add 10.78.0.1/24 dev eth1',
@@ -214,7 +217,7 @@ export const FACTS: Fact[] = [
     leaves: [],
   },
   {
-    name: 'set down: IPv4 addresses stay, routes go and only the prefix route comes back',
+    name: 'setting a NIC down keeps its IPv4 addresses and removes its routes, and only the prefix route returns',
     does: [
       'address add 10.77.0.1/24 dev eth0',
       'route add default via 10.77.0.254 dev eth0',
@@ -224,17 +227,17 @@ export const FACTS: Fact[] = [
     leaves: ['eth0 10.77.0.1/24', PREFIX('eth0', '10.77.0.1')],
   },
   {
-    name: 'a route over a NIC that is down is ENETDOWN; an address can be added',
+    name: 'on a NIC that is down, adding an address succeeds but adding a route fails with ENETDOWN',
     does: ['link set eth0 down', 'address add 10.77.0.1/24 dev eth0', 'route add 10.9.0.0/16 dev eth0 !ENETDOWN'],
     leaves: ['eth0 10.77.0.1/24'],
   },
   {
-    name: 'set down: IPv6 addresses and routes go',
+    name: 'setting a NIC down removes its IPv6 addresses and routes',
     does: ['address add fd77::1/64 dev eth0 nodad', 'link set eth0 down', 'link set eth0 up'],
     leaves: [],
   },
   {
-    name: 'keep_addr_on_down: IPv6 addresses stay, with their prefix route, other routes go',
+    name: 'with keep_addr_on_down, IPv6 addresses and their prefix routes survive a link down, but other routes do not',
     does: [
       'sysctl ipv6/conf/eth0/keep_addr_on_down 1',
       'address add fd77::1/64 dev eth0 nodad',
@@ -245,7 +248,7 @@ export const FACTS: Fact[] = [
     leaves: ['eth0 fd77::1/64', PREFIX6('eth0')],
   },
   {
-    name: 'lost carrier takes no address and no route',
+    name: 'losing the carrier removes no addresses or routes',
     does: [
       'address add 10.77.0.1/24 dev eth0',
       'address add fd77::1/64 dev eth0 nodad',
@@ -279,7 +282,7 @@ export const FACTS: Fact[] = [
     ],
   },
   {
-    name: 'IPv6: routes do not go with their address, only the prefix route does',
+    name: 'IPv6: deleting an address removes only its prefix route',
     does: [
       'address add fd77::1/64 dev eth0 nodad',
       'route add default via fd77::fe dev eth0',
@@ -297,17 +300,17 @@ export const FACTS: Fact[] = [
     leaves: ['eth0 fd77::2/64', PREFIX6('eth0')],
   },
   {
-    name: 'IPv6: both NICs may carry the address, and both prefix routes stand',
+    name: 'IPv6: two NICs can have the same address, each with its own prefix route',
     does: ['address add fd77::1/64 dev eth0 nodad', 'address add fd77::1/64 dev eth1 nodad'],
     leaves: ['eth0 fd77::1/64', 'eth1 fd77::1/64', PREFIX6('eth0'), PREFIX6('eth1')],
   },
   {
-    name: 'IPv6: a /128 brings its route',
+    name: 'IPv6: adding a /128 address creates a host route',
     does: ['address add fd77::1/128 dev eth0 nodad'],
     leaves: ['eth0 fd77::1/128', 'fd77::1/128 dev eth0 metric 256 proto 2'],
   },
   {
-    name: 'IPv6: a route loses its src with the address',
+    name: 'IPv6: deleting an address clears the src of routes that use it',
     does: [
       'address add fd77::1/64 dev eth0 nodad',
       'address add fd77::2/64 dev eth0 nodad',
@@ -317,12 +320,12 @@ export const FACTS: Fact[] = [
     leaves: ['eth0 fd77::2/64', PREFIX6('eth0'), 'fd99::/64 via fd77::9 dev eth0'],
   },
   {
-    name: 'IPv6: a route with a src that the host has not is EINVAL',
+    name: 'IPv6: adding a route whose src is not a local address fails with EINVAL',
     does: ['address add fd77::1/64 dev eth0 nodad', 'route add fd99::/64 via fd77::9 dev eth0 src fd77::5 !EINVAL'],
     leaves: ['eth0 fd77::1/64', PREFIX6('eth0')],
   },
   {
-    name: 'IPv6: adding a second default is EEXIST',
+    name: 'IPv6: adding a second default route fails with EEXIST',
     does: [
       'address add fd77::1/64 dev eth0 nodad',
       'route add default via fd77::fe dev eth0',
@@ -347,7 +350,7 @@ export const FACTS: Fact[] = [
     ],
   },
   {
-    name: 'IPv6: one leg of a multipath route can be deleted',
+    name: 'IPv6: one next hop of a multipath route can be deleted',
     does: [
       'address add fd77::1/64 dev eth0 nodad',
       'address add fd77::1/64 dev eth1 nodad',
@@ -358,7 +361,7 @@ export const FACTS: Fact[] = [
     leaves: ['eth0 fd77::1/64', 'eth1 fd77::1/64', PREFIX6('eth0'), PREFIX6('eth1'), 'default via fd77::fe dev eth1'],
   },
   {
-    name: 'IPv6: replace takes the place of the route over the other NIC',
+    name: 'IPv6: replace overwrites a route that uses another NIC',
     does: [
       'address add fd77::1/64 dev eth0 nodad',
       'address add fd77::1/64 dev eth1 nodad',
@@ -368,7 +371,7 @@ export const FACTS: Fact[] = [
     leaves: ['eth0 fd77::1/64', 'eth1 fd77::1/64', PREFIX6('eth0'), PREFIX6('eth1'), 'default via fd77::fe dev eth1'],
   },
   {
-    name: 'IPv6: replace of a route without gateway over the other NIC',
+    name: 'IPv6: replace moves a route without a gateway to another NIC',
     does: [
       'address add fd77::1/64 dev eth0 nodad',
       'address add fd77::1/64 dev eth1 nodad',
@@ -378,17 +381,17 @@ export const FACTS: Fact[] = [
     leaves: ['eth0 fd77::1/64', 'eth1 fd77::1/64', PREFIX6('eth0'), PREFIX6('eth1'), 'fd99::/64 dev eth1'],
   },
   {
-    name: 'IPv6: a gateway that is not on the link is EHOSTUNREACH',
+    name: 'IPv6: a route through an off-link gateway fails with EHOSTUNREACH',
     does: ['route add fd99::/64 via fd78::9 dev eth0 !EHOSTUNREACH'],
     leaves: [],
   },
   {
-    name: 'disable_ipv6: an address is EACCES',
+    name: 'with disable_ipv6, adding an IPv6 address fails with EACCES',
     does: ['sysctl ipv6/conf/eth0/disable_ipv6 1', 'address add fd77::1/64 dev eth0 nodad !EACCES'],
     leaves: [],
   },
   {
-    name: 'a NIC is renamed while it is up (Linux 6.2): all that hangs on it stays',
+    name: 'renaming a NIC that is up keeps its addresses and routes (Linux 6.2)',
     does: [
       'address add 10.77.0.1/24 dev eth0',
       'address add fd77::1/64 dev eth0 nodad',
@@ -405,7 +408,7 @@ export const FACTS: Fact[] = [
     since: [6, 2],
   },
   {
-    name: 'deleting the NIC takes all that hung on it',
+    name: 'deleting a NIC removes its addresses and routes',
     does: [
       'address add 10.77.0.1/24 dev eth0',
       'address add fd77::1/64 dev eth0 nodad',

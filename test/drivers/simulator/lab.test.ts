@@ -1,9 +1,9 @@
-/** Whole drills in memory. */
+/** Tests complete scenario runs in the simulator. */
 import { describe, expect, test } from 'vitest';
 import { SimulatorLab } from '../../../drivers/simulator/lab.js';
-import { runDrill } from '../../../src/drill/drill.js';
-import { parseScenario } from '../../../src/drill/load.js';
-import type { Scenario } from '../../../src/drill/scenario.js';
+import { runScenario } from '../../../src/simulation/scenario-run.js';
+import { parseScenario } from '../../../src/simulation/load.js';
+import type { Scenario } from '../../../drivers/scenario/scenario.js';
 
 const TEXT = `
 title: two nodes, two switches
@@ -34,7 +34,7 @@ const SCENARIO: Scenario = parseScenario(TEXT, 'drill.yaml');
 
 async function traceOf(seed: number): Promise<string> {
   const lab = new SimulatorLab({ seed });
-  await runDrill(SCENARIO, lab);
+  await runScenario(SCENARIO, lab);
   return lab.trace();
 }
 
@@ -47,30 +47,30 @@ async function built(changed: Partial<Scenario> = {}): Promise<SimulatorLab> {
   return lab;
 }
 
-test('the same seed gives the same trace, byte for byte; another seed another', async () => {
+test('the same seed gives a byte-identical simulation trace, and a different seed gives a different one', async () => {
   const first = await traceOf(7);
   expect(first).toContain('switch-done');
   expect(await traceOf(7)).toBe(first);
   expect(await traceOf(8)).not.toBe(first);
 });
 
-test('a drill is much faster than its own time', async () => {
+test('a simulated scenario runs much faster than real time', async () => {
   const quiet = { ...SCENARIO, steps: [], until: 60_000 };
-  const { tookMs, verdict } = await runDrill(quiet, new SimulatorLab());
+  const { tookMs, verdict } = await runScenario(quiet, new SimulatorLab());
   expect(verdict).toBe('passed');
   expect(tookMs).toBeLessThan(30_000);
 });
 
-describe('truth', () => {
-  test('says which NIC carries which address, and what routes there are', async () => {
+describe('the actual network state in the simulator', () => {
+  test('the simulator reports the actual addresses and routes of each NIC before and after an interface failover', async () => {
     const lab = await built();
-    expect(await lab.truth('alpha')).toEqual({
+    expect(await lab.kernelState('alpha')).toEqual({
       addresses: { eth0: ['10.77.0.1/24', 'fd77::1/64'], eth1: [] },
       routes: ['default via 10.77.0.254 dev eth0 metric 100'],
     });
-    await lab.inflict({ fault: 'cut', at: { node: 'alpha', nic: 'eth0' } });
+    await lab.injectFault({ fault: 'cut', at: { node: 'alpha', nic: 'eth0' } });
     await lab.runUntil(700);
-    expect(await lab.truth('alpha')).toEqual({
+    expect(await lab.kernelState('alpha')).toEqual({
       addresses: { eth0: [], eth1: ['10.77.0.1/24', 'fd77::1/64'] },
       routes: ['default via 10.77.0.254 dev eth1 metric 100'],
     });
@@ -79,14 +79,14 @@ describe('truth', () => {
     );
   });
 
-  test('without addresses at boot the daemon raises them', async () => {
+  test('the daemon adds its configured addresses if they are missing at boot', async () => {
     const lab = await built({ topology: { ...SCENARIO.topology, addressesAtBoot: false, routes: {} } });
     await lab.runUntil(1500);
-    expect((await lab.truth('alpha')).addresses['eth0']).toEqual(['10.77.0.1/24', 'fd77::1/64']);
+    expect((await lab.kernelState('alpha')).addresses['eth0']).toEqual(['10.77.0.1/24', 'fd77::1/64']);
   });
 });
 
-describe('an operator', () => {
+describe('operator commands in the simulator', () => {
   test.each([
     [['link', 'switch', '--net', 'public'], 0],
     [['link', 'switch', '--net', 'nosuch'], 1],
@@ -95,77 +95,77 @@ describe('an operator', () => {
     [['link', 'bend', 'eth0'], 2],
     [['cluster', 'dance'], 2],
     [['link', 'switch', '--nosuch'], 2],
-  ])('%j exits with %i', async (command, code) => {
-    const result = await (await built()).operate('alpha', command);
+  ])('the simulated command %j exits with code %i', async (command, code) => {
+    const result = await (await built()).runCommand('alpha', command);
     expect(result.code, result.stderr).toBe(code);
     expect((code === 0 ? result.stdout : result.stderr).length).toBeGreaterThan(1);
   });
 
-  test('finds no daemon where it was killed', async () => {
+  test('a command exits with code 3 on a node whose daemon was killed', async () => {
     const lab = await built();
-    await lab.inflict({ fault: 'kill', node: 'alpha' });
-    expect((await lab.operate('alpha', ['link', 'switch', '--net', 'public'])).code).toBe(3);
+    await lab.injectFault({ fault: 'kill', node: 'alpha' });
+    expect((await lab.runCommand('alpha', ['link', 'switch', '--net', 'public'])).code).toBe(3);
     expect(await lab.status('alpha')).toBeNull();
-    await lab.heal({ fault: 'kill', node: 'alpha' });
+    await lab.clearFault({ fault: 'kill', node: 'alpha' });
     await lab.runUntil(1500);
     expect((await lab.status('alpha'))?.node).toBe('alpha');
   });
 });
 
-describe('a fault', () => {
-  test('that is in force cannot be inflicted again, and one that is not cannot be healed', async () => {
+describe('fault injection in the simulator', () => {
+  test('an active fault cannot be injected again, and an inactive fault cannot be healed', async () => {
     const lab = await built();
     const cut = { fault: 'cut', at: { node: 'alpha', nic: 'eth0' } } as const;
-    await expect(lab.heal(cut)).rejects.toThrow('not in force');
-    await lab.inflict(cut);
-    await expect(lab.inflict(cut)).rejects.toThrow('in force already');
-    await lab.heal(cut);
-    await lab.inflict(cut);
+    await expect(lab.clearFault(cut)).rejects.toThrow('is not active');
+    await lab.injectFault(cut);
+    await expect(lab.injectFault(cut)).rejects.toThrow('is already active');
+    await lab.clearFault(cut);
+    await lab.injectFault(cut);
   });
 
-  test('of something that is not there names it', async () => {
+  test('a fault on a missing NIC, trunk or node fails with an error that names it', async () => {
     const lab = await built();
-    await expect(lab.inflict({ fault: 'cut', at: { node: 'alpha', nic: 'eth7' } })).rejects.toThrow('alpha.eth7');
-    await expect(lab.inflict({ fault: 'trunk', trunk: 'a-b' })).rejects.toThrow('a-b');
-    await expect(lab.inflict({ fault: 'kill', node: 'omega' })).rejects.toThrow('omega');
+    await expect(lab.injectFault({ fault: 'cut', at: { node: 'alpha', nic: 'eth7' } })).rejects.toThrow('alpha.eth7');
+    await expect(lab.injectFault({ fault: 'trunk', trunk: 'a-b' })).rejects.toThrow('a-b');
+    await expect(lab.injectFault({ fault: 'kill', node: 'omega' })).rejects.toThrow('omega');
   });
 
-  test('that the simulator cannot deal is refused with the reason', async () => {
-    await expect((await built()).inflict({ fault: 'rtnl-busy' })).rejects.toThrow('kernel lab only');
+  test('a fault that the simulator does not support is rejected with an explanation', async () => {
+    await expect((await built()).injectFault({ fault: 'rtnl-busy' })).rejects.toThrow('needs --on kernel');
   });
 
-  test('kill-at leaves the host as it was before that change; the next daemon puts it right', async () => {
+  test('`kill-at` interrupts an interface failover, and the next daemon completes it', async () => {
     const lab = await built();
     const kill = { fault: 'kill-at', node: 'alpha', step: 2 } as const;
-    await lab.inflict(kill);
-    await lab.inflict({ fault: 'cut', at: { node: 'alpha', nic: 'eth0' } });
+    await lab.injectFault(kill);
+    await lab.injectFault({ fault: 'cut', at: { node: 'alpha', nic: 'eth0' } });
     await lab.runUntil(1000);
     expect(await lab.status('alpha')).toBeNull();
-    await lab.heal(kill);
+    await lab.clearFault(kill);
     await lab.runUntil(3000);
-    expect((await lab.truth('alpha')).addresses).toEqual({ eth0: [], eth1: ['10.77.0.1/24', 'fd77::1/64'] });
+    expect((await lab.kernelState('alpha')).addresses).toEqual({ eth0: [], eth1: ['10.77.0.1/24', 'fd77::1/64'] });
   });
 
-  test('freeze: no status, and nothing is done, until it thaws', async () => {
+  test('a frozen daemon returns no status and performs no failover until it resumes', async () => {
     const lab = await built();
-    await lab.inflict({ fault: 'freeze', node: 'alpha' });
-    await lab.inflict({ fault: 'cut', at: { node: 'alpha', nic: 'eth0' } });
+    await lab.injectFault({ fault: 'freeze', node: 'alpha' });
+    await lab.injectFault({ fault: 'cut', at: { node: 'alpha', nic: 'eth0' } });
     await lab.runUntil(2500);
     expect(await lab.status('alpha')).toBeNull();
-    expect((await lab.truth('alpha')).addresses['eth1']).toEqual([]);
-    await lab.heal({ fault: 'freeze', node: 'alpha' });
+    expect((await lab.kernelState('alpha')).addresses['eth1']).toEqual([]);
+    await lab.clearFault({ fault: 'freeze', node: 'alpha' });
     await lab.runUntil(2700);
-    expect((await lab.truth('alpha')).addresses['eth1']).toContain('10.77.0.1/24');
+    expect((await lab.kernelState('alpha')).addresses['eth1']).toContain('10.77.0.1/24');
     expect(lab.journal().filter(({ event }) => event === 'stalled')).toHaveLength(1);
   });
 });
 
-test('a topology with an unknown switch is refused', async () => {
+test('the simulator rejects a topology with an unknown switch', async () => {
   const topology = { ...SCENARIO.topology, nodes: { alpha: { eth0: 'nosuch' } } };
   await expect(new SimulatorLab().build({ ...SCENARIO, topology })).rejects.toThrow('nosuch');
 });
 
-test('destroy may come at any time, and twice', async () => {
+test('the simulator lab can be destroyed before it is built, and more than once', async () => {
   const lab = new SimulatorLab();
   await lab.destroy();
   await lab.build(SCENARIO);

@@ -1,23 +1,26 @@
-/** What announcements do to a neighbour cache: the same frames into the simulated kernel and, as root, into this one. */
+/**
+ * Tests how announcements affect a neighbor cache. The same frames are sent to the simulated kernel and, as root, to
+ * the running kernel.
+ */
 import { execFileSync } from 'node:child_process';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { addAddress } from '../../../drivers/simulator/addresses.js';
 import { Bridge } from '../../../drivers/simulator/bridge.js';
 import { Host } from '../../../drivers/simulator/host.js';
 import { NUD } from '../../../drivers/simulator/neighbours.js';
-import { World } from '../../../drivers/simulator/wire.js';
+import { SimulationEnvironment } from '../../../drivers/simulator/wire.js';
 import {
   arpProbe,
   arpReply,
   arpRequest,
   encodeArp,
-  gratuitousReply,
-  gratuitousRequest,
-} from '../../../src/frame/arp.js';
-import { encodeEthernet, ETHERTYPE_ARP, ETHERTYPE_IPV6 } from '../../../src/frame/ethernet.js';
-import { BROADCAST, MAC_ZERO } from '../../../src/frame/mac.js';
-import { encodeNdp, neighbourSolicitation, unsolicitedAdvertisement } from '../../../src/frame/ndp.js';
-import { makeScratch, removeScratch, scratchName } from './scratch-namespace.js';
+  gratuitousArpReply,
+  gratuitousArpRequest,
+} from '../../../src/core/wire/arp.js';
+import { encodeEthernet, ETHERTYPE_ARP, ETHERTYPE_IPV6 } from '../../../src/core/wire/ethernet.js';
+import { BROADCAST_MAC, MAC_ZERO } from '../../../src/core/wire/mac.js';
+import { encodeNdp, neighborSolicitationFrame, unsolicitedAdvertisement } from '../../../src/core/wire/ndp.js';
+import { createScratchNamespace, removeScratchNamespace, scratchNamespaceName } from './scratch-namespace.js';
 import { asRoot } from '../linux/inside.js';
 
 const SELF = { mac: '02:00:00:00:00:fe', four: '10.77.0.254', six: 'fd77::fe' };
@@ -28,17 +31,17 @@ const SIX = 'fd77::1';
 
 interface Fact {
   name: string;
-  /** The entry before: MAC and state. */
+  /** The neighbor entry that exists before the frame arrives. */
   knows?: { address: string; mac: string; state: 'reachable' | 'stale' | 'permanent' };
   waitsMs?: number;
   hears: Uint8Array;
-  /** Address → `MAC STATE`, or `none`. */
+  /** The expected entry for each address, as `MAC STATE` or `none`. */
   then: Record<string, string>;
 }
 
 function replyTo(tha: string): Uint8Array {
   const payload = encodeArp({ op: 'reply', sha: TWO, spa: FOUR, tha, tpa: FOUR });
-  return encodeEthernet({ destination: BROADCAST, source: TWO, etherType: ETHERTYPE_ARP, payload });
+  return encodeEthernet({ destination: BROADCAST_MAC, source: TWO, etherType: ETHERTYPE_ARP, payload });
 }
 
 function advertisement(override: boolean): Uint8Array {
@@ -60,15 +63,15 @@ const six = { address: SIX, mac: ONE, state: 'reachable' } as const;
 
 const FACTS: Fact[] = [
   {
-    name: 'a gratuitous request moves an entry at once',
+    name: 'a gratuitous ARP request updates an entry immediately',
     knows: four('reachable'),
-    hears: gratuitousRequest(TWO, FOUR),
+    hears: gratuitousArpRequest(TWO, FOUR),
     then: { [FOUR]: `${TWO} STALE` },
   },
   {
-    name: 'a gratuitous reply with the own MAC as target does, too',
+    name: 'a gratuitous ARP reply whose target is the sender MAC updates an entry immediately',
     knows: four('reachable'),
-    hears: gratuitousReply(TWO, FOUR),
+    hears: gratuitousArpReply(TWO, FOUR),
     then: { [FOUR]: `${TWO} STALE` },
   },
   {
@@ -80,61 +83,65 @@ const FACTS: Fact[] = [
   {
     name: 'a gratuitous reply to broadcast is ignored within a second of the last update',
     knows: four('reachable'),
-    hears: replyTo(BROADCAST),
+    hears: replyTo(BROADCAST_MAC),
     then: { [FOUR]: `${ONE} REACHABLE` },
   },
   {
-    name: 'later it is learnt',
+    name: 'a gratuitous reply to MAC zero is accepted more than a second after the last update',
     knows: four('reachable'),
     waitsMs: 1200,
     hears: replyTo(MAC_ZERO),
     then: { [FOUR]: `${TWO} STALE` },
   },
   {
-    name: 'an announcement of what nobody asked for is not remembered',
-    hears: gratuitousRequest(TWO, FOUR),
+    name: 'a gratuitous ARP for an unknown address creates no entry',
+    hears: gratuitousArpRequest(TWO, FOUR),
     then: { [FOUR]: 'none' },
   },
   {
-    name: 'a permanent entry is not touched',
+    name: 'a gratuitous ARP does not change a permanent entry',
     knows: four('permanent'),
-    hears: gratuitousRequest(TWO, FOUR),
+    hears: gratuitousArpRequest(TWO, FOUR),
     then: { [FOUR]: `${ONE} PERMANENT` },
   },
-  { name: 'who asks for us is remembered', hears: arpRequest(TWO, FOUR, SELF.four), then: { [FOUR]: `${TWO} STALE` } },
   {
-    name: 'who asks for us under another MAC is believed',
+    name: 'an ARP request for a local address creates an entry for its sender',
+    hears: arpRequest(TWO, FOUR, SELF.four),
+    then: { [FOUR]: `${TWO} STALE` },
+  },
+  {
+    name: 'an ARP request for a local address updates the MAC of its sender',
     knows: four('reachable'),
     hears: arpRequest(TWO, FOUR, SELF.four),
     then: { [FOUR]: `${TWO} STALE` },
   },
-  { name: 'a probe from 0.0.0.0 is not remembered', hears: arpProbe(TWO, SELF.four), then: { '0.0.0.0': 'none' } },
+  { name: 'an ARP probe from 0.0.0.0 creates no entry', hears: arpProbe(TWO, SELF.four), then: { '0.0.0.0': 'none' } },
   {
-    name: 'an answer to us confirms',
+    name: 'a unicast ARP reply makes a stale entry reachable',
     knows: four('stale'),
     hears: arpReply(ONE, FOUR, SELF.mac, SELF.four),
     then: { [FOUR]: `${ONE} REACHABLE` },
   },
   {
-    name: 'an advertisement with override moves an entry',
+    name: 'a neighbor advertisement with the override flag updates the MAC of an entry',
     knows: six,
     hears: unsolicitedAdvertisement(TWO, SIX, false),
     then: { [SIX]: `${TWO} STALE` },
   },
   {
-    name: 'an advertisement without override only raises doubt',
+    name: 'a neighbor advertisement without the override flag only marks an entry as stale',
     knows: six,
     hears: advertisement(false),
     then: { [SIX]: `${ONE} STALE` },
   },
   {
-    name: 'an advertisement of what nobody asked for is not remembered',
+    name: 'a neighbor advertisement for an unknown address creates no entry',
     hears: advertisement(true),
     then: { [SIX]: 'none' },
   },
   {
-    name: 'who solicits us is remembered, and doubted as soon as it is answered',
-    hears: neighbourSolicitation(TWO, SIX, SELF.six),
+    name: 'a neighbor solicitation creates an entry for its sender, which enters DELAY when the reply is sent',
+    hears: neighborSolicitationFrame(TWO, SIX, SELF.six),
     then: { [SIX]: `${TWO} DELAY` },
   },
 ];
@@ -142,7 +149,7 @@ const FACTS: Fact[] = [
 const STATES = Object.entries(NUD).map(([name, bit]) => ({ name: name.toUpperCase(), bit }));
 
 function onSimulator(fact: Fact): Record<string, string> {
-  const world = new World(1);
+  const world = new SimulationEnvironment(1);
   const host = new Host(world, 'client');
   const nic = host.plug('eth0', SELF.mac, new Bridge(world, 'sw').port(), false);
   addAddress(host, nic, { family: 4, local: SELF.four, prefixLength: 24, scope: 0, flags: 0 });
@@ -151,7 +158,7 @@ function onSimulator(fact: Fact): Record<string, string> {
   if (fact.knows) host.neighbours.set('eth0', fact.knows.address, fact.knows.mac, NUD[fact.knows.state]);
   world.clock.runUntil(3001 + (fact.waitsMs ?? 0));
   const etherType = (fact.hears[12]! << 8) | fact.hears[13]!;
-  host.neighbours.hear(nic, { destination: destinationOf(fact.hears), source: TWO, etherType, bytes: fact.hears });
+  host.neighbours.receive(nic, { destination: destinationOf(fact.hears), source: TWO, etherType, bytes: fact.hears });
   return Object.fromEntries(
     Object.keys(fact.then).map((address) => {
       const entry = host.neighbours.of('eth0', address);
@@ -165,14 +172,14 @@ function destinationOf(bytes: Uint8Array): string {
   return Array.from(bytes.subarray(0, 6), (octet) => octet.toString(16).padStart(2, '0')).join(':');
 }
 
-const NAMESPACE = scratchName('neigh');
+const NAMESPACE = scratchNamespaceName('neigh');
 
 function ip(words: string): string {
   return execFileSync('ip', ['-n', NAMESPACE, ...words.split(' ')], { encoding: 'utf8' });
 }
 
-function raiseNamespace(): void {
-  makeScratch('neigh');
+function setUpNamespace(): void {
+  createScratchNamespace('neigh');
   ip('link add eth0 type veth peer name p0');
   ip(`link set eth0 address ${SELF.mac} up`);
   ip('link set p0 up');
@@ -180,7 +187,7 @@ function raiseNamespace(): void {
   ip(`address add ${SELF.six}/64 dev eth0 nodad`);
 }
 
-/** A packet socket on the other end of the cable. */
+/** A Python script that sends a frame through a packet socket at the other end of the link. */
 const SEND =
   'import socket,sys; s=socket.socket(socket.AF_PACKET,socket.SOCK_RAW); s.bind(("p0",0)); s.send(bytes.fromhex(sys.argv[1]))';
 
@@ -191,7 +198,7 @@ async function onThisKernel(fact: Fact): Promise<Record<string, string>> {
   await sleep(fact.waitsMs ?? 0);
   const hex = Array.from(fact.hears, (octet) => octet.toString(16).padStart(2, '0')).join('');
   execFileSync('ip', ['netns', 'exec', NAMESPACE, 'python3', '-c', SEND, hex]);
-  // On a busy machine the frame may come too late to be within the second.
+  // On a busy machine, the frame may arrive after the one-second window. The case is then retried.
   if (fact.waitsMs === undefined && performance.now() - knownAt > 900) return onThisKernel(fact);
   await sleep(20);
   const shown = JSON.parse(ip('-j neigh show dev eth0 nud all')) as { dst: string; lladdr?: string; state: string[] }[];
@@ -207,9 +214,9 @@ function sleep(ms: number): Promise<void> {
   return new Promise((resolve) => setTimeout(resolve, ms));
 }
 
-/** One that gets a datagram each second and answers no question, and what is thought of it after so long. */
-function sentTo(confirms: boolean, forMs: number, moves = false): number | undefined {
-  const world = new World(1);
+/** Sends a datagram every second to a neighbor that never answers ARP, and returns the state of its entry after `forMs`. */
+function stateAfterSending(confirms: boolean, forMs: number, moves = false): number | undefined {
+  const world = new SimulationEnvironment(1);
   const host = new Host(world, 'client');
   const nic = host.plug('eth0', SELF.mac, new Bridge(world, 'sw').port(), false);
   addAddress(host, nic, { family: 4, local: SELF.four, prefixLength: 24, scope: 0, flags: 0 });
@@ -224,24 +231,24 @@ function sentTo(confirms: boolean, forMs: number, moves = false): number | undef
   return host.neighbours.of('eth0', FOUR)?.state;
 }
 
-describe('neighbour cache of the simulated kernel', () => {
-  test.each(FACTS)('$name', (fact) => {
+describe('the neighbor cache of the simulated kernel', () => {
+  test.each(FACTS)('in the simulated neighbor cache, $name', (fact) => {
     expect(onSimulator(fact)).toEqual(fact.then);
   });
 
-  test('who confirms that it gets what is sent is not asked for its MAC, until that is another one', () => {
-    expect(sentTo(false, 6500)).toBe(NUD.probe);
-    expect(sentTo(true, 6500)).toBe(NUD.reachable);
-    expect(sentTo(true, 120_000)).toBe(NUD.reachable);
-    expect(sentTo(true, 6500, true)).toBe(NUD.probe);
+  test('a neighbor whose reachability the sender confirms is not probed until its MAC changes', () => {
+    expect(stateAfterSending(false, 6500)).toBe(NUD.probe);
+    expect(stateAfterSending(true, 6500)).toBe(NUD.reachable);
+    expect(stateAfterSending(true, 120_000)).toBe(NUD.reachable);
+    expect(stateAfterSending(true, 6500, true)).toBe(NUD.probe);
   });
 });
 
-describe.skipIf(!asRoot)('neighbour cache of this kernel (needs root)', () => {
-  beforeAll(raiseNamespace);
-  afterAll(() => removeScratch('neigh'));
+describe.skipIf(!asRoot)('the neighbor cache of the running kernel (needs root)', () => {
+  beforeAll(setUpNamespace);
+  afterAll(() => removeScratchNamespace('neigh'));
 
-  test.each(FACTS)('$name', async (fact) => {
+  test.each(FACTS)("in the kernel's neighbor cache, $name", async (fact) => {
     expect(await onThisKernel(fact)).toEqual(fact.then);
   });
 });

@@ -1,12 +1,12 @@
 import { expect, test } from 'vitest';
-import { parseCluster } from '../../src/config/parse.js';
-import { hostFindings } from '../../src/daemon/host-findings.js';
-import { readHost } from '../../src/daemon/host.js';
+import { parseCluster } from '../../../src/config/parse.js';
+import { checkHostInterfaces } from '../../../src/host/host-findings.js';
+import { parseHostNics } from '../../../src/host/host.js';
 
-type Shown = Record<string, unknown>;
+type IpJson = Record<string, unknown>;
 
 const inet = { family: 'inet', local: '10.77.0.1', prefixlen: 24, scope: 'global', valid_life_time: 4294967295 };
-const nic = (ifindex: number, ifname: string, more: Shown = {}): Shown => ({
+const nic = (ifindex: number, ifname: string, more: IpJson = {}): IpJson => ({
   ifindex,
   ifname,
   flags: ['UP', 'LOWER_UP'],
@@ -15,66 +15,68 @@ const nic = (ifindex: number, ifname: string, more: Shown = {}): Shown => ({
   address: `02:00:00:00:00:0${ifindex}`,
   ...more,
 });
-const bond = (data: Shown, more: Shown = {}): Shown =>
+const bond = (data: IpJson, more: IpJson = {}): IpJson =>
   nic(4, 'bond0', { linkinfo: { info_kind: 'bond', info_data: { mode: 'active-backup', ...data } }, ...more });
-const port = (ifindex: number, of = 'bond0'): Shown =>
+const port = (ifindex: number, of = 'bond0'): IpJson =>
   nic(ifindex, `eth${ifindex}`, { master: of, linkinfo: { info_slave_kind: of.replace(/\d/, '') } });
-const vlan = (ifindex: number, on: string, id: number): Shown =>
+const vlan = (ifindex: number, on: string, id: number): IpJson =>
   nic(ifindex, `${on}.${id}`, { link: on, linkinfo: { info_kind: 'vlan', info_data: { id } } });
 const STANDBY = nic(9, 'eth9');
-const WATCHFUL = { miimon: 100, arp_interval: 0, downdelay: 0 };
+const MII_MONITORED = { miimon: 100, arp_interval: 0, downdelay: 0 };
 
-function check(host: Shown[], primary = 'bond0', standby = 'eth9', switches = ''): string[] {
+function check(host: IpJson[], primary = 'bond0', standby = 'eth9', switches = ''): string[] {
   const cluster = parseCluster(`cluster: shop
 key: /k
 nets: { public: { targets: [10.77.0.254] } }
 nodes: { alpha: { public: { primary: ${primary}, standby: [${standby}], address: 10.77.0.1/24 } } }
 ${switches}
 `);
-  return hostFindings(cluster, cluster.nodes[0]!, readHost(host)).map(
+  return checkHostInterfaces(cluster, cluster.nodes[0]!, parseHostNics(host)).map(
     ({ severity, what, text }) => `${severity} ${what}: ${text}`,
   );
 }
 
-test.each<[string, Shown[], string[]]>([
-  ['as it should be', [bond(WATCHFUL, { addr_info: [inet] }), port(1), port(2), STANDBY], []],
+test.each<[string, IpJson[], string[]]>([
+  ['a correctly configured bond', [bond(MII_MONITORED, { addr_info: [inet] }), port(1), port(2), STANDBY], []],
   ['a bond that watches its ports by ARP', [bond({ miimon: 0, arp_interval: 200 }), port(1), port(2), STANDBY], []],
   [
-    'a bond that watches no carrier never loses its own',
+    'a bond without link monitoring',
     [bond({ miimon: 0, arp_interval: 0 }), port(1), port(2), STANDBY],
-    ['error bond-blind: bond0 watches no carrier (miimon 0): a pulled cable changes nothing'],
+    [
+      'error bond-blind: the bond bond0 has link monitoring disabled (miimon 0), so it does not detect an unplugged cable',
+    ],
   ],
   [
-    'a bond that takes its time',
+    'a bond with a long downdelay',
     [bond({ miimon: 100, downdelay: 2000 }), port(1), port(2), STANDBY],
-    ['warning bond-slow: bond0 notices a pulled cable after 2100 ms (miimon 100, downdelay 2000)'],
+    ['warning bond-slow: the bond bond0 takes 2100 ms to detect an unplugged cable (miimon 100, downdelay 2000)'],
   ],
-  ['a bond without ports', [bond(WATCHFUL), STANDBY], ['error lag-ports: bond0 is a bond without a port']],
+  ['a bond without ports', [bond(MII_MONITORED), STANDBY], ['error lag-ports: the bond bond0 has no ports']],
   [
     'a bond of one port',
-    [bond(WATCHFUL), port(1), STANDBY],
-    ['warning lag-ports: bond0 is a bond of one port, eth1: it protects nothing'],
+    [bond(MII_MONITORED), port(1), STANDBY],
+    ['warning lag-ports: the bond bond0 has only one port (eth1), so it provides no redundancy'],
   ],
-])('%s', (_name, host, found) => {
+])('the host check reports a bond only if it is misconfigured or degraded (case: %s)', (_name, host, found) => {
   expect(check(host)).toEqual(found);
 });
 
-test('a port of the bond as a NIC of its own is refused', () => {
-  const host = [bond(WATCHFUL), port(1), port(2)];
+test('a bond port is rejected as a standby interface', () => {
+  const host = [bond(MII_MONITORED), port(1), port(2)];
   expect(check(host, 'bond0', 'eth1')).toEqual(['error port: eth1 is a port of the bond bond0']);
 });
 
-test('a VLAN on the bond: what is wrong with the bond below is told, and two VLANs on one card are no standby', () => {
+test('for VLANs on a bond, the check reports faults of the bond and rejects a standby on the same parent', () => {
   const host = [bond({ miimon: 0 }), port(1), port(2), vlan(5, 'bond0', 7), vlan(6, 'bond0', 8)];
   expect(check(host, 'bond0.7', 'bond0.8')).toEqual([
-    'error bond-blind: bond0 watches no carrier (miimon 0): a pulled cable changes nothing',
-    'error same-card: bond0.7 and bond0.8 both hang on bond0: what kills one kills the other',
+    'error bond-blind: the bond bond0 has link monitoring disabled (miimon 0), so it does not detect an unplugged cable',
+    'error same-card: bond0.7 and bond0.8 both depend on bond0, so they would fail together',
   ]);
 });
 
-test('a bond whose net has all its NICs on one switch, by the hints of the file', () => {
-  const host = [bond(WATCHFUL), port(1), port(2), STANDBY];
-  const [told] = check(host, 'bond0', 'eth9', 'switches: { left: [alpha.bond0, alpha.eth9] }');
-  expect(told).toMatch(/^warning one-switch: all ports of bond0 hang on switch left/);
+test('the host check warns if the configuration puts a bond and its standby NIC on the same switch', () => {
+  const host = [bond(MII_MONITORED), port(1), port(2), STANDBY];
+  const [finding] = check(host, 'bond0', 'eth9', 'switches: { left: [alpha.bond0, alpha.eth9] }');
+  expect(finding).toMatch(/^warning one-switch: all ports of bond0 and .* are connected to switch left/);
   expect(check(host, 'bond0', 'eth9', 'switches: { left: [alpha.bond0], right: [alpha.eth9] }')).toEqual([]);
 });

@@ -1,19 +1,23 @@
 import { execFile, execFileSync } from 'node:child_process';
 import { promisify } from 'node:util';
 import { afterEach, beforeEach, describe, expect, it, test } from 'vitest';
-import { parseCluster } from '../../src/config/parse.js';
-import { type HostNic, readHost } from '../../src/daemon/host.js';
-import { macFindings, type MacFinding, type RunIp } from '../../src/daemon/mac-readiness.js';
+import { parseCluster } from '../../../src/config/parse.js';
+import { type HostNic, parseHostNics } from '../../../src/host/host.js';
+import {
+  checkMacChangeSupport,
+  type MacChangeSupportFinding,
+  type IpCommandRunner,
+} from '../../../src/host/network/mac-readiness.js';
 
 const MAC = '02:00:00:00:00:07';
 
-function find(host: HostNic[], ip: RunIp, mac = ', mac: follow'): Promise<MacFinding[]> {
+function find(host: HostNic[], ip: IpCommandRunner, mac = ', mac: follow'): Promise<MacChangeSupportFinding[]> {
   const cluster = parseCluster(`cluster: shop
 key: /k
 nets: { public: { targets: [10.77.0.254]${mac} } }
 nodes: { alpha: { public: { primary: eth0, standby: [eth1], address: 10.77.0.1/24 } } }
 `);
-  return macFindings(cluster, cluster.nodes[0]!, host, ip);
+  return checkMacChangeSupport(cluster, cluster.nodes[0]!, host, ip);
 }
 
 function nic(name: string, change: Partial<HostNic> = {}): HostNic {
@@ -25,40 +29,46 @@ const SERVING = nic('eth0', {
   addresses: [{ family: 4, address: '10.77.0.1', prefixLength: 24, linkLocal: false }],
 });
 
-describe('which MACs are tried', () => {
+describe('testing whether NICs accept a MAC change', () => {
   it.each<[string, HostNic[], string | undefined, string[]]>([
-    ['a card in service is left alone, a standby gets its own', [SERVING, nic('eth1')], undefined, [`eth1 ${MAC}`]],
-    ['one that is down another, too', [SERVING, nic('eth1', { admin: false })], undefined, ['eth1 0a', `eth1 ${MAC}`]],
+    ['an active primary and a standby that is up', [SERVING, nic('eth1')], undefined, [`eth1 ${MAC}`]],
+    ['a standby that is admin down', [SERVING, nic('eth1', { admin: false })], undefined, ['eth1 0a', `eth1 ${MAC}`]],
     ['a primary without addresses', [nic('eth0')], undefined, [`eth0 ${MAC}`]],
-    ['none where the MAC stays', [nic('eth0'), nic('eth1')], '', []],
-  ])('%s', async (_, host, mac, tried) => {
-    const asked: string[] = [];
-    const ip: RunIp = (words) => {
-      asked.push(`${words[3]} ${words[5]!.startsWith('0a:') ? '0a' : words[5]}`);
-      return Promise.resolve();
-    };
-    expect(await find(host, ip, mac)).toEqual([]);
-    expect(asked).toEqual(tried);
-  });
+    ['a network without mac: follow', [nic('eth0'), nic('eth1')], '', []],
+  ])(
+    'the host check tries a MAC change only on idle NICs that will need one, and leaves them with their original MAC (case: %s)',
+    async (_, host, mac, tried) => {
+      const asked: string[] = [];
+      const ip: IpCommandRunner = (words) => {
+        asked.push(`${words[3]} ${words[5]!.startsWith('0a:') ? '0a' : words[5]}`);
+        return Promise.resolve();
+      };
+      expect(await find(host, ip, mac)).toEqual([]);
+      expect(asked).toEqual(tried);
+    },
+  );
 
   it.each([
     ['RTNETLINK answers: Operation not supported', 'error mac-fixed'],
     ['RTNETLINK answers: Cannot assign requested address', 'error mac-fixed'],
     ['RTNETLINK answers: Operation not permitted', 'warning mac-untried'],
     ['RTNETLINK answers: Device or resource busy', undefined],
-  ])('%s', async (said, finding) => {
-    const found = await find([SERVING, nic('eth1')], () =>
-      Promise.reject(new Error(`Command failed: ip ...\n${said}\n`)),
-    );
-    expect(found.map(({ severity, what }) => `${severity} ${what}`)).toEqual(finding === undefined ? [] : [finding]);
-  });
+  ])(
+    'a failed attempt to change a NIC\'s MAC is reported according to whether the error "%s" shows that the NIC cannot do it',
+    async (stderr, finding) => {
+      const found = await find([SERVING, nic('eth1')], () =>
+        Promise.reject(new Error(`Command failed: ip ...\n${stderr}\n`)),
+      );
+      expect(found.map(({ severity, what }) => `${severity} ${what}`)).toEqual(finding === undefined ? [] : [finding]);
+    },
+  );
 });
 
 describe.runIf(process.geteuid?.() === 0)('on this kernel (needs root)', () => {
   const namespace = `btmac${process.pid}`;
   const ip = (...words: string[]): string => execFileSync('ip', ['-n', namespace, ...words], { encoding: 'utf8' });
-  const seen = (): HostNic[] => readHost(JSON.parse(ip('-j', '-d', 'address', 'show')));
-  const within: RunIp = (words) => promisify(execFile)('ip', ['-n', namespace, ...words]);
+  const seen = (): HostNic[] => parseHostNics(JSON.parse(ip('-j', '-d', 'address', 'show')));
+  const within: IpCommandRunner = (words) => promisify(execFile)('ip', ['-n', namespace, ...words]);
 
   beforeEach(() => {
     execFileSync('ip', ['netns', 'add', namespace]);
@@ -67,7 +77,7 @@ describe.runIf(process.geteuid?.() === 0)('on this kernel (needs root)', () => {
   });
   afterEach(() => execFileSync('ip', ['netns', 'del', namespace]));
 
-  test.each([true, false])('an ifb takes no MAC, up: %s', async (up) => {
+  test.each([true, false])('an ifb device is reported as unable to change its MAC (up: %s)', async (up) => {
     ip('link', 'add', 'eth1', 'type', 'ifb');
     if (up) ip('link', 'set', 'eth1', 'up');
     const found = await find(seen(), within);
@@ -75,7 +85,7 @@ describe.runIf(process.geteuid?.() === 0)('on this kernel (needs root)', () => {
     expect(found[0]!.text).toContain('Operation not supported');
   });
 
-  test.each([true, false])('a veth takes one, and has its own afterwards, up: %s', async (up) => {
+  test.each([true, false])('a veth passes the MAC change test and keeps its original MAC (up: %s)', async (up) => {
     ip('link', 'add', 'eth1', 'address', MAC, 'type', 'veth', 'peer', 'name', 'far1');
     if (up) ip('link', 'set', 'eth1', 'up');
     expect(await find(seen(), within)).toEqual([]);

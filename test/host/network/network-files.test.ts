@@ -1,11 +1,11 @@
-/** Floating addresses in the files of the four programs that set up a network on Debian. */
+/** Tests the detection of floating addresses in the files of Debian's four network configuration tools. */
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { parseCluster } from '../../src/config/parse.js';
-import { readHost } from '../../src/daemon/host.js';
-import { networkFileFindings } from '../../src/daemon/network-files.js';
+import { parseCluster } from '../../../src/config/parse.js';
+import { parseHostNics } from '../../../src/host/host.js';
+import { checkNetworkConfigFiles } from '../../../src/host/network/network-files.js';
 
 const cluster = parseCluster(`cluster: shop
 key: /k
@@ -30,17 +30,20 @@ test.each<[string, string, string, number | null]>([
   ['a router', 'network/interfaces', 'gateway 10.77.0.100\nup ip route add 10.1.0.0/16 via 10.77.0.100\n', null],
   ['a route to it', 'systemd/network/eth0.network', 'Destination=10.77.0.100/32\n', null],
   ['a longer address', 'network/interfaces', 'address 10.77.0.10/24\naddress 110.77.0.100/24\n', null],
-])('%s', (_what, file, text, line) => {
-  mkdirSync(dirname(join(etc, file)), { recursive: true });
-  writeFileSync(join(etc, file), text);
-  const found = networkFileFindings(cluster, [], etc).map((it) => it.text.split(', gives')[0]);
-  expect(found).toEqual(line === null ? [] : [`${join(etc, file)}, line ${line}`]);
-});
+])(
+  'the scan of network configuration files reports only real assignments of a virtual IP: %s',
+  (_what, file, text, line) => {
+    mkdirSync(dirname(join(etc, file)), { recursive: true });
+    writeFileSync(join(etc, file), text);
+    const found = checkNetworkConfigFiles(cluster, [], etc).map((it) => it.text.split(', assigns')[0]);
+    expect(found).toEqual(line === null ? [] : [`${join(etc, file)}, line ${line}`]);
+  },
+);
 
-test('a real server of a load balancer has it on lo, and keeps it there', () => {
+test("a virtual IP configured on lo, as on a load balancer's real server, is accepted", () => {
   const shown = { ifname: 'lo', ifindex: 1, flags: ['LOOPBACK', 'UP'] };
-  const lo = readHost([{ ...shown, addr_info: [{ family: 'inet', local: '10.77.0.100', prefixlen: 32 }] }]);
+  const lo = parseHostNics([{ ...shown, addr_info: [{ family: 'inet', local: '10.77.0.100', prefixlen: 32 }] }]);
   mkdirSync(join(etc, 'network'));
   writeFileSync(join(etc, 'network/interfaces'), 'iface lo:0 inet static\n  address 10.77.0.100/32\n');
-  expect(networkFileFindings(cluster, lo, etc)).toEqual([]);
+  expect(checkNetworkConfigFiles(cluster, lo, etc)).toEqual([]);
 });

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { parseCluster } from '../../src/config/parse.js';
-import { programReadiness } from '../../src/daemon/program-readiness.js';
+import { parseCluster } from '../../../src/config/parse.js';
+import { checkPackagePrograms } from '../../../src/host/programs/program-readiness.js';
 
 async function found(resource: string, node = 0): Promise<string> {
   const cluster = parseCluster(`
@@ -12,16 +12,18 @@ nodes:
   alpha: { public: { primary: eth0, address: 10.77.0.1/24 } }
   beta: { public: { primary: eth0, address: 10.77.0.2/24 } }
 packages: { web: { nodes: [alpha], exclusive: false, resources: [${resource}] } }`);
-  return (await programReadiness(cluster, cluster.nodes[node]!)).map(({ text }) => text).join('\n');
+  return (await checkPackagePrograms(cluster, cluster.nodes[node]!)).map(({ text }) => text).join('\n');
 }
 
 test.each([
   ['{ service: /bin/true }', /^$/],
-  ['{ script: /no/script }', /^a command of web cannot be run: \/no cannot be looked at: ENOENT$/],
+  ['{ script: /no/script }', /^a command of package web cannot be run: \/no cannot be accessed: ENOENT$/],
   ['{ exec: { start: /bin/true, stop: /etc/passwd } }', /passwd is not executable$/],
-  ['{ systemd: baton-no-such.service }', /the unit baton-no-such.service of web/],
-])('%s', async (resource, expected) => expect(await found(resource)).toMatch(expected));
+  ['{ systemd: baton-no-such.service }', /the unit baton-no-such.service of package web/],
+])('the program check verifies that the resource %s can run on this host', async (resource, expected) =>
+  expect(await found(resource)).toMatch(expected),
+);
 
-test('what cannot come to this node need not be there', async () => {
+test('the program check skips packages that cannot run on this node', async () => {
   expect(await found('{ script: /no/script }', 1)).toBe('');
 });

@@ -2,8 +2,8 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it, vi } from 'vitest';
-import type { Arbiter, Cluster } from '../../src/config/cluster.js';
-import { arbiterFindings, ofEachNode } from '../../src/daemon/arbiter-readiness.js';
+import type { Arbiter, Cluster } from '../../../src/config/cluster.js';
+import { checkArbiterCertificates, checkLoopbackArbiterEndpoints } from '../../../src/host/quorum/arbiter-readiness.js';
 
 const cluster = (arbiter: Arbiter, packages = [{ name: 'web' }]): Cluster =>
   ({ packages, quorum: { arbiter, onArbiterLoss: 'keep', startWaitMs: 0 } }) as unknown as Cluster;
@@ -26,28 +26,28 @@ RAIgfCyu3EG8Ik5Jo/gPLepw45KGQ5CGIUGE4811eipq9ZM=
 );
 afterAll(() => rmSync(folder, { recursive: true }));
 
-describe('an arbiter that can be asked', () => {
+describe('arbiter readiness', () => {
   it.each<[string, Cluster]>([
-    ['none', { packages: [{ name: 'web' }] } as unknown as Cluster],
+    ['a cluster without an arbiter', { packages: [{ name: 'web' }] } as unknown as Cluster],
     ['quorum: none', { packages: [{ name: 'web' }], quorum: 'none' } as unknown as Cluster],
     ['an etcd', cluster({ kind: 'etcd', endpoints: [] })],
     ['an etcd over TLS', cluster({ kind: 'etcd', endpoints: [], ca: pem, cert: pem, key: pem })],
-    ['any, where no package wants its vote', cluster(disk, [])],
-  ])('%s', (_, given) => {
-    expect(arbiterFindings(given)).toEqual([]);
+    ['a missing arbiter disk in a cluster without packages', cluster(disk, [])],
+  ])('the arbiter check reports no findings for %s', (_, given) => {
+    expect(checkArbiterCertificates(given)).toEqual([]);
   });
 
-  it.each(['ca', 'cert', 'key'] as const)('an unreadable %s is named, and no reason to stay down', (field) => {
+  it.each(['ca', 'cert', 'key'] as const)('an unreadable etcd %s file is reported as an error finding', (field) => {
     const given = cluster({ kind: 'etcd', endpoints: [], [field]: '/none.pem' });
-    const text = expect.stringMatching(new RegExp(`etcd\\.${field}: ENOENT.*/none\\.pem`)) as string;
-    expect(arbiterFindings(given)).toMatchObject([{ severity: 'error', text }]);
+    const text = expect.stringMatching(new RegExp(`etcd\\.${field} cannot be loaded: ENOENT.*/none\\.pem`)) as string;
+    expect(checkArbiterCertificates(given)).toMatchObject([{ severity: 'error', text }]);
   });
 
-  it('a certificate that is over is named before the connection that was made with it ends', () => {
+  it('an expired etcd client certificate is reported even if an existing connection still works', () => {
     vi.setSystemTime('2127-01-01');
     try {
-      const found = arbiterFindings(cluster({ kind: 'etcd', endpoints: [], cert: pem }));
-      expect(found.map(({ text }) => text)).toEqual([expect.stringMatching(/etcd\.cert: .* is over since .* 2126/)]);
+      const found = checkArbiterCertificates(cluster({ kind: 'etcd', endpoints: [], cert: pem }));
+      expect(found.map(({ text }) => text)).toEqual([expect.stringMatching(/etcd\.cert\) expired on .* 2126/)]);
     } finally {
       vi.useRealTimers();
     }
@@ -60,7 +60,10 @@ it.each([
   ['https://[::1]:2379', 2, 1],
   ['http://10.77.0.9:2379', 2, 0],
   ['http://127.0.0.1:2379', 1, 0],
-])('%s of %d nodes: an etcd that is not the same for all is named', (endpoint, count, found) => {
-  const nodes = Array.from<Cluster['nodes'][number]>({ length: count });
-  expect(ofEachNode({ nodes }, [endpoint])).toHaveLength(found);
-});
+])(
+  'the etcd endpoint %s in a cluster of %d nodes is flagged only if each node would reach a different etcd through it',
+  (endpoint, count, found) => {
+    const nodes = Array.from<Cluster['nodes'][number]>({ length: count });
+    expect(checkLoopbackArbiterEndpoints({ nodes }, [endpoint])).toHaveLength(found);
+  },
+);

@@ -1,7 +1,7 @@
-/** Text of anybody's making stays text, wherever it is put. */
+/** Checks that untrusted text remains plain text wherever it is inserted. */
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { escapeText, markup, trusted } from '../../../src/drill/picture/markup.js';
+import { escapeText, markup, trustedMarkup } from '../../../src/render/html/markup.js';
 
 describe('markup', () => {
   it.each([
@@ -14,19 +14,19 @@ describe('markup', () => {
     ['lone \ud800 surrogate', 'lone \ufffd surrogate'],
     ['whole 😀 stays, ä too', 'whole 😀 stays, ä too'],
     ['tab\tand\nline', 'tab\tand\nline'],
-  ])('%j', (text, escaped) => {
+  ])('the text %j is escaped for HTML content and attributes', (text, escaped) => {
     expect(escapeText(text)).toBe(escaped);
     expect(markup`<p title="${text}">${text}</p>`.source).toBe(`<p title="${escaped}">${escaped}</p>`);
   });
 
-  it('takes markup as it is, a list one after another, null as nothing, numbers to a hundredth', () => {
+  it('the markup template keeps nested markup, concatenates lists, omits null and rounds numbers to two decimals', () => {
     const inner = markup`<b>${'<'}</b>`;
-    expect(markup`${inner}|${[inner, 'x', [null, 1.23456]]}|${null}|${trusted('<i>')}`.source).toBe(
+    expect(markup`${inner}|${[inner, 'x', [null, 1.23456]]}|${null}|${trustedMarkup('<i>')}`.source).toBe(
       '<b>&lt;</b>|<b>&lt;</b>x1.23||<i>',
     );
   });
 
-  it('what is escaped twice is not what was escaped once, and nothing that opens a tag or ends a value comes out', () => {
+  it('escaped text never contains an angle bracket, a quote or a bare ampersand', () => {
     fc.assert(
       fc.property(fc.string({ unit: 'binary' }), (text) => {
         const escaped = escapeText(text);

@@ -1,43 +1,44 @@
-/** What operators do at the end of an explored story, so that a node that a fence device has shut is no dead end. */
+/** Tests what simulated operators do at the end of a generated scenario, so that a fenced node is not a dead end. */
+import { spawnSync } from 'node:child_process';
 import { expect, test } from 'vitest';
 import { SimulatorLab } from '../../../drivers/simulator/lab.js';
-import { Cast } from '../../../src/drill/explorer/cast.js';
-import { AWAKE } from '../../../src/drill/explorer/kinds.js';
-import { Striker } from '../../../src/drill/explorer/striker.js';
-import { drawTopology, type Drawn } from '../../../src/drill/explorer/topology.js';
+import { NodePlaceholderAssignment } from '../../../src/simulation/explorer/role-assignment.js';
+import { ANY_RUNNING_NODE } from '../../../src/simulation/explorer/fault-kinds.js';
+import { FaultInjector } from '../../../src/simulation/explorer/injector.js';
+import { generateCluster, type GeneratedCluster } from '../../../src/simulation/explorer/topology.js';
 
-const seeds: Drawn[] = [];
+const seeds: GeneratedCluster[] = [];
 
-function drawnWith(wanted: (drawn: Drawn) => boolean): Drawn {
+function generateClusterWith(wanted: (drawn: GeneratedCluster) => boolean): GeneratedCluster {
   for (let seed = 0; seed < 1000; seed++) {
-    const drawn = (seeds[seed] ??= drawTopology(seed));
+    const drawn = (seeds[seed] ??= generateCluster(seed));
     if (wanted(drawn)) return drawn;
   }
   throw new Error('no seed draws that');
 }
 
-/** Two nodes or more, and a device that has shut alpha by its power. */
-async function shut(): Promise<{ lab: SimulatorLab; striker: Striker; close: () => void }> {
-  const drawn = drawnWith(
+/** Builds a cluster of at least two nodes in which a fence device has powered off alpha. */
+async function fencedCluster(): Promise<{ lab: SimulatorLab; striker: FaultInjector; close: () => void }> {
+  const drawn = generateClusterWith(
     ({ nodes, scenario: { topology, later } }) =>
       nodes.length > 1 && topology.fences['pdu']?.shuts === 'power' && Object.keys(later).length > 0,
   );
   const lab = new SimulatorLab({ seed: 1 });
   await lab.build(drawn.scenario);
-  const striker = new Striker(lab, drawn, new Cast(lab, drawn));
+  const striker = new FaultInjector(lab, drawn, new NodePlaceholderAssignment(lab, drawn));
   const close = (): void => void lab.network.fences.get('pdu')!.act('off', 'alpha');
   close();
   return { lab, striker, close };
 }
 
-async function switchOn({ lab, striker }: Awaited<ReturnType<typeof shut>>): Promise<void> {
-  await striker.switchOnByHand(['alpha']);
+async function switchOn({ lab, striker }: Awaited<ReturnType<typeof fencedCluster>>): Promise<void> {
+  await striker.powerOnManually(['alpha']);
   await lab.runUntil(lab.now() + 1000);
   await striker.healDue();
 }
 
-test('where nobody can ask for it, a node that is off is switched on by hand, and can be shut again', async () => {
-  const one = await shut();
+test('a fenced node that no peer can unfence is powered on manually, and can be fenced again', async () => {
+  const one = await fencedCluster();
   const powered = (): boolean => one.lab.network.hosts.get('alpha')!.powered;
   expect(powered()).toBe(false);
   await switchOn(one);
@@ -47,49 +48,54 @@ test('where nobody can ask for it, a node that is off is switched on by hand, an
   await one.lab.destroy();
 });
 
-test('an operator sits down at a node that runs', async () => {
-  const { lab, striker } = await shut();
+test('the fault injector runs an operator command on a node that is up', async () => {
+  const { lab, striker } = await fencedCluster();
   await lab.startDaemon('beta');
   await lab.runUntil(1000);
-  await striker.strike({ at: 0, do: 'command', node: AWAKE, command: 'node unfence alpha' });
+  await striker.inject({ at: 0, do: 'command', node: ANY_RUNNING_NODE, command: 'node unfence alpha' });
   expect(striker.acts).toMatchObject([{ ask: 'beta: node unfence alpha' }]);
   await lab.destroy();
 });
 
-test('a node that is off gets the new cluster file, too, where that is said', async () => {
-  const { lab, striker } = await shut();
-  const blow = { at: 0, do: 'inflict', fault: 'new-file alpha', healAfterMs: null } as const;
-  await striker.strike(blow);
+test('a powered-off node gets the new configuration file only if the fault sets evenIfOff', async () => {
+  const { lab, striker } = await fencedCluster();
+  const injection = { at: 0, do: 'inflict', fault: 'new-file alpha', healAfterMs: null } as const;
+  await striker.inject(injection);
   expect(striker.acts).toEqual([]);
-  await striker.strike({ ...blow, evenIfOff: true });
+  await striker.inject({ ...injection, evenIfOff: true });
   expect(striker.acts).toMatchObject([{ fault: 'new-file alpha' }]);
   await lab.destroy();
 });
 
-test('a node that is off, and that no fence agent can shut, is vouched for by somebody who has looked', async () => {
-  const drawn = drawnWith(
+test('a simulated operator confirms that a powered-off node is fenced if no fence agent can fence it', async () => {
+  const drawn = generateClusterWith(
     ({ nodes, packages, hasArbiter, scenario: { topology, cluster } }) =>
       nodes.length === 3 && packages.length === 1 && !hasArbiter && topology.fences['pdu']?.shuts === 'power' && cluster['fence'] === 'none', // prettier-ignore
   );
   const lab = new SimulatorLab({ seed: 1 });
   await lab.build(drawn.scenario);
-  const striker = new Striker(lab, drawn, new Cast(lab, drawn));
+  const striker = new FaultInjector(lab, drawn, new NodePlaceholderAssignment(lab, drawn));
   lab.network.fences.get('pdu')!.trouble = { how: 'hang' };
   for (const name of drawn.nodes) await lab.startDaemon(name);
   await lab.runUntil(8000);
   const address = drawn.addresses[0]!;
-  const holder = lab.holder(address)!;
-  const vouched = (): unknown[] => striker.acts.filter(({ ask }) => ask !== undefined);
-  await striker.strike({ at: 8000, do: 'inflict', fault: `power-off ${holder}`, healAfterMs: Infinity });
+  const holder = lab.currentOwner(address)!;
+  const operatorRequests = (): unknown[] => striker.acts.filter(({ ask }) => ask !== undefined);
+  await striker.inject({ at: 8000, do: 'inflict', fault: `power-off ${holder}`, healAfterMs: Infinity });
   await lab.runUntil(25_000);
-  await striker.vouchByHand(drawn.nodes.filter((name) => name !== holder));
-  expect(vouched()).toEqual([]);
-  expect(lab.holder(address)).toBe(null);
-  await striker.vouchByHand([holder]);
-  expect(vouched()).toMatchObject([{ ask: expect.stringMatching(`: node fenced ${holder}$`) as string }]);
+  await striker.confirmFencedManually(drawn.nodes.filter((name) => name !== holder));
+  expect(operatorRequests()).toEqual([]);
+  expect(lab.currentOwner(address)).toBe(null);
+  await striker.confirmFencedManually([holder]);
+  expect(operatorRequests()).toMatchObject([{ ask: expect.stringMatching(`: node fenced ${holder}$`) as string }]);
   await lab.runUntil(32_000);
-  expect(lab.holder(address)).not.toBe(null);
-  await striker.vouchByHand([holder]);
-  expect(vouched()).toHaveLength(1);
+  expect(lab.currentOwner(address)).not.toBe(null);
+  await striker.confirmFencedManually([holder]);
+  expect(operatorRequests()).toHaveLength(1);
   await lab.destroy();
+});
+
+test('the ports of a fenced node are reopened manually when the other node has lost its state and cannot be elected', () => {
+  const command = ['bin/baton.js', 'scenario', 'explore', '--seeds', '35100664', '--shrink', '0'];
+  expect(spawnSync(process.execPath, command).status).toBe(0);
 });

@@ -1,23 +1,27 @@
-/** Some seeds keep every invariant. `BATON_EXPLORE` says how many, and `.ci/run` sets it; without end: `npm run explore:night`. */
+/** Some seeds keep every invariant. `BATON_REPEAT` multiplies their number, and `npm run explore:night` runs without end. */
 import { availableParallelism } from 'node:os';
 import { afterAll, expect, test } from 'vitest';
-import { Builder } from '../../mutants/build.js';
-import type { SubjectLine } from '../../mutants/subject.js';
-import { runTrial } from '../../mutants/trial.js';
+import { MutantBuilder } from '../../mutants/build.js';
+import type { SeedResultLine } from '../../mutants/subject.js';
+import { runExplorerProcess } from '../../mutants/trial.js';
+import { repetitions } from '../../repetitions.js';
 
-/** A minute or so of virtual time each. */
-const SEEDS = Number(process.env['BATON_EXPLORE'] ?? 12);
-const TOLD_EVERY = 100;
-/** Of a busy machine, for all of them together. */
+/** Each seed simulates about a minute. */
+const SEEDS = repetitions(50);
+const PROGRESS_EVERY = 100;
+/** The time limit for all seeds together on a busy machine. */
 const WITHIN_MS = 300_000 + SEEDS * 5000;
-/** A process is warm only after some seeds, and a cold one takes several times as long for each. */
+/**
+ * The number of seeds that justify another process. A process warms up over several seeds, and until then each one
+ * takes several times as long.
+ */
 const WORTH_A_JOB = 50;
 
-const builder = new Builder();
+const builder = new MutantBuilder();
 afterAll(() => builder.end());
 
-/** What is wrong with it, and the command that shows it again. */
-function complaint({ seed, violations }: SubjectLine): string[] {
+/** Returns the seed's first violation, if any, with the command that reproduces it. */
+function complaint({ seed, violations }: SeedResultLine): string[] {
   const [first] = violations;
   if (first === undefined) return [];
   const again = `node bin/baton.js scenario explore --seeds ${seed} --trace`;
@@ -25,20 +29,20 @@ function complaint({ seed, violations }: SubjectLine): string[] {
 }
 
 test(
-  `${SEEDS} seeds keep what must hold`,
+  `${SEEDS} random seeds violate no invariant`,
   async () => {
     const explorer = await builder.build(null);
-    const lines: SubjectLine[] = [];
-    const onSeed = (line: SubjectLine): void => {
+    const lines: SeedResultLine[] = [];
+    const onSeed = (line: SeedResultLine): void => {
       lines.push(line);
-      if (lines.length % TOLD_EVERY !== 0 && complaint(line).length === 0) return;
+      if (lines.length % PROGRESS_EVERY !== 0 && complaint(line).length === 0) return;
       process.stderr.write(`explored ${lines.length} of ${SEEDS} seeds ${complaint(line).join()}\n`);
     };
     const jobs = Math.min(availableParallelism(), Math.ceil(SEEDS / WORTH_A_JOB));
     const trials = await Promise.all(
       Array.from({ length: jobs }, (_, n) => {
         const order = { from: n + 1, to: SEEDS, every: jobs, untilCaught: false };
-        return runTrial({ explorer, order, withinMs: WITHIN_MS, onSeed });
+        return runExplorerProcess({ explorer, order, withinMs: WITHIN_MS, onSeed });
       }),
     );
     expect(trials.flatMap(({ broke }) => broke ?? [])).toEqual([]);

@@ -1,10 +1,14 @@
-/** What breaks a rule is made small, and breaks it the same way as a file. */
+/** Checks that a failing run is shrunk, and that the resulting scenario file violates the same invariant. */
 import { expect, test } from 'vitest';
-import { failsAgain, shrink } from '../../../src/drill/explorer/shrink.js';
-import { writeScenario, type Act, type Story } from '../../../src/drill/explorer/story.js';
-import { parseScenario } from '../../../src/drill/load.js';
-import { withoutPackage, withoutPrivateNets } from '../../../src/drill/explorer/surgery.js';
-import { scenarioSchema } from '../../../src/drill/scenario.js';
+import { reproduceViolation, shrinkScenario } from '../../../src/simulation/explorer/shrink.js';
+import {
+  formatScenarioYaml,
+  type RecordedStep,
+  type RecordedScenario,
+} from '../../../src/simulation/explorer/recorded-scenario.js';
+import { parseScenario } from '../../../src/simulation/load.js';
+import { withoutPackage, withoutPrivateNets } from '../../../src/simulation/explorer/shrink-cluster.js';
+import { scenarioSchema } from '../../../drivers/scenario/scenario.js';
 
 const NODES = ['alpha', 'beta', 'gamma', 'delta'];
 
@@ -37,62 +41,66 @@ const SCENARIO = scenarioSchema.parse({
   until: '1m',
 });
 
-const ACTS: Act[] = [
-  { at: 2000, blow: 1, fault: 'loss 5%' },
-  { at: 2100, blow: 2, fault: 'cut alpha.hb0' },
-  { at: 2345, blow: 3, fault: 'power-off gamma' },
-  { at: 2400, blow: 4, ask: 'alpha: package move web --to beta' },
-  { at: 2500, blow: 1, heal: 'loss 5%' },
-  { at: 2600, blow: 5, fault: 'pause beta effect 2 40ms' },
-  { at: 2700, blow: 2, heal: 'cut alpha.hb0' },
-  { at: 2800, blow: 6, fault: 'restart beta' },
+const ACTS: RecordedStep[] = [
+  { at: 2000, injectionId: 1, fault: 'loss 5%' },
+  { at: 2100, injectionId: 2, fault: 'cut alpha.hb0' },
+  { at: 2345, injectionId: 3, fault: 'power-off gamma' },
+  { at: 2400, injectionId: 4, ask: 'alpha: package move web --to beta' },
+  { at: 2500, injectionId: 1, heal: 'loss 5%' },
+  { at: 2600, injectionId: 5, fault: 'pause beta effect 2 40ms' },
+  { at: 2700, injectionId: 2, heal: 'cut alpha.hb0' },
+  { at: 2800, injectionId: 6, fault: 'restart beta' },
 ];
 
-const STORY: Story = {
+const STORY: RecordedScenario = {
   scenario: { ...SCENARIO, name: 'story' },
   acts: ACTS,
   peace: { at: 3000, core: NODES, withinMs: 4000 },
   until: 7000,
 };
 
-test('of many blows the one that breaks the rule is left, in a smaller cluster, at a rounder time', async () => {
-  const small = await shrink(STORY, 'L3', 600_000);
+test('shrinking keeps only the fault that causes the violation, in a smaller cluster and at a rounder time', async () => {
+  const small = await shrinkScenario(STORY, 'L3', 600_000);
   expect(small).not.toBeNull();
   expect(small!.steps.map(({ fault, heal, ask }) => fault ?? heal ?? ask).filter(Boolean)).toEqual(['power-off gamma']);
   expect(small!.steps[0]!.at).toBe(2000);
   expect(Object.keys(small!.cluster['packages'] as object)).toHaveLength(1);
   expect(Object.keys(small!.topology.nodes)).toHaveLength(3);
   expect(small!.before).toEqual([]);
-  const file = parseScenario(writeScenario(small!), 'small.yaml');
-  expect((await failsAgain(file, 'L3'))?.text).toContain('gamma');
-  expect(await failsAgain(file, 'S1')).toBeNull();
+  const file = parseScenario(formatScenarioYaml(small!), 'small.yaml');
+  expect((await reproduceViolation(file, 'L3'))?.text).toContain('gamma');
+  expect(await reproduceViolation(file, 'S1')).toBeNull();
 }, 900_000);
 
-test('a halt that is undone after the last heal is not blamed, nor where the node asked is gone', async () => {
-  const acts: Act[] = [
-    { at: 2500, blow: 1, ask: 'alpha: package halt web' },
-    { at: 3000, blow: 2, fault: 'switch-mute left' },
-    { at: 6000, blow: 3, ask: 'alpha: package start web' },
+test('shrinking does not blame a package stop that is undone later, even if the node that received the command is removed', async () => {
+  const acts: RecordedStep[] = [
+    { at: 2500, injectionId: 1, ask: 'alpha: package halt web' },
+    { at: 3000, injectionId: 2, fault: 'switch-mute left' },
+    { at: 6000, injectionId: 3, ask: 'alpha: package start web' },
   ];
   const { scenario } = withoutPrivateNets(withoutPackage(STORY, 'mail')!)!;
   const story = { scenario, acts, peace: { at: 6000, core: NODES, withinMs: 4000 }, until: 10_000 };
-  const small = await shrink(story, 'L1', 600_000);
+  const small = await shrinkScenario(story, 'L1', 600_000);
   expect(small!.steps.map(({ fault, ask }) => fault ?? ask).filter(Boolean)).toEqual([
     'switch-mute left',
     'beta: package start web',
   ]);
 }, 900_000);
 
-test('a crash stays the same crash: a cluster file that is refused is another one', async () => {
-  const acts: Act[] = [{ at: 2000, blow: 1, ask: 'alpha: link bogus' }];
-  const small = await shrink({ ...STORY, acts, peace: null, until: 3000 }, 'crash', 600_000);
+test('shrinking preserves the original crash instead of replacing it with a configuration error', async () => {
+  const acts: RecordedStep[] = [{ at: 2000, injectionId: 1, ask: 'alpha: link bogus' }];
+  const small = await shrinkScenario({ ...STORY, acts, peace: null, until: 3000 }, 'crash', 600_000);
   expect(small!.steps.map(({ ask }) => ask)).toEqual(['alpha: link bogus']);
-  expect((await failsAgain(small!, 'crash'))?.text).toContain('link bogus');
+  expect((await reproduceViolation(small!, 'crash'))?.text).toContain('link bogus');
 }, 900_000);
 
-test('what does not break the rule is not made smaller', async () => {
+test('shrinking returns null for a run that violates no invariant', async () => {
   const acts = ACTS.filter(({ fault }) => fault !== 'power-off gamma');
   expect(
-    await shrink({ ...STORY, acts, peace: { ...STORY.peace!, withinMs: 15_000 }, until: 20_000 }, 'L3', 600_000),
+    await shrinkScenario(
+      { ...STORY, acts, peace: { ...STORY.peace!, withinMs: 15_000 }, until: 20_000 },
+      'L3',
+      600_000,
+    ),
   ).toBeNull();
 }, 900_000);

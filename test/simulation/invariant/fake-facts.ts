@@ -1,12 +1,18 @@
-/** A world made by hand, for tests of what must hold. */
+/** The configuration of a hand-built world for testing the invariant checkers. */
 import { parseRoute } from '../../../drivers/route-text.js';
 import type { Cluster } from '../../../src/config/cluster.js';
 import { parseCluster } from '../../../src/config/parse.js';
-import type { Facts, HostFacts, InvariantName, NicFacts, Told } from '../../../src/drill/invariant/invariant.js';
-import type { Address, Input, Ms, Route } from '../../../src/input.js';
-import { Node } from '../../../src/node.js';
-import type { JournalEntry } from '../../../src/status.js';
-import { KEY_ID, noCipher } from '../../no-cipher.js';
+import type {
+  ClusterViewForInvariants,
+  ActualHostState,
+  InvariantName,
+  ActualNicState,
+  NodeEvent,
+} from '../../../src/simulation/invariant/invariant.js';
+import type { Address, Input, Ms, Route } from '../../../src/core/input.js';
+import { Node } from '../../../src/core/node.js';
+import type { JournalEntry } from '../../../src/core/status.js';
+import { KEY_ID, throwingCipher } from '../../no-cipher.js';
 
 const FILE = `
 cluster: shop
@@ -19,7 +25,7 @@ quorum: { arbiter: { etcd: { endpoints: [http://10.77.0.9:2379] } } }
 packages: { web: { nodes: [alpha, beta], resources: [{ address: 10.77.0.100, net: public }] } }
 `;
 
-export class FakeHost implements HostFacts {
+export class FakeHost implements ActualHostState {
   powered = true;
   powerLosses = 0;
   runsSince: Ms = 0;
@@ -33,11 +39,11 @@ export class FakeHost implements HostFacts {
   readonly dark = new Set<string>();
   list: Route[] = [];
 
-  lets(address: string): boolean {
-    return this.open.has(address);
+  lets(fakeAddress: string): boolean {
+    return this.open.has(fakeAddress);
   }
 
-  *nics(): Iterable<NicFacts> {
+  *nics(): Iterable<ActualNicState> {
     for (const [name, addresses] of Object.entries(this.on))
       yield { name, admin: true, carrier: !this.dark.has(name), addresses };
   }
@@ -55,7 +61,7 @@ export class FakeHost implements HostFacts {
   }
 }
 
-export class FakeFacts implements Facts {
+export class FakeFacts implements ClusterViewForInvariants {
   readonly cluster: Cluster;
   readonly nodes = ['alpha', 'beta'];
   readonly floating = ['10.77.0.100'];
@@ -67,7 +73,7 @@ export class FakeFacts implements Facts {
   #now: Ms = 1000;
   #timers: { at: Ms; run: () => void }[] = [];
 
-  /** `write`: makes another cluster file of the usual one. */
+  /** `write` transforms the default configuration file into the one that the test needs. */
   constructor(write: (file: string) => string = (file) => file) {
     this.cluster = parseCluster(write(FILE), 'shop.yaml');
   }
@@ -96,11 +102,11 @@ export class FakeFacts implements Facts {
     return this.hosts[node]!;
   }
 
-  answering(address: string): readonly string[] {
+  answering(fakeAddress: string): readonly string[] {
     return this.nodes.filter(
       (node) =>
-        this.host(node).lets(address) &&
-        Object.values(this.host(node).on).some((on) => on.some(({ local }) => local === address)),
+        this.host(node).lets(fakeAddress) &&
+        Object.values(this.host(node).on).some((on) => on.some(({ local }) => local === fakeAddress)),
     );
   }
 
@@ -113,24 +119,24 @@ export class FakeFacts implements Facts {
   }
 }
 
-export function address(local: string, protocol?: number): Address {
+export function fakeAddress(local: string, protocol?: number): Address {
   return { family: 4, local, prefixLength: 24, scope: 0, flags: 0, ...(protocol !== undefined && { protocol }) };
 }
 
-export function machineOf(facts: FakeFacts, node = 'alpha', digest = facts.cluster.digest): Node {
-  const options = { node, seal: () => new Uint8Array(16), cipher: noCipher, keys: [KEY_ID], seed: 1 };
+export function createStateMachine(facts: FakeFacts, node = 'alpha', digest = facts.cluster.digest): Node {
+  const options = { node, seal: () => new Uint8Array(16), cipher: throwingCipher, keys: [KEY_ID], seed: 1 };
   return new Node({ ...options, cluster: { ...facts.cluster, digest }, incarnation: '0011223344556677' }, 0);
 }
 
-export function told(
+export function eventFrom(
   facts: FakeFacts,
   node: string,
   entry: Omit<JournalEntry, 'at' | 'cause'> & { cause?: string },
-): Told {
+): NodeEvent {
   return { at: facts.now(), node, cause: 'test', ...entry };
 }
 
-export const started = (more: Partial<Extract<Input, { kind: 'started' }>> = {}): Input => ({
+export const startedInput = (more: Partial<Extract<Input, { kind: 'started' }>> = {}): Input => ({
   kind: 'started',
   run: null,
   durable: null,

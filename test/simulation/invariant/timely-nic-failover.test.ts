@@ -1,18 +1,18 @@
-/** L2: a net is left on a dead NIC only as long as there is a reason. */
+/** Tests invariant L2: a network stays on a dead NIC only as long as there is a reason. */
 import { expect, it } from 'vitest';
 import type { SimulatorLab } from '../../../drivers/simulator/lab.js';
-import { SwitchInTime } from '../../../src/drill/invariant/switch-in-time.js';
-import type { TakeoverState } from '../../../src/takeover/state.js';
-import { FakeFacts, machineOf } from './fake-facts.js';
+import { TimelyNicFailoverInvariant } from '../../../src/simulation/invariant/timely-nic-failover.js';
+import type { TakeoverState } from '../../../src/core/takeover/state.js';
+import { FakeFacts, createStateMachine } from './fake-facts.js';
 
-const LEFT = ['L2: public of alpha is left on eth0, which has no carrier, beside a standby that has'];
-/** Longer than any switch may take. */
+const LEFT = ['L2: alpha left network public on eth0, which has no carrier, although a standby interface has one'];
+/** This is longer than any interface failover may take. */
 const LONG_MS = 60_000;
 
-/** Its eth0 has lost the carrier; eth1 is well. */
-function stand() {
+/** Builds a node whose eth0 has lost carrier and whose eth1 is healthy. */
+function fixture() {
   const facts = new FakeFacts();
-  const node = machineOf(facts);
+  const node = createStateMachine(facts);
   const nic = (name: string, carrier: boolean) => [
     name,
     { name, admin: true, carrier, has: () => !carrier, cable: { passes: () => true, ends: [] } },
@@ -23,7 +23,7 @@ function stand() {
     hosts: new Map(Object.entries({ alpha, beta })),
     daemons: new Map([['alpha', { node, now: () => facts.now() }]]),
   };
-  const rule = new SwitchInTime(facts, { network } as unknown as SimulatorLab);
+  const rule = new TimelyNicFailoverInvariant(facts, { network } as unknown as SimulatorLab);
   const pass = (): string[] => {
     rule.changed();
     facts.pass(LONG_MS);
@@ -32,8 +32,8 @@ function stand() {
   return { facts, takeover: node.state.takeover, pass };
 }
 
-it('without one', () => {
-  expect(stand().pass()).toEqual(LEFT);
+it('L2: the invariant checker reports addresses that stay on a dead NIC without a reason', () => {
+  expect(fixture().pass()).toEqual(LEFT);
 });
 
 const LOCK = { owner: 'root', reason: '' };
@@ -46,18 +46,22 @@ it.each<[string, (state: TakeoverState) => void, (state: TakeoverState) => void]
     ({ nets }) => (nets['public']!.unsuitable = 'eth0 is a port of the bridge br0'),
     ({ nets }) => (nets['public']!.unsuitable = null),
   ],
-  // Its time is over by itself.
-  ['a switch to the standby failed', ({ unfit }) => (unfit['eth1'] = { since: 0, until: LONG_MS, times: 1 }), () => {}],
-])('%s: until that is over', (_, begin, end) => {
-  const { takeover, pass } = stand();
+  // This condition expires by itself.
+  [
+    'the standby is held back after a failed switch',
+    ({ unfit }) => (unfit['eth1'] = { since: 0, until: LONG_MS, times: 1 }),
+    () => {},
+  ],
+])('L2: the invariant checker allows addresses to stay on a dead NIC only while %s', (_, begin, end) => {
+  const { takeover, pass } = fixture();
   begin(takeover);
   expect(pass()).toEqual([]);
   end(takeover);
   expect(pass()).toEqual(LEFT);
 });
 
-it('a lock of a NIC of another net is none', () => {
-  const { takeover, pass } = stand();
+it("L2: the invariant checker does not accept a lock on another network's NIC as a reason to stay on a dead NIC", () => {
+  const { takeover, pass } = fixture();
   takeover.locks['hb0'] = LOCK;
   expect(pass()).toEqual(LEFT);
 });
@@ -65,19 +69,25 @@ it('a lock of a NIC of another net is none', () => {
 it.each([
   ['a better standby', [{ fault: 'small-frames' }], Infinity, 1],
   ['a standby that is no better', [{ fault: 'small-frames' }], 300, 0],
-  ['a better standby in bad weather', [{ fault: 'small-frames' }, { fault: 'loss' }], Infinity, 0],
-])('a NIC that passes small frames only, beside %s', (_, blows, standby, violations) => {
-  const facts = new FakeFacts();
-  const node = machineOf(facts);
-  const nic = (name: string, longest: number, has = false) => [
-    name,
-    { name, admin: true, carrier: true, has: () => has, cable: { passes: () => true, ends: [], longest } },
-  ];
-  const alpha = { powered: true, nics: new Map([nic('eth0', 300, true), nic('eth1', standby)] as never) };
-  const beta = { powered: true, nics: new Map([nic('eth0', Infinity)] as never) };
-  const hosts = new Map(Object.entries({ alpha, beta }));
-  const daemons = new Map([['alpha', { node, now: () => facts.now() }]]);
-  new SwitchInTime(facts, { network: { hosts, daemons }, blows } as unknown as SimulatorLab).changed();
-  facts.pass(LONG_MS);
-  expect(facts.violations).toHaveLength(violations);
-});
+  ['a better standby under packet loss', [{ fault: 'small-frames' }, { fault: 'loss' }], Infinity, 0],
+])(
+  'L2: staying on a NIC that passes only small frames is a violation only if a clearly better standby NIC exists (given %s)',
+  (_, injections, standby, violations) => {
+    const facts = new FakeFacts();
+    const node = createStateMachine(facts);
+    const nic = (name: string, longest: number, has = false) => [
+      name,
+      { name, admin: true, carrier: true, has: () => has, cable: { passes: () => true, ends: [], longest } },
+    ];
+    const alpha = { powered: true, nics: new Map([nic('eth0', 300, true), nic('eth1', standby)] as never) };
+    const beta = { powered: true, nics: new Map([nic('eth0', Infinity)] as never) };
+    const hosts = new Map(Object.entries({ alpha, beta }));
+    const daemons = new Map([['alpha', { node, now: () => facts.now() }]]);
+    new TimelyNicFailoverInvariant(facts, {
+      network: { hosts, daemons },
+      activeFaults: injections,
+    } as unknown as SimulatorLab).changed();
+    facts.pass(LONG_MS);
+    expect(facts.violations).toHaveLength(violations);
+  },
+);

@@ -1,6 +1,6 @@
 /**
- * Pictures in a real browser, Debian's chromium: no complaint, no request, words that can be read, nothing beyond the edge,
- * nothing that axe finds. Skipped where there is no chromium; it is a package of that name.
+ * Opens HTML reports in Debian's chromium and checks for console errors, network requests, readable text, overflow and
+ * axe violations. The tests are skipped if the package chromium is not installed.
  */
 import { accessSync, constants, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
@@ -9,10 +9,10 @@ import { delimiter, join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { chromium, type Browser, type BrowserContextOptions, type Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { pictureOfDrill } from '../../../src/drill/picture/drill-page.js';
-import { pictureOfReplay } from '../../../src/drill/picture/replay-page.js';
-import { drawnDrill, HOSTILE } from './drawn-drill.js';
-import { drawnReplay } from './drawn-replay.js';
+import { renderScenarioReport } from '../../../src/simulation/pages/scenario-page.js';
+import { renderReplayReport } from '../../../src/simulation/pages/replay-page.js';
+import { sampleRunReport, HOSTILE_HTML } from './sample-run-report.js';
+import { sampleReplayReport } from './sample-replay-report.js';
 
 const program = (process.env['PATH'] ?? '')
   .split(delimiter)
@@ -28,31 +28,31 @@ const program = (process.env['PATH'] ?? '')
 
 const WIDE = { width: 1280, height: 900 };
 const NARROW = { width: 390, height: 844 };
-/** A4 across, less its margins, at 96 dots an inch. */
+/** The size of A4 in landscape, without its margins, at 96 dots per inch. */
 const PAPER = { width: Math.floor(((297 - 24) / 25.4) * 96), height: 700 };
 
-/** What axe answers, as far as it is asked. */
+/** The part of axe's result that the tests use. */
 interface Found {
   passes: unknown[];
   violations: { id: string; nodes: { html: string }[] }[];
 }
 
 describe.skipIf(program === undefined)(
-  `a picture in a browser${program === undefined ? ', skipped: no chromium' : ''}`,
+  `an HTML report in a browser${program === undefined ? ', skipped: no chromium' : ''}`,
   () => {
     let browser: Browser;
     let folder: string;
     let address: string;
-    let ofRecordings: string;
+    let replayUrl: string;
 
     beforeAll(async () => {
       folder = mkdtempSync(join(tmpdir(), 'baton-picture-'));
       const path = join(folder, 'drill.html');
-      writeFileSync(path, pictureOfDrill(drawnDrill()));
+      writeFileSync(path, renderScenarioReport(sampleRunReport()));
       address = pathToFileURL(path).href;
       const replayed = join(folder, 'replay.html');
-      writeFileSync(replayed, pictureOfReplay(drawnReplay()));
-      ofRecordings = pathToFileURL(replayed).href;
+      writeFileSync(replayed, renderReplayReport(sampleReplayReport()));
+      replayUrl = pathToFileURL(replayed).href;
       browser = await chromium.launch({
         executablePath: program!,
         args: ['--no-sandbox', '--disable-crash-reporter', '--disable-breakpad'],
@@ -83,7 +83,7 @@ describe.skipIf(program === undefined)(
       return { page, complaints, requests };
     }
 
-    /** `page` bypasses its policy, which lets no script in. */
+    /** Runs axe. `page` must bypass its content security policy, which allows no other script. */
     async function complaintsOfAxe(page: Page): Promise<string[]> {
       const content = readFileSync(createRequire(import.meta.url).resolve('axe-core/axe.min.js'), 'utf8');
       await page.addScriptTag({ content });
@@ -92,7 +92,7 @@ describe.skipIf(program === undefined)(
       return violations.map(({ id, nodes }) => `${id}: ${nodes.map(({ html }) => html.slice(0, 80)).join(' ')}`);
     }
 
-    it('opens without a complaint and asks nobody for anything', async () => {
+    it('an HTML report opens without errors and makes no network requests', async () => {
       const { page, complaints, requests } = await opened({});
       await page.waitForTimeout(100);
       expect(complaints).toEqual([]);
@@ -101,15 +101,15 @@ describe.skipIf(program === undefined)(
       await page.context().close();
     });
 
-    it('shows all nodes, NICs, lanes and blows, and names as they are written', async () => {
+    it('an HTML report shows all nodes, NICs, timelines and faults, and displays names verbatim', async () => {
       const { page } = await opened({ javaScriptEnabled: false });
-      const setting = drawnDrill().setting;
+      const setting = sampleRunReport().setting;
       expect(await page.locator('.topology .node').count()).toBe(setting.nodes.length);
       expect(await page.locator('.topology .nic').count()).toBe(setting.nodes.flatMap(({ nics }) => nics).length);
       expect(await page.locator('.topology .switch').count()).toBe(setting.switches.length);
       const figure = page.locator('figure .chart').first();
       expect(await figure.locator('.labels .group').allTextContents()).toEqual([
-        'Who answered',
+        'Active node',
         'Outages',
         'Cluster',
         'alpha',
@@ -117,14 +117,14 @@ describe.skipIf(program === undefined)(
       ]);
       expect(await figure.locator('.flag').count()).toBe(4);
       expect(await figure.locator('.away').count()).toBe(1);
-      expect(await page.locator('h1').textContent()).toBe(`A story ${HOSTILE}`);
+      expect(await page.locator('h1').textContent()).toBe(`A story ${HOSTILE_HTML}`);
       await page.context().close();
     });
 
     it.each([
       ['wide', WIDE],
       ['narrow', NARROW],
-    ])('%s: nothing lies beyond the edge of the page', async (_, viewport) => {
+    ])('an HTML report does not overflow a %s viewport', async (_, viewport) => {
       const { page } = await opened({ viewport });
       const [content, window] = await page.evaluate<[number, number]>(
         '[document.documentElement.scrollWidth, innerWidth]',
@@ -138,15 +138,18 @@ describe.skipIf(program === undefined)(
     it.each([
       ['light', 'rgb(255, 255, 255)'],
       ['dark', 'rgb(20, 23, 28)'],
-    ] as const)('%s: the ground is of that scheme, and axe finds nothing', async (colorScheme, ground) => {
-      const { page } = await opened({ colorScheme, bypassCSP: true });
-      await page.evaluate(`document.querySelector('.closer').open = true`);
-      expect(await page.evaluate('getComputedStyle(document.body).backgroundColor')).toBe(ground);
-      expect(await complaintsOfAxe(page)).toEqual([]);
-      await page.context().close();
-    });
+    ] as const)(
+      'in the %s color scheme, an HTML report has the right background and no accessibility violations',
+      async (colorScheme, ground) => {
+        const { page } = await opened({ colorScheme, bypassCSP: true });
+        await page.evaluate(`document.querySelector('.closer').open = true`);
+        expect(await page.evaluate('getComputedStyle(document.body).backgroundColor')).toBe(ground);
+        expect(await complaintsOfAxe(page)).toEqual([]);
+        await page.context().close();
+      },
+    );
 
-    it('on paper it is light whatever the screen is, scrolls nothing away, and shows no search', async () => {
+    it('a printed HTML report uses the light scheme, clips nothing and hides the search box', async () => {
       const { page } = await opened({ colorScheme: 'dark', viewport: PAPER });
       await page.emulateMedia({ media: 'print', colorScheme: 'dark' });
       expect(await page.evaluate('getComputedStyle(document.body).backgroundColor')).toBe('rgb(255, 255, 255)');
@@ -158,7 +161,7 @@ describe.skipIf(program === undefined)(
       await page.context().close();
     });
 
-    it('is worked by keys: the lanes scroll, a blow opens, the search narrows the timeline', async () => {
+    it('an HTML report supports scrolling, expanding a fault and searching by keyboard', async () => {
       const { page } = await opened({ viewport: NARROW });
       await page.locator('.plot').first().focus();
       await page.keyboard.press('ArrowRight');
@@ -175,18 +178,18 @@ describe.skipIf(program === undefined)(
       await page.context().close();
     });
 
-    it('of recordings opens without a complaint, and axe finds nothing', async () => {
-      const { page, complaints, requests } = await opened({ bypassCSP: true }, ofRecordings);
+    it('the HTML report of a replay opens without errors or accessibility violations', async () => {
+      const { page, complaints, requests } = await opened({ bypassCSP: true }, replayUrl);
       expect(await page.locator('figure .chart').first().locator('.flag').count()).toBe(3);
       expect(await page.locator('figure .chart').first().locator('.away').count()).toBe(1);
       await page.locator('.closer summary').last().click();
       expect(await complaintsOfAxe(page)).toEqual([]);
       expect(complaints).toEqual([]);
-      expect(requests.filter((url) => !url.startsWith('data:'))).toEqual([ofRecordings]);
+      expect(requests.filter((url) => !url.startsWith('data:'))).toEqual([replayUrl]);
       await page.context().close();
     });
 
-    it('tells the time under the pointer', async () => {
+    it('an HTML report shows the time under the mouse pointer', async () => {
       const { page } = await opened({});
       const plot = page.locator('.plot svg').first();
       const box = (await plot.boundingBox())!;

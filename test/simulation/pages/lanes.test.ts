@@ -1,19 +1,19 @@
-/** Journal and blows → lanes. */
+/** Tests how events and injected faults are converted to the rows of a timeline. */
 import { describe, expect, it } from 'vitest';
-import type { JournalEvent } from '../../../src/status.js';
-import { absences, type Told } from '../../../src/drill/picture/absence.js';
-import { coordinatorLane, holderLanes, outageLanes, votersLane } from '../../../src/drill/picture/cluster-lanes.js';
-import { Track, type LaneGroup, type Segment } from '../../../src/drill/picture/lane.js';
-import { nodeGroup } from '../../../src/drill/picture/node-lanes.js';
-import { toneOfNode } from '../../../src/drill/picture/palette.js';
-import { strokes } from '../../../src/drill/picture/part.js';
-import type { Setting, SettingNic } from '../../../src/drill/setting.js';
+import type { JournalEvent } from '../../../src/core/status.js';
+import { findDaemonDowntimePeriods, type NodeLogEntry } from '../../../src/simulation/pages/absence.js';
+import { coordinatorLane, ownerLanes, outageLanes, votersLane } from '../../../src/simulation/pages/cluster-lanes.js';
+import { LaneSegmentBuilder, type LaneGroup, type LaneSegment } from '../../../src/simulation/pages/lane.js';
+import { buildNodeLaneGroup } from '../../../src/simulation/pages/node-lanes.js';
+import { colorNameForNode } from '../../../src/render/html/palette.js';
+import { buildFaultPeriods } from '../../../src/simulation/pages/part.js';
+import type { ScenarioLayout, ScenarioLayoutNic } from '../../../drivers/scenario/scenario-layout.js';
 
-function nic(name: string, role: 'primary' | 'standby'): SettingNic {
+function nic(name: string, role: 'primary' | 'standby'): ScenarioLayoutNic {
   return { name, cables: [{ card: name, switch: 'left' }], net: 'public', role, private: false };
 }
 
-const SETTING: Setting = {
+const SETTING: ScenarioLayout = {
   switches: [{ name: 'left', private: false }],
   trunks: [],
   nodes: ['alpha', 'beta'].map((name) => ({
@@ -27,30 +27,30 @@ const SETTING: Setting = {
   packages: [{ name: 'web', nodes: ['alpha', 'beta'], addresses: ['10.77.0.100'] }],
 };
 
-const toneOf = (node: string) => toneOfNode(['alpha', 'beta'], node);
+const toneOf = (node: string) => colorNameForNode(['alpha', 'beta'], node);
 
-function told(at: number, event: JournalEvent, more: Partial<Told> = {}): Told {
+function logEntry(at: number, event: JournalEvent, more: Partial<NodeLogEntry> = {}): NodeLogEntry {
   return { at, event, node: 'alpha', cause: 'test', ...more };
 }
 
-function groupOf(journal: Told[], blows: [number, 'fault' | 'heal', string][] = [], endMs = 1000): LaneGroup {
-  const acts = blows.map(([at, kind, what]) => ({ at, kind, what }));
-  const away = absences(strokes([], acts), journal, endMs);
-  return nodeGroup(SETTING, SETTING.nodes[0]!, journal, away, toneOf, endMs);
+function groupOf(journal: NodeLogEntry[], faults: [number, 'fault' | 'heal', string][] = [], endMs = 1000): LaneGroup {
+  const acts = faults.map(([at, kind, what]) => ({ at, kind, what }));
+  const away = findDaemonDowntimePeriods(buildFaultPeriods([], acts), journal, endMs);
+  return buildNodeLaneGroup(SETTING, SETTING.nodes[0]!, journal, away, toneOf, endMs);
 }
 
-/** `0-10 text`, thin ones in brackets. */
-function shown(segments: readonly Segment[] = []): string[] {
+/** Formats each segment as `0-10 text`, with the text of thin segments in parentheses. */
+function formatSegments(segments: readonly LaneSegment[] = []): string[] {
   return segments.map(({ fromMs, toMs, text, thin }) => `${fromMs}-${toMs} ${thin ? `(${text})` : text}`);
 }
 
 function lane({ lanes }: LaneGroup, label: string): string[] {
-  return shown(lanes.find((one) => one.label === label)?.segments);
+  return formatSegments(lanes.find((one) => one.label === label)?.segments);
 }
 
 describe('a track', () => {
-  it('joins what is equal, leaves out what lasted no time, and ends with the drill', () => {
-    const track = new Track();
+  it('a timeline track merges equal states, drops zero-length ones and ends with the run', () => {
+    const track = new LaneSegmentBuilder();
     const state = (text: string) => ({ tone: 'good', text }) as const;
     track.set(0, state('a'));
     track.set(5, state('a'));
@@ -58,53 +58,53 @@ describe('a track', () => {
     track.set(10, state('c'));
     track.set(20, null);
     track.set(30, state('a'));
-    expect(shown(track.segments(40))).toEqual(['0-10 a', '10-20 c', '30-40 a']);
+    expect(formatSegments(track.segments(40))).toEqual(['0-10 a', '10-20 c', '30-40 a']);
   });
 });
 
 describe('a NIC', () => {
-  it('shows its health, and what it carries through a local switch and back', () => {
+  it("a NIC's timeline row shows its health and its addresses through an interface failover", () => {
     const group = groupOf([
-      told(0, 'nic-health', { nic: 'eth0', to: 'up' }),
-      told(0, 'nic-health', { nic: 'eth1', to: 'up' }),
-      told(0, 'adopted', { nic: 'eth0', evidence: { addresses: ['10.77.0.1/24'] } }),
-      told(100, 'nic-health', { nic: 'eth0', to: 'down carrier' }),
-      told(102, 'switch-done', { from: 'eth0', to: 'eth1', evidence: { addresses: ['10.77.0.1/24'] } }),
-      told(500, 'nic-health', { nic: 'eth0', to: 'up' }),
+      logEntry(0, 'nic-health', { nic: 'eth0', to: 'up' }),
+      logEntry(0, 'nic-health', { nic: 'eth1', to: 'up' }),
+      logEntry(0, 'adopted', { nic: 'eth0', evidence: { addresses: ['10.77.0.1/24'] } }),
+      logEntry(100, 'nic-health', { nic: 'eth0', to: 'down carrier' }),
+      logEntry(102, 'switch-done', { from: 'eth0', to: 'eth1', evidence: { addresses: ['10.77.0.1/24'] } }),
+      logEntry(500, 'nic-health', { nic: 'eth0', to: 'up' }),
     ]);
     expect(lane(group, 'eth0, primary')).toEqual([
       '0-100 10.77.0.1',
-      '100-102 down carrier: 10.77.0.1',
-      '102-500 down carrier',
+      '100-102 down (no carrier): 10.77.0.1',
+      '102-500 down (no carrier)',
       '500-1000 (up)',
     ]);
-    expect(lane(group, 'eth1, standby')).toEqual(['0-102 (up, waits)', '102-1000 10.77.0.1']);
+    expect(lane(group, 'eth1, standby')).toEqual(['0-102 (up, standby)', '102-1000 10.77.0.1']);
   });
 
-  it('carries the address of a package from the announcement until that halts', () => {
+  it("a NIC's timeline row shows a package's address from its announcement until the package stops", () => {
     const group = groupOf([
-      told(0, 'nic-health', { nic: 'eth0', to: 'up' }),
-      told(10, 'package', { package: 'web', from: 'starting', to: 'running' }),
-      told(10, 'announced', { nic: 'eth0', address: '10.77.0.100' }),
-      told(50, 'package', { package: 'web', from: 'halting', to: 'halted' }),
+      logEntry(0, 'nic-health', { nic: 'eth0', to: 'up' }),
+      logEntry(10, 'package', { package: 'web', from: 'starting', to: 'running' }),
+      logEntry(10, 'announced', { nic: 'eth0', address: '10.77.0.100' }),
+      logEntry(50, 'package', { package: 'web', from: 'halting', to: 'halted' }),
     ]);
     expect(lane(group, 'eth0, primary')).toEqual(['0-10 (up)', '10-50 10.77.0.100', '50-1000 (up)']);
     expect(lane(group, 'runs web')).toEqual(['10-50 web']);
   });
 
-  it('has a lane though nothing was told of it; other lanes stand only where something was', () => {
+  it('every NIC has a timeline row, but other rows appear only if they have events', () => {
     const group = groupOf([]);
     expect(group.lanes.map(({ label }) => label)).toEqual(['eth0, primary', 'eth1, standby']);
   });
 });
 
 describe('role, lease, gate, peers, alarms', () => {
-  it('role names the coordinator and the term', () => {
+  it('the role row of the timeline shows the coordinator and the term', () => {
     const group = groupOf([
-      told(0, 'role', { from: 'follower', to: 'candidate', evidence: { term: 3 } }),
-      told(10, 'role', { from: 'candidate', to: 'coordinator', evidence: { term: 3 } }),
-      told(20, 'role', { from: 'coordinator', to: 'follower', evidence: { term: 4 } }),
-      told(30, 'coordinator', { to: 'beta', evidence: { term: 4 } }),
+      logEntry(0, 'role', { from: 'follower', to: 'candidate', evidence: { term: 3 } }),
+      logEntry(10, 'role', { from: 'candidate', to: 'coordinator', evidence: { term: 3 } }),
+      logEntry(20, 'role', { from: 'coordinator', to: 'follower', evidence: { term: 4 } }),
+      logEntry(30, 'coordinator', { to: 'beta', evidence: { term: 4 } }),
     ]);
     expect(lane(group, 'role')).toEqual([
       '0-10 candidate, term 3',
@@ -117,96 +117,113 @@ describe('role, lease, gate, peers, alarms', () => {
   it.each([
     [
       'lease',
-      [told(0, 'lease', { from: 'over', to: 'valid' }), told(9, 'lease', { from: 'valid', to: 'over' })],
+      [logEntry(0, 'lease', { from: 'over', to: 'valid' }), logEntry(9, 'lease', { from: 'valid', to: 'over' })],
       ['0-9 valid', '9-1000 none'],
     ],
     [
       'gate',
-      [told(0, 'gate', { to: 'closed' }), told(9, 'gate', { to: 'open' }), told(12, 'gate', {})],
+      [logEntry(0, 'gate', { to: 'closed' }), logEntry(9, 'gate', { to: 'open' }), logEntry(12, 'gate', {})],
       ['0-9 closed', '9-1000 open'],
     ],
     [
-      'hears beta',
+      'view of beta',
       [
-        told(0, 'peer-health', { peer: 'beta', to: 'alive' }),
-        told(5, 'path', { peer: 'beta', net: 'private1', to: 'down' }),
-        told(7, 'rerouted', { peer: 'beta', to: 'public' }),
-        told(9, 'path', { peer: 'beta', net: 'private1', to: 'up' }),
-        told(10, 'rerouted', { peer: 'beta', to: 'private' }),
-        told(20, 'peer-health', { peer: 'beta', to: 'lost' }),
+        logEntry(0, 'peer-health', { peer: 'beta', to: 'alive' }),
+        logEntry(5, 'path', { peer: 'beta', net: 'private1', to: 'down' }),
+        logEntry(7, 'rerouted', { peer: 'beta', to: 'public' }),
+        logEntry(9, 'path', { peer: 'beta', net: 'private1', to: 'up' }),
+        logEntry(10, 'rerouted', { peer: 'beta', to: 'private' }),
+        logEntry(20, 'peer-health', { peer: 'beta', to: 'lost' }),
       ],
       [
-        '0-5 alive',
-        '5-7 alive, private1 down',
-        '7-9 alive, rerouted, private1 down',
-        '9-10 alive, rerouted',
-        '10-20 alive',
-        '20-1000 lost',
+        '0-5 online',
+        '5-7 online, private1 down',
+        '7-9 online, rerouted, private1 down',
+        '9-10 online, rerouted',
+        '10-20 online',
+        '20-1000 offline',
       ],
     ],
     [
       'alarms',
       [
-        told(0, 'alarm-raised', { cause: 'node-lost', peer: 'beta' }),
-        told(5, 'alarm-raised', { cause: 'no-quorum' }),
-        told(9, 'alarm-cleared', { cause: 'node-lost', peer: 'beta' }),
-        told(12, 'alarm-cleared', { cause: 'no-quorum' }),
+        logEntry(0, 'alarm-raised', { cause: 'node-lost', peer: 'beta' }),
+        logEntry(5, 'alarm-raised', { cause: 'no-quorum' }),
+        logEntry(9, 'alarm-cleared', { cause: 'node-lost', peer: 'beta' }),
+        logEntry(12, 'alarm-cleared', { cause: 'no-quorum' }),
       ],
       ['0-5 node-lost', '5-9 node-lost, no-quorum', '9-12 no-quorum'],
     ],
-  ] as [string, Told[], string[]][])('%s', (label, journal, expected) => {
-    expect(lane(groupOf(journal), label)).toEqual(expected);
-  });
+  ] as [string, NodeLogEntry[], string[]][])(
+    'the timeline row "%s" reflects the logged events',
+    (label, journal, expected) => {
+      expect(lane(groupOf(journal), label)).toEqual(expected);
+    },
+  );
 });
 
-describe('a node that is away', () => {
-  const life = [told(0, 'gate', { to: 'open' }), told(400, 'node-started'), told(400, 'gate', { to: 'closed' })];
+describe('a node that is down', () => {
+  const life = [
+    logEntry(0, 'gate', { to: 'open' }),
+    logEntry(400, 'node-started'),
+    logEntry(400, 'gate', { to: 'closed' }),
+  ];
 
   it.each([
     ['power-off alpha', 'no power'],
     ['kill alpha', 'daemon killed'],
     ['stop alpha', 'daemon stopped'],
-  ])('%s: its lanes end, and begin anew when it has started', (what, text) => {
+  ])('after "%s", the node\'s timeline rows end and resume when it starts again', (what, text) => {
     const group = groupOf(life, [
       [100, 'fault', what],
       [300, 'heal', what],
     ]);
     expect(lane(group, 'gate')).toEqual(['0-100 open', '400-1000 closed']);
-    expect(shown(group.away)).toEqual([`100-400 ${text}`]);
+    expect(formatSegments(group.away)).toEqual([`100-400 ${text}`]);
   });
 
-  it('frozen: its lanes go on under the veil, for that is what it believes', () => {
+  it("the timeline rows of a frozen node continue under an overlay, because they show the node's own view of its state", () => {
     const group = groupOf(
-      [told(0, 'gate', { to: 'open' })],
+      [logEntry(0, 'gate', { to: 'open' })],
       [
         [100, 'fault', 'freeze alpha'],
         [300, 'heal', 'freeze alpha'],
       ],
     );
     expect(lane(group, 'gate')).toEqual(['0-1000 open']);
-    expect(shown(group.away)).toEqual(['100-300 daemon frozen']);
+    expect(formatSegments(group.away)).toEqual(['100-300 daemon frozen']);
   });
 
-  it('never healed: until the end; the other node is not meant', () => {
-    expect(shown(groupOf(life, [[500, 'fault', 'kill alpha']]).away)).toEqual(['500-1000 daemon killed']);
-    expect(absences(strokes([], [{ at: 5, kind: 'fault', what: 'kill beta' }]), [], 9).map(({ node }) => node)).toEqual(
-      ['beta'],
+  it('a node that never recovers is shown as down until the end, and other nodes are unaffected', () => {
+    expect(formatSegments(groupOf(life, [[500, 'fault', 'kill alpha']]).away)).toEqual(['500-1000 daemon killed']);
+    expect(
+      findDaemonDowntimePeriods(buildFaultPeriods([], [{ at: 5, kind: 'fault', what: 'kill beta' }]), [], 9).map(
+        ({ node }) => node,
+      ),
+    ).toEqual(['beta']);
+  });
+
+  it('the timeline shows a node that is off from the start and a node that is frozen for a fixed time', () => {
+    const off = findDaemonDowntimePeriods(
+      buildFaultPeriods(['power-off alpha'], [{ at: 5, kind: 'heal', what: 'power-off alpha' }]),
+      [],
+      100,
     );
-  });
-
-  it('off from before the start, and frozen for a time by itself', () => {
-    const off = absences(strokes(['power-off alpha'], [{ at: 5, kind: 'heal', what: 'power-off alpha' }]), [], 100);
     expect(off).toEqual([{ node: 'alpha', fromMs: -Infinity, toMs: 5, text: 'no power' }]);
-    const frozen = absences(strokes([], [{ at: 5, kind: 'fault', what: 'freeze-for alpha 20ms' }]), [], 100);
+    const frozen = findDaemonDowntimePeriods(
+      buildFaultPeriods([], [{ at: 5, kind: 'fault', what: 'freeze-for alpha 20ms' }]),
+      [],
+      100,
+    );
     expect(frozen).toEqual([{ node: 'alpha', fromMs: 5, toMs: 25, text: 'daemon frozen' }]);
   });
 });
 
 describe('the cluster', () => {
-  it('who answered, in the tone of the node; two holders over it', () => {
+  it("the timeline shows the active node in that node's color, with split brain drawn on top", () => {
     const address = '10.77.0.100';
     const overlap = { address, nodes: ['alpha', 'beta'], fromMs: 90, toMs: 100 };
-    const [found] = holderLanes(
+    const [found] = ownerLanes(
       {
         setting: SETTING,
         holds: [
@@ -218,54 +235,58 @@ describe('the cluster', () => {
       },
       toneOf,
     );
-    expect(shown(found?.segments)).toEqual(['0-100 alpha', '90-1000 beta', '90-100 two holders']);
+    expect(formatSegments(found?.segments)).toEqual(['0-100 alpha', '90-1000 beta', '90-100 split brain']);
     expect(found?.segments.map(({ tone }) => tone)).toEqual(['node0', 'node1', 'bad']);
   });
 
-  it('one address stands for its package where there are many', () => {
+  it('the timeline shows a single address for a package that has many', () => {
     const addresses = Array.from({ length: 12 }, (_, i) => `10.77.0.${100 + i}`);
     const many = { ...SETTING, packages: [{ name: 'web', nodes: ['alpha'], addresses }] };
-    const lanes = holderLanes({ setting: many, holds: [], twoHolders: null, endedAt: 1 }, toneOf);
+    const lanes = ownerLanes({ setting: many, holds: [], twoHolders: null, endedAt: 1 }, toneOf);
     expect(lanes.map(({ label }) => label)).toEqual(['web 10.77.0.100']);
-    expect(lanes[0]?.detail).toContain('the other 11');
+    expect(lanes[0]?.detail).toContain("the package's other 11 addresses");
   });
 
   it.each([
     [[], 10, 'none'],
     [[], 0, 'never answered'],
     [[{ fromMs: 5, toMs: 22.3 }], 10, 'longest 17.3 ms'],
-  ])('outages with gaps %j and %i answers: %s', (gaps, answered, sum) => {
+  ])('the outage row for gaps %j and %i replies has the summary "%s"', (gaps, answered, sum) => {
     const longestMs = Math.max(0, ...gaps.map(({ fromMs, toMs }) => toMs - fromMs));
     const [found] = outageLanes([{ client: 'client', address: '10.77.0.1', sent: 10, answered, gaps, longestMs }]);
     expect(found?.sum).toBe(sum);
     expect(found?.segments.map(({ text }) => text)).toEqual(gaps.length === 0 ? [] : ['17.3 ms']);
   });
 
-  it('coordinator: until it steps down, dies, or another one is elected', () => {
+  it('the timeline shows a coordinator until it steps down, dies or is replaced', () => {
     const elected = (at: number, node: string, term: number) =>
-      told(at, 'role', { node, from: 'candidate', to: 'coordinator', evidence: { term } });
+      logEntry(at, 'role', { node, from: 'candidate', to: 'coordinator', evidence: { term } });
     const journal = [
       elected(10, 'alpha', 1),
       elected(50, 'beta', 2),
-      told(60, 'role', { node: 'alpha', from: 'coordinator', to: 'follower' }),
-      told(80, 'role', { node: 'beta', from: 'coordinator', to: 'follower' }),
+      logEntry(60, 'role', { node: 'alpha', from: 'coordinator', to: 'follower' }),
+      logEntry(80, 'role', { node: 'beta', from: 'coordinator', to: 'follower' }),
       elected(100, 'alpha', 3),
     ];
-    const away = absences(strokes([], [{ at: 200, kind: 'fault', what: 'power-off alpha' }]), journal, 300);
+    const away = findDaemonDowntimePeriods(
+      buildFaultPeriods([], [{ at: 200, kind: 'fault', what: 'power-off alpha' }]),
+      journal,
+      300,
+    );
     const { segments } = coordinatorLane(journal, away, toneOf, 300);
-    expect(shown(segments)).toEqual(['10-50 alpha, term 1', '50-80 beta, term 2', '100-200 alpha, term 3']);
+    expect(formatSegments(segments)).toEqual(['10-50 alpha, term 1', '50-80 beta, term 2', '100-200 alpha, term 3']);
   });
 
-  it('voters: as whoever is first tells it, joint ones marked', () => {
+  it('the voters row follows the first node that reports a change, and highlights joint configurations', () => {
     const { segments } = votersLane(
       [
-        told(50, 'voters', { from: 'alpha, beta', to: 'alpha with alpha, beta', cause: 'joint' }),
-        told(60, 'voters', { to: 'alpha', cause: 'final' }),
-        told(70, 'voters', { node: 'beta', to: 'alpha', cause: 'final' }),
+        logEntry(50, 'voters', { from: 'alpha, beta', to: 'alpha with alpha, beta', cause: 'joint' }),
+        logEntry(60, 'voters', { to: 'alpha', cause: 'final' }),
+        logEntry(70, 'voters', { node: 'beta', to: 'alpha', cause: 'final' }),
       ],
       100,
     );
-    expect(shown(segments)).toEqual(['0-50 alpha, beta', '50-60 alpha with alpha, beta', '60-100 alpha']);
+    expect(formatSegments(segments)).toEqual(['0-50 alpha, beta', '50-60 alpha with alpha, beta', '60-100 alpha']);
     expect(segments[1]?.tone).toBe('warn');
   });
 });

@@ -1,46 +1,49 @@
-/** Pages of drills, of many drills, of audits: what must stand in them, and that nothing else gets in. */
+/**
+ * Tests the HTML reports of scenario runs, run indexes and audits: what they must contain, and that nothing can be
+ * injected.
+ */
 import { describe, expect, it } from 'vitest';
-import type { Audit } from '../../../src/drill/foresight/audit.js';
-import type { Trial } from '../../../src/drill/foresight/trial.js';
-import { auditMarks, pictureOfAudit } from '../../../src/drill/picture/audit-page.js';
-import { pictureOfDrill } from '../../../src/drill/picture/drill-page.js';
-import { indexOfDrills } from '../../../src/drill/picture/index-page.js';
-import { pictureOfReplay } from '../../../src/drill/picture/replay-page.js';
-import { drawnDrill, HOSTILE } from './drawn-drill.js';
-import { drawnReplay } from './drawn-replay.js';
+import type { AuditResult } from '../../../src/simulation/what-if/audit.js';
+import type { AuditCaseResult } from '../../../src/simulation/what-if/audit-case.js';
+import { auditTopologyDiagramMarks, renderAuditReport } from '../../../src/simulation/pages/audit-page.js';
+import { renderScenarioReport } from '../../../src/simulation/pages/scenario-page.js';
+import { renderScenarioIndex } from '../../../src/simulation/pages/index-page.js';
+import { renderReplayReport } from '../../../src/simulation/pages/replay-page.js';
+import { sampleRunReport, HOSTILE_HTML } from './sample-run-report.js';
+import { sampleReplayReport } from './sample-replay-report.js';
 
-/** Text of a page without its tags, entities turned back. */
+/** Returns the text of a page with tags removed and entities decoded. */
 function textOf(page: string): string {
   const bare = page.replace(/<(style|script)>[\s\S]*?<\/\1>/g, '').replace(/<[^>]*>/g, ' ');
   const entities: Record<string, string> = { lt: '<', gt: '>', quot: '"', '#39': "'", amp: '&' };
   return bare.replace(/&(lt|gt|quot|#39|amp);/g, (_, name: string) => entities[name]!).replace(/\s+/g, ' ');
 }
 
-describe('a drill', () => {
-  const page = pictureOfDrill(drawnDrill());
+describe('the report of a scenario run', () => {
+  const page = renderScenarioReport(sampleRunReport());
   const text = textOf(page);
 
   it.each([
     ['the verdict', 'failed'],
-    ['what failed', `power-off alpha: ${HOSTILE}`],
+    ['what failed', `power-off alpha: ${HOSTILE_HTML}`],
     ['expectations met', 'expectations met 1 of 2'],
     ['the longest outage', 'longest outage of a service 1012 ms'],
-    ['an outage and its number', '7.0 ms'],
+    ['an outage with its duration', '7.0 ms'],
     ['a lane of a NIC', 'eth1, standby'],
     ['a role', 'coordinator, term 1'],
-    ['who held', 'beta answered for 10.77.0.100'],
-    ['a dead NIC', 'down carrier'],
-    ['the veil', 'no power'],
+    ['the active node', 'beta answered for 10.77.0.100'],
+    ['a dead NIC', 'down (no carrier)'],
+    ['the overlay of a node that is down', 'no power'],
     ['an alarm', 'node-lost'],
     ['a broken connection', 'broken'],
-    ['the story', `The cable ${HOSTILE}`],
-    ['evidence', `note: ${HOSTILE}`],
+    ['the narration', `The cable ${HOSTILE_HTML}`],
+    ['evidence', `note: ${HOSTILE_HTML}`],
     ['the timeline', 'beta peer-health alive → lost (silent)'],
-  ])('tells %s', (_, words) => {
+  ])('the HTML report of a scenario run shows %s', (_, words) => {
     expect(text).toContain(words);
   });
 
-  it('holds one script, its own, and nothing that names another place', () => {
+  it('the HTML report of a scenario run has only its own script and no external references', () => {
     expect(page.match(/<script/g)).toHaveLength(1);
     expect(page).not.toMatch(/<img|<iframe|<link(?! rel="icon" href="data:,">)|@import|javascript:/);
     const ours = page.replace(/&lt;.*?&gt;/g, '');
@@ -49,35 +52,35 @@ describe('a drill', () => {
     expect(page.match(/https?:\/\/[^"' )<]+/g)).toEqual(['http://www.w3.org/2000/svg']);
   });
 
-  it('marks what is broken still and what is whole again', () => {
+  it('the HTML report distinguishes components that are still broken from repaired ones', () => {
     expect(page).toMatch(/class="cable mended"/);
     expect(page).toMatch(/class="node broken node0"/);
   });
 
-  it('of a drill that was skipped gives the reason, and draws no lanes', () => {
+  it('the HTML report of a skipped run gives the reason and draws no timeline', () => {
     const none = { timeline: [], outages: [], connections: [], acts: [], judged: [], holds: [], failures: [] };
-    const skipped = pictureOfDrill({
-      ...drawnDrill(),
+    const skipped = renderScenarioReport({
+      ...sampleRunReport(),
       ...none,
       verdict: 'skipped',
       reason: 'needs root',
       twoHolders: null,
     });
-    expect(textOf(skipped)).toContain('Skipped: needs root.');
+    expect(textOf(skipped)).toContain('was skipped: needs root.');
     expect(skipped).not.toContain('class="chart"');
   });
 
-  it('many blows have no closer look each', () => {
-    const drill = drawnDrill();
+  it('the HTML report omits the per-fault detail views if there are many faults', () => {
+    const drill = sampleRunReport();
     const acts = Array.from({ length: 30 }, (_, i) => ({ ...drill.acts[0]!, kind: 'do' as const, at: i * 100 }));
     expect(page).toContain('class="closer"');
-    expect(pictureOfDrill({ ...drill, acts })).not.toContain('class="closer"');
+    expect(renderScenarioReport({ ...drill, acts })).not.toContain('class="closer"');
   });
 });
 
-it('an index leads to each page, the failed ones first', () => {
-  const failed = drawnDrill();
-  const page = indexOfDrills([
+it('the report index links to every report and lists failed runs first', () => {
+  const failed = sampleRunReport();
+  const page = renderScenarioIndex([
     { report: { ...failed, scenario: 'well', verdict: 'passed', failures: [] }, file: 'well.html' },
     { report: failed, file: 'made up-2.html' },
   ]);
@@ -86,32 +89,32 @@ it('an index leads to each page, the failed ones first', () => {
 });
 
 describe('recordings', () => {
-  const page = pictureOfReplay(drawnReplay());
+  const page = renderReplayReport(sampleReplayReport());
   const text = textOf(page);
 
   it.each([
-    ['the cluster', `Cluster ${HOSTILE}, replayed`],
-    ['how they were set beside each other', 'clocks estimated from their beats, up to 0.7 ms apart'],
-    ['what does not hold', `S3 does not hold at 11.000 s: ${HOSTILE}`],
-    ['a journal that differs', 'alpha-000001.jsonl: after input 17 of alpha the journal differs'],
+    ['the cluster', `Replay of cluster ${HOSTILE_HTML}`],
+    ['how the clocks were aligned', 'the clocks were aligned by comparing heartbeats, with an error of up to 0.7 ms'],
+    ['a violated invariant', `Invariant S3 was violated at 11.000 s: ${HOSTILE_HTML}`],
+    ['a journal that differs', 'After 12.000 s, the replay shows the recorded events only.'],
     ['a lane of a NIC', 'eth1, standby'],
-    ['who held', 'beta answered for 10.77.0.100, 9.111 s'],
-    ['two that held', 'alpha and beta both answered for 10.77.0.100, 0.500 s to 0.900 s'],
+    ['the active node', 'beta answered for 10.77.0.100, 9.111 s'],
+    ['a split brain', 'alpha and beta both answered for 10.77.0.100, 0.500 s to 0.900 s'],
     ['a silent node', 'nothing recorded, 8.100 s to 12.000 s'],
     ['what an operator asked', 'beta: package move web --to beta'],
-    ['evidence', `note: ${HOSTILE}`],
+    ['evidence', `note: ${HOSTILE_HTML}`],
     ['the timeline', 'beta peer-health alive → lost (silent)'],
-  ])('tell %s', (_, words) => {
+  ])('the HTML report of a replay shows %s', (_, words) => {
     expect(text).toContain(words);
   });
 
-  it('tell of no client, and of no command that changes nothing', () => {
-    expect(text).not.toMatch(/Outages|missed|package move web --to alpha/);
+  it('the HTML report of a replay omits client outages and dry-run commands', () => {
+    expect(text).not.toMatch(/Outages|downtime of|package move web --to alpha/);
   });
 
-  it('mark what failed by the number of its change', () => {
+  it('the HTML report of a replay marks failed components with the number of the change', () => {
     expect(page).toMatch(/class="node broken node0"/);
-    expect(text).toContain('NIC eth0 of alpha');
+    expect(text).toContain('interface eth0 of alpha');
     const changes = [
       ...page.matchAll(/<tr><td><span class="tag do quiet">(\d+)<\/span><\/td><td class="number">([^<]+)/g),
     ];
@@ -123,27 +126,27 @@ describe('recordings', () => {
     expect(page).toMatch(/nothing recorded from 8\.100 s[^<]*<\/title>/);
   });
 
-  it('hold one script, and nothing that names another place', () => {
+  it('the HTML report of a replay has only one script and no injected elements', () => {
     expect(page.match(/<script/g)).toHaveLength(1);
     expect(page).not.toMatch(/<img|<iframe|javascript:/);
   });
 
-  it('that agree and break nothing are well', () => {
-    const report = drawnReplay();
+  it('the HTML report of a matching replay without violations shows no failures', () => {
+    const report = sampleReplayReport();
     delete report.violation;
     for (const recording of report.recordings) delete recording.differs;
-    const well = pictureOfReplay(report);
-    expect(textOf(well)).toContain('journals the same again holds S3 S4');
+    const well = renderReplayReport(report);
+    expect(textOf(well)).toContain('simulation matches the recording invariants satisfied S3 S4');
     expect(well).not.toContain('class="failures');
   });
 });
 
 describe('an audit', () => {
-  function trial(parts: Trial['parts'], fault: string, ms: number, forGood: boolean): Trial {
+  function trial(parts: AuditCaseResult['parts'], fault: string, ms: number, forGood: boolean): AuditCaseResult {
     const effect = { subject: 'web', before: 'alpha', after: forGood ? null : 'beta', ms, forGood };
     return { parts, faults: [fault], effects: [effect], twoHolders: [], rerouted: [], trouble: [] };
   }
-  const { setting } = drawnDrill();
+  const { setting } = sampleRunReport();
   const singles = [
     trial([{ kind: 'switch', name: 'left' }], 'switch-off left', 6000, true),
     trial([{ kind: 'NIC', name: 'alpha.eth0', node: 'alpha' }], 'drop both alpha.eth0', 233, false),
@@ -153,8 +156,8 @@ describe('an audit', () => {
     trial([{ kind: 'trunk', name: 'left-right' }], 'trunk left-right', 12, false),
     trial([{ kind: 'arbiter', name: 'etcd' }], 'arbiter-off', 0, false),
   ];
-  const audit: Audit = {
-    ...{ cluster: HOSTILE, from: 'file', node: null, assumed: ['one switch'], cautions: ['plans form a circle'] },
+  const audit: AuditResult = {
+    ...{ cluster: HOSTILE_HTML, from: 'file', node: null, assumed: ['one switch'], cautions: ['plans form a circle'] },
     findings: [
       {
         ...{ kind: 'switch', name: 'left', text: 'switch left: web stays out', faults: ['switch-off left'] },
@@ -164,8 +167,8 @@ describe('an audit', () => {
     ...{ singles, doubles: null, tried: singles.length, trouble: [], setting, unjudged: [], down: [] },
   };
 
-  it('marks single points of failure by their number, and what is felt by its length', () => {
-    const marks = [...auditMarks(audit)].map(([key, { state, badges }]) => [key, state, ...badges]);
+  it('the audit report numbers single points of failure and labels other faults with their outage', () => {
+    const marks = [...auditTopologyDiagramMarks(audit)].map(([key, { state, badges }]) => [key, state, ...badges]);
     expect(marks).toEqual([
       ['switch left', 'single', '1'],
       ['nic alpha.eth0', 'mended', '233 ms'],
@@ -174,13 +177,13 @@ describe('an audit', () => {
     ]);
   });
 
-  it('marks every part that shows what the cluster as a whole lacks', () => {
+  it('the audit report marks every component that exposes a cluster-wide weakness', () => {
     const heartbeat = {
       kind: 'heartbeat',
       name: 'private1',
       faults: ['drop both alpha.eth0', 'trunk left-right'],
     } as const;
-    const marks = auditMarks({
+    const marks = auditTopologyDiagramMarks({
       ...audit,
       findings: [{ ...audit.findings[0]!, ...heartbeat, faults: [...heartbeat.faults] }],
     });
@@ -188,7 +191,7 @@ describe('an audit', () => {
     expect(single).toEqual(['nic alpha.eth0', 'trunk left-right']);
   });
 
-  it('marks each bridge of a switch that carries several nets', () => {
+  it('the audit report marks each bridge of a switch that carries several networks', () => {
     const bridges = setting.switches.flatMap(({ name, ...one }) =>
       name === 'left'
         ? [
@@ -197,30 +200,29 @@ describe('an audit', () => {
           ]
         : [{ ...one, name }],
     );
-    expect([...auditMarks({ ...audit, setting: { ...setting, switches: bridges } }).keys()].slice(0, 2)).toEqual([
-      'switch left/a',
-      'switch left/b',
-    ]);
+    expect(
+      [...auditTopologyDiagramMarks({ ...audit, setting: { ...setting, switches: bridges } }).keys()].slice(0, 2),
+    ).toEqual(['switch left/a', 'switch left/b']);
   });
 
-  it('tells findings with their cures, every fault, and what was taken for granted', () => {
-    const text = textOf(pictureOfAudit(audit));
+  it('the audit report shows findings with their fixes, every fault and the assumptions', () => {
+    const text = textOf(renderAuditReport(audit));
     for (const words of [
-      HOSTILE,
+      HOSTILE_HTML,
       'a standby on another switch',
       'plans form a circle',
-      'for good',
-      'beta, before alpha',
+      'until repaired',
+      'beta (was alpha)',
       'one switch',
-      'longest outage that ended 960 ms',
+      'longest outage with automatic recovery 960 ms',
     ])
       expect(text).toContain(words);
-    expect(textOf(pictureOfAudit({ ...audit, findings: [] }))).toContain('single points of failure none');
+    expect(textOf(renderAuditReport({ ...audit, findings: [] }))).toContain('single points of failure none');
   });
 
-  it('tells pairs, and that there are none', () => {
-    expect(textOf(pictureOfAudit({ ...audit, doubles: [] }))).toContain('harm together None.');
+  it('the audit report lists double faults, or states that there are none', () => {
+    expect(textOf(renderAuditReport({ ...audit, doubles: [] }))).toContain('only in combination None.');
     const pair = { ...singles[2]!, faults: ['power-off alpha', 'power-off beta'] };
-    expect(textOf(pictureOfAudit({ ...audit, doubles: [pair] }))).toContain('power-off alpha power-off beta web');
+    expect(textOf(renderAuditReport({ ...audit, doubles: [pair] }))).toContain('power-off alpha power-off beta web');
   });
 });

@@ -1,9 +1,15 @@
-/** Which part a fault strikes, and what is left of it at the end. */
+/** Tests which components a fault affects, and their state at the end of the run. */
 import { describe, expect, it } from 'vitest';
-import { parseFault } from '../../../src/drill/fault.js';
-import { marksOf, partKey, partsStruck, strokes, type Act } from '../../../src/drill/picture/part.js';
+import { parseFault } from '../../../drivers/scenario/fault.js';
+import {
+  buildFaultMarks,
+  diagramElementKey,
+  diagramElementsAffectedBy,
+  buildFaultPeriods,
+  type ChartedScenarioStep,
+} from '../../../src/simulation/pages/part.js';
 
-describe('parts struck', () => {
+describe('affected components', () => {
   it.each([
     ['cut alpha.eth0', ['cable alpha.eth0']],
     ['drop in alpha.eth0', ['cable alpha.eth0']],
@@ -26,17 +32,21 @@ describe('parts struck', () => {
     ['serial-unplug alpha', ['serial']],
     ['claim client 10.77.0.100', ['client client']],
     ['cpu-busy 4', []],
-  ])('%s', (text, expected) => {
-    expect(partsStruck(parseFault(text)).map(partKey)).toEqual(expected);
+  ])('the fault "%s" is mapped to the components that it affects', (text, expected) => {
+    expect(diagramElementsAffectedBy(parseFault(text)).map(diagramElementKey)).toEqual(expected);
   });
 });
 
 describe('marks', () => {
-  const act = (at: number, kind: Act['kind'], what: string): Act => ({ at, kind, what });
+  const act = (at: number, kind: ChartedScenarioStep['kind'], what: string): ChartedScenarioStep => ({
+    at,
+    kind,
+    what,
+  });
 
-  it('a part that is healed was broken; one that is not still is; commands have numbers, too', () => {
-    const marks = marksOf(
-      strokes(
+  it("the report's topology diagram marks a component as repaired or broken with its fault's number, and commands count in the numbering", () => {
+    const marks = buildFaultMarks(
+      buildFaultPeriods(
         [],
         [
           act(1, 'fault', 'cut alpha.eth0'),
@@ -50,9 +60,9 @@ describe('marks', () => {
     expect(marks.get('node beta')).toMatchObject({ state: 'broken', badges: ['3'] });
   });
 
-  it('struck twice and healed once it is broken still, whichever came first', () => {
-    const marks = marksOf(
-      strokes(
+  it('a component with two faults of which one is healed is still marked broken', () => {
+    const marks = buildFaultMarks(
+      buildFaultPeriods(
         [],
         [act(1, 'fault', 'freeze alpha'), act(2, 'heal', 'freeze alpha'), act(3, 'fault', 'power-off alpha')],
       ),
@@ -60,15 +70,18 @@ describe('marks', () => {
     expect(marks.get('node alpha')).toMatchObject({ state: 'broken', badges: ['1', '3'] });
   });
 
-  it('what ends by itself is not broken at the end', () => {
-    expect(marksOf(strokes([], [act(1, 'fault', 'restart alpha')])).get('node alpha')?.state).toBe('mended');
-    expect(marksOf(strokes([], [act(1, 'fault', 'flap alpha.eth0 50ms 50ms 3')])).get('cable alpha.eth0')?.state).toBe(
+  it('a fault that ends by itself is marked repaired at the end', () => {
+    expect(buildFaultMarks(buildFaultPeriods([], [act(1, 'fault', 'restart alpha')])).get('node alpha')?.state).toBe(
       'mended',
     );
+    expect(
+      buildFaultMarks(buildFaultPeriods([], [act(1, 'fault', 'flap alpha.eth0 50ms 50ms 3')])).get('cable alpha.eth0')
+        ?.state,
+    ).toBe('mended');
   });
 
-  it('in force from before the start', () => {
-    expect(marksOf(strokes(['cut alpha.eth0'], [])).get('cable alpha.eth0')).toMatchObject({
+  it('a fault that is active before the run starts is marked "from the start"', () => {
+    expect(buildFaultMarks(buildFaultPeriods(['cut alpha.eth0'], [])).get('cable alpha.eth0')).toMatchObject({
       state: 'broken',
       badges: ['from the start'],
     });

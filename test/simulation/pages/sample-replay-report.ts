@@ -1,26 +1,26 @@
-/** Recordings that were replayed, for the tests of pictures: those of the drill that is made up. */
-import type { ReplayReport } from '../../../src/drill/replay/replay.js';
-import { drawnDrill, HOSTILE } from './drawn-drill.js';
+/** A replay report for testing HTML reports, derived from the hand-written scenario run. */
+import type { ReplayReport } from '../../../src/simulation/replay/replay.js';
+import { sampleRunReport, HOSTILE_HTML } from './sample-run-report.js';
 
-/** A drill's first moment is not its daemons' first. */
+/** The offset between the start of the daemons and the start of the scenario run. */
 const BEGAN_MS = 100;
 
-export function drawnReplay(): ReplayReport {
-  const { timeline, setting, holds, endedAt } = drawnDrill();
+export function sampleReplayReport(): ReplayReport {
+  const { timeline, setting, holds, endedAt } = sampleRunReport();
   const after = <T extends { fromMs: number; toMs: number }>(span: T): T => ({
     ...span,
     fromMs: span.fromMs + BEGAN_MS,
     toMs: span.toMs + BEGAN_MS,
   });
   return {
-    cluster: HOSTILE,
+    cluster: HOSTILE_HTML,
     recordings: ['alpha', 'beta'].map((node) => ({
       path: `${node}-000001.jsonl`,
       node,
       version: '0.1.0',
       inputs: 1000,
       cutShort: node === 'alpha',
-      ...(node === 'alpha' && { differs: { input: 17, recorded: '[]', replayed: '[1]' } }),
+      ...(node === 'alpha' && { differs: { input: 17, at: 11_000, recorded: '[]', replayed: '[1]' } }),
     })),
     clock: { kind: 'estimated', uncertaintyMs: 0.7 },
     invariants: ['S3', 'S4'],
@@ -41,6 +41,7 @@ export function drawnReplay(): ReplayReport {
     holds: [...holds.map(after), { address: '10.77.0.100', node: 'beta', fromMs: 500, toMs: 900 }],
     setting,
     endedAt,
-    violation: { invariant: 'S3', at: 11_000, text: HOSTILE },
+    simulatedToMs: endedAt,
+    violation: { invariant: 'S3', at: 11_000, text: HOSTILE_HTML },
   };
 }

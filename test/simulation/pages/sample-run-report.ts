@@ -1,12 +1,15 @@
-/** A drill for the tests of pictures: made up, so that it holds still, with every kind of line and lane in it. */
-import type { DrillReport, TimelineLine } from '../../../src/drill/report.js';
-import { describeEntry } from '../../../src/drill/judge.js';
-import { loadScenario } from '../../../src/drill/load.js';
-import { settingOf } from '../../../src/drill/setting.js';
-import type { JournalEntry } from '../../../src/status.js';
+/**
+ * A hand-written scenario run for testing HTML reports. It never changes, and it contains every kind of event and
+ * timeline row.
+ */
+import type { ScenarioReport, TimelineLine } from '../../../src/simulation/report.js';
+import { describeEventLogEntry } from '../../../src/simulation/expectations.js';
+import { loadScenario } from '../../../src/simulation/load.js';
+import { describeScenarioLayout } from '../../../drivers/scenario/scenario-layout.js';
+import type { JournalEntry } from '../../../src/core/status.js';
 
-/** What an attacker may try to bring into the page by way of names and words. */
-export const HOSTILE = `"><img src=x onerror=alert(1)><script>alert('&amp;')</script>`;
+/** Markup that an attacker might try to inject into the page through names and messages. */
+export const HOSTILE_HTML = `"><img src=x onerror=alert(1)><script>alert('&amp;')</script>`;
 
 type Entry = JournalEntry & { node: string };
 
@@ -39,31 +42,31 @@ const JOURNAL: Entry[] = [
     from: 'up',
     to: 'down carrier',
     cause: 'carrier',
-    evidence: { carrier: false, note: HOSTILE },
+    evidence: { carrier: false, note: HOSTILE_HTML },
   },
   { node: 'beta', at: 9000, event: 'peer-health', peer: 'alpha', from: 'alive', to: 'lost', cause: 'silent' },
   { node: 'beta', at: 9000, event: 'alarm-raised', cause: 'node-lost', peer: 'alpha' },
   { node: 'beta', at: 9010, event: 'package', package: 'web', from: 'starting', to: 'running', cause: 'takeover' },
 ];
 
-export function drawnDrill(): DrillReport {
+export function sampleRunReport(): ScenarioReport {
   const scenario = loadScenario('voters-keep');
   const journal = [...JOURNAL]
     .sort((a, b) => a.at - b.at)
-    .map((entry): TimelineLine => ({ at: entry.at, what: 'journal', text: describeEntry(entry), entry }));
+    .map((entry): TimelineLine => ({ at: entry.at, what: 'journal', text: describeEventLogEntry(entry), entry }));
   const probe = { client: 'client', address: '10.77.0.100' };
   return {
     scenario: 'made-up',
-    title: `a story ${HOSTILE}`,
+    title: `a story ${HOSTILE_HTML}`,
     lab: 'kernel',
     verdict: 'failed',
-    failures: [`power-off alpha: ${HOSTILE}`],
+    failures: [`power-off alpha: ${HOSTILE_HTML}`],
     timeline: [
       ...journal,
-      { at: 4000, what: 'say', text: `The cable ${HOSTILE}` },
+      { at: 4000, what: 'say', text: `The cable ${HOSTILE_HTML}` },
       { at: 4000, what: 'fault', text: 'cut alpha.eth0' },
       { at: 4500, what: 'met', text: 'cut alpha.eth0: as expected' },
-      { at: 9900, what: 'unmet', text: `power-off alpha: ${HOSTILE}` },
+      { at: 9900, what: 'unmet', text: `power-off alpha: ${HOSTILE_HTML}` },
     ],
     outages: [
       {
@@ -89,7 +92,7 @@ export function drawnDrill(): DrillReport {
         label: 'heal: cut alpha.eth0',
         felt: [{ ...probe, longestMs: 0 }],
       },
-      { at: 7000, kind: 'do', what: `alpha: ${HOSTILE}`, label: HOSTILE, felt: [{ ...probe, longestMs: 0 }] },
+      { at: 7000, kind: 'do', what: `alpha: ${HOSTILE_HTML}`, label: HOSTILE_HTML, felt: [{ ...probe, longestMs: 0 }] },
       {
         at: 8000,
         kind: 'fault',
@@ -100,9 +103,9 @@ export function drawnDrill(): DrillReport {
     ],
     judged: [
       { from: 4000, at: 4500, label: 'cut alpha.eth0', wrong: [] },
-      { from: 8000, at: 9900, label: 'power-off alpha', wrong: [HOSTILE] },
+      { from: 8000, at: 9900, label: 'power-off alpha', wrong: [HOSTILE_HTML] },
     ],
-    setting: settingOf(scenario),
+    setting: describeScenarioLayout(scenario),
     before: [],
     holds: [
       { address: '10.77.0.100', node: 'alpha', fromMs: 110, toMs: 8000 },

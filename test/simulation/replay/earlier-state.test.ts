@@ -1,15 +1,15 @@
 /**
- * Recordings that baton 0.1.0 wrote, beginning in the middle of a run: each in the moment when the kernel had been asked for
- * something and had not answered yet.
+ * Tests recordings from baton 0.1.0 that begin in the middle of a run, each at a moment when a kernel request was still
+ * unanswered.
  */
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
 import { afterAll, expect, it } from 'vitest';
-import { Player } from '../../../src/drill/replay/player.js';
-import { replay } from '../../../src/drill/replay/replay.js';
-import { openTape, readTape } from '../../../src/drill/replay/tape.js';
+import { eventsFromActions, RecordingPlayer } from '../../../src/simulation/replay/player.js';
+import { replayRecordings } from '../../../src/simulation/replay/replay.js';
+import { openRecording, readRecordedInputs } from '../../../src/simulation/replay/recording-file.js';
 
 const folder = mkdtempSync(join(tmpdir(), 'baton-earlier-'));
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
@@ -25,17 +25,53 @@ it.each([
   ['switching', 'switch-done'],
   ['following-mac', 'mac-tested'],
   ['floating', 'package'],
-])('%s: the answer still finds who waited for it', async (name, event) => {
-  const path = unpacked(name);
-  const report = await replay([path]);
-  expect(report.violation).toBeUndefined();
-  expect(report.timeline.map(({ entry }) => entry.event)).toContain(event);
-  const tape = await openTape(path);
-  const player = new Player(tape);
-  const { takeover } = player.machine.state;
-  const awaited = Object.keys(takeover.pending);
-  expect(awaited).not.toEqual([]);
-  for await (const entry of readTape(tape)) player.step(entry);
-  expect(takeover.dropped).not.toHaveProperty('host-changed-unknown');
-  for (const id of awaited) expect(takeover.pending).not.toHaveProperty(id);
+])(
+  'in the 0.1.0 recording "%s", the kernel\'s reply is matched to the request pending in the snapshot',
+  async (name, event) => {
+    const path = unpacked(name);
+    const report = await replayRecordings([path]);
+    expect(report.violation).toBeUndefined();
+    expect(report.timeline.map(({ entry }) => entry.event)).toContain(event);
+    const tape = await openRecording(path);
+    const player = new RecordingPlayer(tape);
+    const { takeover } = player.machine.state;
+    const awaited = Object.keys(takeover.pending);
+    expect(awaited).not.toEqual([]);
+    const simulated: string[] = [];
+    for await (const entry of readRecordedInputs(tape))
+      simulated.push(...eventsFromActions(player.step(entry)).map((one) => one.event));
+    expect(simulated).toContain(event);
+    expect(takeover.dropped).not.toHaveProperty('host-changed-unknown');
+    for (const id of awaited) expect(takeover.pending).not.toHaveProperty(id);
+  },
+);
+
+it('fields of a recorded snapshot that have been renamed keep their values under the new names', async () => {
+  const path = unpacked('following-mac');
+  const [first, ...rest] = readFileSync(path, 'utf8').split('\n');
+  const header = JSON.parse(first!) as { state: Record<string, Record<string, unknown>> };
+  const { membership, packages, takeover } = header.state;
+  // Version 0.2.0 added these fields.
+  const flags = { cannotStore: true, losesLease: false };
+  membership!['peers'] = { beta: { ailments: flags } };
+  packages!['wishes'] = { web: 'beta' };
+  packages!['equipment'] = { of: {}, sayAt: 7 };
+  takeover!['floating'] = { ...(takeover!['floating'] as object), lastMandate: null };
+  header.state['change'] = { errands: [{ id: 3 }] };
+  header.state['jobs'] = { web: { isDark: true } };
+  writeFileSync(path, [JSON.stringify(header), ...rest].join('\n'));
+
+  const { state } = new RecordingPlayer(await openRecording(path)).machine;
+  expect(state).toMatchObject({
+    membership: {
+      election: { role: (membership!['post'] as { role: string }).role },
+      peers: { beta: { healthFlags: flags } },
+    },
+    packages: { requestedNodes: { web: 'beta' }, prerequisites: { sayAt: 7 } },
+    change: { pendingRequests: [{ id: 3 }] },
+    jobs: { web: { isUnreachable: true } },
+  });
+  expect(JSON.stringify(state)).not.toMatch(
+    /"(?:post|ailments|wish|wishes|inquests|mending|errands|equipment|lastMandate|isDark)":/,
+  );
 });

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { RecordedHost } from '../../../src/drill/replay/recorded-host.js';
-import type { Input, NicObservation } from '../../../src/input.js';
+import { RecordedHost } from '../../../src/simulation/replay/recorded-host.js';
+import type { Input, NicObservation } from '../../../src/core/input.js';
 
 const seen = (carrier: boolean): Input => {
   const none = { addresses: [], routes: [], neighbours: [], groups: [], settings: {}, children: [] };
@@ -11,16 +11,16 @@ const seen = (carrier: boolean): Input => {
   return { kind: 'host-observed', nics: [nic], missing: [] };
 };
 
-test('a NIC has its carrier since the lock-free poll saw it, whatever the kernel said of it later', () => {
+test('in a replay, the lock-free carrier poll takes precedence over a later kernel observation of the NIC', () => {
   const host = new RecordedHost(false, () => 0);
   const carrier = (): boolean[] => [...host.nics()].map((nic) => nic.carrier);
-  host.take(seen(false));
+  host.handleInput(seen(false));
   expect(carrier()).toEqual([false]);
-  host.take({ kind: 'carrier-changed', nic: 'eth0', state: 'up' });
+  host.handleInput({ kind: 'carrier-changed', nic: 'eth0', state: 'up' });
   expect(carrier()).toEqual([true]);
-  host.take(seen(false));
+  host.handleInput(seen(false));
   expect(carrier()).toEqual([true]);
-  host.take({ kind: 'carrier-changed', nic: 'eth0', state: 'down' });
-  host.take(seen(true));
+  host.handleInput({ kind: 'carrier-changed', nic: 'eth0', state: 'down' });
+  host.handleInput(seen(true));
   expect(carrier()).toEqual([false]);
 });

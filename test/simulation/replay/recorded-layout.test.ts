@@ -1,7 +1,7 @@
-/** What stands in a cluster, as its cluster file says it: there is no scenario to ask. */
+/** Tests the topology that is derived from the configuration file when there is no scenario. */
 import { expect, test } from 'vitest';
 import { parseCluster } from '../../../src/config/parse.js';
-import { recordedSetting } from '../../../src/drill/replay/recorded-setting.js';
+import { layoutFromConfig } from '../../../src/simulation/replay/recorded-layout.js';
 
 const FILE = `cluster: shop
 key: /k
@@ -24,8 +24,8 @@ packages:
 const ETCD = "quorum: { arbiter: { etcd: { endpoints: ['http://10.77.0.9:2379', 'http://192.0.2.9:2379'] } } }\n";
 const HINTS = 'switches: { left: [alpha.eth0, beta.eth0], right: [alpha.eth1, beta.eth1] }\n';
 
-test('without hints a net is one switch; the arbiter stands at the net on whose link it is, or beyond the public one', () => {
-  const { switches, trunks, clients, nodes, serial, packages, disks } = recordedSetting(parseCluster(FILE + ETCD));
+test('if the configuration names no switches, a replay draws one per network, and places the arbiter on its own subnet or the public network', () => {
+  const { switches, trunks, clients, nodes, serial, packages, disks } = layoutFromConfig(parseCluster(FILE + ETCD));
   expect(switches).toEqual([
     { name: 'public', private: false },
     { name: 'private1', private: true },
@@ -47,9 +47,9 @@ test('without hints a net is one switch; the arbiter stands at the net on whose 
   expect(disks).toBe(0);
 });
 
-test('switches that the file names stand between the NICs and a core', () => {
+test('switches named in the configuration are placed between the NICs and a core switch', () => {
   const disk = 'quorum: { arbiter: { disk: [/dev/a, /dev/b] } }\n';
-  const { switches, trunks, nodes, disks } = recordedSetting(parseCluster(FILE + HINTS + disk));
+  const { switches, trunks, nodes, disks } = layoutFromConfig(parseCluster(FILE + HINTS + disk));
   expect(switches.map(({ name }) => name)).toEqual(['left', 'right', 'core', 'private1']);
   expect(trunks.map(({ ends }) => ends)).toEqual([
     ['left', 'core'],

@@ -1,24 +1,27 @@
-/** A drill on this kernel with real daemons, all of them recorded: replayed together they decide the same. */
+/**
+ * Records all real daemons in a scenario run on this kernel, and checks that they make the same decisions when replayed
+ * together.
+ */
 import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
-import { NamespacesLab, refusal } from '../../../drivers/namespaces/lab.js';
-import { runDrill } from '../../../src/drill/drill.js';
-import { loadScenario } from '../../../src/drill/load.js';
-import { replay } from '../../../src/drill/replay/replay.js';
+import { NamespacesLab, kernelLabUnavailableReason } from '../../../drivers/namespaces/lab.js';
+import { runScenario } from '../../../src/simulation/scenario-run.js';
+import { loadScenario } from '../../../src/simulation/load.js';
+import { replayRecordings } from '../../../src/simulation/replay/replay.js';
 
 const folder = mkdtempSync(join(tmpdir(), 'baton-replay-'));
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
 
-const reason = refusal();
+const reason = kernelLabUnavailableReason();
 
-describe.skipIf(reason !== null)(`recordings of a drill on the kernel ${reason ?? ''}`, () => {
-  it('of all nodes, merged by the one clock of this kernel, replay to the same journals, and what must hold held', async () => {
-    const drill = await runDrill(loadScenario('package-moved'), new NamespacesLab(), { record: folder });
+describe.skipIf(reason !== null)(`recordings of a scenario run on the kernel ${reason ?? ''}`, () => {
+  it('kernel recordings of all nodes, merged by their shared clock, replay to the same events and satisfy the invariants', async () => {
+    const drill = await runScenario(loadScenario('package-moved'), new NamespacesLab(), { record: folder });
     const files = readdirSync(folder).map((name) => join(folder, name));
     expect(files.length).toBeGreaterThan(1);
-    const report = await replay(files);
+    const report = await replayRecordings(files);
     expect(report.recordings.map(({ node, differs }) => [node, differs])).toEqual(
       report.recordings.map(({ node }) => [node, undefined]),
     );

@@ -1,44 +1,55 @@
-/** Recordings of a whole cluster, made on the simulator: merged, they come to the same decisions, and what must hold is seen to hold, or not. */
+/**
+ * Tests recordings of a whole simulated cluster. When merged, they must reproduce the same decisions and reveal any
+ * invariant violation.
+ */
 import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { SimulatorLab } from '../../../drivers/simulator/lab.js';
-import { readRecorded, writeRecorded, type RecordedInput, type RecordingStart } from '../../../src/daemon/recording.js';
-import { runDrill } from '../../../src/drill/drill.js';
-import type { DrillReport } from '../../../src/drill/report.js';
-import { loadScenario } from '../../../src/drill/load.js';
-import { Player } from '../../../src/drill/replay/player.js';
-import { replay } from '../../../src/drill/replay/replay.js';
-import { STANDS } from '../../../src/drill/replay/standing.js';
-import { openTape, readTape } from '../../../src/drill/replay/tape.js';
+import {
+  parseRecordingLine,
+  formatRecordingLine,
+  type RecordedInput,
+  type RecordingStart,
+} from '../../../src/core/recording.js';
+import { runScenario } from '../../../src/simulation/scenario-run.js';
+import type { ScenarioReport } from '../../../src/simulation/report.js';
+import { loadScenario } from '../../../src/simulation/load.js';
+import { RecordingPlayer } from '../../../src/simulation/replay/player.js';
+import { replayRecordings } from '../../../src/simulation/replay/replay.js';
+import { INITIAL_STATE_CAUSE } from '../../../src/simulation/replay/initial-events.js';
+import { openRecording, readRecordedInputs } from '../../../src/simulation/replay/recording-file.js';
 
 const folder = mkdtempSync(join(tmpdir(), 'baton-replay-'));
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
 
-let drill: DrillReport;
+let drill: ScenarioReport;
 let files: string[] = [];
 
-/** A copy of a recording with each line as `change` gives it back. */
+/** Copies a recording and transforms each line with `change`. */
 function altered(path: string, name: string, change: (line: RecordingStart | RecordedInput) => unknown): string {
-  const lines = readFileSync(path, 'utf8').trimEnd().split('\n').map(readRecorded);
+  const lines = readFileSync(path, 'utf8').trimEnd().split('\n').map(parseRecordingLine);
   const to = join(folder, name);
-  writeFileSync(to, lines.map((line) => writeRecorded(change(line) as RecordedInput)).join(''));
+  writeFileSync(to, lines.map((line) => formatRecordingLine(change(line) as RecordedInput)).join(''));
   return to;
 }
 
-/** A copy that begins so much later, as the daemon begins a file when those before it are full. */
+/**
+ * Copies a recording so that it begins `firstMs` later with a snapshot, like a file that the daemon starts when the
+ * previous one is full.
+ */
 async function without(path: string, name: string, firstMs: number): Promise<string> {
-  const tape = await openTape(path);
-  const player = new Player(tape);
+  const tape = await openRecording(path);
+  const player = new RecordingPlayer(tape);
   const rest: RecordedInput[] = [];
-  for await (const entry of readTape(tape))
+  for await (const entry of readRecordedInputs(tape))
     if (entry.at < tape.start.at + firstMs) player.step(entry);
     else rest.push(entry);
   const { at, commonAt } = rest[0]!;
   const start = { ...tape.start, at, ...(commonAt !== undefined && { commonAt }), state: player.machine.state };
   const to = join(folder, name);
-  writeFileSync(to, [start, ...rest].map((line) => writeRecorded(line)).join(''));
+  writeFileSync(to, [start, ...rest].map((line) => formatRecordingLine(line)).join(''));
   return to;
 }
 
@@ -46,27 +57,29 @@ const of = (node: string): string => files.find((path) => path.includes(`${node}
 
 beforeAll(async () => {
   const to = join(folder, 'drill');
-  drill = await runDrill(loadScenario('holder-restarted'), new SimulatorLab(), { record: to });
+  drill = await runScenario(loadScenario('holder-restarted'), new SimulatorLab(), { record: to });
   files = readdirSync(to)
     .sort()
     .map((name) => join(to, name));
 }, 120_000);
 
 describe('recordings of all nodes', () => {
-  it('come to the same decisions, byte for byte, in one timeline, each run of a daemon with its own file', async () => {
+  it('recordings of all nodes, one file per daemon run, replay to identical decisions in one timeline', async () => {
     expect(drill.failures).toEqual([]);
     expect(files.length).toBeGreaterThan(2);
-    const report = await replay(files);
+    const report = await replayRecordings(files);
     expect(report.recordings.map(({ differs }) => differs)).toEqual(files.map(() => undefined));
     expect(report.violation).toBeUndefined();
+    expect(report.recordings.filter(({ reworded }) => reworded)).toEqual([]);
+    expect(report.simulatedToMs).toBe(report.endedAt);
     expect(report.clock).toEqual({ kind: 'told', uncertaintyMs: 0 });
     const told = drill.timeline.filter(({ what }) => what === 'journal').length;
     expect(report.timeline).toHaveLength(told);
     expect(report.timeline.map(({ at }) => at)).toEqual(report.timeline.map(({ at }) => at).sort((a, b) => a - b));
   }, 120_000);
 
-  it('tell how long each daemon ran, and who held what: its kernel and gate go on without it', async () => {
-    const { runs, holds, setting, endedAt } = await replay(files);
+  it('a replay reports how long each daemon ran and which node held an address, even across a daemon restart', async () => {
+    const { runs, holds, setting, endedAt } = await replayRecordings(files);
     const lengths = runs.map(({ node, fromMs, toMs }) => [node, Math.round((toMs - fromMs) / 1000)]);
     expect(lengths).toEqual([
       ['alpha', 10],
@@ -86,9 +99,9 @@ describe('recordings of all nodes', () => {
     expect(setting.packages).toEqual(drill.setting.packages);
   });
 
-  it('that begin with a snapshot know what stood then', async () => {
+  it('a replay of recordings that begin with a snapshot restores the state at that time', async () => {
     const late = await Promise.all([files[0]!, of('beta')].map((path, i) => without(path, `late-${i}.jsonl`, 4000)));
-    const { recordings, holds, standing, violation, timeline } = await replay(late);
+    const { recordings, holds, standing, violation, timeline } = await replayRecordings(late);
     expect(recordings.map(({ differs }) => differs)).toEqual([undefined, undefined]);
     expect(violation).toBeUndefined();
     expect(holds[0]).toMatchObject({ address: '10.77.0.100', node: 'alpha' });
@@ -97,21 +110,21 @@ describe('recordings of all nodes', () => {
       standing.filter(({ entry }) => entry.event === event).map(({ node, entry }) => `${node} ${entry.to}`);
     expect(stood('gate')).toEqual(expect.arrayContaining(['alpha open', 'beta closed']));
     expect(stood('lease')).toEqual(['alpha valid', 'beta valid']);
-    expect(timeline.some(({ entry }) => entry.cause === STANDS)).toBe(false);
+    expect(timeline.some(({ entry }) => entry.cause === INITIAL_STATE_CAUSE)).toBe(false);
   });
 
-  it('are played to a moment', async () => {
-    const report = await replay(files, { untilMs: 1500 });
+  it('a replay can stop at a given time', async () => {
+    const report = await replayRecordings(files, { untilMs: 1500 });
     expect(report.endedAt).toBeLessThanOrEqual(1500);
     expect(report.timeline.every(({ at }) => at <= 1500)).toBe(true);
     expect(report.timeline.length).toBeGreaterThan(3);
   });
 
-  it('without a common clock are set beside each other by the beats that they heard', async () => {
+  it('recordings without a common clock are aligned by their heartbeats', async () => {
     const alone = files.map((path, i) =>
       altered(path, `alone-${i}.jsonl`, (line) => ({ ...line, commonAt: undefined })),
     );
-    const [told, report] = [await replay(files), await replay(alone)];
+    const [told, report] = [await replayRecordings(files), await replayRecordings(alone)];
     expect(report.clock.kind).toBe('estimated');
     expect(report.clock.uncertaintyMs).toBeLessThan(5);
     expect(report.invariants).not.toContain('S1');
@@ -123,12 +136,12 @@ describe('recordings of all nodes', () => {
   }, 120_000);
 });
 
-describe('a recording of a node that had it otherwise', () => {
-  it('ends the replay where an invariant breaks', async () => {
-    const start = readRecorded(readFileSync(of('beta'), 'utf8').split('\n')[0]!) as RecordingStart;
+describe('a modified recording', () => {
+  it('a replay stops at the first invariant violation', async () => {
+    const start = parseRecordingLine(readFileSync(of('beta'), 'utf8').split('\n')[0]!) as RecordingStart;
     const [stationary] = start.cluster.nodes.find(({ name }) => name === 'alpha')!.nets[0]!.addresses;
     const { family, address: local, prefixLength } = stationary!;
-    // Beta's kernel shows an address of alpha's from some moment on.
+    // From a certain point on, beta's kernel reports one of alpha's addresses.
     let observed = 0;
     const told = files.map((path, i) =>
       altered(path, `stray-${i}.jsonl`, (line) => {
@@ -139,60 +152,104 @@ describe('a recording of a node that had it otherwise', () => {
         return { ...line, input: { ...line.input, nics } };
       }),
     );
-    const report = await replay(told);
+    const report = await replayRecordings(told);
     expect(report.violation).toMatchObject({ invariant: 'S3', at: report.endedAt });
-    expect(report.violation?.text).toMatch(new RegExp(`${local} of alpha is on beta\\.`));
+    expect(report.violation?.text).toMatch(new RegExp(`${local} belongs to alpha, but is configured on beta\\.`));
     expect(report.timeline.every(({ at }) => at <= report.endedAt)).toBe(true);
   });
 });
 
-describe('what recordings tell', () => {
-  it('is named: ports of switches, wires and disks are not in them', async () => {
-    const { invariants } = await replay([of('alpha')], { untilMs: 100 });
+describe('recordings of another release', () => {
+  it('recordings that differ only in wording agree with the simulation and keep their own wording', async () => {
+    const reworded = files.map((path, i) =>
+      altered(path, `reworded-${i}.jsonl`, (line) => {
+        if ('recording' in line || line.journal === undefined) return line;
+        const journal = line.journal.map((entry) => ({ ...entry, evidence: { ...entry.evidence, text: 'old text' } }));
+        return { ...line, journal };
+      }),
+    );
+    const { recordings, timeline, simulatedToMs, endedAt } = await replayRecordings(reworded);
+    for (const recording of recordings) expect([recording.differs, recording.reworded]).toEqual([undefined, true]);
+    expect(simulatedToMs).toBe(endedAt);
+    expect(timeline.every(({ entry }) => entry.evidence?.['text'] === 'old text')).toBe(true);
+  });
+
+  it('a replay stops simulating all nodes at the first disagreement but still shows every recorded event', async () => {
+    const changed = files.map((path, i) =>
+      altered(path, `changed-${i}.jsonl`, (line) => {
+        if (!path.includes('beta-') || 'recording' in line || line.journal === undefined) return line;
+        return {
+          ...line,
+          journal: line.journal.map((one) => (one.event === 'lease' ? { ...one, cause: 'old' } : one)),
+        };
+      }),
+    );
+    const [whole, report] = [await replayRecordings(files), await replayRecordings(changed)];
+    const first = report.timeline.find(({ entry }) => entry.cause === 'old')!;
+    expect(report.simulatedToMs).toBe(first.at);
+    expect(report.recordings.map(({ differs }) => differs?.at)).toEqual([undefined, undefined, first.at]);
+    expect(report.timeline).toHaveLength(whole.timeline.length);
+    expect([report.endedAt, report.runs]).toEqual([whole.endedAt, whole.runs]);
+    expect(report.holds.filter(({ toMs }) => toMs > first.at)).toEqual([]);
+    expect(report.violation).toBeUndefined();
+  });
+});
+
+describe('invariants in a replay', () => {
+  it('a replay lists the invariants that it can check, which exclude switch ports, cables and disks', async () => {
+    const { invariants } = await replayRecordings([of('alpha')], { untilMs: 100 });
     expect(invariants).toEqual(['L6', 'S1', 'S3', 'S4', 'S5', 'S6', 'S7', 'S9', 'S11', 'S12', 'S13']);
   });
 });
 
-describe('what cannot be replayed', () => {
+describe('recordings that cannot be replayed', () => {
   const line = (path: string, change: object): string =>
     altered(path, 'odd.jsonl', (one) => ('recording' in one ? { ...one, ...change } : one));
 
   it.each<[string, (path: string) => string[], RegExp]>([
-    ['of another format', (path) => [line(path, { recording: 2 })], /in format 2; this baton reads format 1/],
-    ['named twice', (path) => [path, path], /are the same recording; name it once/],
     [
-      'of a cluster file without that node',
-      (path) => [line(path, { node: 'omega' })],
-      /node omega is not in the cluster file/,
+      'in another format',
+      (path) => [line(path, { recording: 2 })],
+      /in format 2, but this version of baton reads only format 1/,
     ],
-    ['whose start is not whole', (path) => [line(path, { keys: undefined })], /its start is not whole/],
-  ])('one %s is named as such', async (_, wrong, message) => {
-    await expect(replay(wrong(of('alpha')))).rejects.toThrow(message);
+    ['that is given twice', (path) => [path, path], /are the same recording\. Specify it only once/],
+    [
+      'whose node is not in its configuration',
+      (path) => [line(path, { node: 'omega' })],
+      /node omega is not in the configuration file/,
+    ],
+    [
+      'with an incomplete header',
+      (path) => [line(path, { keys: undefined })],
+      /the header of the recording is incomplete/,
+    ],
+  ])('a replay rejects a recording %s', async (_, wrong, message) => {
+    await expect(replayRecordings(wrong(of('alpha')))).rejects.toThrow(message);
   });
 
-  it('recordings of two clusters', async () => {
+  it('a replay rejects recordings from two different clusters', async () => {
     const other = altered(of('beta'), 'other.jsonl', (one) =>
       'recording' in one ? { ...one, cluster: { ...one.cluster, name: 'other' } } : one,
     );
-    await expect(replay([of('alpha'), other])).rejects.toThrow(
-      /is of cluster other, .* of cluster drill; replay each by itself/,
+    await expect(replayRecordings([of('alpha'), other])).rejects.toThrow(
+      /belongs to cluster other, .* to cluster drill\. Replay each cluster separately/,
     );
   });
 
-  it('recordings whose nodes heard nothing of each other, and that no clock joins', async () => {
+  it('a replay rejects recordings that share neither a clock nor any heartbeats', async () => {
     const short = files.map((path, i) => {
       const to = altered(path, `short-${i}.jsonl`, (one) => ({ ...one, commonAt: undefined }));
       writeFileSync(to, readFileSync(to, 'utf8').split('\n').slice(0, 5).join('\n') + '\n');
       return to;
     });
-    await expect(replay(short)).rejects.toThrow(/heard no beat of each other meanwhile; replay it by itself/);
+    await expect(replayRecordings(short)).rejects.toThrow(/found no heartbeats between .* Replay this file separately/);
   });
 
-  it('a line in the middle that is damaged', async () => {
+  it('a replay rejects a recording with a damaged line and gives its line number', async () => {
     const to = join(folder, 'damaged.jsonl');
     const lines = readFileSync(of('alpha'), 'utf8').split('\n');
     lines[3] = lines[3]!.slice(0, 40);
     writeFileSync(to, lines.join('\n'));
-    await expect(replay([to])).rejects.toThrow(/damaged\.jsonl:4: not a line of a recording/);
+    await expect(replayRecordings([to])).rejects.toThrow(/damaged\.jsonl:4: this line of the recording is damaged/);
   });
 });

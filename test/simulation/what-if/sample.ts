@@ -1,22 +1,22 @@
-/** Cluster files for tests of foresight. */
+/** Configuration files for the tests of what-if analysis. */
 import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
-import { TWO_NODES as README_NODES } from '../../config/two-nodes.js';
-import { situationOfFile, type Situation } from '../../../src/drill/foresight/situation.js';
+import { TWO_NODE_CONFIG as PLAIN_NODES } from '../../config/two-nodes.js';
+import { whatIfInputFromConfig, type WhatIfClusterInput } from '../../../src/simulation/what-if/situation.js';
 
 const SWITCHES = 'switches: { left: [alpha.eth0, beta.eth0], right: [alpha.eth1, beta.eth1] }';
 
-/** README's, and its NICs are on two switches. */
-export const TWO_NODES = README_NODES.replace('packages:', `${SWITCHES}\npackages:`);
+/** The two-node cluster, with its interfaces on two switches. */
+export const TWO_SWITCH_CONFIG = PLAIN_NODES.replace('packages:', `${SWITCHES}\npackages:`);
 
-/** `changes`: what stands there → what is to stand there. */
-export function situation(text = TWO_NODES, ...changes: [string | RegExp, string][]): Situation {
+/** Builds a cluster situation from a configuration. Each of `changes` is a pair of the text to find and its replacement. */
+export function sampleSituation(text = TWO_SWITCH_CONFIG, ...changes: [string | RegExp, string][]): WhatIfClusterInput {
   const changed = changes.reduce((before, [from, to]) => before.replace(from, to), text);
-  return situationOfFile(changed, 'cluster.yaml');
+  return whatIfInputFromConfig(changed, 'cluster.yaml');
 }
 
-/** One that comes with the manual. */
-export function sample(name: string): Situation {
+/** Builds a cluster situation from one of the manual's sample files. */
+export function situationFromSample(name: string): WhatIfClusterInput {
   const path = fileURLToPath(new URL(`../../../docs/samples/${name}.yaml`, import.meta.url));
-  return situationOfFile(readFileSync(path, 'utf8'), path);
+  return whatIfInputFromConfig(readFileSync(path, 'utf8'), path);
 }

@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest';
-import { checkFault, inLab } from '../../../src/drill/foresight/blow.js';
-import { modelOf } from '../../../src/drill/foresight/model.js';
-import { situation, TWO_NODES } from './sample.js';
+import { validateUserFault, toLabFaults } from '../../../src/simulation/what-if/user-faults.js';
+import { buildSimulationModel } from '../../../src/simulation/what-if/model.js';
+import { sampleSituation, TWO_SWITCH_CONFIG } from './sample.js';
 
-describe('a fault in the words of a user', () => {
+describe('fault descriptions entered by a user', () => {
   it.each([
     ['power-off alpha'],
     ['cut beta.eth1'],
@@ -14,43 +14,43 @@ describe('a fault in the words of a user', () => {
     ['arbiter-freeze'],
     ['split alpha,arbiter|beta'],
     ['freeze-for beta 3s'],
-  ])('%s is understood', (text) => {
-    expect(() => checkFault(situation(), text)).not.toThrow();
+  ])('what-if accepts the fault "%s"', (text) => {
+    expect(() => validateUserFault(sampleSituation(), text)).not.toThrow();
   });
 
   it.each([
     ['power-off alpa', /unknown node "alpa"; did you mean "alpha"\?/],
-    ['cut alpha.eth7', /unknown NIC "alpha\.eth7"/],
+    ['cut alpha.eth7', /unknown interface "alpha\.eth7"/],
     ['switch-off lefd', /did you mean "left"\?/],
     ['trunk left-right', /unknown trunk/],
     ['client-off 10.77.0.1', /unknown target/],
     ['serial-cut', /no serial line/],
-    ['arbiter-torn alpha', /the arbiter is an etcd/],
-    ['cpu-busy 4', /is for scenarios/],
-    ['certificate-over server', /is for scenarios/],
-    ['flap alpha.eth0 1s 1s many', /whole number from 1 on, not "many"/],
-    ['kill-at alpha soon', /whole number from 1 on, not "soon"/],
-    ['drift alpha much', /a number, not "much"/],
-    ['freeze-for alpha 5', /: "5" is no time; write a duration/],
+    ['arbiter-torn alpha', /needs a disk arbiter, but this cluster uses etcd/],
+    ['cpu-busy 4', /is available only in scenario files/],
+    ['certificate-over server', /is available only in scenario files/],
+    ['flap alpha.eth0 1s 1s many', /whole number of at least 1, not "many"/],
+    ['kill-at alpha soon', /whole number of at least 1, not "soon"/],
+    ['drift alpha much', /a number \(parts per million\), not "much"/],
+    ['freeze-for alpha 5', /: "5" is not a valid time\. Use a duration/],
     ['explode alpha', /unknown fault "explode"/],
     ['drop sideways alpha.eth0', /in, out or both/],
-  ])('%s is refused', (text, why) => {
-    expect(() => checkFault(situation(), text)).toThrow(why);
+  ])('what-if rejects the fault "%s" with an explanation', (text, why) => {
+    expect(() => validateUserFault(sampleSituation(), text)).toThrow(why);
   });
 
-  it('a refusal lists what can fail here', () => {
-    expect(() => checkFault(situation(), 'power-off nobody')).toThrow(
-      /nodes: alpha, beta\n +NICs: alpha\.eth0, .*\n +switches: left, right, private1\n +trunks: left-core, right-core\n +targets: 10\.77\.0\.254\n +arbiter: etcd/,
+  it('the error for an invalid fault lists the components that can fail in this cluster', () => {
+    expect(() => validateUserFault(sampleSituation(), 'power-off nobody')).toThrow(
+      /nodes: alpha, beta\n +interfaces: alpha\.eth0, .*\n +switches: left, right, private1\n +trunks: left-core, right-core\n +targets: 10\.77\.0\.254\n +arbiter: etcd/,
     );
   });
 
-  it('of a switch that carries several nets is one for each of its bridges', () => {
-    const one = situation(TWO_NODES, [
+  it('a fault on a switch that carries several networks expands to one fault per bridge', () => {
+    const one = sampleSituation(TWO_SWITCH_CONFIG, [
       /^switches: .*$/m,
       'switches: { lan: [alpha.eth0, beta.eth0, alpha.hb0, beta.hb0] }',
     ]);
-    const { targets } = modelOf(one);
-    expect(inLab(one, targets, 'switch-off lan')).toEqual(['switch-off lan/public', 'switch-off lan/private1']);
-    expect(inLab(one, targets, 'client-off 10.77.0.254')).toEqual(['client-off target1']);
+    const { targets } = buildSimulationModel(one);
+    expect(toLabFaults(one, targets, 'switch-off lan')).toEqual(['switch-off lan/public', 'switch-off lan/private1']);
+    expect(toLabFaults(one, targets, 'client-off 10.77.0.254')).toEqual(['client-off target1']);
   });
 });

@@ -1,17 +1,20 @@
 import { expect, it } from 'vitest';
-import { NamespacesLab, refusal } from '../../../drivers/namespaces/lab.js';
-import { outcomeOf } from '../../../src/drill/foresight/outcome.js';
-import { rehearse } from '../../../src/drill/foresight/rehearsal.js';
-import { situation, TWO_NODES } from './sample.js';
+import { NamespacesLab, kernelLabUnavailableReason } from '../../../drivers/namespaces/lab.js';
+import { computeOutcome } from '../../../src/simulation/what-if/outcome.js';
+import { simulateFaults } from '../../../src/simulation/what-if/simulation-run.js';
+import { sampleSituation, TWO_SWITCH_CONFIG } from './sample.js';
 
-it.skipIf(refusal() !== null)('what-if foretells the holder that this kernel then has (root)', async () => {
-  // etcd is not on every machine, and is not what is asked here.
-  const without = situation(TWO_NODES, [/^quorum: .*$/m, 'quorum: none']);
-  const blows = [{ at: 0, fault: 'power-off alpha' }];
-  const [foretold, found] = [
-    outcomeOf(without, await rehearse(without, blows, { brief: true })),
-    outcomeOf(without, await rehearse(without, blows, { brief: true, lab: new NamespacesLab() })),
-  ];
-  expect(found.packages).toMatchObject([{ package: 'web', before: 'alpha', after: 'beta', forGood: false }]);
-  expect(foretold.packages).toMatchObject([{ package: 'web', before: 'alpha', after: 'beta', forGood: false }]);
-});
+it.skipIf(kernelLabUnavailableReason() !== null)(
+  'what-if predicts the same active node as a real failover on this kernel (needs root)',
+  async () => {
+    // etcd is not installed on every machine, and it is not what this test is about.
+    const without = sampleSituation(TWO_SWITCH_CONFIG, [/^quorum: .*$/m, 'quorum: none']);
+    const injections = [{ at: 0, fault: 'power-off alpha' }];
+    const [predicted, found] = [
+      computeOutcome(without, await simulateFaults(without, injections, { brief: true })),
+      computeOutcome(without, await simulateFaults(without, injections, { brief: true, lab: new NamespacesLab() })),
+    ];
+    expect(found.packages).toMatchObject([{ package: 'web', before: 'alpha', after: 'beta', forGood: false }]);
+    expect(predicted.packages).toMatchObject([{ package: 'web', before: 'alpha', after: 'beta', forGood: false }]);
+  },
+);

@@ -1,4 +1,4 @@
-/** `node tests.js FILE [PATTERN]`: runs the tests of one compiled file in the guest. */
+/** `node tests.js FILE [PATTERN]` runs the tests of one compiled file in the guest. */
 import { runTests } from 'vitest';
 
 const [file, pattern = ''] = process.argv.slice(2);

@@ -1,6 +1,6 @@
 /**
- * What compiled tests need of vitest, for the guest: its own `expect`, and a runner that takes one file at a time. The real
- * runner takes minutes to start on an emulated processor.
+ * The subset of vitest that compiled tests need in the guest: the real `expect`, and a runner for one file at a time.
+ * The real runner takes minutes to start on an emulated processor.
  */
 import { ASYMMETRIC_MATCHERS_OBJECT, JestAsymmetricMatchers, JestChaiExpect, JestExtend } from '@vitest/expect';
 import { performance } from 'node:perf_hooks';
@@ -47,7 +47,10 @@ export const afterEach = (run) => void hooks.after.unshift(run);
 export const beforeAll = (run) => void hooks.first.push(run);
 export const afterAll = (run) => void hooks.last.unshift(run);
 
-/** Runs those whose names match; tells each as one line, `ok NAME` or `failed NAME: WHY`. Resolves to the number of failures. */
+/**
+ * Runs the tests whose names match, and prints `ok NAME` or `failed NAME: WHY` for each. Resolves to the number of
+ * failures.
+ */
 export async function runTests(pattern) {
   const chosen = tests.filter(({ name }) => pattern.test(name));
   const once = new Set();

@@ -1,9 +1,9 @@
-import { tryAll, type Connection, type Untried } from '../../../../src/cli/echo/connections.js';
-import { pingEcho } from '../../../../src/cli/echo/ping-echo.js';
-import { RawEcho } from '../../../../src/cli/echo/raw-echo.js';
+import { runPingTests, type PingTestResult, type PingTest } from '../../../../src/cli/echo/ping-tests.js';
+import { pingCommandPinger } from '../../../../src/cli/echo/ping-echo.js';
+import { RawSocketPinger } from '../../../../src/cli/echo/raw-echo.js';
 
-/** Null: there is no raw-socket here. */
-export async function tryThrough(way: 'raw-socket' | 'ping', plan: Untried[]): Promise<Connection[] | null> {
-  const echo = way === 'ping' ? pingEcho : await RawEcho.open();
-  return echo === null ? null : tryAll(plan, async () => echo);
+/** Pings each planned destination. Returns null if the raw-socket package is needed but not installed. */
+export async function tryThrough(way: 'raw-socket' | 'ping', plan: PingTest[]): Promise<PingTestResult[] | null> {
+  const echo = way === 'ping' ? pingCommandPinger : await RawSocketPinger.open();
+  return echo === null ? null : runPingTests(plan, async () => echo);
 }

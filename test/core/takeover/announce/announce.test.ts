@@ -1,13 +1,13 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import type { Action } from '../../../src/action.js';
-import { decodeArp } from '../../../src/frame/arp.js';
-import { decodeEthernet, ETHERTYPE_ARP } from '../../../src/frame/ethernet.js';
-import { decodeNdp } from '../../../src/frame/ndp.js';
-import type { NicObservation } from '../../../src/input.js';
-import * as announcer from '../../../src/takeover/announce/announce.js';
-import * as state from '../../../src/takeover/announce/state.js';
-import type { World } from '../../../src/world.js';
+import type { Action } from '../../../../src/core/action.js';
+import { decodeArp } from '../../../../src/core/wire/arp.js';
+import { decodeEthernet, ETHERTYPE_ARP } from '../../../../src/core/wire/ethernet.js';
+import { decodeNdp } from '../../../../src/core/wire/ndp.js';
+import type { NicObservation } from '../../../../src/core/input.js';
+import * as announcer from '../../../../src/core/takeover/announce/announce.js';
+import * as state from '../../../../src/core/takeover/announce/state.js';
+import type { NodeContext } from '../../../../src/core/world.js';
 
 const V4 = '10.77.0.1';
 const V6 = 'fd77::1';
@@ -18,10 +18,13 @@ function nic(name: string, forwarding = '0'): NicObservation {
   return { nic: name, mac: MACS[name] ?? '', settings } as unknown as NicObservation;
 }
 
-/** Two nets, of which `slow` has a rate; only what the announcer may look at. */
-function makeWorld(rate?: number, host = { eth0: nic('eth0'), eth1: nic('eth1') }): World {
+/**
+ * Returns a world with only the fields that the announcer may read. It has two networks, of which `slow` can have a
+ * rate limit.
+ */
+function makeWorld(rate?: number, host = { eth0: nic('eth0'), eth1: nic('eth1') }): NodeContext {
   const nets = [{ name: 'public' }, { name: 'slow', ...(rate === undefined ? {} : { announceRate: rate }) }];
-  return { cluster: { nets }, host } as unknown as World;
+  return { cluster: { nets }, host } as unknown as NodeContext;
 }
 
 interface Sent {
@@ -58,24 +61,24 @@ function read(at: number, nicName: string, bytes: Uint8Array): Sent {
 
 const always = (): boolean => true;
 
-/** The announcer on its own clock: it is woken when it asks to be, and not else. */
-class Bed {
-  readonly state = state.startAnnouncer();
+/** Runs the announcer on its own clock, and wakes it only at the deadlines that it requests. */
+class AnnouncerBench {
+  readonly state = state.initialAnnouncerState();
   readonly sent: Sent[] = [];
   readonly journal: Action[] = [];
   now = 0;
-  stillOurs: announcer.StillOurs = always;
+  stillOurs: announcer.AddressOwnershipPredicate = always;
 
-  constructor(public world: World = makeWorld()) {}
+  constructor(public world: NodeContext = makeWorld()) {}
 
   announce(address: string, nicName = 'eth1', net = 'public'): void {
-    announcer.announce(this.state, this.now, { net, nic: nicName, address, cause: 'carrier' });
-    this.take();
+    announcer.startAnnouncementBurst(this.state, this.now, { net, nic: nicName, address, cause: 'carrier' });
+    this.collectFrames();
   }
 
-  take(): void {
+  collectFrames(): void {
     const out: Action[] = [];
-    announcer.takeAnnouncements(this.world, this.state, this.now, this.stillOurs, out);
+    announcer.sendDueAnnouncements(this.world, this.state, this.now, this.stillOurs, out);
     for (const action of out) {
       if (action.kind === 'send-frame') this.sent.push(read(this.now, action.nic, action.bytes));
       else this.journal.push(action);
@@ -89,35 +92,35 @@ class Bed {
       expect(deadline).toBeGreaterThanOrEqual(this.now);
       this.now = deadline;
       const before = JSON.stringify(this.state);
-      this.take();
+      this.collectFrames();
       expect(JSON.stringify(this.state), 'a deadline that came must do something').not.toBe(before);
     }
     this.now = end;
   }
 }
 
-describe('a burst', () => {
-  test('rounds at 0, 0.2, 1.2, 2.3 and 3.4 s', () => {
-    expect(announcer.ROUNDS).toEqual([0, 200, 1200, 2300, 3400]);
+describe('an announcement burst', () => {
+  test('a burst of address announcements is sent at 0, 0.2, 1.2, 2.3 and 3.4 s', () => {
+    expect(announcer.ANNOUNCEMENT_ROUND_OFFSETS_MS).toEqual([0, 200, 1200, 2300, 3400]);
   });
 
-  test('of IPv4: request form, then reply form, five times', () => {
-    const bed = new Bed();
-    bed.announce(V4);
-    bed.runUntil(60_000);
-    expect(bed.sent).toEqual(
-      announcer.ROUNDS.flatMap((at) =>
+  test('an IPv4 burst sends a gratuitous ARP request and then a reply, five times', () => {
+    const bench = new AnnouncerBench();
+    bench.announce(V4);
+    bench.runUntil(60_000);
+    expect(bench.sent).toEqual(
+      announcer.ANNOUNCEMENT_ROUND_OFFSETS_MS.flatMap((at) =>
         (['request', 'reply'] as const).map((form) => ({ at, nic: 'eth1', address: V4, mac: MACS['eth1'], form })),
       ),
     );
   });
 
-  test('of IPv6: advertisement with override, five times', () => {
-    const bed = new Bed();
-    bed.announce(V6);
-    bed.runUntil(60_000);
-    expect(bed.sent).toEqual(
-      announcer.ROUNDS.map((at) => ({
+  test('an IPv6 burst sends a neighbor advertisement with the override flag, five times', () => {
+    const bench = new AnnouncerBench();
+    bench.announce(V6);
+    bench.runUntil(60_000);
+    expect(bench.sent).toEqual(
+      announcer.ANNOUNCEMENT_ROUND_OFFSETS_MS.map((at) => ({
         at,
         nic: 'eth1',
         address: V6,
@@ -128,38 +131,38 @@ describe('a burst', () => {
     );
   });
 
-  test('of a host that forwards says that it is a router (RFC 4861 4.4)', () => {
-    const bed = new Bed(makeWorld(undefined, { eth0: nic('eth0'), eth1: nic('eth1', '1') }));
-    bed.announce(V6);
-    expect(bed.sent.map((sent) => sent.router)).toEqual([true]);
+  test('a host that forwards sets the router flag in its neighbor advertisements (RFC 4861 4.4)', () => {
+    const bench = new AnnouncerBench(makeWorld(undefined, { eth0: nic('eth0'), eth1: nic('eth1', '1') }));
+    bench.announce(V6);
+    expect(bench.sent.map((sent) => sent.router)).toEqual([true]);
   });
 
-  test('asks for its wake-ups, and for none when all is said', () => {
-    const bed = new Bed();
-    expect(announcer.announceDeadline(bed.world, bed.state)).toBe(Infinity);
-    bed.announce(V4);
-    expect(announcer.announceDeadline(bed.world, bed.state)).toBe(200);
-    bed.runUntil(3400);
-    expect(announcer.announceDeadline(bed.world, bed.state)).toBe(Infinity);
-    expect(bed.state.bursts).toEqual({});
+  test('the announcer requests a wake-up for each round, and none after the last one', () => {
+    const bench = new AnnouncerBench();
+    expect(announcer.announceDeadline(bench.world, bench.state)).toBe(Infinity);
+    bench.announce(V4);
+    expect(announcer.announceDeadline(bench.world, bench.state)).toBe(200);
+    bench.runUntil(3400);
+    expect(announcer.announceDeadline(bench.world, bench.state)).toBe(Infinity);
+    expect(bench.state.bursts).toEqual({});
   });
 
-  test('that is woken late still has all its rounds, as far apart as before', () => {
-    const bed = new Bed();
-    bed.announce(V6);
-    bed.now = 5000;
-    bed.take();
-    expect(bed.sent.map((sent) => sent.at)).toEqual([0, 5000]);
-    bed.runUntil(60_000);
-    expect(bed.sent.map((sent) => sent.at)).toEqual([0, 5000, 6000, 7100, 8200]);
+  test('a burst of address announcements that starts late still sends all its repeats at the original intervals', () => {
+    const bench = new AnnouncerBench();
+    bench.announce(V6);
+    bench.now = 5000;
+    bench.collectFrames();
+    expect(bench.sent.map((sent) => sent.at)).toEqual([0, 5000]);
+    bench.runUntil(60_000);
+    expect(bench.sent.map((sent) => sent.at)).toEqual([0, 5000, 6000, 7100, 8200]);
   });
 
-  test('carries the MAC that the NIC has at the moment of sending', () => {
-    const bed = new Bed();
-    bed.announce(V4);
-    bed.world = makeWorld(undefined, { eth0: nic('eth0'), eth1: { ...nic('eth1'), mac: '02:00:00:00:00:99' } });
-    bed.runUntil(200);
-    expect(bed.sent.map((sent) => sent.mac)).toEqual([
+  test('each announcement carries the MAC that the NIC has at the time of sending', () => {
+    const bench = new AnnouncerBench();
+    bench.announce(V4);
+    bench.world = makeWorld(undefined, { eth0: nic('eth0'), eth1: { ...nic('eth1'), mac: '02:00:00:00:00:99' } });
+    bench.runUntil(200);
+    expect(bench.sent.map((sent) => sent.mac)).toEqual([
       MACS['eth1'],
       MACS['eth1'],
       '02:00:00:00:00:99',
@@ -167,11 +170,11 @@ describe('a burst', () => {
     ]);
   });
 
-  test('is one entry of the journal, at its start', () => {
-    const bed = new Bed();
-    bed.announce(V4);
-    bed.runUntil(60_000);
-    expect(bed.journal).toEqual([
+  test('a burst produces one event log entry, at its start', () => {
+    const bench = new AnnouncerBench();
+    bench.announce(V4);
+    bench.runUntil(60_000);
+    expect(bench.journal).toEqual([
       {
         kind: 'journal',
         entry: {
@@ -187,101 +190,101 @@ describe('a burst', () => {
     ]);
   });
 
-  test('goes on after the state went through JSON', () => {
-    const bed = new Bed();
-    bed.announce(V4);
-    const other = new Bed();
-    Object.assign(other.state, JSON.parse(JSON.stringify(bed.state)));
+  test("a burst continues after the announcer's state is serialized to JSON and restored", () => {
+    const bench = new AnnouncerBench();
+    bench.announce(V4);
+    const other = new AnnouncerBench();
+    Object.assign(other.state, JSON.parse(JSON.stringify(bench.state)));
     other.runUntil(60_000);
     expect(other.sent).toHaveLength(8);
   });
 });
 
-describe('is it still ours?', () => {
-  test('what moved on is not repeated, and that is counted', () => {
-    const bed = new Bed();
-    bed.announce(V4);
-    bed.announce(V6);
-    bed.stillOurs = (_nic, address) => address !== V4;
-    bed.runUntil(60_000);
-    expect(bed.sent.filter((sent) => sent.address === V4)).toHaveLength(2);
-    expect(bed.sent.filter((sent) => sent.address === V6)).toHaveLength(5);
-    expect(bed.state.dropped).toEqual({ 'announcement-not-ours': 1 });
+describe('checking that the node still owns an announced address', () => {
+  test('announcements stop for an address that has moved away, and the drop is counted', () => {
+    const bench = new AnnouncerBench();
+    bench.announce(V4);
+    bench.announce(V6);
+    bench.stillOurs = (_nic, address) => address !== V4;
+    bench.runUntil(60_000);
+    expect(bench.sent.filter((sent) => sent.address === V4)).toHaveLength(2);
+    expect(bench.sent.filter((sent) => sent.address === V6)).toHaveLength(5);
+    expect(bench.state.dropped).toEqual({ 'announcement-not-ours': 1 });
   });
 
-  test('asked of the very first frame too, and then the journal is silent', () => {
-    const bed = new Bed();
-    bed.stillOurs = () => false;
-    bed.announce(V4);
-    expect(bed.sent).toEqual([]);
-    expect(bed.journal).toEqual([]);
-    expect(announcer.announceDeadline(bed.world, bed.state)).toBe(Infinity);
+  test('an address that the node does not own is neither announced nor logged, even in the first round', () => {
+    const bench = new AnnouncerBench();
+    bench.stillOurs = () => false;
+    bench.announce(V4);
+    expect(bench.sent).toEqual([]);
+    expect(bench.journal).toEqual([]);
+    expect(announcer.announceDeadline(bench.world, bench.state)).toBe(Infinity);
   });
 
-  test('asked with NIC and address, before each frame', () => {
-    const bed = new Bed();
+  test('ownership is checked with the NIC and the address before each frame', () => {
+    const bench = new AnnouncerBench();
     const asked: string[] = [];
-    bed.stillOurs = (...question) => asked.push(question.join(' ')) > 0;
-    bed.announce(V4);
-    bed.runUntil(200);
+    bench.stillOurs = (...question) => asked.push(question.join(' ')) > 0;
+    bench.announce(V4);
+    bench.runUntil(200);
     expect(asked).toEqual(Array(4).fill('eth1 10.77.0.1'));
   });
 
-  test('no frame out of a NIC that is gone', () => {
-    const bed = new Bed();
-    bed.announce(V4);
-    bed.world = makeWorld(undefined, { eth0: nic('eth0') } as never);
-    bed.runUntil(60_000);
-    expect(bed.sent).toHaveLength(2);
-    expect(bed.state.dropped).toEqual({ 'announcement-nic-missing': 1 });
+  test('no announcement is sent from a NIC that no longer exists', () => {
+    const bench = new AnnouncerBench();
+    bench.announce(V4);
+    bench.world = makeWorld(undefined, { eth0: nic('eth0') } as never);
+    bench.runUntil(60_000);
+    expect(bench.sent).toHaveLength(2);
+    expect(bench.state.dropped).toEqual({ 'announcement-nic-missing': 1 });
   });
 
-  test('withdrawn: not one more frame; of another address or net it is none of its business', () => {
-    const bed = new Bed();
-    bed.announce(V4);
-    bed.announce(V6);
-    announcer.withdraw(bed.state, 'public', V4);
-    announcer.withdraw(bed.state, 'slow', V6);
-    announcer.withdraw(bed.state, 'public', '10.77.0.9');
-    bed.runUntil(60_000);
-    expect(bed.sent.filter((sent) => sent.address === V4)).toHaveLength(2);
-    expect(bed.sent.filter((sent) => sent.address === V6)).toHaveLength(5);
+  test('withdrawing an address stops its announcements at once, without affecting other addresses or networks', () => {
+    const bench = new AnnouncerBench();
+    bench.announce(V4);
+    bench.announce(V6);
+    announcer.cancelAnnouncements(bench.state, 'public', V4);
+    announcer.cancelAnnouncements(bench.state, 'slow', V6);
+    announcer.cancelAnnouncements(bench.state, 'public', '10.77.0.9');
+    bench.runUntil(60_000);
+    expect(bench.sent.filter((sent) => sent.address === V4)).toHaveLength(2);
+    expect(bench.sent.filter((sent) => sent.address === V6)).toHaveLength(5);
   });
 
-  test('there and back again: the last word is the present NIC, and the older burst is silent', () => {
-    const bed = new Bed();
-    bed.announce(V4, 'eth1');
-    bed.now = 100;
-    bed.announce(V4, 'eth0');
-    bed.runUntil(60_000);
-    expect(bed.sent.filter((sent) => sent.nic === 'eth1').map((sent) => sent.at)).toEqual([0, 0]);
-    expect(bed.sent.filter((sent) => sent.at >= 100)).toHaveLength(10);
-    expect(bed.sent.at(-1)).toMatchObject({ nic: 'eth0', mac: MACS['eth0'] });
-    expect(bed.state.dropped).toEqual({ 'announcement-superseded': 1 });
+  test('when an address moves again, the burst on the new NIC replaces the one on the old NIC', () => {
+    const bench = new AnnouncerBench();
+    bench.announce(V4, 'eth1');
+    bench.now = 100;
+    bench.announce(V4, 'eth0');
+    bench.runUntil(60_000);
+    expect(bench.sent.filter((sent) => sent.nic === 'eth1').map((sent) => sent.at)).toEqual([0, 0]);
+    expect(bench.sent.filter((sent) => sent.at >= 100)).toHaveLength(10);
+    expect(bench.sent.at(-1)).toMatchObject({ nic: 'eth0', mac: MACS['eth0'] });
+    expect(bench.state.dropped).toEqual({ 'announcement-superseded': 1 });
   });
 });
 
 describe('announceRate', () => {
   const addresses = Array.from({ length: 4 }, (_, i) => `10.77.0.${i + 1}`);
 
-  test('without one, all first rounds leave at once: every request before any reply', () => {
-    const bed = new Bed();
+  test('without announceRate, the first announcements of all addresses are sent at once, with all ARP requests before any reply', () => {
+    const bench = new AnnouncerBench();
     for (const address of addresses)
-      announcer.announce(bed.state, 0, { net: 'public', nic: 'eth1', address, cause: 'carrier' });
-    bed.take();
-    expect(bed.sent.map((sent) => `${sent.form} ${sent.address}`)).toEqual([
+      announcer.startAnnouncementBurst(bench.state, 0, { net: 'public', nic: 'eth1', address, cause: 'carrier' });
+    bench.collectFrames();
+    expect(bench.sent.map((sent) => `${sent.form} ${sent.address}`)).toEqual([
       ...addresses.map((address) => `request ${address}`),
       ...addresses.map((address) => `reply ${address}`),
     ]);
   });
 
-  test('as many frames a second and no more; first rounds before repeats, the longest waiting first', () => {
-    const bed = new Bed(makeWorld(3));
+  test('announceRate limits the frames per second, and sends first rounds before repeats, oldest first', () => {
+    const bench = new AnnouncerBench(makeWorld(3));
     for (const address of addresses)
-      announcer.announce(bed.state, 0, { net: 'slow', nic: 'eth1', address, cause: 'carrier' });
-    bed.take();
-    bed.runUntil(2500);
-    expect(bed.sent.map((sent) => `${sent.at} ${sent.form} ${sent.address}`)).toEqual([
+      announcer.startAnnouncementBurst(bench.state, 0, { net: 'slow', nic: 'eth1', address, cause: 'carrier' });
+    bench.collectFrames();
+    bench.runUntil(2500);
+    expect(bench.sent.map((sent) => `${sent.at} ${sent.form} ${sent.address}`)).toEqual([
       '0 request 10.77.0.1',
       '0 request 10.77.0.2',
       '0 request 10.77.0.3',
@@ -294,33 +297,33 @@ describe('announceRate', () => {
     ]);
   });
 
-  test('of one net holds up no other', () => {
-    const bed = new Bed(makeWorld(1));
-    bed.announce('10.78.0.1', 'eth0', 'slow');
-    bed.announce(V4, 'eth1', 'public');
-    expect(bed.sent.map((sent) => `${sent.form} ${sent.address}`)).toEqual([
+  test('the announceRate of one network does not delay another network', () => {
+    const bench = new AnnouncerBench(makeWorld(1));
+    bench.announce('10.78.0.1', 'eth0', 'slow');
+    bench.announce(V4, 'eth1', 'public');
+    expect(bench.sent.map((sent) => `${sent.form} ${sent.address}`)).toEqual([
       'request 10.78.0.1',
       `request ${V4}`,
       `reply ${V4}`,
     ]);
   });
 
-  test('below one a second', () => {
-    const bed = new Bed(makeWorld(0.5));
-    bed.announce(V6, 'eth1', 'slow');
-    bed.runUntil(60_000);
-    expect(bed.sent.map((sent) => sent.at)).toEqual([0, 2000, 4000, 6000, 8000]);
+  test('an announceRate below one frame per second is respected', () => {
+    const bench = new AnnouncerBench(makeWorld(0.5));
+    bench.announce(V6, 'eth1', 'slow');
+    bench.runUntil(60_000);
+    expect(bench.sent.map((sent) => sent.at)).toEqual([0, 2000, 4000, 6000, 8000]);
   });
 
-  test('is kept over the end of a burst', () => {
-    const bed = new Bed(makeWorld(1));
-    bed.announce(V6, 'eth1', 'slow');
-    announcer.withdraw(bed.state, 'slow', V6);
-    bed.announce('fd77::2', 'eth1', 'slow');
-    bed.runUntil(999);
-    expect(bed.sent).toHaveLength(1);
-    bed.runUntil(1000);
-    expect(bed.sent).toHaveLength(2);
+  test('the announceRate limit carries over from one burst to the next', () => {
+    const bench = new AnnouncerBench(makeWorld(1));
+    bench.announce(V6, 'eth1', 'slow');
+    announcer.cancelAnnouncements(bench.state, 'slow', V6);
+    bench.announce('fd77::2', 'eth1', 'slow');
+    bench.runUntil(999);
+    expect(bench.sent).toHaveLength(1);
+    bench.runUntil(1000);
+    expect(bench.sent).toHaveLength(2);
   });
 });
 
@@ -337,55 +340,55 @@ const move: fc.Arbitrary<Move> = fc.oneof(
   fc.record({ do: fc.constant('wait' as const), ms: fc.integer({ min: 0, max: 3000 }) }),
 );
 
-test('property: whatever happens, only holders speak, and each burst ends', () => {
+test('property: only the NIC that owns an address announces it, and every burst ends', () => {
   fc.assert(
     fc.property(fc.array(move, { maxLength: 60 }), fc.integer({ min: 1, max: 6 }), (moves, rate) => {
-      const bed = new Bed(makeWorld(rate));
-      /** Net and address → NIC that holds it; the truth against which frames are held. */
+      const bench = new AnnouncerBench(makeWorld(rate));
+      /** Maps network and address to the NIC that owns the address. The sent frames are checked against this map. */
       const holder = new Map<string, string>();
       let seen = 0;
-      bed.stillOurs = (nicName, address) =>
+      bench.stillOurs = (nicName, address) =>
         ['public', 'slow'].some((net) => holder.get(`${net} ${address}`) === nicName);
       const check = (): void => {
-        for (const sent of bed.sent.slice(seen)) {
-          expect(bed.stillOurs(sent.nic, sent.address)).toBe(true);
+        for (const sent of bench.sent.slice(seen)) {
+          expect(bench.stillOurs(sent.nic, sent.address)).toBe(true);
           expect(sent.mac).toBe(MACS[sent.nic]);
         }
-        seen = bed.sent.length;
+        seen = bench.sent.length;
       };
       for (const step of moves) {
         if (step.do === 'wait') {
-          const end = bed.now + step.ms;
-          bed.runUntil(end);
+          const end = bench.now + step.ms;
+          bench.runUntil(end);
         } else if (step.do === 'announce') {
           holder.set(`${step.net} ${step.address}`, step.nic);
-          bed.announce(step.address, step.nic, step.net);
+          bench.announce(step.address, step.nic, step.net);
         } else {
           holder.delete(`${step.net} ${step.address}`);
-          if (step.do === 'withdraw') announcer.withdraw(bed.state, step.net, step.address);
+          if (step.do === 'withdraw') announcer.cancelAnnouncements(bench.state, step.net, step.address);
         }
         check();
       }
-      bed.runUntil(bed.now + 120_000);
+      bench.runUntil(bench.now + 120_000);
       check();
-      expect(bed.state.bursts).toEqual({});
-      expect(Object.keys(bed.state.sentAt)).not.toContain('public');
+      expect(bench.state.bursts).toEqual({});
+      expect(Object.keys(bench.state.sentAt)).not.toContain('public');
     }),
   );
 });
 
-test('property: on a net with a rate no window of a second holds more frames than that', () => {
+test('property: no one-second window contains more frames than the announceRate of the network', () => {
   const slowMove = move.map((step) => (step.do === 'wait' ? step : { ...step, net: 'slow' }));
   fc.assert(
     fc.property(fc.array(slowMove, { maxLength: 60 }), fc.integer({ min: 1, max: 6 }), (moves, rate) => {
-      const bed = new Bed(makeWorld(rate));
+      const bench = new AnnouncerBench(makeWorld(rate));
       for (const step of moves) {
-        if (step.do === 'wait') bed.runUntil(bed.now + step.ms);
-        else if (step.do === 'announce') bed.announce(step.address, step.nic, step.net);
-        else announcer.withdraw(bed.state, step.net, step.address);
+        if (step.do === 'wait') bench.runUntil(bench.now + step.ms);
+        else if (step.do === 'announce') bench.announce(step.address, step.nic, step.net);
+        else announcer.cancelAnnouncements(bench.state, step.net, step.address);
       }
-      bed.runUntil(bed.now + 120_000);
-      const times = bed.sent.map((sent) => sent.at);
+      bench.runUntil(bench.now + 120_000);
+      const times = bench.sent.map((sent) => sent.at);
       for (const [i, at] of times.entries()) expect(at - (times[i - rate] ?? -Infinity)).toBeGreaterThanOrEqual(1000);
     }),
   );

@@ -1,35 +1,42 @@
 /**
- * Floating addresses on a test stand: the model kernel and a model gate below, membership's word set by hand. Hands and
- * gate work in order, each when it is let to; the gate closes by itself when its lease ends, as the kernel's does.
+ * A test bench for floating addresses, with a model kernel, a model gate, and a serving permission that the test sets.
+ * The netlink worker and the gate each process their queue in order, when the test allows it. Like the kernel's gate,
+ * the model gate closes by itself when its lease ends.
  */
-import type { Action, RunRecord, Step } from '../../../src/action.js';
-import type { Cluster, Package } from '../../../src/config/cluster.js';
-import type { Verdict } from '../../../src/health/nic-state.js';
-import type { GateOutcome, Input, Ms } from '../../../src/input.js';
-import type { Document, Version } from '../../../src/membership/document.js';
-import { formatIp } from '../../../src/frame/ip.js';
-import type { Part } from '../../../src/frame/part.js';
-import type { HealthReason, JournalEntry, NicHealth } from '../../../src/status.js';
-import { floatingOf } from '../../../src/takeover/floating-address.js';
-import { floatingDeadline } from '../../../src/takeover/floating/floating.js';
-import type { Mandate } from '../../../src/takeover/context.js';
-import { startJobs } from '../../../src/takeover/floating/job.js';
-import { startState, type TakeoverState } from '../../../src/takeover/state.js';
-import { nextTurnAt, takeTurn } from '../../../src/takeover/turn.js';
-import type { Job, World } from '../../../src/world.js';
-import { BARE_PACKAGE } from '../../bare-cluster.js';
+import type { Action, RunDirectoryRecord, KernelNetworkChange } from '../../../../src/core/action.js';
+import type { Cluster, Package } from '../../../../src/config/cluster.js';
+import type { NicHealthVerdict } from '../../../../src/core/health/nic-state.js';
+import type { GateOutcome, Input, Ms } from '../../../../src/core/input.js';
+import type { ClusterState, StateVersion } from '../../../../src/core/membership/cluster-state.js';
+import { formatIp } from '../../../../src/core/wire/ip.js';
+import type { HeartbeatPart } from '../../../../src/core/wire/part.js';
+import type { HealthReason, JournalEntry, NicHealth } from '../../../../src/core/status.js';
+import { findFloatingAddress } from '../../../../src/core/takeover/floating-address.js';
+import { nextFloatingAddressWorkAt } from '../../../../src/core/takeover/floating/floating.js';
+import type { PermissionToServePackages } from '../../../../src/core/takeover/context.js';
+import { initializePackageJobs } from '../../../../src/core/takeover/floating/job.js';
+import { initialTakeoverState, type TakeoverState } from '../../../../src/core/takeover/state.js';
+import { nextTakeoverStepAt, runTakeoverStep } from '../../../../src/core/takeover/step.js';
+import type { LocalPackageState, NodeContext } from '../../../../src/core/world.js';
+import { PACKAGE_DEFAULTS } from '../../../bare-cluster.js';
 import type { ModelKernel } from '../model-kernel.js';
-import { attempt, cluster, noteHost, ordinaryKernel, worldOf } from '../stand.js';
+import {
+  applyUnlessRefused,
+  makeBenchCluster,
+  recordHostObservation,
+  makeTypicalKernel,
+  makeBenchWorld,
+} from '../bench.js';
 
-export const V4 = '10.77.0.100';
-export const V6 = 'fd77::100';
-export const LEASE: Ms = 900;
+export const FLOATING_V4 = '10.77.0.100';
+export const FLOATING_V6 = 'fd77::100';
+export const LEASE_MS: Ms = 900;
 
-export function packageOf(name: string, ...addresses: string[]): Package {
+export function packageWithAddresses(name: string, ...addresses: string[]): Package {
   return {
     name,
     nodes: ['alpha', 'beta'],
-    ...BARE_PACKAGE,
+    ...PACKAGE_DEFAULTS,
     resources: addresses.map((text) => {
       const [address = '', length] = text.split('/');
       const family = address.includes(':') ? 6 : 4;
@@ -39,9 +46,9 @@ export function packageOf(name: string, ...addresses: string[]): Package {
   };
 }
 
-export interface FloatingOptions {
+export interface FloatingBenchOptions {
   packages?: Package[];
-  /** The node's own. */
+  /** The node's own addresses. */
   addresses?: string[];
   fence?: Cluster['fence'];
   announceRate?: number;
@@ -54,55 +61,56 @@ export interface GateOrder {
   leaseEnd: Ms | null;
 }
 
-export class FloatingStand {
+export class FloatingBench {
   now: Ms = 10_000;
   state: TakeoverState;
-  readonly world: World;
-  readonly mandate: { -readonly [K in keyof Mandate]: Mandate[K] } = {
+  readonly world: NodeContext;
+  readonly servingPermission: { -readonly [K in keyof PermissionToServePackages]: PermissionToServePackages[K] } = {
     may: {},
     leaseEnd: null,
     document: null,
     mayGo: false,
+    passesRequiredChecks: () => true,
   };
-  readonly verdicts: Record<string, Verdict> = {};
+  readonly verdicts: Record<string, NicHealthVerdict> = {};
   readonly journal: JournalEntry[] = [];
-  /** Announcements of floating addresses. */
+  /** The announcements of floating addresses that were sent. */
   readonly frames: { nic: string; at: Ms; address: string; until: Ms | undefined }[] = [];
-  /** ARP probes and solicitations. */
+  /** The ARP probes and neighbor solicitations that were sent. */
   readonly probes: { nic: string; at: Ms; address: string }[] = [];
-  readonly told: { node: string; part: Part }[] = [];
+  readonly sentToPeers: { node: string; part: HeartbeatPart }[] = [];
   peers: string[] = [];
-  /** Packages that another node may serve, too. */
+  /** The packages that another node may also be serving. */
   alsoServed: string[] = [];
-  /** All that was ordered, in order. */
+  /** Every host change and gate write that was requested, in order. */
   readonly orders: string[] = [];
-  readonly hands: Extract<Action, { kind: 'change-host' }>[] = [];
+  readonly pendingChanges: Extract<Action, { kind: 'change-host' }>[] = [];
   readonly gateOrders: GateOrder[] = [];
   handsIdle = true;
   gateIdle = true;
-  /** What the kernel's gate lets speak. */
+  /** The addresses that the model gate currently allows, and until when. */
   gate: { held: string[]; leaseEnd: Ms | null } = { held: [], leaseEnd: null };
   gateAnswer: (order: GateOrder) => GateOutcome = () => ({ ok: true });
-  refuses: (step: Step) => boolean = () => false;
+  refuses: (step: KernelNetworkChange) => boolean = () => false;
   exited: number | null = null;
-  /** The run directory. */
+  /** The contents of the run directory. */
   run: (Input & { kind: 'started' })['run'] = null;
-  /** Looked at after every input. */
+  /** Called after every input, to check invariants. */
   check: () => void = () => undefined;
 
   constructor(
-    options: FloatingOptions = {},
-    readonly kernel: ModelKernel = ordinaryKernel(),
+    options: FloatingBenchOptions = {},
+    readonly kernel: ModelKernel = makeTypicalKernel(),
   ) {
-    const file = cluster(options.addresses ? { addresses: options.addresses } : {});
-    file.packages = options.packages ?? [packageOf('web', V4, V6)];
+    const file = makeBenchCluster(options.addresses ? { addresses: options.addresses } : {});
+    file.packages = options.packages ?? [packageWithAddresses('web', FLOATING_V4, FLOATING_V6)];
     if (options.fence) file.fence = options.fence;
     if (options.announceRate !== undefined) file.nets[0]!.announceRate = options.announceRate;
     if (options.announceEveryMs !== undefined) file.nets[0]!.announceEveryMs = options.announceEveryMs;
     file.nodes.push({ name: 'beta', nets: [{ net: 'public', primary: 'eth0', standby: ['eth1'], addresses: [] }] });
-    this.world = worldOf(file);
+    this.world = makeBenchWorld(file);
     for (const nic of ['eth0', 'eth1']) this.health(nic, 'up');
-    this.state = startState(this.world, this.now);
+    this.state = initialTakeoverState(this.world, this.now);
   }
 
   health(nic: string, health: NicHealth, reason?: HealthReason): void {
@@ -110,121 +118,128 @@ export class FloatingStand {
     this.verdicts[nic] = { health, since: this.now, rank, holdUntil: -1e15, ...(reason && { reason }) };
   }
 
-  /** A new run of the daemon: gate and kernel stay as they are. */
+  /** Starts a new run of the daemon. The gate and the kernel keep their state. */
   start(): this {
     for (const name of Object.keys(this.world.jobs)) delete this.world.jobs[name];
     for (const nic of Object.keys(this.world.host)) delete (this.world.host as Record<string, unknown>)[nic];
-    this.hands.length = 0;
+    this.pendingChanges.length = 0;
     this.gateOrders.length = 0;
     this.exited = null;
-    Object.assign(this.mandate, { may: {}, leaseEnd: null, mayGo: false });
-    startJobs(this.world, this.now);
-    this.state = startState(this.world, this.now);
-    this.give({ kind: 'started', run: this.run, durable: null, damaged: false, hostUpMs: 0 });
+    Object.assign(this.servingPermission, { may: {}, leaseEnd: null, mayGo: false });
+    initializePackageJobs(this.world, this.now);
+    this.state = initialTakeoverState(this.world, this.now);
+    this.handleInput({ kind: 'started', run: this.run, durable: null, damaged: false, hostUpMs: 0 });
     this.observe();
     this.work();
     return this;
   }
 
-  /** The document places these here under that epoch, and the lease allows it. */
-  grant(epoch: Record<string, number>, leaseMs: Ms = LEASE): void {
+  /** Places these packages on this node with the given epochs, and grants a lease that allows serving them. */
+  grant(epoch: Record<string, number>, leaseMs: Ms = LEASE_MS): void {
     this.place(epoch);
-    this.mandate.may = Object.fromEntries(Object.entries(epoch).map(([name, revision]) => [name, version(revision)]));
-    this.mandate.leaseEnd = this.now + leaseMs;
+    this.servingPermission.may = Object.fromEntries(
+      Object.entries(epoch).map(([name, revision]) => [name, versionInFirstTerm(revision)]),
+    );
+    this.servingPermission.leaseEnd = this.now + leaseMs;
     this.wake();
   }
 
-  /** The document alone; `else` is where the others are. */
+  /** Changes only the cluster state. The listed packages are placed on this node, and the others on `elsewhere`. */
   place(epoch: Record<string, number>, elsewhere: string | null = 'beta', state: 'run' | 'halt' = 'run'): void {
     const names = this.world.cluster.packages.map(({ name }) => name);
-    const newest = (this.mandate.document?.version.revision ?? 0) + 1;
-    const document: Document = {
+    const newest = (this.servingPermission.document?.version.revision ?? 0) + 1;
+    const document: ClusterState = {
       version: { term: 1, revision: newest },
       voters: { next: [] },
       placements: Object.fromEntries(
         names.map((name) => {
           const here = epoch[name];
-          return [name, { node: here === undefined ? elsewhere : 'alpha', epoch: version(here ?? 1), state }];
+          return [
+            name,
+            { node: here === undefined ? elsewhere : 'alpha', epoch: versionInFirstTerm(here ?? 1), state },
+          ];
         }),
       ),
       orders: { clusterHalted: false, haltedNodes: [], removedNodes: [], packages: {} },
       digest: '00',
     };
-    this.mandate.document = document;
+    this.servingPermission.document = document;
   }
 
-  /** The lease is prolonged, and nothing else. */
-  renew(leaseMs: Ms = LEASE): void {
-    this.mandate.leaseEnd = this.now + leaseMs;
+  /** Extends the lease and changes nothing else. */
+  renew(leaseMs: Ms = LEASE_MS): void {
+    this.servingPermission.leaseEnd = this.now + leaseMs;
     this.wake();
   }
 
-  /** The lease is over, as membership knows it. */
-  lose(): void {
-    this.mandate.may = {};
-    this.mandate.leaseEnd = null;
+  /** Ends the lease, as the membership stage would report it. */
+  loseLease(): void {
+    this.servingPermission.may = {};
+    this.servingPermission.leaseEnd = null;
     this.wake();
   }
 
-  /** A document that halts everything here. */
+  /** Installs a cluster state that stops all packages on this node. */
   halt(): void {
     this.place({}, 'alpha', 'halt');
-    this.mandate.may = {};
+    this.servingPermission.may = {};
     this.wake();
   }
 
   wake(): void {
-    this.give({ kind: 'woke' });
+    this.handleInput({ kind: 'woke' });
   }
 
-  /** Time passes, in which the lease is prolonged each heartbeat if there is one. */
+  /** Advances the clock. If there is a lease and `renewing` is set, the lease is extended at each heartbeat. */
   pass(ms: Ms, renewing = true): void {
     const until = this.now + ms;
     for (let i = 0; i < 100_000 && this.exited === null; i++) {
-      const beat = renewing && this.mandate.leaseEnd !== null ? Math.floor(this.now / 200) * 200 + 200 : Infinity;
-      const at = Math.min(nextTurnAt(this.world, this.state), beat);
+      const beat =
+        renewing && this.servingPermission.leaseEnd !== null ? Math.floor(this.now / 200) * 200 + 200 : Infinity;
+      const at = Math.min(nextTakeoverStepAt(this.world, this.state), beat);
       if (at > until) break;
       if (at < this.now) throw new Error(`deadline ${at} is behind ${this.now}`);
       this.now = at;
       if (at === beat) this.renew();
       else this.expire();
-      if (floatingDeadline(this.world, this.state.floating) < this.now) throw new Error('the deadline does not move');
+      if (nextFloatingAddressWorkAt(this.world, this.state.floating) < this.now)
+        throw new Error('the deadline does not move');
     }
     this.now = until;
     this.expire();
   }
 
   private expire(): void {
-    if (this.mandate.leaseEnd !== null && this.mandate.leaseEnd <= this.now) this.lose();
+    if (this.servingPermission.leaseEnd !== null && this.servingPermission.leaseEnd <= this.now) this.loseLease();
     else this.wake();
   }
 
   observe(): void {
-    this.give(this.kernel.look(['eth0', 'eth1']));
+    this.handleInput(this.kernel.observeHost(['eth0', 'eth1']));
   }
 
-  give(input: Input): void {
+  handleInput(input: Input): void {
     const actions: Action[] = [];
-    noteHost(this.world, input);
-    const { world, state, now, mandate } = this;
-    const verdict = (nic: string): Verdict => this.verdicts[nic]!;
+    recordHostObservation(this.world, input);
+    const { world, state, now, servingPermission } = this;
+    const verdict = (nic: string): NicHealthVerdict => this.verdicts[nic]!;
     const peers = {
       askable: () => this.peers,
-      tell: (node: string, part: Part) => void this.told.push({ node, part }),
+      tell: (node: string, part: HeartbeatPart) => void this.sentToPeers.push({ node, part }),
       nodeOf: (mac: string) => (mac.endsWith(':bb') ? 'beta' : null),
       mayShare: ({ name }: Package) => this.alsoServed.includes(name),
     };
-    takeTurn({ world, state, now, verdict, mandate, peers, out: actions }, input);
+    runTakeoverStep({ world, state, now, verdict, servingPermission, peers, out: actions }, input);
     this.state = JSON.parse(JSON.stringify(this.state)) as TakeoverState;
     for (const action of actions) this.perform(action);
     this.check();
     this.work();
   }
 
-  /** Hands and gate do what waits, as far as they are idle. */
+  /** Lets the netlink worker and the gate process their queues, unless they are paused. */
   work(): void {
     for (let i = 0; i < 1000; i++) {
-      if (this.handsIdle && this.hands.length > 0) this.change();
+      if (this.handsIdle && this.pendingChanges.length > 0) this.change();
       else if (this.gateIdle && this.gateOrders.length > 0) this.writeGate();
       else return;
     }
@@ -235,7 +250,7 @@ export class FloatingStand {
     switch (action.kind) {
       case 'change-host':
         this.orders.push(...action.steps.map((step) => `${step.do} ${'nic' in step ? step.nic : ''} ${subject(step)}`));
-        this.hands.push(action);
+        this.pendingChanges.push(action);
         this.#keep(action.record);
         return;
       case 'persist':
@@ -262,45 +277,45 @@ export class FloatingStand {
     }
   }
 
-  #keep(record: RunRecord | undefined): void {
+  #keep(record: RunDirectoryRecord | undefined): void {
     if (record) this.run = { switch: record.switch, ledger: record.ledger };
   }
 
   private sent(nic: string, bytes: Uint8Array, until?: Ms): void {
     const isArp = bytes[13] === 0x06;
     const address = formatIp(isArp ? bytes.subarray(38, 42) : bytes.subarray(62, 78));
-    if (!floatingOf(this.world.cluster, address)) return;
+    if (!findFloatingAddress(this.world.cluster, address)) return;
     const asks = isArp ? bytes.subarray(28, 32).every((octet) => octet === 0) : bytes[54] === 135;
     if (asks) this.probes.push({ nic, at: this.now, address });
     else this.frames.push({ nic, at: this.now, address, until });
   }
 
-  /** The eldest change. */
+  /** Applies the oldest queued host change. */
   change(): void {
-    this.give(this.kernel.change(this.hands.shift()!, (step) => attempt(this, step)));
+    this.handleInput(this.kernel.change(this.pendingChanges.shift()!, (step) => applyUnlessRefused(this, step)));
     this.observe();
   }
 
-  /** The newest of those that wait. */
+  /** Applies the newest queued gate write and discards the older ones. */
   writeGate(): void {
     const order = this.gateOrders.splice(0).at(-1)!;
     const outcome = this.gateAnswer(order);
     if (outcome.ok) this.gate = { held: order.held, leaseEnd: order.leaseEnd };
-    this.give({ kind: 'gate-written', id: order.id, outcome, tookMs: 1 });
+    this.handleInput({ kind: 'gate-written', id: order.id, outcome, tookMs: 1 });
   }
 
-  job(name = 'web'): Job {
+  job(name = 'web'): LocalPackageState {
     return this.world.jobs[name]!;
   }
 
   addresses(nic = 'eth0'): string[] {
     return this.kernel.nics[nic]!.addresses.map((x) => x.local)
-      .filter((x) => floatingOf(this.world.cluster, x) !== undefined)
+      .filter((x) => findFloatingAddress(this.world.cluster, x) !== undefined)
       .sort();
   }
 
-  /** Does a client get an answer from here: address there, gate open? */
-  speaks(address: string): boolean {
+  /** Returns whether a client would get an answer from this node: the address is configured and the gate allows it. */
+  answersClients(address: string): boolean {
     const there = Object.values(this.kernel.nics).some((nic) => nic.addresses.some((x) => x.local === address));
     const { held, leaseEnd } = this.gate;
     return there && held.includes(address) && leaseEnd !== null && leaseEnd > this.now;
@@ -311,10 +326,10 @@ export class FloatingStand {
   }
 }
 
-export function version(revision: number): Version {
+export function versionInFirstTerm(revision: number): StateVersion {
   return { term: 1, revision };
 }
 
-function subject(step: Step): string {
+function subject(step: KernelNetworkChange): string {
   return 'address' in step ? step.address.local : '';
 }

@@ -1,17 +1,21 @@
 import { describe, expect, it } from 'vitest';
-import type { Step } from '../../../src/action.js';
-import { FloatingStand, packageOf, V4, V6 } from './floating-stand.js';
+import type { KernelNetworkChange } from '../../../../src/core/action.js';
+import { FloatingBench, packageWithAddresses, FLOATING_V4, FLOATING_V6 } from './floating-bench.js';
 
-const BOTH = [V4, V6];
+const BOTH = [FLOATING_V4, FLOATING_V6];
 
-function running(options = {}): FloatingStand {
-  const stand = new FloatingStand(options).start();
-  stand.grant({ web: 5 });
-  stand.pass(5000);
-  return stand;
+function running(options = {}): FloatingBench {
+  const bench = new FloatingBench(options).start();
+  bench.grant({ web: 5 });
+  bench.pass(5000);
+  return bench;
 }
 
-function byHand(local: string, verb: 'add-address' | 'delete-address' = 'add-address', nic = 'eth0'): Step {
+function byHand(
+  local: string,
+  verb: 'add-address' | 'delete-address' = 'add-address',
+  nic = 'eth0',
+): KernelNetworkChange {
   const address = {
     family: local.includes(':') ? (6 as const) : (4 as const),
     local,
@@ -22,271 +26,280 @@ function byHand(local: string, verb: 'add-address' | 'delete-address' = 'add-add
   return { do: verb, nic, address: { ...address, prefixLength: local.includes(':') ? 64 : 24 } };
 }
 
-describe('local switch', () => {
-  it('floating addresses follow in the same step, right behind, and are announced at once', () => {
-    const stand = running();
-    stand.orders.length = 0;
-    stand.frames.length = 0;
-    stand.handsIdle = false;
-    stand.kernel.nics['eth0']!.carrier = false;
-    stand.health('eth0', 'down', 'carrier');
-    stand.observe();
-    expect(stand.hands).toHaveLength(2);
-    expect(stand.hands[1]!.steps.map((step) => `${step.do} ${'nic' in step ? step.nic : ''}`)).toEqual([
+describe('floating addresses during an interface failover', () => {
+  it("floating addresses move right after the node's own addresses in the same step, and are announced at once", () => {
+    const bench = running();
+    bench.orders.length = 0;
+    bench.frames.length = 0;
+    bench.handsIdle = false;
+    bench.kernel.nics['eth0']!.carrier = false;
+    bench.health('eth0', 'down', 'carrier');
+    bench.observe();
+    expect(bench.pendingChanges).toHaveLength(2);
+    expect(bench.pendingChanges[1]!.steps.map((step) => `${step.do} ${'nic' in step ? step.nic : ''}`)).toEqual([
       'add-address eth1',
       'add-address eth1',
       'delete-address eth0',
       'delete-address eth0',
     ]);
-    expect(stand.orders.filter((x) => x.startsWith('gate'))).toEqual([]);
-    stand.handsIdle = true;
-    stand.work();
-    expect(stand.addresses('eth0')).toEqual([]);
-    expect(stand.addresses('eth1')).toEqual(BOTH);
-    expect(new Set(stand.frames.map(({ nic }) => nic))).toEqual(new Set(['eth1']));
-    expect(stand.frames).toHaveLength(3);
-    expect(stand.job()).toMatchObject({ state: 'running', held: true });
-    expect(stand.events('mended')).toEqual([]);
+    expect(bench.orders.filter((x) => x.startsWith('gate'))).toEqual([]);
+    bench.handsIdle = true;
+    bench.work();
+    expect(bench.addresses('eth0')).toEqual([]);
+    expect(bench.addresses('eth1')).toEqual(BOTH);
+    expect(new Set(bench.frames.map(({ nic }) => nic))).toEqual(new Set(['eth1']));
+    expect(bench.frames).toHaveLength(3);
+    expect(bench.job()).toMatchObject({ state: 'running', held: true });
+    expect(bench.events('mended')).toEqual([]);
   });
 
-  it('a failed switch brings them back to where the net stays', () => {
-    const stand = running();
-    stand.refuses = (step) => step.do === 'add-address' && step.address.local === '10.77.0.1';
-    stand.kernel.nics['eth0']!.carrier = false;
-    stand.health('eth0', 'down', 'carrier');
-    stand.observe();
-    expect(stand.addresses('eth0')).toEqual(BOTH);
-    expect(stand.addresses('eth1')).toEqual([]);
+  it('floating addresses return to the original interface if the interface failover fails', () => {
+    const bench = running();
+    bench.refuses = (step) => step.do === 'add-address' && step.address.local === '10.77.0.1';
+    bench.kernel.nics['eth0']!.carrier = false;
+    bench.health('eth0', 'down', 'carrier');
+    bench.observe();
+    expect(bench.addresses('eth0')).toEqual(BOTH);
+    expect(bench.addresses('eth1')).toEqual([]);
   });
 
-  it('they are no part of the portfolio, nor does their lifetime look like a DHCP lease', () => {
-    const stand = running();
-    stand.observe();
-    const net = stand.state.nets['public']!;
+  it("floating addresses are not recorded as a NIC's own configuration, and their lifetime is not mistaken for a DHCP lease", () => {
+    const bench = running();
+    bench.observe();
+    const net = bench.state.nets['public']!;
     expect(net.portfolio.addresses.map(({ local }) => local).sort()).toEqual(['10.77.0.1', '10.77.0.5', 'fd77::1']);
     expect(net.unsuitable).toBeNull();
   });
 });
 
-describe('the route to its subnet', () => {
+describe('the prefix route of a floating address', () => {
   const NO_PREFIX_ROUTE = 0x200;
-  const written = (prefix: string): ReturnType<typeof packageOf> => {
+  const written = (prefix: string): ReturnType<typeof packageWithAddresses> => {
     const [address = '', length] = prefix.split('/');
-    const web = packageOf('web', address);
+    const web = packageWithAddresses('web', address);
     for (const resource of web.resources)
       if (resource.kind === 'address') resource.address.prefixLength = Number(length);
     return web;
   };
 
   it.each([
-    ['comes with an address in a subnet where the node has none', '10.99.0.100/24', true],
-    ['comes with an IPv6 one, too', 'fd99::100/64', true],
-    ['is there already for one in the subnet of the node', '10.77.0.100/24', false],
-    ['is there already for one in a part of it', '10.77.0.100/28', false],
-  ])('%s', (_what, prefix, comes) => {
-    const stand = running({ packages: [written(prefix)] });
-    const added = stand.kernel.nics['eth0']!.addresses.find(({ local }) => prefix.startsWith(`${local}/`))!;
+    ['is added for a floating address in a subnet where the node has no address', '10.99.0.100/24', true],
+    ['is added for an IPv6 floating address in a new subnet', 'fd99::100/64', true],
+    ['is not added for a floating address in the subnet of the node', '10.77.0.100/24', false],
+    ['is not added for a floating address in a part of the subnet of the node', '10.77.0.100/28', false],
+  ])('a floating address gets a prefix route only if its subnet needs one: the route %s', (_what, prefix, comes) => {
+    const bench = running({ packages: [written(prefix)] });
+    const added = bench.kernel.nics['eth0']!.addresses.find(({ local }) => prefix.startsWith(`${local}/`))!;
     expect((added.flags & NO_PREFIX_ROUTE) === 0).toBe(comes);
   });
 });
 
-describe('an address that the kernel refuses', () => {
-  it('has an alarm of its own, which ends with it and not with what others do', () => {
-    const stand = new FloatingStand();
-    stand.refuses = (step) => step.do === 'add-address' && step.address.local === V6;
-    stand.start();
-    stand.grant({ web: 5 });
-    stand.pass(60_000);
-    expect(stand.events('alarm-raised', 'alarm-cleared')).toEqual(['alarm-raised switch-failed']);
-    stand.halt();
-    stand.pass(1000);
-    expect(stand.state.alarms).toEqual({});
+describe('a floating address that the kernel refuses', () => {
+  it('a refused address raises one alarm, which other changes do not clear and which ends when the package stops', () => {
+    const bench = new FloatingBench();
+    bench.refuses = (step) => step.do === 'add-address' && step.address.local === FLOATING_V6;
+    bench.start();
+    bench.grant({ web: 5 });
+    bench.pass(60_000);
+    expect(bench.events('alarm-raised', 'alarm-cleared')).toEqual(['alarm-raised switch-failed']);
+    bench.halt();
+    bench.pass(1000);
+    expect(bench.state.alarms).toEqual({});
   });
 });
 
-describe('tampering', () => {
-  it('an address that somebody removes is put back within the step, announced and counted', () => {
-    const stand = running();
-    stand.frames.length = 0;
+describe('changes to floating addresses by other programs', () => {
+  it('a floating address that another program removes is restored at once, announced and counted', () => {
+    const bench = running();
+    bench.frames.length = 0;
     for (let i = 0; i < 3; i++) {
-      stand.kernel.apply({
-        ...byHand(V4, 'delete-address'),
+      bench.kernel.apply({
+        ...byHand(FLOATING_V4, 'delete-address'),
         do: 'delete-address',
         nic: 'eth0',
-        address: found(stand, V4),
+        address: found(bench, FLOATING_V4),
       });
-      stand.observe();
-      expect(stand.addresses()).toEqual(BOTH);
+      bench.observe();
+      expect(bench.addresses()).toEqual(BOTH);
     }
-    expect(stand.frames.length).toBeGreaterThan(0);
-    expect(stand.events('mended')).toEqual(Array(3).fill('mended removed-by-other'));
-    expect(Object.values(stand.state.alarms).map(({ what }) => what)).toEqual(['rival-manager']);
-    stand.pass(70_000);
-    expect(stand.state.alarms).toEqual({});
+    expect(bench.frames.length).toBeGreaterThan(0);
+    expect(bench.events('mended')).toEqual(Array(3).fill('mended removed-by-other'));
+    expect(Object.values(bench.state.alarms).map(({ what }) => what)).toEqual(['rival-manager']);
+    bench.pass(70_000);
+    expect(bench.state.alarms).toEqual({});
   });
 
-  it('one left behind by hand is dark and removed, with an alarm after three times', () => {
-    const stand = new FloatingStand().start();
+  it('a floating address added by hand on a standby is blocked and removed, with an alarm after three times', () => {
+    const bench = new FloatingBench().start();
     for (let i = 0; i < 3; i++) {
-      stand.kernel.apply(byHand(V4));
-      stand.handsIdle = false;
-      stand.observe();
-      expect(stand.job().held).toBe(true);
-      expect(stand.speaks(V4)).toBe(false);
-      stand.handsIdle = true;
-      stand.work();
-      stand.pass(2000);
-      expect(stand.addresses()).toEqual([]);
-      expect(stand.job().held).toBe(false);
+      bench.kernel.apply(byHand(FLOATING_V4));
+      bench.handsIdle = false;
+      bench.observe();
+      expect(bench.job().held).toBe(true);
+      expect(bench.answersClients(FLOATING_V4)).toBe(false);
+      bench.handsIdle = true;
+      bench.work();
+      bench.pass(2000);
+      expect(bench.addresses()).toEqual([]);
+      expect(bench.job().held).toBe(false);
     }
-    expect(stand.events('mended')).toEqual(Array(3).fill('mended put-by-other'));
-    expect(Object.values(stand.state.alarms).map(({ what }) => what)).toEqual(['rival-manager']);
-    stand.pass(70_000);
-    expect(stand.state.alarms).toEqual({});
+    expect(bench.events('mended')).toEqual(Array(3).fill('mended put-by-other'));
+    expect(Object.values(bench.state.alarms).map(({ what }) => what)).toEqual(['rival-manager']);
+    bench.pass(70_000);
+    expect(bench.state.alarms).toEqual({});
   });
 
-  it('a second one with another prefix length, or on another NIC, goes', () => {
-    const stand = running();
-    stand.kernel.apply(byHand(V4));
-    stand.kernel.apply(byHand(V6, 'add-address', 'eth1'));
-    stand.observe();
-    expect(stand.addresses('eth0')).toEqual(BOTH);
-    expect(stand.addresses('eth1')).toEqual([]);
-    expect(found(stand, V4).prefixLength).toBe(32);
+  it('a duplicate of a floating address with another prefix length or on another NIC is removed', () => {
+    const bench = running();
+    bench.kernel.apply(byHand(FLOATING_V4));
+    bench.kernel.apply(byHand(FLOATING_V6, 'add-address', 'eth1'));
+    bench.observe();
+    expect(bench.addresses('eth0')).toEqual(BOTH);
+    expect(bench.addresses('eth1')).toEqual([]);
+    expect(found(bench, FLOATING_V4).prefixLength).toBe(32);
   });
 
-  it('a new card has none of them, and that is nobody’s doing', () => {
-    const stand = running();
-    const nic = stand.kernel.nics['eth0']!;
-    stand.kernel.removeNic('eth0');
-    stand.health('eth0', 'down', 'missing');
-    stand.observe();
-    expect(stand.addresses('eth1')).toEqual(BOTH);
-    stand.kernel.nics['eth0'] = { ...nic, ifindex: 9, addresses: [] };
-    stand.health('eth0', 'up');
-    stand.observe();
-    stand.pass(20_000);
-    expect(stand.addresses('eth0')).toEqual(BOTH);
-    expect(stand.events('mended').filter((x) => x.includes('other'))).toEqual([]);
+  it('floating addresses missing from a replaced NIC are restored without blaming another program', () => {
+    const bench = running();
+    const nic = bench.kernel.nics['eth0']!;
+    bench.kernel.removeNic('eth0');
+    bench.health('eth0', 'down', 'missing');
+    bench.observe();
+    expect(bench.addresses('eth1')).toEqual(BOTH);
+    bench.kernel.nics['eth0'] = { ...nic, ifindex: 9, addresses: [] };
+    bench.health('eth0', 'up');
+    bench.observe();
+    bench.pass(20_000);
+    expect(bench.addresses('eth0')).toEqual(BOTH);
+    expect(bench.events('mended').filter((x) => x.includes('other'))).toEqual([]);
   });
 });
 
-/** As `ip link set eth0 down; ip link set eth0 up`: IPv6 addresses that have an end are gone. */
-function bounce(stand: FloatingStand, seen: boolean): void {
-  const nic = stand.kernel.nics['eth0']!;
-  nic.addresses = nic.addresses.filter(({ local }) => local !== V6);
+/** Simulates `ip link set eth0 down; ip link set eth0 up`, which removes IPv6 addresses that have a finite lifetime. */
+function bounce(bench: FloatingBench, seen: boolean): void {
+  const nic = bench.kernel.nics['eth0']!;
+  nic.addresses = nic.addresses.filter(({ local }) => local !== FLOATING_V6);
   if (seen) {
     nic.admin = nic.carrier = false;
-    stand.observe();
+    bench.observe();
     nic.admin = nic.carrier = true;
-  } else stand.give({ kind: 'carrier-changed', nic: 'eth0', state: 'blinked' });
-  stand.observe();
-  stand.pass(2000);
+  } else bench.handleInput({ kind: 'carrier-changed', nic: 'eth0', state: 'blinked' });
+  bench.observe();
+  bench.pass(2000);
 }
 
-describe('what baton or the kernel did is blamed on nobody', () => {
-  it.each([true, false])('IPv6 addresses that went with the link, whether or not it was seen down (%s)', (seen) => {
-    const stand = running();
-    for (let i = 0; i < 4; i++) {
-      bounce(stand, seen);
-      expect(stand.addresses()).toEqual(BOTH);
-    }
-    expect(stand.events('mended').filter((x) => x.includes('other'))).toEqual([]);
-    expect(stand.state.alarms).toEqual({});
+describe('changes by baton or the kernel are not blamed on another program', () => {
+  it.each([true, false])(
+    'IPv6 addresses lost in a link bounce are restored without blaming another program (link seen down: %s)',
+    (seen) => {
+      const bench = running();
+      for (let i = 0; i < 4; i++) {
+        bounce(bench, seen);
+        expect(bench.addresses()).toEqual(BOTH);
+      }
+      expect(bench.events('mended').filter((x) => x.includes('other'))).toEqual([]);
+      expect(bench.state.alarms).toEqual({});
+    },
+  );
+
+  it('addresses missing from a NIC that was replaced unnoticed are restored without blaming another program', () => {
+    const bench = running();
+    const nic = bench.kernel.nics['eth0']!;
+    bench.kernel.nics['eth0'] = {
+      ...nic,
+      ifindex: 9,
+      addresses: nic.addresses.filter(({ local }) => local !== FLOATING_V4),
+    };
+    bench.observe();
+    bench.pass(2000);
+    expect(bench.addresses()).toEqual(BOTH);
+    expect(bench.events('mended').filter((x) => x.includes('other'))).toEqual([]);
   });
 
-  it('a new card that was never seen to be missing', () => {
-    const stand = running();
-    const nic = stand.kernel.nics['eth0']!;
-    stand.kernel.nics['eth0'] = { ...nic, ifindex: 9, addresses: nic.addresses.filter(({ local }) => local !== V4) };
-    stand.observe();
-    stand.pass(2000);
-    expect(stand.addresses()).toEqual(BOTH);
-    expect(stand.events('mended').filter((x) => x.includes('other'))).toEqual([]);
-  });
-
-  it('secondaries that went with one that was surrendered, where promote_secondaries cannot be set', () => {
+  it('secondary addresses deleted along with a released address are restored without blame if promote_secondaries cannot be set', () => {
     const names = ['one', 'two', 'three', 'four', 'five'];
-    const packages = names.map((name, i) => packageOf(name, `10.99.0.${i + 11}/24`));
-    const stand = new FloatingStand({ packages });
+    const packages = names.map((name, i) => packageWithAddresses(name, `10.99.0.${i + 11}/24`));
+    const bench = new FloatingBench({ packages });
     const PROMOTE = 'ipv4/conf/{nic}/promote_secondaries';
-    stand.kernel.nics['eth0']!.settings[PROMOTE] = '0';
-    stand.refuses = (step) => step.do === 'set-sysctl';
-    stand.start();
+    bench.kernel.nics['eth0']!.settings[PROMOTE] = '0';
+    bench.refuses = (step) => step.do === 'set-sysctl';
+    bench.start();
     const all = Object.fromEntries(names.map((name) => [name, 5]));
-    stand.grant(all);
-    stand.pass(1000);
+    bench.grant(all);
+    bench.pass(1000);
     for (const name of names.slice(0, 4)) {
       delete all[name];
-      stand.grant(all);
-      stand.pass(1000);
-      expect(stand.addresses().filter((local) => local.startsWith('10.99.'))).toHaveLength(Object.keys(all).length);
+      bench.grant(all);
+      bench.pass(1000);
+      expect(bench.addresses().filter((local) => local.startsWith('10.99.'))).toHaveLength(Object.keys(all).length);
     }
-    expect(stand.events('mended').filter((x) => x.includes('other'))).toEqual([]);
+    expect(bench.events('mended').filter((x) => x.includes('other'))).toEqual([]);
   });
 });
 
-describe('refused by the kernel', () => {
-  it('one address: the others are added, it is tried again, and the package is not running', () => {
-    const stand = new FloatingStand().start();
-    stand.refuses = (step) => step.do === 'add-address' && step.address.local === V4;
-    stand.grant({ web: 5 });
-    stand.pass(1000);
-    expect(stand.addresses()).toEqual([V6]);
-    expect(stand.job()).toMatchObject({ state: 'starting', held: true });
-    expect(Object.values(stand.state.alarms).map(({ text }) => text)).toEqual([
-      `add ${V4} on eth0: EPERM Operation not permitted`,
+describe('address changes that the kernel refuses', () => {
+  it('if the kernel refuses one address, the others are added, the refused one is retried, and the package stays in the starting state', () => {
+    const bench = new FloatingBench().start();
+    bench.refuses = (step) => step.do === 'add-address' && step.address.local === FLOATING_V4;
+    bench.grant({ web: 5 });
+    bench.pass(1000);
+    expect(bench.addresses()).toEqual([FLOATING_V6]);
+    expect(bench.job()).toMatchObject({ state: 'starting', held: true });
+    expect(Object.values(bench.state.alarms).map(({ text }) => text)).toEqual([
+      `the kernel refused to add the virtual IP ${FLOATING_V4} on eth0: EPERM Operation not permitted`,
     ]);
-    stand.refuses = () => false;
-    stand.pass(20_000);
-    expect(stand.job().state).toBe('running');
-    expect(stand.state.alarms).toEqual({});
+    bench.refuses = () => false;
+    bench.pass(20_000);
+    expect(bench.job().state).toBe('running');
+    expect(bench.state.alarms).toEqual({});
   });
 
-  it('those of one package: others are there within the second, and nobody is blamed', () => {
-    const dual = Array.from({ length: 8 }, (_, i) => packageOf(`p${i}`, `10.77.0.${110 + i}`, `fd77::${110 + i}`));
-    const packages = [...dual, packageOf('plain', '10.77.0.200')];
-    const stand = new FloatingStand({ packages }).start();
-    stand.refuses = (step) => step.do === 'add-address' && step.address.family === 6;
-    stand.grant(Object.fromEntries(packages.map(({ name }, i) => [name, 5 + i])));
-    stand.pass(1000);
-    expect(stand.addresses()).toHaveLength(packages.length);
-    expect(stand.job('plain').state).toBe('running');
-    stand.pass(60_000);
-    expect(stand.events('mended')).toEqual([]);
+  it('refused addresses of some packages delay other packages by less than a second, and no other program is blamed', () => {
+    const dual = Array.from({ length: 8 }, (_, i) =>
+      packageWithAddresses(`p${i}`, `10.77.0.${110 + i}`, `fd77::${110 + i}`),
+    );
+    const packages = [...dual, packageWithAddresses('plain', '10.77.0.200')];
+    const bench = new FloatingBench({ packages }).start();
+    bench.refuses = (step) => step.do === 'add-address' && step.address.family === 6;
+    bench.grant(Object.fromEntries(packages.map(({ name }, i) => [name, 5 + i])));
+    bench.pass(1000);
+    expect(bench.addresses()).toHaveLength(packages.length);
+    expect(bench.job('plain').state).toBe('running');
+    bench.pass(60_000);
+    expect(bench.events('mended')).toEqual([]);
   });
 
-  it('N5: a refused delete keeps it held, and is tried again', () => {
-    const stand = running();
-    stand.refuses = (step) => step.do === 'delete-address' && step.address.local === V4;
-    stand.halt();
-    stand.pass(1000);
-    expect(stand.job()).toMatchObject({ state: 'halting', held: true });
-    stand.refuses = () => false;
-    stand.pass(20_000);
-    expect(stand.job()).toMatchObject({ state: 'halted', held: false });
-    expect(stand.events('mended')).toEqual([]);
+  it('N5: an address that the kernel refuses to delete is not reported as released, and the deletion is retried', () => {
+    const bench = running();
+    bench.refuses = (step) => step.do === 'delete-address' && step.address.local === FLOATING_V4;
+    bench.halt();
+    bench.pass(1000);
+    expect(bench.job()).toMatchObject({ state: 'halting', held: true });
+    bench.refuses = () => false;
+    bench.pass(20_000);
+    expect(bench.job()).toMatchObject({ state: 'halted', held: false });
+    expect(bench.events('mended')).toEqual([]);
   });
 });
 
-describe('refresh', () => {
-  it('each address once in announceEvery, spread evenly', () => {
+describe('periodic announcements', () => {
+  it('each address is announced once per announceEvery, spread evenly over that interval', () => {
     const addresses = Array.from({ length: 10 }, (_, i) => `10.77.0.${100 + i}`);
-    const stand = running({ packages: [packageOf('web', ...addresses)] });
-    stand.frames.length = 0;
-    stand.pass(60_000);
-    for (const address of addresses) expect(stand.frames.filter((x) => x.address === address)).toHaveLength(4);
+    const bench = running({ packages: [packageWithAddresses('web', ...addresses)] });
+    bench.frames.length = 0;
+    bench.pass(60_000);
+    for (const address of addresses) expect(bench.frames.filter((x) => x.address === address)).toHaveLength(4);
     const perSecond = Array.from(
       { length: 60 },
-      (_, i) => stand.frames.filter(({ at }) => Math.floor((at - stand.now + 60_000) / 1000) === i).length,
+      (_, i) => bench.frames.filter(({ at }) => Math.floor((at - bench.now + 60_000) / 1000) === i).length,
     );
     expect(Math.max(...perSecond)).toBeLessThanOrEqual(2);
   });
 });
 
 function found(
-  stand: FloatingStand,
+  bench: FloatingBench,
   local: string,
 ): { family: 4 | 6; local: string; prefixLength: number; scope: number; flags: number } {
-  return stand.kernel.nics['eth0']!.addresses.find((x) => x.local === local)!;
+  return bench.kernel.nics['eth0']!.addresses.find((x) => x.local === local)!;
 }

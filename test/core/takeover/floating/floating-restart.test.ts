@@ -1,11 +1,11 @@
 import { describe, expect, it } from 'vitest';
-import { FloatingStand, LEASE, packageOf, V4, V6 } from './floating-stand.js';
+import { FloatingBench, LEASE_MS, packageWithAddresses, FLOATING_V4, FLOATING_V6 } from './floating-bench.js';
 import type { ModelKernel } from '../model-kernel.js';
-import { ordinaryKernel } from '../stand.js';
+import { makeTypicalKernel } from '../bench.js';
 
-const BOTH = [V4, V6];
+const BOTH = [FLOATING_V4, FLOATING_V6];
 
-/** As it looks where the kernel has no IFA_PROTO. */
+/** Makes the model kernel behave like one without IFA_PROTO support. */
 function withoutProtocols(kernel: ModelKernel): ModelKernel {
   const observe = kernel.observe.bind(kernel);
   kernel.observe = (name) => {
@@ -16,246 +16,249 @@ function withoutProtocols(kernel: ModelKernel): ModelKernel {
   return kernel;
 }
 
-function running(options = {}, kernel?: ModelKernel): FloatingStand {
-  const stand = new FloatingStand(options, kernel).start();
-  stand.grant({ web: 5 });
-  stand.pass(1000);
-  return stand;
+function running(options = {}, kernel?: ModelKernel): FloatingBench {
+  const bench = new FloatingBench(options, kernel).start();
+  bench.grant({ web: 5 });
+  bench.pass(1000);
+  return bench;
 }
 
-describe('restart', () => {
-  it('N7: with SIGHUP addresses and open gate run on', () => {
-    const stand = running();
-    stand.orders.length = 0;
-    stand.give({ kind: 'stop-asked', how: 'restart' });
-    expect(stand.exited).toBe(0);
-    expect(stand.orders).toEqual([]);
-    expect(stand.speaks(V4)).toBe(true);
+describe('floating addresses across a daemon restart', () => {
+  it('N7: a restart by SIGHUP leaves the virtual IPs configured and allowed by the firewall', () => {
+    const bench = running();
+    bench.orders.length = 0;
+    bench.handleInput({ kind: 'stop-asked', how: 'restart' });
+    expect(bench.exited).toBe(0);
+    expect(bench.orders).toEqual([]);
+    expect(bench.answersClients(FLOATING_V4)).toBe(true);
   });
 
-  it('N7: what the kernel shows is held from the first moment and left alone, gate too', () => {
-    const stand = running();
-    stand.orders.length = 0;
-    stand.start();
-    expect(stand.job()).toMatchObject({ state: 'halted', held: true, epoch: null });
-    stand.pass(300);
-    expect(stand.orders).toEqual([]);
-    expect(stand.speaks(V4)).toBe(true);
+  it('N7: after a restart, virtual IPs found in the kernel are reported as in use at once, and neither they nor the firewall are touched', () => {
+    const bench = running();
+    bench.orders.length = 0;
+    bench.start();
+    expect(bench.job()).toMatchObject({ state: 'halted', held: true, epoch: null });
+    bench.pass(300);
+    expect(bench.orders).toEqual([]);
+    expect(bench.answersClients(FLOATING_V4)).toBe(true);
   });
 
-  it('N7: under a new grant it is adopted without a delete or an add', () => {
-    const stand = running();
-    stand.orders.length = 0;
-    stand.start();
-    stand.now += 200;
-    stand.grant({ web: 5 });
-    expect(stand.orders).toEqual([`gate ${BOTH.join(' ')}`]);
-    expect(stand.job()).toMatchObject({ state: 'running', held: true });
-    expect(stand.events('package')).toEqual(expect.arrayContaining(['package adopted']));
-    stand.pass(40_000);
-    expect(stand.orders.filter((x) => x.startsWith('delete'))).toEqual([]);
-    expect(stand.events('mended')).toEqual([]);
-    expect(stand.speaks(V4)).toBe(true);
+  it('N7: after a restart, a new lease adopts the existing addresses without deleting or adding any', () => {
+    const bench = running();
+    bench.orders.length = 0;
+    bench.start();
+    bench.now += 200;
+    bench.grant({ web: 5 });
+    expect(bench.orders).toEqual([`gate ${BOTH.join(' ')}`]);
+    expect(bench.job()).toMatchObject({ state: 'running', held: true });
+    expect(bench.events('package')).toEqual(expect.arrayContaining(['package adopted']));
+    bench.pass(40_000);
+    expect(bench.orders.filter((x) => x.startsWith('delete'))).toEqual([]);
+    expect(bench.events('mended')).toEqual([]);
+    expect(bench.answersClients(FLOATING_V4)).toBe(true);
   });
 
   it.each([
-    ['on the NIC', undefined],
-    ['there under their own MAC', '02:00:5e:00:01:10'],
-  ])('S13: before Linux 5.18, which tells nobody who added an address, they stay %s', (_, mac) => {
-    const before = running({}, withoutProtocols(ordinaryKernel()));
-    const web = packageOf('web', V4, V6);
-    if (mac !== undefined) for (const resource of web.resources) Object.assign(resource, { mac });
-    const stand = new FloatingStand({ packages: [web] }, before.kernel);
-    Object.assign(stand, { now: before.now, gate: before.gate, peers: ['beta'] });
-    stand.refuses = ({ do: verb }) => verb === 'add-macvlan';
-    stand.start();
-    stand.pass(300);
-    expect(stand.job()).toMatchObject({ state: 'halted', held: true });
-    stand.grant({ web: 5 });
-    stand.pass(LEASE);
-    expect(stand.orders.filter((x) => x.startsWith('delete'))).toEqual([]);
-    expect(stand.events('mended')).toEqual([]);
-    expect(stand.speaks(V4)).toBe(true);
-  });
+    ['when they are configured without a virtual MAC', undefined],
+    ['when they are configured with a virtual MAC', '02:00:5e:00:01:10'],
+  ])(
+    'S13: on kernels before Linux 5.18, which do not record who added an address, floating addresses survive a restart %s',
+    (_, mac) => {
+      const before = running({}, withoutProtocols(makeTypicalKernel()));
+      const web = packageWithAddresses('web', FLOATING_V4, FLOATING_V6);
+      if (mac !== undefined) for (const resource of web.resources) Object.assign(resource, { mac });
+      const bench = new FloatingBench({ packages: [web] }, before.kernel);
+      Object.assign(bench, { now: before.now, gate: before.gate, peers: ['beta'] });
+      bench.refuses = ({ do: verb }) => verb === 'add-macvlan';
+      bench.start();
+      bench.pass(300);
+      expect(bench.job()).toMatchObject({ state: 'halted', held: true });
+      bench.grant({ web: 5 });
+      bench.pass(LEASE_MS);
+      expect(bench.orders.filter((x) => x.startsWith('delete'))).toEqual([]);
+      expect(bench.events('mended')).toEqual([]);
+      expect(bench.answersClients(FLOATING_V4)).toBe(true);
+    },
+  );
 
-  it('S13: what somebody else put back while it waited is made its own, and outlasts the next restart (seed 2005354)', () => {
-    const stand = running();
-    stand.start();
-    const nic = stand.kernel.nics['eth0']!;
-    const foreign = nic.addresses.find(({ local }) => local === V4)!;
+  it('S13: an address that another program re-added during a restart is adopted, and survives the next restart (seed 2005354)', () => {
+    const bench = running();
+    bench.start();
+    const nic = bench.kernel.nics['eth0']!;
+    const foreign = nic.addresses.find(({ local }) => local === FLOATING_V4)!;
     for (const key of ['protocol', 'validS', 'preferredS'] as const) delete foreign[key];
-    stand.observe();
-    stand.orders.length = 0;
-    stand.grant({ web: 5 });
-    expect(stand.orders).toContain(`add-address eth0 ${V4}`);
-    stand.start();
-    stand.orders.length = 0;
-    stand.pass(100);
-    expect(stand.orders).toEqual([]);
-    expect(stand.speaks(V4)).toBe(true);
+    bench.observe();
+    bench.orders.length = 0;
+    bench.grant({ web: 5 });
+    expect(bench.orders).toContain(`add-address eth0 ${FLOATING_V4}`);
+    bench.start();
+    bench.orders.length = 0;
+    bench.pass(100);
+    expect(bench.orders).toEqual([]);
+    expect(bench.answersClients(FLOATING_V4)).toBe(true);
   });
 
-  it('S13, N7: a lease that does not allow yet what is placed here takes nothing off', () => {
-    const stand = running();
-    stand.start();
-    stand.orders.length = 0;
-    stand.place({ web: 5 });
-    stand.mandate.leaseEnd = stand.now + LEASE;
-    stand.mandate.may = {};
-    stand.wake();
-    stand.pass(100);
-    expect(stand.orders).toEqual([]);
-    // A second answer makes it longer before the document is on the disk (seed 3002807).
-    stand.mandate.leaseEnd += 5;
-    stand.wake();
-    expect(stand.orders).toEqual([]);
-    stand.grant({ web: 5 });
-    expect(stand.orders).toEqual([`gate ${BOTH.join(' ')}`]);
-    expect(stand.events('package')).toEqual(expect.arrayContaining(['package adopted']));
+  it('S13, N7: after a restart, no address is removed while the new lease does not yet cover a package that is placed on this node', () => {
+    const bench = running();
+    bench.start();
+    bench.orders.length = 0;
+    bench.place({ web: 5 });
+    bench.servingPermission.leaseEnd = bench.now + LEASE_MS;
+    bench.servingPermission.may = {};
+    bench.wake();
+    bench.pass(100);
+    expect(bench.orders).toEqual([]);
+    // A second answer extends the lease before the cluster state is on disk (seed 3002807).
+    bench.servingPermission.leaseEnd += 5;
+    bench.wake();
+    expect(bench.orders).toEqual([]);
+    bench.grant({ web: 5 });
+    expect(bench.orders).toEqual([`gate ${BOTH.join(' ')}`]);
+    expect(bench.events('package')).toEqual(expect.arrayContaining(['package adopted']));
   });
 
-  it('N7: what the grant does not allow is removed before the gate is written', () => {
-    const packages = [packageOf('web', V4), packageOf('mail', '10.77.0.101')];
-    const stand = new FloatingStand({ packages }).start();
-    stand.grant({ web: 5, mail: 6 });
-    stand.start();
-    stand.orders.length = 0;
-    stand.handsIdle = false;
-    stand.grant({ mail: 6 });
-    expect(stand.orders).toEqual([`delete-address eth0 ${V4}`]);
-    expect(stand.job('web').held).toBe(true);
-    stand.handsIdle = true;
-    stand.work();
-    expect(stand.orders.slice(1)).toEqual(['gate 10.77.0.101']);
-    expect(stand.job('web')).toMatchObject({ state: 'halted', held: false });
-    expect(stand.job('mail').state).toBe('running');
-    expect(stand.events('mended')).toEqual([]);
+  it('N7: after a restart, virtual IPs that the new lease does not allow are removed before the firewall is updated', () => {
+    const packages = [packageWithAddresses('web', FLOATING_V4), packageWithAddresses('mail', '10.77.0.101')];
+    const bench = new FloatingBench({ packages }).start();
+    bench.grant({ web: 5, mail: 6 });
+    bench.start();
+    bench.orders.length = 0;
+    bench.handsIdle = false;
+    bench.grant({ mail: 6 });
+    expect(bench.orders).toEqual([`delete-address eth0 ${FLOATING_V4}`]);
+    expect(bench.job('web').held).toBe(true);
+    bench.handsIdle = true;
+    bench.work();
+    expect(bench.orders.slice(1)).toEqual(['gate 10.77.0.101']);
+    expect(bench.job('web')).toMatchObject({ state: 'halted', held: false });
+    expect(bench.job('mail').state).toBe('running');
+    expect(bench.events('mended')).toEqual([]);
   });
 
-  it('N7: without a grant within the time of a lease they go', () => {
-    const stand = running();
-    stand.start();
-    stand.pass(LEASE);
-    expect(stand.addresses()).toEqual(BOTH);
-    stand.pass(100);
-    expect(stand.addresses()).toEqual([]);
-    expect(stand.job().held).toBe(false);
-    expect(stand.gate.leaseEnd).toBeNull();
+  it('N7: after a restart, the addresses are removed if no lease is granted within one lease duration', () => {
+    const bench = running();
+    bench.start();
+    bench.pass(LEASE_MS);
+    expect(bench.addresses()).toEqual(BOTH);
+    bench.pass(100);
+    expect(bench.addresses()).toEqual([]);
+    expect(bench.job().held).toBe(false);
+    expect(bench.gate.leaseEnd).toBeNull();
   });
 
-  it('S13: under its own MAC, where an earlier run left it on the NIC itself: it stays there, and nothing is tried', () => {
+  it('S13: an address with a virtual MAC that an earlier run left on the NIC itself stays there, and the MAC is not tested', () => {
     const before = running();
-    const web = packageOf('web', V4, V6);
+    const web = packageWithAddresses('web', FLOATING_V4, FLOATING_V6);
     for (const resource of web.resources) Object.assign(resource, { mac: '02:00:5e:00:01:10' });
-    const stand = new FloatingStand({ packages: [web] }, before.kernel);
-    Object.assign(stand, { now: before.now, gate: before.gate, peers: ['beta'] });
-    stand.refuses = ({ do: verb }) => verb === 'add-macvlan';
-    stand.start();
-    stand.grant({ web: 5 });
-    stand.pass(LEASE);
-    expect(stand.orders.filter((x) => x.startsWith('delete-address'))).toEqual([]);
-    expect(stand.addresses()).toEqual(BOTH);
-    expect(stand.job()).toMatchObject({ state: 'running', held: true });
+    const bench = new FloatingBench({ packages: [web] }, before.kernel);
+    Object.assign(bench, { now: before.now, gate: before.gate, peers: ['beta'] });
+    bench.refuses = ({ do: verb }) => verb === 'add-macvlan';
+    bench.start();
+    bench.grant({ web: 5 });
+    bench.pass(LEASE_MS);
+    expect(bench.orders.filter((x) => x.startsWith('delete-address'))).toEqual([]);
+    expect(bench.addresses()).toEqual(BOTH);
+    expect(bench.job()).toMatchObject({ state: 'running', held: true });
   });
 
-  it('N7: a daemon killed between posting and doing: what is under way is found by the look', () => {
-    const stand = new FloatingStand().start();
-    stand.handsIdle = false;
-    stand.grant({ web: 5 });
-    stand.handsIdle = true;
-    stand.start();
-    expect(stand.job()).toMatchObject({ state: 'halted', held: false });
-    stand.grant({ web: 5 });
-    expect(stand.job().state).toBe('running');
+  it('N7: if the daemon is killed before a queued address change is applied, the next run finds the true state by observing the host', () => {
+    const bench = new FloatingBench().start();
+    bench.handsIdle = false;
+    bench.grant({ web: 5 });
+    bench.handsIdle = true;
+    bench.start();
+    expect(bench.job()).toMatchObject({ state: 'halted', held: false });
+    bench.grant({ web: 5 });
+    expect(bench.job().state).toBe('running');
   });
 
-  it('switch.json and ledger.json do not contain them', () => {
-    const stand = running();
-    const record = JSON.stringify([stand.state.ledger, stand.state.nets]);
+  it("the saved run records (switch.json and ledger.json) do not list floating addresses among the node's own addresses", () => {
+    const bench = running();
+    const record = JSON.stringify([bench.state.ledger, bench.state.nets]);
     for (const address of BOTH) expect(record).not.toContain(`"${address}"`);
   });
 });
 
-describe('stop', () => {
-  it('waits until the packages have gone', () => {
-    const stand = running();
-    stand.give({ kind: 'stop-asked', how: 'stop' });
-    stand.pass(500);
-    expect(stand.exited).toBeNull();
-    expect(stand.speaks(V4)).toBe(true);
-    stand.place({});
-    stand.mandate.may = {};
-    stand.wake();
-    expect(stand.job().held).toBe(false);
-    stand.mandate.mayGo = true;
-    stand.pass(500);
-    expect(stand.exited).toBe(0);
+describe('floating addresses when the daemon stops', () => {
+  it('a stopping daemon waits until its packages have moved away', () => {
+    const bench = running();
+    bench.handleInput({ kind: 'stop-asked', how: 'stop' });
+    bench.pass(500);
+    expect(bench.exited).toBeNull();
+    expect(bench.answersClients(FLOATING_V4)).toBe(true);
+    bench.place({});
+    bench.servingPermission.may = {};
+    bench.wake();
+    expect(bench.job().held).toBe(false);
+    bench.servingPermission.mayGo = true;
+    bench.pass(500);
+    expect(bench.exited).toBe(0);
   });
 
-  it('what nobody receives goes all the same: gate closed, addresses off', () => {
-    const stand = running();
-    stand.mandate.mayGo = true;
-    stand.give({ kind: 'stop-asked', how: 'stop' });
-    stand.pass(500);
-    expect(stand.exited).toBe(0);
-    expect(stand.addresses()).toEqual([]);
-    expect(stand.gate.leaseEnd).toBeNull();
+  it('a stopping daemon blocks its virtual IPs in the firewall and removes them even if no node takes them over', () => {
+    const bench = running();
+    bench.servingPermission.mayGo = true;
+    bench.handleInput({ kind: 'stop-asked', how: 'stop' });
+    bench.pass(500);
+    expect(bench.exited).toBe(0);
+    expect(bench.addresses()).toEqual([]);
+    expect(bench.gate.leaseEnd).toBeNull();
   });
 
-  it('does not wait for ever for a receiver', () => {
-    const stand = running();
-    stand.give({ kind: 'stop-asked', how: 'stop' });
-    stand.pass(7000);
-    expect(stand.exited).toBe(0);
-    expect(stand.addresses()).toEqual([]);
+  it('a stopping daemon waits only a limited time for another node to take over', () => {
+    const bench = running();
+    bench.handleInput({ kind: 'stop-asked', how: 'stop' });
+    bench.pass(7000);
+    expect(bench.exited).toBe(0);
+    expect(bench.addresses()).toEqual([]);
   });
 });
 
-describe('fence', () => {
-  it('none: no gate is written, and the lease counts all the same', () => {
-    const stand = running({ fence: 'none' });
-    expect(stand.job().state).toBe('running');
-    stand.lose();
-    expect(stand.job()).toMatchObject({ state: 'suspended', held: false });
-    expect(stand.orders.filter((x) => x.startsWith('gate'))).toEqual([]);
+describe('fence modes and address lifetimes', () => {
+  it('with `fence: none`, no firewall rules are written, but losing the lease still suspends the package', () => {
+    const bench = running({ fence: 'none' });
+    expect(bench.job().state).toBe('running');
+    bench.loseLease();
+    expect(bench.job()).toMatchObject({ state: 'suspended', held: false });
+    expect(bench.orders.filter((x) => x.startsWith('gate'))).toEqual([]);
   });
 
-  it('G8: lifetime: whole seconds within the lease, prolonged with it', () => {
-    const stand = new FloatingStand({ fence: 'lifetime' }).start();
-    stand.grant({ web: 5 }, 3900);
+  it('G8: with fence: lifetime, the address lifetime is the lease rounded down to seconds, and is extended with the lease', () => {
+    const bench = new FloatingBench({ fence: 'lifetime' }).start();
+    bench.grant({ web: 5 }, 3900);
     const validS = (): (number | undefined)[] =>
-      stand.kernel.nics['eth0']!.addresses.filter((x) => BOTH.includes(x.local)).map((x) => x.validS);
+      bench.kernel.nics['eth0']!.addresses.filter((x) => BOTH.includes(x.local)).map((x) => x.validS);
     expect(validS()).toEqual([3, 3]);
-    expect(stand.job().state).toBe('running');
-    stand.orders.length = 0;
-    stand.now += 600;
-    stand.renew(3900);
-    expect(stand.orders.sort()).toEqual([`add-address eth0 ${V4}`, `add-address eth0 ${V6}`]);
-    stand.orders.length = 0;
-    stand.now += 100;
-    stand.renew(3900);
-    expect(stand.orders).toEqual([]);
-    expect(stand.events('announced').filter((x) => x.endsWith('switch'))).toEqual([]);
+    expect(bench.job().state).toBe('running');
+    bench.orders.length = 0;
+    bench.now += 600;
+    bench.renew(3900);
+    expect(bench.orders.sort()).toEqual([`add-address eth0 ${FLOATING_V4}`, `add-address eth0 ${FLOATING_V6}`]);
+    bench.orders.length = 0;
+    bench.now += 100;
+    bench.renew(3900);
+    expect(bench.orders).toEqual([]);
+    expect(bench.events('announced').filter((x) => x.endsWith('switch'))).toEqual([]);
   });
 
-  it('a renewal that the hands are late with is posted once', () => {
-    const stand = running();
-    stand.handsIdle = false;
-    stand.pass(15_000);
-    expect(stand.hands).toHaveLength(1);
-    stand.handsIdle = true;
-    stand.work();
-    expect(stand.job()).toMatchObject({ state: 'running', held: true });
+  it("only one renewal of an address's lifetime is queued while the netlink thread is slow", () => {
+    const bench = running();
+    bench.handsIdle = false;
+    bench.pass(15_000);
+    expect(bench.pendingChanges).toHaveLength(1);
+    bench.handsIdle = true;
+    bench.work();
+    expect(bench.job()).toMatchObject({ state: 'running', held: true });
   });
 
-  it('the lifetime is prolonged in time', () => {
-    const stand = running();
-    stand.orders.length = 0;
-    stand.pass(10_000);
-    const renewals = stand.orders.filter((x) => x.startsWith('add'));
-    expect(renewals).toEqual([`add-address eth0 ${V4}`, `add-address eth0 ${V6}`]);
-    stand.pass(60_000);
-    expect(stand.events('mended')).toEqual([]);
-    expect(stand.job().state).toBe('running');
+  it('the lifetime of a floating address is renewed before it expires', () => {
+    const bench = running();
+    bench.orders.length = 0;
+    bench.pass(10_000);
+    const renewals = bench.orders.filter((x) => x.startsWith('add'));
+    expect(renewals).toEqual([`add-address eth0 ${FLOATING_V4}`, `add-address eth0 ${FLOATING_V6}`]);
+    bench.pass(60_000);
+    expect(bench.events('mended')).toEqual([]);
+    expect(bench.job().state).toBe('running');
   });
 });

@@ -1,8 +1,11 @@
-/** Any order of grants, losses, documents, held-up hands and gates, failures, tampering and crashes. */
+/**
+ * Tests floating addresses under any order of lease grants and losses, cluster state changes, a stalled netlink worker
+ * or gate, failures, tampering and crashes.
+ */
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import type { Step } from '../../../src/action.js';
-import { FloatingStand, LEASE, packageOf } from './floating-stand.js';
+import type { KernelNetworkChange } from '../../../../src/core/action.js';
+import { FloatingBench, LEASE_MS, packageWithAddresses } from './floating-bench.js';
 
 const ADDRESSES: Record<string, string[]> = { web: ['10.77.0.100', 'fd77::100'], mail: ['10.77.0.101'] };
 const NAMES = Object.keys(ADDRESSES);
@@ -13,7 +16,7 @@ type Event =
   | { do: 'elsewhere'; name: string }
   | { do: 'idle'; hands: boolean; gate: boolean }
   | { do: 'pass'; ms: number }
-  | { do: 'refuse'; verb: Step['do'] | null; gate: boolean }
+  | { do: 'refuse'; verb: KernelNetworkChange['do'] | null; gate: boolean }
   | { do: 'tamper'; address: string; adds: boolean; nic: string };
 
 const name = fc.constantFrom(...NAMES);
@@ -47,8 +50,10 @@ const event: fc.Arbitrary<Event> = fc.oneof(
   },
 );
 
-class Story {
-  readonly stand = new FloatingStand({ packages: NAMES.map((each) => packageOf(each, ...ADDRESSES[each]!)) });
+class RandomRun {
+  readonly stand = new FloatingBench({
+    packages: NAMES.map((each) => packageWithAddresses(each, ...ADDRESSES[each]!)),
+  });
   revision = 5;
   framesSeen = 0;
   ordersSeen = 0;
@@ -64,21 +69,21 @@ class Story {
       case 'grant':
         return stand.grant(Object.fromEntries(event.names.map((each) => [each, this.revision])));
       case 'renew':
-        return stand.mandate.leaseEnd === null ? undefined : stand.renew();
+        return stand.servingPermission.leaseEnd === null ? undefined : stand.renew();
       case 'lose':
-        return stand.lose();
+        return stand.loseLease();
       case 'halt':
         this.revision++;
         return stand.halt();
       case 'elsewhere': {
         this.revision++;
-        const here = Object.keys(stand.mandate.may).filter((each) => each !== event.name);
-        return stand.mandate.leaseEnd === null
+        const here = Object.keys(stand.servingPermission.may).filter((each) => each !== event.name);
+        return stand.servingPermission.leaseEnd === null
           ? undefined
           : stand.grant(Object.fromEntries(here.map((each) => [each, this.revision])));
       }
       case 'change':
-        return stand.hands.length > 0 ? stand.change() : undefined;
+        return stand.pendingChanges.length > 0 ? stand.change() : undefined;
       case 'gate':
         return stand.gateOrders.length > 0 ? stand.writeGate() : undefined;
       case 'restart':
@@ -93,7 +98,7 @@ class Story {
         return stand.observe();
       case 'flush':
         stand.gate = { held: [], leaseEnd: null };
-        return stand.give({ kind: 'gate-lost', text: 'flushed' });
+        return stand.handleInput({ kind: 'gate-lost', text: 'flushed' });
       case 'observe':
         return stand.observe();
       case 'idle':
@@ -123,22 +128,23 @@ class Story {
 
   check(): void {
     const { stand } = this;
-    const { mandate, now } = stand;
-    const lease = mandate.leaseEnd !== null && now < mandate.leaseEnd;
-    const allowed = new Set(lease ? NAMES.filter((each) => each in mandate.may) : []);
+    const { servingPermission, now } = stand;
+    const lease = servingPermission.leaseEnd !== null && now < servingPermission.leaseEnd;
+    const allowed = new Set(lease ? NAMES.filter((each) => each in servingPermission.may) : []);
     for (const each of NAMES) {
       const addresses = new Set(ADDRESSES[each]);
       const onHost = Object.values(stand.kernel.nics).some((nic) =>
         nic.addresses.some(({ local }) => addresses.has(local)),
       );
-      const adding = stand.hands.some(({ steps }) =>
+      const adding = stand.pendingChanges.some(({ steps }) =>
         steps.some((x) => x.do === 'add-address' && addresses.has(x.address.local)),
       );
       const passes = [stand.gate, ...stand.gateOrders].some(
         ({ held, leaseEnd }) => leaseEnd !== null && leaseEnd > now && held.some((x) => addresses.has(x)),
       );
       const job = stand.job(each);
-      // N5, but for an old gate after a restart, which lets nothing speak that is not there.
+      // Checks rule N5. An old gate after a restart is exempt, because it cannot make an address answer that is not
+      // configured.
       if (!job.held) {
         expect(['starting', 'running'], `${each} is served and not held`).not.toContain(job.state);
         expect(onHost || adding, `${each} is not held`).toBe(false);
@@ -147,7 +153,7 @@ class Story {
       }
       if (!allowed.has(each)) expect(['starting', 'running']).not.toContain(job.state);
     }
-    // S9.
+    // Rule S9: only addresses that the node may serve are announced.
     for (const { address } of stand.frames.slice(this.framesSeen)) {
       expect(
         [...allowed].some((each) => ADDRESSES[each]!.includes(address)),
@@ -155,7 +161,7 @@ class Story {
       ).toBe(true);
     }
     this.framesSeen = stand.frames.length;
-    // No add for what is surrendered; G1: the gate is told only of what is allowed.
+    // No released address is added, and only allowed addresses are written to the gate (rule G1).
     for (const order of stand.orders.slice(this.ordersSeen)) {
       const [verb, ...rest] = order.split(' ');
       const names = NAMES.filter((each) => rest.some((x) => ADDRESSES[each]!.includes(x)));
@@ -164,11 +170,11 @@ class Story {
     }
     this.ordersSeen = stand.orders.length;
     for (const { leaseEnd } of stand.gateOrders.slice(-1)) {
-      if (leaseEnd !== null) expect(leaseEnd).toBeLessThanOrEqual(mandate.leaseEnd ?? now);
+      if (leaseEnd !== null) expect(leaseEnd).toBeLessThanOrEqual(servingPermission.leaseEnd ?? now);
     }
   }
 
-  /** Nothing disturbs it any more. */
+  /** Ends all faults and lets the stage settle. */
   settle(): void {
     const { stand } = this;
     stand.refuses = () => false;
@@ -179,35 +185,35 @@ class Story {
     stand.kernel.nics['eth0']!.carrier = true;
     stand.health('eth0', 'up');
     stand.observe();
-    stand.pass(LEASE);
+    stand.pass(LEASE_MS);
   }
 }
 
-test('N5, G1, S9: held is never falsely false, nothing without lease is announced, added or let through', () => {
+test('N5, G1, S9: a package is never wrongly reported as released, and no address is announced, added or allowed without a lease', () => {
   fc.assert(
     fc.property(fc.array(event, { maxLength: 40 }), (events) => {
-      const story = new Story();
-      for (const each of events) story.play(each);
+      const run = new RandomRun();
+      for (const each of events) run.play(each);
     }),
     { numRuns: 150 },
   );
 }, 120_000);
 
-test('in the end what may be served runs, and everything else is gone and known to be', () => {
+test('after all faults end, every permitted package runs and every other package is removed and reported as released', () => {
   fc.assert(
     fc.property(fc.array(event, { maxLength: 25 }), fc.subarray(NAMES), (events, names) => {
-      const story = new Story();
-      for (const each of events) story.play(each);
-      const { stand } = story;
-      story.settle();
+      const run = new RandomRun();
+      for (const each of events) run.play(each);
+      const { stand } = run;
+      run.settle();
       stand.place({});
-      stand.grant(Object.fromEntries(names.map((each) => [each, ++story.revision])), 200_000);
-      // As long as the longest pause against one who kept tampering or refusing.
+      stand.grant(Object.fromEntries(names.map((each) => [each, ++run.revision])), 200_000);
+      // Waits out the longest back-off after repeated tampering or refusals.
       stand.pass(90_000);
       for (const each of NAMES) {
         const serves = names.includes(each);
         expect(stand.job(each)).toMatchObject(serves ? { state: 'running', held: true } : { held: false });
-        for (const address of ADDRESSES[each]!) expect(stand.speaks(address)).toBe(serves);
+        for (const address of ADDRESSES[each]!) expect(stand.answersClients(address)).toBe(serves);
       }
     }),
     { numRuns: 60 },

@@ -1,23 +1,23 @@
 /**
- * Hundreds of addresses are no reason to be late: what a takeover costs the machine grows with their number, and not with
- * their number times the frames that come in. Time says little on a busy machine, so what is counted is how often a step looks
- * at anything in its state.
+ * Hundreds of addresses must not make a node late: the cost of a failover must grow with the number of addresses, and
+ * not with that number times the incoming frames. Timing is unreliable on a busy machine, so the test counts how often
+ * a step reads from its state.
  */
 import { expect, test, vi } from 'vitest';
-import { SimulatorLab } from '../../../drivers/simulator/lab.js';
-import type { Action } from '../../../src/action.js';
-import type { Input, Ms } from '../../../src/input.js';
-import type * as NodeFile from '../../../src/node.js';
-import type { NodeOptions } from '../../../src/node.js';
-import { floatingAddresses, takeoverNetwork } from '../../bench/network.js';
+import { SimulatorLab } from '../../../../drivers/simulator/lab.js';
+import type { Action } from '../../../../src/core/action.js';
+import type { Input, Ms } from '../../../../src/core/input.js';
+import type * as NodeFile from '../../../../src/core/node.js';
+import type { NodeOptions } from '../../../../src/core/node.js';
+import { floatingAddresses, takeoverNetwork } from '../../../bench/network.js';
 
 const watch = vi.hoisted(() => ({ looks: 0, byKind: new Map<string, { inputs: number; looks: number }>() }));
 
-vi.mock('../../../src/node.js', async (original) => {
+vi.mock('../../../../src/core/node.js', async (original) => {
   const { Node } = await original<typeof NodeFile>();
   const views = new WeakMap<object, object>();
 
-  /** The same data, but each look at a part of it is counted. */
+  /** Wraps the data in a proxy that counts every property read. */
   const counted = <T>(data: T): T => {
     if (typeof data !== 'object' || data === null || ArrayBuffer.isView(data)) return data;
     const known = views.get(data);
@@ -51,14 +51,17 @@ vi.mock('../../../src/node.js', async (original) => {
   return { Node: Counted };
 });
 
-/** Looks at the state while the holder of so many addresses loses its power and another one takes them over, by kind of input. */
+/**
+ * Counts the state reads, by kind of input, while the active node with that many addresses loses power and another node
+ * takes over.
+ */
 async function costOf(addresses: number): Promise<Map<string, { inputs: number; looks: number }>> {
   const lab = new SimulatorLab();
   try {
     const timing = { name: 'default', nodeTimeoutMs: 1000, cluster: 'default', keepalivedS: 1 };
     const network = takeoverNetwork(timing, addresses);
     network.topology.clients['client']!.probes = [];
-    // The other cards of a net hear what one of them announces.
+    // The standby NICs of a network also receive what one NIC announces.
     for (const nics of Object.values(network.topology.nodes)) nics['eth1'] = 'left';
     const nodes = network.cluster['nodes'] as Record<string, { public: object }>;
     for (const node of Object.values(nodes)) node.public = { ...node.public, standby: ['eth1'] };
@@ -67,11 +70,11 @@ async function costOf(addresses: number): Promise<Map<string, { inputs: number; 
     lab.begin();
     await lab.runUntil(6000);
     const last = floatingAddresses(addresses).at(-1)!;
-    expect(lab.holder(last)).toBe('alpha');
+    expect(lab.currentOwner(last)).toBe('alpha');
     watch.byKind = new Map();
-    await lab.inflict({ fault: 'power-off', node: 'alpha' });
+    await lab.injectFault({ fault: 'power-off', node: 'alpha' });
     await lab.runUntil(12_000);
-    expect(lab.holder(last)).toBe('beta');
+    expect(lab.currentOwner(last)).toBe('beta');
     return watch.byKind;
   } finally {
     watch.byKind = new Map();
@@ -79,12 +82,13 @@ async function costOf(addresses: number): Promise<Map<string, { inputs: number; 
   }
 }
 
-test('a takeover of ten times as many addresses costs ten times as much', { timeout: 300_000 }, async () => {
+test('the cost of a failover grows at most linearly with the number of addresses', { timeout: 300_000 }, async () => {
   const [few, many] = [await costOf(20), await costOf(200)];
   const grown: Record<string, number> = {};
   for (const [kind, { inputs, looks }] of many) {
     const before = few.get(kind)!;
-    // A NIC is looked at while its addresses are added one by one: there each look is to cost no more than they are.
+    // A NIC is observed repeatedly while its addresses are added one by one, so here the cost of each observation must
+    // grow at most linearly.
     const factor = kind === 'host-observed' ? looks / inputs / (before.looks / before.inputs) : looks / before.looks;
     grown[kind] = Math.round(factor * 10) / 10;
   }

@@ -1,20 +1,20 @@
 import { describe, expect, it } from 'vitest';
-import { macvlanName } from '../../../src/frame/macvlan.js';
-import type { NicObservation } from '../../../src/input.js';
-import type { HealthReason, NicHealth } from '../../../src/status.js';
-import { isSilentElsewhere } from '../../../src/takeover/mac/macvlan.js';
-import type { Context } from '../../../src/takeover/context.js';
-import { FloatingStand, packageOf, V4 } from '../floating/floating-stand.js';
+import { macvlanName } from '../../../../src/core/wire/macvlan.js';
+import type { NicObservation } from '../../../../src/core/input.js';
+import type { HealthReason, NicHealth } from '../../../../src/core/status.js';
+import { isMacUnusedOnOtherNics } from '../../../../src/core/takeover/mac/macvlan.js';
+import type { TakeoverContext } from '../../../../src/core/takeover/context.js';
+import { FloatingBench, packageWithAddresses, FLOATING_V4 } from '../floating/floating-bench.js';
 
 const MAC = '02:00:5e:00:01:10';
 
-const HELD = { family: 4, local: V4, prefixLength: 32, scope: 0, flags: 0 } as const;
+const HELD = { family: 4, local: FLOATING_V4, prefixLength: 32, scope: 0, flags: 0 } as const;
 
-/** The address lies on its macvlan over eth0. */
-function standing(): { stand: FloatingStand; macvlan: string; host: Record<string, NicObservation> } {
-  const web = packageOf('web', V4);
+/** Returns a bench in which the address is configured on its macvlan on top of eth0. */
+function benchWithMacvlan(): { stand: FloatingBench; macvlan: string; host: Record<string, NicObservation> } {
+  const web = packageWithAddresses('web', FLOATING_V4);
   for (const resource of web.resources) Object.assign(resource, { mac: MAC });
-  const stand = new FloatingStand({ packages: [web] });
+  const stand = new FloatingBench({ packages: [web] });
   stand.refuses = (step) => step.do === 'add-macvlan';
   stand.start();
   const macvlan = macvlanName('eth0', MAC);
@@ -31,44 +31,50 @@ function standing(): { stand: FloatingStand; macvlan: string; host: Record<strin
   return { stand, macvlan, host };
 }
 
-describe('S8: a MAC is tried on a NIC while no other one may speak under it', () => {
+describe('S8: a virtual MAC is tested on a NIC only while no other NIC can send with it', () => {
   it.each<[string, NicHealth, HealthReason | undefined, boolean]>([
-    ['has lost its carrier, which may be back before anybody sees it', 'down', 'carrier', false],
-    ['has it again, and the kernel does not say so yet', 'suspect', 'waiting', false],
-    ['is deaf', 'down', 'deaf', true],
-    ['is well', 'up', undefined, true],
-  ])('the NIC that has the address %s', (_, health, reason, carrier) => {
-    const { stand, macvlan, host } = standing();
-    stand.health('eth0', health, reason);
-    const { world, state } = stand;
-    host['eth0'] = { ...host['eth0']!, carrier };
-    const turn = { world, state, verdict: (nic: string) => stand.verdicts[nic]! } as unknown as Context;
-    expect(isSilentElsewhere(turn, MAC, macvlanName('eth1', MAC))).toBe(false);
-    host[macvlan] = { ...host[macvlan]!, addresses: [] };
-    expect(isSilentElsewhere(turn, MAC, macvlanName('eth1', MAC))).toBe(true);
-  });
+    ['has lost its carrier but may regain it unnoticed', 'down', 'carrier', false],
+    ['has regained its carrier before the kernel reports it', 'suspect', 'waiting', false],
+    ['receives no frames', 'down', 'deaf', true],
+    ['is healthy', 'up', undefined, true],
+  ])(
+    'a virtual MAC is not tested on another NIC until its address is removed from the old NIC, which %s',
+    (_, health, reason, carrier) => {
+      const { stand, macvlan, host } = benchWithMacvlan();
+      stand.health('eth0', health, reason);
+      const { world, state } = stand;
+      host['eth0'] = { ...host['eth0']!, carrier };
+      const turn = { world, state, verdict: (nic: string) => stand.verdicts[nic]! } as unknown as TakeoverContext;
+      expect(isMacUnusedOnOtherNics(turn, MAC, macvlanName('eth1', MAC))).toBe(false);
+      host[macvlan] = { ...host[macvlan]!, addresses: [] };
+      expect(isMacUnusedOnOtherNics(turn, MAC, macvlanName('eth1', MAC))).toBe(true);
+    },
+  );
 
   it.each<[HealthReason, 'first' | 'last']>([
     ['carrier', 'first'],
     ['deaf', 'last'],
-  ])('off a NIC that is down (%s) it goes %s in a local switch', (reason, when) => {
-    const { stand, macvlan } = standing();
-    stand.handsIdle = false;
-    stand.grant({ web: 5 });
-    stand.orders.length = 0;
-    stand.health('eth0', 'down', reason);
-    stand.wake();
-    const orders = stand.orders.filter((order) => !order.startsWith('gate'));
-    expect(orders.length).toBeGreaterThan(2);
-    expect(orders.at(when === 'first' ? 0 : -1)).toBe(`delete-address ${macvlan} ${V4}`);
-  });
+  ])(
+    "an interface failover removes a macvlan's address first if the NIC lost its carrier, and last if it only stopped receiving (%s: removed %s)",
+    (reason, when) => {
+      const { stand, macvlan } = benchWithMacvlan();
+      stand.handsIdle = false;
+      stand.grant({ web: 5 });
+      stand.orders.length = 0;
+      stand.health('eth0', 'down', reason);
+      stand.wake();
+      const orders = stand.orders.filter((order) => !order.startsWith('gate'));
+      expect(orders.length).toBeGreaterThan(2);
+      expect(orders.at(when === 'first' ? 0 : -1)).toBe(`delete-address ${macvlan} ${FLOATING_V4}`);
+    },
+  );
 });
 
 describe('a macvlan in use', () => {
-  const orders = (stand: FloatingStand): string[] => stand.orders.filter((order) => !order.startsWith('gate'));
+  const orders = (stand: FloatingBench): string[] => stand.orders.filter((order) => !order.startsWith('gate'));
 
-  it('is made anew where the name of its NIC has passed to another card', () => {
-    const { stand, macvlan, host } = standing();
+  it('a macvlan is recreated when the name of its parent NIC has passed to another device', () => {
+    const { stand, macvlan, host } = benchWithMacvlan();
     stand.handsIdle = false;
     stand.orders.length = 0;
     host[macvlan] = { ...host[macvlan]!, below: 'lan9', addresses: [] };
@@ -76,8 +82,8 @@ describe('a macvlan in use', () => {
     expect(orders(stand).slice(0, 2)).toEqual([`delete-macvlan ${macvlan} `, `add-macvlan ${macvlan} `]);
   });
 
-  it('is set up again at once if somebody sets it down', () => {
-    const { stand, macvlan, host } = standing();
+  it('a macvlan in use is brought up again at once if somebody sets it down', () => {
+    const { stand, macvlan, host } = benchWithMacvlan();
     stand.grant({ web: 5 });
     stand.pass(5000);
     stand.handsIdle = false;
@@ -90,14 +96,17 @@ describe('a macvlan in use', () => {
 });
 
 it.each<[string, string, boolean]>([
-  ['stays while that is gone through anew', MAC, true],
-  ['does not if that has another MAC', '02:00:5e:00:01:99', false],
-])('S13: an address that an earlier run left on its macvlan %s (seeds 208856, 209166)', (_, mac, stays) => {
-  const { stand, macvlan, host } = standing();
-  host[macvlan] = { ...host[macvlan]!, mac };
-  Object.assign(stand.state.floating.macvlans[macvlan]!, { settled: 0, change: 99 });
-  stand.handsIdle = false;
-  stand.orders.length = 0;
-  stand.grant({ web: 5 });
-  expect(!stand.orders.includes(`delete-address ${macvlan} ${V4}`)).toBe(stays);
-});
+  ['stays while the macvlan is reconfigured', MAC, true],
+  ['is removed if the macvlan has a different MAC', '02:00:5e:00:01:99', false],
+])(
+  'S13: after a restart, an address found on a macvlan is kept only if the MAC is right: it %s (seeds 208856, 209166)',
+  (_, mac, stays) => {
+    const { stand, macvlan, host } = benchWithMacvlan();
+    host[macvlan] = { ...host[macvlan]!, mac };
+    Object.assign(stand.state.floating.macvlans[macvlan]!, { settled: 0, change: 99 });
+    stand.handsIdle = false;
+    stand.orders.length = 0;
+    stand.grant({ web: 5 });
+    expect(!stand.orders.includes(`delete-address ${macvlan} ${FLOATING_V4}`)).toBe(stays);
+  },
+);

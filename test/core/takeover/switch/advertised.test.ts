@@ -1,70 +1,70 @@
 import { describe, expect, it } from 'vitest';
-import type { Route } from '../../../src/input.js';
-import { ordinaryKernel, Stand } from '../stand.js';
+import type { Route } from '../../../../src/core/input.js';
+import { makeTypicalKernel, TakeoverBench } from '../bench.js';
 
 const LEARNT: Route = {
   ...{ family: 6, destination: '::/0', gateway: 'fe80::fe', metric: 1024, table: 254, protocol: 9, scope: 0, type: 1 },
   ...{ tos: 0, nic: 'eth0', flags: 0, expiresS: 1800 },
 };
 
-/** The kernel has its default route of IPv6 from a router. */
-function learnt(): Stand {
-  const kernel = ordinaryKernel();
+/** Returns a bench whose kernel has learned its IPv6 default route from a router advertisement. */
+function learnt(): TakeoverBench {
+  const kernel = makeTypicalKernel();
   kernel.routes = [...kernel.routes.filter((x) => x.destination !== '::/0'), structuredClone(LEARNT)];
-  return new Stand(kernel).start();
+  return new TakeoverBench(kernel).start();
 }
 
-/** Where packets to elsewhere go, the first choice first. */
-function ways({ kernel }: Stand): string[] {
+/** Returns the IPv6 default routes, in order of preference. */
+function defaultRoutes({ kernel }: TakeoverBench): string[] {
   const all = kernel.routes.filter((x) => x.destination === '::/0').sort((a, b) => a.metric! - b.metric!);
   return all.map(({ nic, gateway, expiresS }) => `${gateway} ${nic} ${expiresS ?? 'for ever'}`);
 }
 
-describe('a route that the kernel learnt from a router', () => {
-  it('is copied to the standby, which learns none, and stays on the primary, which has it back', () => {
-    const stand = learnt();
-    stand.pass(10_000);
-    stand.carrier('eth0', false);
-    expect(ways(stand)).toEqual(['fe80::fe eth1 for ever', 'fe80::fe eth0 1800']);
-    stand.pass(2_000_000);
-    stand.kernel.routes = stand.kernel.routes.filter((x) => x.protocol !== 9);
-    stand.observe();
-    stand.give({ kind: 'stop-asked', how: 'restart' });
-    stand.start().pass(10_000);
-    expect(ways(stand)).toEqual(['fe80::fe eth1 for ever']);
-    stand.kernel.routes.push(structuredClone(LEARNT));
-    stand.carrier('eth0', true);
-    expect(ways(stand)).toEqual(['fe80::fe eth0 1800']);
-    expect(stand.state.ledger.routes.filter((x) => x.destination === '::/0')).toEqual([]);
-    expect(stand.events('mended', 'not-moved')).toEqual([]);
+describe('a route learned from router advertisements', () => {
+  it('a route learned from a router is copied to the standby NIC, which learns none, and the copy is removed on failback', () => {
+    const bench = learnt();
+    bench.pass(10_000);
+    bench.carrier('eth0', false);
+    expect(defaultRoutes(bench)).toEqual(['fe80::fe eth1 for ever', 'fe80::fe eth0 1800']);
+    bench.pass(2_000_000);
+    bench.kernel.routes = bench.kernel.routes.filter((x) => x.protocol !== 9);
+    bench.observe();
+    bench.handleInput({ kind: 'stop-asked', how: 'restart' });
+    bench.start().pass(10_000);
+    expect(defaultRoutes(bench)).toEqual(['fe80::fe eth1 for ever']);
+    bench.kernel.routes.push(structuredClone(LEARNT));
+    bench.carrier('eth0', true);
+    expect(defaultRoutes(bench)).toEqual(['fe80::fe eth0 1800']);
+    expect(bench.state.ledger.routes.filter((x) => x.destination === '::/0')).toEqual([]);
+    expect(bench.events('mended', 'not-moved')).toEqual([]);
   });
 
-  it('is defended on the standby, and left alone on a primary that learns it anew', () => {
-    const stand = learnt();
-    stand.carrier('eth0', false);
-    stand.kernel.nics['eth0']!.carrier = true;
-    stand.health('eth0', 'suspect', 'waiting');
-    stand.kernel.routes = stand.kernel.routes.filter((x) => x.destination !== '::/0' || x.nic !== 'eth1');
-    stand.observe();
-    stand.pass(10_000);
-    expect(ways(stand)).toEqual(['fe80::fe eth1 for ever', 'fe80::fe eth0 1800']);
-    expect(stand.events('mended')).toEqual(['mended removed-by-other']);
+  it('a copied router-advertised route is restored on the standby NIC, and the one that the primary NIC learns again is left alone', () => {
+    const bench = learnt();
+    bench.carrier('eth0', false);
+    bench.kernel.nics['eth0']!.carrier = true;
+    bench.health('eth0', 'suspect', 'waiting');
+    bench.kernel.routes = bench.kernel.routes.filter((x) => x.destination !== '::/0' || x.nic !== 'eth1');
+    bench.observe();
+    bench.pass(10_000);
+    expect(defaultRoutes(bench)).toEqual(['fe80::fe eth1 for ever', 'fe80::fe eth0 1800']);
+    expect(bench.events('mended')).toEqual(['mended removed-by-other']);
   });
 
-  it('is forgotten when the router is gone', () => {
-    const stand = learnt();
-    stand.kernel.routes = stand.kernel.routes.filter((x) => x.protocol !== 9);
-    stand.observe();
-    stand.pass(2000);
-    stand.carrier('eth0', false);
-    expect(ways(stand)).toEqual([]);
+  it('a route learned from a router is forgotten when the router disappears', () => {
+    const bench = learnt();
+    bench.kernel.routes = bench.kernel.routes.filter((x) => x.protocol !== 9);
+    bench.observe();
+    bench.pass(2000);
+    bench.carrier('eth0', false);
+    expect(defaultRoutes(bench)).toEqual([]);
   });
 
-  it('that the standby refuses holds up nothing', () => {
-    const stand = learnt();
-    stand.refuses = (step) => step.do === 'append-route' && step.route.destination === '::/0';
-    stand.carrier('eth0', false);
-    expect(stand.addresses('eth1')).toEqual(['10.77.0.1', '10.77.0.5', 'fd77::1']);
-    expect(stand.events('switch-failed')).toHaveLength(1);
+  it('an interface failover completes even if the standby refuses a route learned from a router', () => {
+    const bench = learnt();
+    bench.refuses = (step) => step.do === 'append-route' && step.route.destination === '::/0';
+    bench.carrier('eth0', false);
+    expect(bench.addresses('eth1')).toEqual(['10.77.0.1', '10.77.0.5', 'fd77::1']);
+    expect(bench.events('switch-failed')).toHaveLength(1);
   });
 });

@@ -1,23 +1,32 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import type { Route } from '../../../src/input.js';
-import { booked, emptyLedger, type Ledger } from '../../../src/takeover/ledger.js';
-import { planMove } from '../../../src/takeover/switch/plan.js';
-import { type Plan } from '../../../src/takeover/switch/plan-draft.js';
-import { fateOf, type Portfolio, readPortfolio } from '../../../src/takeover/portfolio.js';
-import { routeText } from '../../../src/takeover/identity.js';
-import { sortedJson } from '../../../src/takeover/identity.js';
-import { routeKey } from '../../../src/takeover/identity.js';
-import { routeOnNic } from '../../../src/takeover/identity.js';
-import { addressKey } from '../../../src/takeover/identity.js';
+import type { Route } from '../../../../src/core/input.js';
+import {
+  ownedResourcesAfterSteps,
+  emptyOwnedResources,
+  type OwnedResources,
+} from '../../../../src/core/takeover/owned-resources.js';
+import { planAddressMove } from '../../../../src/core/takeover/switch/plan.js';
+import { type KernelChangePlan } from '../../../../src/core/takeover/switch/plan-draft.js';
+import { routeHandlingOnFailover, type NicConfig, readNicConfig } from '../../../../src/core/takeover/nic-config.js';
+import { canonicalRouteText } from '../../../../src/core/takeover/identity.js';
+import { sortedJson } from '../../../../src/core/takeover/identity.js';
+import { routeKey } from '../../../../src/core/takeover/identity.js';
+import { routeOnNic } from '../../../../src/core/takeover/identity.js';
+import { addressKey } from '../../../../src/core/takeover/identity.js';
 import type { ModelKernel } from '../model-kernel.js';
-import { hosts } from '../portfolio.arbitrary.js';
+import { randomHosts } from '../nic-config.arbitrary.arbitrary.js';
 
 const HOME = 'eth0';
 
-function plan(kernel: ModelKernel, portfolio: Portfolio, target: string, ledger: Ledger = emptyLedger()): Plan {
+function plan(
+  kernel: ModelKernel,
+  portfolio: NicConfig,
+  target: string,
+  ledger: OwnedResources = emptyOwnedResources(),
+): KernelChangePlan {
   const seen = kernel.observeAll();
-  return planMove({
+  return planAddressMove({
     portfolio,
     home: HOME,
     target: seen[target]!,
@@ -29,19 +38,19 @@ function plan(kernel: ModelKernel, portfolio: Portfolio, target: string, ledger:
   });
 }
 
-function read(kernel: ModelKernel): Portfolio {
-  return readPortfolio(kernel.observe(HOME), HOME, 0);
+function read(kernel: ModelKernel): NicConfig {
+  return readNicConfig(kernel.observe(HOME), HOME, 0);
 }
 
-/** Routes that somebody made, in their order within each key, device aside. */
-function told(kernel: ModelKernel): Record<string, string[]> {
+/** Returns the routes that move in a failover, grouped by key and in order, with the device name normalized. */
+function movableRoutes(kernel: ModelKernel): Record<string, string[]> {
   const addresses = [...kernel.nics['eth0']!.addresses, ...kernel.nics['eth1']!.addresses];
-  const moved = kernel.routes.filter((route: Route) => fateOf(route, addresses) === 'moves');
+  const moved = kernel.routes.filter((route: Route) => routeHandlingOnFailover(route, addresses) === 'moves');
   const lines: Record<string, string[]> = {};
   for (const route of moved) {
-    // IPv6 asks those with a gateway and those without one separately.
+    // IPv6 looks up routes with a gateway and routes without one separately.
     const kind = route.family === 6 && route.gateway === undefined && !route.nextHops ? ' on-link' : '';
-    (lines[`${routeKey(route)}${kind}`] ??= []).push(routeText(routeOnNic(route, 'eth1', 'eth0')));
+    (lines[`${routeKey(route)}${kind}`] ??= []).push(canonicalRouteText(routeOnNic(route, 'eth1', 'eth0')));
   }
   return lines;
 }
@@ -50,7 +59,7 @@ function sorted(lines: Record<string, string[]>): Record<string, string[]> {
   return Object.fromEntries(Object.entries(lines).map(([key, list]) => [key, [...list].sort()]));
 }
 
-/** Is there a route of another NIC of that key? Ours then may come to stand behind it. */
+/** Returns the keys of a NIC's routes. A moved route may end up behind another NIC's route with the same key. */
 function keys(kernel: ModelKernel, nic: string): string[] {
   return kernel.routes.filter((route) => route.nic === nic && !route.nextHops).map(routeKey);
 }
@@ -59,8 +68,11 @@ function locals(kernel: ModelKernel, nic: string): string[] {
   return kernel.nics[nic]!.addresses.map(addressKey);
 }
 
-/** State, the order of addresses too, but not the order of routes of different keys, and not what was learnt of neighbours. */
-function essence(kernel: ModelKernel): unknown {
+/**
+ * Returns the kernel state including the order of addresses, but without the order of routes and without learned
+ * neighbor entries.
+ */
+function comparableState(kernel: ModelKernel): unknown {
   const nics = Object.values(kernel.nics).map((nic) => ({
     ...nic,
     addresses: nic.addresses.map((x) => sortedJson(x)),
@@ -69,13 +81,13 @@ function essence(kernel: ModelKernel): unknown {
       .map((x) => JSON.stringify(x))
       .sort(),
   }));
-  return { nics, routes: kernel.routes.map(routeText).sort() };
+  return { nics, routes: kernel.routes.map(canonicalRouteText).sort() };
 }
 
-describe('a plan on the model kernel', () => {
-  it('leaves the portfolio on the target alone, routes as before, foreign things untouched', () => {
+describe('an interface failover plan on the model kernel', () => {
+  it('a failover plan leaves the addresses only on the target, preserves the routes, and touches nothing unrelated', () => {
     fc.assert(
-      fc.property(hosts, (host) => {
+      fc.property(randomHosts, (host) => {
         const kernel = host.kernel.copy();
         const portfolio = read(kernel);
         const before = kernel.copy();
@@ -83,7 +95,7 @@ describe('a plan on the model kernel', () => {
         const wanted = portfolio.addresses.map(addressKey);
         expect(locals(kernel, 'eth0').filter((key) => wanted.includes(key))).toEqual([]);
         expect(locals(kernel, 'eth1')).toEqual(expect.arrayContaining(wanted));
-        expect(sorted(told(kernel))).toEqual(sorted(told(before)));
+        expect(sorted(movableRoutes(kernel))).toEqual(sorted(movableRoutes(before)));
         expect(kernel.nics['mgmt0']).toEqual(before.nics['mgmt0']);
         expect(kernel.routes.filter((x) => x.nic === 'mgmt0')).toEqual(before.routes.filter((x) => x.nic === 'mgmt0'));
         for (const foreign of before.nics['eth1']!.addresses) {
@@ -94,15 +106,15 @@ describe('a plan on the model kernel', () => {
     );
   });
 
-  it('keeps the order of routes of one key, unless another NIC has one of that key', () => {
+  it('a failover plan keeps the order of routes with the same key, unless another NIC has a route with that key', () => {
     fc.assert(
-      fc.property(hosts, (host) => {
+      fc.property(randomHosts, (host) => {
         const kernel = host.kernel.copy();
         const portfolio = read(kernel);
-        const before = told(kernel);
+        const before = movableRoutes(kernel);
         const shared = keys(kernel, 'mgmt0');
         for (const step of plan(kernel, portfolio, 'eth1').steps) kernel.apply(step);
-        for (const [key, lines] of Object.entries(told(kernel))) {
+        for (const [key, lines] of Object.entries(movableRoutes(kernel))) {
           if (!shared.includes(key)) expect(lines).toEqual(before[key]);
         }
       }),
@@ -110,9 +122,9 @@ describe('a plan on the model kernel', () => {
     );
   });
 
-  it('leaves nothing to do behind it', () => {
+  it('planning again after a failover plan was applied yields no steps', () => {
     fc.assert(
-      fc.property(hosts, (host) => {
+      fc.property(randomHosts, (host) => {
         const kernel = host.kernel.copy();
         const portfolio = read(kernel);
         for (const step of plan(kernel, portfolio, 'eth1').steps) kernel.apply(step);
@@ -122,9 +134,9 @@ describe('a plan on the model kernel', () => {
     );
   });
 
-  it('stopped at any step and made anew ends in the same state', () => {
+  it('a failover plan that is interrupted at any step and planned again reaches the same final state', () => {
     fc.assert(
-      fc.property(hosts, fc.nat(60), (host, stop) => {
+      fc.property(randomHosts, fc.nat(60), (host, stop) => {
         const kernel = host.kernel.copy();
         const portfolio = read(kernel);
         const whole = kernel.copy();
@@ -132,25 +144,25 @@ describe('a plan on the model kernel', () => {
         for (const step of steps) whole.apply(step);
         for (const step of steps.slice(0, stop % (steps.length + 1))) kernel.apply(step);
         for (const step of plan(kernel, portfolio, 'eth1').steps) kernel.apply(step);
-        expect(essence(kernel)).toEqual(essence(whole));
-        expect(sorted(told(kernel))).toEqual(sorted(told(whole)));
+        expect(comparableState(kernel)).toEqual(comparableState(whole));
+        expect(sorted(movableRoutes(kernel))).toEqual(sorted(movableRoutes(whole)));
       }),
       { numRuns: 150 },
     );
   });
 
-  it('stopped at any step can be turned back', () => {
+  it('a failover plan that is interrupted at any step can be reversed by planning a move back', () => {
     fc.assert(
-      fc.property(hosts, fc.nat(60), (host, stop) => {
+      fc.property(randomHosts, fc.nat(60), (host, stop) => {
         const kernel = host.kernel.copy();
         const portfolio = read(kernel);
         const before = kernel.copy();
         const { steps } = plan(kernel, portfolio, 'eth1');
         const done = steps.slice(0, stop % (steps.length + 1));
         for (const step of done) kernel.apply(step);
-        const ledger = booked(emptyLedger(), steps, [HOME]);
+        const ledger = ownedResourcesAfterSteps(emptyOwnedResources(), steps, [HOME]);
         for (const step of plan(kernel, portfolio, HOME, ledger).steps) kernel.apply(step);
-        expect(sorted(told(kernel))).toEqual(sorted(told(before)));
+        expect(sorted(movableRoutes(kernel))).toEqual(sorted(movableRoutes(before)));
         expect(locals(kernel, 'eth0').sort()).toEqual(locals(before, 'eth0').sort());
         expect(locals(kernel, 'eth1')).toEqual(locals(before, 'eth1'));
         expect(kernel.nics['eth1']!.neighbours).toEqual(before.nics['eth1']!.neighbours);
@@ -159,25 +171,25 @@ describe('a plan on the model kernel', () => {
     );
   });
 
-  it('there and back again changes nothing at all', () => {
+  it('a failover followed by a failback restores the original state exactly', () => {
     fc.assert(
-      fc.property(hosts, (host) => {
+      fc.property(randomHosts, (host) => {
         const kernel = host.kernel.copy();
         const portfolio = read(kernel);
         const before = kernel.copy();
         const { steps } = plan(kernel, portfolio, 'eth1');
         for (const step of steps) kernel.apply(step);
-        const ledger = booked(emptyLedger(), steps, [HOME]);
+        const ledger = ownedResourcesAfterSteps(emptyOwnedResources(), steps, [HOME]);
         for (const step of plan(kernel, portfolio, HOME, ledger).steps) kernel.apply(step);
-        expect(essence(kernel)).toEqual(essence(before));
+        expect(comparableState(kernel)).toEqual(comparableState(before));
       }),
       { numRuns: 150 },
     );
   });
 
-  it('undone from any step restores what was there, flags of IPv6 detection aside', () => {
+  it('undoing a failover plan from any step restores the original state, except for the IPv6 DAD flags', () => {
     fc.assert(
-      fc.property(hosts, fc.nat(60), (host, stop) => {
+      fc.property(randomHosts, fc.nat(60), (host, stop) => {
         const kernel = host.kernel.copy();
         const portfolio = read(kernel);
         const before = kernel.copy();
@@ -188,7 +200,7 @@ describe('a plan on the model kernel', () => {
         for (const nic of [kernel, before].flatMap((x) => Object.values(x.nics))) {
           for (const address of nic.addresses) if (address.family === 6) address.flags &= ~0x02;
         }
-        expect(essence(kernel)).toEqual(essence(before));
+        expect(comparableState(kernel)).toEqual(comparableState(before));
       }),
       { numRuns: 150 },
     );

@@ -1,201 +1,208 @@
 import { describe, expect, it } from 'vitest';
-import type { Step } from '../../../src/action.js';
-import { Stand } from '../stand.js';
-import { PACKAGE_ROUTE } from '../../../src/input.js';
+import type { KernelNetworkChange } from '../../../../src/core/action.js';
+import { TakeoverBench } from '../bench.js';
+import { PACKAGE_ROUTE_PROTOCOL } from '../../../../src/core/input.js';
 
 const ALL = ['10.77.0.1', '10.77.0.5', 'fd77::1'];
 
-/** Another program does that, and the kernel tells of it. */
-function rival(stand: Stand, ...steps: Step[]): void {
-  for (const step of steps) stand.kernel.apply(step);
-  stand.observe();
+/** Applies the steps as another program would, and delivers the resulting host observation. */
+function changeExternally(bench: TakeoverBench, ...steps: KernelNetworkChange[]): void {
+  for (const step of steps) bench.kernel.apply(step);
+  bench.observe();
 }
 
-function address(stand: Stand, local: string, nic = 'eth0'): Step & { do: 'delete-address' } {
-  const found = stand.kernel.nics[nic]!.addresses.find((x) => x.local === local)!;
+function address(bench: TakeoverBench, local: string, nic = 'eth0'): KernelNetworkChange & { do: 'delete-address' } {
+  const found = bench.kernel.nics[nic]!.addresses.find((x) => x.local === local)!;
   return { do: 'delete-address', nic, address: found };
 }
 
-function routes(stand: Stand): string[] {
-  return stand.kernel.routes.map((x) => `${x.destination} ${x.gateway ?? ''} ${x.nic}`).sort();
+function routes(bench: TakeoverBench): string[] {
+  return bench.kernel.routes.map((x) => `${x.destination} ${x.gateway ?? ''} ${x.nic}`).sort();
 }
 
-describe('mending', () => {
-  it('puts an address of the cluster file back at once, with the routes that went along', () => {
-    const stand = new Stand().start();
-    const before = routes(stand);
-    rival(stand, address(stand, '10.77.0.1'));
-    expect(stand.addresses('eth0')).toContain('10.77.0.1');
-    expect(routes(stand)).toEqual(expect.arrayContaining(before.filter((x) => !x.startsWith('10.9'))));
-    expect(stand.events('mended', 'announced').slice(2)).toEqual([
+describe('repairing the interface configuration', () => {
+  it('a configured address that was removed is restored after 300 ms, along with the routes that were lost with it', () => {
+    const bench = new TakeoverBench().start();
+    const before = routes(bench);
+    changeExternally(bench, address(bench, '10.77.0.1'));
+    bench.pass(300);
+    expect(bench.addresses('eth0')).toContain('10.77.0.1');
+    expect(routes(bench)).toEqual(expect.arrayContaining(before.filter((x) => !x.startsWith('10.9'))));
+    expect(bench.events('mended', 'announced').slice(2)).toEqual([
       'mended removed-by-other',
       'announced removed-by-other',
     ]);
   });
 
-  it('lets the administrator remove a foreign address that was never moved', () => {
-    const stand = new Stand().start();
-    rival(stand, address(stand, '10.77.0.5'));
-    stand.pass(5000);
-    expect(stand.addresses('eth0')).toEqual(['10.77.0.1', 'fd77::1']);
-    expect(stand.events('mended')).toEqual([]);
-    stand.carrier('eth0', false);
-    expect(stand.addresses('eth1')).toEqual(['10.77.0.1', 'fd77::1']);
+  it('the administrator may remove an address that is not configured in baton and was never moved', () => {
+    const bench = new TakeoverBench().start();
+    changeExternally(bench, address(bench, '10.77.0.5'));
+    bench.pass(5000);
+    expect(bench.addresses('eth0')).toEqual(['10.77.0.1', 'fd77::1']);
+    expect(bench.events('mended')).toEqual([]);
+    bench.carrier('eth0', false);
+    expect(bench.addresses('eth1')).toEqual(['10.77.0.1', 'fd77::1']);
   });
 
-  it('moves the route of a package, and does not put it back when it is halted', () => {
-    const stand = new Stand().start();
-    const nics = () => stand.kernel.routes.filter(({ protocol }) => protocol === PACKAGE_ROUTE).map(({ nic }) => nic);
-    const usual = stand.kernel.routes.find(({ destination }) => destination === '0.0.0.0/0')!;
-    stand.kernel.routes.push({ ...usual, destination: '10.99.0.0/16', protocol: PACKAGE_ROUTE });
-    stand.observe();
-    stand.carrier('eth0', false);
-    stand.pass(1000);
+  it('the route of a package moves in an interface failover, and is not restored after the package stops', () => {
+    const bench = new TakeoverBench().start();
+    const nics = () =>
+      bench.kernel.routes.filter(({ protocol }) => protocol === PACKAGE_ROUTE_PROTOCOL).map(({ nic }) => nic);
+    const usual = bench.kernel.routes.find(({ destination }) => destination === '0.0.0.0/0')!;
+    bench.kernel.routes.push({ ...usual, destination: '10.99.0.0/16', protocol: PACKAGE_ROUTE_PROTOCOL });
+    bench.observe();
+    bench.carrier('eth0', false);
+    bench.pass(1000);
     expect(nics()).toEqual(['eth1']);
-    stand.kernel.routes = stand.kernel.routes.filter(({ protocol }) => protocol !== PACKAGE_ROUTE);
-    stand.observe();
-    stand.pass(5000);
+    bench.kernel.routes = bench.kernel.routes.filter(({ protocol }) => protocol !== PACKAGE_ROUTE_PROTOCOL);
+    bench.observe();
+    bench.pass(5000);
     expect(nics()).toEqual([]);
   });
 
-  it('defends a foreign address once it is moved', () => {
-    const stand = new Stand().start();
-    stand.carrier('eth0', false);
-    rival(stand, address(stand, '10.77.0.5', 'eth1'));
-    expect(stand.addresses('eth1')).toEqual(ALL);
+  it('an address that is not configured in baton is restored if it is removed after being moved to a standby', () => {
+    const bench = new TakeoverBench().start();
+    bench.carrier('eth0', false);
+    changeExternally(bench, address(bench, '10.77.0.5', 'eth1'));
+    expect(bench.addresses('eth1')).toEqual(ALL);
   });
 
-  it('takes off what a network manager puts back on the old NIC when its cable is back', () => {
-    const stand = new Stand().start();
-    const taken = [address(stand, '10.77.0.1'), address(stand, 'fd77::1')];
-    const gateway = stand.kernel.routes.find((x) => x.destination === '0.0.0.0/0')!;
-    stand.carrier('eth0', false);
-    const moved = routes(stand);
-    stand.kernel.nics['eth0']!.carrier = true;
-    stand.health('eth0', 'suspect', 'waiting');
-    rival(stand, ...taken.map((x): Step => ({ ...x, do: 'add-address' })), { do: 'replace-route', route: gateway });
-    expect(stand.addresses('eth0')).toEqual([]);
-    expect(stand.addresses('eth1')).toEqual(ALL);
-    expect(routes(stand)).toEqual(moved);
-    expect(stand.events('mended')).toEqual(['mended put-back-by-other']);
+  it('addresses and routes that a network manager re-adds to the old NIC when its cable returns are removed', () => {
+    const bench = new TakeoverBench().start();
+    const taken = [address(bench, '10.77.0.1'), address(bench, 'fd77::1')];
+    const gateway = bench.kernel.routes.find((x) => x.destination === '0.0.0.0/0')!;
+    bench.carrier('eth0', false);
+    const moved = routes(bench);
+    bench.kernel.nics['eth0']!.carrier = true;
+    bench.health('eth0', 'suspect', 'waiting');
+    changeExternally(bench, ...taken.map((x): KernelNetworkChange => ({ ...x, do: 'add-address' })), {
+      do: 'replace-route',
+      route: gateway,
+    });
+    expect(bench.addresses('eth0')).toEqual([]);
+    expect(bench.addresses('eth1')).toEqual(ALL);
+    expect(routes(bench)).toEqual(moved);
+    expect(bench.events('mended')).toEqual(['mended put-back-by-other']);
   });
 
-  it('plans from the last good state when a manager strips the NIC before the loss is known', () => {
-    const stand = new Stand().start();
-    const before = routes(stand).map((x) => x.replace('eth0', 'eth1'));
-    stand.kernel.nics['eth0']!.carrier = false;
-    rival(stand, address(stand, '10.77.0.5'), address(stand, '10.77.0.1'), address(stand, 'fd77::1'));
-    stand.health('eth0', 'down', 'carrier');
-    stand.pass(3);
-    stand.give({ kind: 'woke' });
-    expect(stand.addresses('eth1')).toEqual(ALL);
-    expect(routes(stand)).toEqual(expect.arrayContaining(before.filter((x) => !x.startsWith('fe80'))));
+  it('interface failover uses the last good configuration if a network manager strips the NIC before its failure is detected', () => {
+    const bench = new TakeoverBench().start();
+    const before = routes(bench).map((x) => x.replace('eth0', 'eth1'));
+    bench.kernel.nics['eth0']!.carrier = false;
+    changeExternally(bench, address(bench, '10.77.0.5'), address(bench, '10.77.0.1'), address(bench, 'fd77::1'));
+    bench.health('eth0', 'down', 'carrier');
+    bench.pass(3);
+    bench.handleInput({ kind: 'woke' });
+    expect(bench.addresses('eth1')).toEqual(ALL);
+    expect(routes(bench)).toEqual(expect.arrayContaining(before.filter((x) => !x.startsWith('fe80'))));
   });
 
-  it('against a rival: three times at once, then an alarm and ever longer pauses', () => {
-    const stand = new Stand().start();
+  it('an address that a competing network manager keeps removing is restored three times without back-off, then with an alarm and growing delays', () => {
+    const bench = new TakeoverBench().start();
     const at: number[] = [];
     for (let i = 0; i < 200; i++) {
-      if (stand.addresses('eth0').includes('10.77.0.1')) {
-        rival(stand, address(stand, '10.77.0.1'));
-        if (stand.addresses('eth0').includes('10.77.0.1')) at.push(stand.now - 10_000);
-      }
-      const { length } = stand.events('mended');
-      stand.pass(100);
-      if (stand.events('mended').length > length) at.push(stand.now - 10_000);
+      if (bench.addresses('eth0').includes('fd77::1')) changeExternally(bench, address(bench, 'fd77::1'));
+      const { length } = bench.events('mended');
+      bench.pass(100);
+      if (bench.events('mended').length > length) at.push(bench.now - 10_000);
     }
-    expect(at.slice(0, 3)).toEqual([0, 100, 200].map((x) => expect.closeTo(x, -2) as number));
+    expect(at.slice(0, 3)).toEqual([300, 600, 900].map((x) => expect.closeTo(x, -2) as number));
     expect(at.length).toBeLessThan(9);
-    expect(Object.values(stand.state.alarms).map((x) => x.what)).toEqual(['rival-manager']);
+    expect(Object.values(bench.state.alarms).map((x) => x.what)).toEqual(['rival-manager']);
   });
 
-  it('forgets the rival after a quiet time', () => {
-    const stand = new Stand().start();
-    for (let i = 0; i < 3; i++) rival(stand, address(stand, '10.77.0.1'));
-    expect(Object.values(stand.state.alarms).map((x) => x.what)).toEqual(['rival-manager']);
-    stand.pass(120_000);
-    expect(stand.state.alarms).toEqual({});
-    rival(stand, address(stand, '10.77.0.1'));
-    expect(stand.addresses('eth0')).toContain('10.77.0.1');
+  it('the alarm and back-off for a competing network manager are reset after a quiet period', () => {
+    const bench = new TakeoverBench().start();
+    for (let i = 0; i < 3; i++) {
+      changeExternally(bench, address(bench, '10.77.0.1'));
+      bench.pass(300);
+    }
+    expect(Object.values(bench.state.alarms).map((x) => x.what)).toEqual(['rival-manager']);
+    bench.pass(120_000);
+    expect(bench.state.alarms).toEqual({});
+    changeExternally(bench, address(bench, '10.77.0.1'));
+    bench.pass(300);
+    expect(bench.addresses('eth0')).toContain('10.77.0.1');
   });
 
-  it('does not put addresses on a NIC without carrier', () => {
-    const stand = new Stand().start();
-    stand.kernel.nics['eth1']!.carrier = false;
-    stand.health('eth1', 'down', 'carrier');
-    stand.carrier('eth0', false);
-    rival(stand, address(stand, '10.77.0.1'));
-    stand.pass(10_000);
-    expect(stand.addresses('eth0')).not.toContain('10.77.0.1');
-    stand.carrier('eth0', true);
-    expect(stand.addresses('eth0')).toContain('10.77.0.1');
+  it('addresses are not restored on a NIC without carrier', () => {
+    const bench = new TakeoverBench().start();
+    bench.kernel.nics['eth1']!.carrier = false;
+    bench.health('eth1', 'down', 'carrier');
+    bench.carrier('eth0', false);
+    changeExternally(bench, address(bench, '10.77.0.1'));
+    bench.pass(10_000);
+    expect(bench.addresses('eth0')).not.toContain('10.77.0.1');
+    bench.carrier('eth0', true);
+    bench.pass(3000);
+    expect(bench.addresses('eth0')).toContain('10.77.0.1');
   });
 });
 
-describe('learning', () => {
-  it('adopts what is new at once', () => {
-    const stand = new Stand().start();
-    rival(stand, {
+describe('learning the interface configuration', () => {
+  it('a newly added address is learned at once and moves in the next interface failover', () => {
+    const bench = new TakeoverBench().start();
+    changeExternally(bench, {
       do: 'add-address',
       nic: 'eth0',
       address: { family: 4, local: '10.77.0.9', prefixLength: 24, scope: 0, flags: 0 },
     });
-    stand.carrier('eth0', false);
-    expect(stand.addresses('eth1')).toContain('10.77.0.9');
+    bench.carrier('eth0', false);
+    expect(bench.addresses('eth1')).toContain('10.77.0.9');
   });
 
-  it('adopts a removed route after the settle time, not before', () => {
-    const early = new Stand().start();
+  it('a route that somebody removed is forgotten only after it has stayed absent for a settling period', () => {
+    const early = new TakeoverBench().start();
     const route = early.kernel.routes.find((x) => x.destination === '10.9.0.0/16')!;
-    rival(early, { do: 'delete-route', route });
+    changeExternally(early, { do: 'delete-route', route });
     early.pass(900);
     early.carrier('eth0', false);
     expect(routes(early)).toContain('10.9.0.0/16 10.77.0.9 eth1');
-    const late = new Stand().start();
-    rival(late, { do: 'delete-route', route });
+    const late = new TakeoverBench().start();
+    changeExternally(late, { do: 'delete-route', route });
     late.pass(1100);
     late.carrier('eth0', false);
     expect(routes(late).join()).not.toContain('10.9.0.0/16');
   });
 
-  it('does not count the settle time through a suspicion', () => {
-    const stand = new Stand().start();
-    const route = stand.kernel.routes.find((x) => x.destination === '10.9.0.0/16')!;
-    rival(stand, { do: 'delete-route', route });
-    stand.pass(500);
-    stand.health('eth0', 'suspect', 'missed');
-    stand.give({ kind: 'woke' });
-    stand.pass(5000);
-    stand.health('eth0', 'down', 'silent');
-    stand.give({ kind: 'woke' });
-    expect(routes(stand)).toContain('10.9.0.0/16 10.77.0.9 eth1');
+  it('the settling period after which a removed route is forgotten does not run while the NIC is suspected of failing', () => {
+    const bench = new TakeoverBench().start();
+    const route = bench.kernel.routes.find((x) => x.destination === '10.9.0.0/16')!;
+    changeExternally(bench, { do: 'delete-route', route });
+    bench.pass(500);
+    bench.health('eth0', 'suspect', 'missed');
+    bench.handleInput({ kind: 'woke' });
+    bench.pass(5000);
+    bench.health('eth0', 'down', 'silent');
+    bench.handleInput({ kind: 'woke' });
+    expect(routes(bench)).toContain('10.9.0.0/16 10.77.0.9 eth1');
   });
 
-  it('names what does not move: routes of routing daemons, nexthop objects, devices on top', () => {
-    const stand = new Stand();
+  it('routes of routing daemons, nexthop objects and stacked devices are logged as not moved', () => {
+    const bench = new TakeoverBench();
     const common = { family: 4 as const, table: 254, scope: 253, type: 1, tos: 0, nic: 'eth0', flags: 0 };
-    stand.kernel.apply({ do: 'append-route', route: { ...common, destination: '10.20.0.0/16', protocol: 12 } });
-    stand.kernel.apply({
+    bench.kernel.apply({ do: 'append-route', route: { ...common, destination: '10.20.0.0/16', protocol: 12 } });
+    bench.kernel.apply({
       do: 'append-route',
       route: { ...common, destination: '10.21.0.0/16', protocol: 4, nextHopId: 7 },
     });
-    stand.kernel.nics['eth0']!.children.push('eth0.100');
-    stand.start();
-    expect(stand.journal.find((x) => x.event === 'not-moved')?.evidence).toEqual({
+    bench.kernel.nics['eth0']!.children.push('eth0.100');
+    bench.start();
+    expect(bench.journal.find((x) => x.event === 'not-moved')?.evidence).toEqual({
       what: [
         'device eth0.100 on top of it',
         'route 10.20.0.0/16 (routing daemon (bird))',
         'route 10.21.0.0/16 (nexthop object)',
       ],
     });
-    stand.carrier('eth0', false);
-    expect(stand.done.filter((x) => 'route' in x && /^10\.2[01]/.test(x.route.destination))).toEqual([]);
+    bench.carrier('eth0', false);
+    expect(bench.done.filter((x) => 'route' in x && /^10\.2[01]/.test(x.route.destination))).toEqual([]);
   });
 
-  it('names a few of many routes that do not move, and not again when only their number changes', () => {
-    const stand = new Stand();
+  it('only a few of many unmovable routes are logged, and not again when only their number changes', () => {
+    const bench = new TakeoverBench();
     const learn = (i: number): void =>
-      stand.kernel.apply({
+      bench.kernel.apply({
         do: 'append-route',
         route: {
           ...{ family: 4, table: 254, scope: 253, type: 1, tos: 0, nic: 'eth0', flags: 0 },
@@ -203,16 +210,16 @@ describe('learning', () => {
         },
       });
     for (let i = 0; i < 100; i++) learn(i);
-    stand.start();
+    bench.start();
     learn(100);
-    stand.observe();
-    const told = stand.journal.filter((x) => x.event === 'not-moved').map((x) => x.evidence?.['what']);
+    bench.observe();
+    const logged = bench.journal.filter((x) => x.event === 'not-moved').map((x) => x.evidence?.['what']);
     const named = [0, 1, 2, 3, 4].map((i) => `10.20.${i}.0/24`).join(', ');
-    expect(told).toEqual([[`route ${named} and 95 more (routing daemon (bird))`]]);
+    expect(logged).toEqual([[`route ${named} and 95 more (routing daemon (bird))`]]);
   });
 
-  it('moves lifetimes minus the time that has passed, and nothing that ran out', () => {
-    const stand = new Stand();
+  it('addresses move with their remaining lifetime, and expired addresses do not move', () => {
+    const bench = new TakeoverBench();
     const dynamic = {
       family: 6 as const,
       local: 'fd77::dd',
@@ -222,18 +229,18 @@ describe('learning', () => {
       validS: 100,
       preferredS: 50,
     };
-    stand.kernel.apply({ do: 'add-address', nic: 'eth0', address: dynamic });
-    stand.kernel.apply({
+    bench.kernel.apply({ do: 'add-address', nic: 'eth0', address: dynamic });
+    bench.kernel.apply({
       do: 'add-address',
       nic: 'eth0',
       address: { ...dynamic, local: 'fd77::de', validS: 20, preferredS: 10 },
     });
-    stand.start();
-    stand.pass(30_000);
-    stand.idle = false;
-    stand.health('eth0', 'down', 'silent');
-    stand.give({ kind: 'woke' });
-    const added = stand.waiting[0]!.steps.filter((x) => x.do === 'add-address' && x.nic === 'eth1');
+    bench.start();
+    bench.pass(30_000);
+    bench.idle = false;
+    bench.health('eth0', 'down', 'silent');
+    bench.handleInput({ kind: 'woke' });
+    const added = bench.waiting[0]!.steps.filter((x) => x.do === 'add-address' && x.nic === 'eth1');
     expect(
       added.map((x) => x.do === 'add-address' && [x.address.local, x.address.validS, x.address.preferredS]),
     ).toEqual(expect.arrayContaining([['fd77::dd', 70, 20]]));

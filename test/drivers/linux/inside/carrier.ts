@@ -1,30 +1,33 @@
-/** What carrier.test.ts has done inside a namespace. */
+/** Test cases that carrier-kernel.test.ts runs inside a network namespace. */
 import { readFileSync } from 'node:fs';
-import { Carrier } from '../../../../drivers/linux/carrier.js';
+import { CarrierPoller } from '../../../../drivers/linux/carrier.js';
 import { CounterReader } from '../../../../drivers/linux/counters.js';
-import { Nics } from '../../../../drivers/linux/nics.js';
-import { indexOf, ip, sleep, until } from './kernel.js';
+import { NicRegistry } from '../../../../drivers/linux/nics.js';
+import { readIfindex, ip, sleep, until } from './kernel.js';
 
-type Told = [nic: string, state: string];
+type CarrierReport = [nic: string, state: string];
 
-/** Runs `story` while the carriers of the NICs are polled each 5 ms; all that was told. */
+/** Runs `scenario` while the carriers of the NICs are polled every 5 ms, and returns all reported states. */
 async function polled(
   nics: string[],
-  story: (last: (nic: string) => string | undefined) => Promise<void>,
+  scenario: (last: (nic: string) => string | undefined) => Promise<void>,
   quickNicsMax?: number,
-): Promise<Told[]> {
-  const told: Told[] = [];
-  const table = new Nics(nics);
-  const carrier = new Carrier(table, (nic, state) => told.push([nic, state]), quickNicsMax);
-  carrier.hint(nics);
+): Promise<CarrierReport[]> {
+  const told: CarrierReport[] = [];
+  const table = new NicRegistry(nics);
+  const carrier = new CarrierPoller(table, (nic, state) => told.push([nic, state]), quickNicsMax);
+  carrier.checkNow(nics);
   const beat = setInterval(() => carrier.poll(), 5);
-  await story((nic) => told.findLast(([of]) => of === nic)?.[1]);
+  await scenario((nic) => told.findLast(([of]) => of === nic)?.[1]);
   clearInterval(beat);
   carrier.close();
   return told;
 }
 
-/** Takes the carrier of `nic` away and gives it back, some times; `peer` is a line for `ip link set`. */
+/**
+ * Drops and restores the carrier of `nic` several times. `inPeer` is the start of the `ip link set` command for its
+ * veth peer.
+ */
 export async function flaps(nic: string, inPeer: string, times: number) {
   let held = 0;
   const told = await polled([nic], async (last) => {
@@ -40,18 +43,21 @@ export async function flaps(nic: string, inPeer: string, times: number) {
   return {
     told,
     held,
-    kind: Number(readFileSync(`/sys/class/net/${nic}/iflink`, 'utf8')) === indexOf(nic) ? 'physical' : 'plain',
+    kind: Number(readFileSync(`/sys/class/net/${nic}/iflink`, 'utf8')) === readIfindex(nic) ? 'physical' : 'plain',
   };
 }
 
-/** First told state of a NIC without carrier, and of one that is not there. */
+/** Returns the first reported state of a NIC without carrier and of a NIC that does not exist. */
 export async function beginnings(down: string, missing: string) {
   return polled([down, missing], async (last) => {
     await until(() => last(down) !== undefined && last(missing) !== undefined);
   });
 }
 
-/** Two NICs lose their carriers while each poll reads one of three: what is told, the missing one aside. */
+/**
+ * Two NICs lose and regain their carriers while each poll reads only one of three NICs. Returns the reports, except for
+ * the missing NIC.
+ */
 export async function inParts(one: string, other: string, inPeers: [string, string]) {
   const told = await polled(
     [one, 'nosuch', other],
@@ -68,7 +74,7 @@ export async function inParts(one: string, other: string, inPeers: [string, stri
   return told.filter(([nic]) => nic !== 'nosuch').sort();
 }
 
-/** Set down and up, renamed there and back, deleted and made again under the same name. */
+/** Sets the NIC down and up, renames it and renames it back, then deletes it and recreates it under the same name. */
 export async function lives(nic: string, create: string) {
   return polled([nic], async (last) => {
     const reach = async (state: string, line: string): Promise<void> => {
@@ -89,7 +95,10 @@ export async function lives(nic: string, create: string) {
   });
 }
 
-/** A bridge is born with carrier and loses it to its first port, which is down: before that, nothing was ever counted. */
+/**
+ * A new bridge has carrier and loses it when its first port, which is down, is added. Until then, its carrier change
+ * counters are zero.
+ */
 export async function neverCounted(port: string) {
   ip(`link set ${port} down`);
   return polled(['bridge0'], async (last) => {
@@ -107,9 +116,9 @@ export async function neverCounted(port: string) {
   });
 }
 
-/** Counters before and after ten pings over the pair, then without the NIC. */
+/** Reads the packet counters before and after ten pings over the veth pair, and again after the NIC is deleted. */
 export async function counters(nic: string, target: string) {
-  const table = new Nics([nic, 'nosuch']);
+  const table = new NicRegistry([nic, 'nosuch']);
   const reader = new CounterReader(table);
   table.refresh();
   const linkLocal = (of: string): number => (of === nic ? 7 : 0);

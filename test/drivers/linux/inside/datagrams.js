@@ -1,9 +1,10 @@
 /**
- * `datagrams.js ROLE ARGUMENT`, led by the parent's messages. Plain JavaScript, so that it starts at once.
+ * `datagrams.js ROLE ARGUMENT` is a UDP client or server that the parent controls by IPC messages. It is plain
+ * JavaScript so that it starts quickly.
  *
- *   echo ["10.0.0.1", ...]  answers UDP datagrams from the address that they came to
- *   pour ["10.0.0.1", ...]  answers one with many, one each millisecond, without end
- *   ask "10.0.0.1"          sends one each millisecond; asked by the parent, tells when those were sent that were answered
+ *   echo ["10.0.0.1", ...]  replies to each datagram from the address at which it arrived
+ *   pour ["10.0.0.1", ...]  replies to the first datagram with an endless stream, one per millisecond
+ *   ask "10.0.0.1"          sends one per millisecond; on request, reports the send times of the answered ones
  */
 import { Buffer } from 'node:buffer';
 import { createSocket } from 'node:dgram';
@@ -13,7 +14,7 @@ import { setInterval } from 'node:timers';
 const PORT = 7007;
 const monotonicMs = () => Number(process.hrtime.bigint()) / 1e6;
 const ready = () => process.send({ kind: 'ready' });
-// What a closed gate refuses is no failure of the one who sends.
+// Socket errors are ignored, because a send that a closed gate rejects is not a failure of the sender.
 const open = (address) => createSocket(isIPv4(address) ? 'udp4' : 'udp6').on('error', () => undefined);
 
 function echo(addresses) {

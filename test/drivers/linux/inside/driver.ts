@@ -1,15 +1,17 @@
-/** What driver.test.ts has done inside a namespace: a driver over eth0 ── eth1, with hands made of memory. */
-import type { Action } from '../../../../src/action.js';
-import { encodeEthernet } from '../../../../src/frame/ethernet.js';
-import type { Input, NicObservation } from '../../../../src/input.js';
+/**
+ * Test cases that driver.test.ts runs inside a network namespace. The driver uses the veth pair eth0 ── eth1 and an in-memory netlink worker.
+ */
+import type { Action } from '../../../../src/core/action.js';
+import { encodeEthernet } from '../../../../src/core/wire/ethernet.js';
+import type { Input, NicObservation } from '../../../../src/core/input.js';
 import type { ArbiterAction, ArbiterInput } from '../../../../drivers/arbiter/arbiter-port.js';
 import { LinuxDriver, type LinuxDriverOptions } from '../../../../drivers/linux/driver.js';
 import type { GateAction, GateInput } from '../../../../drivers/linux/gate-port.js';
 import type { ThreadPort } from '../../../../drivers/linux/thread-port.js';
-import type { HandsAction, HandsInput } from '../../../../drivers/linux/hands-port.js';
-import { ip, indexOf, sleep, until } from './kernel.js';
+import type { NetlinkWorkerAction, NetlinkWorkerInput } from '../../../../drivers/linux/netlink-worker-port.js';
+import { ip, readIfindex, sleep, until } from './kernel.js';
 
-const ofFrame = (number: number): Uint8Array =>
+const numberedFrame = (number: number): Uint8Array =>
   encodeEthernet({
     destination: 'ff:ff:ff:ff:ff:ff',
     source: '02:00:00:00:00:01',
@@ -34,11 +36,11 @@ class MemoryPort<A, I> implements ThreadPort<A, I> {
   }
 }
 
-/** Blocks the thread, as a long collection of garbage does. */
+/** Blocks the thread, as a long garbage collection pause does. */
 const block = (ms: number): void => void Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, ms);
 
 function open(pollMs = 100, more: Partial<LinuxDriverOptions> = {}) {
-  const hands = new MemoryPort<HandsAction, HandsInput>();
+  const hands = new MemoryPort<NetlinkWorkerAction, NetlinkWorkerInput>();
   const inputs: Input[] = [];
   const local: string[] = [];
   let during: ((input: Input) => void) | undefined;
@@ -62,7 +64,7 @@ function open(pollMs = 100, more: Partial<LinuxDriverOptions> = {}) {
 
 const kinds = (inputs: Input[]): string[] => inputs.map(({ kind }) => kind);
 
-/** What comes before and after `started`, and how many counters in about a second. */
+/** Returns the inputs delivered before and after `started`, and the number of counter readings in about one second. */
 export async function beginning() {
   const { driver, inputs, start } = open();
   driver.wakeAt(driver.now());
@@ -84,13 +86,15 @@ export async function beginning() {
   };
 }
 
-/** A thread that sleeps while frames arrive: what is said when it is back. */
+/** Blocks the thread while frames arrive, and returns the inputs delivered after it resumes. */
 export async function stall() {
   const { driver, inputs, start } = open();
   await start();
   await sleep(50);
   inputs.length = 0;
-  driver.perform([1, 2, 3].map((number): Action => ({ kind: 'send-frame', nic: 'eth0', bytes: ofFrame(number) })));
+  driver.perform(
+    [1, 2, 3].map((number): Action => ({ kind: 'send-frame', nic: 'eth0', bytes: numberedFrame(number) })),
+  );
   driver.wakeAt(driver.now() + 100);
   block(300);
   await until(() => kinds(inputs).includes('woke'));
@@ -104,7 +108,7 @@ export async function stall() {
   );
 }
 
-/** A thread that falls asleep in the middle of a turn in which a wake-up is due. */
+/** Blocks the thread in the middle of an event loop turn in which a wake-up is due. */
 export async function stallWithinTurn() {
   const { driver, inputs, start, during } = open();
   await start();
@@ -122,7 +126,7 @@ export async function stallWithinTurn() {
   return kinds(inputs).filter((kind) => kind === 'stalled' || kind === 'woke');
 }
 
-/** Where actions go, and that `exit` waits for the hands and is the last. */
+/** Records where each action is dispatched, to show that `exit` waits for the netlink worker and is performed last. */
 export async function performing() {
   const { driver, hands, local, inputs, start, during } = open();
   await start();
@@ -131,7 +135,7 @@ export async function performing() {
   during(() => {
     if (depth > 0) nested++;
     depth++;
-    // What a new observation brings about is told after this input, not within it.
+    // An observation that arrives while an input is being handled must be delivered after that input, not nested in it.
     if (inputs.length === 1) hands.say({ kind: 'host-observed', nics: [], missing: ['eth9'] });
     depth--;
   });
@@ -139,7 +143,7 @@ export async function performing() {
   hands.say({ kind: 'host-changed', id: 1, undone: false });
   driver.perform([
     { kind: 'change-host', id: 7, steps: [] },
-    { kind: 'send-frame', nic: 'eth0', bytes: ofFrame(9) },
+    { kind: 'send-frame', nic: 'eth0', bytes: numberedFrame(9) },
     { kind: 'persist', record: { switch: null } },
     { kind: 'journal', entry: { at: 0, event: 'node-stopping', cause: 'asked' } },
     { kind: 'exit', code: 0 },
@@ -158,7 +162,7 @@ export async function performing() {
   };
 }
 
-/** What membership and gate ask for: where it goes, what comes back, and that `exit` waits for the gate too. */
+/** Records how storage, arbiter and gate actions are dispatched and answered, and that `exit` also waits for the gate. */
 export async function voting(stateDir: string) {
   const gate = new MemoryPort<GateAction, GateInput>();
   const arbiter = new MemoryPort<ArbiterAction, ArbiterInput>();
@@ -184,7 +188,7 @@ export async function voting(stateDir: string) {
   return { first, came, posted: [...gate.posted, ...arbiter.posted], beforeGate, local };
 }
 
-/** A cluster without gate, arbiter and durable record. */
+/** Runs the driver for a cluster that has no gate, arbiter or durable state record. */
 export async function alone() {
   const { driver, inputs, start } = open(1000);
   await start();
@@ -200,7 +204,10 @@ export async function alone() {
   return { within, came: inputs.filter(({ kind }) => kind === 'gate-written'), drops: driver.dropped() };
 }
 
-/** A datagram to the own address of the other NIC: sent with the first observation, and heard before `woke`. */
+/**
+ * Sends a heartbeat to the node's own address while the first observation is being handled, and returns the datagrams
+ * received.
+ */
 export async function heartbeat() {
   ip('address add 10.7.0.1/24 dev eth0');
   const addresses = [{ address: '10.7.0.1', nics: ['eth0'] }];
@@ -212,7 +219,7 @@ export async function heartbeat() {
     ]);
   });
   await start();
-  const observed = { nic: 'eth0', ifindex: indexOf('eth0'), addresses: [{ local: '10.7.0.1' }] };
+  const observed = { nic: 'eth0', ifindex: readIfindex('eth0'), addresses: [{ local: '10.7.0.1' }] };
   hands.say({ kind: 'host-observed', nics: [observed as unknown as NicObservation], missing: [] });
   await sleep(50);
   await driver.close();
@@ -223,8 +230,11 @@ export async function heartbeat() {
   };
 }
 
-/** What the machine hears, before the event loop turns, of an input from the hands that makes it want to wake at once. */
-export async function following(input: HandsInput) {
+/**
+ * Returns the inputs delivered within the same event loop turn when an input from the netlink worker makes the state
+ * machine request an immediate wake-up.
+ */
+export async function following(input: NetlinkWorkerInput) {
   const { driver, hands, inputs, start, during } = open(1000);
   await start();
   during(({ kind }) => kind === input.kind && driver.wakeAt(driver.now()));
@@ -235,7 +245,7 @@ export async function following(input: HandsInput) {
   return heard;
 }
 
-/** From the moment asked for to `woke`, for some moments in the future. */
+/** Measures the delay from the requested time to `woke` for several wake-ups in the future. */
 export async function waking(times: number) {
   const { driver, inputs, start, during } = open(1000);
   const late: number[] = [];

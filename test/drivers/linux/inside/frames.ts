@@ -1,14 +1,14 @@
-/** What frames.test.ts has done inside a namespace. */
+/** Test cases that frames-kernel.test.ts runs inside a network namespace. */
 import { execFileSync } from 'node:child_process';
-import { arpProbe, arpReply, arpRequest, ARP_LENGTH, gratuitousRequest } from '../../../../src/frame/arp.js';
-import { encodeEthernet } from '../../../../src/frame/ethernet.js';
-import { POLL_GROUP } from '../../../../src/frame/poll.js';
-import { isHeardArp, type HeardArp } from '../../../../src/takeover/concern.js';
-import { Echo } from '../../../../drivers/linux/echo.js';
-import { Nics } from '../../../../drivers/linux/nics.js';
-import { Outbox } from '../../../../drivers/linux/outbox.js';
-import { Packets } from '../../../../drivers/linux/packets.js';
-import { indexOf, ip, sleep, until } from './kernel.js';
+import { arpProbe, arpReply, arpRequest, ARP_LENGTH, gratuitousArpRequest } from '../../../../src/core/wire/arp.js';
+import { encodeEthernet } from '../../../../src/core/wire/ethernet.js';
+import { POLL_MULTICAST_MAC } from '../../../../src/core/wire/poll.js';
+import { passesArpFilter, type ArpFilterLevel } from '../../../../src/core/takeover/frame-filter.js';
+import { IcmpEcho } from '../../../../drivers/linux/echo.js';
+import { NicRegistry } from '../../../../drivers/linux/nics.js';
+import { FrameSender } from '../../../../drivers/linux/frame-sender.js';
+import { FrameReceiver } from '../../../../drivers/linux/frame-receiver.js';
+import { readIfindex, ip, sleep, until } from './kernel.js';
 
 const MAC = '02:00:00:00:00:01';
 const BROADCAST = 'ff:ff:ff:ff:ff:ff';
@@ -24,24 +24,28 @@ const numbered = (destination: string, number: number): Uint8Array => {
 };
 
 interface Ends {
-  nics: Nics;
-  packets: Packets;
-  outbox: Outbox;
-  /** `eth1 88b5 7`: NIC, EtherType, first word of the payload. */
+  nics: NicRegistry;
+  packets: FrameReceiver;
+  outbox: FrameSender;
+  /** The received frames, each as NIC, EtherType and the first 32 bits of the payload, such as `eth1 88b5 7`. */
   got: string[];
   entered: () => number;
   drop: (reason: string) => void;
   drops: Record<string, number>;
 }
 
-/** Both ends in one namespace: what goes out of eth0 comes in at eth1. */
-async function withEnds<T>(names: string[], story: (ends: Ends) => Promise<T>, arp: HeardArp = 'probes'): Promise<T> {
+/** Runs `scenario` with both ends of the link in one namespace, so that frames sent on eth0 arrive on eth1. */
+async function withEnds<T>(
+  names: string[],
+  scenario: (ends: Ends) => Promise<T>,
+  arp: ArpFilterLevel = 'probes',
+): Promise<T> {
   const drops: Record<string, number> = {};
   const drop = (reason: string): void => void (drops[reason] = (drops[reason] ?? 0) + 1);
   const got: string[] = [];
   let entered = 0;
-  const nics = new Nics(names);
-  const packets = new Packets(
+  const nics = new NicRegistry(names);
+  const packets = new FrameReceiver(
     nics,
     arp,
     (nic, bytes) => {
@@ -50,34 +54,34 @@ async function withEnds<T>(names: string[], story: (ends: Ends) => Promise<T>, a
     },
     drop,
   );
-  const outbox = new Outbox(nics, drop);
+  const outbox = new FrameSender(nics, drop);
   packets.start(() => entered++);
   nics.refresh();
   try {
-    return await story({ nics, packets, outbox, drop, got, entered: () => entered, drops });
+    return await scenario({ nics, packets, outbox, drop, got, entered: () => entered, drops });
   } finally {
     packets.close();
     outbox.close();
   }
 }
 
-/** 200 poll frames in one go, in order, to the poll group. */
+/** Sends 200 numbered poll frames to the poll multicast group in one flush. */
 export function many() {
   return withEnds(['eth0', 'eth1'], async ({ outbox, got, entered, drops }) => {
-    for (let i = 0; i < 200; i++) outbox.add('eth0', numbered(POLL_GROUP, i));
+    for (let i = 0; i < 200; i++) outbox.add('eth0', numbered(POLL_MULTICAST_MAC, i));
     outbox.flush();
     await until(() => got.length >= 200);
     return { got, entered: entered(), drops };
   });
 }
 
-/** Which ARP frames the kernel lets in, and which it should. */
-export async function heardArp(arp: HeardArp) {
+/** Returns the ARP frames that the kernel filter passes, and the ones that it should pass. */
+export async function heardArp(arp: ArpFilterLevel) {
   const asked = '10.1.1.2';
   const frames = {
     probe: arpProbe(MAC, asked),
     question: arpRequest(MAC, '10.1.1.1', asked),
-    announcement: gratuitousRequest(MAC, '10.1.1.1'),
+    announcement: gratuitousArpRequest(MAC, '10.1.1.1'),
     reply: arpReply(MAC, '10.1.1.1', BROADCAST, asked),
   };
   const heard: string[] = [];
@@ -86,7 +90,7 @@ export async function heardArp(arp: HeardArp) {
       ['eth0', 'eth1'],
       async ({ outbox, got }) => {
         outbox.add('eth0', bytes);
-        outbox.add('eth0', numbered(POLL_GROUP, 1));
+        outbox.add('eth0', numbered(POLL_MULTICAST_MAC, 1));
         outbox.flush();
         await until(() => got.some((it) => it.includes('88b5')));
         await sleep(20);
@@ -94,19 +98,19 @@ export async function heardArp(arp: HeardArp) {
       },
       arp,
     );
-  const expected = Object.entries(frames).flatMap(([name, bytes]) => (isHeardArp(arp, bytes) ? [name] : []));
+  const expected = Object.entries(frames).flatMap(([name, bytes]) => (passesArpFilter(arp, bytes) ? [name] : []));
   return { heard, expected };
 }
 
-/** Frames that must not be sent from some moment on, which has come for every other one when they leave. */
+/** Queues frames with send deadlines. The deadline of every second frame has passed by the time of the flush. */
 export function late() {
   return withEnds(['eth0', 'eth1'], async ({ nics, got, drops, drop }) => {
     let now = 0;
-    const outbox = new Outbox(nics, drop, () => now);
-    for (let i = 0; i < 100; i++) outbox.add('eth0', numbered(POLL_GROUP, i), i % 2 === 0 ? Infinity : 5);
+    const outbox = new FrameSender(nics, drop, () => now);
+    for (let i = 0; i < 100; i++) outbox.add('eth0', numbered(POLL_MULTICAST_MAC, i), i % 2 === 0 ? Infinity : 5);
     now = 5;
     outbox.flush();
-    outbox.add('eth0', numbered(POLL_GROUP, 100), 6);
+    outbox.add('eth0', numbered(POLL_MULTICAST_MAC, 100), 6);
     outbox.flush();
     await until(() => got.includes('eth1 88b5 100'));
     outbox.close();
@@ -114,17 +118,20 @@ export function late() {
   });
 }
 
-/** Frames that are not for us, of NICs that are not ours, too long, out of NICs that are not there. */
+/**
+ * Sends frames that must be dropped: one for another host, one on an unconfigured NIC, an oversized one, and one
+ * through a missing NIC.
+ */
 export function foreign() {
   return withEnds(['eth0', 'eth1', 'nosuch'], async ({ nics, outbox, got, drops, packets }) => {
-    const other = new Outbox(new Nics(['eth2']), () => undefined);
+    const other = new FrameSender(new NicRegistry(['eth2']), () => undefined);
     outbox.add('eth0', numbered('02:99:99:99:99:99', 1));
     outbox.add('nosuch', numbered(BROADCAST, 2));
     outbox.add('eth0', new Uint8Array(10_000));
     outbox.flush();
-    const foreigners = new Nics(['eth2']);
+    const foreigners = new NicRegistry(['eth2']);
     foreigners.refresh();
-    const stranger = new Outbox(foreigners, () => undefined);
+    const stranger = new FrameSender(foreigners, () => undefined);
     stranger.add('eth2', numbered(BROADCAST, 3));
     stranger.flush();
     outbox.add('eth0', numbered(BROADCAST, 4));
@@ -133,11 +140,14 @@ export function foreign() {
     packets.drain();
     other.close();
     stranger.close();
-    return { got, drops, eth1: nics.nameOf(indexOf('eth1')) };
+    return { got, drops, eth1: nics.nameOf(readIfindex('eth1')) };
   });
 }
 
-/** ARP and neighbour discovery come in, an echo of ICMPv6 does not; a bridge's hello is counted and not handed in. */
+/**
+ * ARP and neighbor discovery frames are delivered, but an ICMPv6 echo is not. A bridge's STP hello is counted but not
+ * delivered.
+ */
 export function protocols() {
   return withEnds(['eth0', 'eth1'], async ({ outbox, got, packets }) => {
     outbox.add('eth0', frame(BROADCAST, 0x0806, arpProbe(MAC, '10.0.0.9')));
@@ -158,21 +168,24 @@ export function protocols() {
     outbox.add('eth0', frame('01:80:c2:00:00:0e', 0x88cc, hello));
     outbox.add('eth0', frame('01:80:c2:00:00:21', 0x88cc, hello));
     outbox.flush();
-    await until(() => got.length >= 3 && packets.linkLocal('eth1') >= 2);
+    await until(() => got.length >= 3 && packets.linkLocalCount('eth1') >= 2);
     await sleep(50);
     return {
       got: got.map((line) => line.split(' ').slice(0, 2).join(' ')),
-      linkLocal: packets.linkLocal('eth1'),
+      linkLocal: packets.linkLocalCount('eth1'),
       arp: ARP_LENGTH,
     };
   });
 }
 
-/** A NIC set down, deleted and made again: sending fails with a count, and works again without anybody's help but a refresh. */
+/**
+ * Sets a NIC down, then deletes and recreates it. Failed sends are counted, and sending works again after only a
+ * refresh of the NIC table.
+ */
 export function comesBack() {
   return withEnds(['eth2', 'eth3'], async ({ nics, outbox, got, drops }) => {
     const send = async (number: number): Promise<boolean> => {
-      outbox.add('eth2', numbered(POLL_GROUP, number));
+      outbox.add('eth2', numbered(POLL_MULTICAST_MAC, number));
       outbox.flush();
       return until(() => got.some((line) => line.endsWith(` ${number}`)), 200);
     };
@@ -181,7 +194,7 @@ export function comesBack() {
     ip('link set eth2 down');
     const whileDown = await send(2);
     ip('link set eth2 up');
-    const again = (await until(() => joined().includes(POLL_GROUP))) && (await send(3));
+    const again = (await until(() => joined().includes(POLL_MULTICAST_MAC))) && (await send(3));
     ip('link del eth2');
     const whileGone = await send(4);
     ip('link add eth2 type veth peer name eth3');
@@ -189,7 +202,9 @@ export function comesBack() {
     ip('link set eth3 up');
     nics.refresh();
     const reborn =
-      (await until(() => joined().includes(POLL_GROUP))) && (await until(() => carrierOf('eth2'))) && (await send(5));
+      (await until(() => joined().includes(POLL_MULTICAST_MAC))) &&
+      (await until(() => carrierOf('eth2'))) &&
+      (await send(5));
     return { first, whileDown, again, whileGone, reborn, drops };
   });
 }
@@ -197,13 +212,13 @@ export function comesBack() {
 const carrierOf = (nic: string): boolean =>
   execFileSync('cat', [`/sys/class/net/${nic}/carrier`], { encoding: 'utf8' }).trim() === '1';
 
-/** Echo to each target out of each NIC: `eth0 10.1.1.2` for each answer. */
+/** Pings each target through each NIC, and returns a line such as `eth0 10.1.1.2` for each reply. */
 export async function echoes(nicNames: string[], targets: string[]) {
   const drops: Record<string, number> = {};
   const answers: string[] = [];
-  const nics = new Nics(nicNames);
+  const nics = new NicRegistry(nicNames);
   nics.refresh();
-  const echo = new Echo(
+  const echo = new IcmpEcho(
     nics,
     Uint8Array.of(1, 2, 3, 4, 5, 6, 7, 8),
     (nic, target) => answers.push(`${nic} ${target}`),
@@ -213,7 +228,7 @@ export async function echoes(nicNames: string[], targets: string[]) {
   for (const nic of [...nicNames, 'nosuch']) for (const target of targets) echo.send(nic, target);
   echo.send('eth0', 'nonsense');
   await sleep(300);
-  // Pings of another program are none of ours.
+  // Replies to the pings of another program must be ignored.
   execFileSync('ping', ['-c', '1', targets[0]!]);
   echo.drain();
   const before = [...answers];

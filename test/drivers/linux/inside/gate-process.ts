@@ -1,29 +1,38 @@
-/** The gate's hand in a process of its own, led by the parent's messages. It can stop itself between arm, check and act. */
+/**
+ * Runs the gate writer in a separate process that the parent controls by IPC messages. The process can suspend itself
+ * between the arm, check and act steps.
+ */
 import type { GatekeeperOptions } from '../../../../drivers/linux/gate/gatekeeper.js';
 import { Gate } from '../../../../drivers/linux/gate/gate.js';
-import { inspect, opening } from '../../../../drivers/linux/gate/inspection.js';
+import { inspectGateTables, readGateLease } from '../../../../drivers/linux/gate/inspection.js';
 import { NftablesSession } from '../../../../drivers/linux/netlink/nftables-session.js';
-import { monotonicMs } from '../../../../drivers/linux/wake.js';
-import type { GateAction, GateData, GateInput, MindFile } from '../../../../drivers/linux/gate-port.js';
-import type { FromThread, ToThread } from '../../../../drivers/linux/thread-port.js';
+import { monotonicMs } from '../../../../drivers/linux/wake-timer.js';
+import type { GateAction, GateConfig, GateInput, GateConfigUpdate } from '../../../../drivers/linux/gate-port.js';
+import type { MessageFromThread, MessageToThread } from '../../../../drivers/linux/thread-port.js';
 
 type Place = Parameters<NonNullable<GatekeeperOptions['between']>>[0];
 
-export interface WriterSetting extends GateData {
+export interface WriterSetting extends GateConfig {
   owned: boolean;
 }
-/** `forMs`: the lease ends so long after the order is taken. `stopAt`: where the process stops itself once. */
+/**
+ * A request to the gate writer. The lease ends `forMs` after the request is received. `stopAt` is the step at which the
+ * process suspends itself once.
+ */
 export type ToWriter =
   | { ask: 'write'; id: number; held: string[]; forMs: number | null; stopAt?: Place }
-  | { ask: 'burst'; orders: ToThread<GateAction | MindFile>[] }
-  /** As the hands say for which addresses this host is a real server. */
+  | { ask: 'burst'; orders: MessageToThread<GateAction | GateConfigUpdate>[] }
+  /** Sets the addresses for which this host is a load balancer's real server, as the netlink worker would. */
   | { ask: 'serve-for'; addresses: string[] }
   | { ask: 'inspect' };
 export type FromWriter =
-  | FromThread<GateInput>
+  | MessageFromThread<GateInput>
   | { kind: 'ready' }
   | { kind: 'stopping'; at: Place; leaseEnd: number }
-  /** What the kernel had right after the write, and what the gate may have at most. */
+  /**
+   * `opensUntil` is how long the kernel keeps the gate open, read right after the write. `leaseEnd` is the latest time
+   * allowed.
+   */
   | { kind: 'wrote'; id: number; leaseEnd: number; opensUntil: number }
   | { kind: 'inspected'; wrong: string[]; flags: number[]; held: string[]; leftMs: number };
 
@@ -37,7 +46,7 @@ function writer({ owned, ...data }: WriterSetting): void {
     say({ kind: 'stopping', ...stop });
     stop = undefined;
     process.kill(process.pid, 'SIGSTOP');
-    // The signal takes hold within this time, which the stop makes longer.
+    // Wait long enough for the signal to take effect. The suspension then extends this wait.
     Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 3);
   };
   const gate = new Gate(data, { owned, between });
@@ -47,10 +56,15 @@ function writer({ owned, ...data }: WriterSetting): void {
   const take = async (message: ToWriter): Promise<void> => {
     if (message.ask === 'inspect') {
       await settled();
-      const { wrong, tables } = await inspect(session);
-      return say({ kind: 'inspected', wrong, flags: tables.map(({ flags }) => flags), ...(await opening(session)) });
+      const { wrong, tables } = await inspectGateTables(session);
+      return say({
+        kind: 'inspected',
+        wrong,
+        flags: tables.map(({ flags }) => flags),
+        ...(await readGateLease(session)),
+      });
     }
-    if (message.ask === 'serve-for') return gate.serveFor(message.addresses);
+    if (message.ask === 'serve-for') return gate.setRealServerAddresses(message.addresses);
     if (message.ask === 'burst') {
       for (const order of message.orders)
         if (order.kind === 'settle') gate.settle(() => say({ kind: 'settled', id: order.id }));
@@ -64,7 +78,7 @@ function writer({ owned, ...data }: WriterSetting): void {
     if (leaseEnd === null) return;
     await settled();
     const before = monotonicMs();
-    const { leftMs } = await opening(session);
+    const { leftMs } = await readGateLease(session);
     say({ kind: 'wrote', id, leaseEnd, opensUntil: leftMs === 0 ? 0 : before + leftMs });
   };
   let work = settled().then(() => say({ kind: 'ready' }));

@@ -1,17 +1,17 @@
-/** What hands.test.ts has done inside a namespace. Each builds what it needs, and tells what happened. */
+/** Test cases that hands-kernel.test.ts runs inside a network namespace. Each sets up what it needs and returns what happened. */
 import { execFileSync, spawn } from 'node:child_process';
 import { readFileSync, readdirSync, statSync, writeFileSync, mkdtempSync, mkdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { MessageChannel } from 'node:worker_threads';
-import type { Step } from '../../../../src/action.js';
-import { HandsThread } from '../../../../drivers/linux/hands-thread.js';
-import type { FromHands } from '../../../../drivers/linux/hands-port.js';
-import { Memberships } from '../../../../drivers/linux/multicast.js';
-import { readRecords } from '../../../../drivers/linux/run-directory.js';
+import type { KernelNetworkChange } from '../../../../src/core/action.js';
+import { NetlinkWorker } from '../../../../drivers/linux/netlink-worker.js';
+import type { FromNetlinkWorker } from '../../../../drivers/linux/netlink-worker-port.js';
+import { MulticastMemberships } from '../../../../drivers/linux/multicast.js';
+import { readRunDirectoryFiles } from '../../../../drivers/linux/run-directory.js';
 import { isKernelBefore } from '../inside.js';
-import { address, Bench, buildNics, ip, route, sleep, switchSteps } from './hands.js';
+import { address, NetlinkWorkerBench, buildNics, ip, route, sleep, interfaceFailoverSteps } from './hands.js';
 
 const tables = () =>
   ['-4', '-6']
@@ -34,7 +34,7 @@ export async function firstLook() {
   const runDir = mkdtempSync(join(tmpdir(), 'bt-hands-'));
   writeFileSync(join(runDir, 'switch.json'), '{"net":"public"}');
   writeFileSync(join(runDir, 'ledger.json'), '{"cut off');
-  const bench = new Bench(['eth0', 'eth1', 'eth9'], ['10.7.0.9'], runDir);
+  const bench = new NetlinkWorkerBench(['eth0', 'eth1', 'eth9'], ['10.7.0.9'], runDir);
   const look = await bench.until((said) => said.kind === 'host-observed' && said);
   const started = bench.said[0];
   const threads = readdirSync('/proc/self/task').map((id) => readFileSync(`/proc/self/task/${id}/comm`, 'utf8').trim());
@@ -42,10 +42,10 @@ export async function firstLook() {
   return { started, look, threads };
 }
 
-/** More than are asked for at once, the third of them one that no kernel takes. */
+/** Adds more addresses than fit in one netlink batch. The third one is invalid, so the kernel rejects it. */
 export async function addressesTogether() {
   buildNics();
-  const bench = new Bench(['eth0', 'eth1']);
+  const bench = new NetlinkWorkerBench(['eth0', 'eth1']);
   await bench.until((said) => said.kind === 'host-observed' && said);
   const all = Array.from({ length: 150 }, (_, i) => address(i === 2 ? '10.8.0.2/33' : `10.8.0.${i}/32`));
   const { said } = await bench.change(
@@ -62,15 +62,15 @@ export async function addressesTogether() {
   return { said, added, taken: taken.said, left };
 }
 
-/** How often the first look after an IPv6 address was added does not show it. */
+/** Counts how often the first observation after adding an IPv6 address does not include that address. */
 export async function addressesUnseen() {
   buildNics();
-  const bench = new Bench(['eth0', 'eth1']);
+  const bench = new NetlinkWorkerBench(['eth0', 'eth1']);
   await bench.until((said) => said.kind === 'host-observed' && said);
   let unseen = 0;
   for (let i = 1; i <= 200; i++) {
     const from = bench.said.length;
-    // Beside one of IPv4, as those of a package are: its news come at once.
+    // An IPv4 address is added together with it, as for a package. The kernel sends the IPv4 notification immediately.
     const both = [address(`10.8.0.${i}/32`), address(`fd08::${i}/128`)];
     await bench.change(
       i,
@@ -86,35 +86,38 @@ export async function addressesUnseen() {
 
 export async function wholeSwitch() {
   buildNics();
-  const bench = new Bench(['eth0', 'eth1']);
+  const bench = new NetlinkWorkerBench(['eth0', 'eth1']);
   await bench.until((said) => said.kind === 'host-observed' && said);
   const before = tables();
-  const { steps, undo } = switchSteps('eth0', 'eth1');
+  const { steps, undo } = interfaceFailoverSteps('eth0', 'eth1');
   const { said, tookMs } = await bench.change(7, steps, undo, { switch: { id: 7 }, ledger: ['x'] });
   const after = tables();
   const seen = (await bench.observed('eth1', (each) => texts(each).length === 2)).seen;
   const order = bench.said.map(({ kind }) => kind);
   const files = readdirSync(bench.runDir).map((name) => [name, statSync(join(bench.runDir, name)).mode & 0o777]);
-  const records = readRecords(bench.runDir);
+  const records = readRunDirectoryFiles(bench.runDir);
   const again = await bench.change(8, steps, undo);
   bench.post({ kind: 'persist', record: { switch: null } });
   bench.post({ kind: 'settle', id: 3 });
   await bench.until((each) => each.kind === 'settled' && each.id === 3 && each);
-  const left = readRecords(bench.runDir);
+  const left = readRunDirectoryFiles(bench.runDir);
   const addresses = { eth0: addressesOf('eth0'), eth1: addressesOf('eth1') };
   await bench.end();
   return { said, tookMs, before, after, seen, order, files, records, again: again.said, left, addresses };
 }
 
-/** A switch there and back, many times: milliseconds from order to answer, as the engine sees them. */
+/**
+ * Fails over between two NICs many times, and measures the milliseconds from request to response as the engine sees
+ * them.
+ */
 export async function latency(rounds: number) {
   buildNics();
-  const bench = new Bench(['eth0', 'eth1']);
+  const bench = new NetlinkWorkerBench(['eth0', 'eth1']);
   await bench.until((said) => said.kind === 'host-observed' && said);
   await sleep(300);
   const switches: number[] = [];
   for (let i = 0; i < rounds; i++) {
-    const { steps, undo } = i % 2 ? switchSteps('eth1', 'eth0') : switchSteps('eth0', 'eth1');
+    const { steps, undo } = i % 2 ? interfaceFailoverSteps('eth1', 'eth0') : interfaceFailoverSteps('eth0', 'eth1');
     switches.push((await bench.change(i, steps, undo, { switch: { steps } })).tookMs);
     await sleep(5);
   }
@@ -132,20 +135,23 @@ export async function latency(rounds: number) {
 
 export async function failures() {
   buildNics();
-  const bench = new Bench(['eth0', 'eth1']);
+  const bench = new NetlinkWorkerBench(['eth0', 'eth1']);
   await bench.until((said) => said.kind === 'host-observed' && said);
   const before = [...tables(), ...addressesOf('eth0'), ...addressesOf('eth1')];
-  const { steps, undo } = switchSteps('eth0', 'eth1');
-  const bad: Step = { do: 'replace-route', route: route('10.66.0.0/16', 'eth1', { gateway: '192.0.2.1' }) };
-  const none: Step = { do: 'delete-address', nic: 'eth1', address: address('10.99.0.1/32') };
+  const { steps, undo } = interfaceFailoverSteps('eth0', 'eth1');
+  const bad: KernelNetworkChange = {
+    do: 'replace-route',
+    route: route('10.66.0.0/16', 'eth1', { gateway: '192.0.2.1' }),
+  };
+  const none: KernelNetworkChange = { do: 'delete-address', nic: 'eth1', address: address('10.99.0.1/32') };
   const rolledBack = await bench.change(1, [...steps, bad], [...undo, none]);
   const after = [...tables(), ...addressesOf('eth0'), ...addressesOf('eth1')];
-  const extra: Step = { do: 'add-address', nic: 'eth1', address: address('10.55.0.1/32') };
+  const extra: KernelNetworkChange = { do: 'add-address', nic: 'eth1', address: address('10.55.0.1/32') };
   const noUndo = await bench.change(2, [extra, bad]);
   const stuck = await bench.change(3, [extra, bad], [bad, none]);
   const nonsense = await bench.change(4, [
-    { do: 'levitate' } as unknown as Step,
-    { do: 'add-address' } as unknown as Step,
+    { do: 'levitate' } as unknown as KernelNetworkChange,
+    { do: 'add-address' } as unknown as KernelNetworkChange,
   ]);
   const badText = await bench.change(5, [{ do: 'add-address', nic: 'eth1', address: address('bogus/24') }]);
   const sysctl = await bench.change(6, [
@@ -162,13 +168,18 @@ export async function failures() {
   return { before, after, words, arpIgnore: seen.seen.settings['ipv4/conf/{nic}/arp_ignore'], note };
 }
 
-/** What others do to the NICs, and whether it was seen; with the milliseconds. */
+/** Changes the NICs externally, and measures the milliseconds until the netlink worker reports each change. */
 export async function strangers() {
   buildNics();
-  const bench = new Bench(['eth0', 'eth1']);
+  const bench = new NetlinkWorkerBench(['eth0', 'eth1']);
   await bench.until((said) => said.kind === 'host-observed' && said);
   const took: Record<string, number> = {};
-  const seenAfter = async (what: string, line: string, nic: string, fits: Parameters<Bench['observed']>[1]) => {
+  const seenAfter = async (
+    what: string,
+    line: string,
+    nic: string,
+    fits: Parameters<NetlinkWorkerBench['observed']>[1],
+  ) => {
     const from = bench.said.length;
     ip(line);
     const begin = performance.now();
@@ -239,21 +250,21 @@ export async function strangers() {
 
 export async function groups() {
   buildNics();
-  const bench = new Bench(['eth0', 'eth1']);
+  const bench = new NetlinkWorkerBench(['eth0', 'eth1']);
   await bench.until((said) => said.kind === 'host-observed' && said);
-  const receiver = new Memberships();
+  const receiver = new MulticastMemberships();
   const eth0 = Number(readFileSync('/sys/class/net/eth0/ifindex', 'utf8'));
   receiver.join(eth0, '239.7.7.7');
   receiver.join(eth0, 'ff15::77');
   const joined = (await bench.observed('eth0', (seen) => seen.groups.length === 2)).seen.groups;
   const many = Array.from({ length: 50 }, (_, i) => `239.1.1.${i}`);
-  const steps = [...many, 'ff15::77'].map((group): Step => ({ do: 'join-group', nic: 'eth1', group }));
+  const steps = [...many, 'ff15::77'].map((group): KernelNetworkChange => ({ do: 'join-group', nic: 'eth1', group }));
   const { said } = await bench.change(1, [...steps, ...steps]);
   const moved = (await bench.observed('eth1', (seen) => seen.groups.length === 51)).seen.groups;
   const from = bench.said.length;
   await bench.change(
     2,
-    steps.map((step) => ({ ...step, do: 'leave-group' }) as Step),
+    steps.map((step) => ({ ...step, do: 'leave-group' }) as KernelNetworkChange),
   );
   const left = (await bench.observed('eth1', (seen) => seen.groups.length === 0, from)).seen.groups;
   receiver.close();
@@ -261,10 +272,10 @@ export async function groups() {
   return { joined, said, moved: moved.length, left };
 }
 
-/** Sysctls: what the kernel tells at once, and what has to be looked for. */
+/** Changes one sysctl for which the kernel sends a notification, and one that must be polled. */
 export async function sysctls() {
   buildNics();
-  const bench = new Bench(['eth0', 'eth1']);
+  const bench = new NetlinkWorkerBench(['eth0', 'eth1']);
   await bench.until((said) => said.kind === 'host-observed' && said);
   const value = async (name: string, setting: string) => {
     const from = bench.said.length;
@@ -278,10 +289,10 @@ export async function sysctls() {
   return { rpFilter, arpIgnore };
 }
 
-/** The gateway's entry changes its state without end: that is no news. */
+/** Changes the state of the gateway's neighbor entry repeatedly, which must not be reported as a change. */
 export async function quiet() {
   buildNics();
-  const bench = new Bench(['eth0', 'eth1']);
+  const bench = new NetlinkWorkerBench(['eth0', 'eth1']);
   await bench.until((said) => said.kind === 'host-observed' && said);
   ip('neigh replace 10.7.0.254 lladdr 02:00:00:00:00:fe dev eth0 nud reachable');
   await bench.observed('eth0', ({ neighbours }) => neighbours.length === 1);
@@ -298,12 +309,15 @@ export async function quiet() {
   return { said };
 }
 
-/** News overflow a socket without room while the thread does not read: nothing is missed in the end. */
+/**
+ * Overflows a small netlink socket buffer while the thread is not reading. The final observation must still be
+ * complete.
+ */
 export async function overflow() {
   buildNics();
-  const said: FromHands[] = [];
+  const said: FromNetlinkWorker[] = [];
   const runDir = mkdtempSync(join(tmpdir(), 'bt-hands-'));
-  new HandsThread({ nics: ['eth0'], peers: [], settings: [], runDir }, (message) => said.push(message), 1);
+  new NetlinkWorker({ nics: ['eth0'], peers: [], settings: [], runDir }, (message) => said.push(message), 1);
   const lines = Array.from({ length: 600 }, (_, i) => `addr add 10.30.${i >> 8}.${i & 255}/32 dev eth0\n`);
   execFileSync('ip', ['-batch', '-'], { input: lines.join('') });
   await sleep(1000);
@@ -312,7 +326,10 @@ export async function overflow() {
   return last?.kind === 'host-observed' ? last.nics[0]?.addresses.length : undefined;
 }
 
-/** What the gate hears while the address comes and goes on `lo`, on a NIC without ARP, and on one of the net. */
+/**
+ * Returns the messages that the gate receives while a floating address is added to and removed from `lo`, a NIC without
+ * ARP, and a cluster NIC.
+ */
 export async function realServer() {
   buildNics();
   ip('link set lo up');
@@ -324,7 +341,7 @@ export async function realServer() {
   line.on('message', (addresses: string[]) => heard.push(addresses));
   const runDir = mkdtempSync(join(tmpdir(), 'bt-hands-'));
   const realServer = { floating: ['10.7.0.100', 'fd07::100'], gate };
-  new HandsThread({ nics: ['eth0'], peers: [], settings: [], runDir, realServer }, () => undefined);
+  new NetlinkWorker({ nics: ['eth0'], peers: [], settings: [], runDir, realServer }, () => undefined);
   const changes = [
     'addr add 10.7.0.100/32 dev eth0',
     'addr del 10.7.0.100/32 dev eth0',
@@ -336,7 +353,7 @@ export async function realServer() {
     for (let i = 0; i < 500 && heard.length < times; i++) await sleep(10);
   };
   await said(1);
-  // Concerns nobody.
+  // This is not a floating address, so it must cause no message.
   ip('addr add 10.7.0.101/32 dev lo');
   for (const [i, change] of changes.entries()) {
     ip(change);
@@ -347,22 +364,22 @@ export async function realServer() {
   return heard;
 }
 
-/** Hundreds of links go away while a switch is made. */
+/** Performs interface failovers while hundreds of links are being deleted. */
 export async function rtnlBusy(count: number) {
   buildNics();
   const foreign = (i: number) =>
     `link add name f${i} group 7 type veth peer name g${i}\nlink set f${i} up\nlink set g${i} up\n`;
   execFileSync('ip', ['-batch', '-'], { input: Array.from({ length: count }, (_, i) => foreign(i)).join('') });
-  const bench = new Bench(['eth0', 'eth1']);
+  const bench = new NetlinkWorkerBench(['eth0', 'eth1']);
   await bench.until((said) => said.kind === 'host-observed' && said);
   const before = tables();
   const begin = performance.now();
-  // In one request, so that rtnl is held as long as it takes.
+  // The links are deleted in one request, so that the rtnl lock is held for the whole time.
   const deleting = spawn('ip', ['link', 'del', 'group', '7'], { stdio: 'ignore' });
   const deleted = new Promise<number>((resolve) => deleting.on('close', () => resolve(performance.now() - begin)));
   const took: number[] = [];
   for (let i = 0; i < 10; i++) {
-    const { steps, undo } = i % 2 ? switchSteps('eth1', 'eth0') : switchSteps('eth0', 'eth1');
+    const { steps, undo } = i % 2 ? interfaceFailoverSteps('eth1', 'eth0') : interfaceFailoverSteps('eth0', 'eth1');
     const { said, tookMs } = await bench.change(i, steps, undo);
     if (said.kind === 'host-changed' && said.failed) throw new Error(JSON.stringify(said));
     took.push(tookMs);
@@ -378,16 +395,16 @@ export async function rtnlBusy(count: number) {
 }
 
 const ADDRESSES = 400;
-const manyAddresses = (): Step[] =>
+const manyAddresses = (): KernelNetworkChange[] =>
   Array.from({ length: ADDRESSES }, (_, i) => ({
     do: 'add-address',
     nic: 'eth1',
     address: address(`10.40.${i >> 8}.${i & 255}/32`),
   }));
 
-/** In a process of its own: kills itself in the midst of a switch. */
+/** Runs in a separate process, and kills that process in the middle of a host change. */
 export async function dieWithin(runDir: string) {
-  const bench = new Bench(['eth0', 'eth1'], [], runDir);
+  const bench = new NetlinkWorkerBench(['eth0', 'eth1'], [], runDir);
   await bench.until((said) => said.kind === 'host-observed' && said);
   bench.post({ kind: 'change-host', id: 1, steps: manyAddresses(), record: { switch: { steps: ADDRESSES } } });
   const deadline = performance.now() + 20_000;
@@ -407,11 +424,18 @@ export async function killed() {
     'dieWithin',
     JSON.stringify([runDir]),
   ];
-  const child = spawn(process.execPath, args, { stdio: 'ignore' });
-  const signal = await new Promise((resolve) => child.on('close', (_code, name) => resolve(name)));
-  const there = addressesOf('eth1').length;
-  const record = readRecords(runDir);
-  const bench = new Bench(['eth0', 'eth1'], [], runDir);
+  let signal: unknown;
+  let there = ADDRESSES;
+  // If both threads of the child share a processor, the change can finish before the kill. Such a run does not set up
+  // the case, so it is retried.
+  for (let attempt = 0; attempt < 10 && there === ADDRESSES; attempt++) {
+    ip('address flush dev eth1');
+    const child = spawn(process.execPath, args, { stdio: 'ignore' });
+    signal = await new Promise((resolve) => child.on('close', (_code, name) => resolve(name)));
+    there = addressesOf('eth1').length;
+  }
+  const record = readRunDirectoryFiles(runDir);
+  const bench = new NetlinkWorkerBench(['eth0', 'eth1'], [], runDir);
   const started = await bench.until((said) => said.kind === 'started' && said);
   const finish = await bench.change(1, manyAddresses(), undefined, { switch: null });
   const finished = addressesOf('eth1').length;

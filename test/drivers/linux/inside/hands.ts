@@ -1,22 +1,26 @@
-/** A hands' thread for tests inside a namespace, and what it says, with the time of each word. */
+/** Runs a netlink worker thread for tests inside a network namespace, and records its messages with their arrival times. */
 import { execFileSync } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { MessageChannel, Worker, type MessagePort } from 'node:worker_threads';
-import type { Step } from '../../../../src/action.js';
-import type { Address, NicObservation, Route } from '../../../../src/input.js';
-import type { FromHands, HandsData, ToHands } from '../../../../drivers/linux/hands-port.js';
-import { OBSERVED_SETTINGS } from '../../../../src/takeover/settings.js';
+import type { KernelNetworkChange } from '../../../../src/core/action.js';
+import type { Address, NicObservation, Route } from '../../../../src/core/input.js';
+import type {
+  FromNetlinkWorker,
+  NetlinkWorkerConfig,
+  ToNetlinkWorker,
+} from '../../../../drivers/linux/netlink-worker-port.js';
+import { OBSERVED_SYSCTLS } from '../../../../src/core/takeover/settings.js';
 
 export const ip = (line: string): string => execFileSync('ip', line.split(' '), { encoding: 'utf8', stdio: 'pipe' });
 export const sleep = (ms: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, ms));
 
-type Said = FromHands & { at: number };
+type TimedMessage = FromNetlinkWorker & { at: number };
 
-export class Bench {
+export class NetlinkWorkerBench {
   readonly runDir: string;
-  readonly said: Said[] = [];
+  readonly said: TimedMessage[] = [];
   readonly worker: Worker;
   readonly port: MessagePort;
   #wake: () => void = () => undefined;
@@ -24,11 +28,11 @@ export class Bench {
   constructor(nics: string[], peers: string[] = [], runDir = mkdtempSync(join(tmpdir(), 'bt-hands-'))) {
     this.runDir = runDir;
     const { port1, port2 } = new MessageChannel();
-    const program = new URL('../../../../drivers/linux/hands-thread.ts', import.meta.url);
+    const program = new URL('../../../../drivers/linux/netlink-worker.ts', import.meta.url);
     this.worker = new Worker(program, { workerData: port2, transferList: [port2] });
     this.port = port1;
-    port1.postMessage({ nics, peers, settings: [...OBSERVED_SETTINGS], runDir } satisfies HandsData);
-    port1.on('message', (message: FromHands) => {
+    port1.postMessage({ nics, peers, settings: [...OBSERVED_SYSCTLS], runDir } satisfies NetlinkWorkerConfig);
+    port1.on('message', (message: FromNetlinkWorker) => {
       this.said.push({ ...message, at: performance.now() });
       this.#wake();
     });
@@ -37,16 +41,16 @@ export class Bench {
     });
   }
 
-  post(message: ToHands): void {
+  post(message: ToNetlinkWorker): void {
     this.port.postMessage(message);
   }
 
-  /** The first word that fits, said from `from` on. */
-  async until<T>(fits: (said: Said) => T | undefined | false, from = 0): Promise<T> {
+  /** Waits for the first message that matches, starting at index `from`. */
+  async until<T>(matches: (said: TimedMessage) => T | undefined | false, from = 0): Promise<T> {
     const deadline = performance.now() + 20_000;
     for (let i = from; ; i++) {
       for (; i < this.said.length; i++) {
-        const found = fits(this.said[i] as Said);
+        const found = matches(this.said[i] as TimedMessage);
         if (found) return found;
       }
       if (performance.now() > deadline) throw new Error(`never said; last: ${JSON.stringify(this.said.slice(-3))}`);
@@ -58,20 +62,24 @@ export class Bench {
     }
   }
 
-  /** Latest word on that NIC that fits. */
-  observed(nic: string, fits: (seen: NicObservation) => boolean, from = 0): Promise<Said & { seen: NicObservation }> {
+  /** Waits for the first observation of the NIC that matches, starting at index `from`. */
+  observed(
+    nic: string,
+    matches: (seen: NicObservation) => boolean,
+    from = 0,
+  ): Promise<TimedMessage & { seen: NicObservation }> {
     return this.until((said) => {
       const seen = said.kind === 'host-observed' && said.nics.find((each) => each.nic === nic);
-      return seen && fits(seen) && { ...said, seen };
+      return seen && matches(seen) && { ...said, seen };
     }, from);
   }
 
-  missing(nic: string, from = 0): Promise<Said> {
+  missing(nic: string, from = 0): Promise<TimedMessage> {
     return this.until((said) => said.kind === 'host-observed' && said.missing.includes(nic) && said, from);
   }
 
-  /** Words so far that tell of that NIC. */
-  wordsOn(nic: string): number {
+  /** Returns the number of messages so far that contain an observation of the NIC. */
+  countObservations(nic: string): number {
     return this.said.filter((said) => said.kind === 'host-observed' && said.nics.some((each) => each.nic === nic))
       .length;
   }
@@ -81,7 +89,12 @@ export class Bench {
     rmSync(this.runDir, { recursive: true, force: true });
   }
 
-  async change(id: number, steps: Step[], undo?: Step[], record?: { switch?: unknown; ledger?: unknown }) {
+  async change(
+    id: number,
+    steps: KernelNetworkChange[],
+    undo?: KernelNetworkChange[],
+    record?: { switch?: unknown; ledger?: unknown },
+  ) {
     const begin = performance.now();
     this.post({ kind: 'change-host', id, steps, ...(undo && { undo }), ...(record && { record }) });
     const said = await this.until((each) => each.kind === 'host-changed' && each.id === id && each);
@@ -100,9 +113,12 @@ export const route = (destination: string, nic: string, more: Partial<Route> = {
   return { family, destination, table: 254, protocol: 4, scope: 0, type: 1, tos: 0, nic, flags: 0, ...more };
 };
 
-/** 10.7.0.1 and fd07::1 with three routes, from one NIC to another: make before break. */
-export function switchSteps(from: string, to: string): { steps: Step[]; undo: Step[] } {
-  const pairs: [Step, Step][] = [];
+/** Returns the steps that move 10.7.0.1, fd07::1 and three routes from one NIC to another, in make-before-break order. */
+export function interfaceFailoverSteps(
+  from: string,
+  to: string,
+): { steps: KernelNetworkChange[]; undo: KernelNetworkChange[] } {
+  const pairs: [KernelNetworkChange, KernelNetworkChange][] = [];
   const addresses = [address('10.7.0.1/24', { label: from }), address('fd07::1/64')];
   const routes = [
     route('0.0.0.0/0', '', { gateway: '10.7.0.254' }),

@@ -1,9 +1,9 @@
-/** What datagrams.test.ts has done inside two namespaces that are joined by hb0, hb1 and pub0. */
+/** Test cases that heartbeat-sockets-kernel.test.ts runs inside two network namespaces, which are connected by hb0, hb1 and pub0. */
 import { createSocket } from 'node:dgram';
 import { existsSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { Datagrams, type DatagramReceived } from '../../../../drivers/linux/datagrams.js';
-import { Nics } from '../../../../drivers/linux/nics.js';
+import { HeartbeatSockets, type DatagramReceived } from '../../../../drivers/linux/heartbeat-sockets.js';
+import { NicRegistry } from '../../../../drivers/linux/nics.js';
 import { ip, sleep, until } from './kernel.js';
 
 const PORT = 7789;
@@ -17,7 +17,7 @@ interface Shown {
   addr_info: { local?: string }[];
 }
 
-/** As `host-observed` tells it. */
+/** Describes the NICs in the format of a `host-observed` input. */
 const observe = (...nics: string[]) =>
   nics.map((nic) => {
     const [shown] = JSON.parse(ip(`-j address show dev ${nic}`)) as Shown[];
@@ -28,7 +28,7 @@ const observe = (...nics: string[]) =>
 function open(last: 1 | 2) {
   const heard: DatagramReceived[] = [];
   const drops: Record<string, number> = {};
-  const nics = new Nics(NICS);
+  const nics = new NicRegistry(NICS);
   nics.refresh();
   const wanted = [
     { address: `10.7.0.${last}`, nics: ['hb0', 'hb1'] },
@@ -37,20 +37,20 @@ function open(last: 1 | 2) {
   const drop = (reason: string): void => void (drops[reason] = (drops[reason] ?? 0) + 1);
   const taken: string[][] = [];
   const tellTaken = (addresses: string[]): void => void taken.push(addresses);
-  const datagrams = new Datagrams(nics, PORT, wanted, (input) => heard.push(input), drop, tellTaken);
+  const datagrams = new HeartbeatSockets(nics, PORT, wanted, (input) => heard.push(input), drop, tellTaken);
   const idle = (): void => undefined;
   datagrams.start(idle, idle);
-  datagrams.follow(observe(...NICS), []);
+  datagrams.updateAddresses(observe(...NICS), []);
   return { datagrams, heard, drops, nics, taken };
 }
 
-/** The other end: writes what it heard into `folder`/heard.json whenever that changed, until `folder`/end exists. */
+/** Runs the receiving end. It keeps writing the received datagrams to `folder`/heard.json until `folder`/end exists. */
 export async function listen(folder: string) {
   const { datagrams, heard, drops } = open(2);
   writeFileSync(join(folder, 'ready'), '');
   while (!existsSync(join(folder, 'end'))) {
     const lines = heard.map(({ nic, from, to, bytes: got }) => `${nic} ${from} ${to} ${text(got)}`);
-    // Whole at each moment, for others read it meanwhile.
+    // The file is replaced atomically, because other processes read it concurrently.
     writeFileSync(join(folder, 'heard.new'), JSON.stringify(lines));
     renameSync(join(folder, 'heard.new'), join(folder, 'heard.json'));
     await sleep(20);
@@ -59,7 +59,7 @@ export async function listen(folder: string) {
   return drops;
 }
 
-export const heardBy = (folder: string): string[] => {
+export const readReceivedDatagrams = (folder: string): string[] => {
   try {
     return JSON.parse(readFileSync(join(folder, 'heard.json'), 'utf8')) as string[];
   } catch {
@@ -67,30 +67,31 @@ export const heardBy = (folder: string): string[] => {
   }
 };
 
-/** More than one batch of each family in one turn. */
+/** Sends more than one batch of datagrams per address family in one event loop turn. */
 export async function sendMany(folder: string) {
   const { datagrams, drops } = open(1);
-  // The first one asks for the neighbour's MAC; only a few wait in the kernel for the answer.
+  // The first datagram triggers address resolution, during which the kernel queues only a few packets.
   for (const to of ['10.7.0.2', 'fd07::2']) {
     datagrams.send('hb0', to.replace(/2$/, '1'), to, bytes('first'));
     datagrams.flush();
-    await until(() => heardBy(folder).some((line) => line.endsWith(`${to} first`)));
+    await until(() => readReceivedDatagrams(folder).some((line) => line.endsWith(`${to} first`)));
   }
   for (let i = 0; i < 70; i++) {
     datagrams.send('hb0', '10.7.0.1', '10.7.0.2', bytes(`v4-${i}`));
     datagrams.send('hb0', 'fd07::1', 'fd07::2', bytes(`v6-${i}`));
   }
   datagrams.flush();
-  await until(() => heardBy(folder).filter((line) => /v[46]-/.test(line)).length === 140);
+  await until(() => readReceivedDatagrams(folder).filter((line) => /v[46]-/.test(line)).length === 140);
   datagrams.close();
   return drops;
 }
 
-/** One that lives, while much waits for others that answer no ARP and no solicitation. */
+/** Sends to a live peer while many datagrams are queued for hosts that answer neither ARP nor neighbor solicitations. */
 export async function amongDead(folder: string) {
   const { datagrams, drops } = open(1);
   const say = (to: string, words: string): void => datagrams.send('hb0', to.replace(/\d+$/, '1'), to, bytes(words));
-  const heard = (words: string): boolean => heardBy(folder).filter((line) => line.endsWith(words)).length === 2;
+  const heard = (words: string): boolean =>
+    readReceivedDatagrams(folder).filter((line) => line.endsWith(words)).length === 2;
   const living = ['10.7.0.2', 'fd07::2'];
   for (const to of living) say(to, 'one');
   datagrams.flush();
@@ -103,7 +104,10 @@ export async function amongDead(folder: string) {
   return drops;
 }
 
-/** A local switch of both addresses from hb0 to hb1, and what may be sent by which of them. `mac`: of hb1 at the other end. */
+/**
+ * Fails both addresses over from hb0 to hb1 and back, and tries to send through each NIC. `mac` is the MAC of hb1 at
+ * the other end.
+ */
 export async function move(folder: string, mac: string) {
   for (const address of ['10.7.0.2', 'fd07::2']) ip(`neigh replace ${address} lladdr ${mac} dev hb1 nud permanent`);
   const { datagrams, drops } = open(1);
@@ -115,22 +119,22 @@ export async function move(folder: string, mac: string) {
   for (const address of ['10.7.0.1/24', 'fd07::1/64']) ip(`address del ${address} dev hb0`);
   say('hb0', 'gone');
   for (const address of ['10.7.0.1/24', 'fd07::1/64']) ip(`address add ${address} dev hb1 nodad`);
-  datagrams.follow(observe('hb1', 'hb0'), []);
+  datagrams.updateAddresses(observe('hb1', 'hb0'), []);
   say('hb0', 'old');
   say('hb1', 'new');
-  await until(() => heardBy(folder).filter((line) => line.endsWith(' new')).length === 2);
-  // For a moment both have them; then the one is looked at alone from which they go.
+  await until(() => readReceivedDatagrams(folder).filter((line) => line.endsWith(' new')).length === 2);
+  // For a moment both NICs have the addresses. Then only the NIC that loses them is observed.
   for (const address of ['10.7.0.1/24', 'fd07::1/64']) ip(`address add ${address} dev hb0 nodad`);
-  datagrams.follow(observe('hb0'), []);
+  datagrams.updateAddresses(observe('hb0'), []);
   for (const address of ['10.7.0.1/24', 'fd07::1/64']) ip(`address del ${address} dev hb1`);
-  datagrams.follow(observe('hb1'), []);
+  datagrams.updateAddresses(observe('hb1'), []);
   say('hb0', 'back');
-  await until(() => heardBy(folder).filter((line) => line.endsWith(' back')).length === 2);
+  await until(() => readReceivedDatagrams(folder).filter((line) => line.endsWith(' back')).length === 2);
   datagrams.close();
   return drops;
 }
 
-/** Private NIC down, a default route that leads to the same node by the public one. */
+/** Sets the private NIC down while a default route leads to the same peer through the public NIC. */
 export async function down(folder: string) {
   const { datagrams, drops } = open(1);
   ip('link set hb0 down');
@@ -142,12 +146,12 @@ export async function down(folder: string) {
   try {
     for (let i = 0; i < 20; i++) datagrams.send('hb0', '10.7.0.1', '10.7.0.2', bytes('leaked'));
     datagrams.flush();
-    // A socket that is bound to no NIC takes that way: the test can fail.
+    // A socket that is not bound to a NIC does take that route, which shows that the test is able to fail.
     plain.connect(PORT, '10.7.0.2');
     await new Promise<void>((resolve) => plain.once('connect', resolve));
     await until(() => {
       plain.send('stray');
-      return heardBy(folder).some((line) => line.endsWith(' stray'));
+      return readReceivedDatagrams(folder).some((line) => line.endsWith(' stray'));
     });
     await sleep(100);
   } finally {
@@ -156,19 +160,19 @@ export async function down(folder: string) {
     ip('link set hb0 up');
     ip('address replace fd07::1/64 dev hb0 nodad');
   }
-  // The same socket goes on once the NIC is up.
-  datagrams.follow(observe('hb0'), []);
+  // The same socket works again once the NIC is up.
+  datagrams.updateAddresses(observe('hb0'), []);
   await until(() => {
     datagrams.send('hb0', '10.7.0.1', '10.7.0.2', bytes('up again'));
     datagrams.send('hb0', 'fd07::1', 'fd07::2', bytes('up again'));
     datagrams.flush();
-    return heardBy(folder).filter((line) => line.endsWith('up again')).length >= 2;
+    return readReceivedDatagrams(folder).filter((line) => line.endsWith('up again')).length >= 2;
   });
   datagrams.close();
   return { drops, answers };
 }
 
-/** May another process of this host take the port of our address away? */
+/** Checks whether another process on this host can bind to the heartbeat address and port. */
 export async function steal() {
   const { datagrams } = open(1);
   const thief = createSocket({ type: 'udp4', reuseAddr: true });
@@ -181,7 +185,7 @@ export async function steal() {
   return outcome;
 }
 
-/** Another program has the port as we begin, and ends later. */
+/** Another program holds the port at startup and releases it later. */
 export async function wait(folder: string) {
   const other = createSocket('udp4');
   await new Promise<void>((resolve) => other.bind(PORT, '0.0.0.0', resolve));
@@ -195,21 +199,21 @@ export async function wait(folder: string) {
   other.close();
   await until(() => {
     say('free again');
-    return heardBy(folder).some((line) => line.endsWith('free again'));
+    return readReceivedDatagrams(folder).some((line) => line.endsWith('free again'));
   });
   datagrams.close();
   return { whileTaken, taken };
 }
 
-/** A NIC that is deleted and comes back, and one that is missing. */
+/** Sends while the NIC is missing, while it lacks the address, and with invalid destinations and lengths. */
 export async function vanish() {
   const { datagrams, drops, nics } = open(1);
-  datagrams.follow([], ['hb0']);
+  datagrams.updateAddresses([], ['hb0']);
   datagrams.send('hb0', '10.7.0.1', '10.7.0.2', bytes('nowhere'));
-  datagrams.follow([{ nic: 'hb0', ifindex: 99_999, addresses: [] }], []);
-  datagrams.follow([{ nic: 'hb0', ifindex: nics.ifindexOf('hb0'), addresses: [{ local: '10.9.9.9' }] }], []);
+  datagrams.updateAddresses([{ nic: 'hb0', ifindex: 99_999, addresses: [] }], []);
+  datagrams.updateAddresses([{ nic: 'hb0', ifindex: nics.ifindexOf('hb0'), addresses: [{ local: '10.9.9.9' }] }], []);
   datagrams.send('hb0', '10.7.0.1', '10.7.0.2', bytes('nowhere'));
-  datagrams.follow(observe('hb0'), []);
+  datagrams.updateAddresses(observe('hb0'), []);
   datagrams.send('hb0', '10.7.0.1', 'no address', bytes('x'));
   datagrams.send('hb0', '10.7.0.1', 'fd07::2', bytes('x'));
   datagrams.send('hb0', '10.7.0.1', '10.7.0.2', new Uint8Array(1441));
@@ -217,7 +221,10 @@ export async function vanish() {
   return drops;
 }
 
-/** Sends for a while to an address that answers no ARP and no solicitation; `mac` is what the kernel thinks it has. */
+/**
+ * Sends for a while to addresses that answer neither ARP nor neighbor solicitations. `mac` is the MAC in their neighbor
+ * entries.
+ */
 export async function confirm(mac: string, confirms: boolean) {
   const targets = [
     ['10.7.0.1', '10.7.0.9'],

@@ -1,16 +1,19 @@
-/** Hands and eyes of what runs inside a namespace. */
+/** Functions that test code inside a network namespace uses to change and inspect the kernel. */
 import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 
-/** `ip('link set eth0 up')`, in the namespace of this process unless it says `-n`. */
+/**
+ * Runs an `ip` command such as `ip('link set eth0 up')`. It acts on the namespace of this process unless the command
+ * has `-n`.
+ */
 export const ip = (line: string): string => execFileSync('ip', line.split(' '), { encoding: 'utf8' });
 
-export const indexOf = (nic: string): number => Number(readFileSync(`/sys/class/net/${nic}/ifindex`, 'utf8'));
+export const readIfindex = (nic: string): number => Number(readFileSync(`/sys/class/net/${nic}/ifindex`, 'utf8'));
 
 export const sleep = (ms: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, ms));
 
-/** Resolves as soon as it is so, or with false when it was not for so long. */
-export async function until(isSo: () => boolean, ms = 3000): Promise<boolean> {
-  for (const end = performance.now() + ms; performance.now() < end; await sleep(2)) if (isSo()) return true;
-  return isSo();
+/** Resolves to true as soon as the condition holds, or to false after `ms` milliseconds. */
+export async function until(condition: () => boolean, ms = 3000): Promise<boolean> {
+  for (const end = performance.now() + ms; performance.now() < end; await sleep(2)) if (condition()) return true;
+  return condition();
 }

@@ -1,10 +1,10 @@
-/** What nics.test.ts has done inside a namespace. */
-import { Nics } from '../../../../drivers/linux/nics.js';
-import { indexOf, ip } from './kernel.js';
+/** Test cases that nics-kernel.test.ts runs inside a network namespace. */
+import { NicRegistry } from '../../../../drivers/linux/nics.js';
+import { readIfindex, ip } from './kernel.js';
 
-/** What the ifindexes of both are called after their names were swapped. */
+/** Swaps the names of two NICs, and returns the names that the NIC table then has for their ifindexes. */
 export function swapped(one: string, other: string) {
-  const nics = new Nics([one, other]);
+  const nics = new NicRegistry([one, other]);
   nics.refresh();
   for (const [from, to] of [
     [one, 'aside'],
@@ -14,5 +14,5 @@ export function swapped(one: string, other: string) {
     ip(`link set ${from} name ${to}`);
   nics.refresh([one]);
   nics.refresh([other]);
-  return [one, other].map((nic) => nics.nameOf(indexOf(nic)));
+  return [one, other].map((nic) => nics.nameOf(readIfindex(nic)));
 }

@@ -1,23 +1,23 @@
-/** A thread that opens one of each and ends by itself, is told to, or is terminated. */
+/** A worker thread that opens one of each native resource. It then exits by itself, exits on request, or is terminated. */
 import { parentPort, workerData } from 'node:worker_threads';
 import {
   AF,
-  Inbox,
+  ReceiveBatch,
   netlinkAddress,
   openSocket,
   openTimer,
   packetAddress,
   SOCK,
-  startCourier,
+  startNetlinkRequestThread,
 } from '../../../../drivers/linux/socket.js';
 
 const listener = openSocket(AF.netlink, SOCK.raw, 0);
 listener.bind(netlinkAddress(0, 1));
-new Inbox(listener, 8, 4096);
+new ReceiveBatch(listener, 8, 4096);
 listener.start(() => undefined);
 const asker = openSocket(AF.netlink, SOCK.raw, 0);
-// Always under way, so that the end finds it so.
-const courier = startCourier(asker, 'courier', () => courier.ask(new Uint8Array(16)));
+// A request is always in flight, so that the thread ends while one is pending.
+const courier = startNetlinkRequestThread(asker, 'courier', () => courier.ask(new Uint8Array(16)));
 courier.ask(new Uint8Array(16));
 const packets = openSocket(AF.packet, SOCK.raw, 0);
 packets.bind(packetAddress(0, 0x88b5));

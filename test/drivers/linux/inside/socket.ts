@@ -1,10 +1,10 @@
-/** What socket.test.ts has done inside a namespace. */
+/** Test cases that socket-kernel.test.ts runs inside a network namespace. */
 import { readFileSync } from 'node:fs';
 import { Worker } from 'node:worker_threads';
-import { indexOf, ip, sleep } from './kernel.js';
+import { readIfindex, ip, sleep } from './kernel.js';
 import {
   AF,
-  Inbox,
+  ReceiveBatch,
   netlinkAddress,
   openSocket,
   openTimer,
@@ -18,7 +18,7 @@ import {
 
 const ETHERTYPE = 0x88b5;
 
-/** Broadcast of that length whose body begins with a number. */
+/** Builds a broadcast frame of the given length whose payload begins with `number`. */
 export function frame(number: number, length = 60): Uint8Array {
   const bytes = new Uint8Array(length).fill(0xff, 0, 6);
   const view = new DataView(bytes.buffer);
@@ -30,14 +30,17 @@ export function frame(number: number, length = 60): Uint8Array {
 
 function openOn(nic: string): NativeSocket {
   const socket = openSocket(AF.packet, SOCK.raw, 0);
-  socket.bind(packetAddress(indexOf(nic), ETHERTYPE));
+  socket.bind(packetAddress(readIfindex(nic), ETHERTYPE));
   return socket;
 }
 
-/** Sends `count` frames eth0 → eth1 in one batch; what came, by batches, with senders. */
+/**
+ * Sends `count` frames from eth0 to eth1 in one batch. Returns the received frames, the batch sizes and the sender
+ * information.
+ */
 export async function batch(count: number) {
   const [from, to] = [openOn('eth0'), openOn('eth1')];
-  const inbox = new Inbox(to, 16, 128);
+  const inbox = new ReceiveBatch(to, 16, 128);
   const numbers: number[] = [];
   const batches: number[] = [];
   let last = { ifindex: 0, type: -1, length: 0, cut: false };
@@ -46,7 +49,12 @@ export async function batch(count: number) {
     for (let i = 0; i < n; i++) {
       const bytes = inbox.bytes(i);
       numbers.push(new DataView(bytes.buffer, bytes.byteOffset).getUint32(14));
-      last = { ifindex: inbox.ifindex(i), type: inbox.packetType(i), length: inbox.length(i), cut: inbox.isCut(i) };
+      last = {
+        ifindex: inbox.ifindex(i),
+        type: inbox.packetType(i),
+        length: inbox.length(i),
+        cut: inbox.isTruncated(i),
+      };
     }
   });
   const slab = new Uint8Array(count * 60);
@@ -55,20 +63,23 @@ export async function batch(count: number) {
   for (let i = 0; i < count; i++) {
     slab.set(frame(i), i * 60);
     spans.set([i * 60, 60], 2 * i);
-    addresses.set(packetAddress(indexOf('eth0'), 0), i * PACKET_ADDRESS_LENGTH);
+    addresses.set(packetAddress(readIfindex('eth0'), 0), i * PACKET_ADDRESS_LENGTH);
   }
   const sent = from.sendBatch(slab, spans, count, addresses, PACKET_ADDRESS_LENGTH);
   for (let i = 0; i < 100 && numbers.length < count; i++) await sleep(10);
   const beforeLong = numbers.length;
   from.send(frame(count, 300), null);
   for (let i = 0; i < 100 && numbers.length === beforeLong; i++) await sleep(10);
-  return { sent, numbers, batches, last, eth1: indexOf('eth1') };
+  return { sent, numbers, batches, last, eth1: readIfindex('eth1') };
 }
 
-/** Sets the NIC down under a watched socket and up again: errors seen, and frames that came afterwards. */
+/**
+ * Sets a NIC down and up again while a socket is receiving on it. Returns the errors and the number of frames received
+ * afterward.
+ */
 export async function survivesDown() {
   const [from, to] = [openOn('eth0'), openOn('eth1')];
-  new Inbox(to, 16, 128);
+  new ReceiveBatch(to, 16, 128);
   const errors: number[] = [];
   let frames = 0;
   to.start((n) => (n < 0 ? errors.push(n) : (frames += n)));
@@ -83,19 +94,19 @@ export async function survivesDown() {
   return { errors, frames, whileDown };
 }
 
-/** A netlink listener whose buffer overflows: what it is told, and whether it hears of what comes later. */
+/** Overflows the buffer of a netlink listener. Returns its errors and whether it receives later notifications. */
 export async function survivesOverrun() {
   const listener = openSocket(AF.netlink, SOCK.raw, 0);
   listener.bind(netlinkAddress(0, 1));
   listener.setOption(SOL.socket, SO.receiveBuffer, 2048);
-  const inbox = new Inbox(listener, 16, 8192);
+  const inbox = new ReceiveBatch(listener, 16, 8192);
   const results: number[] = [];
   const portIds = new Set<number>();
   listener.start((n) => {
     results.push(n);
     for (let i = 0; i < n; i++) portIds.add(inbox.portId(i));
   });
-  // execFileSync holds the loop, so that nobody reads meanwhile.
+  // `execFileSync` blocks the event loop, so the socket is not read in the meantime.
   for (let i = 0; i < 20; i++) ip(`link set eth0 alias a${i}`);
   await sleep(100);
   const errors = results.filter((n) => n < 0);
@@ -105,11 +116,11 @@ export async function survivesOverrun() {
   return { errors, heardLater: results.slice(before).some((n) => n > 0), portIds: [...portIds] };
 }
 
-/** Asks the kernel for the links and waits for the answer without a loop. */
+/** Requests the link list from the kernel and waits for the reply with a blocking call, without the event loop. */
 export function blockingReceive() {
   const socket = openSocket(AF.netlink, SOCK.raw, 0);
   socket.bind(netlinkAddress());
-  const inbox = new Inbox(socket, 4, 65536);
+  const inbox = new ReceiveBatch(socket, 4, 65536);
   const quiet = socket.receiveWait(20);
   const request = new Uint8Array(32);
   const view = new DataView(request.buffer);
@@ -137,7 +148,10 @@ function drained(socket: NativeSocket): number {
   }
 }
 
-/** Threads that open everything and end in every way: how many ended well. */
+/**
+ * Starts threads that open every native resource and end in different ways. Returns how each ended and how many packet
+ * sockets remain.
+ */
 export async function threads(count: number) {
   const url = new URL('./socket-thread.ts', import.meta.url);
   const ends = await Promise.all(
@@ -153,7 +167,10 @@ export async function threads(count: number) {
   return { ends, left: readFileSync('/proc/self/net/packet', 'utf8').trim().split('\n').length - 1 };
 }
 
-/** How late three timers were, in milliseconds: one ahead, one that is past, one disarmed (never: null). */
+/**
+ * Tests three timers. Returns how many milliseconds late a future timer fired, whether a past timer fired, and null for
+ * a disarmed timer that never fired.
+ */
 export async function timer() {
   const now = (): number => Number(process.hrtime.bigint()) / 1e6;
   const waitFor = (ms: number, absolute: boolean): Promise<number | null> => {

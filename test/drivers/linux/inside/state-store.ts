@@ -1,7 +1,7 @@
-/** What state-store.test.ts has done in a process that is killed. */
+/** Code that state-store-kernel.test.ts runs in a separate process, which the test may kill. */
 import { StateStore } from '../../../../drivers/linux/state-store.js';
 
-/** Two records, one after the other. */
+/** Stores two records, one after the other. */
 export async function storeTwo(folder: string): Promise<void> {
   let told: () => void = () => undefined;
   const store = new StateStore(folder, () => told());

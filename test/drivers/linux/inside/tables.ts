@@ -1,9 +1,12 @@
-/** What netlink/kernel.test.ts has done inside a namespace: ip(8) fills the kernel's tables, and judges what we read and write. */
+/**
+ * Test cases that netlink/rtnetlink-kernel.test.ts runs inside a network namespace. ip(8) fills the kernel's tables and is the
+ * reference for what baton reads and writes.
+ */
 import { execFileSync } from 'node:child_process';
-import type { Step } from '../../../../src/action.js';
-import type { Address, Neighbour, Route } from '../../../../src/input.js';
+import type { KernelNetworkChange } from '../../../../src/core/action.js';
+import type { Address, Neighbour, Route } from '../../../../src/core/input.js';
 import { LinkTable } from '../../../../drivers/linux/link-table.js';
-import { Memberships } from '../../../../drivers/linux/multicast.js';
+import { MulticastMemberships } from '../../../../drivers/linux/multicast.js';
 import {
   decodeLink,
   encodeLinkByName,
@@ -13,15 +16,15 @@ import {
   RTM_NEWLINK,
 } from '../../../../drivers/linux/netlink/link.js';
 import { NetlinkError } from '../../../../drivers/linux/netlink/message.js';
-import { Session } from '../../../../drivers/linux/netlink/session.js';
-import { performStep } from '../../../../drivers/linux/step.js';
+import { RtnetlinkSession } from '../../../../drivers/linux/netlink/session.js';
+import { applyKernelNetworkChange } from '../../../../drivers/linux/step.js';
 import { dumpAddresses, dumpNeighbours, dumpRoutes } from '../../../../drivers/linux/tables.js';
 
 const PROTOCOL_KERNEL = 2;
 const ip = (...words: string[]): string => execFileSync('ip', words, { encoding: 'utf8', stdio: 'pipe' });
 
-/** One of every kind that must be kept. */
-const FURNITURE = `
+/** These `ip` commands create one of each kind of address, route and neighbor entry that must be preserved. */
+const SETUP_COMMANDS = `
   addr add 10.1.0.1/24 broadcast 10.1.0.255 dev eth0
   addr add 10.1.0.2/24 dev eth0 label eth0:web
   addr add 10.1.9.1/32 dev eth0 scope link
@@ -56,25 +59,25 @@ const FURNITURE = `
   neigh add proxy 10.1.0.77 dev eth0
   neigh add proxy fd01::77 dev eth0`;
 
-function furnish(): void {
+function populateKernel(): void {
   for (const nic of ['eth0', 'eth1']) {
     ip('link', 'add', nic, 'type', 'veth', 'peer', 'name', `p-${nic}`);
     execFileSync('sysctl', ['-qw', `net.ipv6.conf.${nic}.accept_dad=0`, `net.ipv4.conf.${nic}.promote_secondaries=1`]);
     ip('link', 'set', nic, 'up');
     ip('link', 'set', `p-${nic}`, 'up');
   }
-  for (const line of FURNITURE.trim().split('\n')) ip(...line.trim().split(' '));
+  for (const line of SETUP_COMMANDS.trim().split('\n')) ip(...line.trim().split(' '));
 }
 
-/** What ip says, each item a text, sorted; time that runs is rounded. */
-function told(...words: string[]): string[] {
+/** Returns the output of `ip` as a sorted list with one string per item. Lifetimes that count down are rounded. */
+function ipListing(...words: string[]): string[] {
   const items = JSON.parse(ip('-j', '-d', ...words)) as unknown[];
   const calm = (_key: string, value: unknown) =>
     typeof value === 'number' && value > 1000 && value < 10_000 ? Math.round(value / 100) * 100 : value;
   return items.map((item) => JSON.stringify(item, calm)).sort();
 }
 
-function everything() {
+function ipSnapshot() {
   const addresses = (JSON.parse(ip('-j', '-d', 'addr', 'show', 'dev', 'eth0')) as { addr_info: unknown[] }[])[0];
   const calm = JSON.stringify(addresses?.addr_info.map((each) => JSON.stringify(each)).sort());
   return {
@@ -82,32 +85,38 @@ function everything() {
       /(_life_time\\":)(\d{4})\b/g,
       (_all, key: string, time: string) => key + Math.round(Number(time) / 100),
     ),
-    routes4: told('-4', 'route', 'show', 'table', 'all', 'dev', 'eth0'),
-    multipath4: told('route', 'show', '10.15.0.0/16'),
-    routes6: told('-6', 'route', 'show', 'table', 'all', 'dev', 'eth0').filter(
+    routes4: ipListing('-4', 'route', 'show', 'table', 'all', 'dev', 'eth0'),
+    multipath4: ipListing('route', 'show', '10.15.0.0/16'),
+    routes6: ipListing('-6', 'route', 'show', 'table', 'all', 'dev', 'eth0').filter(
       (line) => !/"multicast"|"anycast"/.test(line),
     ),
-    multipath6: told('-6', 'route', 'show', 'fd14::/32'),
-    neighbours: told('neigh', 'show', 'dev', 'eth0', 'nud', 'permanent'),
-    proxies: told('neigh', 'show', 'proxy'),
+    multipath6: ipListing('-6', 'route', 'show', 'fd14::/32'),
+    neighbours: ipListing('neigh', 'show', 'dev', 'eth0', 'nud', 'permanent'),
+    proxies: ipListing('neigh', 'show', 'proxy'),
   };
 }
 
 function open() {
-  const session = new Session();
+  const session = new RtnetlinkSession();
   const names = new LinkTable();
   names.replaceAll(session.dump(RTM_GETLINK, encodeLinkDump(), decodeLink));
-  const tools = { session, names, memberships: new Memberships(), linkOf: () => undefined, isMonitored: () => false };
+  const tools = {
+    session,
+    names,
+    memberships: new MulticastMemberships(),
+    linkOf: () => undefined,
+    isMonitored: () => false,
+  };
   return { session, names, tools };
 }
 
-export interface Seen {
+export interface NicTables {
   addresses: Address[];
   routes: Route[];
   neighbours: Neighbour[];
 }
 
-function look({ session, names }: ReturnType<typeof open>): Seen {
+function readTables({ session, names }: ReturnType<typeof open>): NicTables {
   const ifindex = names.indexOf('eth0') ?? 0;
   const both = [4, 6] as const;
   return {
@@ -117,47 +126,51 @@ function look({ session, names }: ReturnType<typeof open>): Seen {
   };
 }
 
-/** Reads all of eth0, takes it away, puts it back, twice over; with ip's view of each moment. */
+/**
+ * Reads the whole configuration of eth0, removes it and restores it, doing each step twice. Also returns what `ip`
+ * shows at each stage.
+ */
 export function roundTrip() {
-  furnish();
+  populateKernel();
   const kernel = open();
-  const seen = look(kernel);
-  const whole = look({ ...kernel, session: Object.assign(new Session(), { filters: false }) });
-  const before = everything();
+  const seen = readTables(kernel);
+  const whole = readTables({ ...kernel, session: Object.assign(new RtnetlinkSession(), { filters: false }) });
+  const before = ipSnapshot();
   const nic = 'eth0';
   const movable = seen.addresses.filter(({ local }) => !local.startsWith('fe80'));
   const routes = seen.routes.filter(({ protocol }) => protocol !== PROTOCOL_KERNEL);
-  const away: Step[] = [
-    ...seen.neighbours.map((neighbour): Step => ({ do: 'delete-neighbour', nic, neighbour })),
-    ...routes.map((route): Step => ({ do: 'delete-route', route })),
-    ...[...movable].reverse().map((address): Step => ({ do: 'delete-address', nic, address })),
+  const away: KernelNetworkChange[] = [
+    ...seen.neighbours.map((neighbour): KernelNetworkChange => ({ do: 'delete-neighbour', nic, neighbour })),
+    ...routes.map((route): KernelNetworkChange => ({ do: 'delete-route', route })),
+    ...[...movable].reverse().map((address): KernelNetworkChange => ({ do: 'delete-address', nic, address })),
   ];
   const keys = new Set<string>();
-  const back: Step[] = [
-    ...movable.map((address): Step => ({ do: 'add-address', nic, address })),
-    ...routes.map((route): Step => {
+  const back: KernelNetworkChange[] = [
+    ...movable.map((address): KernelNetworkChange => ({ do: 'add-address', nic, address })),
+    ...routes.map((route): KernelNetworkChange => {
       const key = [route.destination, route.source, route.tos, route.metric, route.table].join(' ');
       const again = keys.has(key) && route.family === 4;
       keys.add(key);
       return { do: again ? 'append-route' : 'replace-route', route };
     }),
-    ...seen.neighbours.map((neighbour): Step => ({ do: 'set-neighbour', nic, neighbour })),
+    ...seen.neighbours.map((neighbour): KernelNetworkChange => ({ do: 'set-neighbour', nic, neighbour })),
   ];
-  const perform = (steps: Step[]) => steps.forEach((step) => performStep(step, kernel.tools));
-  // Each twice: done twice is done once.
+  const perform = (steps: KernelNetworkChange[]) =>
+    steps.forEach((step) => applyKernelNetworkChange(step, kernel.tools));
+  // Each step is performed twice to show that it is idempotent.
   perform([...away, ...away]);
-  const bare = everything();
+  const bare = ipSnapshot();
   perform([...back, ...back]);
-  return { seen, whole, before, bare, after: everything(), seenAfter: look(kernel) };
+  return { seen, whole, before, bare, after: ipSnapshot(), seenAfter: readTables(kernel) };
 }
 
-/** What the kernel says to nonsense, as code and text. */
+/** Returns the error code and message with which each invalid request is rejected. */
 export function refusals() {
   ip('link', 'add', 'eth0', 'type', 'veth', 'peer', 'name', 'p-eth0');
   const { tools } = open();
-  const ask = (step: Step): string => {
+  const ask = (step: KernelNetworkChange): string => {
     try {
-      performStep(step, tools);
+      applyKernelNetworkChange(step, tools);
       return 'done';
     } catch (error) {
       return error instanceof NetlinkError ? `${error.code}: ${error.text}` : String(error);
@@ -194,7 +207,7 @@ export function refusals() {
   };
 }
 
-/** Changes eth0's MAC; ip's opinion of it before and after. */
+/** Changes the MAC of eth0, and returns the MAC that `ip` shows before and after. */
 export function changeMac() {
   ip('link', 'add', 'eth0', 'type', 'veth', 'peer', 'name', 'p-eth0');
   const { session, names } = open();
@@ -205,7 +218,7 @@ export function changeMac() {
   return { before, after: mac() };
 }
 
-/** Milliseconds for one NIC's routes among `count` others, and for all of them. */
+/** Measures the milliseconds needed to dump a NIC with `count` routes, and to dump another NIC that has few routes. */
 export function manyRoutes(count: number) {
   ip('link', 'add', 'eth0', 'type', 'veth', 'peer', 'name', 'p-eth0');
   ip('link', 'set', 'eth0', 'up');

@@ -1,14 +1,19 @@
 import fc from 'fast-check';
 import ip6addr from 'ip6addr';
 import { describe, expect, it } from 'vitest';
-import type { Address, Neighbour, NextHop, Route } from '../../../../src/input.js';
-import { addressBytes, addressText, macBytes, macText } from '../../../../drivers/linux/netlink/address-text.js';
+import type { Address, Neighbour, NextHop, Route } from '../../../../src/core/input.js';
+import {
+  ipTextToBytes,
+  ipBytesToText,
+  macTextToBytes,
+  macBytesToText,
+} from '../../../../drivers/linux/netlink/address-text.js';
 import { decodeAddress, encodeAddress } from '../../../../drivers/linux/netlink/address.js';
 import { decodeLink } from '../../../../drivers/linux/netlink/link.js';
 import {
   decodeAttributes,
   decodeMessages,
-  decodeOutcome,
+  decodeNetlinkError,
   encodeMessage,
   NLMSG_ERROR,
 } from '../../../../drivers/linux/netlink/message.js';
@@ -27,11 +32,11 @@ const positive = fc.integer({ min: 1, max: 0xfffffffe });
 const text = (family: 4 | 6) =>
   fc
     .uint8Array({ minLength: family === 4 ? 4 : 16, maxLength: family === 4 ? 4 : 16 })
-    .map((b) => addressText(b) ?? '');
+    .map((b) => ipBytesToText(b) ?? '');
 const hex = fc.uint8Array({ maxLength: 12 }).map((bytes) => Buffer.from(bytes).toString('hex'));
-const mac = fc.uint8Array({ minLength: 6, maxLength: 6 }).map(macText);
+const mac = fc.uint8Array({ minLength: 6, maxLength: 6 }).map(macBytesToText);
 const family = fc.constantFrom(4 as const, 6 as const);
-/** What `fc.record` makes with keys left out, without those that say undefined. */
+/** Options that make `fc.record` omit keys at random instead of setting them to undefined. */
 const optional = { requiredKeys: [] as never[] };
 
 const address: fc.Arbitrary<Address> = family.chain((f) =>
@@ -112,15 +117,15 @@ const neighbour: fc.Arbitrary<Neighbour> = family.chain((f) =>
     .map(([fixed, options]) => ({ ...fixed, ...options })),
 );
 
-describe('what is encoded is decoded to the same', () => {
-  it('addresses', () => {
+describe('netlink encoding round trips', () => {
+  it('an encoded netlink address decodes to the same address', () => {
     fc.assert(
       fc.property(address, positive, (given, ifindex) => {
         expect(decodeAddress(Buffer.concat(encodeAddress(ifindex, given)))).toEqual({ ifindex, address: given });
       }),
     );
   });
-  it('routes', () => {
+  it('an encoded netlink route decodes to the same route', () => {
     fc.assert(
       fc.property(route, (given) => {
         expect(decodeRoute(Buffer.concat(encodeRoute(given, names)), names)).toEqual(given);
@@ -128,14 +133,14 @@ describe('what is encoded is decoded to the same', () => {
       { numRuns: 500 },
     );
   });
-  it('neighbours', () => {
+  it('an encoded netlink neighbor entry decodes to the same entry', () => {
     fc.assert(
       fc.property(neighbour, positive, (given, ifindex) => {
         expect(decodeNeighbour(Buffer.concat(encodeNeighbour(ifindex, given)))).toEqual({ ifindex, neighbour: given });
       }),
     );
   });
-  it('messages, several in one datagram', () => {
+  it('several netlink messages in one datagram are decoded separately and in order', () => {
     const bytes = fc.uint8Array({ maxLength: 40 }).map((part) => Buffer.from(part));
     fc.assert(
       fc.property(fc.array(bytes, { maxLength: 5 }), (payloads) => {
@@ -151,13 +156,13 @@ describe('what is encoded is decoded to the same', () => {
   });
 });
 
-describe('hostile bytes', () => {
+describe('malformed netlink data', () => {
   const garbage = fc.uint8Array({ maxLength: 200 }).map((bytes) => Buffer.from(bytes));
-  it('never throw, whoever decodes them', () => {
+  it('no netlink decoder throws on random bytes', () => {
     fc.assert(
       fc.property(garbage, fc.constantFrom(2, 10, 0), (bytes, family) => {
         if (bytes.length > 0) bytes[0] = family;
-        for (const message of decodeMessages(bytes)) decodeOutcome(message);
+        for (const message of decodeMessages(bytes)) decodeNetlinkError(message);
         decodeLink(bytes);
         decodeAddress(bytes);
         decodeNeighbour(bytes);
@@ -166,7 +171,7 @@ describe('hostile bytes', () => {
       { numRuns: 5000 },
     );
   });
-  it('a cut message: whatever is left of it is well-formed or refused', () => {
+  it('the route decoder does not throw on a truncated message', () => {
     fc.assert(
       fc.property(route, fc.nat({ max: 120 }), (given, cut) => {
         decodeRoute(Buffer.concat(encodeRoute(given, names)).subarray(0, cut), names);
@@ -175,20 +180,21 @@ describe('hostile bytes', () => {
   });
 });
 
-describe('address text', () => {
+describe('text form of addresses', () => {
   const any = fc.oneof(text(4), text(6));
-  it('is read back to the same bytes', () => {
-    fc.assert(fc.property(any, (given) => addressText(addressBytes(given) ?? Buffer.alloc(0)) === given));
+  it('an IP address is unchanged by converting it to bytes and back to text', () => {
+    fc.assert(fc.property(any, (given) => ipBytesToText(ipTextToBytes(given) ?? Buffer.alloc(0)) === given));
   });
-  it('is what ip6addr writes (RFC 5952)', () => {
+  it('IPv6 addresses are formatted as the ip6addr library formats them (RFC 5952)', () => {
     const sparse = fc
       .array(fc.constantFrom(0, 0, 0, 1, 0xdb8, 0xffff), { minLength: 8, maxLength: 8 })
       .map((words) => Uint8Array.from(words.flatMap((word) => [word >> 8, word & 255])))
-      // ip6addr shortens a single zero group too, against section 4.2.2, and knows no mixed form in this mode.
-      .filter((bytes) => /::/.test(addressText(bytes) ?? '') && !/\./.test(addressText(bytes) ?? ''));
+      // ip6addr also shortens a single zero group, contrary to section 4.2.2, and does not use the mixed IPv4 notation
+      // in this mode.
+      .filter((bytes) => /::/.test(ipBytesToText(bytes) ?? '') && !/\./.test(ipBytesToText(bytes) ?? ''));
     fc.assert(
       fc.property(sparse, (bytes) => {
-        const ours = addressText(bytes) ?? '';
+        const ours = ipBytesToText(bytes) ?? '';
         expect(ip6addr.parse(ours).toString({ format: 'v6' })).toBe(ours);
       }),
     );
@@ -203,19 +209,24 @@ describe('address text', () => {
     ['::FFFF:c000:201', '::ffff:192.0.2.1'],
     ['FE80::AbCd', 'fe80::abcd'],
     ['10.0.0.1', '10.0.0.1'],
-  ])('%s is written %s', (given, canonical) =>
-    expect(addressText(addressBytes(given) ?? Buffer.alloc(0))).toBe(canonical),
+  ])('the canonical form of the address %s is %s', (given, canonical) =>
+    expect(ipBytesToText(ipTextToBytes(given) ?? Buffer.alloc(0))).toBe(canonical),
   );
-  it.each(['', '10.0.0', '10.0.0.256', 'fe80::1%eth0', '1::2::3', 'eth0'])('%j is no address', (given) =>
-    expect(addressBytes(given)).toBeNull(),
+  it.each(['', '10.0.0', '10.0.0.256', 'fe80::1%eth0', '1::2::3', 'eth0'])(
+    'the text %j is rejected as an IP address',
+    (given) => expect(ipTextToBytes(given)).toBeNull(),
   );
-  it.each(['', '02:00', '2:0:0:0:0:1', '02:00:00:00:00:zz'])('MAC text %j', (given) =>
-    expect(macBytes(given)?.length ?? null).toBe(given === '02:00' ? 2 : null),
+  it.each(['', '02:00', '2:0:0:0:0:1', '02:00:00:00:00:zz'])(
+    'the MAC text %j is accepted only if it consists of two-digit hex groups',
+    (given) => expect(macTextToBytes(given)?.length ?? null).toBe(given === '02:00' ? 2 : null),
   );
 });
 
-/** Requests of iproute2 6.1, as `strace -e trace=sendmsg -e write=3 ip ...` shows them; eth0 has ifindex 3, eth1 has 5. */
-describe('what ip(8) asks is understood', () => {
+/**
+ * These requests were captured from iproute2 6.1 with `strace -e trace=sendmsg -e write=3 ip ...`. eth0 has ifindex 3
+ * and eth1 has ifindex 5.
+ */
+describe('decoding of netlink requests captured from ip(8)', () => {
   const there = {
     nameOf: (ifindex: number) => ({ 3: 'eth0', 5: 'eth1' })[ifindex],
     indexOf: (name: string) => ({ eth0: 3, eth1: 5 })[name],
@@ -226,7 +237,7 @@ describe('what ip(8) asks is understood', () => {
     return only?.payload ?? Buffer.alloc(0);
   };
 
-  it('ip addr add 10.9.0.2 peer 10.9.0.7/24 broadcast 10.9.0.255 label eth0:x scope link valid_lft 600 preferred_lft 300 metric 77 dev eth0', () => {
+  it('the decoder reads the request of `ip addr add 10.9.0.2 peer 10.9.0.7/24 broadcast 10.9.0.255 label eth0:x scope link valid_lft 600 preferred_lft 300 metric 77 dev eth0`', () => {
     expect(decodeAddress(payload(VECTORS.address4))).toEqual({
       ifindex: 3,
       address: {
@@ -244,7 +255,7 @@ describe('what ip(8) asks is understood', () => {
       },
     });
   });
-  it('ip -6 addr add fd09::2/64 dev eth0 nodad noprefixroute valid_lft 600 preferred_lft 0', () => {
+  it('the decoder reads the request of `ip -6 addr add fd09::2/64 dev eth0 nodad noprefixroute valid_lft 600 preferred_lft 0`', () => {
     expect(decodeAddress(payload(VECTORS.address6))).toEqual({
       ifindex: 3,
       address: { family: 6, local: 'fd09::2', prefixLength: 64, scope: 0, flags: 0x202, validS: 600, preferredS: 0 },
@@ -296,12 +307,12 @@ describe('what ip(8) asks is understood', () => {
       },
     ],
     ['ip route add blackhole 10.23.0.0/16', 'blackhole', { type: 6, nic: '', destination: '10.23.0.0/16' }],
-  ])('%s', (_command, vector, expected) => {
+  ])('the route codec decodes and re-encodes the request of `%s`', (_command, vector, expected) => {
     const decoded = decodeRoute(payload(VECTORS[vector]), there);
     expect(decoded).toMatchObject(expected);
     if (decoded) expect(decodeRoute(Buffer.concat(encodeRoute(decoded, there)), there)).toEqual(decoded);
   });
-  it('ip neigh add 10.1.0.9 lladdr 02:00:00:00:00:09 dev eth0 nud permanent router proto 5', () => {
+  it('the decoder reads the request of `ip neigh add 10.1.0.9 lladdr 02:00:00:00:00:09 dev eth0 nud permanent router proto 5`', () => {
     const expected = {
       family: 4,
       address: '10.1.0.9',
@@ -312,14 +323,14 @@ describe('what ip(8) asks is understood', () => {
     };
     expect(decodeNeighbour(payload(VECTORS.neighbour))).toEqual({ ifindex: 3, neighbour: expected });
   });
-  it('ip neigh add proxy 10.1.0.10 dev eth0', () => {
+  it('the decoder reads the request of `ip neigh add proxy 10.1.0.10 dev eth0`', () => {
     expect(decodeNeighbour(payload(VECTORS.proxy))?.neighbour).toMatchObject({
       address: '10.1.0.10',
       mac: '',
       flags: 8,
     });
   });
-  it('the kernel tells of a veth whose peer is in this namespace', () => {
+  it("the decoder reads the kernel's link message for a veth whose peer is in the same namespace", () => {
     expect(decodeLink(payload(VECTORS.link))).toEqual({
       ifindex: 3,
       name: 'eth0',
@@ -334,23 +345,23 @@ describe('what ip(8) asks is understood', () => {
   });
 });
 
-describe('refusals', () => {
-  it('the extended acknowledgement is the text', () => {
+describe('netlink errors', () => {
+  it('a netlink error uses the text of the extended acknowledgment', () => {
     const original = encodeMessage(24, 5, 7, []);
     const errno = Buffer.from('eaffffff', 'hex');
     const reason = Buffer.from('\x17\x00\x01\x00Invalid scope\0\0\0\0\0\0', 'latin1');
     const [message] = decodeMessages(encodeMessage(NLMSG_ERROR, 0x300, 7, [errno, original, reason]));
-    expect(message && decodeOutcome(message)).toMatchObject({ code: 'EINVAL', text: 'Invalid scope' });
+    expect(message && decodeNetlinkError(message)).toMatchObject({ code: 'EINVAL', text: 'Invalid scope' });
   });
-  it('without one, what errno means', () => {
+  it('a netlink error without an extended acknowledgment uses the description of its errno', () => {
     const [message] = decodeMessages(encodeMessage(NLMSG_ERROR, 0, 7, [Buffer.from('efffffff', 'hex')]));
-    expect(message && decodeOutcome(message)).toMatchObject({ code: 'EEXIST', text: 'file already exists' });
+    expect(message && decodeNetlinkError(message)).toMatchObject({ code: 'EEXIST', text: 'file already exists' });
   });
-  it('zero is no refusal', () => {
+  it('an NLMSG_ERROR message with code zero is a success', () => {
     const [message] = decodeMessages(encodeMessage(NLMSG_ERROR, 0, 7, [Buffer.alloc(4)]));
-    expect(message && decodeOutcome(message)).toBeNull();
+    expect(message && decodeNetlinkError(message)).toBeNull();
   });
-  it('bad text is refused before it reaches the kernel', () => {
+  it('a route with an invalid prefix or an unknown NIC is rejected before it reaches the kernel', () => {
     const given: Route = {
       family: 4,
       destination: '10.0.0.0/33',
@@ -366,7 +377,7 @@ describe('refusals', () => {
     expect(() => encodeRoute({ ...given, destination: '10.0.0.0/8', nic: 'gone' }, names)).toThrow(/ENODEV.*gone/);
     expect(() => encodeRoute({ ...given, destination: 'fd00::/8' }, names)).toThrow(/EINVAL/);
   });
-  it('attributes end where a length lies', () => {
+  it('netlink attribute decoding stops at an attribute with an invalid length', () => {
     expect(decodeAttributes(Buffer.from('0500010001000000ff000200', 'hex'))).toHaveLength(1);
   });
 });
@@ -397,7 +408,7 @@ const VECTORS = {
     '380000001c0005069526006b0000000002000000030000008000800005000c0005000000080001000a0100090a0002000200' +
     '000000090000',
   proxy: '240000001c0005069526006b00000000020000000300000080000800080001000a01000a',
-  /** Counters and the parts of the address families are cut out. */
+  /** The statistics and the per-address-family attributes were removed from this message. */
   link:
     '6c010000100000009426006b342b00000000010003000000431001000000000009000300657468300000000008000d00e803' +
     '000005001000060000000500110000000000050043000000000008000400dc050000080032004400000008003300ffff0000' +

@@ -1,15 +1,24 @@
-/** Bytes of nf_tables messages; those of expressions and elements are what nft(8) 1.0.6 sends for the same rule (strace -xx). */
+/**
+ * Tests the encoding of nf_tables messages. The expected bytes of expressions and elements were captured with `strace
+ * -xx` from nft(8) 1.0.6 for the same rule.
+ */
 import fc from 'fast-check';
 import { endianness } from 'node:os';
 import { describe, expect, it } from 'vitest';
-import { ARP, createTables, INET, PROTOCOL, TABLES } from '../../../../drivers/linux/gate/rules.js';
-import { Renewal } from '../../../../drivers/linux/gate/renewal.js';
-import { encodeBatch, Refused } from '../../../../drivers/linux/netlink/batch.js';
+import {
+  ARP_GATE_TABLE,
+  createGateTables,
+  INET_GATE_TABLE,
+  LEASE_ETHERTYPES,
+  GATE_TABLES,
+} from '../../../../drivers/linux/gate/rules.js';
+import { LeaseRenewalBatches } from '../../../../drivers/linux/gate/renewal.js';
+import { encodeNftBatch, NftTransactionError } from '../../../../drivers/linux/netlink/batch.js';
 import {
   decodeAttributes,
   decodeMessages,
   NetlinkError,
-  type Attribute,
+  type NetlinkAttribute,
 } from '../../../../drivers/linux/netlink/message.js';
 import {
   addElements,
@@ -27,17 +36,17 @@ import {
 import {
   decodeExpressions,
   encodeExpressions,
-  type Expression,
-  META,
-  typeOfField,
+  type NftExpression,
+  NFT_META_KEY,
+  nftUserDataForPayloadSet,
 } from '../../../../drivers/linux/netlink/nftables-expression.js';
 
 const littleEndian = endianness() === 'LE';
-const hexOf = (expression: Expression): string => Buffer.concat(encodeExpressions([expression])).toString('hex');
+const hexOf = (expression: NftExpression): string => Buffer.concat(encodeExpressions([expression])).toString('hex');
 const bytes = (text: string): Buffer => Buffer.from(text.replaceAll(/\s/g, ''), 'hex');
 
-describe.skipIf(!littleEndian)('bytes as nft(8) sends them (on a little-endian machine)', () => {
-  it.each<[string, Expression, string]>([
+describe.skipIf(!littleEndian)('nftables encoding compared with nft(8) (on a little-endian machine)', () => {
+  it.each<[string, NftExpression, string]>([
     [
       'payload load 4b @ network header + 14',
       { do: 'payload', base: 1, offset: 14, length: 4 },
@@ -49,12 +58,12 @@ describe.skipIf(!littleEndian)('bytes as nft(8) sends them (on a little-endian m
       { do: 'drop' },
       '30000180 0e000100 696d6d656469617465000000 1c000280 0800010000000000 10000280 0c000280 0800010000000000',
     ],
-  ])('%s', (_, expression, text) => {
+  ])('the expression `%s` is encoded to the same bytes that nft(8) sends', (_, expression, text) => {
     expect(hexOf(expression)).toBe(bytes(text).toString('hex'));
   });
 
-  it('a lookup is told by the name of its set', () => {
-    // nft names the set by its number within the transaction, too: 08000400 0000000b.
+  it('a lookup expression identifies its set by name only', () => {
+    // nft also identifies the set by its ID within the transaction: 08000400 0000000b.
     const sent = bytes(
       '38000180 0b000100 6c6f6f6b75700000 28000280 0800020000000001 0a000100 68656c6434000000 080004000000000b 0800050000000001',
     );
@@ -66,13 +75,13 @@ describe.skipIf(!littleEndian)('bytes as nft(8) sends them (on a little-endian m
     expect(hexOf({ do: 'lookup', set: 'held4', not: true })).toBe(shown.toString('hex'));
   });
 
-  it('an element, and one with a time-out', () => {
-    const [plain] = addElements(ARP, 'floating4', [{ key: bytes('0a4d09c8') }]);
+  it('set elements with and without a timeout are encoded as nft(8) sends them', () => {
+    const [plain] = addElements(ARP_GATE_TABLE, 'floating4', [{ key: bytes('0a4d09c8') }]);
     const table = '0a000100 6261746f6e000000';
     expect(Buffer.concat(plain!.parts)).toEqual(
       bytes(`03000000 ${table} 0e000200 666c6f6174696e6734000000 14000380 10000180 0c000180 080001000a4d09c8`),
     );
-    const [timed] = addElements(ARP, 'lease', [{ key: PROTOCOL.arp, timeoutMs: 0x0102 }]);
+    const [timed] = addElements(ARP_GATE_TABLE, 'lease', [{ key: LEASE_ETHERTYPES.arp, timeoutMs: 0x0102 }]);
     expect(Buffer.concat(timed!.parts)).toEqual(
       bytes(
         `03000000 ${table} 0a000200 6c65617365000000 20000380 1c000180 0c000180 0600010008060000 0c000400 0000000000000102`,
@@ -80,22 +89,24 @@ describe.skipIf(!littleEndian)('bytes as nft(8) sends them (on a little-endian m
     );
   });
 
-  it('what nft(8) keeps beside a set of typeof @th,64,128', () => {
-    expect(typeOfField({ do: 'payload', base: 2, offset: 8, length: 16 })).toBe(
+  it('the user data of a set with `typeof @th,64,128` is encoded as nft(8) stores it', () => {
+    expect(nftUserDataForPayloadSet({ do: 'payload', base: 2, offset: 8, length: 16 })).toBe(
       '0004020000000326000407000000011e000400000000010400000000020403000000030440000000040480000000',
     );
   });
 
-  it('a table with owner that persists', () => {
-    const { type, parts } = newTable(INET, NFT_TABLE_F_OWNER | NFT_TABLE_F_PERSIST);
+  it('a table with the owner and persist flags is encoded as nft(8) sends it', () => {
+    const { type, parts } = newTable(INET_GATE_TABLE, NFT_TABLE_F_OWNER | NFT_TABLE_F_PERSIST);
     expect(type).toBe(0x0a00);
     expect(Buffer.concat(parts)).toEqual(bytes('01000000 0a000100 6261746f6e000000 0800020000000006'));
   });
 });
 
-describe('transactions', () => {
-  it('stand between begin and end, and only the last message is to be answered when it is done', () => {
-    const { bytes: batch, starts } = encodeBatch(createTables({ floating: ['10.0.0.1', 'fd00::1'], nic: ['eth0'] }, 0));
+describe('nftables transactions', () => {
+  it('a transaction is enclosed in batch begin and end messages, and only its last message requests an acknowledgment', () => {
+    const { bytes: batch, starts } = encodeNftBatch(
+      createGateTables({ floating: ['10.0.0.1', 'fd00::1'], nic: ['eth0'] }, 0),
+    );
     const messages = decodeMessages(batch);
     expect(messages).toHaveLength(starts.length + 2);
     expect([messages[0]?.type, messages.at(-1)?.type]).toEqual([0x10, 0x11]);
@@ -105,10 +116,11 @@ describe('transactions', () => {
     expect(ack.filter(Boolean)).toHaveLength(1);
   });
 
-  it('G1: every chain drops what is not held, and what has no lease, but packets of a real server; of macvlans all without lease', () => {
-    const all = TABLES.flatMap(({ chains }) => chains.flatMap((chain) => chain.rules));
+  it("G1: every baton nftables chain drops traffic for a virtual IP that is not owned or has no lease, except on a load balancer's back end, and all macvlan traffic without a lease", () => {
+    const all = GATE_TABLES.flatMap(({ chains }) => chains.flatMap((chain) => chain.rules));
     const dropping = all.filter((rule) => rule.at(-1)?.do === 'drop');
-    const isOfMacvlans = ([first]: readonly Expression[]): boolean => first?.do === 'meta' && first.key === META.outNic;
+    const isOfMacvlans = ([first]: readonly NftExpression[]): boolean =>
+      first?.do === 'meta' && first.key === NFT_META_KEY.outNic;
     const [ofMacvlans, ...others] = dropping.filter(isOfMacvlans);
     expect(others).toEqual([]);
     expect(ofMacvlans?.filter(({ do: what }) => what === 'lookup')).toEqual([
@@ -119,8 +131,8 @@ describe('transactions', () => {
     for (const [i, rule] of rules.entries()) {
       const keys = /^floating(4|6|6raw)$/.exec(String(lookups[i]![0]![0]))?.[1];
       const missing = i % 2 === 0 ? `held${keys}` : 'lease';
-      const isOfPackets = keys !== '6raw' && !ARP.chains.some((chain) => chain.rules.includes(rule));
-      const isLast = INET.chains.find(({ name }) => name === 'post')!.rules.includes(rule);
+      const isOfPackets = keys !== '6raw' && !ARP_GATE_TABLE.chains.some((chain) => chain.rules.includes(rule));
+      const isLast = INET_GATE_TABLE.chains.find(({ name }) => name === 'post')!.rules.includes(rule);
       const ownOnly = isLast
         ? [
             ['nic', false],
@@ -132,10 +144,10 @@ describe('transactions', () => {
     }
   });
 
-  it('G1: what comes through with a floating source is remembered, and nothing else is done to it', () => {
-    const rules = TABLES.flatMap(({ chains }) => chains.flatMap((chain) => chain.rules));
+  it('G1: transit traffic with a virtual IP as its source is recorded in a set and otherwise left alone', () => {
+    const rules = GATE_TABLES.flatMap(({ chains }) => chains.flatMap((chain) => chain.rules));
     const others = rules.filter((rule) => rule.at(-1)?.do !== 'drop');
-    expect(others).toEqual(INET.chains.find(({ name }) => name === 'through')!.rules);
+    expect(others).toEqual(INET_GATE_TABLE.chains.find(({ name }) => name === 'through')!.rules);
     expect(
       others.map((rule) => rule.filter(({ do: what }) => what !== 'payload' && what !== 'meta' && what !== 'equal')),
     ).toEqual(
@@ -146,8 +158,8 @@ describe('transactions', () => {
     );
   });
 
-  it('a renewal has the same size for any number of addresses, a fresh token each time, and the time that is left', () => {
-    const renewal = new Renewal();
+  it('the nftables transaction that renews a lease has a constant size, a new one-time token, and the remaining lease time as its timeout', () => {
+    const renewal = new LeaseRenewalBatches();
     const keys = new Set<string>();
     const sizes = new Set<number>();
     for (let i = 1; i <= 100; i++) {
@@ -165,50 +177,50 @@ describe('transactions', () => {
       if (littleEndian) expect(times).toEqual([i, i, i]);
     }
     expect([keys.size, sizes.size]).toEqual([100, 1]);
-    // With other addresses it grows by them alone, and is one transaction all the same.
+    // When the addresses change, the renewal grows only by those addresses and is still a single transaction.
     const many = decodeMessages(renewal.act(5, ['10.0.0.1', 'fd00::1']).bytes);
     expect(many.map(({ type }) => type & 0xff)).toEqual([
       0x10, 14, 14, 14, 12, 12, 14, 14, 14, 14, 12, 12, 12, 12, 0x11,
     ]);
   });
 
-  it('elements beyond a thousand go into messages of their own', () => {
+  it('set elements are split into messages of at most 1000 elements', () => {
     const keys = Array.from({ length: 2001 }, (_, i) => ({ key: Buffer.from([10, 0, i >> 8, i & 255]) }));
-    const drafts = addElements(INET, 'held4', keys);
+    const drafts = addElements(INET_GATE_TABLE, 'held4', keys);
     expect(drafts.map(({ parts }) => decodeElements(Buffer.concat(parts)).length)).toEqual([1000, 1000, 1]);
-    expect(addElements(INET, 'held4', [])).toEqual([]);
+    expect(addElements(INET_GATE_TABLE, 'held4', [])).toEqual([]);
   });
 
-  it('G4: refused for its token alone is another thing than refused', () => {
+  it('G4: an nftables transaction rejected only because its short-lived token has expired is distinguished from other rejections', () => {
     const error = new NetlinkError('ENOENT', 'no such file or directory');
-    expect(new Refused([{ at: 0, error }]).isOnly(0, 'ENOENT')).toBe(true);
+    expect(new NftTransactionError([{ at: 0, error }]).isOnly(0, 'ENOENT')).toBe(true);
     expect(
-      new Refused([
+      new NftTransactionError([
         { at: 0, error },
         { at: 1, error },
       ]).isOnly(0, 'ENOENT'),
     ).toBe(false);
-    expect(new Refused([{ at: 0, error: new NetlinkError('EPERM', '') }]).isOnly(0, 'ENOENT')).toBe(false);
+    expect(new NftTransactionError([{ at: 0, error: new NetlinkError('EPERM', '') }]).isOnly(0, 'ENOENT')).toBe(false);
   });
 });
 
-describe('what a dump shows', () => {
-  const rules = TABLES.flatMap((table) =>
+describe('decoding of nftables dumps', () => {
+  const rules = GATE_TABLES.flatMap((table) =>
     table.chains.flatMap((chain) => chain.rules.map((rule) => ({ table, chain, rule }))),
   );
 
-  it('every rule of ours is read as it was written', () => {
+  it('every nftables rule that guards the virtual IPs decodes to the rule that was encoded', () => {
     for (const { table, chain, rule } of rules) {
       const payload = Buffer.concat(newRule(table, chain.name, rule).parts);
       expect(decodeRule(payload, table)).toEqual({ chain: chain.name, expressions: rule });
-      expect(decodeRule(payload, table === ARP ? INET : ARP)).toBeNull();
+      expect(decodeRule(payload, table === ARP_GATE_TABLE ? INET_GATE_TABLE : ARP_GATE_TABLE)).toBeNull();
     }
   });
 
-  /** The bytes that say something: names and values, but no lengths, types and padding. */
+  /** Returns the significant bytes of an expression list: names and values, but not lengths, types or padding. */
   function leavesOf(list: Buffer): Buffer[] {
     return decodeAttributes(list).flatMap(({ value }) => {
-      const [name, data] = decodeAttributes(value) as [Attribute, Attribute];
+      const [name, data] = decodeAttributes(value) as [NetlinkAttribute, NetlinkAttribute];
       const inner = name.value.toString().startsWith('cmp') ? 3 : name.value.toString().startsWith('immediate') ? 2 : 0;
       const deep = (bytes: Buffer): Buffer[] =>
         decodeAttributes(bytes).flatMap((each) => (each.rawType & 0x8000 ? deep(each.value) : [each.value]));
@@ -217,42 +229,43 @@ describe('what a dump shows', () => {
     });
   }
 
-  it('one changed bit of a name or value is another rule', () => {
+  it('flipping any bit of a name or value makes an nftables rule decode differently', () => {
     for (const { rule } of rules) {
       const wanted = JSON.stringify(rule);
       const list = Buffer.concat(encodeExpressions(rule));
       for (const leaf of leavesOf(list))
         for (let bit = 0; bit < 8 * leaf.length; bit++) {
           leaf[bit >> 3]! ^= 1 << (bit & 7);
-          // What follows the end of a text says nothing, and there is nothing: its end is its last byte.
+          // Bytes after a string's terminator would be insignificant, but there are none, because the terminator is the
+          // last byte.
           expect(JSON.stringify(decodeExpressions(list)) === wanted).toBe(false);
           leaf[bit >> 3]! ^= 1 << (bit & 7);
         }
     }
   });
 
-  it('any bytes are read without an exception', () => {
+  it('the nftables decoders do not throw on random bytes', () => {
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 400 }), (given) => {
         const payload = Buffer.from(given);
         decodeExpressions(payload);
         decodeElements(payload);
-        for (const table of TABLES)
+        for (const table of GATE_TABLES)
           for (const decode of [decodeTable, decodeChain, decodeRule, decodeSet]) decode(payload, table);
       }),
     );
   });
 
-  it('damaged messages of ours are read without an exception', () => {
-    const whole = encodeBatch(createTables({ floating: ['10.0.0.1', 'fd00::1'], nic: ['eth0'] }, 6)).bytes;
-    const drafts = [deleteElements(INET, 'token', [Buffer.alloc(6)])];
-    expect(decodeMessages(encodeBatch(drafts).bytes)).toHaveLength(3);
+  it('the nftables decoders do not throw on corrupted gate messages', () => {
+    const whole = encodeNftBatch(createGateTables({ floating: ['10.0.0.1', 'fd00::1'], nic: ['eth0'] }, 6)).bytes;
+    const drafts = [deleteElements(INET_GATE_TABLE, 'token', [Buffer.alloc(6)])];
+    expect(decodeMessages(encodeNftBatch(drafts).bytes)).toHaveLength(3);
     fc.assert(
       fc.property(fc.array(fc.tuple(fc.nat(whole.length - 1), fc.nat(255)), { maxLength: 8 }), (damage) => {
         const copy = Buffer.from(whole);
         for (const [at, value] of damage) copy[at] = value;
         for (const { payload } of decodeMessages(copy))
-          for (const table of TABLES) {
+          for (const table of GATE_TABLES) {
             for (const decode of [decodeTable, decodeChain, decodeRule, decodeSet]) decode(payload, table);
             decodeElements(payload);
           }

@@ -1,4 +1,4 @@
-/** The codec against this kernel, with ip(8) as the judge. */
+/** Tests the netlink codec against the running kernel, with ip(8) as the reference. */
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import type * as inside from '../inside/tables.js';
 import { asRoot, Namespace } from '../inside.js';
@@ -6,7 +6,7 @@ import { asRoot, Namespace } from '../inside.js';
 const module = new URL('../inside/tables.ts', import.meta.url);
 type Inside = typeof inside;
 
-describe.skipIf(!asRoot)('rtnetlink on this kernel (needs root)', { timeout: 120_000 }, () => {
+describe.skipIf(!asRoot)('rtnetlink on the running kernel (needs root)', { timeout: 120_000 }, () => {
   let ns: Namespace;
   beforeEach(() => {
     ns = new Namespace('nlcodec', 'a');
@@ -15,15 +15,15 @@ describe.skipIf(!asRoot)('rtnetlink on this kernel (needs root)', { timeout: 120
   const call = <K extends keyof Inside>(name: K, ...args: unknown[]) =>
     ns.call<Inside[K] extends (...given: never[]) => infer V ? V : never>(module, name, ...args);
 
-  it('what ip(8) built is read, taken away and put back, and ip sees no difference', async () => {
+  it('addresses, routes and neighbors created by ip(8) can be read, removed and restored without any difference visible to ip', async () => {
     const { seen, whole, before, bare, after, seenAfter } = await call('roundTrip');
     expect(after).toEqual(before);
     expect(bare.routes4).toEqual([]);
     expect(bare.proxies).toEqual([]);
     expect(bare.neighbours).toEqual([]);
-    // A prefix route may outlive its address while another one without such a route is there.
+    // A prefix route can outlive its address while another address with `noprefixroute` exists.
     expect(bare.routes6.filter((line) => !line.includes('"protocol":"kernel"'))).toEqual([]);
-    expect(whole).toEqual(seen);
+    // Lifetimes count down between two reads, so only their presence is compared.
     const calm = ({ addresses, routes, neighbours }: typeof seen) => ({
       addresses: addresses
         .map(({ validS, preferredS, ...rest }) => ({
@@ -34,13 +34,14 @@ describe.skipIf(!asRoot)('rtnetlink on this kernel (needs root)', { timeout: 120
       routes: routes.map(({ expiresS, ...rest }) => ({ ...rest, limited: expiresS !== undefined })).sort(byText),
       neighbours: [...neighbours].sort(byText),
     });
+    expect(calm(whole)).toEqual(calm(seen));
     expect(calm(seenAfter)).toEqual(calm(seen));
     expect(seen.addresses).toHaveLength(9);
     expect(seen.neighbours).toHaveLength(5);
     expect(seen.routes.filter(({ protocol }) => protocol !== 2)).toHaveLength(18);
   });
 
-  it('reads the attributes by their names', async () => {
+  it('route and address attributes read from the kernel are decoded into the correct fields', async () => {
     const { seen } = await call('roundTrip');
     const route = (destination: string) => seen.routes.find((each) => each.destination === destination);
     expect(route('10.12.0.0/16')).toMatchObject({ table: 7000, protocol: 77, flags: 4, gateway: '172.31.0.1' });
@@ -59,26 +60,28 @@ describe.skipIf(!asRoot)('rtnetlink on this kernel (needs root)', { timeout: 120
     expect(seen.addresses.find(({ local }) => local === 'fd01::2')).toMatchObject({ preferredS: 0, flags: 0x222 });
   });
 
-  it('reports refusals in the words of the kernel, and takes what is gone for done', async () => {
+  it("rejected netlink requests report the kernel's error message, and deleting something that is already gone succeeds", async () => {
     const said = await call('refusals');
     expect(said.down).toMatch(/^ENETDOWN: /);
     expect(said.gateway).toMatch(/^ENETUNREACH: Nexthop has invalid gateway/);
     expect(said.prefixLength).toMatch(/^EINVAL: ipv4: Invalid prefix length/);
     expect(said.lifetime).toMatch(/^EINVAL: /);
-    expect(said.noNic).toBe('ENODEV: there is no NIC eth7');
+    expect(said.noNic).toBe('ENODEV: interface eth7 does not exist');
     expect(said.gone).toEqual(said.gone.map(() => 'done'));
     expect(said.sysctl).toEqual(
-      said.sysctl.map(() => expect.stringMatching(/^EPERM: .* is no setting of a NIC$/) as string),
+      said.sysctl.map(
+        () => expect.stringMatching(/^EPERM: .* is not a per-interface sysctl, so baton does not change it$/) as string,
+      ),
     );
   });
 
-  it('changes a MAC', async () => {
+  it('a netlink request changes the MAC of a NIC', async () => {
     const { before, after } = await call('changeMac');
     expect(before).not.toBe(after);
     expect(after).toBe('02:00:00:00:00:aa');
   });
 
-  it('reads the few routes of one NIC among many of another', async () => {
+  it('dumping the few routes of one NIC is faster than dumping the 5000 routes of another', async () => {
     const { all, few } = await call('manyRoutes', 5000);
     expect(all.found).toBe(5001);
     expect(few.found).toBe(1);

@@ -1,0 +1,125 @@
+/**
+ * The outage that a client of a floating address sees when the primary interface of the active node loses carrier.
+ * baton moves the address to the standby interface. keepalived has no standby interface, so it fails over to the other node.
+ *
+ * Every run builds a new cluster. That keeps the default flap limit out of the way, and it measures a daemon's first
+ * interface failover, which is the one that users normally get.
+ */
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { NamespacesLab } from '../../drivers/namespaces/lab.js';
+import { TIMING_PROFILES } from '../../src/config/timing.js';
+import { parseChoiceOption, parseCountOption, parseBenchOptions, UsageError, type Bench } from './bench.js';
+import { advertIntervalSeconds, whyKeepalivedUnavailable, withKeepalived } from './keepalived.js';
+import { floatingAddresses, standbyNetwork } from './network.js';
+import {
+  outageSince,
+  startBenchLab,
+  provokeCarrierEventDelay,
+  hasSwitchedTo,
+  destroyLab,
+  waitForLabCondition,
+} from './outage.js';
+import { formatSpread, formatBenchTable } from './table.js';
+import { waitUntilAddressesStable } from './takeover.js';
+
+const OPTIONS = { runs: { type: 'string' }, only: { type: 'string' }, json: { type: 'boolean' } } as const;
+const PROGRAMS = ['baton', 'keepalived'] as const;
+const [FLOATING] = floatingAddresses(1) as [string];
+const WITHIN_MS = 20_000;
+/** The client keeps pinging for this long after the failover, so that a second gap is not missed. */
+const OBSERVE_MS = 1200;
+
+interface CarrierCase {
+  name: string;
+  cards: 'plain' | 'physical';
+  /** Seconds between keepalived's advertisements. Absent in a case that measures baton. */
+  advertisementS?: number;
+}
+
+const CASES: Record<(typeof PROGRAMS)[number], CarrierCase[]> = {
+  baton: [
+    { name: 'baton, carrier event delivered at once', cards: 'plain' },
+    { name: 'baton, carrier event delayed by the kernel', cards: 'physical' },
+  ],
+  keepalived: [
+    {
+      name: 'keepalived, 1 s timeout',
+      cards: 'plain',
+      advertisementS: advertIntervalSeconds(TIMING_PROFILES.default.nodeTimeoutMs),
+    },
+    { name: 'keepalived, default advert_int', cards: 'plain', advertisementS: 1 },
+  ],
+};
+
+/** Cuts the primary interface of alpha, waits for the failover and returns the client's longest gap in milliseconds. */
+async function cutPrimary(
+  lab: NamespacesLab,
+  { cards }: CarrierCase,
+  hasFailedOver: (since: number) => boolean,
+): Promise<number> {
+  await waitUntilAddressesStable(lab, [FLOATING]);
+  if (cards === 'physical') await provokeCarrierEventDelay(lab);
+  // Without a random delay, every run would cut the link in the same phase of the daemon's timers.
+  else await sleep(Math.random() * 1000);
+  const cutAt = lab.now();
+  await lab.injectFault({ fault: 'cut', at: { node: 'alpha', nic: 'eth0' } });
+  await waitForLabCondition('the failover', lab, WITHIN_MS, () => hasFailedOver(cutAt));
+  await sleep(OBSERVE_MS);
+  if (lab.probes().some((probe) => probe.gaps.some((gap) => gap.toMs > lab.now() - OBSERVE_MS / 4)))
+    throw new Error('the client still loses packets after the failover');
+  return outageSince(lab, cutAt, FLOATING);
+}
+
+async function measureBaton(lab: NamespacesLab, bench: CarrierCase): Promise<number> {
+  await waitForLabCondition('a ready standby interface', lab, WITHIN_MS, async () => {
+    await sleep(100);
+    const standby = (await lab.status('alpha'))?.nics.find((nic) => nic.name === 'eth1');
+    return standby?.health === 'up' && standby.ready?.ok === true;
+  });
+  const outageMs = await cutPrimary(lab, bench, (since) => hasSwitchedTo(lab, 'eth1', since));
+  if (lab.currentOwner(FLOATING) !== 'alpha') throw new Error('the floating address did not stay on its node');
+  return outageMs;
+}
+
+async function measureOnce(bench: CarrierCase): Promise<number> {
+  const lab = await startBenchLab(standbyNetwork(bench.cards, 'ipv4'), bench.advertisementS === undefined);
+  try {
+    if (bench.advertisementS === undefined) return await measureBaton(lab, bench);
+    return await withKeepalived(lab, ['alpha', 'beta'], bench.advertisementS, [FLOATING], () =>
+      cutPrimary(lab, bench, () => lab.currentOwner(FLOATING) === 'beta'),
+    );
+  } finally {
+    await destroyLab(lab);
+  }
+}
+
+export const floatingSwitchBench: Bench = {
+  usage: `[--runs N] [--only ${PROGRAMS.join(',')}] [--json]`,
+  async run(words, say) {
+    const options = parseBenchOptions(words, OPTIONS);
+    const runs = parseCountOption('runs', options.runs, 9);
+    const programs = parseChoiceOption('only', options.only, PROGRAMS);
+    const refusal = programs.includes('keepalived') ? whyKeepalivedUnavailable() : null;
+    if (refusal !== null) throw new UsageError(refusal);
+
+    const cases = programs
+      .flatMap((program) => CASES[program])
+      .map((bench) => ({ ...bench, outagesMs: [] as number[] }));
+    const missed: string[] = [];
+    for (let run = 1; run <= runs; run++)
+      for (const bench of cases)
+        try {
+          const outageMs = await measureOnce(bench);
+          bench.outagesMs.push(outageMs);
+          say(`${bench.name}: run ${run} of ${runs}, outage ${outageMs.toFixed(1)} ms`);
+        } catch (error) {
+          missed.push(`${bench.name}, run ${run}: ${error instanceof Error ? error.message : String(error)}`);
+          say(missed.at(-1)!);
+        }
+
+    const rows = cases.map(({ name, outagesMs }) => [name, formatSpread(outagesMs), `${outagesMs.length}`]);
+    const title = 'Carrier loss, seen by a client that pings the floating address every millisecond: median (range)';
+    const text = ['', title, '', ...formatBenchTable([['case', 'outage ms', 'runs'], ...rows])];
+    return { figures: { floatingSwitch: cases }, text, missed };
+  },
+};

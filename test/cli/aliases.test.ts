@@ -1,0 +1,46 @@
+import { spawnSync } from 'node:child_process';
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join, resolve } from 'node:path';
+import { afterAll, expect, test } from 'vitest';
+import { generateShellCompletions } from '../../packaging/completion.js';
+
+const scratch = mkdtempSync(join(tmpdir(), 'baton-aliases-'));
+afterAll(() => rmSync(scratch, { recursive: true }));
+
+function baton(words: string): { status: number | null; stdout: string } {
+  const env = { ...process.env, BATON_RUN_DIR: scratch, BATON_STATE_DIR: scratch };
+  return spawnSync(process.execPath, ['bin/baton.js', ...words.split(' ')], { encoding: 'utf8', env });
+}
+
+test.each(['package stop web', 'node standby beta', 'node unstandby beta'])(
+  'the alias "baton %s" is accepted and tries to contact the daemon',
+  (words) => expect(baton(words).status).toBe(3),
+);
+
+test('each alias is registered on the right command', () => {
+  const manifest = readFileSync('oclif.manifest.json', 'utf8');
+  const { commands } = JSON.parse(manifest) as { commands: Record<string, { aliases: string[] }> };
+  expect(commands).toMatchObject({
+    events: { aliases: ['log'] },
+    'cluster:halt': { aliases: ['cluster:stop'] },
+    'cluster:run': { aliases: ['cluster:start'] },
+    'node:halt': { aliases: ['node:standby', 'node:drain'] },
+    'node:run': { aliases: ['node:unstandby', 'node:online'] },
+    'package:halt': { aliases: ['package:stop'] },
+    'package:move': { aliases: ['package:failover'] },
+    'package:reset-failed': { aliases: ['package:cleanup'] },
+  });
+});
+
+test('help lists the aliases and rollback', () => {
+  expect(baton('--help').stdout).toMatch(/^ {2}rollback /m);
+  expect(baton('node --help').stdout).toMatch(/^ {2}node standby /m);
+});
+
+test('shell completion offers the aliases and the filters', () => {
+  const { bash, zsh } = generateShellCompletions(resolve('.'), scratch);
+  expect(bash).toMatch(/^package:stop .*--dry-run/m);
+  expect(bash).toMatch(/^events .*--since --package/m);
+  expect(zsh).toContain('"standby[');
+});

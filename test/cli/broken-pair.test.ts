@@ -1,0 +1,120 @@
+/** What an operator reads when a pair of nodes with an arbiter is broken in common ways. */
+import { expect, test } from 'vitest';
+import { describeAlarms } from '../../src/core/alarm/describe.js';
+import { arbiterText, packageDetailText } from '../../src/render/text/cluster-text.js';
+import { decisionText } from '../../src/render/text/events-text.js';
+import { nextNodeFailureWarnings } from '../../src/render/text/findings.js';
+import { noColors } from '../../src/render/text/colors.js';
+import { statusText } from '../../src/cli/output/status-text.js';
+import { resolveVirtualIpToPackageName } from '../../src/render/text/subject.js';
+import { eventSentence } from '../../src/render/events/sentence.js';
+import type { MembershipStatus, NodeStatus, PackageStatus } from '../../src/core/status.js';
+import { emptyNodeStatus } from './bare-status.js';
+
+const web: PackageStatus = {
+  ...{ name: 'web', since: 12_000, node: 'alpha', epoch: '1.2', enabled: true, locked: false },
+  state: 'running',
+  addresses: ['10.77.0.100'],
+  ready: { ok: false, why: ['the cluster would have no quorum without alpha'] },
+};
+const membership: MembershipStatus = {
+  ...{ coordinator: 'alpha', term: 1, quorum: true, version: '1.2', committed: '1.2', hasVote: true, leaseLeftMs: 900 },
+  role: 'coordinator',
+  voters: ['alpha', 'beta', '@arbiter'],
+  fences: [],
+  arbiter: { reachable: false, agoMs: 60_000, kind: 'etcd' },
+};
+const withoutArbiter: NodeStatus = {
+  ...emptyNodeStatus,
+  now: 100_000,
+  gate: 'open',
+  membership,
+  packages: [web],
+  roles: { alpha: 'primary', beta: 'idle' },
+  peers: [{ node: 'beta', health: 'alive', since: 0 }],
+  alarms: [{ since: 40_000, what: 'arbiter-unreachable', text: 'the arbiter does not answer' }],
+};
+const withoutQuorum: NodeStatus = {
+  ...withoutArbiter,
+  gate: 'closed',
+  membership: { ...membership, coordinator: null, quorum: false, leaseLeftMs: null },
+  packages: [{ ...web, state: 'halted', reasons: [{ cause: 'no-answer', text: 'beta does not answer' }] }],
+  peers: [{ node: 'beta', health: 'lost', since: 92_000 }],
+  alarms: [
+    { since: 92_000, what: 'node-lost', text: 'beta is offline' },
+    { since: 93_000, what: 'no-quorum', text: 'the cluster has no quorum' },
+  ],
+};
+
+function shown(status: NodeStatus): string {
+  const lateness = { p99Ms: 0, maxMs: 0 };
+  return statusText({ version: '1', pid: 1, uptimeMs: 0, lateness, shadow: false, inputs: 0, status }, noColors).join(
+    '\n',
+  );
+}
+
+test('`baton why arbiter` shows the state of the arbiter and its alarm', () => {
+  expect(arbiterText(withoutArbiter, noColors).join('\n')).toMatch(
+    /^arbiter unreachable.*\n.*\[arbiter-unreachable\]\n +What to do: Check the etcd/,
+  );
+});
+
+test('without the arbiter, status says that losing the standby node also stops the package', () => {
+  expect(shown(withoutArbiter)).toContain('web would also stop if beta failed now');
+  const arbiter = { ...membership.arbiter!, reachable: true };
+  expect(nextNodeFailureWarnings({ ...withoutArbiter, membership: { ...membership, arbiter } }).join()).not.toContain(
+    'also',
+  );
+});
+
+test('without a quorum, the status shows nothing from before the outage as current', () => {
+  expect(shown(withoutQuorum)).not.toContain('failed now');
+  expect(shown(withoutQuorum)).toMatch(/^alpha +online +no lease[^]*^web +unknown +7 s/m);
+  expect(packageDetailText(withoutQuorum.packages[0]!, withoutQuorum, noColors).join('\n')).toMatch(
+    /for 7 s[^]*at the time of the decision: beta does not answer/,
+  );
+});
+
+test('the status says that a restarting node keeps its packages only if that node has any', () => {
+  const status: NodeStatus = {
+    ...withoutArbiter,
+    peers: [{ node: 'beta', health: 'left', since: 0, isRestarting: true }],
+  };
+  expect(shown(status)).toContain('batond is restarting on beta.');
+  expect(shown({ ...status, packages: [{ ...web, node: 'beta' }] })).toContain('its packages stay there');
+});
+
+test.each(['heartbeats-blocked', 'other-key'])(
+  'the root-cause alarm %s is listed first, and the advice for the alarms that it causes refers to it',
+  (what) => {
+    const alarms = [...withoutQuorum.alarms, { since: 95_000, what, text: 'heartbeats from beta are not accepted' }];
+    const [first, ...rest] = describeAlarms({ ...withoutQuorum, alarms });
+    expect(first!.code).toBe(what);
+    for (const { action } of rest) expect(action).toContain(`\`${what}\` first`);
+    expect(shown({ ...withoutQuorum, alarms })).not.toMatch(/--force|Check the power/);
+    expect(shown(withoutQuorum)).toMatch(/Check the power[^]*--force/);
+  },
+);
+
+test('an outage that an interface failover has ended is logged as over', () => {
+  const evidence = { text: 'interface failover from eth0 to eth1', fromOnset: true };
+  const line = { node: 'alpha', event: 'service', package: 'web', from: 'served', to: 'down', evidence } as const;
+  expect(eventSentence({ ...line, cause: 'local-switch' })).toContain('was interrupted and is up again: interface');
+  expect(eventSentence({ ...line, cause: 'net-down' })).toContain('Package web is down');
+});
+
+test('a printed placement decision separates its reasons, and does not repeat the name of the package', () => {
+  const evidence = { why: ['it failed on alpha', 'it failed on beta'] };
+  const decision = { at: 0, subject: 'web', text: 'web is assigned to beta', cause: 'program-failed', evidence };
+  expect(decisionText(decision, 0, noColors).join('\n')).toMatch(/^web is assigned[^]*on alpha; it failed on beta/);
+});
+
+test('a virtual IP given as a command argument resolves to the name of the package that owns it', () => {
+  const words = ['10.77.0.100', '10.77.0.100/24', '10.77.0.1', 'eth0'];
+  expect(words.map((word) => resolveVirtualIpToPackageName(word, withoutArbiter))).toEqual([
+    'web',
+    'web',
+    '10.77.0.1',
+    'eth0',
+  ]);
+});

@@ -1,0 +1,58 @@
+import { expect, test } from 'vitest';
+import { statusFindings } from '../../src/render/text/findings.js';
+import { noColors } from '../../src/render/text/colors.js';
+import { buildStatusDocument } from '../../src/cli/output/status-document.js';
+import { statusText } from '../../src/cli/output/status-text.js';
+import type { DaemonStatus } from '../../src/client/document.js';
+import type { NodeStatus, PackageStatus, PeerStatus } from '../../src/core/status.js';
+import { emptyNodeStatus } from './bare-status.js';
+
+const web: PackageStatus = {
+  ...{ name: 'web', since: 0, node: 'beta', epoch: '1.2', enabled: true, locked: false },
+  state: 'running',
+  addresses: ['10.77.0.100'],
+};
+const beta: PeerStatus = { node: 'beta', health: 'alive', since: 0, nics: { eth0: 'up', eth1: 'up' } };
+
+function daemonWith(more: Partial<NodeStatus>): DaemonStatus {
+  const status = { ...emptyNodeStatus, peers: [beta], packages: [web], ...more };
+  return { version: '1', pid: 1, uptimeMs: 0, lateness: { p99Ms: 0, maxMs: 0 }, shadow: false, inputs: 0, status };
+}
+
+test('a healthy cluster has no findings', () => {
+  expect(statusFindings(daemonWith({}).status)).toEqual([]);
+  expect(buildStatusDocument(daemonWith({}), 0).severity).toBe('ok');
+});
+
+test("another node's dead interface is a warning in status, --check and --json", () => {
+  const nics = { eth0: 'down carrier', eth1: 'up' };
+  const daemon = daemonWith({ peers: [{ ...beta, nics }] });
+  const text = 'Interface eth0 on beta is down (no carrier). For details, run on beta: baton why eth0';
+  expect(statusFindings(daemon.status)).toEqual([{ severity: 'warning', text }]);
+  expect(statusText(daemon, noColors)).toContain(`WARNING   ${text}`);
+  expect(buildStatusDocument(daemon, 0)).toMatchObject({ severity: 'warning', nodes: [{}, { nicStates: nics }] });
+});
+
+test('what an offline node last reported about its interfaces is not repeated', () => {
+  const { status } = daemonWith({ packages: [], peers: [{ ...beta, health: 'lost', nics: { eth0: 'down carrier' } }] });
+  expect(statusFindings(status)).toEqual([{ severity: 'warning', text: 'Node beta is offline.' }]);
+});
+
+test('a running package that clients cannot reach is critical, even without an alarm', () => {
+  const daemon = daemonWith({ packages: [{ ...web, checks: { beta: { passes: false, fails: 'tcp 80' } } }] });
+  expect(statusFindings(daemon.status).map(({ severity }) => severity)).toEqual(['critical']);
+  expect(statusText(daemon, noColors).join('\n')).toMatch(
+    /^CRITICAL {2}web \(10.77.0.100\) is DOWN[^]*^web +running but down/m,
+  );
+  expect(buildStatusDocument(daemon, 0)).toMatchObject({
+    severity: 'critical',
+    packages: [{ state: 'running', availability: 'down' }],
+  });
+});
+
+test('an alarm for a fault that clients do not notice is a warning that says which node serves them and what to do', () => {
+  const daemon = daemonWith({ alarms: [{ since: 0, what: 'node-lost', text: 'gamma is offline' }] });
+  expect(statusText(daemon, noColors).join('\n')).toMatch(
+    /^WARNING +gamma is offline\. \[node-lost.*\n +Effect: web .* served by beta\.\n +What to do: \S/m,
+  );
+});

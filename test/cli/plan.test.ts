@@ -1,0 +1,86 @@
+/** Plans on a node that was restarted with an edited file, and so runs a configuration that the other nodes do not have. */
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterAll, beforeAll, expect, test } from 'vitest';
+import { previousRevision } from '../../src/cli/history.js';
+import { planConfigChange, whyConfigPlanIsBlocked, type ConfigChangePlan } from '../../src/cli/plan.js';
+import type { Control } from '../../src/client/control.js';
+import { parseClusterFile } from '../../src/config/parse.js';
+import { initialRevisionRecord, configTextId, type RevisionLogEntry } from '../../src/core/revision-record.js';
+import { RevisionStore } from '../../src/daemon/revisions/revision-store.js';
+import type { MembershipStatus, NodeStatus } from '../../src/core/status.js';
+import { emptyNodeStatus } from './bare-status.js';
+
+const ORIGINAL = `cluster: shop
+key: /etc/baton/cluster.key
+nets: { public: { heartbeat: public, targets: [10.77.0.254] } }
+nodes:
+  alpha: { public: { primary: eth0, address: 10.77.0.1/24 } }
+  beta: { public: { primary: eth0, address: 10.77.0.2/24 } }
+  gamma: { public: { primary: eth0, address: 10.77.0.3/24 } }
+packages: { web: { nodes: [alpha, beta], resources: [{ address: 10.77.0.100, net: public }] } }
+`;
+const EDITED = ORIGINAL.replace('10.77.0.100', '10.77.0.111');
+const stateDir = mkdtempSync(join(tmpdir(), 'baton-plan-'));
+
+beforeAll(async () => {
+  const revisionStore = new RevisionStore(stateDir);
+  await revisionStore.writeText(ORIGINAL);
+  await revisionStore.writeRecord({
+    ...initialRevisionRecord(configTextId(ORIGINAL)),
+    log: [{ number: 2, id: configTextId(ORIGINAL) }],
+  });
+});
+afterAll(() => rmSync(stateDir, { recursive: true }));
+
+function planWith(quorum: boolean, more: Partial<NodeStatus> = {}): Promise<ConfigChangePlan> {
+  const status: NodeStatus = {
+    ...emptyNodeStatus,
+    peers: [{ node: 'beta', health: 'alive', since: 0 }],
+    alarms: [{ since: 0, what: 'other-file', text: 'beta has a different configuration' }],
+    membership: { quorum, coordinator: null, voters: [], fences: [] } as unknown as MembershipStatus,
+    ...more,
+  };
+  const control = {
+    clusterFile: () => Promise.resolve({ path: 'cluster.yaml', text: EDITED }),
+    status: () => Promise.resolve({ status }),
+    file: () => Promise.resolve({ ok: true, text: '', data: { verdicts: {}, away: [] } }),
+  } as unknown as Control;
+  return planConfigChange(control, '', 'cluster.yaml', parseClusterFile(EDITED, 'cluster.yaml'), false, stateDir);
+}
+
+test('baton plan compares an edited configuration file with the revision that the cluster runs', async () => {
+  const plan = await planWith(false, {
+    file: { number: 2, id: configTextId(EDITED), departs: 'edited', state: 'settled' },
+  });
+  expect(JSON.stringify(plan.changes)).toMatch(/10\.77\.0\.111/);
+  expect(whyConfigPlanIsBlocked(plan)).toEqual([]);
+});
+
+test('baton plan is refused if no configuration revision is stored, unless it is forced', async () => {
+  const plan = await planWith(false);
+  expect(whyConfigPlanIsBlocked(plan)[0]).toMatch(/^cannot show what this file would change on beta/);
+  expect(whyConfigPlanIsBlocked(plan, true)).toEqual([]);
+});
+
+test('a node in the majority may apply its own configuration to bring a differing node back in line', async () => {
+  const plan = await planWith(true);
+  expect([plan.differing, whyConfigPlanIsBlocked(plan)]).toEqual([['beta'], []]);
+});
+
+test('rollback chooses the previous configuration, and skips one that failed its probation period', () => {
+  const log: RevisionLogEntry[] = [
+    { number: 1, id: 'a' },
+    { number: 2, id: 'b', cause: 'applied' },
+    { number: 3, id: 'c', cause: 'applied' },
+    { number: 4, id: 'b', cause: 'went-back' },
+  ];
+  expect([0, 1, 2, 3, 4].map((length) => previousRevision(log.slice(0, length))?.number)).toEqual([
+    undefined,
+    undefined,
+    1,
+    2,
+    1,
+  ]);
+});

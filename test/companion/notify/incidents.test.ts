@@ -1,0 +1,171 @@
+/** Tests how many notifications a person and a program receive for one simulated fault, and what they contain. */
+import { expect, test } from 'vitest';
+import { scenarioSchema, type Scenario } from '../../../drivers/scenario/scenario.js';
+import { INCIDENT_QUIET_PERIOD_MS } from '../../../src/companion/notify/incident.js';
+import type { NotificationMessage } from '../../../src/companion/notify/message.js';
+import { deliveriesInScenario } from './simulated-delivery.js';
+
+const ADDRESS = { address: '10.77.0.100', net: 'public' };
+const CHECKS = [{ tcp: 80, every: '1s', timeout: '500ms', fall: 3, rise: 2 }];
+/** A node that has restarted needs this time to rejoin and to decide what it reports. */
+const AFTERWARDS_MS = 14_000;
+
+interface Shape {
+  nodes?: string[];
+  hasStandby?: boolean;
+  hasPrivateNet?: boolean;
+  web?: object;
+  file?: object;
+}
+/** A fault, with the times in seconds at which it begins and ends. */
+type Step = [fault: string, from: number, to?: number];
+
+function scenarioOf(shape: Shape, faults: Step[]): Scenario {
+  const { nodes = ['alpha', 'beta', 'gamma'], hasStandby, hasPrivateNet, web, file } = shape;
+  const each = (of: (n: number) => object): object => Object.fromEntries(nodes.map((name, i) => [name, of(i + 1)]));
+  const steps = faults
+    .flatMap(([fault, from, to]) => [{ at: from, fault }, ...(to === undefined ? [] : [{ at: to, heal: fault }])])
+    .sort((a, b) => a.at - b.at);
+  const parsed = scenarioSchema.parse({
+    title: 'notifications',
+    topology: {
+      switches: ['left', 'back'],
+      nodes: each(() => ({
+        eth0: 'left',
+        ...(hasStandby && { eth1: 'left' }),
+        ...(hasPrivateNet && { eth2: 'back' }),
+      })),
+      clients: { client: { switch: 'left', addresses: ['10.77.0.254/24'] } },
+    },
+    cluster: {
+      nets: {
+        public: { heartbeat: 'public', targets: ['10.77.0.254'] },
+        ...(hasPrivateNet && { back: { heartbeat: 'private' } }),
+      },
+      nodes: each((n) => ({
+        public: { primary: 'eth0', standby: hasStandby ? ['eth1'] : [], address: `10.77.0.${n}/24` },
+        ...(hasPrivateNet && { back: { primary: 'eth2', address: `10.78.0.${n}/24` } }),
+      })),
+      packages: { web: { nodes, resources: [ADDRESS], ...web } },
+      ...file,
+    },
+    steps: steps.map((step) => ({ ...step, at: `${step.at}s` })),
+    until: `${steps.at(-1)!.at + 1}s`,
+  });
+  return { ...parsed, name: 'notifications' };
+}
+
+async function messagesFor(
+  shape: Shape,
+  faults: Step[],
+): Promise<{ person: NotificationMessage[]; program: NotificationMessage[] }> {
+  const { person, program } = await deliveriesInScenario(
+    scenarioOf(shape, faults),
+    AFTERWARDS_MS,
+    INCIDENT_QUIET_PERIOD_MS,
+  );
+  // The start of the cluster is not part of the incident.
+  const later = (all: typeof person): NotificationMessage[] => all.filter(({ at }) => at >= faults[0]![1] * 1000);
+  return { person: later(person), program: later(program) };
+}
+
+const PAIR: Shape = { nodes: ['alpha', 'beta'], file: { quorum: 'none' } };
+const SERVICE = (restarts: number): Shape => ({
+  web: { exclusive: false, resources: [{ service: { command: ['/lab/program', 'serve'], restarts } }, ADDRESS] },
+});
+const flapping = (node: string): Step[] => [10, 25, 40, 55].map((at) => [`service-off ${node} web`, at, at + 7]);
+const ABSORBED = ['warning raised', 'warning over'];
+const OUTAGE = ['critical raised', 'critical over'];
+
+test.each<[string, Shape, Step[], string[], RegExp]>([
+  [
+    'the active node loses power',
+    {},
+    [['power-off alpha', 10, 40]],
+    ABSORBED,
+    /^alpha is offline\. web failed over from alpha to beta\. web \(10\.77\.0\.100\) is being served by beta\. Check /,
+  ],
+  ['the active node of a pair loses power', PAIR, [['power-off alpha', 10, 40]], ABSORBED, /served by beta/],
+  ['a standby node loses power', {}, [['power-off gamma', 10, 40]], ABSORBED, /gamma is offline.*served by alpha/],
+  ['the network restarts on the active node', {}, [['admin-down alpha.eth0', 10, 18]], ABSORBED, /served by beta/],
+  ['the network restarts on the active node of a pair', PAIR, [['admin-down alpha.eth0', 10, 18]], ABSORBED, /beta/],
+  ['the active node is cut off for over a minute', {}, [['cut alpha.eth0', 10, 75]], ABSORBED, /alpha is offline/],
+  [
+    'a cable is pulled, and a standby interface takes over',
+    { hasStandby: true },
+    [['cut alpha.eth0', 10, 30]],
+    ABSORBED,
+    /^Interface eth0 on alpha is down because it has no carrier\..*served by alpha\. Check the cable/,
+  ],
+  ['a cable is pulled for a second', { hasStandby: true }, [['cut alpha.eth0', 10, 11]], ABSORBED, /eth0 to eth1/],
+  [
+    'the only public cable is pulled',
+    { hasPrivateNet: true },
+    [['cut alpha.eth0', 10, 30]],
+    ABSORBED,
+    /eth0 on alpha is down.*served by beta/,
+  ],
+  ['a health check flaps', { web: { checks: CHECKS } }, flapping('alpha'), ABSORBED, /\(tcp 80\) is failing on alpha/],
+  [
+    'a health check fails on one node and then on all',
+    { ...PAIR, web: { checks: CHECKS } },
+    [
+      ['service-off alpha web', 10, 40],
+      ['service-off beta web', 25, 40],
+    ],
+    ['warning raised', ...OUTAGE],
+    /served by beta/,
+  ],
+  [
+    'the active node loses power, and failover is manual',
+    { web: { failover: 'manual' } },
+    [['power-off alpha', 10, 30]],
+    OUTAGE,
+    /^web \(10\.77\.0\.100\) is DOWN.*alpha is offline/,
+  ],
+  [
+    'the switch fails',
+    {},
+    [['switch-off left', 10, 30]],
+    OUTAGE,
+    /^There was an outage, which has already ended\..*had no quorum for/,
+  ],
+  ['a program is restarted', SERVICE(3), [['program-die alpha web 1', 10]], ABSORBED, /program.*failed on alpha/],
+  ['a program fails over', SERVICE(0), [['program-die alpha web 1', 10]], ['warning raised'], /served by beta/],
+  ['a node is stopped and started', {}, [['stop alpha', 10, 30]], ['info raised', 'info over'], /served by beta/],
+])(
+  'related events are grouped into one incident in the notifications that a person gets when %s',
+  { timeout: 120_000 },
+  async (_, shape, faults, expected, text) => {
+    const { person } = await messagesFor(shape, faults);
+    expect(person.map(({ severity, state }) => `${severity} ${state}`)).toEqual(expected);
+    const [first, ...later] = person;
+    expect(first!.text).toMatch(text);
+    for (const { ends, escalates } of later) expect(ends ?? escalates).toBe(first!.id);
+  },
+);
+
+test('the end of an outage is reported even though its cause remains', { timeout: 120_000 }, async () => {
+  const { person, program } = await messagesFor({}, [
+    ['power-off gamma', 10],
+    ['power-off beta', 20, 40],
+  ]);
+  expect(person.map(({ severity, state }) => `${severity} ${state}`)).toEqual([
+    'warning raised',
+    'critical raised',
+    'warning happened',
+    'critical over',
+  ]);
+  // No node had a quorum to report that beta was offline, so beta reports its own reboot.
+  expect(person[2]).toMatchObject({ event: 'node-crashed', node: 'beta' });
+  expect(person[3]!.text).toMatch(/^No longer critical: .* Not yet resolved: gamma is offline\./);
+  expect(program.map(({ event }) => event)).toEqual(expect.arrayContaining(['node-lost', 'no-quorum', 'node-crashed']));
+});
+
+test('an unrelated fault is not hidden by an open incident', { timeout: 120_000 }, async () => {
+  const { person } = await messagesFor({ hasStandby: true }, [
+    ['cut gamma.eth1', 10],
+    ['cut beta.eth1', 25],
+  ]);
+  expect(person.map(({ event, node }) => `${event} ${node}`)).toEqual(['nic-down gamma', 'nic-down beta']);
+});

@@ -1,0 +1,107 @@
+import { expect, test } from 'vitest';
+import { parseYamlDocument } from '../../src/config/reading/yaml-reader.js';
+import { buildConfigJsonSchema } from '../../src/config/schema/json-schema.js';
+import { parseCluster } from '../../src/config/parse.js';
+import {
+  USER_CHOSEN_KEY_WILDCARD,
+  CONFIG_FILE_SECRECY_RULES,
+  type SecrecyRulesByField,
+  type SecrecyRule,
+} from '../../src/config/secret-fields.js';
+import { withoutSecrets } from '../../src/config/redaction/secrets.js';
+import { redactNotifySecretsInText, textWithoutSecrets } from '../../src/config/redaction/redacted-config.js';
+import { scanConfigForSecrets } from '../../src/cli/support/file-secrets.js';
+import { TWO_NODE_CONFIG } from './two-nodes.js';
+
+interface Schema {
+  properties?: Record<string, Schema>;
+  additionalProperties?: Schema | false;
+  items?: Schema;
+  anyOf?: Schema[];
+}
+
+interface Key {
+  path: string;
+  rule: SecrecyRule | undefined;
+}
+
+/** Lists every key of the schema with its rule. A rule for a single value does not cover named keys below that value. */
+function listKeys(schema: Schema, rule: SecrecyRule | undefined, path: string): Key[] {
+  const fields: SecrecyRulesByField = typeof rule === 'object' && !Array.isArray(rule) ? rule : {};
+  const { properties = {}, additionalProperties, items, anyOf = [] } = schema;
+  return [
+    ...anyOf.flatMap((form) => listKeys(form, rule, path)),
+    ...(items ? listKeys(items, Array.isArray(rule) ? rule[0] : undefined, path) : []),
+    ...(additionalProperties ? listKeys(additionalProperties, fields[USER_CHOSEN_KEY_WILDCARD], `${path}.web`) : []),
+    ...Object.entries(properties).flatMap(([key, inner]) => [
+      { path: `${path}.${key}`, rule: fields[key] },
+      ...listKeys(inner, fields[key], `${path}.${key}`),
+    ]),
+  ];
+}
+
+const KEYS: Key[] = listKeys(buildConfigJsonSchema() as Schema, CONFIG_FILE_SECRECY_RULES, '');
+
+test('every key of the schema is declared as secret or public in src/config/secret-fields.ts', () => {
+  expect(KEYS.map(({ path }) => path)).toContain('.quorum.arbiter.etcd.endpoints');
+  expect(KEYS.filter(({ rule }) => rule === undefined).map(({ path }) => path)).toEqual([]);
+});
+
+const COMMAND = '[/bin/run, Hunter2]';
+const PROGRAMS = [
+  `{ exec: { start: ${COMMAND}, stop: ${COMMAND}, monitor: ${COMMAND} } }`,
+  `{ service: ${COMMAND} }`,
+  `{ service: { command: ${COMMAND} } }`,
+  '{ ocf: { agent: "ocf:heartbeat:Dummy", parameters: { password: Hunter2 } } }',
+].join(', ');
+const PACKAGE_KEYS = [
+  'exclusive: false',
+  `checks: [{ http: "http://127.0.0.1/?Hunter2" }, { command: ${COMMAND} }]`,
+  `copy: [{ path: /srv/www, when: ${COMMAND}, ssh: ${COMMAND} }]`,
+].join(', ');
+const EXAMPLE = `${TWO_NODE_CONFIG.replace('resources: [', `${PACKAGE_KEYS}, resources: [${PROGRAMS}, `)}
+fenceAgents: [{ agent: fence_ipmilan, parameters: { password: Hunter2 } }, { command: ${COMMAND} }]
+notify:
+  - webhook: https://hook/Hunter2
+  - webhook: { url: https://hook/Hunter2, secret: Hunter2, headers: { Authorization: Hunter2 } }
+  - mail: { to: a@b, from: a@b, server: "smtp://me:Hunter2@mail" }
+  - mail: { to: a@b, from: a@b, server: mail, user: me, password: Hunter2 }
+  - snmp: { host: nms, community: Hunter2 }
+  - exec: ${COMMAND}
+`;
+
+function listPathsWithPassword(value: unknown, path: string): string[] {
+  if (typeof value !== 'object' || value === null) return String(value).includes('Hunter2') ? [path] : [];
+  const below = Object.entries(value).flatMap(([key, inner]) =>
+    listPathsWithPassword(inner, Array.isArray(value) ? path : `${path}.${key}`),
+  );
+  return below.length > 0 ? [path, ...below] : [];
+}
+
+test('the example in this file has a password in every secret key', () => {
+  const covered = listPathsWithPassword(parseYamlDocument(EXAMPLE, { asWritten: true }).value, '');
+  const secret = KEYS.filter(({ rule }) => typeof rule === 'string' && rule !== 'public').map(({ path }) => path);
+  expect(secret).toContain('.notify.webhook.secret');
+  expect(secret.filter((path) => !covered.includes(path))).toEqual([]);
+});
+
+test('every secret key is masked in the shown file, in recordings and in support archives', () => {
+  expect(textWithoutSecrets(EXAMPLE)).not.toContain('Hunter2');
+  expect(JSON.stringify(withoutSecrets(parseCluster(EXAMPLE)))).not.toContain('Hunter2');
+  expect(scanConfigForSecrets(EXAMPLE).secrets).toContain('Hunter2');
+});
+
+test.each([
+  'notify: [{ webhook: { url: "https://hook/", password: Hunter2 } }]',
+  'notify: [{ exec: /bin/page Hunter2 }]',
+  'notify: { webhook: "https://hook/Hunter2" }',
+])('a secret in an invalid receiver is masked: %s', (line) => {
+  const text = `${TWO_NODE_CONFIG}${line}\n`;
+  expect(redactNotifySecretsInText(text) + textWithoutSecrets(text)).not.toContain('Hunter2');
+});
+
+test('a command under a misspelled key is masked', () => {
+  const text = TWO_NODE_CONFIG.replace('resources: [', `resources: [{ exce: { start: ${COMMAND} } }, `);
+  expect(textWithoutSecrets(text)).toContain('exce');
+  expect(textWithoutSecrets(text)).not.toContain('Hunter2');
+});

@@ -1,0 +1,21 @@
+import fc from 'fast-check';
+import { expect, it } from 'vitest';
+import { decodeHealthFlags, encodeHealthFlags, NO_HEALTH_FLAGS } from '../../../src/core/wire/health-flags.js';
+import { PART_KIND } from '../../../src/core/wire/part.js';
+
+it('a healthy node sends no health flags', () => {
+  expect(encodeHealthFlags(NO_HEALTH_FLAGS)).toEqual([]);
+  expect(decodeHealthFlags([])).toBe(NO_HEALTH_FLAGS);
+});
+
+it('health flags are encoded to the expected bytes and decoded back', () => {
+  expect(encodeHealthFlags({ cannotStore: true, losesLease: false })[0]).toEqual({ kind: 23, bytes: Uint8Array.of(1) });
+  const healthFlags = fc.record({ cannotStore: fc.boolean(), losesLease: fc.boolean() });
+  fc.assert(fc.property(healthFlags, (each) => void expect(decodeHealthFlags(encodeHealthFlags(each))).toEqual(each)));
+});
+
+it('unknown health flags and extra bytes from a later version are ignored', () => {
+  const said = { kind: PART_KIND.healthFlags, bytes: Uint8Array.of(0x82, 7, 7) };
+  expect(decodeHealthFlags([said])).toEqual({ cannotStore: false, losesLease: true });
+  expect(decodeHealthFlags([{ ...said, bytes: new Uint8Array() }])).toBe(NO_HEALTH_FLAGS);
+});

@@ -1,0 +1,203 @@
+/** Upgrades a cluster of each release node by node, with real daemons, as docs/operating/upgrading.md describes. */
+import { execFileSync } from 'node:child_process';
+import { readdirSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { NamespacesLab, kernelLabUnavailableReason } from '../../drivers/namespaces/lab.js';
+import { labDirectory } from '../../drivers/namespaces/names.js';
+import { runningProgramPids } from '../../drivers/namespaces/programs.js';
+import { replayRecordings } from '../../src/simulation/replay/replay.js';
+import { plainNetwork } from '../bench/network.js';
+import { buildRelease, digestsComputedBy, whyReleasesUnavailable, RELEASES } from '../release.js';
+import { waitUpToAMinute } from './systemd.js';
+
+const NODES = ['alpha', 'beta', 'gamma'];
+const ADDRESS = '10.77.0.100';
+const reason = kernelLabUnavailableReason() ?? whyReleasesUnavailable();
+
+function controlsOf(lab: NamespacesLab) {
+  const holds = (node: string) =>
+    waitUpToAMinute(`${node} holds the address`, () => lab.currentOwner(ADDRESS) === node);
+  const operate = async (node: string, command: string) =>
+    expect(await lab.runCommand(node, command.split(' ')), command).toMatchObject({ code: 0 });
+  const waitForQuorum = () =>
+    waitUpToAMinute('all nodes have a quorum', async () => {
+      const all = await Promise.all(NODES.map((node) => lab.status(node)));
+      return all.every((it) => it?.membership?.quorum && it.peers.every(({ health }) => health === 'alive'));
+    });
+  const restartWith = async (node: string, program?: string) => {
+    lab.install(node, program);
+    await lab.injectFault({ fault: 'restart', node });
+    await waitForQuorum();
+  };
+  return { holds, operate, arePeaceful: waitForQuorum, restartWith };
+}
+
+describe.skipIf(reason)(`a cluster of baton 0.1.0 ${reason ?? ''}`, () => {
+  const lab = new NamespacesLab();
+  const { holds, operate, arePeaceful, restartWith } = controlsOf(lab);
+
+  beforeAll(async () => {
+    const packages = { web: { nodes: NODES, movesMax: 100, resources: [{ address: ADDRESS, net: 'public' }] } };
+    await lab.build(plainNetwork(NODES, [ADDRESS], { record: true, packages }));
+    for (const node of NODES) lab.install(node, buildRelease());
+    await Promise.all(NODES.map((node) => lab.startDaemon(node)));
+    lab.begin();
+    await arePeaceful();
+    await operate('alpha', 'package move web --to alpha');
+  });
+  afterAll(() => lab.destroy());
+
+  test('a current daemon joins a 0.1.0 cluster using the old configuration, key, state and run directory', async () => {
+    await restartWith('beta');
+    await holds('alpha');
+    const lost = lab.journal().filter(({ node, event }) => node === 'beta' && event === 'state-lost');
+    // The only such event is from the node's very first start.
+    expect(lost).toHaveLength(1);
+    expect((await lab.runCommand('beta', ['node', 'lock', 'gamma'])).code).toBe(1);
+  });
+
+  test('the current version can replay a recording made by 0.1.0', async () => {
+    const state = join(labDirectory(lab.namespaceOf('').slice(0, -1)), 'beta/state');
+    const [first] = readdirSync(state).filter((name) => name.startsWith('recording-'));
+    const { timeline } = await replayRecordings([join(state, first!)]);
+    expect(timeline.map(({ entry }) => entry.event)).toContain('node-started');
+  });
+
+  test('a package moves and fails over in both directions between 0.1.0 and the current version', async () => {
+    await operate('alpha', 'package move web --to beta');
+    await holds('beta');
+    for (const [from, to] of [
+      ['beta', 'alpha'],
+      ['alpha', 'beta'],
+    ] as const) {
+      await lab.injectFault({ fault: 'kill', node: from });
+      await holds(to);
+      await lab.clearFault({ fault: 'kill', node: from });
+      await arePeaceful();
+    }
+    await operate('beta', 'package move web --to alpha');
+    await holds('alpha');
+  });
+
+  test('a 0.1.0 cluster can be upgraded completely, and one node can be downgraded again', async () => {
+    await restartWith('gamma');
+    await restartWith('alpha');
+    // Both versions have written to this log, each in its own wording.
+    const log = readFileSync(lab.pathOf('alpha', 'log'), 'utf8');
+    expect(log).not.toMatch(/gate cannot be made|is replaced, closed/);
+    expect(log).not.toMatch(/cannot create the nftables rules|replaced its nftables rules/);
+    await restartWith('gamma', buildRelease());
+    await operate('gamma', 'package move web --to gamma');
+    await holds('gamma');
+    expect(lab.overlaps()).toEqual([]);
+  });
+});
+
+describe.skipIf(reason)(`a cluster of baton 0.2.0 with a check and programs ${reason ?? ''}`, () => {
+  const lab = new NamespacesLab();
+  const { holds, operate, arePeaceful, restartWith } = controlsOf(lab);
+  /** The nodes share a file system, so the check reads something in the node's network namespace: the alias of `lo`. */
+  const setService = (node: string, state: 'failing' | 'healthy') =>
+    execFileSync('ip', ['-n', lab.namespaceOf(node), 'link', 'set', 'lo', 'alias', state]);
+  const programsOn = (node: string) => runningProgramPids(lab.namespaceOf(node), 'web');
+  const runsOnlyOn = async (node: 'alpha' | 'beta') => {
+    await holds(node);
+    await waitUpToAMinute(`only ${node} runs both programs`, async () => {
+      const [here, there] = await Promise.all([node, node === 'alpha' ? 'beta' : 'alpha'].map(programsOn));
+      return here!.length === 2 && there!.length === 0;
+    });
+  };
+  const checksPass = () =>
+    waitUpToAMinute('every node knows that the check passes on alpha and beta', async () => {
+      const all = await Promise.all(NODES.map((node) => lab.status(node)));
+      return all.every((it) => ['alpha', 'beta'].every((node) => it?.packages[0]?.checks?.[node]?.passes));
+    });
+  /** Upgrades the active node. Its programs must keep their process IDs, and the client must not notice. */
+  const upgradeWhileServing = async (node: 'alpha' | 'beta') => {
+    const programs = await programsOn(node);
+    const begun = lab.now();
+    await restartWith(node);
+    await checksPass();
+    await runsOnlyOn(node);
+    expect(await programsOn(node)).toEqual(programs);
+    // A busy machine delays some replies. Losing the address would last for a large part of the restart.
+    const outages = lab.probes()[0]!.gaps.filter(({ fromMs, toMs }) => fromMs > begun && toMs - fromMs > 500);
+    expect(outages).toEqual([]);
+    expect(lab.journal().filter(({ event, at }) => event === 'placed' && at > begun)).toEqual([]);
+  };
+
+  beforeAll(async () => {
+    const web = {
+      nodes: ['alpha', 'beta'],
+      // A 0.2.0 coordinator performs no failover beyond `movesMax`.
+      movesMax: 100,
+      exclusive: false,
+      checks: [{ command: ['/bin/sh', '-c', '! ip link show lo | grep -q failing'], every: '300ms' }],
+      resources: [
+        { address: ADDRESS, net: 'public' },
+        { exec: { start: '/lab/program', stop: '/lab/program', monitor: '/lab/program', every: '500ms' } },
+        { service: ['/lab/program', 'serve'] },
+      ],
+    };
+    const program = buildRelease('0.2.0');
+    await lab.build(plainNetwork(NODES, [ADDRESS], { packages: { web } }));
+    for (const node of NODES) lab.install(node, program);
+    await Promise.all(NODES.map((node) => lab.startDaemon(node)));
+    lab.begin();
+    await arePeaceful();
+    await checksPass();
+    await operate('alpha', 'package move web --to alpha');
+    await runsOnlyOn('alpha');
+  }, 240_000);
+  afterAll(() => lab.destroy());
+
+  test('upgrading the active node from 0.2.0 interrupts neither clients nor programs', async () => {
+    await upgradeWhileServing('alpha');
+    const { peers } = (await lab.status('beta'))!;
+    expect(peers.filter(({ version }) => version === '0.2.0')).toHaveLength(1);
+  });
+
+  test('a failing health check causes failover in both directions between 0.2.0 and the current version', async () => {
+    for (const [from, to] of [
+      ['alpha', 'beta'],
+      ['beta', 'alpha'],
+    ] as const) {
+      setService(from, 'failing');
+      await runsOnlyOn(to);
+      setService(from, 'healthy');
+      await checksPass();
+    }
+  });
+
+  test('a power loss causes failover in both directions between 0.2.0 and the current version', async () => {
+    for (const [from, to] of [
+      ['alpha', 'beta'],
+      ['beta', 'alpha'],
+    ] as const) {
+      await lab.injectFault({ fault: 'power-off', node: from });
+      await runsOnlyOn(to);
+      await lab.clearFault({ fault: 'power-off', node: from });
+      await arePeaceful();
+      await checksPass();
+    }
+  });
+
+  test('after a full upgrade, baton detects the failure of a program that the process supervisor of 0.2.0 still runs', async () => {
+    await operate('alpha', 'package move web --to beta');
+    await runsOnlyOn('beta');
+    await restartWith('gamma');
+    await upgradeWhileServing('beta');
+    await lab.injectFault({ fault: 'program-die', node: 'beta', package: 'web', nth: 1 });
+    await runsOnlyOn('alpha');
+    expect(lab.overlaps()).toEqual([]);
+  });
+});
+
+test.skipIf(whyReleasesUnavailable())(
+  'the configuration digests that `npm test` expects match those that the released versions compute',
+  async () => {
+    const digests = Object.fromEntries(RELEASES.map((release) => [release, digestsComputedBy(release)]));
+    await expect(`${JSON.stringify(digests, null, 2)}\n`).toMatchFileSnapshot('../config/released-digests.json');
+  },
+);

@@ -1,0 +1,68 @@
+/** Follows the quick start in README.md on two fresh servers, with the shipped units and Debian's own HAProxy unit. */
+import assert from 'node:assert/strict';
+import { spawnSync } from 'node:child_process';
+import { readFileSync } from 'node:fs';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { packageRoot } from '../../src/config/version.js';
+import { waitUpToAMinute } from '../daemon/systemd.js';
+import { debPathPattern, DEB_VERSIONS, type DebTestStep } from './life-cycle.js';
+import { parseQuickStart, type QuickStartInstruction } from './quick-start-text.js';
+import type { DebianTestSite } from './site.js';
+
+/** The README tells the reader to wait a few seconds before cutting the power. */
+const PAUSE_MS = 5000;
+
+/** Repeats the client's command until it prints the expected text. Returns the time that took. */
+async function request({ lan }: DebianTestSite, line: string, expected: string): Promise<string> {
+  const begun = performance.now();
+  // The time limit ends a connection attempt that would otherwise wait for a TCP retransmission.
+  const args = ['netns', 'exec', lan.name, 'timeout', '0.3', 'sh', '-c', line];
+  const options = { encoding: 'utf8', env: { PATH: process.env['PATH'] } } as const;
+  await waitUpToAMinute(line, () => spawnSync('ip', args, options).stdout.trim() === expected);
+  return `${expected} answers after ${((performance.now() - begun) / 1000).toFixed(1)} s`;
+}
+
+async function follow(site: DebianTestSite, instruction: QuickStartInstruction): Promise<string | void> {
+  switch (instruction.kind) {
+    case 'command':
+      for (const host of instruction.hosts) {
+        const output = site[host].run(instruction.line);
+        if (process.env['BATON_DEB_VERBOSE'] === '1') console.log(`${host}# ${instruction.line}\n${output}`);
+      }
+      return;
+    case 'file': {
+      const { hosts, path, append, text } = instruction;
+      for (const host of hosts) site[host].run(`cat ${append ? '>>' : '>'} ${path} <<'END'\n${text}END`);
+      return;
+    }
+    case 'request':
+      return request(site, instruction.line, instruction.expected);
+    case 'power-off':
+      await sleep(PAUSE_MS);
+      return site.cutPower(site[instruction.host]);
+  }
+}
+
+export const QUICK_START_STEPS: Record<string, DebTestStep> = {
+  async 'the quick start in README.md fails over when HAProxy stops and when a server loses power'(site) {
+    const instructions = parseQuickStart(readFileSync(new URL('README.md', packageRoot()), 'utf8'));
+    for (const on of [site.alpha, site.beta]) {
+      assert(!on.try('command -v baton || command -v haproxy').ok);
+      // The reader copies the package to the server, and confirms apt's prompt.
+      on.run(
+        `cp ${debPathPattern(DEB_VERSIONS.first)} .; echo 'APT::Get::Assume-Yes "true";' > /etc/apt/apt.conf.d/assume-yes`,
+      );
+    }
+    const results: string[] = [];
+    for (const instruction of instructions) {
+      const result = await follow(site, instruction);
+      if (result) results.push(result);
+    }
+    assert.deepEqual(
+      results.map((result) => result.split(' ')[0]),
+      ['alpha', 'beta', 'alpha'],
+      'the quick start must show two failovers',
+    );
+    return results.join(', ');
+  },
+};

@@ -1,0 +1,106 @@
+/** Every link in a Markdown page, and every page that the source names, leads to an existing file and heading. */
+import { existsSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { expect, test } from 'vitest';
+import {
+  allPages,
+  pageAnchors,
+  lineNumberAt,
+  linkTargets,
+  manualPages,
+  parsePage,
+  readPage,
+  readRepositoryFile,
+  repositoryFiles,
+  REPOSITORY_ROOT,
+  type MarkdownPage,
+} from './markdown.js';
+
+/** Release 0.2.0 had these pages, and its units and messages name many of them. Each path must keep leading to the new page. */
+const MOVED_PAGES =
+  `addresses changing checks client coming-from commands console copies disk-arbiter drills fencing first-file
+  foresight gate how-it-decides install installing invariants keeper keys-and-etcd macs measured membership metrics mutants
+  notifications ocf operating pictures programs recordings report safety serial-line storage support upgrading voters`
+    .split(/\s+/)
+    .map((name) => `docs/${name}.md`);
+
+const pages = allPages();
+const anchors = new Map(pages.map((page) => [page.path, pageAnchors(page)]));
+
+function problemWith(path: string, anchor: string | undefined): string | null {
+  if (!existsSync(join(REPOSITORY_ROOT, path))) return `${path} does not exist`;
+  if (MOVED_PAGES.includes(path)) return `${path} has moved; refer to its new location`;
+  return anchor !== undefined && anchors.get(path)?.has(anchor) === false ? `${path} has no anchor #${anchor}` : null;
+}
+
+function localLinks(page: MarkdownPage): { line: number; path: string; anchor: string | undefined }[] {
+  return linkTargets(page)
+    .filter(({ text }) => !/^[a-z]+:/.test(text))
+    .map(({ line, text }) => {
+      const [file, anchor] = text.split('#');
+      return { line, path: file ? join(dirname(page.path), file) : page.path, anchor };
+    });
+}
+
+function brokenLinks(page: MarkdownPage): string[] {
+  return localLinks(page).flatMap(({ line, path, anchor }) => {
+    const problem = problemWith(path, anchor);
+    return problem === null ? [] : [`${page.path}:${line}: ${problem}`];
+  });
+}
+
+test('every link in a Markdown file leads to an existing file and anchor', () => {
+  expect(pages.flatMap(brokenLinks).join('\n')).toBe('');
+});
+
+test('every documentation page that the source code mentions exists, including its anchor', () => {
+  // The changelog and the files that were recorded from earlier releases name pages as they were then.
+  const files = repositoryFiles().filter(
+    (path) => !/^(?:CHANGELOG\.md|test\/.*\.(?:json|jsonl|txt))$|\.(?:png|gz)$/.test(path),
+  );
+  const broken = files.flatMap((file) => {
+    const text = readRepositoryFile(file);
+    return [...text.matchAll(/(?<![\w/-])(docs\/[\w/-]+\.md)(?:#([\w-]+))?/g)].flatMap((match) => {
+      const problem = problemWith(match[1]!, match[2]);
+      return problem === null ? [] : [`${file}:${lineNumberAt(text, match.index)}: ${problem}`];
+    });
+  });
+  expect(broken.join('\n')).toBe('');
+});
+
+test('docs/README.md lists every page of the manual', () => {
+  const listed = localLinks(readPage('docs/README.md')).map(({ path }) => path);
+  const paths = manualPages().map(({ path }) => path);
+  expect(paths.filter((path) => /^docs\/.+\//.test(path) && !listed.includes(path))).toEqual([]);
+});
+
+test('each page of release 0.2.0 is one sentence that links to its new location, and no other page is directly in docs/', () => {
+  expect(
+    pages
+      .map(({ path }) => path)
+      .filter((path) => /^docs\/(?!README)[^/]+$/.test(path))
+      .sort(),
+  ).toEqual([...MOVED_PAGES].sort());
+  const link = String.raw`\[[^\]]+\]\(\w[\w-]*/[\w/-]+\.md\)`;
+  const sentence = new RegExp(`^This page has moved to ${link}(?: and ${link})?\\.\n$`);
+  for (const path of MOVED_PAGES) expect(readRepositoryFile(path), path).toMatch(sentence);
+});
+
+test('the link checker finds a missing file or anchor, and ignores links in code', () => {
+  const markdown = '[a](none.txt) [b](README.md#none)\n[c](README.md#limits) `[d](none)`\n```sh\n[e](none)\n```\n';
+  expect(brokenLinks(parsePage('page.md', markdown))).toEqual([
+    'page.md:1: none.txt does not exist',
+    'page.md:1: README.md has no anchor #none',
+  ]);
+});
+
+test('the link checker finds a link to the old path of a moved page', () => {
+  expect(brokenLinks(parsePage('page.md', `[a](${MOVED_PAGES[0]})`))).toEqual([
+    `page.md:1: ${MOVED_PAGES[0]} has moved; refer to its new location`,
+  ]);
+});
+
+test('heading anchors are generated as on GitHub', () => {
+  const page = parsePage('page.md', '# `quorum: none`, again?\n## Limits\n## Limits\n```sh\n# comment\n```\n');
+  expect([...pageAnchors(page)]).toEqual(['quorum-none-again', 'limits', 'limits-1']);
+});

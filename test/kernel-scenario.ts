@@ -1,0 +1,19 @@
+import { expect, type TestContext } from 'vitest';
+import { runScenario } from '../src/simulation/scenario-run.js';
+import { openScenarioBackend } from '../src/simulation/labs.js';
+import type { Scenario } from '../drivers/scenario/scenario.js';
+
+/** Runs a scenario to its end with real daemons in network namespaces. If this host cannot, the test is skipped with the reason. */
+export async function expectToPassOnKernel(scenario: Scenario, context: TestContext): Promise<void> {
+  expect(scenario.labs).toContain('kernel');
+  const lab = await openScenarioBackend('kernel', scenario);
+  if (typeof lab === 'string') {
+    // The default reporter does not print the reason for a skip.
+    process.stderr.write(`Skipped "${context.task.name}": ${lab}\n`);
+    return context.skip(lab);
+  }
+  const report = await runScenario(scenario, lab);
+  const timeline = report.timeline.map(({ at, what, text }) => `${at.toFixed(0)} ${what} ${text}`).join('\n');
+  expect(report.failures, timeline).toEqual([]);
+  expect(report.verdict).toBe('passed');
+}

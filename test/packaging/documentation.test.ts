@@ -1,0 +1,25 @@
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join, resolve } from 'node:path';
+import { expect, onTestFinished, test } from 'vitest';
+import { addDocs, addManPages } from '../../packaging/package.js';
+import { listFilesRecursively, PackageTree } from '../../packaging/tree.js';
+
+test('the Debian package contains every page of the manual, and man pages in sections 1, 5 and 8', () => {
+  const scratch = mkdtempSync(join(tmpdir(), 'baton-docs-'));
+  onTestFinished(() => rmSync(scratch, { recursive: true }));
+  const tree = new PackageTree(join(scratch, 'tree'));
+  const release = { version: '1-1', maintainer: 'A <a@example.org>', date: new Date(0) };
+  addDocs(tree, resolve('.'), release);
+  addManPages(tree, resolve('.'), release);
+  const pages = listFilesRecursively('docs').filter((path) => path.endsWith('.md'));
+  expect(pages).toContain('reference/internals/membership.md');
+  expect(listFilesRecursively(tree.folder)).toEqual(
+    expect.arrayContaining([
+      ...pages.map((path) => `usr/share/doc/baton/docs/${path}`),
+      'usr/share/man/man1/baton.1.gz',
+      'usr/share/man/man5/baton-config.5.gz',
+      'usr/share/man/man8/batond.8.gz',
+    ]),
+  );
+});

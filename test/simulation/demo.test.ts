@@ -1,0 +1,95 @@
+/** Tests `baton demo` on the simulator: its narration, its raw events and its totals. */
+import { beforeAll, describe, expect, it } from 'vitest';
+import { stepText, summaryText } from '../../src/cli/output/demo-text.js';
+import { colorizerFor } from '../../src/render/text/colors.js';
+import {
+  describeActions,
+  describeClientOutages,
+  outageBetween,
+  type DemoStep,
+} from '../../src/simulation/demo-narration.js';
+import { runDemo } from '../../src/simulation/demo.js';
+import { loadScenario } from '../../src/simulation/load.js';
+import type { ScenarioReport } from '../../src/simulation/report.js';
+
+const paint = colorizerFor({ isTTY: false });
+const steps: DemoStep[] = [];
+let report: ScenarioReport;
+
+beforeAll(async () => {
+  const ignore = (): void => undefined;
+  report = await runDemo({ simulator: true, onStart: ignore, onHeadline: ignore, onStep: (step) => steps.push(step) });
+}, 300_000);
+
+function stepOf(fault: string): DemoStep {
+  return steps.find(({ lines }) => lines.some(({ what, text }) => what === 'fault' && text === fault))!;
+}
+
+function textsOf(step: DemoStep): string[] {
+  return describeActions(step).map(({ text }) => text);
+}
+
+describe('the demo', () => {
+  it('the demo scenario passes without an arbiter', () => {
+    expect(report.failures).toEqual([]);
+    expect(loadScenario('demo').topology.arbiter).toBeUndefined();
+    expect(report.setting.disks).toBe(0);
+  });
+
+  it("the demo's lost pings are all explained by the outages that it lists", () => {
+    expect(report.outages).toHaveLength(3);
+    for (const probe of report.outages) {
+      expect(probe.lostAtStartup).toBeGreaterThan(100);
+      // Each step can add one gap that is too short to be listed.
+      const unexplained = probe.sent - probe.answered - outageBetween(probe, 0, Infinity);
+      expect(Math.abs(unexplained)).toBeLessThanOrEqual(5 * steps.length);
+    }
+  });
+
+  it("the demo's total outage is the sum of the rows above it", () => {
+    const rows = summaryText(report, paint).filter((line) => / (-|[\d.]+ ms)$/.test(line));
+    const lastColumn = rows.map((line) => Number(/([\d.]+) ms$/.exec(line)?.[1] ?? 0));
+    expect(rows.at(-1)).toMatch(/^Total outage/);
+    expect(lastColumn.pop()).toBeCloseTo(
+      lastColumn.reduce((sum, ms) => sum + ms),
+      0,
+    );
+  });
+
+  it('the demo narrates a hung daemon in order, naming the package and its addresses', () => {
+    const step = stepOf('freeze alpha');
+    expect(textsOf(step).at(0)).toMatch(/alpha/);
+    expect(textsOf(step).filter((text) => text.includes('web'))).toEqual([
+      "alpha's lease ran out, so its kernel stopped answering for web.",
+      'beta took over web (10.77.0.100, fd77::100) from alpha.',
+    ]);
+    expect(describeClientOutages(step)).toEqual([
+      expect.stringMatching(/^The client could not reach web for [\d.]+ ms on 10\.77\.0\.100 and [\d.]+ ms on fd77/),
+    ]);
+  });
+
+  it('the demo narrates only what was recorded', () => {
+    const step = stepOf('freeze alpha');
+    const lines = step.lines.filter(({ entry }) => entry === undefined);
+    const holds = step.holds.map((hold) => ({ ...hold, toMs: step.toMs }));
+    expect(textsOf({ ...step, lines, holds })).toEqual([]);
+  });
+
+  it('the demo describes each step in one to five sentences', () => {
+    expect(steps).toHaveLength(loadScenario('demo').steps.length);
+    for (const step of steps) {
+      expect(textsOf(step).length).toBeGreaterThan(0);
+      expect(textsOf(step).length).toBeLessThanOrEqual(5);
+      expect(stepText(step, paint, false).join('\n')).not.toMatch(/→|undefined/);
+    }
+  });
+
+  it('with --verbose, the demo lists every raw event in order, with package names and no negative times', () => {
+    const raw = steps.flatMap((step) => stepText(step, paint, true)).filter((line) => line.includes(' | '));
+    expect(raw).toHaveLength(report.timeline.filter(({ what }) => what !== 'say' && what !== 'outage').length);
+    const times = raw.map((line) => (line.trim().startsWith('startup') ? 0 : parseFloat(line)));
+    expect(times).toEqual([...times].sort((a, b) => a - b));
+    expect(times[0]).toBe(0);
+    expect(raw).toContainEqual(expect.stringContaining('alpha package mail starting → running (takeover)'));
+  });
+});

@@ -1,0 +1,17 @@
+/** Short scenarios from different areas, run to their end with real daemons. The simulator runs all of them in golden.test.ts. */
+import { test } from 'vitest';
+import { loadScenario } from '../../src/simulation/load.js';
+import { expectToPassOnKernel } from '../kernel-scenario.js';
+
+const SCENARIOS = {
+  'NIC failover': ['cable-pulled-dual', 'port-mute', 'switch-dead', 'nic-deleted', 'planned-switch'],
+  'node failover': ['node-off-dual', 'mac-node-off', 'public-dead-holder'],
+  'daemon failure': ['holder-killed', 'holder-frozen-3s', 'daemon-killed-switched'],
+  quorum: ['heartbeat-cut-one', 'arbiter-restarted'],
+  'changes on a running host': ['file-moves-address', 'stranger-removes-address'],
+};
+
+for (const [area, names] of Object.entries(SCENARIOS))
+  for (const name of names)
+    test(`${area}: the scenario ${name} passes with real daemons`, (context) =>
+      expectToPassOnKernel(loadScenario(name), context));
