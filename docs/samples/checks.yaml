@@ -1,4 +1,5 @@
-# A load balancer that runs on both servers: the address is where it works (docs/checks.md).
+# HAProxy runs on both alpha and beta, and health checks keep the virtual IP on a node where it works.
+# The third node, gamma, only provides a quorum. See docs/configuring/health-checks.md.
 cluster: shop
 key: /etc/baton/cluster.key
 nets:

@@ -1,5 +1,6 @@
-# single-points.yaml, cured: standbys on another switch, a target that shows the better side, a second private net,
-# an arbiter. `baton audit --config docs/samples/cured.yaml` finds no single point of failure.
+# This is the cluster from single-points.yaml with its problems fixed. It adds standby interfaces on a second switch,
+# a ping target, a second private network and an arbiter.
+# `baton audit --config docs/samples/cured.yaml` finds no single point of failure.
 cluster: shop
 key: /etc/baton/cluster.key
 nets:

@@ -1,4 +1,5 @@
-# Track scripts, a notify script and a sync group of keepalived (docs/coming-from.md).
+# This file is the equivalent of a keepalived setup with track scripts, a notify script and a sync group.
+# See docs/getting-started/migrating.md.
 cluster: shop
 key: /etc/baton/cluster.key
 nets:
@@ -12,16 +13,16 @@ packages:
     nodes: [alpha, beta]
     failback: automatic
     checks:
-      # track_script
+      # This check replaces track_script.
       - { command: /etc/keepalived/check-web.sh, every: 2s, fall: 2, rise: 2 }
-      # track_process
+      # This check replaces track_process.
       - process: haproxy
     exclusive: false
     resources:
-      # vrrp_sync_group: they move together.
+      # Addresses in one package move together, as in a vrrp_sync_group.
       - { address: 10.77.0.100, net: public }
       - { address: 10.77.0.101, net: public }
-      # notify_master and notify_backup
+      # These commands replace notify_master and notify_backup.
       - deferred: true
         exec:
           start: [/etc/keepalived/notify.sh, INSTANCE, web, MASTER]

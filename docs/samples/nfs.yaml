@@ -1,4 +1,4 @@
-# The kernel's NFS server with its files on a shared disk (docs/storage.md).
+# This cluster runs the kernel's NFS server, with its files on a shared disk. See docs/configuring/storage.md.
 cluster: shop
 key: /etc/baton/cluster.key
 nets:
@@ -18,19 +18,20 @@ packages:
     exclusive: true
     forceHalt: true
     resources:
-      # Activate. lvm.conf needs a volume_list that names the host's own groups, and not this one.
-      # For a ZFS pool the agent ZFS imports it here.
+      # Activate the volume group. In lvm.conf, volume_list must name the host's own volume groups, but not this one.
+      # For a ZFS pool, use the ZFS agent here instead.
       - ocf:
           agent: ocf:heartbeat:LVM-activate
           parameters: { vgname: files, vg_access_mode: tagging, tag: baton }
-      # Check, which replays the journal, and mount.
+          timeout: 90s
+      # Check the file system, which replays its journal, and mount it.
       - ocf:
           agent: ocf:heartbeat:Filesystem
           parameters: { device: /dev/files/data, directory: /srv/files, fstype: ext4, run_fsck: force }
           depths: { 10: 1m }
           timeout: 5m
       - { address: 10.77.0.100, net: public }
-      # What it knows of its clients moves with the disk.
+      # Keep the NFS server's client state on the shared disk, so that the state moves with the package.
       - ocf:
           agent: ocf:heartbeat:nfsserver
           parameters: { nfs_shared_infodir: /srv/files/state }
@@ -38,3 +39,4 @@ packages:
       - ocf:
           agent: ocf:heartbeat:exportfs
           parameters: { directory: /srv/files/export, clientspec: 10.77.0.0/24, options: 'rw,sync', fsid: 1 }
+          stopTimeout: 2m

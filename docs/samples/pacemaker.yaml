@@ -1,4 +1,5 @@
-# A group, constraints and a clone of Pacemaker (docs/coming-from.md).
+# This file is the equivalent of a Pacemaker setup with a resource group, constraints and a clone.
+# See docs/getting-started/migrating.md.
 cluster: shop
 key: /etc/baton/cluster.key
 nets:
@@ -8,7 +9,7 @@ nodes:
   beta: { public: { primary: eth0, standby: [eth1], address: 10.77.0.2/24 } }
   gamma: { public: { primary: eth0, standby: [eth1], address: 10.77.0.3/24 } }
 packages:
-  # A group.
+  # A package replaces a resource group.
   web:
     nodes: [alpha, beta, gamma]
     exclusive: false
@@ -16,14 +17,15 @@ packages:
       - { address: 10.77.0.100, net: public }
       - systemd: { unit: php-fpm.service, every: 5s, restarts: 2 }
       - systemd: nginx.service
-  # Colocation and order: with web, and after it.
+  # dependsOn replaces colocation and order constraints: stats runs on the same node as web, and starts after web.
   stats:
     nodes: [alpha, beta, gamma]
     dependsOn: web
     exclusive: false
     resources:
       - systemd: stats.service
-  # A clone: systemd runs the name server on every node. Its address is never with web.
+  # A health check replaces a clone: systemd runs the name server on every node, and baton moves only its virtual IP.
+  # excludes keeps this virtual IP off the node that runs web.
   dns:
     nodes: [gamma, beta, alpha]
     excludes: web

@@ -1,4 +1,4 @@
-# PostgreSQL with its data on a shared disk (docs/storage.md).
+# This cluster runs PostgreSQL, with its data on a shared disk. See docs/configuring/storage.md.
 cluster: shop
 key: /etc/baton/cluster.key
 nets:
@@ -18,12 +18,13 @@ packages:
     exclusive: true
     forceHalt: true
     resources:
-      # Activate. lvm.conf needs a volume_list that names the host's own groups, and not this one.
-      # For a ZFS pool the agent ZFS imports it here.
+      # Activate the volume group. In lvm.conf, volume_list must name the host's own volume groups, but not this one.
+      # For a ZFS pool, use the ZFS agent here instead.
       - ocf:
           agent: ocf:heartbeat:LVM-activate
           parameters: { vgname: db, vg_access_mode: tagging, tag: baton }
-      # Check, which replays the journal, and mount.
+          timeout: 90s
+      # Check the file system, which replays its journal, and mount it.
       - ocf:
           agent: ocf:heartbeat:Filesystem
           parameters: { device: /dev/db/data, directory: /srv/db, fstype: ext4, run_fsck: force }

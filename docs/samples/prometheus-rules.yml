@@ -1,103 +1,154 @@
-# Alert rules for baton (docs/metrics.md). They take one job for each cluster, with a name that begins with "baton".
+# Prometheus alert rules for baton (see docs/operating/monitoring.md). Use one scrape job for each cluster, with a name that begins with
+# "baton". An alert is critical if clients are or may be affected, and a warning if the cluster has absorbed the fault.
 groups:
   - name: baton-daemons
     rules:
-      # A dead batond takes its port along, so only Prometheus's own `up` tells of it. One that hangs says baton_up 0.
+      # If batond is not running, the scrape fails and `up` is 0. If batond hangs, the scrape succeeds and `baton_up` is 0.
       - alert: BatonDaemonSilent
         expr: min by (job, instance) (up{job=~"baton.*"} or baton_up) == 0
         for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: 'batond on {{ $labels.instance }} is not responding'
+          description: 'Check that the server is up, and run systemctl status batond on it. If clients are affected, a critical alert fires as well.'
+      - alert: BatonClusterSilent
+        expr: max by (job) (min by (job, instance) (up{job=~"baton.*"} or baton_up)) == 0
+        for: 1m
         labels: { severity: critical }
         annotations:
-          summary: 'batond on {{ $labels.instance }} is dead, hangs, or cannot be reached'
+          summary: 'No node of the job {{ $labels.job }} is responding'
+          description: 'All services of this cluster may be down. Check the servers, and the network between them and Prometheus.'
       - alert: BatonNotScraped
         expr: absent(up{job=~"baton.*"})
         for: 5m
         labels: { severity: critical }
         annotations:
-          summary: 'no job of Prometheus scrapes baton, so no other alert can fire'
+          summary: 'Prometheus is not scraping baton'
+          description: 'No other baton alert can fire. Add a scrape job whose name begins with baton.'
       - alert: BatonStalls
         expr: increase(baton_stalls_total[15m]) > 3
         labels: { severity: warning }
         annotations:
-          summary: 'batond on {{ $labels.node }} stands still again and again; see baton doctor'
-      # The alarms that are left out here have an alert of their own below.
+          summary: 'batond on {{ $labels.node }} has frequent scheduling delays'
+          description: 'Long delays can cause needless failovers. Check the CPU load, and run baton doctor on {{ $labels.node }}.'
+      # The alarms that these two rules exclude have their own alerts below.
+      - alert: BatonCriticalAlarm
+        expr: baton_critical_alarms{alarm!~"no-quorum|node-lost|package-down|.*-nowhere-to-go"} > 0
+        for: 30s
+        labels: { severity: critical }
+        annotations:
+          summary: '{{ $labels.node }} has the critical alarm {{ $labels.alarm }}'
+          description: 'Clients are affected, or split brain is possible. Run baton status on {{ $labels.node }}.'
       - alert: BatonAlarm
-        expr: baton_alarms{alarm!~"no-quorum|package-down|path-down|arbiter-unreachable"} > 0
+        expr: >-
+          baton_alarms{alarm!~"no-quorum|node-lost|package-down|path-down|arbiter-unreachable"} > 0
+          unless baton_critical_alarms > 0
         for: 2m
         labels: { severity: warning }
         annotations:
-          summary: '{{ $labels.node }} has the alarm {{ $labels.alarm }}; see baton status'
+          summary: '{{ $labels.node }} has the alarm {{ $labels.alarm }}'
+          description: 'Run baton status on {{ $labels.node }} to see the alarm and what to do.'
 
   - name: baton-cluster
     rules:
       - alert: BatonNoQuorum
-        expr: baton_quorum == 0
+        expr: baton_quorum == 0 unless on (job, cluster) baton_quorum == 1
         for: 1m
         labels: { severity: critical }
         annotations:
-          summary: '{{ $labels.node }} has no quorum and serves nothing'
+          summary: '{{ $labels.node }} has no quorum, and neither has any other node that responds'
+          description: 'A node without a quorum cannot serve packages. Run baton status to see which nodes it is waiting for.'
+      - alert: BatonNodeIsolated
+        expr: baton_quorum == 0 and on (job, cluster) baton_quorum == 1
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $labels.node }} is cut off from the rest of {{ $labels.cluster }}'
+          description: 'The other nodes still have a quorum. Check the heartbeat networks of {{ $labels.node }}.'
       - alert: BatonNodeLost
         expr: >-
           max by (job, cluster, peer) (baton_peer_health{health="alive"}) == 0
           unless on (job, cluster, peer) baton_peer_halted == 1
         for: 1m
-        labels: { severity: critical }
+        labels: { severity: warning }
         annotations:
-          summary: 'no node of {{ $labels.cluster }} hears {{ $labels.peer }}'
+          summary: 'Node {{ $labels.peer }} of {{ $labels.cluster }} is offline'
+          description: 'Check its power, its network and batond. If one of its packages could not fail over, BatonPackageDown fires as well.'
       - alert: BatonArbiterUnreachable
         expr: baton_arbiter_reachable == 0
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: '{{ $labels.node }} does not reach the arbiter'
+          summary: '{{ $labels.node }} cannot reach the arbiter'
+          description: 'The cluster may lose its quorum if a node fails now. Check the etcd server or the shared disk.'
       - alert: BatonHeldStill
         expr: max by (job, cluster) (baton_maintenance or baton_package_locked) == 1
         for: 4h
         labels: { severity: warning }
         annotations:
-          summary: '{{ $labels.cluster }} has been in maintenance, or has had a locked package, for hours'
+          summary: '{{ $labels.cluster }} has been in maintenance mode, or has had a locked package, for 4 hours'
+          description: 'Automatic failover is suspended. Run baton status to see the locks.'
 
   - name: baton-packages
     rules:
+      # The package is down if it is not running anywhere, or if its active node or all responding nodes report it as unavailable.
       - alert: BatonPackageDown
         expr: >-
-          max by (job, cluster, package) (baton_package_state{state="running"}) == 0
-          and max by (job, cluster, package) (baton_package_wanted) == 1
-        for: 1m
+          max by (job, cluster, package) (baton_package_available == 0 and baton_package_held == 1)
+          or (
+            max by (job, cluster, package) (baton_package_state{state="running"}) == 0
+            and max by (job, cluster, package) (baton_package_wanted) == 1
+          )
+          or max by (job, cluster, package) (baton_package_available) == 0
+        for: 30s
         labels: { severity: critical }
         annotations:
-          summary: '{{ $labels.package }} runs nowhere; see baton why {{ $labels.package }}'
+          summary: 'Clients cannot reach the package {{ $labels.package }}'
+          description: 'Run baton why {{ $labels.package }} to see the cause.'
       - alert: BatonPackageWithoutSecondPlace
         expr: max by (job, cluster, package) (baton_package_ready) == 0
         for: 10m
         labels: { severity: warning }
         annotations:
-          summary: '{{ $labels.package }} would stay down if its node died now'
+          summary: '{{ $labels.package }} has no standby node that is ready'
+          description: 'The package is running, but would stay down if its node failed. Run baton why {{ $labels.package }}.'
       - alert: BatonPackageMoved
         expr: sum by (job, cluster, package, cause) (increase(baton_package_moves_total{cause!="operator"}[10m])) > 0
         labels: { severity: info }
         annotations:
-          summary: '{{ $labels.package }} has moved: {{ $labels.cause }}'
+          summary: '{{ $labels.package }} moved to another node (cause: {{ $labels.cause }})'
+          description: 'Run baton why {{ $labels.package }} for details.'
       - alert: BatonChecksFail
         expr: baton_package_checks_pass == 0
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: 'a check of {{ $labels.package }} fails on {{ $labels.node }}'
+          summary: 'A health check of {{ $labels.package }} is failing on {{ $labels.node }}'
+          description: 'Check the service on {{ $labels.node }}. If clients are affected, BatonPackageDown fires as well.'
       - alert: BatonProgramRestarted
         expr: baton_program_restarts > 0
         labels: { severity: info }
         annotations:
-          summary: '{{ $labels.program }} of {{ $labels.package }} was restarted on {{ $labels.node }}'
+          summary: 'The program {{ $labels.program }} of {{ $labels.package }} failed and was restarted on {{ $labels.node }}'
+          description: 'Run baton events --package {{ $labels.package }} on {{ $labels.node }} to see its output, or journalctl -u UNIT if it is a systemd unit.'
 
   - name: baton-nets
     rules:
+      # In a cluster without packages, clients use the node's own addresses.
+      - alert: BatonNetworkDown
+        expr: baton_net_up == 0 unless on (job, cluster) baton_package_wanted
+        for: 30s
+        labels: { severity: critical }
+        annotations:
+          summary: 'Clients cannot reach {{ $labels.node }} on the network {{ $labels.net }}'
+          description: 'The active interface is down, and no standby interface has taken over. Run baton links on {{ $labels.node }}.'
       - alert: BatonNicDown
         expr: baton_nic_health{health="down"} == 1
         for: 1m
         labels: { severity: warning }
         annotations:
-          summary: '{{ $labels.nic }} of {{ $labels.node }} is down; see baton why {{ $labels.nic }}'
+          summary: 'Interface {{ $labels.nic }} on {{ $labels.node }} is down'
+          description: 'Check its cable and switch port, and run baton why {{ $labels.nic }} on {{ $labels.node }}.'
       - alert: BatonPollsLost
         expr: >-
           rate(baton_nic_polls_lost_total[5m])
@@ -105,10 +156,12 @@ groups:
         for: 10m
         labels: { severity: warning }
         annotations:
-          summary: '{{ $labels.nic }} of {{ $labels.node }} misses {{ $value | humanizePercentage }} of the polls'
+          summary: 'Interface {{ $labels.nic }} on {{ $labels.node }} is losing {{ $value | humanizePercentage }} of its poll frames'
+          description: 'Client traffic is probably being lost too. Check the cable and the error counters of the switch port.'
       - alert: BatonPathDown
         expr: baton_path_up == 0 and on (job, cluster, node, peer) baton_peer_health{health="alive"} == 1
         for: 2m
         labels: { severity: warning }
         annotations:
-          summary: 'no heartbeats pass from {{ $labels.node }} to {{ $labels.peer }} over {{ $labels.net }}'
+          summary: 'Heartbeats from {{ $labels.node }} do not reach {{ $labels.peer }} over {{ $labels.net }}'
+          description: 'The nodes still reach each other on another path. Run baton links on {{ $labels.node }}.'

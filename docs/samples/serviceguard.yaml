@@ -1,4 +1,5 @@
-# A package of Serviceguard with its control script and a service (docs/coming-from.md).
+# This file is the equivalent of a Serviceguard package with a control script and a service.
+# See docs/getting-started/migrating.md.
 cluster: shop
 key: /etc/baton/cluster.key
 nets:

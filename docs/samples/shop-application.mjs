@@ -1,7 +1,10 @@
-// The application of docs/client.md. It reads and orders without a pause, while the package `shop` is moved under it:
+// The sample application for docs/reference/client-api.md. It continuously reads and places orders, and keeps working
+// while the package `shop` moves to another node.
 //
-//   node shop-application.mjs http://10.77.0.100:8080     on a node of the cluster
-//   baton package move shop                               on any node
+// Start the application on a cluster node:
+//   node shop-application.mjs http://10.77.0.100:8080
+// Then move the package from any node:
+//   baton package move shop
 import { Agent, request } from 'node:http';
 import { text } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -13,9 +16,10 @@ let agent = newPool();
 
 const shop = await new Baton().callsTo('shop', {
   readyWithinMs: 5000,
-  before: ({ from, order }) => console.log(order ? `before: ${order} waits for us` : `before: it has left ${from}`),
+  before: ({ from, order }) =>
+    console.log(order ? `before: ${order} is waiting for this application` : `before: shop has already left ${from}`),
   after({ from, to, cause, planned }) {
-    // Connections that were kept open lead to the former node.
+    // Replace the connection pool, because its open connections lead to the previous node.
     agent = newPool();
     console.log(`after: from ${from} to ${to}, ${planned ? 'planned' : 'not planned'} (${cause})`);
   },
@@ -37,6 +41,6 @@ async function keepDoing(what, call) {
   }
 }
 
-// To read twice does no harm; to order twice does.
+// A read is safe to retry, but an order must not be sent twice.
 keepDoing('read', () => shop.repeatable((signal) => send('GET', '', signal)));
 keepDoing('order', (n) => shop.once((signal) => send('POST', `order ${n}`, signal)));

@@ -1,8 +1,9 @@
-// The server of docs/client.md. It runs as a program of the package `shop` (`exclusive: false`), and tells baton how it is:
+// The sample server for docs/reference/client-api.md. It reports its own health to baton. To run it, add this resource
+// to a package named `shop` that has `exclusive: false`:
 //
 //   - { service: [/usr/bin/node, /srv/shop/shop-server.mjs, /srv/shop/orders], reportsWithin: 30s }
 //
-// GET /orders counts the orders in that file, and POST /orders adds one.
+// The first argument is the file that stores the orders. GET /orders counts the orders, and POST /orders adds one.
 import { access, appendFile, constants, readFile } from 'node:fs/promises';
 import { createServer } from 'node:http';
 import { text } from 'node:stream/consumers';
@@ -15,7 +16,7 @@ await appendFile(file, '');
 async function serve(request) {
   if (request.method !== 'POST') return (await readFile(file, 'utf8')).split('\n').length - 1;
   await appendFile(file, `${await text(request)}\n`);
-  // An order is stored some time before it is answered. Whoever repeats one that was cut off in between orders twice.
+  // The server stores an order before it responds. A client that retries a request interrupted here would order twice.
   await sleep(50);
   return 'taken';
 }
@@ -32,8 +33,8 @@ for (;;) {
   await access(file, constants.W_OK)
     .then(
       () => baton.report('shop', 'ok'),
-      (error) => baton.report('shop', 'degraded', { text: `orders cannot be stored: ${error.code}` }),
+      (error) => baton.report('shop', 'degraded', { text: `cannot write to the orders file: ${error.code}` }),
     )
-    .catch((error) => console.error(`not reported: ${error.message}`));
+    .catch((error) => console.error(`Could not report the server's health to baton: ${error.message}`));
   await sleep(1000);
 }

@@ -1,5 +1,8 @@
-# A cluster with four single points of failure; `baton audit --config docs/samples/single-points.yaml` names them:
-# one switch for all of net public, one NIC a node there and no target, one private net, no arbiter.
+# This cluster has four single points of failure, which `baton audit --config docs/samples/single-points.yaml` reports:
+# - The public network uses only one switch.
+# - Each node has only one public interface, and that network has no ping target.
+# - There is only one private network.
+# - There is no arbiter.
 cluster: shop
 key: /etc/baton/cluster.key
 nets:
